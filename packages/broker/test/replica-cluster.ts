@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { SysFlag } from '@ledgermq/protocol';
 import { raftConfigDefaults, type LogIndex, type Message, type RaftConfig } from '@ledgermq/raft';
 import { segmentLogDefaults } from '@ledgermq/store';
+import { ClusterVersion } from '../src/machine/cluster-version.ts';
 import type { DiskSpaceConfig } from '../src/replica/replica-options.ts';
 import { GroupReplica, type ReplicaConfig } from '../src/replica/replica.ts';
 import { electedMaster, type MembershipPolicy } from '../src/replica/membership-policy.ts';
@@ -28,7 +29,7 @@ export type ClusterConfig = Omit<ReplicaConfig, 'bootstrap'>;
 export function clusterConfig(
   raft: Partial<RaftConfig>,
   retained: number = 0,
-  { retention = {}, progress = progressWatchDefaults, diskSpace }: ClusterShape = {},
+  { retention = {}, progress = progressWatchDefaults, diskSpace, clusterVersion }: ClusterShape = {},
 ): ClusterConfig {
   return {
     raft: { ...raftConfigDefaults, ...raft },
@@ -44,6 +45,7 @@ export function clusterConfig(
     retention: { ...logRetentionDefaults, logBytesMax: retained, ...retention },
     progress,
     ...(diskSpace === undefined ? {} : { diskSpace }),
+    ...(clusterVersion === undefined ? {} : { upgrade: { settleMs: null, raisesNewGroup: false } }),
   };
 }
 
@@ -55,6 +57,8 @@ export interface ClusterShape {
   readonly retention?: Partial<LogRetentionConfig>;
   readonly progress?: ProgressWatchConfig;
   readonly diskSpace?: DiskSpaceConfig;
+  /** Keeps the group at the lowest cluster version until `finalizeUpgrade`. Default: the current version. */
+  readonly clusterVersion?: typeof ClusterVersion.LOWEST;
   /** Default: all initial members vote. */
   readonly membership?: MembershipPolicy;
 }
@@ -273,6 +277,17 @@ export class ReplicaCluster<M extends ClusterMember = Member> {
         const applied = replica.inspect().machineIndex() === appliedIndex;
         return applied && appliedIndex === live.status().lastIndex && lastIndex === appliedIndex;
       }),
+    );
+  }
+
+  /** Raises the cluster version, and waits until all running members have it. */
+  async finalizeUpgrade(): Promise<void> {
+    const { live } = await this.leader();
+    await this.until('all members have reported', () => live.upgrade.finalize() === null);
+    await this.until('the cluster version is raised', () =>
+      this.members.every(
+        ({ replica }) => replica === null || replica.clusterVersion === ClusterVersion.CURRENT,
+      ),
     );
   }
 

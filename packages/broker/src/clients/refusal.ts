@@ -1,5 +1,6 @@
 import { ProtocolError } from '@ledgermq/protocol';
 import { machineLimits } from '../machine/machine-limits.ts';
+import type { GroupPort } from '../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, RefusalReason as ReplicaReason } from '../replica/outcome.ts';
 
 /** Why an operation was rejected without any effect. Each protocol maps the reasons to its own codes. */
@@ -29,6 +30,8 @@ export type RefusalReason =
   | 'master-missing'
   /** The message that was to be recalled has already been delivered. */
   | 'too-late'
+  /** The request needs a later cluster version than the group has. */
+  | 'needs-upgrade'
   /** An unexpected error. */
   | 'failed';
 
@@ -71,6 +74,25 @@ export function settling<Result>(settle: Settle<Result>, run: () => void): void 
 
 export function refused(reason: RefusalReason, remark: string): Refusal {
   return { type: 'refused', reason, remark };
+}
+
+/**
+ * The rejection of a request that needs a later cluster version than the group has.
+ *
+ * @param feature what was requested, as the subject of a sentence
+ */
+export function needsUpgrade(
+  feature: string,
+  version: number,
+  group: Pick<GroupPort, 'brokerName' | 'clusterVersion' | 'nodesToUpgrade'>,
+): Refusal {
+  const nodes = group.nodesToUpgrade(version);
+  const first = nodes.length === 0 ? '' : `upgrade or start ${nodes.join(', ')}, then `;
+  return refused(
+    'needs-upgrade',
+    `${feature} needs cluster version ${version}, and ${group.brokerName} has version ` +
+      `${group.clusterVersion}: ${first}run "ledgermq upgrade finalize"`,
+  );
 }
 
 /** The rejection that describes an error. */

@@ -1,6 +1,8 @@
 import type { TopicConfig } from '@ledgermq/protocol';
 import { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
+import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
+import type { RaiseClusterVersion } from './cluster-version.ts';
 import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
 import type { ConsumerOffset } from './consumer-offsets.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
@@ -123,6 +125,7 @@ export type Command =
     }
   | ExpireSubscriptionGroups
   | RemoveTimers
+  | RaiseClusterVersion
   | QueueLockChange
   | { readonly type: 'putSettings'; readonly settings: MachineSettings }
   | {
@@ -140,9 +143,13 @@ export type Command =
  */
 export function encodeCommandBatch(commands: readonly Command[]): Uint8Array {
   return ledgermq.machine.CommandBatch.encode({
-    version: MACHINE_VERSION,
+    version: commands.reduce((version, command) => Math.max(version, versionOf(command)), MACHINE_VERSION),
     commands: commands.map(toProto),
   }).finish();
+}
+
+function versionOf(command: Command): number {
+  return command.type === 'raiseClusterVersion' ? formatVersionOf(command.version) : MACHINE_VERSION;
 }
 
 /** Encodes the senders of an entry's records, to be concatenated with its commands. */
@@ -188,12 +195,8 @@ export interface CommandBatch {
 export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
   const batch = decodeProto(bytes);
   const version = batch.version ?? 0;
-  if (version < 1 || version > WAITING_VERSION) {
-    throw new BrokerError(
-      'ENTRY_INVALID',
-      `commands of version ${version}; this release supports versions 1 to ${WAITING_VERSION}`,
-    );
-  }
+  if (version < 1) throw new BrokerError('ENTRY_INVALID', 'the commands of an entry have no version');
+  requireSupported(clusterVersionOf(version), 'ENTRY_INVALID');
   const { commands, senders, atomic, timers } = batch;
   return {
     commands: (commands ?? []).map(fromProto),
@@ -246,6 +249,8 @@ function toProto(command: Command): ledgermq.machine.Command.$Properties {
       return { lockQueues: queueLocksToProto(command) };
     case 'unlockQueues':
       return { unlockQueues: queueLocksToProto(command) };
+    case 'raiseClusterVersion':
+      return { raiseClusterVersion: command };
     case 'putSettings':
       return { putSettings: command };
     case 'bootstrap':
@@ -349,6 +354,8 @@ function readMachineCommand(proto: ledgermq.machine.Command.$Properties): Comman
       timestamp: readInt64(expireSubscriptionGroups.timestamp),
     };
   }
+  if (proto.raiseClusterVersion)
+    return { type: 'raiseClusterVersion', version: proto.raiseClusterVersion.version ?? 0 };
   if (putSettings) {
     return { type: 'putSettings', settings: readSettings(putSettings.settings) };
   }

@@ -12,6 +12,7 @@ import { BrokerError } from '../errors.ts';
 import { Arrivals } from './arrivals.ts';
 import { attributesWithinLimits, equalAttributes, normalizeAttributes } from './attributes.ts';
 import { atomicRefusal } from './atomic-entry.ts';
+import { ClusterVersion, clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
 import { decodeCommandBatch, MACHINE_VERSION, type Command } from './command.ts';
 import {
   readSettings,
@@ -79,6 +80,7 @@ export class BrokerMachine {
   readonly #properties: RecordProperties = new RecordProperties();
   #settings: MachineSettings = { enableSendDeduplication: true };
   #bootstrapped = false;
+  #clusterVersion: number = ClusterVersion.LOWEST;
   /** Indexed by queue number; undefined for queues of deleted topics. */
   readonly #queuesByNumber: (Queue | undefined)[] = [];
   readonly #removedQueues = new RemovedQueues();
@@ -107,6 +109,11 @@ export class BrokerMachine {
   /** The sends that clients may still repeat, in the format of a checkpoint. */
   get unansweredSends(): ledgermq.machine.UnansweredSends.$Properties {
     return this.#repeated.unanswered.toProto();
+  }
+
+  /** The `ClusterVersion` whose rules apply to the next entry. */
+  get clusterVersion(): number {
+    return this.#clusterVersion;
   }
 
   /** Whether the system topics and groups have been created. */
@@ -238,6 +245,7 @@ export class BrokerMachine {
     this.#repeated.unanswered.reset();
     this.#settings = { enableSendDeduplication: true };
     this.#bootstrapped = false;
+    this.#clusterVersion = ClusterVersion.LOWEST;
     this.#queuesByNumber.length = 0;
     this.#nextQueueNumber = 0;
     this.#removedQueues.restore([]);
@@ -300,6 +308,12 @@ export class BrokerMachine {
       case 'lockQueues':
       case 'unlockQueues':
         return this.queueLocks.apply(command);
+      case 'raiseClusterVersion':
+        requireSupported(command.version, 'ENTRY_INVALID');
+        if (command.version <= this.#clusterVersion) return 'unchanged';
+        this.#clusterVersion = command.version;
+        this.#rowDirty = true;
+        return 'changed';
       case 'putSettings':
         return this.#putSettings(command.settings);
       case 'bootstrap': {
@@ -453,9 +467,14 @@ export class BrokerMachine {
     return queue;
   }
 
+  #rowVersion(): number {
+    if (this.#clusterVersion > ClusterVersion.LOWEST) return formatVersionOf(this.#clusterVersion);
+    return this.waiting.time.now > 0 ? TIMER_ROW_VERSION : MACHINE_VERSION;
+  }
+
   #encodeRow(): Uint8Array {
     return ledgermq.machine.MachineRow.encode({
-      version: this.waiting.time.now > 0 ? TIMER_ROW_VERSION : MACHINE_VERSION,
+      version: this.#rowVersion(),
       bootstrapped: this.#bootstrapped,
       settings: this.#settings,
       topics: this.topics.dataVersion,
@@ -472,12 +491,8 @@ export class BrokerMachine {
 
   #restoreRow(value: Buffer): void {
     const row = ledgermq.machine.MachineRow.decode(value);
-    if ((row.version ?? 0) > TIMER_ROW_VERSION) {
-      throw new BrokerError(
-        'STORE_FAILED',
-        `the state has version ${row.version ?? 0}, which this release does not support`,
-      );
-    }
+    this.#clusterVersion = clusterVersionOf(row.version ?? 0);
+    requireSupported(this.#clusterVersion, 'STORE_FAILED');
     this.#bootstrapped = row.bootstrapped ?? false;
     this.#settings = readSettings(row.settings);
     this.#nextQueueNumber = row.nextQueueNumber ?? 0;

@@ -145,6 +145,10 @@ export interface GroupPort {
   readonly leadership: LeadershipPort;
   readonly duties: DutiesPort;
   readonly replication: ReplicationPort;
+  /** The `ClusterVersion` in force at the applied log position. It never falls. */
+  readonly clusterVersion: number;
+  /** The members that are not known to support a cluster version. Only the master hears from all of them. */
+  nodesToUpgrade(version: number): readonly string[];
   /** Whether a client may still repeat a send that an earlier master did not answer. */
   earlierSendsOpen(): boolean;
   status(): RaftStatus;

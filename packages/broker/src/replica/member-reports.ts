@@ -1,14 +1,17 @@
 import type { Clock } from '@ledgermq/platform';
 import type { RaftDriver } from '@ledgermq/raft';
+import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { DeliveryClock } from './delivery-clock.ts';
 import type { MemberReport } from './peers/member-report.ts';
 import type { Reporting } from './peers/peer-link.ts';
 import type { LogRetention } from './storage/log-retention.ts';
+import type { VersionUpgrade } from './version-upgrade.ts';
 
 export interface MemberReportsPorts {
   readonly consensus: Pick<RaftDriver, 'role' | 'leader'>;
   readonly deliveryClock: Pick<DeliveryClock, 'known' | 'heard'>;
   readonly retention: Pick<LogRetention, 'heldUpTo' | 'neededFrom' | 'heard'>;
+  readonly upgrade: Pick<VersionUpgrade, 'heard'>;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -33,14 +36,16 @@ export class MemberReports implements Reporting {
       wallTime: clock.now(),
       logHeldTo: retention.heldUpTo,
       logNeededFrom: retention.neededFrom,
+      supportedVersion: ClusterVersion.CURRENT,
     };
   }
 
   heard(from: string, report: MemberReport): void {
-    const { consensus, deliveryClock, retention, clock } = this.#ports;
+    const { consensus, deliveryClock, retention, upgrade, clock } = this.#ports;
     const byMaster = consensus.role !== 'leader' && consensus.leader === from;
     if (byMaster) this.#masterHeardAt = clock.now();
     deliveryClock.heard(from, report, byMaster);
     retention.heard(from, report);
+    upgrade.heard(from, report.supportedVersion);
   }
 }

@@ -12,6 +12,7 @@ import type { MembershipPolicy } from './membership-policy.ts';
 import type { ProgressWatchConfig } from './progress-watch.ts';
 import type { ProposerConfig } from './propose/proposer.ts';
 import type { SnapshotScheduleConfig } from './apply/snapshot-schedule.ts';
+import type { VersionUpgradeConfig } from './version-upgrade.ts';
 
 /** The disk ratio is part of the retention settings. */
 export type DiskSpaceConfig = Omit<DiskGuardConfig, 'diskSpaceWarningLevelRatio'>;
@@ -27,6 +28,7 @@ export interface ReplicaConfig {
   readonly keyIndex?: KeyIndexerConfig;
   readonly progress?: ProgressWatchConfig;
   readonly diskSpace?: DiskSpaceConfig;
+  readonly upgrade?: VersionUpgradeConfig;
   readonly bootstrap: BootstrapOptions;
 }
 

@@ -37,6 +37,7 @@ import { logRetentionDefaults, type LogRetention } from './storage/log-retention
 import { replicaRetention } from './storage/replica-retention.ts';
 import type { ReplicaStore } from './storage/replica-store.ts';
 import { UsageWatch } from './storage/usage-watch.ts';
+import { VersionUpgrade, versionUpgradeDefaults } from './version-upgrade.ts';
 
 export type { ReplicaConfig, ReplicaOptions } from './replica-options.ts';
 
@@ -59,6 +60,7 @@ export class GroupReplica implements HostedReplica {
   readonly replication: GroupPort['replication'];
   readonly settings: GroupSettings;
   readonly administration: ReplicaAdministration;
+  readonly upgrade: VersionUpgrade;
   readonly monitor: ReplicaMonitor;
   readonly storeCounters: StoreCounters;
   readonly #options: ReplicaOptions;
@@ -138,7 +140,17 @@ export class GroupReplica implements HostedReplica {
     this.#keyIndexer = this.#reads.keyIndexer;
     this.#driver = this.#createDriver();
     this.#others = new OtherMembers({ memberId, consensus: this.#driver, log: store.log, isOpen });
+    this.upgrade = new VersionUpgrade(config.upgrade ?? versionUpgradeDefaults, {
+      machine,
+      proposer: this.#gatherer,
+      others: () => this.#others.ids,
+      isOpen,
+      leading: () => this.leadership.current().leading,
+      clock,
+      logger,
+    });
     this.#reports = new MemberReports({
+      upgrade: this.upgrade,
       consensus: this.#driver,
       deliveryClock: this.#deliveryClock,
       retention: this.#retention,
@@ -254,6 +266,14 @@ export class GroupReplica implements HostedReplica {
     return this.#driver.status();
   }
 
+  get clusterVersion(): number {
+    return this.#machine.clusterVersion;
+  }
+
+  nodesToUpgrade(version: number): readonly string[] {
+    return this.upgrade.nodesToUpgrade(version);
+  }
+
   earlierSendsOpen(): boolean {
     return this.#machine.earlierSendsOpen;
   }
@@ -362,6 +382,7 @@ export class GroupReplica implements HostedReplica {
       onTick: () => {
         this.#slaves.tick();
         this.#becomeMaster();
+        this.upgrade.look();
         this.duties.look();
       },
       onTransfer: () => this.#lastEntry.transferring(),
@@ -430,6 +451,7 @@ export class GroupReplica implements HostedReplica {
     this.#masterRole.open();
     this.#options.logger.info('became master', { term: this.#applier.appliedTerm });
     this.#onRole();
+    this.upgrade.look();
     this.#prepareState();
   }
 

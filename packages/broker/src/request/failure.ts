@@ -34,6 +34,7 @@ const CODES: Readonly<Record<RefusalReason, number>> = {
   'slaves-missing': ResponseCode.SYSTEM_ERROR,
   'master-missing': ResponseCode.SYSTEM_ERROR,
   'too-late': ResponseCode.ILLEGAL_OPERATION,
+  'needs-upgrade': ResponseCode.VERSION_NOT_SUPPORTED,
   invalid: ResponseCode.SYSTEM_ERROR,
   failed: ResponseCode.SYSTEM_ERROR,
 };

@@ -153,7 +153,7 @@ test('invalid bytes cause a typed error', (t) => {
 test('batches of an unknown version or with an unknown command are rejected', (t) => {
   const { CommandBatch } = ledgermq.machine;
   const batches = [
-    CommandBatch.encode({ version: 5, commands: [] }),
+    CommandBatch.encode({ version: 6, commands: [] }),
     CommandBatch.encode({ commands: [] }),
     CommandBatch.encode({ version: 1, commands: [{}] }),
   ];

@@ -82,6 +82,7 @@ export class ModelMachine {
       case 'expireSubscriptionGroups':
       case 'commitOffsets':
       case 'bootstrap':
+      case 'raiseClusterVersion':
       // Transactions and delayed messages have models of their own.
       case 'removeTimers':
       case 'endTransactions':

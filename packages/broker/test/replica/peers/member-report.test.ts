@@ -6,6 +6,7 @@ const report = {
   wallTime: 1_700_000_000_456,
   logHeldTo: 7,
   logNeededFrom: 2 ** 52,
+  supportedVersion: 3,
 };
 
 test('a report is read as it was written, with or without a time', (t) => {
@@ -13,10 +14,14 @@ test('a report is read as it was written, with or without a time', (t) => {
     t.deepEqual(decodeReport(encodeReport(one)), one);
 });
 
+test('a member that reports no version supports the lowest', (t) => {
+  t.deepEqual(decodeReport(encodeReport(report).subarray(0, 32)), { ...report, supportedVersion: 2 });
+});
+
 test('what a later release adds is ignored, and anything else is no report', (t) => {
   const bytes = encodeReport(report);
   t.deepEqual(decodeReport(Buffer.concat([bytes, Buffer.from('more')])), report);
-  t.is(decodeReport(bytes.subarray(1)), null);
+  t.is(decodeReport(bytes.subarray(0, 31)), null);
   t.is(decodeReport(new Uint8Array()), null);
   for (const wrong of [
     { logHeldTo: -1 },

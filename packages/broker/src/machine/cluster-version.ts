@@ -1,0 +1,42 @@
+import { BrokerError } from '../errors.ts';
+
+/**
+ * The rules by which a broker group applies and writes its log. The version in force is part of the replicated state, so
+ * all replicas change their rules at the same entry. See docs/decisions/0015-cluster-version.md.
+ */
+export const ClusterVersion = {
+  /** The version of a group that was never raised, and of a member that reports none. */
+  LOWEST: 2,
+  V3: 3,
+  /** The highest version that this release can apply. */
+  CURRENT: 3,
+} as const;
+
+/** Puts a later cluster version in force, from the next command on. A version is never lowered. */
+export interface RaiseClusterVersion {
+  readonly type: 'raiseClusterVersion';
+  readonly version: number;
+}
+
+/**
+ * Version of the entry that puts a cluster version in force, and of the machine's row from then on. Releases that know no
+ * cluster version accept entries and rows up to version 4, so they stop at this entry, and refuse every later state.
+ */
+export function formatVersionOf(clusterVersion: number): number {
+  return clusterVersion + 2;
+}
+
+/** The cluster version that an entry or a row of this version requires. */
+export function clusterVersionOf(formatVersion: number): number {
+  return Math.max(ClusterVersion.LOWEST, formatVersion - 2);
+}
+
+/** Throws a BrokerError with `code` if this release cannot apply the rules of a cluster version. */
+export function requireSupported(clusterVersion: number, code: 'ENTRY_INVALID' | 'STORE_FAILED'): void {
+  if (clusterVersion <= ClusterVersion.CURRENT) return;
+  throw new BrokerError(
+    code,
+    `the group has cluster version ${clusterVersion}, and this release supports versions up to ` +
+      `${ClusterVersion.CURRENT}; upgrade this node`,
+  );
+}

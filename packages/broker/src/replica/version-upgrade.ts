@@ -1,0 +1,106 @@
+import type { Clock, Logger } from '@ledgermq/platform';
+import { ClusterVersion } from '../machine/cluster-version.ts';
+import type { BrokerMachine } from '../machine/machine.ts';
+import type { Proposer } from './propose/proposer.ts';
+
+export interface VersionUpgradeConfig {
+  /** How long all members must have supported a later version before the master raises it, ms; null = never. */
+  readonly settleMs: number | null;
+  /** Whether a new group is raised without that wait. Tests turn it off to get a group of the lowest version. */
+  readonly raisesNewGroup: boolean;
+}
+
+export const versionUpgradeDefaults: VersionUpgradeConfig = Object.freeze({
+  settleMs: 600_000,
+  raisesNewGroup: true,
+});
+
+/** An older report does not count: the member may have been restarted with an earlier release since. */
+const REPORT_VALID_MS = 5_000;
+
+export interface VersionUpgradePorts {
+  readonly machine: Pick<BrokerMachine, 'clusterVersion' | 'bootstrapped'>;
+  readonly proposer: Pick<Proposer, 'appendCommand' | 'flush'>;
+  /** Ids of the other voters and learners. */
+  readonly others: () => readonly string[];
+  readonly isOpen: (id: string) => boolean;
+  readonly leading: () => boolean;
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly logger: Logger;
+}
+
+/** Knows which cluster version each member supports, and as master raises the version when all support a later one. */
+export class VersionUpgrade {
+  readonly #config: VersionUpgradeConfig;
+  readonly #ports: VersionUpgradePorts;
+  readonly #reports = new Map<string, { readonly version: number; readonly at: number }>();
+  /** Since when this master has seen all members support the current version; null if it does not see that. */
+  #agreedSince: number | null = null;
+  /** This replica founded the group, and no member has run an earlier release: there is none to go back to. */
+  #newGroup = false;
+  #proposing = false;
+
+  constructor(config: VersionUpgradeConfig, ports: VersionUpgradePorts) {
+    this.#config = config;
+    this.#ports = ports;
+  }
+
+  /** A member has reported the highest version that it supports. */
+  heard(from: string, version: number): void {
+    this.#reports.set(from, { version, at: this.#ports.clock.monotonic() });
+  }
+
+  /** The highest version that another member supports; null unless it is connected and has reported recently. */
+  supportedBy(id: string): number | null {
+    const report = this.#reports.get(id);
+    if (report === undefined || !this.#ports.isOpen(id)) return null;
+    return this.#ports.clock.monotonic() - report.at <= REPORT_VALID_MS ? report.version : null;
+  }
+
+  /** The members that are not known to support a version. Only the master hears from all members. */
+  nodesToUpgrade(version: number): string[] {
+    return this.#ports.others().filter((id) => (this.supportedBy(id) ?? ClusterVersion.LOWEST) < version);
+  }
+
+  /** Must be called when this replica becomes master, before it proposes anything else, and then on every tick. */
+  look(): void {
+    const { machine, leading, others, clock } = this.#ports;
+    if (machine.clusterVersion >= ClusterVersion.CURRENT || !leading()) {
+      this.#agreedSince = null;
+      return;
+    }
+    if (!machine.bootstrapped) this.#newGroup = this.#config.raisesNewGroup;
+    const behind = (id: string): boolean => (this.supportedBy(id) ?? Infinity) < ClusterVersion.CURRENT;
+    if (others().some(behind)) this.#newGroup = false;
+    if (this.nodesToUpgrade(ClusterVersion.CURRENT).length > 0) {
+      this.#agreedSince = null;
+      return;
+    }
+    const now = clock.monotonic();
+    this.#agreedSince ??= now;
+    if (this.#newGroup || now - this.#agreedSince >= (this.#config.settleMs ?? Infinity)) this.#raise();
+  }
+
+  /** Raises the version without waiting for the settling time. Returns why that is not possible, or null. */
+  finalize(): 'not-leader' | 'needs-upgrade' | null {
+    if (!this.#ports.leading()) return 'not-leader';
+    if (this.#ports.machine.clusterVersion >= ClusterVersion.CURRENT) return null;
+    if (this.nodesToUpgrade(ClusterVersion.CURRENT).length > 0) return 'needs-upgrade';
+    this.#raise();
+    return null;
+  }
+
+  #raise(): void {
+    if (this.#proposing) return;
+    this.#proposing = true;
+    const { proposer, logger } = this.#ports;
+    const version = ClusterVersion.CURRENT;
+    // An entry has the version of its last part, so this command gets an entry of its own.
+    proposer.flush();
+    proposer.appendCommand({ type: 'raiseClusterVersion', version }, ({ type }) => {
+      this.#proposing = false;
+      if (type === 'applied') logger.info('cluster version raised', { version });
+    });
+    proposer.flush();
+  }
+}
