@@ -76,6 +76,8 @@ export {
   VALUE_END,
   VALUE_END_BYTE,
 } from './message/message.ts';
+export { PropertyPairs } from './message/property-pairs.ts';
+export type { PropertyChanges } from './message/property-pairs.ts';
 export {
   findProperty,
   locateRecord,

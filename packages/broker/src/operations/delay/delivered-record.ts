@@ -1,6 +1,12 @@
 import { findProperty, MessageProperty, SystemTopic } from '@ledgermq/protocol';
-import type { HostAddress, MessageRecord, RecordSpec, TopicConfig } from '@ledgermq/protocol';
-import { delayedProperties, type AddedProperties } from '../properties/retry-properties.ts';
+import type {
+  HostAddress,
+  MessageRecord,
+  PropertyChanges,
+  RecordSpec,
+  TopicConfig,
+} from '@ledgermq/protocol';
+import { rewriteProperties } from '../properties/rewritten-properties.ts';
 
 const REAL_TOPIC: Buffer = Buffer.from(MessageProperty.REAL_TOPIC);
 const REAL_QUEUE_ID: Buffer = Buffer.from(MessageProperty.REAL_QUEUE_ID);
@@ -30,7 +36,7 @@ export function deliveredRecord(
   storeHost: HostAddress,
   now: number,
 ): RecordSpec {
-  const times: AddedProperties = [
+  const times: PropertyChanges = [
     [MessageProperty.TIMER_ENQUEUE_MS, String(waiting.storeTimestamp)],
     [MessageProperty.TIMER_DEQUEUE_MS, String(now)],
   ];
@@ -39,7 +45,7 @@ export function deliveredRecord(
     ...movedRecord(waiting, storeHost, now),
     ...place,
     preparedTransactionOffset: 0,
-    properties: timed ? delayedProperties(waiting.properties, times) : waiting.properties,
+    properties: timed ? rewriteProperties(waiting.properties, times) : waiting.properties,
   };
 }
 

@@ -1,4 +1,5 @@
 import { Buffer, isAscii } from 'node:buffer';
+import { NAME_END_BYTE, PropertyPairs, VALUE_END_BYTE } from '@ledgermq/protocol';
 
 /** Separators of encoded properties: name \u0001 value \u0002. */
 const VALUE_MARK = '\u0001';
@@ -25,6 +26,8 @@ export interface CompletedProperties<T extends string | Buffer> {
   readonly uniqKey: string;
   /** Whether the broker generated the id. Another attempt gets a different one. */
   readonly generated: boolean;
+  /** Whether a broker has stored these properties before: an application forwards a message that it received. */
+  readonly forwarded: boolean;
   /** The initials of the properties that the client sent; see `initialsOf`. */
   readonly initials: number;
 }
@@ -57,9 +60,10 @@ export class StoredProperties {
 
   completeText(properties: string): CompletedProperties<string> {
     const initials = initialsOf(properties);
-    const kept = (initials & RECEIPT_INITIAL) === 0 ? properties : withoutProperty(properties, RECEIPT);
-    const { suffix, uniqKey, generated } = this.#missingIn(kept, initials);
-    return { properties: suffix === '' ? kept : terminated(kept) + suffix, uniqKey, generated, initials };
+    const kept = hasReceipt(properties, initials) ? withoutReceipt(properties).toString() : properties;
+    const { suffix, uniqKey, generated, forwarded } = this.#missingIn(kept, initials);
+    const completed = suffix === '' ? kept : terminated(kept) + suffix;
+    return { properties: completed, uniqKey, generated, forwarded, initials };
   }
 
   /** Like `completeText`, for encoded properties such as those in a batch. */
@@ -67,14 +71,15 @@ export class StoredProperties {
     // In latin1 each byte is one character, so arbitrary bytes are preserved.
     const text = properties.toString('latin1');
     if (isAscii(properties)) return this.completeText(text);
-    const kept = withoutProperty(text, RECEIPT);
-    const initials = initialsOf(kept);
-    const { suffix, uniqKey, generated } = this.#missingIn(kept, initials);
+    const initials = initialsOf(text);
+    const kept = hasReceipt(text, initials) ? withoutReceipt(properties).toString('latin1') : text;
+    const { suffix, uniqKey, generated, forwarded } = this.#missingIn(kept, initials);
     const bytes = Buffer.from(suffix === '' ? kept : terminated(kept), 'latin1');
     return {
       properties: suffix === '' ? bytes : Buffer.concat([bytes, Buffer.from(suffix)]),
       uniqKey: Buffer.from(uniqKey, 'latin1').toString(),
       generated,
+      forwarded,
       initials,
     };
   }
@@ -82,7 +87,7 @@ export class StoredProperties {
   #missingIn(
     properties: string,
     initials: number,
-  ): { readonly suffix: string; readonly uniqKey: string; readonly generated: boolean } {
+  ): { readonly suffix: string } & Pick<CompletedProperties<string>, 'uniqKey' | 'generated' | 'forwarded'> {
     const noneFixed = (initials & this.#fixedInitials) === 0;
     let suffix = noneFixed ? this.#allFixed : '';
     for (const { name, text } of this.#fixed) {
@@ -90,11 +95,12 @@ export class StoredProperties {
         suffix += text;
       }
     }
+    const forwarded = !noneFixed && valueOf(properties, 'MSG_REGION') !== null;
     const given = valueOf(properties, 'UNIQ_KEY');
-    if (given !== null && given !== '') return { suffix, uniqKey: given, generated: false };
+    if (given !== null) return { suffix, uniqKey: given, generated: false, forwarded };
     const uniqKey = this.#options.nextUniqKey();
     suffix += `UNIQ_KEY${VALUE_MARK}${uniqKey}${END_MARK}`;
-    return { suffix, uniqKey, generated: true };
+    return { suffix, uniqKey, generated: true, forwarded };
   }
 }
 
@@ -120,38 +126,29 @@ export function initialOf(properties: string, at: number): number {
   return letter === UNDERSCORE ? UNDERSCORE_BIT : 0;
 }
 
-/** The value of a property; null if it is missing. */
+/**
+ * The value of a property; null if it is missing. Agrees with `decodeProperties`, and so with consumers and the state machine: an
+ * empty value is ignored, and of several the last one counts.
+ */
 export function valueOf(properties: string, name: string): string | null {
-  const at = startOf(properties, name);
-  if (at < 0) {
-    return null;
+  let value: string | null = null;
+  for (let at = properties.indexOf(name); at >= 0; at = properties.indexOf(name, at)) {
+    const starts = at === 0 || properties.charCodeAt(at - 1) === VALUE_END_BYTE;
+    const from = at + name.length + 1;
+    const end = properties.indexOf(END_MARK, at);
+    at = end < 0 ? properties.length : end;
+    if (starts && from < at && properties.charCodeAt(from - 1) === NAME_END_BYTE)
+      value = properties.slice(from, at);
   }
-  const from = at + name.length + 1;
-  const end = properties.indexOf(END_MARK, from);
-  return properties.slice(from, end < 0 ? properties.length : end);
+  return value;
 }
 
-/** Adds a property, replacing any property with the same name. */
-export function withProperty(properties: string, name: string, value: string): string {
-  return `${terminated(withoutProperty(properties, name))}${name}${VALUE_MARK}${value}${END_MARK}`;
+function hasReceipt(properties: string, initials: number): boolean {
+  return (initials & RECEIPT_INITIAL) !== 0 && valueOf(properties, RECEIPT) !== null;
 }
 
-function startOf(properties: string, name: string): number {
-  const label = name + VALUE_MARK;
-  if (properties.startsWith(label)) {
-    return 0;
-  }
-  const at = properties.indexOf(END_MARK + label);
-  return at < 0 ? -1 : at + 1;
-}
-
-function withoutProperty(properties: string, name: string): string {
-  const at = startOf(properties, name);
-  if (at < 0) {
-    return properties;
-  }
-  const end = properties.indexOf(END_MARK, at);
-  return properties.slice(0, at) + (end < 0 ? '' : properties.slice(end + 1));
+function withoutReceipt(properties: string | Buffer): Buffer {
+  return new PropertyPairs(properties).change([[RECEIPT, null]]).encode();
 }
 
 function terminated(properties: string): string {

@@ -5,6 +5,7 @@ import {
   recordSize,
   RETRY_TOPIC_PREFIX,
   retryDelayMs,
+  retryTopicOf,
   SysFlag,
   SystemTopic,
   writeRecord,
@@ -73,6 +74,8 @@ const UNDELIVERED_TOPICS: ReadonlySet<string> = new Set([
 
 /** Delay level of the first retry; each one after it has the next level. */
 const FIRST_RETRY_LEVEL = 3;
+/** The field is an int32. */
+const RECONSUME_TIMES_MAX = 0x7fffffff;
 /** Each attempt is a separate message, although all have the same UNIQ_KEY. */
 const REPEATED: RecordSender = Object.freeze({ producerGroup: 0, storedFrom: NEVER_STORED });
 
@@ -134,7 +137,9 @@ export class SendBackOperation {
       if (original === null || UNDELIVERED_TOPICS.has(original.topic)) {
         settle(refused('message-missing', `look message by offset failed, ${message.offset}`));
       } else {
-        this.#storeAgain(message, group, original, caller, settle);
+        // Its producer may have sent any count.
+        const reconsumeTimes = Math.max(0, original.reconsumeTimes);
+        this.#storeAgain(message, group, { ...original, reconsumeTimes }, caller, settle);
       }
     });
   }
@@ -157,7 +162,7 @@ export class SendBackOperation {
       return;
     }
     const { storeHost } = this.#options;
-    const spec = retryRecord(original, target, delay, storeHost, this.#ports.clock.now());
+    const spec = retryRecord(original, group.groupName, target, delay, storeHost, this.#ports.clock.now());
     const sender = delay === null ? REPEATED : { ...REPEATED, timer: delay.timer };
     target.messages.appendMessage(
       { size: recordSize(spec), sender, write: (buffer, at) => writeRecord(buffer, at, spec) },
@@ -198,7 +203,7 @@ export class SendBackOperation {
     const topic = `${RETRY_TOPIC_PREFIX}${group.groupName}`;
     const found = topics.ensure(topic, group.retryQueueNums, caller);
     if (found.type === 'refused') return found;
-    const queueId = random.nextInt(found.topic.writeQueueNums);
+    const queueId = random.nextInt(Math.max(1, found.topic.writeQueueNums));
     return { type: 'target', topic, queueId, messages: found.messages };
   }
 }
@@ -206,6 +211,7 @@ export class SendBackOperation {
 /** The record of the retry, with the content and origin of the original message. A delayed one is stored in another topic first. */
 function retryRecord(
   original: MessageRecord,
+  group: string,
   target: SendTarget,
   delay: Delay | null,
   storeHost: HostAddress,
@@ -221,13 +227,14 @@ function retryRecord(
     bornHost: original.bornHost,
     storeTimestamp,
     storeHost,
-    reconsumeTimes: original.reconsumeTimes + 1,
+    reconsumeTimes: Math.min(original.reconsumeTimes + 1, RECONSUME_TIMES_MAX),
     preparedTransactionOffset: 0,
     queueOffset: 0,
     physicalOffset: 0,
     body: original.body,
     properties: retryProperties(
       original,
+      retryTopicOf(group),
       delay === null ? null : delayProperties(delay, target.topic, target.queueId),
     ),
   };

@@ -1,6 +1,6 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import type { Clock } from '@ledgermq/platform';
-import { isRetryTopic, PROPERTIES_BYTES_MAX, RETRY_TOPIC_PREFIX, SysFlag } from '@ledgermq/protocol';
+import { isRetryTopic, RETRY_TOPIC_PREFIX, SysFlag } from '@ledgermq/protocol';
 import type { HostAddress, RecordSpec } from '@ledgermq/protocol';
 import type { Caller } from '../../clients/caller.ts';
 import type { ClientOrigin, ClientOrigins } from '../../clients/client-origins.ts';
@@ -12,12 +12,10 @@ import type { ReplicationPort, ReplicationStatus } from '../../replica/group-por
 import type { OutcomeUnknown, Refused, SendOutcome } from '../../replica/outcome.ts';
 import { delayProperties, type Delay, type MessageDelays } from '../delay/message-delays.ts';
 import type { RetriedSends, TrackedSend } from './retried-sends.ts';
-import { HALF_PLACE, halfMessage, type MessagePlace } from './half-message.ts';
-import {
-  deadLetterProperties,
-  delayedProperties,
-  SENT_PROPERTIES_BYTES_MAX,
-} from '../properties/retry-properties.ts';
+import { HALF_PLACE, halfMessage, withoutTransaction, type MessagePlace } from './half-message.ts';
+import { deadLetterRefusal, propertiesRefusal } from './message-limits.ts';
+import { deadLetterProperties } from '../properties/retry-properties.ts';
+import { rewriteProperties } from '../properties/rewritten-properties.ts';
 import { findSendTarget } from './send-target.ts';
 import type { SendTarget, SendTargetPorts } from './send-target.ts';
 import { OVERTAKEN, StoredMessage } from './sent-message.ts';
@@ -72,6 +70,7 @@ const BATCH_MESSAGES_AT_ONCE = 256;
 
 /** A message of a batch that is being sent. */
 interface BatchMessage {
+  readonly sent: SentMessage;
   readonly spec: RecordSpec;
   readonly completed: CompletedProperties<string | Buffer>;
 }
@@ -81,9 +80,6 @@ const WAIT_STORE_MSG_OK = 'WAIT';
 
 /** RocketMQ's IN_SYNC_REPLICAS_NOT_ENOUGH. */
 const SLAVES_MISSING = refused('slaves-missing', 'in-sync replicas not enough');
-
-/** Maximum size of a UTF-16 code unit in UTF-8. */
-const UTF8_BYTES_MAX = 3;
 
 /** Stores the messages that clients send. */
 export class SendOperation {
@@ -165,10 +161,12 @@ export class SendOperation {
     held: Held | null,
   ): void {
     const half = target.half === true;
-    const stored = half ? halfMessage(message, target) : message;
+    const stored = half ? halfMessage(message, target) : withoutTransaction(message);
     const completed = this.#ports.properties.completeText(stored.properties);
     const { properties, uniqKey } = completed;
-    const refusal = this.#tooLarge(body.length, properties, message.topic);
+    const refusal =
+      this.#tooLarge(body.length) ??
+      (target.topic === message.topic ? propertiesRefusal(properties) : deadLetterRefusal(properties));
     if (refusal !== null) {
       settle(refusal);
       return;
@@ -182,11 +180,11 @@ export class SendOperation {
     const origin = held === null ? origins.of(caller) : held.origin;
     const heldMs = this.#heldMs(held);
     const ordinary = delay === null && target.topic === message.topic;
-    const sent = ordinary ? stored : redirected(stored);
+    const sent = completed.forwarded || isRetryTopic(message.topic) ? withUsedKey(stored) : stored;
     const spec = ordinary
       ? this.#specOf(sent, half ? HALF_PLACE : target, body, properties, origin)
       : this.#specOf(sent, delay ?? target, body, redirectedProperties(properties, target, delay), origin);
-    const begun = retried.begin(ordinary ? message : sent, spec, completed, origin, caller, heldMs);
+    const begun = retried.begin(sent, spec, completed, origin, caller, heldMs);
     if (typeof begun === 'string') {
       this.#defer(begun, body.length, { origin, ms: heldMs }, caller, settle, (longer) => {
         this.#send(message, body, caller, settle, longer);
@@ -202,7 +200,7 @@ export class SendOperation {
   /** Null for a message that is delivered at once, as dead letters and half messages are. */
   #delayOf(message: SentMessage, target: SendTarget, initials: number): Delay | Refusal | null {
     if (target.half === true || target.topic !== message.topic) return null;
-    return this.#ports.delays.of(message.properties, initials);
+    return this.#ports.delays.of(message, initials);
   }
 
   #settleOne(
@@ -286,7 +284,7 @@ export class SendOperation {
       settle(refused('message-illegal', 'a batch cannot be part of a transaction'));
       return;
     }
-    const tooLarge = this.#tooLarge(batch.bytes, '');
+    const tooLarge = this.#tooLarge(batch.bytes);
     if (tooLarge !== null) {
       settle(tooLarge);
       return;
@@ -307,15 +305,16 @@ export class SendOperation {
         for (const item of items.slice(messages.length, end)) {
           const completed = this.#ports.properties.completeBytes(item.properties);
           const { properties } = completed;
-          const refusal = this.#ports.delays.askedIn(item.properties, completed.initials)
+          const refusal = this.#ports.delays.askedIn(message.topic, item.properties, completed.initials)
             ? DELAYED_IN_BATCH
-            : this.#tooLarge(item.body.length, properties);
+            : propertiesRefusal(properties);
           if (refusal !== null) {
             settle(refusal);
             return;
           }
-          const spec = this.#specOf(message, target, item.body, properties, origin, item.flag);
-          messages.push({ spec, completed });
+          const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
+          const spec = this.#specOf(sent, target, item.body, properties, origin, item.flag);
+          messages.push({ sent, spec, completed });
         }
         if (caller.connection.mustWait) {
           caller.connection.later(() => {
@@ -340,8 +339,8 @@ export class SendOperation {
   ): void {
     const { retried } = this.#ports;
     const sends: TrackedSend[] = [];
-    for (const { spec, completed } of messages) {
-      const send = retried.begin(message, spec, completed, held.origin, caller, held.ms);
+    for (const { sent, spec, completed } of messages) {
+      const send = retried.begin(sent, spec, completed, held.origin, caller, held.ms);
       if (typeof send === 'string') {
         for (const begun of sends) retried.end(begun, 'refused');
         this.#defer(send, batch.bytes, held, caller, settle, (longer) => {
@@ -412,22 +411,12 @@ export class SendOperation {
     });
   }
 
-  /** Returns null if the sizes are within the limits. */
-  #tooLarge(bodyBytes: number, properties: string | Buffer, topic = ''): Refusal | null {
+  /** Returns null if the size is within the limit. */
+  #tooLarge(bodyBytes: number): Refusal | null {
     const { maxMessageSize } = this.#options;
-    if (bodyBytes > maxMessageSize) {
-      const remark = `the message body size ${bodyBytes} is over the maximum of ${maxMessageSize}`;
-      return refused('body-too-large', remark);
-    }
-    // The exact size matters only for long properties.
-    if (properties.length * UTF8_BYTES_MAX <= SENT_PROPERTIES_BYTES_MAX) return null;
-    const propertiesBytes = Buffer.byteLength(properties);
-    // A message that a consumer sends back already has the properties for which other messages must leave room.
-    const retried = topic.startsWith(RETRY_TOPIC_PREFIX);
-    const propertiesBytesMax = retried ? PROPERTIES_BYTES_MAX : SENT_PROPERTIES_BYTES_MAX;
-    if (propertiesBytes <= propertiesBytesMax) return null;
-    const remark = `the message properties size ${propertiesBytes} is over the maximum of ${propertiesBytesMax}`;
-    return refused('properties-too-large', remark);
+    if (bodyBytes <= maxMessageSize) return null;
+    const remark = `the message body size ${bodyBytes} is over the maximum of ${maxMessageSize}`;
+    return refused('body-too-large', remark);
   }
 
   #specOf(
@@ -457,18 +446,14 @@ export class SendOperation {
   }
 }
 
-/**
- * A message that is not stored in its own topic. In a retry topic it has the UNIQ_KEY of the original message, so the key does
- * not identify the send.
- */
-function redirected(message: SentMessage): SentMessage {
-  if (!isRetryTopic(message.topic)) return message;
+/** A retry or a forwarded message has the UNIQ_KEY of the original message, so the key does not identify the send. */
+function withUsedKey(message: SentMessage): SentMessage {
   return { ...message, sysFlag: message.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND };
 }
 
-function redirectedProperties(properties: string, target: SendTarget, delay: Delay | null): string | Buffer {
+function redirectedProperties(properties: string, target: SendTarget, delay: Delay | null): Buffer {
   if (delay === null) return deadLetterProperties(properties);
-  return delayedProperties(Buffer.from(properties), delayProperties(delay, target.topic, target.queueId));
+  return rewriteProperties(properties, delayProperties(delay, target.topic, target.queueId));
 }
 
 /**

@@ -13,6 +13,7 @@ import { refused, type Refusal } from '../../clients/refusal.ts';
 import type { MessageProposer, SubscriptionGroupsPort } from '../../replica/group-port.ts';
 import type { TopicAutoCreation } from '../../metadata/topic-auto-creation.ts';
 import { isHalfMessage } from './half-message.ts';
+import { headerRefusal } from './message-limits.ts';
 import type { SentMessage } from './sent-message.ts';
 
 export interface SendTargetPorts {
@@ -66,6 +67,8 @@ export function findSendTarget(
     const remark = error instanceof Error ? error.message : String(error);
     return refused('parameter-illegal', remark);
   }
+  const refusal = headerRefusal(message);
+  if (refusal !== null) return refusal;
   if (FORBIDDEN_TOPICS.has(topic)) {
     return refused('forbidden', `Sending message to topic[${topic}] is forbidden.`);
   }

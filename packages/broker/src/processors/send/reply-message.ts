@@ -6,15 +6,17 @@ import {
   RequestCode,
   ResponseCode,
   createRequest,
-  decodeProperties,
   decodeSendHeader,
-  encodeProperties,
   encodePushReplyHeader,
   encodeSendResponseHeader,
 } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
 import type { OtherReplicas } from '../../clients/other-replicas.ts';
 import type { Requesters } from '../../clients/requesters.ts';
+import { rewriteProperties } from '../../operations/properties/rewritten-properties.ts';
+import { valueOf } from '../../operations/properties/stored-properties.ts';
+import { headerRefusal, propertiesRefusal } from '../../operations/send/message-limits.ts';
+import { answerRefused } from '../../request/failure.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import type { Route } from '../../request/route.ts';
 
@@ -50,12 +52,18 @@ export function replyRoutes(ports: ReplyPorts): [number, Route][] {
 
 function passOn(ports: ReplyPorts, command: RemotingCommand, context: RequestContext): void {
   const header = decodeSendHeader(command.code, command.extFields);
-  const properties = decodeProperties(header.properties);
-  const clientId = properties.get(MessageProperty.MESSAGE_REPLY_TO_CLIENT) ?? '';
+  const refusal = headerRefusal(header) ?? propertiesRefusal(header.properties);
+  if (refusal !== null) {
+    answerRefused(context, refusal);
+    return;
+  }
+  const clientId = valueOf(header.properties, MessageProperty.MESSAGE_REPLY_TO_CLIENT) ?? '';
   const storeTimestamp = ports.clock.now();
-  properties.set(MessageProperty.PUSH_REPLY_TIME, String(storeTimestamp));
+  const properties = rewriteProperties(header.properties, [
+    [MessageProperty.PUSH_REPLY_TIME, String(storeTimestamp)],
+  ]);
   const fields = encodePushReplyHeader({
-    reply: { ...header, properties: encodeProperties(properties) },
+    reply: { ...header, properties: properties.toString() },
     bornHost: context.forwardedFor ?? context.connection.remoteAddress,
     storeHost: ports.brokerAddr,
     storeTimestamp,

@@ -10,7 +10,7 @@ import {
   writeRecord,
 } from '@ledgermq/protocol';
 import type { MessageRecord, RemotingCommand } from '@ledgermq/protocol';
-import { SENT_PROPERTIES_BYTES_MAX } from '../../../src/operations/properties/retry-properties.ts';
+import { SENT_PROPERTIES_BYTES_MAX } from '../../../src/operations/properties/rewritten-properties.ts';
 import { ServerFixture, sendHeader } from '../../server-fixture.ts';
 
 /** Long enough for the additional properties of a retry to reach their maximum size. */
@@ -56,7 +56,7 @@ test('every message that can be sent can be sent back with all its properties', 
   }
 });
 
-test('properties that leave no room for a retry are rejected, also in a batch, but not in a retry', (t) => {
+test('properties that leave no room for a retry are rejected, also in a batch and in a retry topic', (t) => {
   const fixture = withGroup();
   const properties = propertiesOf(SENT_PROPERTIES_BYTES_MAX + 1);
   const refused = fixture.send({ topic: TOPIC, properties });
@@ -68,7 +68,13 @@ test('properties that leave no room for a retry are rejected, also in a batch, b
   item.write(properties, 22);
   const batch = fixture.ask(320, encodeSendHeaderV2(sendHeader({ topic: TOPIC, batch: true })), item);
   t.is(batch.code, 13);
-  t.is(fixture.send({ topic: '%RETRY%g', properties: propertiesOf(PROPERTIES_BYTES_MAX) }).code, 0);
+  t.is(fixture.send({ topic: '%RETRY%g', properties }).code, 13);
+  const added = `RETRY_TOPIC\u0001${TOPIC}\u0002ORIGIN_MESSAGE_ID\u0001${'0'.repeat(56)}\u0002DELAY\u00013\u0002`;
+  const retry = { topic: '%RETRY%g', properties: propertiesOf(SENT_PROPERTIES_BYTES_MAX) + added };
+  t.is(fixture.send(retry).code, 0);
+  const full = propertiesOf(PROPERTIES_BYTES_MAX - added.length) + added;
+  t.is(fixture.send({ topic: '%RETRY%g', properties: full, reconsumeTimes: 17 }).code, 0);
+  t.is(decodeProperties(first(fixture, '%DLQ%g').properties).get('RETRY_TOPIC'), TOPIC);
 });
 
 test("a retry of an earlier version's message with full properties drops some and states their number", (t) => {

@@ -48,7 +48,19 @@ test('a pop receipt is removed, wherever it is', (t) => {
 test('property names are not found inside of values', (t) => {
   t.is(valueOf('XTAGS\u0001no\u0002TAGS\u0001yes\u0002', 'TAGS'), 'yes');
   t.is(valueOf('A\u0001TAGS\u0002', 'TAGS'), null);
-  t.is(valueOf('TAGS\u0001', 'TAGS'), '');
+  t.is(valueOf('TAGS\u0001', 'TAGS'), null);
+});
+
+test('a property has the value that consumers read', (t) => {
+  const parts = fc.constantFrom('TAGS', 'TAGS\u0001', 'x', 'y', '\u0001', '\u0002');
+  fc.assert(
+    fc.property(fc.array(parts, { maxLength: 16, size: 'max' }), (chosen) => {
+      const text = chosen.join('');
+      return valueOf(text, 'TAGS') === (decodeProperties(text).get('TAGS') ?? null);
+    }),
+    { seed: 20_261_226, numRuns: 3_000 },
+  );
+  t.is(valueOf('TAGS\u0001a\u0002TAGS\u0001b\u0002TAGS\u0001', 'TAGS'), 'b');
 });
 
 test('text and bytes are completed alike, and arbitrary bytes are preserved', (t) => {
