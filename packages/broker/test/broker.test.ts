@@ -28,7 +28,6 @@ import type {
 } from '../src/replica/hosted-replica.ts';
 import type { ReplicaHost } from '../src/node/replica-host.ts';
 import type { StoreFigures } from '../src/metrics/store-figures.ts';
-import { StoreCounters } from '../src/metrics/store-counters.ts';
 import { noFigures } from './metrics/no-figures.ts';
 import type { ServerLimits } from '../src/server/server-limits.ts';
 import { brokerConfig } from './broker-config.ts';
@@ -38,7 +37,6 @@ import { MemoryGroup } from './memory-group.ts';
 /** An in-memory replica that records when it is started and stopped. */
 class MemoryReplica extends MemoryGroup implements HostedReplica {
   readonly life: string[] = [];
-  readonly storeCounters = new StoreCounters({ monotonic: () => 0 });
 
   start(): void {
     this.life.push('start');
@@ -235,7 +233,7 @@ test('pulls of old messages are throttled by the sends of the whole node', async
   const limits = { coldReadBytesPerSecond: 1, coldReadYieldsAt: 1 };
   const { broker, host, connect: open } = await startNode(t, {}, limits);
   host.replica.addTopic('T');
-  host.replica.tailFrom = Number.MAX_SAFE_INTEGER;
+  host.replica.tailFrom = Infinity;
   const connection = await open();
   const fields = pullFields({ sysFlag: '4', subscription: '*' });
   const waits = (): boolean => broker.status().pullsGivingWay > 0;

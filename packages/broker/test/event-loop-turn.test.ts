@@ -22,6 +22,7 @@ import { ClusterMembership } from '../src/server/cluster-membership.ts';
 import { ColdReadThrottle } from '../src/operations/pull/cold-read-throttle.ts';
 import { GroupServer } from '../src/server/group-server.ts';
 import { serverLimits } from '../src/server/server-limits.ts';
+import { machineLimits } from '../src/machine/machine-limits.ts';
 import { brokerConfig } from './broker-config.ts';
 import { pullFields, sendHeader } from './server-fixture.ts';
 import { MemoryGroup } from './memory-group.ts';
@@ -80,7 +81,11 @@ class Served {
     });
     server = served.server;
     server.onLeadership();
+    // As in a real group, an entry is applied in a later iteration than the one that proposed it.
+    served.group.holdProposals = true;
+    const commits = setInterval(() => served.group.held.splice(0).forEach((apply) => apply()), 1);
     t.teardown(async () => {
+      clearInterval(commits);
       server?.stop();
       await listener.stop();
     });
@@ -107,6 +112,7 @@ interface Case {
 }
 
 const MIB = 1024 * 1024;
+const WIDE_TOPICS = Array.from({ length: 16 }, (_, i) => `wide${i}`);
 
 function filled(start: string, unit: (i: number) => string, end: string, bytesMax: number): Buffer {
   const units: string[] = [];
@@ -121,7 +127,8 @@ function filled(start: string, unit: (i: number) => string, end: string, bytesMa
 }
 
 function manyTopics(group: MemoryGroup): void {
-  for (let i = 0; i < 50_000; i += 1) group.addTopic(`topic-of-some-length-${i}`, 8);
+  for (let i = 0; group.topics.size < machineLimits.topicsMax; i += 1)
+    group.addTopic(`topic-of-some-length-${i}`, 8);
 }
 
 function beatOf(groups: readonly string[]): HeartbeatData {
@@ -182,18 +189,20 @@ const cases: readonly Case[] = [
   { code: 41, what: 'locks of 15 MiB', body: () => filled(lockStart, queue, ']}', 15 * MIB) },
   { code: 41, what: 'the most locks', body: () => filled(lockStart, queue, ']}', 340_000) },
   { code: 42, what: 'the most unlocks', body: () => filled(lockStart, queue, ']}', 340_000) },
-  { code: 21, what: '50,000 topics', prepare: manyTopics },
+  { code: 21, what: 'the most topics', prepare: manyTopics },
   {
     code: 202,
-    what: '65,535 queues',
+    what: 'the most queues of a topic',
     fields: { topic: 'wide' },
-    prepare: (group) => group.addTopic('wide', 65_535),
+    prepare: (group) => group.addTopic('wide', machineLimits.topicQueuesMax),
   },
   {
     code: 208,
-    what: '65,535 queues',
-    fields: { consumerGroup: 'g', topic: 'wide' },
-    prepare: (group) => group.addTopic('wide', 65_535),
+    what: '65,536 queues',
+    fields: { consumerGroup: 'g', topicList: WIDE_TOPICS.join(';') },
+    prepare: (group) => {
+      for (const topic of WIDE_TOPICS) group.addTopic(topic, machineLimits.topicQueuesMax);
+    },
   },
   {
     code: 34,

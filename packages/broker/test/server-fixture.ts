@@ -87,6 +87,7 @@ export class ServerFixture {
     this.group.addTopic('SCHEDULE_TOPIC_XXXX', 18);
     this.group.addTopic('rmq_sys_wheel_timer', 1);
     this.group.deliveryTime = () => this.clock.monotonic();
+    this.group.wallTime = () => this.clock.now();
     this.server = new GroupServer(parsed, groupConfig, 10_911, {
       group: this.group,
       masterClient: this.master,
@@ -145,6 +146,11 @@ export class ServerFixture {
 
   send(change: Partial<SendHeader> = {}, body = 'hello'): RemotingCommand {
     return this.ask(310, encodeSendHeaderV2(sendHeader(change)), Buffer.from(body));
+  }
+
+  /** The `offset` field with which a request names the first message in queue 0 of a topic. */
+  firstMessage(topic = 'T'): string {
+    return String(this.group.addressOf(topic, 0, 0));
   }
 
   /** Makes another replica the master, or none. */

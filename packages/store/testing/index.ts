@@ -6,5 +6,6 @@ export type { FaultyNodeDiskOptions } from './faulty-node-disk.ts';
 export { FaultyNodeDisk } from './faulty-node-disk.ts';
 export { MemoryDisk } from './memory-disk.ts';
 export { MemoryLevel } from './memory-level.ts';
+export { memoryParts, type MemoryParts } from './memory-parts.ts';
 export { casesOfDay, testDay } from './cases-of-day.ts';
 export { scratchFolder } from './scratch-folder.ts';

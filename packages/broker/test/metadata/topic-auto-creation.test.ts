@@ -103,7 +103,9 @@ test('a topic is proposed once, with its first message', (t) => {
   t.deepEqual(group.proposals, [], 'without a message there is no topic');
   send(wish('T'));
   send(wish('T'));
-  if (early.type === 'known') early.messages.appendMessages([], () => undefined);
+  const record = recordOf({ topic: 'T' });
+  const writer = { size: record.length, write: (target: Buffer, at: number) => record.copy(target, at) };
+  if (early.type === 'known') early.messages.appendMessages([writer, writer], () => undefined);
   t.deepEqual(group.proposals, ['putTopic T with 1', 'message', 'messages']);
 });
 

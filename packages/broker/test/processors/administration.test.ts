@@ -154,7 +154,7 @@ test('runtime information tells how many delayed messages wait, how late they ar
 });
 
 function sendBack(fixture: ServerFixture, fields: Readonly<Record<string, string>> = {}): number {
-  return fixture.ask(36, { offset: '0', group: 'g', delayLevel: '0', ...fields }).code;
+  return fixture.ask(36, { offset: fixture.firstMessage(), group: 'g', delayLevel: '0', ...fields }).code;
 }
 
 test('a message that is sent back is delivered in the retry topic with one more attempt', (t) => {
@@ -186,7 +186,9 @@ test('the response tells whether a message became a dead letter', (t) => {
   fixture.group.addTopic('T');
   fixture.send();
   const ask = (fields: Readonly<Record<string, string>>): string | undefined =>
-    fixture.ask(36, { offset: '0', group: 'g', delayLevel: '0', ...fields }).extFields['deadLetter'];
+    fixture.ask(36, { offset: fixture.firstMessage(), group: 'g', delayLevel: '0', ...fields }).extFields[
+      'deadLetter'
+    ];
   t.is(ask({}), undefined);
   t.is(ask({ maxReconsumeTimes: '0' }), 'true');
   t.is(ask({ delayLevel: '-1' }), 'true');

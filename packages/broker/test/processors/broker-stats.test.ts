@@ -35,7 +35,10 @@ test('messages that a group could not process are counted by their topic', (t) =
   fixture.group.addTopic('T', 1);
   fixture.group.addGroup('g');
   fixture.send({ properties: '' });
-  t.is(fixture.ask(36, { offset: '0', group: 'g', delayLevel: '0', originTopic: 'T' }).code, 0);
+  t.is(
+    fixture.ask(36, { offset: fixture.firstMessage(), group: 'g', delayLevel: '0', originTopic: 'T' }).code,
+    0,
+  );
   t.is(minuteOf(fixture, 'SNDBCK_PUT_NUMS', 'T@g').sum, 1);
   t.is(minuteOf(fixture, 'SNDBCK_PUT_NUMS', 'T@h').sum, 0);
 });

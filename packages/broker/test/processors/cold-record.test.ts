@@ -14,14 +14,14 @@ function withCold(): ServerFixture {
 }
 
 const requests: readonly (readonly [string, number, Readonly<Record<string, string>>])[] = [
-  ['viewed', 33, { offset: '0' }],
-  ['sent back', 36, { offset: '0', group: 'g', delayLevel: '0' }],
+  ['viewed', 33, {}],
+  ['sent back', 36, { group: 'g', delayLevel: '0' }],
 ];
 
 for (const [how, code, fields] of requests) {
   test(`an old message is ${how} after it has been fetched, without blocking`, (t) => {
     const fixture = withCold();
-    const opaque = fixture.request(code, fields);
+    const opaque = fixture.request(code, { offset: fixture.firstMessage(), ...fields });
     fixture.clock.endTurn();
     t.is(fixture.connection.answer(opaque), undefined);
     t.is(fixture.server.status().coldPulls, 1);
@@ -35,7 +35,7 @@ for (const [how, code, fields] of requests) {
 
   test(`if an old message cannot be read it is not ${how}, and the client gets an error`, (t) => {
     const fixture = withCold();
-    const opaque = fixture.request(code, fields);
+    const opaque = fixture.request(code, { offset: fixture.firstMessage(), ...fields });
     fixture.clock.endTurn();
     fixture.group.fetches[0]?.done(new Error('unreadable'));
     t.is(fixture.connection.answer(opaque)?.code, 1);
@@ -45,7 +45,7 @@ for (const [how, code, fields] of requests) {
 
 test('a message that never gets into memory is treated as missing', (t) => {
   const fixture = withCold();
-  const opaque = fixture.request(33, { offset: '0' });
+  const opaque = fixture.request(33, { offset: fixture.firstMessage() });
   fixture.clock.endTurn();
   for (let i = 0; i < fixture.group.fetches.length; i += 1) fixture.group.fetches[i]?.done(null);
   t.is(fixture.connection.answer(opaque)?.code, 1);
@@ -55,6 +55,8 @@ test('a message that never gets into memory is treated as missing', (t) => {
 test('a viewed message is returned completely', (t) => {
   const fixture = withCold();
   fixture.group.warmFrom = 0;
-  const [record] = readRecords(fixture.ask(33, { offset: '0' }).body, { verifyBody: true });
+  const [record] = readRecords(fixture.ask(33, { offset: fixture.firstMessage() }).body, {
+    verifyBody: true,
+  });
   t.deepEqual(record?.body, Buffer.from('old'));
 });

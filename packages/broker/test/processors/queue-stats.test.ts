@@ -121,10 +121,11 @@ test('an active group gets the topics of its subscriptions, an unknown group get
 test('many queues are processed over several iterations, too many are rejected', (t) => {
   const fixture = new ServerFixture();
   fixture.group.addTopic('wide', 1_000);
-  fixture.group.addTopic('wider', 65_535);
+  const wider = Array.from({ length: 16 }, (_, i) => `wider${i}`);
+  for (const topic of wider) fixture.group.addTopic(topic, 4_096);
   const opaque = fixture.request(202, { topic: 'wide' });
   t.is(fixture.connection.answer(opaque), undefined);
   fixture.clock.endTurn();
   t.is(decodeTopicStats(fixture.connection.answer(opaque)?.body ?? Buffer.alloc(0)).queues.length, 1_000);
-  t.is(fixture.ask(208, { consumerGroup: 'g', topicList: 'wide;wider' }).code, 1);
+  t.is(fixture.ask(208, { consumerGroup: 'g', topicList: ['wide', ...wider].join(';') }).code, 1);
 });

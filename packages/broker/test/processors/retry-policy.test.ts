@@ -19,7 +19,7 @@ function delays(policy: object, fields: Readonly<Record<string, string>>, count:
   const retries = (): readonly Buffer[] => fixture.group.queueTable.get('%RETRY%g|0')?.records ?? [];
   return Array.from({ length: count }, (_, earlier) => {
     const last = retries().at(-1);
-    const offset = String(last === undefined ? 0 : readRecord(last, 0).physicalOffset);
+    const offset = last === undefined ? fixture.firstMessage() : String(readRecord(last, 0).physicalOffset);
     fixture.ask(36, { offset, group: 'g', delayLevel: '0', ...fields });
     let ms = 0;
     for (; retries().length === earlier && ms < 60_000; ms += 250) fixture.clock.advance(250);

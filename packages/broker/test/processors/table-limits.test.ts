@@ -207,7 +207,7 @@ test('a retry topic is served from the creation of its group, and stored with th
   const held = fixture.request(11, pullFields({ topic, sysFlag: '2' }));
   t.is(fixture.connection.answer(held), undefined, 'the pull waits');
   t.deepEqual(fixture.group.proposals, ['message', 'putSubscriptionGroup g']);
-  t.is(fixture.ask(36, { offset: '0', group: 'g', delayLevel: '0' }).code, 0);
+  t.is(fixture.ask(36, { offset: fixture.firstMessage(), group: 'g', delayLevel: '0' }).code, 0);
   t.true(fixture.group.topicTable.has(topic));
   fixture.clock.advance(10_100);
   t.is(fixture.connection.answer(held)?.code, 0, 'and gets the first retry');

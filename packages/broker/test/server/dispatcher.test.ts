@@ -53,13 +53,9 @@ test('an error in a processor becomes the response to that request', (t) => {
 
 test('an error in the callback of a proposal becomes the response, too', (t) => {
   const fixture = withTopic();
-  fixture.group.store = () => ({
-    type: 'stored',
-    queueId: 0,
-    queueOffset: 0,
-    physicalOffset: -1,
-    duplicate: false,
-  });
+  fixture.group.proposer.appendMessage = (_, settle) => {
+    settle({ type: 'stored', queueId: 0, queueOffset: 0, physicalOffset: -1, duplicate: false });
+  };
   const answer = fixture.send();
   t.is(answer.code, 1);
   t.regex(answer.remark ?? '', /MESSAGE_ID_INVALID/);

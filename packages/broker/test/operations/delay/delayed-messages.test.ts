@@ -253,9 +253,9 @@ test('a message that was rewritten while it waits can be recalled, and no other 
     return answer.extFields['recallHandle'] ?? '';
   });
   for (let times = 0; times < 2; times += 1) {
-    group.timers.heldLogTo = group.logRange().end;
+    group.heldLogTo = group.logRange().end;
     clock.advance(1_000);
-    group.timers.heldLogTo = 0;
+    group.heldLogTo = 0;
     clock.advance(1_000);
   }
   t.is(group.timerIndex.size, 3);
@@ -332,12 +332,12 @@ test('messages that hold up the deletion of old log are rewritten and keep their
     t.is(fixture.send({ properties: properties('TIMER_DELAY_SEC\u0001100\u0002') }, `m${i}`).code, 0);
   const { group, clock } = fixture;
   const before = group.timerIndex.lowestAddress();
-  group.timers.heldLogTo = before + 1;
+  group.heldLogTo = before + 1;
   clock.advance(3_000);
   t.is(group.timerIndex.size, 5);
   t.true(group.timerIndex.lowestAddress() > before);
   t.is(stored(fixture, TIMER).length, 6);
-  group.timers.heldLogTo = 0;
+  group.heldLogTo = 0;
   clock.advance(96_990);
   t.is(stored(fixture, 'T').length, 0);
   clock.advance(20);
@@ -389,7 +389,7 @@ for (const [attempts, delayLevel, max, after] of retries) {
     const fixture = withTopic();
     t.is(fixture.send({ reconsumeTimes: attempts, properties: properties('A\u0001b\u0002') }).code, 0);
     const answer = fixture.ask(36, {
-      offset: '0',
+      offset: fixture.firstMessage(),
       group: 'g',
       delayLevel: String(delayLevel),
       ...(max === null ? {} : { maxReconsumeTimes: String(max) }),

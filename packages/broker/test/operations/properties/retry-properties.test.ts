@@ -32,7 +32,7 @@ function propertiesOf(bytes: number): string {
 
 /** Sends the first message back and advances the time until it is redelivered. */
 function sendBack(fixture: ServerFixture, delayLevel: string): RemotingCommand {
-  const answer = fixture.ask(36, { offset: '0', group: 'g', delayLevel });
+  const answer = fixture.ask(36, { offset: fixture.firstMessage(TOPIC), group: 'g', delayLevel });
   fixture.clock.advance(11_000);
   return answer;
 }

@@ -11,6 +11,7 @@ import {
   parseOffsetMsgId,
   readRecord,
 } from '@ledgermq/protocol';
+import { RecordingConnection } from '../../recording-connection.ts';
 import { ServerFixture, sendHeader } from '../../server-fixture.ts';
 
 function withTopic(config: Readonly<Record<string, unknown>> = {}): ServerFixture {
@@ -29,7 +30,7 @@ test('a send is stored, and the response contains what clients need', (t) => {
   t.is(answer.extFields['MSG_REGION'], 'DefaultRegion');
   t.is(answer.extFields['TRACE_ON'], 'true');
   const id = parseOffsetMsgId(answer.extFields['msgId'] ?? '');
-  t.is(id.offset, 0);
+  t.is(id.offset, fixture.group.addressOf('T', 2, 0));
   const record = readRecord(fixture.group.queueTable.get('T|2')?.records[0] ?? Buffer.alloc(0), 0, {
     verifyBody: true,
   });
@@ -135,48 +136,42 @@ test('a batch is stored in order, and the response contains all ids', (t) => {
 
 test('the response for a batch that was partly stored before contains every offset', (t) => {
   const fixture = withTopic();
-  const offsets = [5, 9];
-  fixture.group.store = () => ({
-    type: 'stored',
-    queueId: 0,
-    queueOffset: offsets.shift() ?? 0,
-    physicalOffset: 100,
-    duplicate: true,
-  });
-  const body = encodeBatch([
-    { flag: 0, body: Buffer.from('a'), properties: '' },
-    { flag: 0, body: Buffer.from('b'), properties: '' },
-  ]);
-  const header = sendHeader({ batch: true, sysFlag: SysFlag.UNIQ_KEY_PER_SEND });
-  const answer = fixture.ask(320, encodeSendHeaderV2(header), body);
-  t.is(answer.extFields['queueOffset'], '5');
-  t.is(answer.extFields['queueOffsets'], '5,9');
+  const header = encodeSendHeaderV2(sendHeader({ batch: true, sysFlag: SysFlag.UNIQ_KEY_PER_SEND }));
+  const batchOf = (...keys: readonly string[]): Buffer =>
+    encodeBatch(
+      keys.map((key) => ({ flag: 0, body: Buffer.from(key), properties: `UNIQ_KEY\u0001${key}\u0002` })),
+    );
+  fixture.ask(320, header, batchOf('a', 'b', 'c'));
+  const answer = fixture.ask(320, header, batchOf('b', 'd'));
+  t.is(answer.extFields['queueOffset'], '1');
+  t.is(answer.extFields['queueOffsets'], '1,3');
 });
 
 test('a suspected retry waits until the old message has been fetched', (t) => {
+  // The state machine does not compare flags, so it takes both for a retry.
   const cases = [
-    ['hello', '0', 1],
-    ['other', '7', 2],
+    [0, '0', 1],
+    [1, '1', 2],
   ] as const;
-  for (const [body, queueOffset, stores] of cases) {
+  for (const [flag, queueOffset, stored] of cases) {
     const fixture = withTopic();
     const { group } = fixture;
-    fixture.send({}, 'hello');
-    let stored = 0;
-    group.store = () => {
-      stored += 1;
-      const place = stored === 1 ? { queueOffset: 0, duplicate: true } : { queueOffset: 7, duplicate: false };
-      return { type: 'stored', queueId: 0, physicalOffset: 0, ...place };
-    };
+    const lost = new RecordingConnection();
+    group.holdProposals = true;
+    fixture.request(310, encodeSendHeaderV2(sendHeader()), Buffer.from('hello'), {}, lost);
+    lost.close();
+    fixture.server.onClose(lost);
+    group.holdProposals = false;
+    group.held[0]?.();
     group.warmFrom = 1;
     const before = fixture.connection.written.length;
-    fixture.request(310, encodeSendHeaderV2(sendHeader()), Buffer.from(body));
+    fixture.request(310, encodeSendHeaderV2(sendHeader({ flag })), Buffer.from('hello'));
     t.is(fixture.connection.written.length, before, 'nothing is read from a file meanwhile');
-    t.deepEqual(group.fetches[0]?.addresses, [0]);
+    t.deepEqual(group.fetches[0]?.addresses, [group.addressOf('T', 0, 0)]);
     group.warmFrom = 0;
     group.fetches[0]?.done(null);
     t.is(fixture.connection.written.at(-1)?.extFields['queueOffset'], queueOffset);
-    t.is(stored, stores);
+    t.is(group.queueTable.get('T|0')?.records.length, stored);
   }
 });
 
