@@ -43,6 +43,7 @@ func runFeatures(namesrv string, run string, count int) int {
 	check("message trace from producer to consumer", f.trace)
 	check("broadcasting consumers receive every message", f.broadcast)
 	check("SQL92 filter of a push consumer", f.filter)
+	check("tags that are not ASCII", f.tags)
 	return failures
 }
 
@@ -275,6 +276,38 @@ func (f *features) filter() error {
 	}
 	if size(&others) > 0 {
 		return fmt.Errorf("%d messages do not match", size(&others))
+	}
+	return nil
+}
+
+// This client hashes the UTF-8 bytes of a tag, and Java its UTF-16 code units.
+func (f *features) tags() error {
+	topic := "tags_" + f.run
+	client, err := f.producer("tags")
+	if err != nil {
+		return err
+	}
+	defer client.Shutdown()
+	wanted := []string{"订单", "café", "plain"}
+	for _, tag := range append([]string{"other"}, wanted...) {
+		if _, err := client.SendSync(context.Background(), primitive.NewMessage(topic, []byte(tag)).WithTag(tag)); err != nil {
+			return err
+		}
+	}
+	var received sync.Map
+	selector := consumer.MessageSelector{Type: consumer.TAG, Expression: strings.Join(wanted, " || ")}
+	receiver, err := f.consume("tags", topic, selector, func(message *primitive.MessageExt) {
+		received.Store(message.GetTags(), true)
+	}, f.group("tags"))
+	if err != nil {
+		return err
+	}
+	defer receiver.Shutdown()
+	if err := await("the consumer receives a message of each tag", func() bool { return size(&received) >= len(wanted) }); err != nil {
+		return err
+	}
+	if _, found := received.Load("other"); found {
+		return fmt.Errorf("a message with another tag was received")
 	}
 	return nil
 }

@@ -3,9 +3,9 @@ import {
   ResponseCode,
   decodeConsumeQueueHeader,
   encodeConsumeQueueEntries,
-  matchesTagsCode,
 } from '@ledgermq/protocol';
 import type { ClientRegistry } from '../clients/client-registry.ts';
+import { TagFilter } from '../operations/filter/tag-filter.ts';
 import type { QueueReader } from '../replica/group-port.ts';
 import { masterReads } from '../request/route.ts';
 import type { Route } from '../request/route.ts';
@@ -28,6 +28,7 @@ export function consumeQueueRoutes(queues: QueueReader, clients: ClientRegistry)
         }
         const group = consumerGroup === null ? undefined : clients.consumerGroup(consumerGroup);
         const subscription = group?.subscriptions.get(topic) ?? null;
+        const filter = subscription === null ? null : TagFilter.of(subscription);
         const from = Math.max(index, bounds.minOffset);
         const entries = queues.entries(topic, queueId, from, Math.max(0, Math.min(count, ENTRIES_MAX)));
         context.respond(ResponseCode.SUCCESS, {
@@ -39,7 +40,7 @@ export function consumeQueueRoutes(queues: QueueReader, clients: ClientRegistry)
               physicOffset: address,
               physicSize: bytes,
               tagsCode,
-              eval: subscription !== null && matchesTagsCode(subscription, tagsCode),
+              eval: subscription !== null && (filter?.mayMatch(tagsCode) ?? true),
             })),
           }),
         });

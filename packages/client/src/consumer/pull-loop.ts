@@ -228,7 +228,7 @@ export class PullLoop implements MessageSource {
       suspendTimeoutMillis: SUSPEND_MS,
       subscription: sent?.subString ?? null,
       subVersion: data?.subVersion ?? 0,
-      expressionType: sent?.expressionType ?? null,
+      expressionType: data?.expressionType ?? null,
       maxMsgBytes: null,
       brokerName,
     });

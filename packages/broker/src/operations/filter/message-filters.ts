@@ -1,4 +1,4 @@
-import { ExpressionType, parseTagExpression, SUBSCRIBE_ALL } from '@ledgermq/protocol';
+import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
 import type { SubscriptionData, TagExpression } from '@ledgermq/protocol';
 import type { ClientRegistry } from '../../clients/client-registry.ts';
 import { refused, type Refusal } from '../../clients/refusal.ts';
@@ -6,7 +6,7 @@ import type { MessageFilter, SubscriptionGroupView } from '../../replica/group-p
 import { FilterCache } from './filter-cache.ts';
 import { SqlExpressionError } from './sql/sql-expression.ts';
 import { SqlFilter } from './sql/sql-filter.ts';
-import { TagFilter } from './tag-filter.ts';
+import { TagFilter, tagsOfSubscription, tagsOfText } from './tag-filter.ts';
 
 /**
  * Limit of a tag expression in characters, with its separators. Filters with more tags would take milliseconds to build and
@@ -20,8 +20,10 @@ export interface WantedMessages {
   readonly topic: string;
   /** Null for the subscription of its group. */
   readonly expression: FilterExpression | null;
-  /** The subscription must have at least this version. */
+  /** Version of the subscription that the consumer has now. */
   readonly subVersion: number;
+  /** Type of that subscription, if the consumer states it. */
+  readonly expressionType?: string | null;
 }
 
 export interface FilterExpression {
@@ -40,7 +42,7 @@ export class MessageFilters {
   readonly #clients: ClientRegistry;
   readonly #sql: FilterCache<FilterFound> = new FilterCache(sqlFilter);
   readonly #tags: FilterCache<FilterFound> = new FilterCache((text) =>
-    tagFilter(text.length, () => parseTagExpression(text)),
+    tagFilter(text.length, () => tagsOfText(text)),
   );
   /** Tag filters by subscription, because a subscription applies to many pulls. */
   readonly #byTags = new WeakMap<SubscriptionData, FilterFound>();
@@ -50,7 +52,7 @@ export class MessageFilters {
   }
 
   find(
-    { group: groupName, topic, expression, subVersion }: WantedMessages,
+    { group: groupName, topic, expression, subVersion, expressionType }: WantedMessages,
     { consumeBroadcastEnable }: Pick<SubscriptionGroupView, 'consumeBroadcastEnable'>,
   ): FilterFound {
     if (expression !== null) {
@@ -68,10 +70,12 @@ export class MessageFilters {
     if (subscription === undefined) {
       return refused('subscription-missing', 'the consumer group subscription of this topic not exist');
     }
-    if (subscription.subVersion < subVersion) {
-      return refused('subscription-outdated', "the consumer's subscription not latest");
-    }
-    return this.of(subscription);
+    if (subscription.subVersion >= subVersion) return this.of(subscription);
+    // The expression may have changed, and what the old one rejects would be skipped for good. Clients compare tags again, so
+    // they can be given every message until their next heartbeat. They do not evaluate SQL92.
+    return isByTags(subscription.expressionType) && isByTags(expressionType ?? '')
+      ? EVERY_MESSAGE
+      : refused('subscription-outdated', "the consumer's subscription not latest");
   }
 
   /** The filter of one subscription, or a refusal if its expression is invalid. */
@@ -80,7 +84,7 @@ export class MessageFilters {
     return this.#filterOf({ type, text }, () => {
       let found = this.#byTags.get(subscription);
       if (found === undefined) {
-        found = tagFilter(lengthOf(subscription), () => subscription);
+        found = tagFilter(lengthOf(subscription), () => tagsOfSubscription(subscription));
         this.#byTags.set(subscription, found);
       }
       return found;
@@ -89,19 +93,14 @@ export class MessageFilters {
 
   /** Each type of expression has its own filter class. */
   #filterOf({ type, text }: FilterExpression, byItsTags: () => FilterFound): FilterFound {
-    switch (type) {
-      case ExpressionType.tag:
-      case '':
-        return byItsTags();
-      case ExpressionType.sql92:
-        return this.#sql.find(text);
-      default:
-        return refused(
-          'filter-unsupported',
-          `The broker does not support consumer to filter message by ${type}`,
-        );
-    }
+    if (isByTags(type)) return byItsTags();
+    if (type === ExpressionType.sql92) return this.#sql.find(text);
+    return refused('filter-unsupported', `The broker does not support consumer to filter message by ${type}`);
   }
+}
+
+function isByTags(type: string): boolean {
+  return type === ExpressionType.tag || type === '';
 }
 
 /** Clients send the tags and their hash codes in addition to the text. */

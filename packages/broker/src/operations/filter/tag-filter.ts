@@ -5,13 +5,15 @@ import {
   locateRecord,
   MessageProperty,
   NAME_END,
+  parseTagExpression,
   VALUE_END,
 } from '@ledgermq/protocol';
-import type { TagExpression } from '@ledgermq/protocol';
+import type { SubscriptionData, TagExpression } from '@ledgermq/protocol';
 import type { MessageFilter } from '../../replica/group-port.ts';
 
 const TAGS: Buffer = Buffer.from(MessageProperty.TAGS);
-/** Separators of the properties: after a name and after a value. */
+/** What Java and Go trim from the ends of a tag. JavaScript trims other characters, such as the ideographic space. */
+const TRIMMED: readonly ((code: number) => boolean)[] = [(code) => code <= 0x20, (code) => code === 0x20];
 
 /** Approximate memory of a filter per tag, excluding the tag itself. */
 const TAG_BYTES = 150;
@@ -41,13 +43,12 @@ export class TagFilter implements MessageFilter {
   #lastBeforeEnd = 0;
 
   private constructor({ tagsSet, codeSet }: TagExpression) {
-    this.#codes = new Set(codeSet);
+    // The Go client hashes UTF-8 bytes, so the hash codes of a client are used only if it sends nothing else.
+    this.needsRecord = tagsSet.length > 0;
+    this.#codes = new Set(this.needsRecord ? tagsSet.map(javaStringHash) : codeSet);
     this.#tags = tagsSet;
     this.costly = tagsSet.length > TAGS_MAX;
-    this.bytes = tagsSet.reduce((sum, tag) => sum + tag.length, codeSet.length * TAG_BYTES);
-    // Some clients send only hash codes.
-    const known = new Set(tagsSet.map(javaStringHash));
-    this.needsRecord = codeSet.every((code) => known.has(code));
+    this.bytes = tagsSet.reduce((sum, tag) => sum + tag.length, this.#codes.size * TAG_BYTES);
   }
 
   /** Null if all tags match. */
@@ -85,6 +86,32 @@ export class TagFilter implements MessageFilter {
     }
     return false;
   }
+}
+
+/**
+ * The tags of an expression as any client reads them. Clients filter again, so a tag too many does no harm, while a missing one
+ * would skip messages. Throws SUBSCRIPTION_INVALID.
+ */
+export function tagsOfText(text: string): TagExpression {
+  const parsed = parseTagExpression(text);
+  if (parsed.tagsSet.length === 0) return parsed;
+  const others = text.split('||').flatMap((part) => TRIMMED.map((isBlank) => trimmed(part, isBlank)));
+  const tagsSet = [...new Set([...parsed.tagsSet, ...others])].filter((tag) => tag !== '');
+  return { tagsSet, codeSet: tagsSet.map(javaStringHash) };
+}
+
+/** The tags by which the client of a subscription filters. Throws SUBSCRIPTION_INVALID. */
+export function tagsOfSubscription(subscription: SubscriptionData): TagExpression {
+  const { subString, tagsSet, codeSet, classFilterMode } = subscription;
+  if (tagsSet.length > 0 || codeSet.length === 0 || classFilterMode) return subscription;
+  return { tagsSet: tagsOfText(subString).tagsSet, codeSet };
+}
+
+function trimmed(text: string, isBlank: (code: number) => boolean): string {
+  let [from, to] = [0, text.length];
+  while (from < to && isBlank(text.charCodeAt(from))) from += 1;
+  while (to > from && isBlank(text.charCodeAt(to - 1))) to -= 1;
+  return text.slice(from, to);
 }
 
 /** Tags are short, so this is faster than `compare`. */

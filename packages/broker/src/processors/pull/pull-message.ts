@@ -64,6 +64,7 @@ function requestOf(header: PullHeader, context: RequestContext, bytes: number): 
         ? null
         : { type: header.expressionType ?? ExpressionType.tag, text: header.subscription ?? '*' },
     subVersion: header.subVersion,
+    expressionType: header.expressionType,
     commitOffset: commits ? commitOffset : null,
     holdMs: mayWait ? Math.max(0, header.suspendTimeoutMillis) : null,
     bytes,

@@ -119,7 +119,7 @@ test('without an expression, the subscription of the heartbeat is the filter', (
   fixture.heartbeat('g', ['T'], { tags: 'B' });
   t.is(fixture.ask(11, pullFields()).code, 20);
   t.is(fixture.ask(11, pullFields({ topic: 'TBW102' })).code, 24, 'a topic not subscribed');
-  t.is(fixture.ask(11, pullFields({ subVersion: '101' })).code, 25, 'a heartbeat older than the pull');
+  t.is(fixture.ask(11, pullFields({ subVersion: '101' })).code, 0, 'a heartbeat older than the pull');
   t.is(fixture.ask(11, pullFields({ subVersion: '99' })).code, 20);
 });
 
