@@ -6,9 +6,17 @@ import {
   frameBytes,
   isOneway,
   peekRequest,
+  RequestCode,
   ResponseCode,
   type Frame,
 } from '@ledgermq/protocol';
+import {
+  AFTER_LOST_OFFSET_QUERY,
+  asksForStart,
+  isOffsetAnswer,
+  OFFSET_QUERY_HOLD_MS,
+  OffsetQueries,
+} from '@ledgermq/protocol/net';
 import type { Connection, MemoryBudget, NetPorts, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import { Introduction } from './introduction.ts';
@@ -58,6 +66,7 @@ export class ClientSession {
   readonly #client: Connection;
   readonly #ports: SessionPorts;
   readonly #requests = new HeldRequests();
+  readonly #offsetQueries = new OffsetQueries();
   readonly #introduction = new Introduction();
   /** The connection for new requests. The others only wait for outstanding responses. */
   #link: NodeLink | null = null;
@@ -84,6 +93,8 @@ export class ClientSession {
   onFrames(frames: readonly Frame[]): void {
     for (const [i, frame] of frames.entries()) {
       const { code, opaque, flag } = peekRequest(frame) ?? decodeCommand(frame);
+      const isQuery = code === RequestCode.QUERY_CONSUMER_OFFSET;
+      const fields = isQuery || asksForStart(code) ? fieldsOf(frame) : undefined;
       const bytes = Buffer.from(frameBytes(frame));
       if (this.#requests.full || !this.#ports.memory.take(bytes.length)) {
         this.#client.postponeFor(FULL_MS, frames.slice(i));
@@ -96,6 +107,7 @@ export class ClientSession {
       const request: HeldRequest = {
         ...{ code, opaque, oneway, bytes, arrivedAt, link: null },
         serializeType: frame.serializeType,
+        offsetQuery: isQuery ? fields : undefined,
       };
       if (oneway && this.#link?.open === true) {
         this.#link.write(bytes);
@@ -103,8 +115,22 @@ export class ClientSession {
         continue;
       }
       this.#forget(this.#requests.add(request));
-      this.#send(request);
+      if (fields === undefined || oneway) this.#send(request);
+      else if (isQuery) this.#sendOffsetQuery(request, fields);
+      else if (!this.#offsetQueries.takeLost(fields, arrivedAt)) this.#send(request);
+      else this.#refuse(request, ResponseCode.SYSTEM_ERROR, AFTER_LOST_OFFSET_QUERY);
     }
+  }
+
+  /** The query is answered with an offset or not at all, here as on the nodes; see `isOffsetAnswer`. */
+  #sendOffsetQuery(request: HeldRequest, fields: Readonly<Record<string, string>>): void {
+    const { opaque, arrivedAt } = request;
+    this.#offsetQueries.asked(fields, arrivedAt);
+    this.#send(request);
+    this.#after(OFFSET_QUERY_HOLD_MS, () => {
+      const held = this.#requests.get(opaque);
+      if (held?.arrivedAt === arrivedAt) this.#forget(this.#requests.take(opaque));
+    });
   }
 
   /** A response of the client to a request of a node. */
@@ -225,15 +251,22 @@ export class ClientSession {
       this.#after(RETRY_MS, () => this.#sendWaiting());
     } else {
       this.#forget(this.#requests.take(opaque));
-      this.#client.write(frameBytes(frame));
+      if (this.#isPassedOn(request, code)) this.#client.write(frameBytes(frame));
     }
     this.#leaveWhenDone(link);
   }
 
+  #isPassedOn({ offsetQuery, arrivedAt }: HeldRequest, code: number): boolean {
+    if (offsetQuery === undefined) return true;
+    if (!isOffsetAnswer(code)) return false;
+    this.#offsetQueries.answered(offsetQuery, arrivedAt, this.#ports.net.clock.monotonic());
+    return true;
+  }
+
   /** Whether a replica refused the request only because it is not master. */
-  #mayWait({ code, arrivedAt }: HeldRequest, frame: Frame): boolean {
+  #mayWait({ code, arrivedAt, offsetQuery }: HeldRequest, frame: Frame): boolean {
     if (decodeCommand(frame).extFields[NOT_LEADER] === undefined) return false;
-    return this.#ports.net.clock.monotonic() - arrivedAt < waitMsMax(code);
+    return offsetQuery !== undefined || this.#ports.net.clock.monotonic() - arrivedAt < waitMsMax(code);
   }
 
   #onNodeRequests(frames: readonly Frame[], link: NodeLink): void {
@@ -290,7 +323,7 @@ export class ClientSession {
       const now = this.#ports.net.clock.monotonic();
       const waiting = this.#requests.of(null);
       for (const request of waiting) {
-        if (now - request.arrivedAt < waitMsMax(request.code)) continue;
+        if (request.offsetQuery !== undefined || now - request.arrivedAt < waitMsMax(request.code)) continue;
         this.#refuse(request, ResponseCode.SERVICE_NOT_AVAILABLE, 'no master in time');
       }
       for (const { bytes } of this.#requests.takeOneway(now - ONEWAY_WAIT_MS_MAX)) {
@@ -320,6 +353,15 @@ export class ClientSession {
 
 /** The same text as a broker returns. */
 const UNKNOWN_OUTCOME = '[UNKNOWN_OUTCOME] the master failed before it responded';
+
+/** Undefined for an invalid header, which the node rejects. */
+function fieldsOf(frame: Frame): Readonly<Record<string, string>> | undefined {
+  try {
+    return decodeCommand(frame).extFields;
+  } catch {
+    return undefined;
+  }
+}
 
 function endsOf({ remoteHost, remotePort, localAddress }: Connection): ProxiedConnection {
   const local = parseHostPort(localAddress) ?? { host: remoteHost, port: 0 };

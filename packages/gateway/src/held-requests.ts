@@ -11,6 +11,8 @@ export interface HeldRequest {
   readonly bytes: Buffer;
   /** Monotonic milliseconds. */
   readonly arrivedAt: number;
+  /** The header fields of an offset query (14); absent for other requests. */
+  readonly offsetQuery?: Readonly<Record<string, string>> | undefined;
   /** The connection over which it was sent last; null while it waits for one. */
   link: NodeLink | null;
 }

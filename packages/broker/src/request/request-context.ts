@@ -51,6 +51,7 @@ export class RequestContext implements Caller {
   readonly mayBeGivenUp: boolean;
   #answered = false;
   #attemptLost = false;
+  #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
     connection: ClientConnection,
@@ -92,7 +93,16 @@ export class RequestContext implements Caller {
     this.#attemptLost = true;
   }
 
+  /** If `isSent` returns false for the code of the response, the client gets none. */
+  filterResponse(isSent: (code: number) => boolean): void {
+    this.#isSent = isSent;
+  }
+
   respond(code: number, parts: ResponseParts = {}): void {
+    if (!this.#answered && this.#isSent?.(code) === false) {
+      this.#answered = true;
+      return;
+    }
     if (this.#attemptLost && code !== ResponseCode.SUCCESS) {
       const remark = unknownOutcomeRemark(
         `an earlier attempt may have been executed; the last one returned ${code} ${parts.remark ?? ''}`,

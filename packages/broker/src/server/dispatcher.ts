@@ -5,6 +5,7 @@ import {
   ResponseCode,
   decodeCommand,
   decodePullHeader,
+  decodeQueryConsumerOffsetHeader,
   decodeSendHeader,
   isOneway,
   isResponse,
@@ -16,6 +17,13 @@ import {
   scanSendHeaderV2,
 } from '@ledgermq/protocol';
 import type { ClusterProofs, Frame, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
+import {
+  AFTER_LOST_OFFSET_QUERY,
+  asksForStart,
+  isOffsetAnswer,
+  OFFSET_QUERY_HOLD_MS,
+  OffsetQueries,
+} from '@ledgermq/protocol/net';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ClientConnection } from '../clients/caller.ts';
 import type { Requesters } from '../clients/requesters.ts';
@@ -79,6 +87,7 @@ const COSTLY_MS = 2;
 export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #options: DispatcherOptions;
+  readonly #offsetQueries = new WeakMap<ClientConnection, OffsetQueries>();
   /** Requests that could not be read since the last log line about them. */
   #unreadable = 0;
   #unreadableLoggedAt = -Infinity;
@@ -187,10 +196,43 @@ export class Dispatcher {
         case RequestCode.LITE_PULL_MESSAGE:
           this.#pull(decodePullHeader(command.extFields), command, bytes, context);
           return;
-        default:
+        case RequestCode.QUERY_CONSUMER_OFFSET:
+          if (forwardedFor === null) this.#watchOffsetQuery(command, context);
           this.#dispatchRoute(command, bytes, context);
+          return;
+        default:
+          if (this.#followsLostQuery(command, context)) {
+            context.respond(ResponseCode.SYSTEM_ERROR, { remark: AFTER_LOST_OFFSET_QUERY });
+          } else {
+            this.#dispatchRoute(command, bytes, context);
+          }
       }
     });
+  }
+
+  /**
+   * Drops every error, wherever it arises; see `isOffsetAnswer`.
+   *
+   * @throws ProtocolError for an invalid header, which no consumer sends
+   */
+  #watchOffsetQuery({ extFields }: RemotingCommand, context: RequestContext): void {
+    decodeQueryConsumerOffsetHeader(extFields);
+    const { connection, arrivedAt } = context;
+    const queries = this.#offsetQueries.get(connection) ?? new OffsetQueries();
+    this.#offsetQueries.set(connection, queries);
+    queries.asked(extFields, arrivedAt);
+    context.filterResponse((code) => {
+      if (!isOffsetAnswer(code)) return false;
+      queries.answered(extFields, arrivedAt, this.#ports.clock.monotonic());
+      return true;
+    });
+  }
+
+  #followsLostQuery(
+    { code, extFields }: RemotingCommand,
+    { connection, arrivedAt }: RequestContext,
+  ): boolean {
+    return asksForStart(code) && this.#offsetQueries.get(connection)?.takeLost(extFields, arrivedAt) === true;
   }
 
   #dispatchRoute(command: RemotingCommand, bytes: number, context: RequestContext): void {
@@ -221,6 +263,7 @@ export class Dispatcher {
       mayWait: false,
       bytes,
       answerMs: this.#options.forwardTimeoutMs,
+      parkMs: command.code === RequestCode.QUERY_CONSUMER_OFFSET ? OFFSET_QUERY_HOLD_MS : undefined,
       command: () => this.#withClient(command, context),
       run: () => {
         guarded(context, () => {

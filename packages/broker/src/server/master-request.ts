@@ -14,6 +14,8 @@ export interface MasterRequest {
   readonly mayWait: boolean;
   /** Timeout for the response of another replica, ms. */
   readonly answerMs: number;
+  /** Time for which the request waits for a master, ms. Default: `sendParkMs`. */
+  readonly parkMs?: number | undefined;
   /** Executes the request here. Called only while this replica is the master. */
   run(): void;
   /** Encodes the request for forwarding. */

@@ -359,7 +359,7 @@ export class MasterRouter {
    */
   #deadlineOf(request: MasterRequest): number {
     const from = request.need === 'proposals' ? request.context.arrivedAt : this.#clock.monotonic();
-    return from + this.#options.sendParkMs;
+    return from + (request.parkMs ?? this.#options.sendParkMs);
   }
 
   #startTimer(): void {
