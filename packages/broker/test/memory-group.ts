@@ -256,7 +256,7 @@ function timersOf(group: MemoryGroup, index: TimerIndex): ReplicaTimers {
     index: () => index,
     clock: { now: () => group.deliveryTime() },
     retention: {
-      get heldAnywhereUpTo() {
+      get heldLogTo() {
         return group.heldLogTo;
       },
     },

@@ -4,13 +4,13 @@ import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { DeliveryClock } from './delivery-clock.ts';
 import type { MemberReport } from './peers/member-report.ts';
 import type { Reporting } from './peers/peer-link.ts';
-import type { LogRetention } from './storage/log-retention.ts';
+import type { GroupRetention } from './storage/group-retention.ts';
 import type { VersionUpgrade } from './version-upgrade.ts';
 
 export interface MemberReportsPorts {
   readonly consensus: Pick<RaftDriver, 'role' | 'leader'>;
   readonly deliveryClock: Pick<DeliveryClock, 'known' | 'heard'>;
-  readonly retention: Pick<LogRetention, 'heldUpTo' | 'neededFrom' | 'heard'>;
+  readonly retention: Pick<GroupRetention, 'own' | 'heard'>;
   readonly upgrade: Pick<VersionUpgrade, 'heard'>;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -34,8 +34,7 @@ export class MemberReports implements Reporting {
     return {
       deliveryTime: deliveryClock.known(),
       wallTime: clock.now(),
-      logHeldTo: retention.heldUpTo,
-      logNeededFrom: retention.neededFrom,
+      ...retention.own(),
       supportedVersion: ClusterVersion.CURRENT,
     };
   }

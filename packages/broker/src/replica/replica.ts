@@ -32,9 +32,9 @@ import { membersOf, openParts, type ReplicaParts } from './replica-parts.ts';
 import { replicaWork } from './replica-work.ts';
 import { ShutdownTransfer } from './shutdown-transfer.ts';
 import { SlaveAcknowledgements } from './slave-acknowledgements.ts';
-import { DiskGuard, diskGuardDefaults, type DiskRoom } from './storage/disk-guard.ts';
-import { logRetentionDefaults, type LogRetention } from './storage/log-retention.ts';
-import { replicaRetention } from './storage/replica-retention.ts';
+import { DiskGuard, diskGuardDefaults, refusesEntries, type DiskRoom } from './storage/disk-guard.ts';
+import { logRetentionDefaults } from './storage/log-retention.ts';
+import { replicaRetention, type ReplicaRetention } from './storage/replica-retention.ts';
 import type { ReplicaStore } from './storage/replica-store.ts';
 import { UsageWatch } from './storage/usage-watch.ts';
 import { VersionUpgrade, versionUpgradeDefaults } from './version-upgrade.ts';
@@ -70,7 +70,7 @@ export class GroupReplica implements HostedReplica {
   readonly #gatherer: Proposer;
   readonly #applier: Applier;
   readonly #keyIndexer: KeyIndexer;
-  readonly #retention: LogRetention;
+  readonly #retention: ReplicaRetention;
   readonly #snapshots: SnapshotSchedule;
   readonly #driver: RaftDriver;
   readonly #diskGuard: DiskGuard;
@@ -115,19 +115,22 @@ export class GroupReplica implements HostedReplica {
       store,
       machine,
       changed: () => this.settings.changed,
-      appliedEnd: () => this.#applier.appliedEnd,
+      applied: () => this.#applier,
+      others: () => this.#others.ids,
+      logRefuses: () => refusesEntries(this.#diskGuard.room),
+      consensus: () => this.#driver,
       onDropped: () => this.#keyIndexer.logDropped(),
     });
     this.timers = new ReplicaTimers({
       index: () => store.state.timers,
       clock: this.#deliveryClock,
-      retention: this.#retention,
+      retention: this.#retention.group,
       counters,
     });
     this.#snapshots = new SnapshotSchedule(config.snapshots ?? snapshotScheduleDefaults, {
       derived: () => store.state.derived,
       snapshots: store.snapshots,
-      retention: this.#retention,
+      retention: this.#retention.log,
       clock,
       logger,
       metrics: counters,
@@ -153,7 +156,7 @@ export class GroupReplica implements HostedReplica {
       upgrade: this.upgrade,
       consensus: this.#driver,
       deliveryClock: this.#deliveryClock,
-      retention: this.#retention,
+      retention: this.#retention.group,
       clock,
     });
     this.#copyPolicies = new CopyPolicies(options.membership, machine);
@@ -240,13 +243,14 @@ export class GroupReplica implements HostedReplica {
 
   start(): void {
     this.#tellAddresses();
+    this.#retention.group.look();
     this.#driver.start();
     // Reports the connections that are already open. The driver can only detect the loss of a leader whose connection
     // it knows.
     this.#peers.attach(this.#driver, this.#reports);
     this.#diskGuard.start();
     this.#keyIndexer.start();
-    this.#retention.start();
+    this.#retention.log.start();
     this.#progress.start();
     this.#snapshots.start();
   }
@@ -288,7 +292,7 @@ export class GroupReplica implements HostedReplica {
   }
 
   deleteExpiredLog(): Promise<void> {
-    return this.#retention.deleteExpired();
+    return this.#retention.log.deleteExpired();
   }
 
   /** For tests and simulation. */
@@ -329,6 +333,7 @@ export class GroupReplica implements HostedReplica {
           events.onTopics();
         },
         onApplied: (entries) => this.#onApplied(entries),
+        onInstalled: () => this.#retention.group.look(),
         onAdvanced: () => this.#driver.machineAdvanced(),
         onFatal: (error) => this.#fail(error),
         snapshots: this.#snapshots,
@@ -381,6 +386,7 @@ export class GroupReplica implements HostedReplica {
       onTurn: () => this.#slaves.check(),
       onTick: () => {
         this.#slaves.tick();
+        this.#retention.group.tick();
         this.#becomeMaster();
         this.upgrade.look();
         this.duties.look();
@@ -410,7 +416,7 @@ export class GroupReplica implements HostedReplica {
     await this.#applier.stop();
     await this.#keyIndexer.stop();
     await this.#snapshots.stop();
-    await this.#retention.stop();
+    await this.#retention.log.stop();
     await this.#store.close();
   }
 
@@ -427,7 +433,7 @@ export class GroupReplica implements HostedReplica {
 
   #onRoom(room: DiskRoom): void {
     const low = room !== 'ample';
-    const refused = room === 'scarce' || room === 'exhausted';
+    const refused = refusesEntries(room);
     this.#gatherer.setDiskFull(low);
     this.#driver.setDiskLow(low);
     this.#store.log.refuseAppends(refused);
@@ -448,6 +454,7 @@ export class GroupReplica implements HostedReplica {
   /** Becomes master if this replica is the new leader and has applied all the entries it needs. */
   #becomeMaster(): void {
     if (!this.#masterRole.mayOpen(this.#applier.appliedTerm) || !this.#knowsTime()) return;
+    if (!this.#retention.group.mayServe()) return;
     this.#masterRole.open();
     this.#options.logger.info('became master', { term: this.#applier.appliedTerm });
     this.#onRole();

@@ -26,7 +26,7 @@ function clockOf(machine: Machine, now = 0, wallAhead = 0): DeliveryClock {
 }
 
 function report(deliveryTime: number | null, wallTime = 1_000_000): MemberReport {
-  return { deliveryTime, wallTime, logHeldTo: 0, logNeededFrom: 0, supportedVersion: 3 };
+  return { deliveryTime, wallTime, logHeldTo: 0, logNeededFrom: 0, logKeptFrom: 0, supportedVersion: 3 };
 }
 
 test('the first master takes its wall clock, and does not follow its jumps', (t) => {

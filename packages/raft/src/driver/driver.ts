@@ -45,6 +45,7 @@ export class RaftDriver implements RaftView {
   readonly #flusher: BackgroundFlush;
   readonly #cycle: DriverCycle;
   #diskLow = false;
+  #dataMissing = false;
   #surplusReported = false;
 
   /** Loads the hard state. Throws `CONFIG_INVALID` or `STATE_INVALID`. */
@@ -127,6 +128,7 @@ export class RaftDriver implements RaftView {
       logger,
       watch: this.#watch,
       diskFull: () => this.#diskLow || this.#executor.writer.diskFull,
+      dataMissing: () => this.#dataMissing,
       isConnected: (peer) => this.#failover.isConnected(peer),
       transfer: (to) => this.transferLeadership(to).type === 'started',
     });
@@ -290,6 +292,11 @@ export class RaftDriver implements RaftView {
     this.#diskLow = low;
   }
 
+  /** The same while the state machine needs entries that precede this member's log. */
+  setDataMissing(missing: boolean): void {
+    this.#dataMissing = missing;
+  }
+
   /** Retries writes that failed because the disk was full, because there may be space now. */
   retryHeld(): void {
     if (this.#life.running) this.#executor.writer.retryNow();
@@ -369,7 +376,7 @@ export class RaftDriver implements RaftView {
   }
 
   get #mayLead(): boolean {
-    return !this.#diskLow && !this.#watch.unfit;
+    return !this.#diskLow && !this.#dataMissing && !this.#watch.unfit;
   }
 
   #offer(append: () => ProposeResult): ProposeResult {

@@ -4,7 +4,7 @@ import type { RaftConfig } from '../ports/config.ts';
 import type { LeaderView } from '../core/status.ts';
 
 /** Why a leader should give up leadership. */
-export type TransferReason = 'disk-full' | 'slow-syncs' | 'hanging-sync';
+export type TransferReason = 'disk-full' | 'slow-syncs' | 'hanging-sync' | 'data-missing';
 
 export interface DiskFaultTransferPorts {
   readonly config: Pick<RaftConfig, 'caughtUpLagMax' | 'transferRetryMsMin' | 'transferRetryMsMax'>;
@@ -48,7 +48,8 @@ export class DiskFaultTransfer {
     this.#pauseMs = calm ? config.transferRetryMsMin : Math.max(doubled, config.transferRetryMsMin);
     this.#nextAt = now + this.#pauseMs;
     this.#lastTarget = to;
-    logger.warn('transferring leadership because of a slow or full disk', { to, reason });
+    const cause = reason === 'data-missing' ? 'missing data' : 'a slow or full disk';
+    logger.warn(`transferring leadership because of ${cause}`, { to, reason });
     if (this.#ports.transfer(to)) this.#count++;
   }
 

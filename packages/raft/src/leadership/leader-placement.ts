@@ -12,12 +12,14 @@ export interface LeaderPlacementParts {
   readonly watch: SyncWatch;
   /** Whether the disk is full or nearly full. */
   diskFull(): boolean;
+  /** Whether the state machine needs entries that precede the log. */
+  dataMissing?(): boolean;
   isConnected(peer: string): boolean;
   /** Returns whether the transfer started. */
   transfer(to: string): boolean;
 }
 
-/** Moves leadership away from members with a full or slow disk, and back to the preferred leader. */
+/** Moves leadership away from members with a full or slow disk or with missing data, and back to the preferred leader. */
 export class LeaderPlacement {
   readonly #parts: LeaderPlacementParts;
   readonly #diskFaultTransfer: DiskFaultTransfer;
@@ -60,6 +62,7 @@ export class LeaderPlacement {
   #reason(): TransferReason | null {
     const { watch } = this.#parts;
     if (this.#parts.diskFull()) return 'disk-full';
+    if (this.#parts.dataMissing?.() === true) return 'data-missing';
     if (watch.hanging) return 'hanging-sync';
     return watch.slow ? 'slow-syncs' : null;
   }

@@ -37,7 +37,8 @@ export const store = {
         default: 0,
         minimum: 0,
         unit: 'bytes',
-        description: 'Log size above which the oldest segments are deleted at any hour. 0 for no limit.',
+        description:
+          'Log size, without delayed and half messages that wait, above which the oldest segments are deleted at any hour. 0 for no limit.',
       }),
       diskMaxUsedSpaceRatio: integer({
         default: 75,

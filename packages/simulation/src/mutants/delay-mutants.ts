@@ -32,8 +32,8 @@ export const delayMutants: readonly Mutant[] = [
     name: 'waiting-messages-deleted',
     breaks: 'log retention deletes messages that are still to be delivered',
     module: broker('replica/storage/log-retention'),
-    find: 'return position.address <= this.#neededFrom;',
-    replace: 'return true;',
+    find: 'position.address <= neededFrom;',
+    replace: 'true;',
     expectedCheckers: ['delay-forgotten', 'convergence'],
   },
   {

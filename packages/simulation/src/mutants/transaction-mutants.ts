@@ -39,8 +39,8 @@ export const transactionMutants: readonly Mutant[] = [
   {
     name: 'open-half-messages-deleted',
     breaks: 'log retention deletes half messages that are still open',
-    module: broker('replica/storage/replica-retention'),
-    find: 'machine.transactions.firstAddress, appliedEnd()',
+    module: broker('replica/storage/waiting-log'),
+    find: 'this.#firstHalf(from), appliedEnd()',
     replace: 'Infinity, appliedEnd()',
     expectedCheckers: ['convergence'],
   },

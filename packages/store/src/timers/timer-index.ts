@@ -89,15 +89,15 @@ export class TimerIndex {
   }
 
   /**
-   * Lowest log address of all timers; Infinity if there is none. Iterates over all timers: some milliseconds for a
-   * million.
+   * Lowest log address of all timers at or beyond `from`; Infinity if there is none. Iterates over all timers: some
+   * milliseconds for a million.
    */
-  lowestAddress(): number {
+  lowestAddress(from: number = 0): number {
     let lowest = Infinity;
     for (const { addresses, count } of this.#chunks) {
       for (let at = 0; at < count; at += 1) {
         const address = addresses[at] as number;
-        if (address < lowest) lowest = address;
+        if (address < lowest && address >= from) lowest = address;
       }
     }
     return lowest;

@@ -50,6 +50,8 @@ export interface ApplierPorts {
   readonly configuration: () => ConfigurationState;
   /** Durably replaces the derived state with that of a snapshot. */
   readonly install: (meta: SnapshotMeta) => Promise<void>;
+  /** Called when the state and `appliedEnd` are those of an installed snapshot. */
+  readonly onInstalled?: () => void;
   /** Called after deferred entries were applied. */
   readonly onAdvanced: () => void;
 }
@@ -158,6 +160,7 @@ export class Applier implements StateMachine {
     this.#backlog.clear();
     this.#snapshotDue = null;
     this.#installing = false;
+    this.#ports.onInstalled?.();
     this.#ports.pending.skippedTo(index);
     this.#ports.onTopics();
     this.#ports.onApplied([]);

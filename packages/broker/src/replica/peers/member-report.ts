@@ -7,22 +7,25 @@ export interface MemberReport {
   /** Wall clock of the sender, ms. */
   readonly wallTime: number;
   /**
-   * Log address up to which the sender would delete its log if no messages were waiting there; 0 if no message blocks
-   * deletion.
+   * Log address up to which the sender wants the waiting messages relocated, because they keep it from deleting its log
+   * or because it lacks them; 0 if there are none.
    */
   readonly logHeldTo: number;
-  /** As far as the sender knows, no message is waiting before this log address. */
+  /** From a leader: no message is waiting before this log address. Otherwise 0. */
   readonly logNeededFrom: number;
   /** The highest `ClusterVersion` that the sender can apply. */
   readonly supportedVersion: number;
+  /** The sender cannot read messages that wait before this log address; 0 if it does not say. */
+  readonly logKeptFrom: number;
 }
 
 /*
- * Four big-endian float64 values in the order of the interface, where NaN encodes null, and the version as u16. Members
- * that support only the lowest version leave it out.
+ * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, and another
+ * float64. Members that support only the lowest version leave the last two out.
  */
 const VERSION_AT = 32;
-const REPORT_BYTES = 34;
+const KEPT_FROM_AT = 34;
+const REPORT_BYTES = 42;
 
 export function encodeReport(report: MemberReport): Uint8Array {
   const { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion } = report;
@@ -32,6 +35,7 @@ export function encodeReport(report: MemberReport): Uint8Array {
     view.setFloat64(at * 8, value);
   });
   view.setUint16(VERSION_AT, supportedVersion);
+  view.setFloat64(KEPT_FROM_AT, report.logKeptFrom);
   return bytes;
 }
 
@@ -42,11 +46,12 @@ export function decodeReport(bytes: Uint8Array): MemberReport | null {
   const [time = 0, wallTime = 0, logHeldTo = 0, logNeededFrom = 0] = [0, 8, 16, 24].map((at) =>
     view.getFloat64(at),
   );
-  if (![wallTime, logHeldTo, logNeededFrom].every(isNatural)) return null;
+  const logKeptFrom = bytes.length < REPORT_BYTES ? 0 : view.getFloat64(KEPT_FROM_AT);
+  if (![wallTime, logHeldTo, logNeededFrom, logKeptFrom].every(isNatural)) return null;
   if (!Number.isNaN(time) && !isNatural(time)) return null;
   const deliveryTime = Number.isNaN(time) ? null : time;
-  const supportedVersion = bytes.length < REPORT_BYTES ? ClusterVersion.LOWEST : view.getUint16(VERSION_AT);
-  return { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion };
+  const supportedVersion = bytes.length < KEPT_FROM_AT ? ClusterVersion.LOWEST : view.getUint16(VERSION_AT);
+  return { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion, logKeptFrom };
 }
 
 function isNatural(value: number): boolean {

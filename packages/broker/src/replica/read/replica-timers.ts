@@ -3,13 +3,13 @@ import type { TimerPlace } from '../../machine/command.ts';
 import type { StoreCounters } from '../../metrics/store-counters.ts';
 import type { DeliveryClock } from '../delivery-clock.ts';
 import type { TimersPort } from '../group-port.ts';
-import type { LogRetention } from '../storage/log-retention.ts';
+import type { GroupRetention } from '../storage/group-retention.ts';
 
 export interface ReplicaTimersPorts {
   /** The current index. Installing a snapshot replaces the object. */
   readonly index: () => TimerIndex;
   readonly clock: Pick<DeliveryClock, 'now'>;
-  readonly retention: Pick<LogRetention, 'heldAnywhereUpTo'>;
+  readonly retention: Pick<GroupRetention, 'heldLogTo'>;
   readonly counters: Pick<StoreCounters, 'deliveryLateMs'>;
 }
 
@@ -42,7 +42,7 @@ export class ReplicaTimers implements TimersPort {
   }
 
   get heldLogTo(): number {
-    return this.#ports.retention.heldAnywhereUpTo;
+    return this.#ports.retention.heldLogTo;
   }
 
   delivered(lateMs: number): void {

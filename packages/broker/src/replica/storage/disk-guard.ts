@@ -29,6 +29,11 @@ export const diskGuardDefaults: DiskGuardConfig = Object.freeze({
  */
 export type DiskRoom = 'ample' | 'low' | 'scarce' | 'exhausted';
 
+/** Whether the log accepts no data with this much room. */
+export function refusesEntries(room: DiskRoom): boolean {
+  return room === 'scarce' || room === 'exhausted';
+}
+
 const LOG_SHARE = 1 / 2;
 const CHECKPOINT_SHARE = 1 / 8;
 /** Free space must exceed a limit by this factor before the state improves. */

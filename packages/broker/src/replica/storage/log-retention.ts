@@ -1,15 +1,17 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
 import type { LogIndex, SnapshotMeta } from '@ledgermq/raft';
 import { QueueUnits, type Disk, type ConsumeQueueStore } from '@ledgermq/store';
-import type { MemberReport } from '../peers/member-report.ts';
 import {
   cleaningMode,
   dropPoints,
   expiredBefore,
+  relocationPoint,
   retentionRuleDefaults,
   type CleaningMode,
+  type DropInput,
   type RetentionRules,
 } from './retention-policy.ts';
+import type { Census } from './waiting-census.ts';
 
 export interface LogRetentionConfig extends RetentionRules {
   /** Time between two runs, ms. */
@@ -42,6 +44,10 @@ export interface LogRetentionPorts {
    * end of the applied log if there is none.
    */
   readonly neededFrom: () => number;
+  /** Resolves when the entries applied so far are on disk. */
+  readonly appliedDurable: () => Promise<void>;
+  /** Measures the waiting messages between these addresses of snapshots; null if the state was replaced meanwhile. */
+  readonly census: (addresses: readonly number[]) => Promise<Census | null>;
   /** Index of the last entry covered by a durable checkpoint. Later entries are still needed for recovery. */
   readonly checkpointIndex: () => LogIndex;
   /** Called when the beginning of the log was deleted. */
@@ -64,7 +70,8 @@ const QUEUES_PER_TURN = 256;
  *
  * Delayed messages and open half messages are kept: the part of the log that contains one is deleted only after the
  * master has stored it again at the end of the log. A member that gets the oldest snapshot has only the log after it,
- * so no such message may precede that snapshot either.
+ * so no such message may precede that snapshot either. Each run asks the state anew where they are: an address that was
+ * remembered may belong to entries that a promotion has discarded since.
  */
 export class LogRetention {
   readonly #config: LogRetentionConfig;
@@ -74,11 +81,7 @@ export class LogRetention {
   #running: Promise<void> | null = null;
   /** Log address up to which the first offsets of all queues have been updated. */
   #raisedTo = -1;
-  /** `heldUpTo` of this member. */
   #heldUpTo = 0;
-  /** `heldUpTo` of the other members, by member id. */
-  readonly #othersHeldUpTo: Map<string, number> = new Map();
-  #neededFrom = 0;
   #atAnyHour = false;
   #stopped = false;
 
@@ -92,30 +95,11 @@ export class LogRetention {
   }
 
   /**
-   * Log address up to which this member would delete its log if no messages were waiting there; 0 if no message blocks
-   * deletion.
+   * Log address up to which this member would delete its log if the messages that wait there were relocated; 0 if no
+   * message blocks deletion, or if relocating would free too little.
    */
   get heldUpTo(): number {
     return this.#heldUpTo;
-  }
-
-  /** The same for any member. Messages that wait before this address must be relocated. */
-  get heldAnywhereUpTo(): number {
-    return Math.max(this.#heldUpTo, ...this.#othersHeldUpTo.values());
-  }
-
-  /** No message waits before this log address, and none ever will, because new ones are stored after it. */
-  get neededFrom(): number {
-    return this.#neededFrom;
-  }
-
-  /**
-   * Processes the report of another member. That member may have applied entries for which this member has no disk
-   * space, and which show that no message waits in the old log any more.
-   */
-  heard(from: string, { logHeldTo, logNeededFrom }: Pick<MemberReport, 'logHeldTo' | 'logNeededFrom'>): void {
-    this.#othersHeldUpTo.set(from, logHeldTo);
-    this.#neededFrom = Math.max(this.#neededFrom, logNeededFrom);
   }
 
   /**
@@ -157,43 +141,50 @@ export class LogRetention {
   }
 
   async #enforce(): Promise<void> {
-    const { log, snapshots, logger } = this.#ports;
+    const { log, snapshots } = this.#ports;
     if (this.#stopped) return;
     // After a crash or an installed snapshot, queues may still start before the log does.
     if (this.#raisedTo !== log.startAddress()) await this.#raiseMinOffsets();
-    const before = log.firstIndex();
-    const points = await this.#dropPoints();
-    // Finding the first of many waiting messages takes some milliseconds.
-    if (points.length > 0 || this.heldAnywhereUpTo > this.#neededFrom)
-      this.#neededFrom = Math.max(this.#neededFrom, this.#ports.neededFrom());
-    let heldUpTo = points.find((point) => !this.#isFree(point))?.position.address ?? 0;
-    for (const { position } of this.#free(points)) {
-      if (this.#stopped) return;
-      const first = await log.dropBefore(position.index + 1, position.index);
-      if (first === before) continue;
-      logger.info('deleted old log segments', { firstIndex: first, address: log.startAddress() });
-      heldUpTo = 0;
-      this.#ports.onDropped();
-      await this.#raiseMinOffsets();
-      break;
-    }
-    this.#heldUpTo = heldUpTo;
+    const input = await this.#dropInput();
+    this.#heldUpTo = input === null ? 0 : await this.#drop(input);
     if (!this.#stopped) await snapshots.prune(log.firstIndex());
   }
 
-  /** The snapshots before which no message waits. If there is none, the last earlier snapshot is used. */
-  #free(points: readonly SnapshotMeta[]): readonly SnapshotMeta[] {
-    const free = points.filter((point) => this.#isFree(point));
-    if (free.length > 0 || points.length === 0) return free;
-    const earlier = this.#ports.snapshots.list().findLast((point) => this.#isFree(point));
-    return earlier === undefined ? [] : [earlier];
+  /** Deletes as much as the rules and the waiting messages allow. Returns the new `heldUpTo`. */
+  async #drop(input: Required<DropInput>): Promise<number> {
+    const { log, logger } = this.#ports;
+    const { snapshots, mode, waiting } = input;
+    const points = dropPoints(this.#config, input);
+    const last = points.at(-1);
+    if (last === undefined) return 0;
+    const before = log.firstIndex();
+    const neededFrom = this.#ports.neededFrom();
+    const isFree = ({ position }: SnapshotMeta): boolean => position.address <= neededFrom;
+    const lastFree = snapshots.findLast(isFree);
+    const free = points.filter(isFree);
+    // If a message waits before each of the points, the last earlier snapshot is used.
+    if (free.length === 0 && lastFree !== undefined) free.push(lastFree);
+    // The entries that relocated or delivered the messages must outlive a power failure, as the old copies would have.
+    if (free.length > 0) await this.#ports.appliedDurable();
+    for (const { position } of free) {
+      if (this.#stopped) return 0;
+      const first = await log.dropBefore(position.index + 1, position.index);
+      if (first === before) continue;
+      logger.info('deleted old log segments', { firstIndex: first, address: log.startAddress() });
+      this.#ports.onDropped();
+      await this.#raiseMinOffsets();
+      if (mode === 'forced') return 0;
+      break;
+    }
+    const candidates = snapshots
+      .filter((point) => !isFree(point) && point.position.index <= last.position.index)
+      .map(({ position }) => position.address);
+    const freeTo = lastFree?.position.address ?? log.startAddress();
+    return relocationPoint({ freeTo, candidates, mode, waiting });
   }
 
-  #isFree({ position }: SnapshotMeta): boolean {
-    return position.address <= this.#neededFrom;
-  }
-
-  async #dropPoints(): Promise<readonly SnapshotMeta[]> {
+  /** Null if nothing is to be deleted. */
+  async #dropInput(): Promise<Required<DropInput> | null> {
     const { log, clock, localHour, snapshots, checkpointIndex } = this.#ports;
     const now = clock.now();
     const hour = this.#atAnyHour ? this.#config.deleteWhen[0] : localHour(now);
@@ -202,14 +193,15 @@ export class LogRetention {
       .list()
       .filter(({ position: { index } }) => index >= log.firstIndex() && index <= checkpointIndex());
     const [oldest] = within;
-    if (oldest === undefined) return [];
+    if (oldest === undefined) return null;
     const expiredAddress = await this.#expiredAddress(mode, now, oldest.position.address);
-    return dropPoints(this.#config, {
-      snapshots: within,
-      endAddress: log.endAddress(),
-      mode,
-      expiredAddress,
-    });
+    const input = { snapshots: within, endAddress: log.endAddress(), mode, expiredAddress };
+    // Waiting messages only make the rules keep more, and measuring them takes time.
+    if (dropPoints(this.#config, input).length === 0) return null;
+    const census = await this.#ports.census(within.map(({ position }) => position.address));
+    if (census === null || this.#stopped) return null;
+    const measured = within.filter(({ position }) => census.addresses.includes(position.address));
+    return { ...input, snapshots: measured, endAddress: census.endAddress, waiting: census };
   }
 
   #usedPercent(): number {

@@ -1,37 +1,68 @@
 import type { BrokerMachine } from '../../machine/machine.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 import { changedRetention } from './changed-retention.ts';
+import { GroupRetention, type GroupRetentionPorts } from './group-retention.ts';
 import { LogRetention, logRetentionDefaults } from './log-retention.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { hourInUtc } from './retention-policy.ts';
+import { WaitingCensus } from './waiting-census.ts';
+import { WaitingLog } from './waiting-log.ts';
 
-export interface ReplicaRetentionParts {
+export interface ReplicaRetentionParts extends Pick<
+  GroupRetentionPorts,
+  'others' | 'logRefuses' | 'consensus'
+> {
   readonly store: ReplicaStore;
   readonly machine: BrokerMachine;
   /** Settings that an administrator changed, by name. */
   readonly changed: () => Readonly<Record<string, string>>;
-  /** Log address after the last applied entry. */
-  readonly appliedEnd: () => number;
+  /** The last applied entry, and the log address after it. */
+  readonly applied: () => { readonly appliedIndex: number; readonly appliedEnd: number };
   /** See `LogRetentionPorts`. */
   readonly onDropped: () => void;
+}
+
+export interface ReplicaRetention {
+  readonly log: LogRetention;
+  readonly group: GroupRetention;
 }
 
 /** The log retention of one replica. It keeps delayed messages and half messages of open transactions. */
 export function replicaRetention(
   { config, disk, directory, localHour = hourInUtc, clock, logger }: ReplicaOptions,
-  { store: { log, snapshots, state }, machine, changed, appliedEnd, onDropped }: ReplicaRetentionParts,
-): LogRetention {
-  return new LogRetention(changedRetention(config.retention ?? logRetentionDefaults, changed), {
+  parts: ReplicaRetentionParts,
+): ReplicaRetention {
+  const { store, machine, changed, applied, onDropped } = parts;
+  const { log, snapshots, state } = store;
+  const appliedEnd = (): number => applied().appliedEnd;
+  const waiting = new WaitingLog({ log, state, machine, appliedEnd });
+  const census = new WaitingCensus({
+    state,
+    timerQueues: () => waiting.timerQueues(),
+    halves: () => machine.transactions.open(),
+    keptFrom: () => waiting.keptFrom(),
+    appliedEnd,
+    clock,
+  });
+  const heldUpTo = (): number => retention.heldUpTo;
+  const group = new GroupRetention({ ...parts, waiting, heldUpTo, appliedEnd, clock, logger });
+  const retention = new LogRetention(changedRetention(config.retention ?? logRetentionDefaults, changed), {
     log,
     snapshots,
     consumeQueues: () => state.consumeQueues,
     checkpointIndex: () => state.derived.appliedIndex,
-    neededFrom: () => Math.min(state.timers.lowestAddress(), machine.transactions.firstAddress, appliedEnd()),
-    onDropped,
+    neededFrom: () => group.neededFrom(),
+    appliedDurable: () => log.syncedUpTo(applied().appliedIndex),
+    census: (addresses) => census.take(addresses),
+    onDropped: () => {
+      group.look();
+      onDropped();
+    },
     disk,
     directory,
     localHour,
     clock,
     logger,
   });
+  return { log: retention, group };
 }

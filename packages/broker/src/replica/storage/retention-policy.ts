@@ -4,7 +4,10 @@ const HOUR_MS = 3_600_000;
 
 /** Rules for how long messages are kept. Names and defaults are those of RocketMQ, except for `logBytesMax`. */
 export interface RetentionRules {
-  /** The log is kept at least up to this size; older parts can be deleted at any hour. 0 = no limit by size. */
+  /**
+   * The log is kept at least up to this size, not counting the messages that wait in it; older parts can be deleted at
+   * any hour. 0 = no limit by size.
+   */
   readonly logBytesMax: number;
   /** Age in hours after which messages are deleted, in the hours listed in `deleteWhen`. */
   readonly fileReservedTime: number;
@@ -58,6 +61,12 @@ export function expiredBefore(rules: RetentionRules, now: number): number {
   return now - rules.fileReservedTime * HOUR_MS;
 }
 
+/** How much of the log is taken by messages that wait: delayed ones and open half messages. */
+export interface WaitingBytes {
+  /** Their bytes between two addresses, each that of a snapshot or an end of the log. */
+  between(from: number, to: number): number;
+}
+
 export interface DropInput {
   /** Snapshots within the log, oldest first. The log is deleted up to one of them. */
   readonly snapshots: readonly SnapshotMeta[];
@@ -65,6 +74,8 @@ export interface DropInput {
   readonly mode: CleaningMode;
   /** All messages below this log address have expired; 0 if none have, or if it was not determined. */
   readonly expiredAddress: number;
+  /** Default: nothing waits. */
+  readonly waiting?: WaitingBytes;
 }
 
 /**
@@ -73,12 +84,47 @@ export interface DropInput {
  * only one step, because that may already free enough space.
  */
 export function dropPoints(rules: RetentionRules, input: DropInput): readonly SnapshotMeta[] {
-  const { snapshots, endAddress, mode, expiredAddress } = input;
+  const { snapshots, endAddress, mode, expiredAddress, waiting } = input;
   const { logBytesMax } = rules;
+  // Otherwise each relocation would push as many bytes of other messages out of the log as it writes.
+  const keptAfter = (address: number): number =>
+    endAddress - address - (waiting?.between(address, endAddress) ?? 0);
   const goes = ({ position }: SnapshotMeta): boolean =>
-    (logBytesMax > 0 && endAddress - position.address >= logBytesMax) ||
+    (logBytesMax > 0 && keptAfter(position.address) >= logBytesMax) ||
     (mode !== 'size' && position.address <= expiredAddress);
   const point = snapshots.findLast(goes);
   if (mode === 'forced') return snapshots.slice(point === undefined ? 0 : snapshots.indexOf(point));
   return point === undefined ? [] : [point];
+}
+
+/** Bytes that a relocation must free for each byte that it writes. A nearly full disk is worth more work. */
+const FREED_PER_MOVED = 1;
+const FREED_PER_MOVED_FORCED = 1 / 3;
+
+export interface RelocationInput {
+  /** The log before this address can be deleted without a relocation. */
+  readonly freeTo: number;
+  /** Addresses of the later snapshots up to which the rules would delete the log, oldest first. */
+  readonly candidates: readonly number[];
+  readonly mode: CleaningMode;
+  readonly waiting: WaitingBytes;
+}
+
+/**
+ * Returns the address before which waiting messages should be relocated; 0 if that would free too little. The copies
+ * that a relocation leaves behind precede the next `freeTo`, so they never pay for another one: each relocation is paid
+ * for by other log, and without new log the relocations end. In `forced` mode it is the first step that pays, because
+ * that may already free enough space.
+ */
+export function relocationPoint({ freeTo, candidates, mode, waiting }: RelocationInput): number {
+  const price = mode === 'forced' ? FREED_PER_MOVED_FORCED : FREED_PER_MOVED;
+  let best = { address: 0, gain: 0 };
+  for (const address of candidates) {
+    const moved = waiting.between(freeTo, address);
+    const gain = address - freeTo - moved - moved * price;
+    if (gain < best.gain) continue;
+    if (mode === 'forced') return address;
+    best = { address, gain };
+  }
+  return best.address;
 }

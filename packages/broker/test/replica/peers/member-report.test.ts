@@ -7,6 +7,7 @@ const report = {
   logHeldTo: 7,
   logNeededFrom: 2 ** 52,
   supportedVersion: 3,
+  logKeptFrom: 5,
 };
 
 test('a report is read as it was written, with or without a time', (t) => {
@@ -15,7 +16,11 @@ test('a report is read as it was written, with or without a time', (t) => {
 });
 
 test('a member that reports no version supports the lowest', (t) => {
-  t.deepEqual(decodeReport(encodeReport(report).subarray(0, 32)), { ...report, supportedVersion: 2 });
+  t.deepEqual(decodeReport(encodeReport(report).subarray(0, 32)), {
+    ...report,
+    supportedVersion: 2,
+    logKeptFrom: 0,
+  });
 });
 
 test('what a later release adds is ignored, and anything else is no report', (t) => {
@@ -25,6 +30,7 @@ test('what a later release adds is ignored, and anything else is no report', (t)
   t.is(decodeReport(new Uint8Array()), null);
   for (const wrong of [
     { logHeldTo: -1 },
+    { logKeptFrom: 0.5 },
     { logNeededFrom: Infinity },
     { wallTime: Number.NaN },
     { deliveryTime: 0.5 },

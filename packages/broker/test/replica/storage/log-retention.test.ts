@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import { configurationOf, type SnapshotMeta } from '@ledgermq/raft';
@@ -7,6 +8,7 @@ import {
   logRetentionDefaults,
   type LogRetentionConfig,
 } from '../../../src/replica/storage/log-retention.ts';
+import { Census } from '../../../src/replica/storage/waiting-census.ts';
 import { VirtualClock } from '../../virtual-clock.ts';
 
 const ENTRY_BYTES = 100;
@@ -40,6 +42,7 @@ class Fixture {
   searches = 0;
   checkpointIndex = 35;
   neededFrom = Infinity;
+  durable: Promise<void> = Promise.resolve();
 
   constructor(config: Partial<LogRetentionConfig>) {
     this.retention = new LogRetention(
@@ -65,6 +68,8 @@ class Fixture {
         consumeQueues: () => this.#index,
         checkpointIndex: () => this.checkpointIndex,
         neededFrom: () => this.neededFrom,
+        appliedDurable: () => this.durable,
+        census: (addresses) => Promise.resolve(new Census(addresses, 3_500)),
         onDropped: () => void (this.dropped += 1),
         disk: { totalBytes: () => 1_000, freeBytes: () => 1_000 - this.used * 10 },
         directory: '/data',
@@ -121,7 +126,7 @@ test('a message that waits holds the log up from the snapshot before it on', asy
   await fixture.retention.enforce();
   t.deepEqual(fixture.calls.splice(0), ['drop 11', 'prune 11']);
   await fixture.retention.enforce();
-  t.deepEqual(fixture.calls.splice(0), ['drop 11', 'prune 11']);
+  t.deepEqual(fixture.calls.splice(0), ['prune 11']);
   t.is(fixture.retention.heldUpTo, point);
   fixture.neededFrom = point;
   await fixture.retention.enforce();
@@ -129,32 +134,26 @@ test('a message that waits holds the log up from the snapshot before it on', asy
   t.is(fixture.retention.heldUpTo, 0);
 });
 
-test('a member without room for new entries learns from another one that nothing waits any more', async (t) => {
+test('an address at which messages waited in an earlier run is not trusted in a later one', async (t) => {
   const fixture = new Fixture({ logBytesMax: 1_000 });
+  await fixture.retention.enforce();
+  fixture.first = 1;
   fixture.neededFrom = 0;
+  fixture.calls.length = 0;
   await fixture.retention.enforce();
-  t.deepEqual(fixture.calls.splice(0), ['prune 1']);
-  t.is(fixture.retention.heldUpTo, 2_500);
-  fixture.retention.heard('n2', { logHeldTo: 0, logNeededFrom: 2_499 });
-  await fixture.retention.enforce();
-  t.deepEqual(fixture.calls.splice(0), ['drop 11', 'prune 11']);
-  fixture.retention.heard('n2', { logHeldTo: 0, logNeededFrom: 2_500 });
-  await fixture.retention.enforce();
-  t.deepEqual(fixture.calls, ['drop 26', 'prune 21']);
+  t.deepEqual(fixture.calls, ['prune 1']);
 });
 
-test('a member tells the others what it knows only while one of them waits for that', async (t) => {
-  const fixture = new Fixture({});
-  fixture.neededFrom = 2_700;
-  await fixture.retention.enforce();
-  t.is(fixture.retention.neededFrom, 0);
-  t.is(fixture.retention.heldAnywhereUpTo, 0);
-  fixture.retention.heard('n2', { logHeldTo: 2_500, logNeededFrom: 0 });
-  t.is(fixture.retention.heldAnywhereUpTo, 2_500);
-  await fixture.retention.enforce();
-  t.is(fixture.retention.neededFrom, 2_700);
-  fixture.retention.heard('n2', { logHeldTo: 0, logNeededFrom: 0 });
-  t.is(fixture.retention.heldAnywhereUpTo, 0);
+test('nothing is deleted before the entries that freed it are on disk', async (t) => {
+  const fixture = new Fixture({ logBytesMax: 1_000 });
+  let resolve = (): void => undefined;
+  fixture.durable = new Promise((done) => (resolve = done));
+  const run = fixture.retention.enforce();
+  await setImmediate();
+  t.deepEqual(fixture.calls, []);
+  resolve();
+  await run;
+  t.deepEqual(fixture.calls, ['drop 26', 'prune 21']);
 });
 
 test('a deleted part is not deleted again', async (t) => {
@@ -246,7 +245,7 @@ test('a message that is still needed stays with all that lies behind it, however
   await fixture.retention.enforce();
   t.deepEqual(fixture.calls.splice(0), ['drop 11', 'prune 11']);
   await fixture.retention.enforce();
-  t.deepEqual(fixture.calls.splice(0), ['drop 11', 'prune 11']);
+  t.deepEqual(fixture.calls.splice(0), ['prune 11']);
   fixture.neededFrom = 2_500;
   await fixture.retention.enforce();
   t.deepEqual(fixture.calls, ['drop 26', 'prune 21']);

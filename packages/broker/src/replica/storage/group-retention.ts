@@ -1,0 +1,150 @@
+import type { Clock, Logger } from '@ledgermq/platform';
+import type { RaftDriver } from '@ledgermq/raft';
+import { StoreError } from '@ledgermq/store';
+import type { MemberReport } from '../peers/member-report.ts';
+import type { WaitingLog } from './waiting-log.ts';
+
+export type LogReport = Pick<MemberReport, 'logHeldTo' | 'logNeededFrom' | 'logKeptFrom'>;
+
+export interface GroupRetentionPorts {
+  readonly waiting: Pick<WaitingLog, 'first' | 'keptFrom'>;
+  /** See `LogRetention.heldUpTo`. */
+  readonly heldUpTo: () => number;
+  readonly appliedEnd: () => number;
+  /** Ids of the other members. */
+  readonly others: () => readonly string[];
+  /** Whether the disk is so full that the log accepts no entries. */
+  readonly logRefuses: () => boolean;
+  readonly consensus: () => Pick<RaftDriver, 'role' | 'leader' | 'configuration' | 'setDataMissing'>;
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly logger: Logger;
+}
+
+/** A report counts for this long, ms. Its sender repeats it with every heartbeat. */
+const REPORT_LIFE_MS = 5_000;
+const LOOK_MS = 1_000;
+/** How often a leader searches for its first waiting message, ms. */
+const SEARCH_MS = 10_000;
+/** How long a leader that lacks waiting messages tries to hand over before it serves without them, ms. */
+const HANDOVER_MS = 3_000;
+
+/**
+ * What the members tell each other about the waiting messages in their logs.
+ *
+ * A member whose state comes from a snapshot can have waiting messages that precede its log. It then declines
+ * leadership, and asks the master to relocate them, which gives it a copy. Only if no other member can lead does it serve
+ * without them, and they keep waiting until it can hand over.
+ *
+ * Only the latest report of a member counts, and only briefly: after a promotion, the addresses in an earlier one may
+ * belong to entries that were discarded.
+ */
+export class GroupRetention {
+  readonly #ports: GroupRetentionPorts;
+  readonly #reports: Map<string, { readonly report: LogReport; readonly at: number }> = new Map();
+  /** See `WaitingLog.keptFrom`. */
+  #keptFrom = 0;
+  #missing = false;
+  /** Address of the first waiting message, as of `#searchedAt`. */
+  #first = 0;
+  #searchedAt = -Infinity;
+  #lookedAt = -Infinity;
+  #leadingSince: number | null = null;
+
+  constructor(ports: GroupRetentionPorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether this member lacks messages that still wait. */
+  get missing(): boolean {
+    return this.#missing;
+  }
+
+  /** Messages that wait before this address must be relocated, because a member cannot delete them or lacks them. */
+  get heldLogTo(): number {
+    const { others, heldUpTo, appliedEnd } = this.#ports;
+    const asked = others().map((id) => this.#reportOf(id)?.logHeldTo ?? 0);
+    // An address beyond the log is one of another history. Relocated messages would still precede it, again and again.
+    return Math.max(heldUpTo(), ...asked.filter((address) => address <= appliedEnd()));
+  }
+
+  /** No member can read the messages that wait before this address; 0 while a member is silent. */
+  get lostBefore(): number {
+    const kept = this.#ports.others().map((id) => this.#reportOf(id)?.logKeptFrom ?? 0);
+    return Math.min(this.#keptFrom, ...kept);
+  }
+
+  /**
+   * The log before this address may be deleted. A member that accepts no entries never applies the relocation that would
+   * let it make room, so it takes the word of its leader; should that turn out wrong, it is `missing` messages.
+   */
+  neededFrom(): number {
+    const { waiting, logRefuses, consensus } = this.#ports;
+    const own = waiting.first(waiting.keptFrom());
+    const { leader } = consensus();
+    const told = logRefuses() && leader !== null ? this.#reportOf(leader)?.logNeededFrom : undefined;
+    return Math.max(own, told ?? 0);
+  }
+
+  own(): LogReport {
+    const { heldUpTo, consensus } = this.#ports;
+    return {
+      logHeldTo: Math.max(heldUpTo(), this.#missing ? this.#keptFrom : 0),
+      logNeededFrom: consensus().role === 'leader' ? this.#first : 0,
+      logKeptFrom: this.#keptFrom,
+    };
+  }
+
+  heard(from: string, report: LogReport): void {
+    const { others, clock } = this.#ports;
+    if (this.#reports.has(from) || others().includes(from))
+      this.#reports.set(from, { report, at: clock.monotonic() });
+  }
+
+  /** Whether this leader may begin to serve. */
+  mayServe(): boolean {
+    const { consensus, clock } = this.#ports;
+    if (this.#missing) this.tick();
+    if (!this.#missing || consensus().configuration.voters.length === 1) return true;
+    this.#leadingSince ??= clock.monotonic();
+    return clock.monotonic() - this.#leadingSince >= HANDOVER_MS;
+  }
+
+  /** Must be called with each tick of the consensus. */
+  tick(): void {
+    const { consensus, clock } = this.#ports;
+    const leads = consensus().role === 'leader';
+    if (!leads) this.#leadingSince = null;
+    const now = clock.monotonic();
+    if (now - this.#lookedAt < LOOK_MS) return;
+    this.#lookedAt = now;
+    if (this.#missing || (leads && now - this.#searchedAt >= SEARCH_MS)) this.look();
+  }
+
+  /** Must be called at the start, and when the log or the state has a new beginning. */
+  look(): void {
+    const { waiting, consensus, clock, logger } = this.#ports;
+    this.#searchedAt = clock.monotonic();
+    try {
+      this.#keptFrom = waiting.keptFrom();
+    } catch (error) {
+      // The store has reported the damage, and the replica ends.
+      if (error instanceof StoreError && error.code === 'INDEX_CORRUPT') return;
+      throw error;
+    }
+    this.#first = waiting.first(0);
+    const missing = this.#first < this.#keptFrom;
+    if (missing === this.#missing) return;
+    this.#missing = missing;
+    consensus().setDataMissing(missing);
+    if (missing) logger.info('waiting messages precede the log, declining leadership', { from: this.#first });
+    else logger.info('the log has all waiting messages again', {});
+  }
+
+  #reportOf(id: string): LogReport | null {
+    const heard = this.#reports.get(id);
+    if (heard === undefined) return null;
+    if (this.#ports.clock.monotonic() - heard.at <= REPORT_LIFE_MS) return heard.report;
+    this.#reports.delete(id);
+    return null;
+  }
+}
