@@ -37,7 +37,7 @@ const ORDER = {
     'filter',
     'properties',
   ],
-  'broker/replica': ['apply', 'read', 'propose', 'storage', 'peers'],
+  'broker/replica': ['duties', 'apply', 'read', 'propose', 'storage', 'peers'],
   client: ['admin', 'producer', 'consumer', 'trace', 'message', 'network'],
   settings: ['rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],

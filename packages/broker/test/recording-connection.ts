@@ -22,6 +22,7 @@ export class RecordingConnection implements DispatchConnection {
   readonly #decoder = new FrameDecoder({ frameBytesMax: 16_777_216 });
   closed = false;
   mustWait = false;
+  congested = false;
   postponed: readonly Frame[] = [];
   /** Tasks that wait for the client; see `free`. */
   #tasks: (() => void)[] = [];

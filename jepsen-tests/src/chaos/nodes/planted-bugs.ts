@@ -52,8 +52,8 @@ const timersFireTwice: Mutant = {
   name: 'timers-fire-twice',
   breaks: 'a delayed message is delivered twice',
   module: 'packages/broker/dist/src/operations/delay/timer-delivery.js',
-  find: 'batch.records.push(record);',
-  replace: 'batch.records.push(record, record);',
+  find: 'proposer.replaceTimers(delivered, records,',
+  replace: 'proposer.replaceTimers(delivered, records.flatMap((record) => [record, record]),',
   expectedCheckers: [],
 };
 

@@ -31,7 +31,7 @@ export class ProducerChecks implements TransactionProducers {
   readonly #clients: Pick<ClientRegistry, 'producerGroup'>;
   readonly #replicas: OtherReplicas;
   /** Addresses of the replicas to which members of a group are connected, by group. */
-  #elsewhere: ReadonlyMap<string, string> = new Map();
+  #elsewhere: Map<string, string> = new Map();
   #turn = 0;
 
   constructor(clients: Pick<ClientRegistry, 'producerGroup'>, replicas: OtherReplicas) {
@@ -39,11 +39,18 @@ export class ProducerChecks implements TransactionProducers {
     this.#replicas = replicas;
   }
 
+  /** Whether a member of the group is connected to this replica, and reads what it is sent. */
   canAsk(producerGroup: string): boolean {
-    return this.#next(producerGroup) !== undefined;
+    return this.#next(producerGroup)?.connection.congested === false;
   }
 
-  async findElsewhere(groups: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+  stateOf(producerGroup: string): 'ready' | 'busy' | 'absent' {
+    const member = this.#next(producerGroup);
+    if (member !== undefined) return member.connection.congested ? 'busy' : 'ready';
+    return this.#elsewhere.has(producerGroup) ? 'ready' : 'absent';
+  }
+
+  async findElsewhere(groups: ReadonlySet<string>): Promise<void> {
     const elsewhere = new Map<string, string>();
     this.#elsewhere = elsewhere;
     const names = [...groups];
@@ -57,7 +64,6 @@ export class ProducerChecks implements TransactionProducers {
         }),
       );
     }
-    return new Set(elsewhere.keys());
   }
 
   async ask(producerGroup: string, header: CheckTransactionHeader, record: Buffer): Promise<void> {
@@ -66,11 +72,12 @@ export class ProducerChecks implements TransactionProducers {
     if (address === undefined) return;
     const fields = { ...encodeCheckTransactionHeader(header), [PRODUCER_GROUP]: producerGroup };
     const request = createRequest(RequestCode.CHECK_TRANSACTION_STATE, fields, record);
-    // A lost check is repeated in a later round.
-    await this.#replicas.ask(address, request, REPLICA_ANSWER_MS).catch(() => undefined);
+    const answer = await this.#replicas.ask(address, request, REPLICA_ANSWER_MS).catch(() => null);
+    // A lost check is repeated in a later round. Further ones would be counted in vain.
+    if (answer?.code !== ResponseCode.SUCCESS) this.#elsewhere.delete(producerGroup);
   }
 
-  /** Asks a member that is connected to this replica. Returns false if there is none. */
+  /** Asks a member that is connected to this replica, even a busy one: the check is counted. False if there is none. */
   askHere(producerGroup: string, header: CheckTransactionHeader, record: Buffer): boolean {
     const member = this.#next(producerGroup);
     if (member === undefined) return false;
@@ -81,10 +88,12 @@ export class ProducerChecks implements TransactionProducers {
     return true;
   }
 
-  /** The next member whose connection accepts data. */
+  /** The next member, if possible one that is not busy. */
   #next(producerGroup: string): ClientEntry | undefined {
     const members = [...(this.#clients.producerGroup(producerGroup)?.values() ?? [])];
-    const able = members.filter(({ connection }) => !connection.closed && !connection.mustWait);
+    const open = members.filter(({ connection }) => !connection.closed);
+    const ready = open.filter(({ connection }) => !connection.congested);
+    const able = ready.length > 0 ? ready : open;
     return able[this.#turn % able.length];
   }
 }

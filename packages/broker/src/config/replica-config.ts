@@ -1,7 +1,6 @@
 import { raftConfigDefaults, type RaftConfig } from '@ledgermq/raft';
 import { segmentLogDefaults, type DerivedStateConfig, type SegmentLogConfig } from '@ledgermq/store';
 import { applierDefaults, type ApplierConfig } from '../replica/apply/applier.ts';
-import { proposerDefaults } from '../replica/propose/proposer.ts';
 import type { DiskSpaceConfig, ReplicaConfig } from '../replica/replica-options.ts';
 import { diskGuardDefaults } from '../replica/storage/disk-guard.ts';
 import { logRetentionDefaults } from '../replica/storage/log-retention.ts';
@@ -18,8 +17,6 @@ export interface ReplicaConfigChange {
 
 /** Size of Raft's cache of recent entries. Small, because the store's tail cache also serves the followers. */
 const RECENT_BYTES_MAX = 2 * 1024 * 1024;
-/** Room in a record in addition to the message body. */
-const RECORD_ROOM_BYTES = 128 * 1024;
 
 /**
  * Derives the configuration of a replica from the settings of its node. `uniqKeyHashSeed`: see `DerivedStateConfig`.
@@ -30,7 +27,7 @@ export function replicaConfigOf(
   uniqKeyHashSeed: number,
   change: ReplicaConfigChange = {},
 ): ReplicaConfig {
-  const { store, flushDiskType, maxMessageSize, enableSendDeduplication } = config;
+  const { store, flushDiskType, enableSendDeduplication } = config;
   const { brokerClusterName, autoCreateTopicEnable, defaultTopicQueueNums } = config;
   return {
     raft: {
@@ -44,7 +41,6 @@ export function replicaConfigOf(
     log: { ...segmentLogDefaults, segmentBytes: store.segmentBytes, ...change.log },
     derived: { ...change.derived, uniqKeyHashSeed },
     applier: { ...applierDefaults, ...change.applier },
-    proposer: { ...proposerDefaults, recordBytesMax: maxMessageSize + RECORD_ROOM_BYTES },
     snapshots: store.snapshots,
     retention: {
       ...logRetentionDefaults,

@@ -1,11 +1,11 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
+import type { Clock } from '@ledgermq/platform';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type {
   ConfigurationProposer,
   ConsumerOffsetsPort,
   SubscriptionGroupsPort,
 } from '../replica/group-port.ts';
-import type { LeaderDuty } from '../replica/leader-duty.ts';
+import type { Duty, DutyRun, Steps } from '../replica/duties/duty.ts';
 import { hasExpired, type IdleLimits } from '../machine/group-expiry.ts';
 
 export interface IdleGroupsPorts {
@@ -13,7 +13,7 @@ export interface IdleGroupsPorts {
   readonly offsets: ConsumerOffsetsPort;
   readonly clients: ClientRegistry;
   readonly proposer: ConfigurationProposer;
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'monotonic'>;
 }
 
 /** Groups checked in one event-loop iteration. Also limits the groups changed by one command. */
@@ -25,15 +25,14 @@ const ROUND_MS_MAX = 600_000;
  * while it has members or commits offsets. The master checks regularly and proposes the deletion; the state machine
  * checks again before it deletes.
  */
-export class IdleGroups implements LeaderDuty {
+export class IdleGroups implements Duty {
+  readonly name = 'idle-groups';
   readonly #limits: IdleLimits;
   readonly #ports: IdleGroupsPorts;
   readonly #roundMs: number;
   /** How old the recorded time of last use may be before it is updated. */
   readonly #noteMs: number;
   readonly #used = new Set<string>();
-  #timer: TimerHandle | null = null;
-  #roundAt = 0;
 
   constructor(limits: IdleLimits, ports: IdleGroupsPorts) {
     this.#limits = limits;
@@ -43,31 +42,25 @@ export class IdleGroups implements LeaderDuty {
     this.#roundMs = Math.min(ROUND_MS_MAX, Math.ceil(shortest / 8));
   }
 
-  start(): void {
+  *work(run: DutyRun): Steps {
+    const { proposer, clock } = this.#ports;
     if (this.#noteMs === Infinity) return;
-    this.#roundAt = this.#ports.clock.monotonic();
-    this.#wait();
+    for (let roundAt = clock.monotonic(); ;) {
+      yield* run.sleep(this.#roundMs);
+      const now = clock.monotonic();
+      proposer.passGroupTime(now - roundAt, [], () => undefined);
+      roundAt = now;
+      for (const names = this.#names(); this.#check(names);) yield 0;
+    }
   }
 
-  stop(): void {
-    if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
-    this.#timer = null;
+  end(): void {
     this.#used.clear();
   }
 
   /** An existing group committed an offset. */
   used(group: string): void {
     this.#used.add(group);
-  }
-
-  #wait(): void {
-    this.#timer = this.#ports.clock.setTimer(this.#roundMs, () => {
-      this.#wait();
-      const now = this.#ports.clock.monotonic();
-      this.#ports.proposer.passGroupTime(now - this.#roundAt, [], () => undefined);
-      this.#roundAt = now;
-      this.#look(this.#names());
-    });
   }
 
   /** The names of all groups, then names that only have offsets, which earlier versions allowed. */
@@ -77,9 +70,9 @@ export class IdleGroups implements LeaderDuty {
     for (const name of offsets.groups()) if (groups.history(name) === undefined) yield name;
   }
 
-  #look(names: IterableIterator<string>): void {
-    if (this.#timer === null) return;
-    const { groups, offsets, clients, proposer, clock } = this.#ports;
+  /** Checks the next groups, and returns whether there may be more. */
+  #check(names: IterableIterator<string>): boolean {
+    const { groups, offsets, clients, proposer } = this.#ports;
     const used: string[] = [];
     const expired: string[] = [];
     let count = 0;
@@ -96,6 +89,6 @@ export class IdleGroups implements LeaderDuty {
     }
     if (used.length > 0) proposer.passGroupTime(0, used, () => undefined);
     if (expired.length > 0) proposer.expireSubscriptionGroups(expired, this.#limits, () => undefined);
-    if (count === GROUPS_PER_TURN) clock.immediate(() => this.#look(names));
+    return count === GROUPS_PER_TURN;
   }
 }

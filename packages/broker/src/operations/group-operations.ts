@@ -10,14 +10,15 @@ import type { SubscriptionConflicts } from '../clients/subscription-conflicts.ts
 import type { BrokerConfig } from '../config/config.ts';
 import type { GroupTables } from '../metadata/group-tables.ts';
 import type { TopicAnnouncer } from '../metadata/topic-auto-creation.ts';
+import type { Duty } from '../replica/duties/duty.ts';
 import type { GroupPort, LeadershipPort } from '../replica/group-port.ts';
-import type { LeaderDuty } from '../replica/leader-duty.ts';
 import { SubscriptionGroupOperations } from './admin/subscription-group-operations.ts';
 import { TopicOperations } from './admin/topic-operations.ts';
 import { DelayLevels } from './delay/delay-levels.ts';
 import { levelProgress, type LevelProgress } from './delay/level-progress.ts';
 import { MessageDelays } from './delay/message-delays.ts';
 import { RecallOperation } from './delay/recall-message.ts';
+import { SendOrder } from './delay/send-order.ts';
 import { TimerDelivery } from './delay/timer-delivery.ts';
 import { WaitingMessages } from './delay/waiting-messages.ts';
 import { MessageFilters } from './filter/message-filters.ts';
@@ -95,11 +96,9 @@ export class GroupOperations {
   readonly recalls: RecallOperation;
   readonly timerDelivery: TimerDelivery;
   readonly delayLevels: () => readonly LevelProgress[];
-  /** To be assigned as duties. */
-  readonly relocations: readonly LeaderDuty[];
   readonly transactionEnds: EndTransactionOperation;
-  /** To be assigned as a duty. */
-  readonly transactionChecks: TransactionChecks;
+  /** The background work of the master. */
+  readonly duties: readonly Duty[];
 
   /** @param config may change while the broker runs; see `runtimeConfig`. */
   constructor(config: BrokerConfig, storeHost: HostAddress, ports: GroupOperationsPorts) {
@@ -167,24 +166,25 @@ export class GroupOperations {
     );
     this.recalls = new RecallOperation({ timers, records: this.records, topics, proposer });
     const messages = new WaitingMessages({ timers, records: group.records, queues });
+    const order = new SendOrder(messages, () => group.appliedEnd);
     this.timerDelivery = new TimerDelivery(
-      { timers, messages, topics: group.topics, proposer, clock, logger: ports.logger },
+      { timers, messages, order, topics: group.topics, proposer, clock, logger: ports.logger },
       storeHost,
     );
     const { transactions } = group;
-    this.relocations = [
-      new Relocation(new WaitingTimers({ timers, proposer, clock }, storeHost), { timers, messages, clock }),
-      new Relocation(new WaitingHalves({ transactions, proposer, clock }, storeHost), {
-        timers,
-        messages,
-        clock,
-      }),
+    this.duties = [
+      this.retried.confirmations,
+      transactionChecks(config, storeHost, messages, ports),
+      idleGroups,
+      messages,
+      this.timerDelivery,
+      new Relocation(new WaitingTimers({ timers, order, proposer, clock }, storeHost), { timers, messages }),
+      new Relocation(new WaitingHalves({ transactions, proposer, clock }, storeHost), { timers, messages }),
     ];
     this.transactionEnds = new EndTransactionOperation(
       { transactions: group.transactions, topics, records: this.records, proposer, clock },
       storeHost,
     );
-    this.transactionChecks = transactionChecks(config, storeHost, ports);
     this.pulls = new PullOperation(
       {
         topics,
@@ -267,14 +267,14 @@ export class GroupOperations {
 function transactionChecks(
   config: BrokerConfig,
   storeHost: HostAddress,
+  messages: WaitingMessages,
   { group, producerChecks, clock, logger }: GroupOperationsPorts,
 ): TransactionChecks {
   return new TransactionChecks(
     {
       brokerName: group.brokerName,
       transactions: group.transactions,
-      records: group.records,
-      queues: group.queues,
+      messages,
       proposer: group.proposer,
       producers: producerChecks,
       appliedEnd: () => group.appliedEnd,

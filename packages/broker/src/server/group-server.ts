@@ -30,10 +30,13 @@ import { isRepeatableSend } from './repeatable-send.ts';
 import { ReplicaAddresses } from './replica-addresses.ts';
 import { ReplicaRequests } from './replica-requests.ts';
 import type { ServerLimits } from './server-limits.ts';
+import { DutyLoop } from '../replica/duties/duty-loop.ts';
+import type { SetAsideItem } from '../replica/duties/set-aside.ts';
 import type { GroupPort, LeadershipPort } from '../replica/group-port.ts';
 import { PullMessageProcessor } from '../processors/pull/pull-message.ts';
 import { MasterWatches } from '../processors/master-watch.ts';
 import { SendMessageProcessor } from '../processors/send/send-message.ts';
+import { Faults } from '../metrics/faults.ts';
 import type { ConflictingMembers } from '../metrics/metrics-page.ts';
 import { TrafficStats } from '../metrics/traffic-stats.ts';
 import { GroupTables } from '../metadata/group-tables.ts';
@@ -56,6 +59,8 @@ export interface GroupServerPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Those of the replica. Default: its own. */
+  readonly faults?: Faults;
   readonly limits: ServerLimits;
   /** Hour of the day, local time, from the wall clock in ms; default: UTC. */
   readonly localHour?: (now: number) => number;
@@ -73,8 +78,12 @@ export interface GroupServerStatus {
   readonly sharedClientIds: readonly SharedClientId[];
   /** Members of one group with different subscriptions. */
   readonly subscriptionConflicts: readonly SubscriptionConflict[];
+  /** Number of messages that this master cannot deliver, check or relocate for now, and the first of them. */
+  readonly setAsideCount: number;
+  readonly setAside: readonly SetAsideItem[];
 }
 
+const SET_ASIDE_LISTED_MAX = 100;
 const HELD_SCAN_MS = 100;
 const PARK_SCAN_MS = 10;
 const FORWARD_RETRY_MS = 20;
@@ -103,6 +112,7 @@ export class GroupServer {
   readonly #conflicts: SubscriptionConflicts;
   readonly #traffic: TrafficStats;
   readonly #operations: GroupOperations;
+  readonly #duties: readonly DutyLoop[];
   readonly #leadership: LeadershipPort;
   readonly #memberAddresses: ReadonlyMap<string, string>;
   /** Broker ids of the members while they are slaves. */
@@ -113,7 +123,7 @@ export class GroupServer {
   #wasLeading = false;
 
   constructor(config: BrokerConfig, groupConfig: GroupConfig, storePort: number, ports: GroupServerPorts) {
-    const { group, clock, memory, limits } = ports;
+    const { group, clock, memory, limits, faults = new Faults(ports.logger, clock) } = ports;
     this.#ports = ports;
     this.#config = runtimeConfig(config, () => group.settings.changed);
     this.#leadership = openLeadership(group);
@@ -215,14 +225,8 @@ export class GroupServer {
       },
       limits,
     );
-    const { retried, timerDelivery, relocations, transactionChecks } = this.#operations;
-    group.duties.assign([
-      retried.confirmations,
-      transactionChecks,
-      this.#tables.idleGroups,
-      timerDelivery,
-      ...relocations,
-    ]);
+    this.#duties = this.#operations.duties.map((duty) => new DutyLoop(duty, { clock, faults }));
+    group.duties.assign(this.#duties);
   }
 
   /** Starts the regular removal of inactive clients. */
@@ -318,7 +322,13 @@ export class GroupServer {
     });
   }
 
+  /** The messages that the duties have set aside. */
+  setAside(): readonly SetAsideItem[] {
+    return this.#duties.flatMap((duty) => duty.setAside());
+  }
+
   status(): GroupServerStatus {
+    const setAside = this.setAside();
     return {
       clients: this.#clients.memberships,
       longPolls: this.#held.count,
@@ -328,6 +338,8 @@ export class GroupServer {
       lockedQueues: this.#ports.group.queueLocks.count,
       sharedClientIds: this.#sharedIds.list(),
       subscriptionConflicts: this.#conflicts.list(),
+      setAsideCount: setAside.length,
+      setAside: setAside.slice(0, SET_ASIDE_LISTED_MAX),
     };
   }
 

@@ -124,7 +124,7 @@ export const brokerMutants: readonly Mutant[] = [
     story: 'unanswered-sends',
     breaks: 'the master records every send of its term as answered',
     module: broker('clients/answer-confirmations'),
-    find: 'this.#ports.proposer.confirmAnswers(this.#answeredTo,',
+    find: 'this.#ports.proposer.confirmAnswers(answeredTo,',
     replace: 'this.#ports.proposer.confirmAnswers(Number.MAX_SAFE_INTEGER,',
     expectedCheckers: ['duplicate'],
   },

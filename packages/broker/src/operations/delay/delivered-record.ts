@@ -49,7 +49,7 @@ export function deliveredRecord(
   };
 }
 
-/** The log address at which a delayed message was first stored. Its producer uses it to recall the message. */
+/** The log address at which a delayed message was first stored: its place in the order of sending, and its recall handle. */
 export function firstAddressOf(
   waiting: Pick<MessageRecord, 'preparedTransactionOffset' | 'physicalOffset'>,
 ): number {
@@ -70,7 +70,7 @@ export function movedRecord(waiting: MessageRecord, storeHost: HostAddress, now:
     storeTimestamp: now,
     storeHost,
     reconsumeTimes,
-    preparedTransactionOffset: topic === SystemTopic.TIMER ? firstAddressOf(waiting) : 0,
+    preparedTransactionOffset: firstAddressOf(waiting),
     queueOffset: 0,
     physicalOffset: 0,
     body,

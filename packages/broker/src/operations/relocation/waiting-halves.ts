@@ -1,7 +1,9 @@
 import type { Clock } from '@ledgermq/platform';
 import type { HostAddress, MessageRecord } from '@ledgermq/protocol';
 import type { Transaction } from '../../machine/transactions.ts';
+import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { MessageProposer, RecordWriter, TransactionsPort } from '../../replica/group-port.ts';
+import { outcomeOfAll, type RewriteOutcome } from '../delay/rewrite.ts';
 import { movedHalf } from '../transaction/half-record.ts';
 import type { WaitingKind } from './relocation.ts';
 
@@ -16,6 +18,7 @@ const FOUND_MAX = 5_000;
 
 /** Half messages of open transactions. */
 export class WaitingHalves implements WaitingKind<Transaction> {
+  readonly name = 'half-relocation';
   readonly #ports: WaitingHalvesPorts;
   readonly #storeHost: HostAddress;
 
@@ -24,32 +27,31 @@ export class WaitingHalves implements WaitingKind<Transaction> {
     this.#storeHost = storeHost;
   }
 
-  find(before: number): readonly Transaction[] {
+  *find(run: DutyRun, before: number): Steps<readonly Transaction[]> {
     const found: Transaction[] = [];
     for (const transaction of this.#ports.transactions.open()) {
       if (transaction.storedAt >= before || found.length === FOUND_MAX) break;
-      found.push(transaction);
+      if (!run.aside.has(transaction.storedAt)) found.push(transaction);
+      if (run.spend()) yield 0;
     }
     return found;
   }
 
-  addressOf({ address }: Transaction): number | null {
+  addressOf({ address, storedAt }: Transaction): number | null {
     const now = this.#ports.transactions.get(address);
-    return now === undefined || now.parked ? null : now.storedAt;
+    return now?.storedAt === storedAt && !now.parked ? storedAt : null;
   }
 
   recordOf(transaction: Transaction, message: MessageRecord): RecordWriter {
-    return movedHalf(message, transaction, this.#storeHost, this.#ports.clock.now());
+    return { ...movedHalf(message, transaction, this.#storeHost, this.#ports.clock.now()), makesRoom: true };
   }
 
   /** Half messages whose transactions end meanwhile are not stored. */
-  move(
+  propose(
     _waiting: readonly Transaction[],
     records: readonly RecordWriter[],
-    settle: (moved: boolean) => void,
+    settle: (outcome: RewriteOutcome) => void,
   ): void {
-    this.#ports.proposer.appendMessages(records, (outcomes) => {
-      settle(outcomes.every(({ type }) => type === 'stored'));
-    });
+    this.#ports.proposer.appendMessages(records, (outcomes) => settle(outcomeOfAll(outcomes)));
   }
 }

@@ -2,12 +2,16 @@ import type { Clock } from '@ledgermq/platform';
 import { recordSize, writeRecord, type HostAddress, type MessageRecord } from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import { INTERNAL_SENDER } from '../../machine/senders.ts';
+import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { RecordWriter, TimerProposer, TimersPort } from '../../replica/group-port.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
+import type { RewriteOutcome } from '../delay/rewrite.ts';
+import type { SendOrder } from '../delay/send-order.ts';
 import type { WaitingKind } from './relocation.ts';
 
 export interface WaitingTimersPorts {
   readonly timers: Pick<TimersPort, 'now' | 'visit' | 'has'>;
+  readonly order: Pick<SendOrder, 'relocating'>;
   readonly proposer: TimerProposer;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -19,42 +23,34 @@ const FOUND_MAX = 50_000;
 
 /** Delayed messages and retries. */
 export class WaitingTimers implements WaitingKind<TimerPlace> {
+  readonly name = 'timer-relocation';
   readonly #ports: WaitingTimersPorts;
   readonly #storeHost: HostAddress;
-  /** Timers due before this time were checked. */
-  #from = 0;
-  #found: TimerPlace[] = [];
 
   constructor(ports: WaitingTimersPorts, storeHost: HostAddress) {
     this.#ports = ports;
     this.#storeHost = storeHost;
   }
 
-  find(before: number): readonly TimerPlace[] | null {
-    let seen = 0;
-    let last = this.#from;
-    let complete = true;
-    this.#ports.timers.visit(this.#from, Infinity, (due, address) => {
-      // All timers with the same due time are checked in one iteration, so that the next one knows where to start.
-      if (seen >= LOOKED_AT_MAX && due > last) {
-        complete = false;
-        return false;
+  *find(run: DutyRun, before: number): Steps<readonly TimerPlace[]> {
+    const found: TimerPlace[] = [];
+    for (let from = 0; ; yield 0) {
+      let seen = 0;
+      let complete = true;
+      this.#ports.timers.visit(from, Infinity, (due, address) => {
+        // All timers with the same due time are checked in one iteration, so that the next one knows where to start.
+        complete = seen < LOOKED_AT_MAX || due === from;
+        from = due;
+        seen += 1;
+        if (complete && address < before && !run.aside.has(address)) found.push({ due, address });
+        return complete;
+      });
+      if (complete || found.length > 2 * FOUND_MAX) {
+        found.sort((one, other) => one.address - other.address);
+        found.length = Math.min(found.length, FOUND_MAX);
       }
-      seen += 1;
-      last = due;
-      if (address < before) this.#found.push({ due, address });
-      return true;
-    });
-    if (!complete) {
-      this.#from = last + 1;
-      if (this.#found.length > 2 * FOUND_MAX) this.#keepFirst();
-      return null;
+      if (complete) return found;
     }
-    this.#keepFirst();
-    const found = this.#found;
-    this.#from = 0;
-    this.#found = [];
-    return found;
   }
 
   addressOf(timer: TimerPlace): number | null {
@@ -65,21 +61,24 @@ export class WaitingTimers implements WaitingKind<TimerPlace> {
     const { clock, timers } = this.#ports;
     const spec = movedRecord(message, this.#storeHost, clock.now());
     const sender = { ...INTERNAL_SENDER, timer: { due, now: timers.now() } };
-    return { size: recordSize(spec), sender, write: (buffer, at) => writeRecord(buffer, at, spec) };
+    return {
+      size: recordSize(spec),
+      sender,
+      makesRoom: true,
+      write: (buffer, at) => writeRecord(buffer, at, spec),
+    };
   }
 
-  move(
+  propose(
     waiting: readonly TimerPlace[],
     records: readonly RecordWriter[],
-    settle: (moved: boolean) => void,
+    settle: (outcome: RewriteOutcome) => void,
   ): void {
-    this.#ports.proposer.replaceTimers(waiting, records, ({ type }) => {
-      settle(type === 'applied');
+    const { order, proposer } = this.#ports;
+    const applied = order.relocating();
+    proposer.replaceTimers(waiting, records, (outcome) => {
+      if (outcome.type === 'applied') applied();
+      settle(outcome);
     });
-  }
-
-  #keepFirst(): void {
-    this.#found.sort((one, other) => one.address - other.address);
-    this.#found.length = Math.min(this.#found.length, FOUND_MAX);
   }
 }

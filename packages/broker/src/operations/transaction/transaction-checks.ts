@@ -1,45 +1,27 @@
-import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import {
-  createOffsetMsgId,
-  decodeProperties,
-  encodeProperties,
-  MessageProperty,
-  readRecord,
-  recordSize,
-  SysFlag,
-  SystemTopic,
-  writeRecord,
-  type HostAddress,
-  type MessageRecord,
-} from '@ledgermq/protocol';
+import type { Clock, Logger } from '@ledgermq/platform';
+import { SystemTopic, type HostAddress } from '@ledgermq/protocol';
 import type { TransactionProducers } from '../../clients/transaction-producers.ts';
 import type { Transaction } from '../../machine/transactions.ts';
-import type {
-  MessageProposer,
-  QueueReader,
-  RecordReader,
-  TransactionProposer,
-  TransactionsPort,
-} from '../../replica/group-port.ts';
-import type { LeaderDuty } from '../../replica/leader-duty.ts';
-import type { CommandOutcome, SendOutcome } from '../../replica/outcome.ts';
-import type { MessagePlace } from '../send/half-message.ts';
-import { placeOfCommit, successorOf } from './half-record.ts';
+import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
+import type { MessageProposer, TransactionProposer, TransactionsPort } from '../../replica/group-port.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import { rewrite } from '../delay/rewrite.ts';
+import type { WaitingMessages } from '../delay/waiting-messages.ts';
+import { checkRequest } from './check-request.ts';
 import { LogAge } from './log-age.ts';
-import { FETCHES_MAX } from '../../replica/read-ports.ts';
+import { Parking } from './parking.ts';
 
 export interface TransactionChecksPorts {
   readonly brokerName: string;
   readonly transactions: TransactionsPort;
-  readonly records: RecordReader;
-  readonly queues: Pick<QueueReader, 'fetch'>;
+  readonly messages: WaitingMessages;
   readonly proposer: MessageProposer & TransactionProposer;
   readonly producers: TransactionProducers;
   /** Log address up to which everything is applied. */
   readonly appliedEnd: () => number;
   /** Start of the log. */
   readonly logStart: () => number;
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'now' | 'monotonic'>;
   readonly logger: Logger;
 }
 
@@ -56,107 +38,139 @@ export interface TransactionChecksOptions {
 
 /** Accuracy of the time for which a producer is not asked. */
 const MARK_MS = 500;
-/** Transactions checked in one event-loop iteration. */
-const LOOKED_AT_PER_TURN = 5_000;
-/** Transactions whose producers are asked together. One command counts their checks. */
-const CHECKED_AT_ONCE = 64;
+/** Transactions whose producers are asked together, and the size of their messages. One command counts their checks. */
+const CHECKED_AT_ONCE = 256;
+const CHECKED_BYTES_MAX = 1024 * 1024;
+/** Pause for producers that have not read their checks yet. */
+const BUSY_MS = 50;
 /** Transactions abandoned by one command. */
 const FORGOTTEN_AT_ONCE = 4_096;
-const PARKING_PLACE: MessagePlace = { topic: SystemTopic.CHECK_MAX_TIME, queueId: 0 };
+
+/** A transaction whose producer is about to be asked. */
+interface Check {
+  readonly transaction: Transaction;
+  readonly request: ReturnType<typeof checkRequest>;
+}
 
 /**
  * Asks producers for the state of open transactions. If no member of the producer group knows the state, the transaction is
  * abandoned after some checks: its message moves to TRANS_CHECK_MAX_TIME_TOPIC for an operator. Only checks that are sent
  * count, so an outage of the producers loses no transaction.
  */
-export class TransactionChecks implements LeaderDuty {
+export class TransactionChecks implements Duty {
+  readonly name = 'transaction-checks';
   readonly #ports: TransactionChecksPorts;
   readonly #options: TransactionChecksOptions;
   readonly #age: LogAge = new LogAge();
-  #timer: TimerHandle | null = null;
-  #roundAt = 0;
-  /** Number of starts. A check that belongs to an earlier start ends by itself. */
-  #life = 0;
-  #running = false;
+  readonly #parking: Parking;
 
   constructor(ports: TransactionChecksPorts, options: TransactionChecksOptions) {
     this.#ports = ports;
     this.#options = options;
+    this.#parking = new Parking(ports, options.storeHost);
   }
 
-  start(): void {
-    const { clock, appliedEnd } = this.#ports;
-    this.#life += 1;
-    this.#running = false;
-    this.#roundAt = clock.monotonic() + this.#options.transactionCheckInterval;
+  *work(run: DutyRun): Steps {
+    const { clock } = this.#ports;
     this.#age.clear();
-    this.#age.mark(appliedEnd(), clock.monotonic());
-    this.#wait();
+    for (let roundAt = clock.monotonic() + this.#options.transactionCheckInterval; ;) {
+      yield* this.#pause(run, roundAt - clock.monotonic());
+      roundAt = clock.monotonic() + this.#options.transactionCheckInterval;
+      yield* this.#round(run, roundAt);
+    }
   }
 
-  stop(): void {
-    this.#life += 1;
-    if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
-    this.#timer = null;
-  }
-
-  #wait(): void {
-    const { clock, appliedEnd, logger } = this.#ports;
-    const { transactionCheckInterval } = this.#options;
-    this.#timer = clock.setTimer(Math.min(MARK_MS, transactionCheckInterval), () => {
-      this.#wait();
+  *#pause(run: DutyRun, ms: number): Steps {
+    const { clock, appliedEnd } = this.#ports;
+    const until = clock.monotonic() + Math.max(1, ms);
+    for (;;) {
       const now = clock.monotonic();
       this.#age.mark(appliedEnd(), now);
-      if (now < this.#roundAt || this.#running) return;
-      this.#roundAt = now + transactionCheckInterval;
-      this.#running = true;
-      const life = this.#life;
-      this.#round(life)
-        .catch((error: unknown) => {
-          logger.warn('cannot check transactions, retrying later', { error: String(error) });
-        })
-        .finally(() => {
-          if (life === this.#life) this.#running = false;
-        });
-    });
+      if (now >= until) return;
+      yield* run.sleep(Math.min(MARK_MS, until - now));
+    }
   }
 
-  async #round(life: number): Promise<void> {
+  *#round(run: DutyRun, nextRoundAt: number): Steps {
+    const { transactions, producers, messages, clock } = this.#ports;
+    const givenUp: Transaction[] = [];
+    const due: Transaction[] = [];
+    for (const transaction of Array.from(transactions.open())) {
+      if (this.#isGivenUp(transaction)) givenUp.push(transaction);
+      else if (this.#isDue(transaction)) due.push(transaction);
+      if (run.spend()) yield 0;
+    }
+    yield* rewrite(run, messages, this.#parking, givenUp);
+    this.#forgetDeleted();
+    let rest = yield* this.#ask(run, due);
+    if (rest.length === 0) return;
+    const groups = new Set(rest.map(({ producerGroup }) => producerGroup));
+    yield* run.settled(producers.findElsewhere(groups));
+    for (;;) {
+      rest = yield* this.#ask(run, rest);
+      if (clock.monotonic() + BUSY_MS >= nextRoundAt) return;
+      for (const group of groups) if (producers.stateOf(group) === 'absent') groups.delete(group);
+      rest = rest.filter(({ producerGroup }) => groups.has(producerGroup));
+      if (rest.length === 0) return;
+      yield* this.#pause(run, BUSY_MS);
+    }
+  }
+
+  /** Asks the producers that are ready, and returns the transactions of the others. */
+  *#ask(run: DutyRun, due: readonly Transaction[]): Steps<readonly Transaction[]> {
     const { producers } = this.#ports;
-    const absent = await this.#askGroups(life, (group) => producers.canAsk(group));
-    if (absent.size > 0 && life === this.#life) {
-      const elsewhere = await producers.findElsewhere(absent);
-      if (elsewhere.size > 0) await this.#askGroups(life, (group) => elsewhere.has(group));
+    const rest: Transaction[] = [];
+    const checks: Check[] = [];
+    let bytes = 0;
+    for (const transaction of due) {
+      if (run.spend()) yield 0;
+      if (producers.stateOf(transaction.producerGroup) !== 'ready') {
+        rest.push(transaction);
+        continue;
+      }
+      const check = yield* this.#prepare(run, transaction.address);
+      if (check === null) continue;
+      checks.push(check);
+      bytes += transaction.bytes;
+      if (checks.length < CHECKED_AT_ONCE && bytes < CHECKED_BYTES_MAX) continue;
+      yield* this.#send(run, checks.splice(0));
+      bytes = 0;
     }
-    if (life === this.#life) this.#forgetDeleted();
+    if (checks.length > 0) yield* this.#send(run, checks);
+    return rest;
   }
 
-  /** Checks the due transactions of some producer groups, and returns the other groups that have such transactions. */
-  async #askGroups(life: number, canAsk: (group: string) => boolean): Promise<ReadonlySet<string>> {
-    const { transactions, clock } = this.#ports;
-    const others = new Set<string>();
-    let askable: Transaction[] = [];
-    let seen = 0;
-    for (const transaction of transactions.open()) {
-      if (life !== this.#life) return others;
-      if (this.#isGivenUp(transaction)) await this.#park(transaction);
-      else if (this.#isDue(transaction)) {
-        if (canAsk(transaction.producerGroup)) askable.push(transaction);
-        else others.add(transaction.producerGroup);
-      }
-      if (askable.length === CHECKED_AT_ONCE) {
-        await this.#ask(askable, life);
-        askable = [];
-      }
-      seen += 1;
-      if (seen % LOOKED_AT_PER_TURN === 0) {
-        await new Promise<void>((resolve) => {
-          clock.immediate(resolve);
-        });
-      }
+  /** Null if the transaction has ended, or is set aside. Such a check is not counted. */
+  *#prepare(run: DutyRun, address: number): Steps<Check | null> {
+    const { transactions, messages, brokerName } = this.#ports;
+    const transaction = transactions.get(address);
+    if (transaction === undefined || transaction.parked || run.aside.has(transaction.storedAt)) return null;
+    const { storedAt } = transaction;
+    try {
+      const request = checkRequest(transaction, yield* messages.load(run, storedAt), brokerName);
+      run.aside.delete(storedAt);
+      return { transaction, request };
+    } catch (error) {
+      const stillWaits = (): boolean => transactions.get(address)?.storedAt === storedAt;
+      if (stillWaits()) run.aside.add(storedAt, error, stillWaits);
+      return null;
     }
-    if (askable.length > 0 && life === this.#life) await this.#ask(askable, life);
-    return others;
+  }
+
+  *#send(run: DutyRun, checks: readonly Check[]): Steps {
+    const { proposer, producers, transactions } = this.#ports;
+    const addresses = checks.map(({ transaction }) => transaction.address);
+    const counted = yield* run.wait<CommandOutcome>((done) =>
+      proposer.countTransactionChecks(addresses, done),
+    );
+    // If the count was not applied, the next round or the next master asks.
+    if (counted.type !== 'applied') return;
+    const sent = checks
+      .filter(({ transaction }) => transactions.get(transaction.address) !== undefined)
+      .map(({ transaction, request }) =>
+        producers.ask(transaction.producerGroup, request.header, request.record),
+      );
+    yield* run.settled(Promise.all(sent));
   }
 
   /** Log retention also deletes parked messages, which can then no longer be committed. */
@@ -189,84 +203,5 @@ export class TransactionChecks implements LeaderDuty {
       transaction.checks >= transactionCheckMax ||
       this.#ports.clock.now() - transaction.storeTimestamp > reservedMs
     );
-  }
-
-  async #ask(due: readonly Transaction[], life: number): Promise<void> {
-    const { proposer, transactions } = this.#ports;
-    const addresses = due.map(({ address }) => address);
-    const counted = await new Promise<CommandOutcome>((resolve) => {
-      proposer.countTransactionChecks(addresses, resolve);
-    });
-    // If the count was not applied, the next master asks and continues counting.
-    if (counted.type !== 'applied') return;
-    for (const address of addresses) {
-      const half = await this.#read(transactions.get(address));
-      const transaction = transactions.get(address);
-      if (life !== this.#life) return;
-      if (half !== null && transaction !== undefined) await this.#askOne(transaction, half);
-    }
-  }
-
-  #askOne(transaction: Transaction, half: MessageRecord): Promise<void> {
-    const { producerGroup, checks, address, queueOffset } = transaction;
-    const { producers, brokerName } = this.#ports;
-    const { host, port } = half.storeHost;
-    const properties = decodeProperties(half.properties);
-    properties.set(MessageProperty.TRANSACTION_CHECK_TIMES, String(checks));
-    const spec = {
-      ...half,
-      ...placeOfCommit(half),
-      // It may have been relocated; its producer knows its first address.
-      queueOffset,
-      physicalOffset: address,
-      sysFlag: half.sysFlag & ~SysFlag.TRANSACTION_MASK,
-      properties: encodeProperties(properties),
-    };
-    const record = Buffer.alloc(recordSize(spec));
-    writeRecord(record, 0, spec);
-    const header = {
-      tranStateTableOffset: queueOffset,
-      commitLogOffset: address,
-      msgId: properties.get(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX) ?? null,
-      offsetMsgId: createOffsetMsgId(host, port, address),
-      brokerName,
-    };
-    return producers.ask(producerGroup, header, record);
-  }
-
-  async #park(transaction: Transaction): Promise<void> {
-    const { proposer, clock, logger } = this.#ports;
-    const half = await this.#read(transaction);
-    if (half === null) return;
-    const record = successorOf(half, transaction, PARKING_PLACE, this.#options.storeHost, clock.now());
-    const outcome = await new Promise<SendOutcome>((resolve) => {
-      proposer.appendMessage(record, resolve);
-    });
-    if (outcome.type !== 'stored') return;
-    const pairs = decodeProperties(half.properties);
-    logger.warn('a transaction was abandoned: no producer knows its state', {
-      topic: placeOfCommit(half).topic,
-      producerGroup: pairs.get(MessageProperty.PRODUCER_GROUP) ?? '',
-      uniqKey: pairs.get(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX) ?? '',
-      physicalOffset: outcome.physicalOffset,
-    });
-  }
-
-  /** Null if the message cannot be read now. */
-  async #read(transaction: Transaction | undefined): Promise<MessageRecord | null> {
-    if (transaction === undefined) return null;
-    const { storedAt: address } = transaction;
-    const { records, queues } = this.#ports;
-    for (let fetches = 0; fetches <= FETCHES_MAX; fetches += 1) {
-      const record = records.readRecord(address);
-      if (record !== 'cold') return record === null ? null : readRecord(record, 0);
-      await new Promise<void>((resolve, reject) => {
-        queues.fetch([address], (error) => {
-          if (error === null) resolve();
-          else reject(error);
-        });
-      });
-    }
-    return null;
   }
 }

@@ -25,7 +25,8 @@ export interface ProposerConfig {
   readonly batchBytesMin: number;
   /**
    * Records or batches above this size are rejected with `too-large`. One that exceeds `batchBytesMax` gets its own
-   * entry.
+   * entry. The default has room for the highest `maxMessageSize`. It does not follow that setting, which limits only sends:
+   * a message that was accepted must be stored again whatever the setting is by then.
    */
   readonly recordBytesMax: number;
   readonly commandsPerEntryMax: number;
@@ -41,7 +42,7 @@ export interface ProposerConfig {
 export const proposerDefaults: ProposerConfig = Object.freeze({
   batchBytesMax: 256 * 1024,
   batchBytesMin: 512,
-  recordBytesMax: 4 * 1024 * 1024 + 128 * 1024,
+  recordBytesMax: 31.5 * 1024 * 1024,
   commandsPerEntryMax: 4096,
   pendingBytesMax: 256 * 1024 * 1024,
   pendingCountMax: 200_000,

@@ -1,6 +1,12 @@
 import test from 'ava';
+import { silentLogger } from '@ledgermq/platform';
 import { encodeHostAddress } from '@ledgermq/protocol';
+import { Faults } from '../../../src/metrics/faults.ts';
+import { SendOrder } from '../../../src/operations/delay/send-order.ts';
 import { TimerDelivery, type TimerDeliveryPorts } from '../../../src/operations/delay/timer-delivery.ts';
+import type { WaitingMessages } from '../../../src/operations/delay/waiting-messages.ts';
+import { DutyLoop } from '../../../src/replica/duties/duty-loop.ts';
+import type { DutyRun, Steps } from '../../../src/replica/duties/duty.ts';
 import { ServerFixture } from '../../server-fixture.ts';
 
 /** A delivery whose messages are all on disk and are never read. A message's address is its due time. */
@@ -18,22 +24,25 @@ function started(dues: number[], searchMs = 0) {
     get nextDue() {
       return Math.min(...dues);
     },
+    has: () => true,
     visit(from: number, to: number, visitor: (due: number, address: number) => boolean) {
       dues.filter((due) => due >= from && due <= to).every((due) => visitor(due, due));
       searchedMs = searchMs;
     },
   };
   const messages = {
-    readAhead: () => false,
-    read: () => 'cold',
-    fetch: (address: number) => fetched.push(address),
-  };
-  const ports = { clock, timers, messages, proposer: { replaceTimers: () => undefined } };
+    *load(_run: DutyRun, address: number): Steps {
+      fetched.push(address);
+      yield Infinity;
+    },
+  } as unknown as WaitingMessages;
+  const order = new SendOrder(messages, () => 0);
+  const ports = { clock, timers, messages, order, proposer: { replaceTimers: () => undefined } };
   const delivery = new TimerDelivery(
     ports as unknown as TimerDeliveryPorts,
     encodeHostAddress('127.0.0.1', 1),
   );
-  delivery.start();
+  new DutyLoop(delivery, { clock, faults: new Faults(silentLogger, clock) }).start();
   return { clock, delivery, fetched };
 }
 
