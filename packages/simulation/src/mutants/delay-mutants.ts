@@ -8,8 +8,8 @@ export const delayMutants: readonly Mutant[] = [
     name: 'delayed-messages-early',
     breaks: 'messages are delivered a minute before they are due',
     module: broker('operations/delay/timer-delivery'),
-    find: 'timers.visit(0, timers.now(), (due',
-    replace: 'timers.visit(0, timers.now() + 60_000, (due',
+    find: 'this.#due(run, after, now)',
+    replace: 'this.#due(run, after, now + 60_000)',
     expectedCheckers: ['delay-early'],
   },
   {

@@ -32,8 +32,8 @@ export const transactionMutants: readonly Mutant[] = [
     name: 'producers-are-never-asked',
     breaks: 'a half message waits forever if its producer died',
     module: broker('operations/transaction/transaction-checks'),
-    find: 'if (now < this.#roundAt || this.#running)',
-    replace: 'if (true)',
+    find: 'yield* this.#round(run, roundAt);',
+    replace: '',
     expectedCheckers: ['convergence'],
   },
   {
