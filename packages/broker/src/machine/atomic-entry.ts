@@ -1,7 +1,9 @@
 import { recordQueueId } from '@ledgermq/protocol';
 import { BrokerError } from '../errors.ts';
+import { ClusterVersion } from './cluster-version.ts';
 import type { Command, CommandBatch } from './command.ts';
 import { partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
+import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import { machineLimits } from './machine-limits.ts';
 import { RecordFate } from './record-outcomes.ts';
 import { queueCountOf, type TopicChange, type TopicTable } from './topics.ts';
@@ -22,7 +24,8 @@ export interface AtomicRefusal {
 
 /** The tables that may reject a part of an atomic entry. */
 export interface JudgingTables {
-  readonly topics: Pick<TopicTable, 'judge' | 'topic'>;
+  readonly clusterVersion: number;
+  readonly topics: Pick<TopicTable, 'judge' | 'topic' | 'incarnationOf'>;
   readonly transactions: Pick<TransactionTable, 'stepOf' | 'refusalOf'>;
   readonly waiting: Pick<WaitingRecords, 'has' | 'full'>;
 }
@@ -54,9 +57,10 @@ export function atomicRefusal(
     return { reply: change, fate: RecordFate.TOPIC_MISSING };
   const changed = command.type === 'putTopic' && change === 'changed' ? command.topic : null;
   let queuesMax = nextQueueNumber;
+  const origins = (command.type === 'removeTimers' ? (command.origins ?? []) : []).values();
   for (let at = recordsAt; at < recordsEnd; at += recordSizeAt(frame, at, recordsEnd)) {
-    const { topicAt, topicBytes } = partsOfRecord(frame, at);
-    const name = frame.toString('utf8', topicAt, topicAt + topicBytes);
+    const parts = partsOfRecord(frame, at);
+    const name = frame.toString('utf8', parts.topicAt, parts.topicAt + parts.topicBytes);
     const held = state.topics.topic(name);
     const queueId = recordQueueId(frame, at);
     const queueCount = name === changed?.topicName ? queueCountOf(changed) : (held?.queueCount ?? 0);
@@ -64,6 +68,11 @@ export function atomicRefusal(
     const step = state.transactions.stepOf(frame, at, name);
     const fate = step === null ? null : state.transactions.refusalOf(step, name);
     if (fate !== null) return { reply: 'limit-exceeded', fate };
+    const destination = destinationOf(name, frame, parts);
+    const origin = origins.next().value ?? step?.ends ?? step?.moves ?? NO_ORIGIN;
+    const belongs = destination === changed?.topicName || stillExists(state.topics, destination, origin);
+    if (!belongs && state.clusterVersion >= ClusterVersion.V3)
+      return { reply: 'invalid', fate: RecordFate.TOPIC_MISSING };
     // Two records of one new queue are counted twice. That only rejects an entry slightly too early.
     if (held?.queues.get(queueId) === undefined) queuesMax += 1;
   }

@@ -61,6 +61,14 @@ export interface RemoveTimers {
   readonly now: number;
   /** How far the master's wall clock is ahead of its delivery clock. */
   readonly wallAhead: number;
+  /** For each record of the entry, the log address of the one that it replaces; see `stillExists`. */
+  readonly origins?: readonly number[];
+}
+
+/** An offset, with the incarnations that the master meant. They are absent for what did not exist yet. */
+export interface OffsetCommit extends ConsumerOffset {
+  readonly topicIncarnation?: number;
+  readonly groupIncarnation?: number;
 }
 
 /** Every `timestamp` is the leader's clock, ms. */
@@ -91,7 +99,7 @@ export type Command =
     }
   | {
       readonly type: 'commitOffsets';
-      readonly commits: readonly ConsumerOffset[];
+      readonly commits: readonly OffsetCommit[];
       /**
        * Also stores offsets that are smaller than the stored ones. The master has checked that the sender may rewind.
        */
@@ -243,6 +251,7 @@ function toProto(command: Command): ledgermq.machine.Command.$Properties {
           wallAhead: command.wallAhead,
           dues: command.timers.map(({ due }) => due),
           addresses: command.timers.map(({ address }) => address),
+          origins: [...(command.origins ?? [])],
         },
       };
     case 'lockQueues':
@@ -329,7 +338,8 @@ function readMachineCommand(proto: ledgermq.machine.Command.$Properties): Comman
       due: readInt64(due),
       address: readInt64(addresses?.[at]),
     }));
-    return { type: 'removeTimers', timers, now: readInt64(now), wallAhead: toNumber(wallAhead) };
+    const origins = removeTimers.origins?.length ? { origins: removeTimers.origins.map(readInt64) } : {};
+    return { type: 'removeTimers', timers, now: readInt64(now), wallAhead: toNumber(wallAhead), ...origins };
   }
   if (confirmAnswers) {
     return {
@@ -379,9 +389,15 @@ function readCommitOffsets(proto: ledgermq.machine.CommitOffsets.$Properties): C
       topic: commit.topic ?? '',
       queueId: commit.queueId ?? 0,
       offset: readOffset(commit.offset),
+      ...(isSet(commit.topicIncarnation) ? { topicIncarnation: readInt64(commit.topicIncarnation) } : {}),
+      ...(isSet(commit.groupIncarnation) ? { groupIncarnation: readInt64(commit.groupIncarnation) } : {}),
     })),
     force: proto.force ?? false,
   };
+}
+
+function isSet(field: unknown): boolean {
+  return field !== null && field !== undefined;
 }
 
 /** The number comes from a client. If it is not a safe integer it becomes -1, which every replica rejects. */

@@ -13,7 +13,7 @@ import { Arrivals } from './arrivals.ts';
 import { attributesWithinLimits, equalAttributes, normalizeAttributes } from './attributes.ts';
 import { atomicRefusal } from './atomic-entry.ts';
 import { ClusterVersion, clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
-import { decodeCommandBatch, MACHINE_VERSION, type Command } from './command.ts';
+import { decodeCommandBatch, MACHINE_VERSION, type Command, type OffsetCommit } from './command.ts';
 import {
   readSettings,
   equalAddresses,
@@ -21,10 +21,11 @@ import {
   settingsOf,
   type MachineSettings,
 } from './machine-settings.ts';
-import { ConsumerOffsetTable, type ConsumerOffset } from './consumer-offsets.ts';
+import { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { restoreDataVersion } from './data-version.ts';
 import { locateBody, partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { hasExpired } from './group-expiry.ts';
+import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import { machineLimits } from './machine-limits.ts';
 import { readInt64, toNumber } from './proto-int64.ts';
 import { QueueLockTable } from './queue-lock-table.ts';
@@ -268,13 +269,14 @@ export class BrokerMachine {
   }
 
   #applyCommand(command: Command, entry: Entry): CommandReply {
+    const incarnation = this.#clusterVersion >= ClusterVersion.V3 ? entry.address : 0;
     switch (command.type) {
       case 'putTopic':
-        return this.topics.put(command.topic, command);
+        return this.topics.put(command.topic, command, incarnation);
       case 'deleteTopic':
         return this.#deleteTopic(command.topicName, command.timestamp);
       case 'putSubscriptionGroup':
-        return this.groups.put(command.group, command);
+        return this.groups.put(command.group, command, incarnation);
       case 'deleteSubscriptionGroup':
         return this.#deleteGroup(command.groupName, command.cleanOffset, command.timestamp);
       case 'passGroupTime':
@@ -322,19 +324,22 @@ export class BrokerMachine {
         this.#rowDirty = true;
         this.#settings = command.settings;
         const creation = { autoCreate: true, timestamp: command.timestamp };
-        for (const topic of command.topics) this.topics.put(topic, creation);
-        for (const group of command.groups) this.groups.put(group, creation);
+        for (const topic of command.topics) this.topics.put(topic, creation, incarnation);
+        for (const group of command.groups) this.groups.put(group, creation, incarnation);
         return 'changed';
       }
     }
   }
 
   /**
-   * The topic may have been deleted after the commit was proposed. Storing the offset would make the group skip the
-   * first messages of a new topic with the same name.
+   * The topic or the group may have been deleted after the commit was proposed. Storing the offset would make a group
+   * skip messages that it has not consumed.
    */
-  #commitOffset(commit: ConsumerOffset, force: boolean): CommandReply {
-    if (this.topics.get(commit.topic) === undefined) return 'invalid';
+  #commitOffset(commit: OffsetCommit, force: boolean): CommandReply {
+    const { topic, group, topicIncarnation = NO_ORIGIN, groupIncarnation } = commit;
+    if (!stillExists(this.topics, topic, topicIncarnation)) return 'invalid';
+    if (groupIncarnation !== undefined && !stillExists(this.groups, group, groupIncarnation))
+      return 'invalid';
     return this.offsets.commit(commit, force);
   }
 
@@ -396,6 +401,11 @@ export class BrokerMachine {
       this.outcomes.add(refusal, queueId, 0, address);
       return;
     }
+    const destination = topic.waiting || step !== null ? this.#destinationOf(topicName, frame, parts) : null;
+    if (!this.#belongsTo(destination, step?.ends ?? step?.moves ?? NO_ORIGIN)) {
+      this.outcomes.add(RecordFate.TOPIC_MISSING, queueId, 0, address);
+      return;
+    }
     const properties = this.#properties;
     properties.scan(frame, parts.propertiesAt, parts.propertiesBytes);
     const { tagsCode } = properties;
@@ -410,7 +420,11 @@ export class BrokerMachine {
     const { consumeQueues, dedupWindow } = this.#stores;
     if (keyed) {
       const known = this.#repeated.find(topic.number, frame, at, this.outcomes.count, properties);
-      if (known >= 0 && (step === null || !this.transactions.isWithdrawn(dedupWindow.address(known)))) {
+      if (
+        known >= 0 &&
+        this.#belongsTo(destination, dedupWindow.address(known)) &&
+        (step === null || !this.transactions.isWithdrawn(dedupWindow.address(known)))
+      ) {
         const first = this.#queuesByNumber[dedupWindow.queueNumber(known)];
         const place = first?.queueId ?? queueId;
         this.outcomes.add(
@@ -447,6 +461,15 @@ export class BrokerMachine {
     }
     this.outcomes.add(RecordFate.STORED, queueId, queueOffset, address);
     this.arrivals.add(queue, queueOffset + 1, tagsCode);
+  }
+
+  /** Null if the cluster version has no incarnations. */
+  #destinationOf(topicName: string, frame: Buffer, parts: RecordParts): string | null {
+    return this.#clusterVersion >= ClusterVersion.V3 ? destinationOf(topicName, frame, parts) : null;
+  }
+
+  #belongsTo(destination: string | null, origin: number): boolean {
+    return destination === null || stillExists(this.topics, destination, origin);
   }
 
   #topicOf(frame: Buffer, { topicAt, topicBytes }: RecordParts): Topic | null {

@@ -27,6 +27,8 @@ export interface GroupHistory {
 interface GroupEntry {
   readonly config: SubscriptionGroupConfig;
   readonly history: GroupHistory;
+  /** See `Incarnations`. */
+  readonly incarnation: number;
 }
 
 export interface GroupCreation {
@@ -58,6 +60,11 @@ export class SubscriptionGroupTable {
     for (const { config, history } of this.#byName.values()) if (!history.deleted) yield config;
   }
 
+  incarnationOf(name: string): number | undefined {
+    const entry = this.#byName.get(name);
+    return entry === undefined || entry.history.deleted ? undefined : entry.incarnation;
+  }
+
   /** Also returns the history of deleted groups whose offsets are left. */
   history(name: string): GroupHistory | undefined {
     return this.#byName.get(name)?.history;
@@ -85,7 +92,8 @@ export class SubscriptionGroupTable {
     return this.#creators.of(address);
   }
 
-  put(group: SubscriptionGroupConfig, creation: GroupCreation): SubscriptionGroupChange {
+  /** @param incarnation of the group if it is new */
+  put(group: SubscriptionGroupConfig, creation: GroupCreation, incarnation = 0): SubscriptionGroupChange {
     const { groupName } = group;
     const { autoCreate, timestamp } = creation;
     if (!nameWithinLimits(groupName) || !attributesWithinLimits(group.attributes)) return 'invalid';
@@ -98,6 +106,7 @@ export class SubscriptionGroupTable {
     this.#set({
       config: group,
       history: { creator, declared: !autoCreate, usedAt: this.#time, deleted: false },
+      incarnation: lives ? known.incarnation : incarnation,
     });
     return 'changed';
   }
@@ -112,7 +121,7 @@ export class SubscriptionGroupTable {
     this.#remove(name);
     if (offsetsLeft) {
       const history = { creator: '', declared: false, usedAt: this.#time, deleted: true };
-      this.#set({ config: known.config, history });
+      this.#set({ ...known, history });
     }
     return lived;
   }
@@ -164,7 +173,7 @@ export class SubscriptionGroupTable {
       usedAt: readInt64(usedAt),
       deleted: deleted ?? false,
     };
-    this.#set({ config: readSubscriptionGroup(row), history });
+    this.#set({ config: readSubscriptionGroup(row), history, incarnation: readInt64(row.incarnation) });
   }
 
   #set(entry: GroupEntry): void {
@@ -195,12 +204,13 @@ export class SubscriptionGroupTable {
     if (group === undefined) {
       changes.delete(key);
     } else {
-      const { config, history } = group;
+      const { config, history, incarnation } = group;
       changes.put(
         key,
         ledgermq.machine.SubscriptionGroupConfig.encode({
           ...subscriptionGroupToProto(config),
           history,
+          ...(incarnation > 0 ? { incarnation } : {}),
         }).finish(),
       );
     }

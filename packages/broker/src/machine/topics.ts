@@ -9,7 +9,9 @@ import {
 import { ChangedRows } from './changed-rows.ts';
 import { CreatorCounts } from './creator-counts.ts';
 import { initialDataVersion, nextDataVersion } from './data-version.ts';
+import { isWaitingTopic } from './incarnation.ts';
 import { machineLimits } from './machine-limits.ts';
+import { readInt64 } from './proto-int64.ts';
 import { TopicQueues, type ReceivedMessages } from './queues.ts';
 import { rowPrefix, type StateChangeList, type StateChanges } from './state-row.ts';
 import { isDeduplicatedTopic } from './deduplicated-topics.ts';
@@ -24,6 +26,10 @@ export interface Topic {
    * messages of the old one are not duplicates.
    */
   readonly number: number;
+  /** See `Incarnations`. */
+  readonly incarnation: number;
+  /** Whether its messages wait for other topics. */
+  readonly waiting: boolean;
   /** Queue ids are below this number: the greater of read and write queues. */
   readonly queueCount: number;
   /** Whether repeated sends are deduplicated. */
@@ -78,6 +84,10 @@ export class TopicTable {
     return this.#byName.get(name);
   }
 
+  incarnationOf(name: string): number | undefined {
+    return this.#byName.get(name)?.incarnation;
+  }
+
   /** What a topic has received since this process started. */
   received(name: string): ReceivedMessages | undefined {
     return this.#byName.get(name)?.queues.received;
@@ -96,7 +106,8 @@ export class TopicTable {
     return old === undefined && this.#byName.size >= machineLimits.topicsMax ? 'limit-exceeded' : 'changed';
   }
 
-  put(config: TopicConfig, creation: TopicAutoCreation): TopicChange {
+  /** @param incarnation of the topic if it is new */
+  put(config: TopicConfig, creation: TopicAutoCreation, incarnation = 0): TopicChange {
     const change = this.judge(config, creation);
     if (change !== 'changed') return change;
     const { timestamp, creator = '' } = creation;
@@ -104,6 +115,7 @@ export class TopicTable {
     this.#rows.willChange(config.topicName);
     this.#set(config, {
       number: old?.number ?? this.#nextNumber++,
+      incarnation: old?.incarnation ?? incarnation,
       queues: old?.queues ?? new TopicQueues(config.topicName),
       creator: old?.creator ?? creator,
     });
@@ -158,6 +170,7 @@ export class TopicTable {
     const config = readTopicConfig(row.config);
     this.#set(config, {
       number: row.number ?? 0,
+      incarnation: readInt64(row.incarnation),
       queues: TopicQueues.fromRow(config.topicName, row.queueNumbers ?? []),
       creator: row.creator ?? '',
     });
@@ -170,15 +183,16 @@ export class TopicTable {
     else changes.put(key, encodeTopicRow(topic));
   }
 
-  #set(config: TopicConfig, incarnation: Pick<Topic, 'number' | 'queues' | 'creator'>): void {
+  #set(config: TopicConfig, identity: Pick<Topic, 'number' | 'incarnation' | 'queues' | 'creator'>): void {
     const { topicName } = config;
-    if (!this.#byName.has(topicName)) this.#creators.add(incarnation.creator);
+    if (!this.#byName.has(topicName)) this.#creators.add(identity.creator);
     this.#byName.set(topicName, {
       config,
       nameBytes: Buffer.from(topicName),
       queueCount: queueCountOf(config),
       deduplicated: isDeduplicatedTopic(topicName, config.attributes),
-      ...incarnation,
+      waiting: isWaitingTopic(topicName),
+      ...identity,
     });
   }
 }
@@ -194,6 +208,7 @@ function encodeTopicRow(topic: Topic): Uint8Array {
     number: topic.number,
     queueNumbers: topic.queues.toRow(),
     creator: topic.creator,
+    ...(topic.incarnation > 0 ? { incarnation: topic.incarnation } : {}),
   }).finish();
 }
 

@@ -149,6 +149,7 @@ test('an entry that exceeds a limit is rejected as a whole', (t) => {
   t.true(batch.atomic);
   const topics = new TopicTable();
   const state = {
+    clusterVersion: 3,
     topics,
     transactions: new TransactionTable(),
     waiting: { has: () => false, full: false },
