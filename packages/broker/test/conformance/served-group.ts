@@ -9,6 +9,7 @@ import { GroupServer } from '../../src/server/group-server.ts';
 import { serverLimits } from '../../src/server/server-limits.ts';
 import type { LogRetentionConfig } from '../../src/replica/storage/log-retention.ts';
 import { brokerConfig } from '../broker-config.ts';
+import type { ClusterMember } from '../cluster-member.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { RecordingConnection, framesOf } from '../recording-connection.ts';
 import { ReplicaCluster, type Member } from '../replica-cluster.ts';
@@ -36,13 +37,14 @@ export interface Sent {
  * A broker group of one member that is accessed by client requests. It uses the real processors and a real replica with
  * an in-memory disk, in virtual time. It can be restarted.
  */
-export class ServedGroup {
-  readonly cluster: ReplicaCluster;
+export class ServedGroup<M extends ClusterMember = Member> {
+  readonly cluster: ReplicaCluster<M>;
   readonly #connection: RecordingConnection = new RecordingConnection();
   #server: GroupServer | null = null;
   #opaque = 0;
 
-  private constructor(cluster: ReplicaCluster) {
+  /** @param cluster with the member n1 */
+  constructor(cluster: ReplicaCluster<M>) {
     this.cluster = cluster;
   }
 
@@ -53,7 +55,7 @@ export class ServedGroup {
     return group;
   }
 
-  get member(): Member {
+  get member(): M {
     return this.cluster.member('n1');
   }
 
@@ -115,6 +117,7 @@ export class ServedGroup {
   async restart(how: 'stop' | 'kill' | 'lose'): Promise<void> {
     this.#server?.stop();
     this.#server = null;
+    this.member.server = null;
     if (how === 'stop') await this.cluster.stop('n1');
     else this.cluster.kill('n1', how);
     await this.cluster.open('n1');
@@ -182,6 +185,7 @@ export class ServedGroup {
       logger: silentLogger,
       limits: serverLimits,
     });
+    this.member.server = this.#server;
     this.#server.onLeadership();
     return this.#server;
   }

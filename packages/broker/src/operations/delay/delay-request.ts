@@ -42,7 +42,6 @@ export function delayRequestOf(properties: string, topic: string, now: number): 
     if (kind !== 'level' || !(value <= 0)) requests.push({ name, kind, value, text });
   }
   const [first = null, second] = requests;
-  if (first?.kind !== 'level' && valueOf(properties, MessageProperty.TIMER_OUT_MS) !== null) return null;
   if (first === null || second === undefined) return first;
   // A consumer that sends a message to its retry topic always sets the level.
   if (first.kind === 'level' && isRetryTopic(topic)) return first;

@@ -67,6 +67,7 @@ const delays: readonly [asked: string, afterMs: number, waitsIn: string, queueId
   [`TIMER_DELIVER_MS\u0001${WALL + 99_000}\u0002TIMER_DELAY_MS\u0001250\u0002`, 250, TIMER, 0],
   ['TIMER_DELAY_MS\u0001250\u0002TIMER_DELAY_SEC\u00012\u0002', 2_000, TIMER, 0],
   ['TIMER_DELAY_SEC\u00019\u0002DELAY\u00012\u0002', 5_000, SCHEDULE, 1],
+  ['TIMER_DELAY_MS\u0001500\u0002TIMER_OUT_MS\u00015\u0002', 500, TIMER, 0],
   ['TIMER_DELAY_SEC\u000120000\u0002', 20_000_000, TIMER, 0],
 ];
 for (const [asked, afterMs, waitsIn, queueId] of delays) {
@@ -95,7 +96,7 @@ const ordinary: readonly string[] = [
   'DELAY\u0001-1\u0002',
   `TIMER_DELIVER_MS\u0001${WALL - 60_000}\u0002`,
   'TIMER_DELAY_MS\u00010\u0002',
-  'TIMER_DELAY_MS\u0001500\u0002TIMER_OUT_MS\u00015\u0002',
+  'TIMER_OUT_MS\u00015\u0002',
   'MY_TIMER_NOTE\u00015\u0002',
 ];
 for (const asked of ordinary) {
