@@ -5,7 +5,7 @@ import process from 'node:process';
 import { SystemRandom, type Clock } from '@ledgermq/platform';
 import { nodeNet, tlsNetwork } from '@ledgermq/protocol/net';
 import type { Network } from '@ledgermq/protocol/net';
-import { lockDataDirectory, nodeLevel, type Disk } from '@ledgermq/store';
+import { lockDataDirectory, nodeLevel, requireKnownFormats, type Disk } from '@ledgermq/store';
 import {
   launchOptions,
   openConfigurationFile,
@@ -15,7 +15,7 @@ import {
 } from '@ledgermq/settings';
 import type { ConfigurationFile } from '@ledgermq/settings';
 import { Broker } from './broker.ts';
-import { validConfig } from './config/config.ts';
+import { groupsOf, validConfig } from './config/config.ts';
 import type { BrokerConfig } from './config/config.ts';
 import { BrokerError } from './errors.ts';
 import { ProcessLogger } from './admin/process-logger.ts';
@@ -113,7 +113,18 @@ function readText(file: string): string {
   }
 }
 
-/** Must run before anything in the directory is read. The process keeps the lock until it exits. */
+/** Checks all replicas before any of them is opened, so that a directory of another release stays as it is. */
+function requireReadable(config: BrokerConfig, disk: Disk): void {
+  try {
+    for (const { brokerName } of groupsOf(config))
+      requireKnownFormats(disk, join(config.dataDir, brokerName));
+  } catch (error) {
+    const message = `cannot use the data directory "${config.dataDir}"; nothing was changed`;
+    throw new BrokerError('STORE_FAILED', message, { cause: error });
+  }
+}
+
+/** Must run before anything in the directory is opened. The process keeps the lock until it exits. */
 async function lockData(dataDir: string): Promise<void> {
   try {
     await lockDataDirectory(dataDir);
@@ -222,6 +233,7 @@ export async function runBrokerProgram({ clock, disk }: BrokerProgramPorts): Pro
   });
   if (process.send !== undefined && !process.connected) stop('parent process exited');
   try {
+    requireReadable(config, disk);
     await lockData(config.dataDir);
     await claimDataDirectory(config.dataDir, config.nodeId);
     if (stopping) return;

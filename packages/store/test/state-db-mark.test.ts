@@ -96,7 +96,7 @@ for (const [what, operation, expected] of [
   ['a page of the queue directory that changed', put(page, '0 to 14'), lost],
   ['no mark beside rows', { type: 'del', key: MARK_KEY }, /^INDEX_CORRUPT: .*has no mark/],
   ['a second mark', put(keyOf(markPrefix, 'x'), 'mark'), /^INDEX_CORRUPT: .*has a second mark/],
-  ['a mark of another length', put(MARK_KEY, 'short'), /^INDEX_CORRUPT: .*wrong length/],
+  ['a mark of another length', put(MARK_KEY, 'short'), /^INDEX_CORRUPT: .*damaged marker/],
 ] as const) {
   test(`${what} is detected`, async (t) => {
     const level = await stored();
@@ -137,6 +137,6 @@ test('a mark of another version is not read', async (t) => {
     mark.writeUInt32LE(version, 0);
     mark.writeUInt32LE(crc32(mark.subarray(0, mark.length - 4), OWNER), mark.length - 4);
     await change(level, put(MARK_KEY, mark));
-    t.regex(String(await complaint(level)), /unknown version/, `version ${version}`);
+    t.regex(String(await complaint(level)), /^FORMAT_UNKNOWN: .*marker of version/, `version ${version}`);
   }
 });

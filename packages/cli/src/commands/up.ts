@@ -120,7 +120,7 @@ async function up(options: UpOptions): Promise<void> {
     throw modeMismatch(dataDir, modes, options.mode);
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  screen.log(...welcome(options, cluster, dataDir, seconds, modesText(modes)));
+  screen.log(...welcome(options, cluster, dataDir, seconds, modes));
   const elects = (): boolean => [...modes.values()].every((one) => one === 'raft');
   if (options.restart) restartServers(cluster, elects, screen, stopping.signal);
   while (!stopping.signal.aborted) {
@@ -172,11 +172,16 @@ function welcome(
   cluster: LocalCluster,
   dataDir: string,
   seconds: string,
-  modes: string,
+  modes: ReadonlyMap<string, GroupMode>,
 ): string[] {
+  const masterless = cluster.layout.groups
+    .map(({ brokerName }) => brokerName)
+    .filter((name) => !modes.has(name));
+  if (masterless.length > 0)
+    return [`No master for ${masterless.join(', ')} after ${seconds} s; see the logs in ${dataDir}/logs`, ''];
   const kept = options.ephemeral ? 'deleted on exit' : 'kept between runs';
   return [
-    `LedgerMQ is ready after ${seconds} s: ${options.nodes} nodes, ${options.groups} broker groups, ${modes}, ${options.flush}`,
+    `LedgerMQ is ready after ${seconds} s: ${options.nodes} nodes, ${options.groups} broker groups, ${modesText(modes)}, ${options.flush}`,
     `name server  ${cluster.namesrvAddr}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,
     '',

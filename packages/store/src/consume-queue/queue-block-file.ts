@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { corruptFile } from '../disk/errors.ts';
 import { BLOCK_BYTES, BLOCK_UNITS, BLOCK_WORDS, UNIT_BYTES } from './queue-units.ts';
+import type { HeaderFormat } from '../disk/header-format.ts';
 
 /** "LMQQ" in file order. */
 const MAGIC = 0x51514d4c;
@@ -11,6 +12,14 @@ const HEADER_BYTES = 20;
 const BLOCKS_AT = 4096;
 /** Page numbers (16 to a block) must fit an int32. */
 export const BLOCK_COUNT_MAX: number = 2 ** 27;
+
+export const queueBlockFormat: HeaderFormat = {
+  name: 'consume queue',
+  byteOrder: 'little-endian',
+  magic: MAGIC,
+  version: VERSION,
+  checksumAt: () => 16,
+};
 
 /**
  * The file of blocks that all queues share. It does not know which blocks are in use. Data that no checkpoint references is

@@ -4,6 +4,7 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import { corruptFile } from '../disk/errors.ts';
 import { ENTRY_BYTES, ENTRY_WORDS, isSealedEntry, sealEntryWords } from './dedup-entry.ts';
 import type { DedupRing } from './dedup-ring.ts';
+import type { HeaderFormat } from '../disk/header-format.ts';
 
 /** "LMQU" in file order. */
 const MAGIC = 0x55514d4c;
@@ -12,6 +13,14 @@ const HEADER_BYTES = 64;
 const HEADER_CHECKED_BYTES = 20;
 const READ_ENTRIES = 4096;
 const NAME = /^uniq-keys-([0-9]{1,15})\.dat$/;
+
+export const dedupRingFormat: HeaderFormat = {
+  name: 'deduplication window',
+  byteOrder: 'little-endian',
+  magic: MAGIC,
+  version: VERSION,
+  checksumAt: () => HEADER_CHECKED_BYTES,
+};
 
 /** The header fields of a ring file. */
 export interface DedupRingForm {

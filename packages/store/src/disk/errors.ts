@@ -6,6 +6,7 @@
  * - FILE_MISSING, FILE_EXISTS: the mode of an `open` does not match the state of the file.
  * - DISK_FULL: no space or quota left. Nothing of the failed operation is kept.
  * - DISK_FAILED: any other failure of the device or the file system.
+ * - FORMAT_UNKNOWN: a file is not damaged, but has a version that this release does not know. It was not changed.
  * - LOG_CORRUPT: completely written data has a wrong checksum or is missing.
  * - LOG_CLOSED: the object was closed.
  * - LOG_GAP, LOG_COMPACTED, LOG_UNAVAILABLE, ENTRY_CHAIN_BROKEN, STORAGE_FAILED, STATE_INVALID: as defined by the storage
@@ -24,6 +25,7 @@ export type StoreErrorCode =
   | 'FILE_EXISTS'
   | 'DISK_FULL'
   | 'DISK_FAILED'
+  | 'FORMAT_UNKNOWN'
   | 'LOG_CORRUPT'
   | 'LOG_CLOSED'
   | 'LOG_GAP'

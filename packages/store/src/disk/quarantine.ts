@@ -6,6 +6,10 @@ export const quarantineFolder = 'quarantine';
 /** Former name of the quarantine folder. */
 const FORMER_FOLDER = 'set-aside';
 
+export function isQuarantineFolder(name: string): boolean {
+  return name === quarantineFolder || name === FORMER_FOLDER;
+}
+
 /** Renames the quarantine folder of an older data directory. Call it before anything in `directory` is opened. */
 export function renameFormerQuarantine(disk: Disk, directory: string): void {
   const former = join(directory, FORMER_FOLDER);

@@ -2,13 +2,22 @@ import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile } from './disk.ts';
 import { StoreError } from './errors.ts';
+import type { HeaderFormat } from './header-format.ts';
 
 const SLOT_BYTES = 512;
 /** The slots are in different 4096-byte sectors, so that a torn write of one cannot affect the other. */
-const SLOT_DISTANCE_BYTES = 4096;
+export const SLOT_DISTANCE_BYTES = 4096;
 const SLOT_VERSION = 1;
 const AT_PAYLOAD = 20;
 const AT_CRC = SLOT_BYTES - 4;
+
+export const slotFormat: HeaderFormat = {
+  name: 'slot file',
+  byteOrder: 'big-endian',
+  magic: null,
+  version: SLOT_VERSION,
+  checksumAt: () => AT_CRC,
+};
 
 /** Maximum payload of a slot. */
 export const SLOT_PAYLOAD_BYTES_MAX: number = AT_CRC - AT_PAYLOAD;

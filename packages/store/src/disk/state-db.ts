@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib';
 import { StoreError } from './errors.ts';
 import { readInt53, writeInt53 } from './int53.ts';
 import { levelError } from './level-error.ts';
+import { unknownFormat } from './header-format.ts';
 
 export interface StateEntry {
   readonly key: Buffer;
@@ -359,13 +360,15 @@ export function rowCheck(key: Buffer, value: Buffer, owner: number): number {
   return value.length === 0 ? crc32(key, owner) : crc32(value, crc32(key, owner));
 }
 
-/** Throws INDEX_CORRUPT if the data is not a marker of this owner. */
+/** Throws INDEX_CORRUPT if the data is not a marker of this owner, and FORMAT_UNKNOWN for another version. */
 export function decodeMark(value: Buffer, owner: number): StoredMark {
-  if (value.length !== MARK_BYTES) throw corrupt('has a marker of a wrong length');
-  if (crc32(value.subarray(0, MARK_BYTES - 4), owner) !== value.readUInt32LE(MARK_BYTES - 4)) {
+  const end = value.length - 4;
+  if (end < 4 || crc32(value.subarray(0, end), owner) !== value.readUInt32LE(end)) {
     throw corrupt('has a damaged marker, or that of another member');
   }
-  if (value.readUInt32LE(0) !== MARK_VERSION) throw corrupt('has a marker of an unknown version');
+  const version = value.readUInt32LE(0);
+  if (version !== MARK_VERSION) throw unknownFormat('the state database', `a marker of version ${version}`);
+  if (value.length !== MARK_BYTES) throw corrupt('has a marker of a wrong length');
   const field = (place: number): number => {
     const number = readInt53(value, 4 + place * 8);
     if (number === null) throw corrupt('has a marker with an invalid number');

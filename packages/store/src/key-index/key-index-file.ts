@@ -3,6 +3,7 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import { corruptFile, type StoreError } from '../disk/errors.ts';
 import { readInt53, writeInt53 } from '../disk/int53.ts';
 import { extendCheck, WORD_CHECK_SEED } from '../consume-queue/word-check.ts';
+import type { HeaderFormat } from '../disk/header-format.ts';
 
 export const KEY_HEADER_BYTES = 64;
 const KEY_FOOTER_BYTES = 64;
@@ -16,6 +17,14 @@ const HEADER_CHECKED_BYTES = 24;
 const SIZE_MAX = 2 ** 26;
 const FOOTER_CHECKED_BYTES = 48;
 const NAME = /^(\d{15})\.keys$/;
+
+export const keyFileFormat: HeaderFormat = {
+  name: 'key index',
+  byteOrder: 'little-endian',
+  magic: MAGIC,
+  version: VERSION,
+  checksumAt: () => HEADER_CHECKED_BYTES,
+};
 
 /** The valid entries of a key index file. */
 export interface KeyFileRange {

@@ -1,4 +1,5 @@
-import { ENTRY_HEADER_BYTES, RaftError, checkHeader } from '@ledgermq/raft';
+import { crc32 } from 'node:zlib';
+import { ENTRY_HEADER_BYTES, ENTRY_MAGIC, ENTRY_VERSION, RaftError, checkHeader } from '@ledgermq/raft';
 
 /**
  * The header fields of an entry. They are read without the body, so that iterating over a segment needs only a small read
@@ -37,6 +38,15 @@ export function readFrameHeader(buffer: Buffer, at: number): FrameHeader | null 
     prevHash: buffer.readUInt32BE(at + 36),
     hash: buffer.readUInt32BE(at + 44),
   };
+}
+
+/** The version in an undamaged entry header, if this release does not know it; otherwise null. */
+export function unknownEntryVersion(header: Buffer): number | null {
+  if (header.length < ENTRY_HEADER_BYTES || header.readUInt32BE(0) !== ENTRY_MAGIC) return null;
+  const version = header.readUInt8(33);
+  return version !== ENTRY_VERSION && crc32(header.subarray(0, 44)) === header.readUInt32BE(44)
+    ? version
+    : null;
 }
 
 function readNumber(buffer: Buffer, at: number): number {

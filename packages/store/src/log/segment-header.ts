@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { LogPosition } from '@ledgermq/raft';
 import { readPosition, writePosition } from './durable-mark.ts';
+import type { HeaderFormat } from '../disk/header-format.ts';
 
 /**
  * Header of a segment file, big-endian: 0 u32 magic, 4 u16 version, 6 u16 header bytes, 8 position before the first entry
@@ -18,6 +19,14 @@ const AT_START = 8;
 const AT_GENERATION = 36;
 const AT_OWNER = 40;
 const AT_CRC = 60;
+
+export const segmentFormat: HeaderFormat = {
+  name: 'segment',
+  byteOrder: 'big-endian',
+  magic: SEGMENT_MAGIC,
+  version: SEGMENT_VERSION,
+  checksumAt: () => AT_CRC,
+};
 
 export function segmentFileName(base: number): string {
   return `${String(base).padStart(20, '0')}.log`;

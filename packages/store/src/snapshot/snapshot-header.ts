@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { decodeConfiguration, encodeConfiguration } from '@ledgermq/raft';
 import type { SnapshotMeta } from '@ledgermq/raft';
 import { readPosition, writePosition } from '../log/durable-mark.ts';
+import type { HeaderFormat } from '../disk/header-format.ts';
 
 /** "LMQP" */
 const SNAPSHOT_MAGIC = 0x4c4d5150;
@@ -16,6 +17,14 @@ const AT_CONFIGURATION = 56;
 export const SNAPSHOT_HEADER_BYTES_MAX = 65_536;
 /** The content has one checksum per page of this size, so that corrupt data is never returned. */
 export const SNAPSHOT_PAGE_BYTES = 65_536;
+
+export const snapshotFormat: HeaderFormat = {
+  name: 'snapshot',
+  byteOrder: 'big-endian',
+  magic: SNAPSHOT_MAGIC,
+  version: SNAPSHOT_VERSION,
+  checksumAt: (header) => AT_CONFIGURATION + header.readUInt32BE(AT_CONFIGURATION_BYTES),
+};
 
 /**
  * A snapshot file, big-endian: 0 u32 magic, 4 u16 version, 6 u16 reserved, 8 u32 bytes of the configuration, 12 position

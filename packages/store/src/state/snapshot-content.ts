@@ -24,6 +24,13 @@ export function encodeHead(appliedIndex: number): Buffer {
   return bytes;
 }
 
+/** The version at the start of a snapshot's content, if this release does not know it; otherwise null. */
+export function unknownContentVersion(bytes: Buffer): number | null {
+  if (bytes.length < HEAD_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
+  const version = bytes.readUInt32LE(4);
+  return version < 1 || version > VERSION ? version : null;
+}
+
 export function encodeEnd(): Buffer {
   return Buffer.alloc(END_BYTES, 0xff);
 }

@@ -148,6 +148,17 @@ export function readOwner(content: Buffer): number {
   return payload === null ? 0 : decodeState(payload, '').owner;
 }
 
+/** Whether the content of a file is an undamaged hard state with another layout. */
+export function hasUnknownHardState(content: Buffer): boolean {
+  try {
+    readHardState(content);
+    return false;
+  } catch (error) {
+    if (error instanceof StoreError) return true;
+    throw error;
+  }
+}
+
 /** Null without a file. */
 function openSlots(disk: Disk, path: string, owner: number): SlotFile | 'damaged' | null {
   try {

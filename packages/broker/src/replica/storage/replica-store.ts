@@ -7,6 +7,7 @@ import {
   openMemberFiles,
   quarantineFolder,
   renameFormerQuarantine,
+  requireKnownFormats,
   SnapshotFiles,
   type DerivedStateConfig,
   type Disk,
@@ -64,6 +65,7 @@ export class ReplicaStore {
     repair: (log: SegmentLog) => Promise<void>,
   ): Promise<ReplicaStore> {
     const { disk, directory, logger, clock, level, metrics } = options;
+    requireKnownFormats(disk, directory);
     disk.mkdir(directory);
     for (const folder of ['', ...Object.values(replicaFolder)]) {
       renameFormerQuarantine(disk, join(directory, folder));

@@ -2,7 +2,8 @@ import { ENTRY_HEADER_BYTES, RaftError, decodeEntry } from '@ledgermq/raft';
 import type { Entry, LogPosition } from '@ledgermq/raft';
 import type { DiskFile } from '../../disk/disk.ts';
 import { FileWindow } from '../../disk/file-window.ts';
-import { frameMagic, readFrameHeader } from '../frame-header.ts';
+import { unknownFormat } from '../../disk/header-format.ts';
+import { frameMagic, readFrameHeader, unknownEntryVersion } from '../frame-header.ts';
 import type { FrameHeader } from '../frame-header.ts';
 import { SEGMENT_HEADER_BYTES } from '../segment-header.ts';
 
@@ -37,7 +38,7 @@ export interface ScanRange {
 
 /**
  * Reads a segment file, verifies header, body and hash chain of each entry, and passes the valid ones to `visit`. Their
- * frames are views that are valid during the call only.
+ * frames are views that are valid during the call only. Throws FORMAT_UNKNOWN at an entry of another version.
  */
 export function scanEntries(
   file: DiskFile,
@@ -54,7 +55,11 @@ export function scanEntries(
     const offset = end.address - base + SEGMENT_HEADER_BYTES;
     if (offset >= fileBytes) return stop(null);
     const header = readFrameHeader(window.view(offset, ENTRY_HEADER_BYTES), 0);
-    if (header === null) return stop('header');
+    if (header === null) {
+      const version = unknownEntryVersion(window.view(offset, ENTRY_HEADER_BYTES));
+      if (version !== null) throw unknownFormat(file.path, `log entries of version ${version}`);
+      return stop('header');
+    }
     const continues =
       header.index === end.index + 1 &&
       header.address === end.address &&
