@@ -10,6 +10,7 @@ import {
 import { BrokerError } from '../errors.ts';
 import { BrokerMachine } from '../machine/machine.ts';
 import { derivedSettings } from '../replica/storage/replica-state.ts';
+import { areRowsOfFirstRelease, isEntryOfFirstRelease } from './row-contents.ts';
 
 export interface RebuildInput {
   readonly log: Pick<SegmentLog, 'entries' | 'firstIndex' | 'positionAt'>;
@@ -22,6 +23,12 @@ export interface RebuildInput {
   /** Index of the last entry to apply. */
   readonly upTo: number;
   readonly onProgress: (index: number) => void;
+}
+
+export interface RebuiltState {
+  readonly derived: DerivedState;
+  /** Whether the first release wrote the snapshot or the entries from which it starts. */
+  readonly fromFirstRelease: boolean;
 }
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -51,7 +58,7 @@ export function rebuildBase(
  * Rebuilds the derived state from the log, starting with the snapshot `base` if given. The last checkpoint is at
  * `upTo`.
  */
-export async function rebuildState(input: RebuildInput, base: SnapshotMeta | null): Promise<DerivedState> {
+export async function rebuildState(input: RebuildInput, base: SnapshotMeta | null): Promise<RebuiltState> {
   const { log, snapshots, ports, directory, upTo, onProgress } = input;
   const settings = derivedSettings({ owner: input.owner });
   const index = base?.position.index ?? 0;
@@ -62,7 +69,9 @@ export async function rebuildState(input: RebuildInput, base: SnapshotMeta | nul
       : await replaceDerivedState(ports, directory, settings, content);
   try {
     const machine = new BrokerMachine(derived);
-    machine.restore(derived.takeEntries());
+    const rows = derived.takeEntries();
+    machine.restore(rows);
+    let fromFirstRelease = areRowsOfFirstRelease(rows);
     const checkpoint = (appliedIndex: number): Promise<void> =>
       derived.checkpoint({ appliedIndex, ...machine.takeChanges() });
     let applied = index;
@@ -73,7 +82,9 @@ export async function rebuildState(input: RebuildInput, base: SnapshotMeta | nul
         throw new BrokerError('STORE_FAILED', `the log does not contain entry ${applied + 1}`);
       for (const entry of entries) {
         if (derived.mustWait) await checkpoint(applied);
+        const { bootstrapped } = machine;
         machine.apply(entry);
+        if (!bootstrapped) fromFirstRelease ||= isEntryOfFirstRelease(entry);
         applied = entry.index;
         bytes += entry.frame.length;
       }
@@ -84,7 +95,7 @@ export async function rebuildState(input: RebuildInput, base: SnapshotMeta | nul
       bytes = 0;
     }
     if (derived.appliedIndex < upTo) await checkpoint(upTo);
-    return derived;
+    return { derived, fromFirstRelease };
   } catch (error) {
     await derived.close();
     throw error;

@@ -11,6 +11,7 @@ import {
   segmentLogDefaults,
   readKeyFileSize,
   readOwner,
+  requireKnownFormats,
   type DerivedState,
   type DerivedStateConfig,
   type DerivedStatePorts,
@@ -58,9 +59,10 @@ export interface VerifyReport {
  * Reads all data of a replica and compares the derived data with the log. Without `repair` nothing on disk is changed:
  * recovery works on copies in memory.
  *
- * Throws DIRECTORY_LOCKED if the directory is in use, and disk errors.
+ * Throws DIRECTORY_LOCKED if the directory is in use, FORMAT_UNKNOWN if another release wrote it, and disk errors.
  */
 export async function verifyReplica(options: VerifyOptions): Promise<VerifyReport> {
+  requireKnownFormats(options.disk, options.directory);
   return new ReplicaVerification(options).run();
 }
 
@@ -192,7 +194,7 @@ class ReplicaVerification {
         const base = rebuildBase({ log, snapshots }, upTo);
         if (base === undefined) return null;
         const input = this.#rebuildInput(log, snapshots, this.#pathOf('derived'), upTo);
-        return async () => (await rebuildState(input, base)).close();
+        return async () => (await rebuildState(input, base)).derived.close();
       },
     };
   }
@@ -249,11 +251,12 @@ class ReplicaVerification {
     }
     const directory = join(this.#options.scratch, 'rebuilt');
     const input = this.#rebuildInput(log, snapshots, directory, appliedIndex);
-    await (await rebuildState(input, base)).close();
+    const { derived, fromFirstRelease } = await rebuildState(input, base);
+    await derived.close();
     // Opened again to read the rows from disk.
     const rebuilt = await openDerivedState(input.ports, directory, this.#settings);
     try {
-      for (const text of await compareStates(own, rebuilt, appliedIndex))
+      for (const text of await compareStates(own, rebuilt, appliedIndex, fromFirstRelease))
         this.#findings.damage('state', text);
       this.#comparedTo = appliedIndex;
     } finally {

@@ -79,10 +79,13 @@ export interface GroupShape {
   readonly learner?: string;
   /** Minimum log size of each member; default: the whole log. */
   readonly retainedBytes?: number;
+  /** Replaces parts of `realGroupConfig`. */
+  readonly config?: Partial<ClusterConfig>;
 }
 
 /** Members with directories named after their ids in `root`. None of them is running. */
-export function realGroup(root: string, { brokerName, ids, learner, retainedBytes }: GroupShape): RealGroup {
+export function realGroup(root: string, shape: GroupShape): RealGroup {
+  const { brokerName, ids, learner, retainedBytes } = shape;
   const work = new OutsideWork();
   const members = ids.map((id) => new RealMember(id, root, work));
   const config: ClusterConfig =
@@ -94,5 +97,9 @@ export function realGroup(root: string, { brokerName, ids, learner, retainedByte
           retention: { ...logRetentionDefaults, logBytesMax: retainedBytes },
         };
   const founders = ids.filter((id) => id !== learner);
-  return new ReplicaCluster(members, config, { settled: () => work.settled(), brokerName, founders });
+  return new ReplicaCluster(
+    members,
+    { ...config, ...shape.config },
+    { settled: () => work.settled(), brokerName, founders },
+  );
 }

@@ -1,0 +1,142 @@
+/*
+ * Runs the broker of a built checkout of another commit, fills it as clients would, and records its directory in
+ * testdata/releases for releases.test.ts:
+ *
+ *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots]
+ *
+ * --plain is for commits that have no delayed messages, transactions, stored locks or administration of groups.
+ */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createRequest, encodeLockQueues, encodeSendHeaderV2 } from '@ledgermq/protocol';
+import { CONNECTION_DEFAULTS, connect, freePorts, type Connection } from '@ledgermq/protocol/net';
+import { sendHeader } from '../server-fixture.ts';
+import { filesIn, writeRelease } from './release-directory.ts';
+
+type Fields = Readonly<Record<string, string>>;
+
+const HOST = '127.0.0.1';
+const [checkout, commit, ...flags] = process.argv.slice(2);
+const plain = flags.includes('--plain');
+if (checkout === undefined || commit === undefined)
+  throw new Error('usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots]');
+
+class Client {
+  readonly queues: string[][] = [[], []];
+  readonly #connection: Connection;
+  #sent = 0;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  async ask(code: number, fields: Fields, body: Buffer = Buffer.alloc(0)): Promise<Fields> {
+    const answer = await this.#connection.request(createRequest(code, fields, body), 10_000);
+    if (answer.code !== 0)
+      throw new Error(`request ${code} was answered with ${answer.code}: ${answer.remark}`);
+    return answer.extFields;
+  }
+
+  send(body: string, properties: Fields = {}, queueId = 0, sysFlag = 0): Promise<Fields> {
+    this.#sent += 1;
+    const pairs = Object.entries({ UNIQ_KEY: String(this.#sent).padStart(32, '0'), ...properties });
+    const text = pairs.map(([name, value]) => `${name}\u0001${value}\u0002`).join('');
+    const header = sendHeader({ topic: 'T', producerGroup: 'shop', queueId, sysFlag, properties: text });
+    return this.ask(310, encodeSendHeaderV2(header), Buffer.from(body));
+  }
+
+  async sendOrdinary(count: number): Promise<void> {
+    for (let number = 0; number < count; number += 1) {
+      const body = `message ${this.#sent}`;
+      await this.send(body, { KEYS: `key-${this.#sent}`, TAGS: 'tag' }, number % 2);
+      this.queues[number % 2]?.push(body);
+    }
+  }
+
+  /** One of each kind of state. `name` tells those before the snapshots from those after them. */
+  async leaveWaiting(name: string, queueId: number): Promise<void> {
+    await this.send(`timer ${name}`, { TIMER_DELAY_SEC: '600' });
+    await this.send(`level ${name}`, { DELAY: '14' });
+    await this.send(`half ${name}`, { TRAN_MSG: 'true', PGROUP: 'shop' }, 0, 4);
+    const groupRetryPolicy = { type: 'CUSTOMIZED', customizedRetryPolicy: { next: [2_000, 4_000] } };
+    await this.ask(200, {}, Buffer.from(JSON.stringify({ groupName: name, groupRetryPolicy })));
+    const mqSet = [{ topic: 'T', brokerName: 'broker-a', queueId }];
+    await this.ask(
+      41,
+      {},
+      encodeLockQueues({ consumerGroup: name, clientId: 'c1', onlyThisBroker: false, mqSet }),
+    );
+  }
+}
+
+async function fill(client: Client): Promise<void> {
+  const queues = { readQueueNums: '2', writeQueueNums: '2', perm: '6', topicFilterType: 'SINGLE_TAG' };
+  await client.ask(17, { topic: 'T', defaultTopic: 'TBW102', topicSysFlag: '0', order: 'false', ...queues });
+  const consumerDataSet = [
+    {
+      groupName: 'g',
+      consumeType: 'CONSUME_PASSIVELY',
+      messageModel: 'CLUSTERING',
+      consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
+      subscriptionDataSet: [{ topic: 'T', subString: '*', subVersion: 1, expressionType: 'TAG' }],
+    },
+  ];
+  await client.ask(
+    34,
+    {},
+    Buffer.from(JSON.stringify({ clientID: 'c1', consumerDataSet, producerDataSet: [] })),
+  );
+  await client.sendOrdinary(10);
+  await client.ask(15, { consumerGroup: 'g', topic: 'T', queueId: '0', commitOffset: '3' });
+  if (!plain) {
+    await client.ask(200, {}, Buffer.from(JSON.stringify({ groupName: 'deleted' })));
+    await client.ask(15, { consumerGroup: 'deleted', topic: 'T', queueId: '0', commitOffset: '2' });
+    await client.ask(207, { groupName: 'deleted', cleanOffset: 'false' });
+    await client.leaveWaiting('early', 0);
+  }
+  await client.sendOrdinary(110);
+  await client.ask(15, { consumerGroup: 'g', topic: 'T', queueId: '1', commitOffset: '40' });
+  if (!plain) await client.leaveWaiting('late', 1);
+}
+
+const root = mkdtempSync(join(tmpdir(), 'ledgermq-'));
+// The broker needs the address of a name server, but no answer from it.
+const namesrv = createServer((socket) => socket.destroy()).listen(0, HOST);
+await once(namesrv, 'listening');
+const [port = 0, peerPort, adminPort] = await freePorts(HOST, 3);
+const config = {
+  nodeId: 'n1',
+  dataDir: join(root, 'data'),
+  brokerIP1: HOST,
+  namesrvAddr: `${HOST}:${(namesrv.address() as AddressInfo).port}`,
+  peerListen: `${HOST}:${peerPort}`,
+  adminListen: `${HOST}:${adminPort}`,
+  peers: [{ id: 'n1', peerAddress: `${HOST}:${peerPort}` }],
+  groups: [{ brokerName: 'broker-a', members: [{ id: 'n1', listenAddress: `${HOST}:${port}` }] }],
+  store: flags.includes('--no-snapshots')
+    ? {}
+    : { segmentBytes: 16_384, snapshots: { intervalBytes: 16_384 } },
+};
+writeFileSync(join(root, 'n1.json'), JSON.stringify(config));
+const broker = fork(join(checkout, 'packages/broker/dist/src/main.js'), ['--config', join(root, 'n1.json')]);
+try {
+  await once(broker, 'message');
+  await delay(3_000);
+  const handler = { onFrames: () => undefined, onClose: () => undefined };
+  const client = new Client(await connect(HOST, port, CONNECTION_DEFAULTS, handler, 2_000));
+  await fill(client);
+  await delay(1_000);
+  broker.kill('SIGTERM');
+  await once(broker, 'exit');
+  const files = filesIn(join(config.dataDir, 'broker-a'));
+  writeRelease(commit, { recordedAt: Date.now(), queues: client.queues, files });
+} finally {
+  broker.kill('SIGKILL');
+  namesrv.close();
+  rmSync(root, { recursive: true });
+}

@@ -1,0 +1,79 @@
+import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import type { ExecutionContext } from 'ava';
+import { SystemClock } from '@ledgermq/platform';
+import { verifyFolder } from '../../src/verification/verify-folder.ts';
+
+/** The directory of one replica, as a build of an earlier commit left it; see record-release.ts. */
+export interface RecordedRelease {
+  /** Wall clock at the end of the recording, ms. */
+  readonly recordedAt: number;
+  /** The acknowledged bodies of each queue of the topic T. */
+  readonly queues: readonly (readonly string[])[];
+  /** Content in base64, by path. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+const RELEASES = fileURLToPath(new URL('../../../testdata/releases', import.meta.url));
+
+export function writeRelease(commit: string, release: RecordedRelease): void {
+  mkdirSync(RELEASES, { recursive: true });
+  writeFileSync(join(RELEASES, `${commit}.json.gz`), gzipSync(JSON.stringify(release), { level: 9 }));
+}
+
+/** Unpacks a recording as the member n1 of a temporary root. */
+export function unpackRelease(
+  t: ExecutionContext,
+  commit: string,
+  wanted: (path: string) => boolean = () => true,
+): RecordedRelease & { readonly root: string; readonly directory: string } {
+  const packed = readFileSync(join(RELEASES, `${commit}.json.gz`));
+  const release = JSON.parse(gunzipSync(packed).toString()) as RecordedRelease;
+  const root = mkdtempSync(join(tmpdir(), 'ledgermq-'));
+  t.teardown(() => rmSync(root, { recursive: true }));
+  const directory = join(root, 'n1');
+  for (const [path, content] of Object.entries(release.files)) {
+    if (!wanted(path)) continue;
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), content, 'base64');
+  }
+  return { ...release, root, directory };
+}
+
+export function digestsIn(directory: string): Record<string, string> {
+  const digest = (content: string): string => createHash('sha256').update(content).digest('hex');
+  return Object.fromEntries(
+    Object.entries(filesIn(directory)).map(([path, content]) => [path, digest(content)]),
+  );
+}
+
+export function filesIn(directory: string): Record<string, string> {
+  const paths = readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  return Object.fromEntries(paths.map((path) => [relative(directory, path), readFileSync(path, 'base64')]));
+}
+
+/** What `ledgermq store verify` finds in the directory of a replica. */
+export async function findingsIn(directory: string): Promise<string[]> {
+  const scratch = mkdtempSync(join(tmpdir(), 'ledgermq-'));
+  const found: string[] = [];
+  try {
+    await verifyFolder({
+      directory,
+      scratch,
+      repair: false,
+      clock: new SystemClock(),
+      onReplica: () => undefined,
+      onProgress: () => undefined,
+      onReport: (_, { findings }) => found.push(...findings.map(({ kind, text }) => `${kind}: ${text}`)),
+    });
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+  return found;
+}
