@@ -1,9 +1,10 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import { decodeProperties, readRecord, type MessageRecord } from '@ledgermq/protocol';
+import { decodeProperties, type MessageRecord } from '@ledgermq/protocol';
 import type { DelayedSends } from '../workload/delayed-sends.ts';
 import { idOfText } from '../workload/message-text.ts';
 import { DELAYED_TOPIC } from '../workload/topology.ts';
 import type { MemberView } from '../world/member-view.ts';
+import { recordsFrom } from './queue-records.ts';
 import type { Reporter } from './reporter.ts';
 
 /** Sources of error in the time of a master; see `ClockErrors`. */
@@ -19,7 +20,6 @@ export interface DelayCheckPorts {
   readonly count: (mark: string) => void;
 }
 
-const READ_LIMITS = { countMax: 64, bytesMax: 1 << 20, filter: null };
 const QUEUE_ID = 0;
 
 /**
@@ -49,7 +49,12 @@ export class DelayCheck {
     const from = Math.max(this.#readTo.get(replica) ?? 0, bounds.minOffset);
     if (from >= bounds.maxOffset) return;
     let next = from;
-    for (const record of recordsFrom(replica, from, bounds.maxOffset)) {
+    for (const record of recordsFrom(
+      replica,
+      { topic: DELAYED_TOPIC, queueId: QUEUE_ID },
+      from,
+      bounds.maxOffset,
+    )) {
       next = record.queueOffset + 1;
       this.#delivered(group, record);
     }
@@ -107,30 +112,5 @@ export class DelayCheck {
 
   #report(checker: string, message: string): void {
     this.#reporter.report(checker, message);
-  }
-}
-
-function* recordsFrom(replica: GroupReplica, from: number, end: number): IterableIterator<MessageRecord> {
-  for (let offset = from; offset < end;) {
-    const read = replica.queues.read(DELAYED_TOPIC, QUEUE_ID, offset, READ_LIMITS);
-    if (read.type === 'cold') {
-      const stored = replica.records.readStoredRecord(read.addresses[0] ?? -1);
-      if (stored === null) return;
-      const record = readRecord(stored, 0);
-      yield record;
-      offset = record.queueOffset + 1;
-    } else if (read.type === 'found') {
-      const body = Buffer.alloc(read.bytes);
-      read.copyTo(body, 0);
-      for (let at = 0; at < body.length;) {
-        const record = readRecord(body, at);
-        yield record;
-        at += record.totalSize;
-      }
-      offset = read.nextBeginOffset;
-    } else {
-      if (read.nextBeginOffset <= offset) return;
-      offset = read.nextBeginOffset;
-    }
   }
 }

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import { availableParallelism } from 'node:os';
-import type { Masters } from '../mutants/mutant.ts';
+import { mastersKinds, type Masters } from '../mutants/mutant.ts';
 import { atLeastOne, mutantName, positiveNumber, wholeNumber } from './option-values.ts';
 import { programNamed } from './program.ts';
 import { replaySeed } from './replay-seed.ts';
@@ -26,7 +26,7 @@ async function main(options: SimOptions): Promise<boolean> {
   const { seed, seeds, minutes, first, parallel, virtualSeconds, shrink, mutant, json, masters } = options;
   const common = {
     runner: runnerOf(masters),
-    ...(masters === 'fixed' ? { required: [] } : {}),
+    ...(masters === 'elected' ? {} : { required: [] }),
     ...(virtualSeconds === undefined ? {} : { virtualMs: virtualSeconds * 1000 }),
     ...(mutant === undefined ? {} : { mutant }),
     ...(json === undefined ? {} : { json }),
@@ -47,8 +47,11 @@ const program = programNamed('sim')
   .option('--virtual-seconds <s>', 'virtual duration of workload and faults per run', positiveNumber)
   .option('--mutant <name>', 'inject this bug (see sim:mutants)', mutantName)
   .addOption(
-    new Option('--masters <kind>', 'elected masters, or fixed ones that an operator replaces')
-      .choices(['elected', 'fixed'])
+    new Option(
+      '--masters <kind>',
+      'elected masters; fixed ones that an operator replaces; or any, with all features together',
+    )
+      .choices(mastersKinds)
       .default('elected'),
   )
   .option('--json <file>', 'also write the result as JSON')

@@ -38,7 +38,11 @@ export interface MutantHuntOptions extends Omit<SeedWorkerOptions, 'mutant' | 'u
 export async function huntMutants(huntOptions: MutantHuntOptions): Promise<MutantVerdict[]> {
   // One violation is enough, and most bugs appear early in a run.
   const options = { ...huntOptions, untilViolation: true };
-  const baselines = { elected: new Baseline('elected', options), fixed: new Baseline('fixed', options) };
+  const baselines = {
+    elected: new Baseline('elected', options),
+    fixed: new Baseline('fixed', options),
+    any: new Baseline('any', options),
+  };
   const hunts = options.mutants.map(
     (mutant) => new Hunt(mutant, options, baselines[mutant.masters ?? 'elected']),
   );

@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { mastersKinds } from '../mutants/mutant.ts';
 import type { Finding } from './finding.ts';
 import { REQUIRED_FROM_SEEDS, requiredMarks } from './required-marks.ts';
 import { runnerOf } from './runners.ts';
@@ -52,7 +53,8 @@ export async function runMany(options: RunManyOptions): Promise<boolean> {
 function failureText(failure: Finding, { virtualMs, mutant, runner }: RunManyOptions): string {
   const time = virtualMs === undefined ? '' : ` --virtual-seconds ${virtualMs / 1000}`;
   const bug = mutant === undefined || mutant === null ? '' : ` --mutant ${mutant}`;
-  const masters = runner?.href === runnerOf('fixed').href ? ' --masters fixed' : '';
+  const kind = mastersKinds.find((one) => runnerOf(one).href === runner?.href) ?? 'elected';
+  const masters = kind === 'elected' ? '' : ` --masters ${kind}`;
   return [
     `FAILED seed ${failure.seed}: ${failure.checkers.join(', ')}: ${failure.message}`,
     `  replay: npm run sim -- --seed ${failure.seed}${masters}${time}${bug}`,

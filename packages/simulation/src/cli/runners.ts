@@ -1,6 +1,12 @@
 import type { Masters } from '../mutants/mutant.ts';
 
+const MODULES: Readonly<Record<Masters, string>> = {
+  elected: '../run/run-seed.js',
+  fixed: '../run/fixed-master-run.js',
+  any: '../run/feature-run.js',
+};
+
 /** The module with `runSeed` for runs of this kind. */
 export function runnerOf(masters: Masters): URL {
-  return new URL(masters === 'fixed' ? '../run/fixed-master-run.js' : '../run/run-seed.js', import.meta.url);
+  return new URL(MODULES[masters], import.meta.url);
 }

@@ -60,7 +60,7 @@ export function disturb(
 }
 
 /** Clients still reach the node. */
-function cutOff(world: World, id: string): void {
+export function cutOff(world: World, id: string): void {
   for (const other of world.nodes) {
     if (other.id === id) continue;
     world.network.block(id, other.id);

@@ -1,7 +1,12 @@
 import type { RareStory } from '../seed/parameters.ts';
 
-/** Runs with elected masters and many faults, or with fixed masters that an operator replaces. */
-export type Masters = 'elected' | 'fixed';
+/**
+ * Runs with elected masters and many faults, with fixed masters that an operator replaces, or with either kind and all
+ * features together.
+ */
+export const mastersKinds = ['elected', 'fixed', 'any'] as const;
+
+export type Masters = (typeof mastersKinds)[number];
 
 /** A change of one line in a compiled module. */
 export interface Edit {

@@ -9,7 +9,7 @@ import { SeededRandom } from '../seed/seeded-random.ts';
 import { converged } from '../world/convergence.ts';
 import type { MemberView } from '../world/member-view.ts';
 import { SimWorld } from '../world/sim-world.ts';
-import type { RunOptions, RunResult } from './run-result.ts';
+import { summaryOf, type RunOptions, type RunResult } from './run-result.ts';
 import { StrayRejections } from './stray-rejections.ts';
 import { Turns } from './turns.ts';
 
@@ -215,15 +215,10 @@ class FixedMasterRun {
   #result(startedAt: bigint): FixedMasterResult {
     const world = this.#world;
     return {
-      seed: world.seed,
-      parameters: world.parameters,
+      ...summaryOf(world),
       schedule: [],
-      traceHash: world.scheduler.trace.digest(),
-      virtualMs: world.now,
-      events: world.scheduler.executed,
       realMs: Number(process.hrtime.bigint() - startedAt) / 1e6,
       violations: [...world.violations, ...this.#violations.violations],
-      coverage: Object.fromEntries([...world.coverage].sort(([a], [b]) => (a < b ? -1 : 1))),
       acked: world.history.filter(({ f, type }) => f === 'send' && type === 'ok').length,
       faults: this.#faults,
       losses: this.#losses,

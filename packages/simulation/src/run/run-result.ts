@@ -2,6 +2,7 @@ import type { FaultStep } from '../faults/fault.ts';
 import type { TimelineEvent } from '../record/timeline-event.ts';
 import type { Violation } from '../record/violation.ts';
 import type { RunParameters } from '../seed/parameters.ts';
+import type { SimWorld } from '../world/sim-world.ts';
 
 export interface RunOptions {
   /** Virtual duration of workload and faults in ms, before the liveness phase (default 120,000). */
@@ -33,4 +34,18 @@ export interface RunResult {
   readonly acked: number;
   /** Faults that were applied. */
   readonly faults: number;
+}
+
+/** The part of a result that the world knows, in every kind of run. */
+export function summaryOf(
+  world: SimWorld,
+): Pick<RunResult, 'seed' | 'parameters' | 'traceHash' | 'virtualMs' | 'events' | 'coverage'> {
+  return {
+    seed: world.seed,
+    parameters: world.parameters,
+    traceHash: world.scheduler.trace.digest(),
+    virtualMs: world.now,
+    events: world.scheduler.executed,
+    coverage: Object.fromEntries([...world.coverage].sort(([a], [b]) => (a < b ? -1 : 1))),
+  };
 }

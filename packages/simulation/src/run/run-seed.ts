@@ -9,7 +9,7 @@ import { SeededRandom } from '../seed/seeded-random.ts';
 import { converged, openTransactions } from '../world/convergence.ts';
 import { scrub } from '../world/scrub.ts';
 import { SimWorld } from '../world/sim-world.ts';
-import type { RunOptions, RunResult } from './run-result.ts';
+import { summaryOf, type RunOptions, type RunResult } from './run-result.ts';
 import { StrayRejections } from './stray-rejections.ts';
 import { Turns } from './turns.ts';
 
@@ -58,15 +58,10 @@ async function run(seed: number, options: RunOptions): Promise<RunResult> {
     await rejections.end();
   }
   return {
-    seed,
-    parameters,
+    ...summaryOf(world),
     schedule,
-    traceHash: world.scheduler.trace.digest(),
-    virtualMs: world.now,
-    events: world.scheduler.executed,
     realMs: Number(process.hrtime.bigint() - startedAt) / 1e6,
     violations: [...world.violations, ...checks.violations],
-    coverage: Object.fromEntries([...world.coverage].sort(([a], [b]) => (a < b ? -1 : 1))),
     acked: world.history.filter(({ f, type }) => f === 'send' && type === 'ok').length,
     faults: injector.applied,
   };

@@ -65,3 +65,43 @@ export function drawParameters(random: SeededRandom): RunParameters {
     ...(rareStory === null ? {} : rareStoryLimits[rareStory]),
   };
 }
+
+/**
+ * One group of three with a short log, for the run that uses all features together. A fixed master does not wait for slaves
+ * that are too slow, so replication gets no limits that would keep them behind forever.
+ */
+export function drawFeatureParameters(root: SeededRandom): RunParameters {
+  const random = root.stream('features');
+  const elected = random.chance(0.5);
+  return {
+    ...drawParameters(root.stream('parameters')),
+    ...(elected
+      ? { masters: 'elected' }
+      : { masters: 'sync', minInSyncReplicas: random.between(1, 2), preferredLeader: false }),
+    nodes: 3,
+    spareNodes: 0,
+    groups: 1,
+    nameServers: 1,
+    producers: 0,
+    consumers: 1,
+    pushConsumers: 0,
+    orderlyConsumers: 0,
+    transactionProducers: random.pick([0, 0, 2]),
+    topics: 1,
+    queuesPerTopic: 1,
+    burstRate: 2,
+    flushDiskType: 'SYNC_FLUSH',
+    rareStory: null,
+    tickMs: 100,
+    electionTimeoutTicks: 12,
+    appendEntriesMax: random.pick([64, 1_024]),
+    appendBytesMax: random.pick([65_536, 4_194_304]),
+    catchUpBytesMax: 1_048_576,
+    inflightMessagesMax: random.pick([4, 256]),
+    uncommittedEntriesMax: 65_536,
+    recentBytesMax: random.pick([0, 16_384]),
+    logBytesMax: random.pick([32_768, 65_536]),
+    segmentBytes: random.pick([4_096, 16_384]),
+    snapshotIntervalBytes: 16_384,
+  };
+}

@@ -18,6 +18,8 @@ export interface RunParameters {
   readonly groups: number;
   /** `sync` and `async`: the first node is a fixed SYNC_MASTER or ASYNC_MASTER, and the others are its slaves. */
   readonly masters: 'elected' | 'sync' | 'async';
+  /** Replicas that a SYNC_MASTER needs to accept a message; default: as in a broker. */
+  readonly minInSyncReplicas?: number;
   readonly nameServers: number;
   readonly producers: number;
   /** Clients that pull, commit offsets, create topics and lock queues with raw commands. */

@@ -18,7 +18,7 @@ import { DELAYED_TOPIC } from './topology.ts';
 
 /** `messageDelayLevel` of the simulated brokers. */
 export const DELAY_LEVELS = '1s 2s 3s 5s 8s';
-const LEVELS_MS: readonly number[] = [1_000, 2_000, 3_000, 5_000, 8_000];
+export const LEVELS_MS: readonly number[] = [1_000, 2_000, 3_000, 5_000, 8_000];
 const TIMER_MS_MAX = 10_000;
 
 const TIMEOUT_MS = 3_000;

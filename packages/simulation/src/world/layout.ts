@@ -87,6 +87,7 @@ export class Layout {
           joining: place >= p.nodes - p.spareNodes,
           ...(p.masters === 'elected' ? {} : { brokerRole: place === 0 ? MASTER_ROLES[p.masters] : 'SLAVE' }),
         })),
+        ...(p.minInSyncReplicas === undefined ? {} : { minInSyncReplicas: p.minInSyncReplicas }),
         preferredLeader: p.preferredLeader ? (this.nodes[index % this.nodes.length] ?? null) : null,
       })),
       flushDiskType: p.flushDiskType,

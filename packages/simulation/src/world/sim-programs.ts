@@ -25,6 +25,8 @@ export interface SimProgramsPorts {
     ClientPorts,
     'id' | 'address' | 'life' | 'clock' | 'net' | 'random' | 'onEnd' | 'isolated'
   >;
+  /** The program of the clients that send raw commands; default: `RawClient`. */
+  readonly rawProgram: ((ports: ClientPorts) => Program) | null;
   /** Whether a machine can reach no broker. */
   readonly isIsolated: (id: string) => boolean;
   readonly onLog: (id: string, ...line: Parameters<LogSink>) => void;
@@ -89,7 +91,8 @@ export class SimPrograms {
   }
 
   consumer(id: string, life: Life): Program {
-    return new RawClient(this.#clientPorts(id, life));
+    const ports = this.#clientPorts(id, life);
+    return this.#ports.rawProgram?.(ports) ?? new RawClient(ports);
   }
 
   pushConsumer(id: string, life: Life): Program {

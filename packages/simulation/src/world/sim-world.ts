@@ -23,7 +23,7 @@ import { ClockErrors } from './clock-errors.ts';
 import { Layout } from './layout.ts';
 import type { MemberView } from './member-view.ts';
 import { Member } from './member.ts';
-import { SimPrograms } from './sim-programs.ts';
+import { SimPrograms, type SimProgramsPorts } from './sim-programs.ts';
 import type { World } from './world.ts';
 
 /** Range of the time after which a supervisor restarts a process that exited by itself. */
@@ -80,6 +80,7 @@ export class SimWorld implements World {
     seed: number,
     parameters: RunParameters,
     onEvent: ((event: TimelineEvent) => void) | null = null,
+    rawProgram: SimProgramsPorts['rawProgram'] = null,
   ) {
     this.seed = seed;
     this.parameters = parameters;
@@ -107,7 +108,7 @@ export class SimWorld implements World {
         this.scheduler.trace.text(JSON.stringify(event.value));
       },
     });
-    this.#build();
+    this.#build(this.#programs(rawProgram));
   }
 
   get now(): number {
@@ -291,10 +292,9 @@ export class SimWorld implements World {
     return [...this.#nodes.values(), ...this.#nameServers, ...this.#clients];
   }
 
-  #build(): void {
+  #build(programs: SimPrograms): void {
     const { nodes, nameServers, producers, consumers, groups } = this.#layout;
     const { pushConsumers, orderlyConsumers, transactionProducers } = this.#layout;
-    const programs = this.#programs();
     for (const id of nameServers) {
       this.#nameServers.push(this.#host(id, (life) => programs.nameServer(id, life)));
     }
@@ -322,8 +322,9 @@ export class SimWorld implements World {
     this.#clients.push(...this.#mortal);
   }
 
-  #programs(): SimPrograms {
+  #programs(rawProgram: SimProgramsPorts['rawProgram']): SimPrograms {
     return new SimPrograms({
+      rawProgram,
       layout: this.#layout,
       faults: this.#faults,
       deliveries: this.deliveries,

@@ -1,0 +1,176 @@
+import type { GroupReplica } from '@ledgermq/broker';
+import { decodeProperties, readRecord, type MessageRecord } from '@ledgermq/protocol';
+import { idOfText } from '../workload/message-text.ts';
+import {
+  BEYOND_RUN_MS,
+  DEAD_LETTER_TOPIC,
+  FLEETING_TOPIC,
+  GROWING_TOPIC,
+  QUEUES_MAX,
+  RETRY_TOPIC,
+  type Promised,
+  type Promises,
+} from '../workload/promises.ts';
+import { recordsFrom } from './queue-records.ts';
+import type { Reporter } from './reporter.ts';
+
+/** A message in a queue that consumers read. */
+interface Sighting {
+  readonly topic: string;
+  readonly id: string;
+  /** Real time, ms. */
+  readonly at: number;
+}
+
+/** What was read from one replica since its start. */
+interface Reading {
+  appliedIndex: number;
+  /** By queue. A topic that is created again has other objects. */
+  readonly readTo: WeakMap<object, number>;
+  /** By log address. */
+  readonly sightings: Map<number, Sighting>;
+}
+
+/** Clocks are read in whole milliseconds. */
+const ROUNDING_MS = 2;
+
+/**
+ * Compares what appears in the queues with the promises. A rule is named after the kind of the promise:
+ *
+ * - `-lost`: an acknowledged message neither came nor still waits.
+ * - `-early`: it came before its delay was over.
+ * - `-twice`: it came twice. Retries and dead letters may, if the consumer asked twice.
+ * - `-cancelled`: it came although it was recalled, or its transaction was not committed.
+ * - `-changed`: it came with another property.
+ * - `-outlived`: it was sent to a topic that was then deleted, and came to the next topic of that name.
+ *
+ * It reads every replica after each step of its node, because retention soon deletes what came.
+ */
+export class PromiseCheck {
+  readonly #promises: Promises;
+  readonly #reporter: Reporter;
+  readonly #places: readonly (readonly [topic: string, queueId: number])[];
+  readonly #readings: WeakMap<GroupReplica, Reading> = new WeakMap();
+  /** The messages in the history that counts, by log address. */
+  readonly #came: Map<number, Sighting> = new Map();
+
+  /** @param otherTopics are read too, for `idsIn` */
+  constructor(promises: Promises, otherTopics: readonly string[], reporter: Reporter) {
+    this.#promises = promises;
+    this.#reporter = reporter;
+    const growing = Array.from({ length: QUEUES_MAX }, (_, queueId) => [GROWING_TOPIC, queueId] as const);
+    const single = [FLEETING_TOPIC, RETRY_TOPIC, DEAD_LETTER_TOPIC, ...otherTopics];
+    this.#places = [...growing, ...single.map((topic) => [topic, 0] as const)];
+  }
+
+  /** @param counts false if a promotion may discard what this replica has */
+  saw(replica: GroupReplica, counts: boolean): void {
+    const { machine, machineIndex } = replica.inspect();
+    const reading = this.#readingOf(replica);
+    if (reading.appliedIndex === machineIndex()) return;
+    reading.appliedIndex = machineIndex();
+    for (const [topic, queueId] of this.#places) {
+      const queue = machine.queue(topic, queueId);
+      const bounds = replica.queues.bounds(topic, queueId);
+      if (queue === undefined || bounds === null) continue;
+      const from = Math.max(reading.readTo.get(queue) ?? 0, bounds.minOffset);
+      for (const record of recordsFrom(replica, { topic, queueId }, from, bounds.maxOffset)) {
+        const sighting = this.#sighted(record);
+        reading.readTo.set(queue, record.queueOffset + 1);
+        reading.sightings.set(record.physicalOffset, sighting);
+        if (counts) this.#count(record.physicalOffset, sighting);
+      }
+    }
+  }
+
+  /** The history of this replica counts from now on, and nothing beyond the end of its log. */
+  promoted(replica: GroupReplica): void {
+    const { end } = replica.logRange();
+    for (const address of this.#came.keys()) if (address >= end) this.#came.delete(address);
+    for (const [address, sighting] of this.#readingOf(replica).sightings) this.#count(address, sighting);
+  }
+
+  idsIn(topics: readonly string[]): string[] {
+    return [...this.#came.values()].filter(({ topic }) => topics.includes(topic)).map(({ id }) => id);
+  }
+
+  /** At the end, when only the messages with a delay beyond the run still wait. */
+  finish(master: GroupReplica): void {
+    const came = new Map<Promised | undefined, Sighting[]>();
+    for (const sighting of this.#came.values()) {
+      const promised = this.#promises.get(sighting.topic, sighting.id);
+      came.set(promised, [...(came.get(promised) ?? []), sighting]);
+    }
+    const waiting = new Set<string | null>();
+    master.timers.visit(0, Infinity, (_due, address) => {
+      const record = master.records.readStoredRecord(address);
+      if (record !== null) waiting.add(idOfText(readRecord(record, 0).body));
+      return true;
+    });
+    for (const promised of this.#promises.all()) {
+      const sightings = came.get(promised) ?? [];
+      const waits = promised.delayMs === BEYOND_RUN_MS && waiting.has(promised.id);
+      if (sightings.length > 0) this.#judge(promised, sightings);
+      else if (promised.comes === 'surely' && !waits && !this.#mayBeDeleted(promised))
+        this.#report(promised, 'lost', 'was acknowledged and never came');
+    }
+  }
+
+  #judge(promised: Promised, sightings: readonly Sighting[]): void {
+    const { kind, topic, comes, ackedAt } = promised;
+    if (comes === 'never') this.#report(promised, 'cancelled', 'came');
+    const mayRepeat = kind === 'retry' || kind === 'dead-letter' || this.#mayBeDeleted(promised);
+    if (sightings.length > 1 && !mayRepeat) this.#report(promised, 'twice', `came ${sightings.length} times`);
+    if (topic !== FLEETING_TOPIC || ackedAt === null) return;
+    const first = Math.min(...sightings.map(({ at }) => at));
+    if (
+      this.#promises.deletions.some(
+        ({ beganAt, doneAt }) => beganAt > ackedAt && (doneAt ?? Infinity) < first,
+      )
+    )
+      this.#report(promised, 'outlived', 'came after its topic was deleted');
+  }
+
+  #mayBeDeleted({ topic, sentAt }: Promised): boolean {
+    return (
+      topic === FLEETING_TOPIC && this.#promises.deletions.some(({ doneAt }) => (doneAt ?? Infinity) > sentAt)
+    );
+  }
+
+  #sighted({ topic, body, properties }: MessageRecord): Sighting {
+    const sighting = { topic, id: idOfText(body) ?? '?', at: this.#promises.now };
+    const promised = this.#promises.get(topic, sighting.id);
+    if (promised === undefined) return sighting;
+    const waited = sighting.at - promised.sentAt;
+    if (waited < promised.delayMs - ROUNDING_MS)
+      this.#report(promised, 'early', `waited ${waited.toFixed(0)} ms instead of ${promised.delayMs}`);
+    if (decodeProperties(properties).get('note') !== promised.note)
+      this.#report(promised, 'changed', 'has another property');
+    return sighting;
+  }
+
+  #count(address: number, sighting: Sighting): void {
+    if (!this.#came.has(address)) this.#came.set(address, sighting);
+  }
+
+  #readingOf(replica: GroupReplica): Reading {
+    const reading = this.#readings.get(replica) ?? {
+      appliedIndex: 0,
+      readTo: new WeakMap(),
+      sightings: new Map(),
+    };
+    this.#readings.set(replica, reading);
+    return reading;
+  }
+
+  #report({ kind, id, topic, sentAt }: Promised, rule: string, text: string): void {
+    this.#reporter.report(`${kind}-${rule}`, `${id} for ${topic}, sent at ${sentAt.toFixed(0)} ms, ${text}`);
+  }
+}
+
+/** How many of the delayed messages and open half messages in its state this replica cannot read. */
+export function unreadableCount({ timers, transactions, records }: GroupReplica): number {
+  const addresses = [...transactions.open()].map(({ storedAt }) => storedAt);
+  timers.visit(0, Infinity, (_due, address) => addresses.push(address) > 0);
+  return addresses.filter((address) => records.readStoredRecord(address) === null).length;
+}
