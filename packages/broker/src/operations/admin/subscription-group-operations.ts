@@ -68,15 +68,22 @@ export class SubscriptionGroupOperations {
   }
 }
 
+const INT_MAX = 2 ** 31 - 1;
+const UINT_MAX = 2 ** 32 - 1;
+/** What both the log and the fields of RocketMQ's tools can hold. */
+const RANGES = [
+  ['retryQueueNums', 0, machineLimits.topicQueuesMax],
+  ['retryMaxTimes', -INT_MAX, INT_MAX],
+  ['brokerId', 0, UINT_MAX],
+  ['whichBrokerWhenConsumeSlowly', 0, UINT_MAX],
+  ['groupSysFlag', 0, INT_MAX],
+  ['consumeTimeoutMinute', 0, INT_MAX],
+] as const;
+
 function faultOf(group: SubscriptionGroupConfig): string | null {
-  const { retryQueueNums, retryMaxTimes, brokerId, whichBrokerWhenConsumeSlowly } = group;
-  const { topicQueuesMax } = machineLimits;
-  if (retryQueueNums < 0 || retryQueueNums > topicQueuesMax) {
-    return `retryQueueNums[${retryQueueNums}] must be from 0 to ${topicQueuesMax}`;
-  }
-  const numbers = [brokerId, whichBrokerWhenConsumeSlowly, group.groupSysFlag, group.consumeTimeoutMinute];
-  if (Math.abs(retryMaxTimes) >= 2 ** 31 || numbers.some((number) => number < 0 || number >= 2 ** 32)) {
-    return 'a number in the group configuration is out of range';
+  for (const [name, min, max] of RANGES) {
+    if (group[name] < min || group[name] > max)
+      return `${name}[${group[name]}] must be from ${min} to ${max}`;
   }
   const policyFault = group.retryPolicy === null ? null : retryPolicyFault(group.retryPolicy);
   if (policyFault !== null) return policyFault;

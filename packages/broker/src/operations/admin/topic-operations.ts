@@ -40,6 +40,8 @@ export interface TopicChange {
 
 /** RocketMQ's limit for one topic. */
 const QUEUE_NUMS_MAX = 65_535;
+/** The log stores the flag without a sign, and Java clients read it from every route as an int. */
+const SYS_FLAG_MAX = 2 ** 31 - 1;
 
 /** Consumer offsets compared with the ends of queues, in one turn of the event loop. */
 const COMPARED_MAX = 100_000;
@@ -146,7 +148,7 @@ function grown(known: TopicConfig, { readQueueNums, writeQueueNums }: TopicChang
   };
 }
 
-function faultOf({ topic, readQueueNums, writeQueueNums, perm }: TopicChange): string | null {
+function faultOf({ topic, readQueueNums, writeQueueNums, perm, topicSysFlag }: TopicChange): string | null {
   try {
     validateTopic(topic);
   } catch (error) {
@@ -160,6 +162,9 @@ function faultOf({ topic, readQueueNums, writeQueueNums, perm }: TopicChange): s
     Math.max(readQueueNums, writeQueueNums) > QUEUE_NUMS_MAX
   ) {
     return `the queue numbers of topic[${topic}] must be from 0 to ${QUEUE_NUMS_MAX}`;
+  }
+  if (topicSysFlag !== null && (topicSysFlag < 0 || topicSysFlag > SYS_FLAG_MAX)) {
+    return `the topicSysFlag[${topicSysFlag}] of topic[${topic}] must be from 0 to ${SYS_FLAG_MAX}`;
   }
   return perm < 0 || perm > 7 ? `the perm[${perm}] of topic[${topic}] must be from 0 to 7` : null;
 }

@@ -1,7 +1,15 @@
 import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import type { Lease, QueueLocks } from '../../clients/queue-locks.ts';
-import { DONE, notDone, settling, type Done, type NotDone, type Settle } from '../../clients/refusal.ts';
+import {
+  DONE,
+  notDone,
+  refused,
+  settling,
+  type Done,
+  type NotDone,
+  type Settle,
+} from '../../clients/refusal.ts';
 import type { QueueLockChange, TopicQueues } from '../../machine/queue-lock-change.ts';
 import type { LockedQueue } from '../../machine/queue-lock-table.ts';
 import type { LockProposer } from '../../replica/group-port.ts';
@@ -17,6 +25,9 @@ export interface QueuesLocked {
   readonly type: 'locked';
   readonly queues: readonly MessageQueue[];
 }
+
+/** Queue ids are int32. The log would store a larger one as the id of another queue. */
+const QUEUE_ID_MAX = 2 ** 31 - 1;
 
 type QueueName = Pick<LockedQueue, 'topic' | 'queueId'>;
 
@@ -36,6 +47,11 @@ export class QueueLockOperations {
     settle: Settle<QueuesLocked | NotDone>,
   ): void {
     const { locks, proposer, clock } = this.#ports;
+    const illegal = queues.find(({ queueId }) => queueId < 0 || queueId > QUEUE_ID_MAX);
+    if (illegal !== undefined) {
+      settle(refused('parameter-illegal', `queueId[${illegal.queueId}] must be from 0 to ${QUEUE_ID_MAX}`));
+      return;
+    }
     const { renewed, free } = locks.lock(group, clientId, queues, clock.monotonic());
     if (free.length === 0) {
       settle({ type: 'locked', queues: renewed });

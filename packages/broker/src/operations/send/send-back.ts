@@ -203,7 +203,9 @@ export class SendBackOperation {
     const topic = `${RETRY_TOPIC_PREFIX}${group.groupName}`;
     const found = topics.ensure(topic, group.retryQueueNums, caller);
     if (found.type === 'refused') return found;
-    const queueId = random.nextInt(Math.max(1, found.topic.writeQueueNums));
+    const { writeQueueNums } = found.topic;
+    if (writeQueueNums < 1) return refused('forbidden', `topic[${topic}] has no write queues`);
+    const queueId = random.nextInt(writeQueueNums);
     return { type: 'target', topic, queueId, messages: found.messages };
   }
 }
