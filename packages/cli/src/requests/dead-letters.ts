@@ -1,12 +1,14 @@
+import { isUtf8 } from 'node:buffer';
 import {
   DeadLetterResend,
   DLQ_TOPIC_PREFIX,
   dlqTopicOf,
   decodeSendResponseHeader,
-  encodeProperties,
+  encodeBatch,
   encodeSendHeaderV2,
   isRetryTopic,
   MessageProperty,
+  PropertyPairs,
   RequestCode,
   ResponseCode,
   retryTopicOf,
@@ -18,7 +20,7 @@ import { UnknownOutcomeError, type ClusterClient } from './cluster-client.ts';
 import { concurrently } from './concurrently.ts';
 import { findByKey, findByOffsetId, FOUND_MAX } from './message-lookup.ts';
 import { brokerState } from './replica-states.ts';
-import { ownProperties, type StoredMessage } from './stored-message.ts';
+import { isOwnProperty, type StoredMessage } from './stored-message.ts';
 import { topicsOf } from './topics.ts';
 
 /** Long enough for an election. */
@@ -138,6 +140,9 @@ export async function resend(
   { topic, queueId }: { readonly topic: string; readonly queueId: number },
 ): Promise<string> {
   const { record, brokerName } = letter;
+  const properties = propertiesOf(letter, isRetryTopic(topic) ? originTopicOf(letter) : null);
+  // A header is text, so other bytes are sent in a batch of one message.
+  const batch = !isUtf8(properties);
   const header = encodeSendHeaderV2({
     producerGroup: DeadLetterResend.PRODUCER_GROUP,
     topic,
@@ -147,14 +152,17 @@ export async function resend(
     sysFlag: record.sysFlag & (SysFlag.COMPRESSED | SysFlag.COMPRESSION_MASK | SysFlag.MULTI_TAGS),
     bornTimestamp: record.bornTimestamp,
     flag: record.flag,
-    properties: encodeProperties(propertiesOf(letter, isRetryTopic(topic) ? originTopicOf(letter) : null)),
+    properties: batch ? '' : properties.toString(),
     reconsumeTimes: 0,
     unitMode: false,
     maxReconsumeTimes: null,
-    batch: false,
+    batch,
     brokerName,
   });
-  const options = { body: Buffer.from(record.body), repeatable: false, patienceMs: PATIENCE_MS };
+  const body = batch
+    ? encodeBatch([{ flag: record.flag, body: record.body, properties }])
+    : Buffer.from(record.body);
+  const options = { body, repeatable: false, patienceMs: PATIENCE_MS };
   const answer = await cluster.askBroker(brokerName, RequestCode.SEND_MESSAGE_V2, header, options);
   // The message is stored even if slaves are slow or missing.
   const stored: readonly number[] = [
@@ -168,14 +176,17 @@ export async function resend(
   throw new CommandError(`${brokerName}: ${reason}`);
 }
 
-function propertiesOf(letter: StoredMessage, retryTopic: string | null): Map<string, string> {
-  const properties = new Map(ownProperties(letter));
-  for (const name of KEPT) {
-    const value = letter.properties.get(name);
-    if (value !== undefined) properties.set(name, value);
-  }
-  properties.set(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX, letter.msgId);
-  if (retryTopic !== null) properties.set(MessageProperty.RETRY_TOPIC, retryTopic);
-  properties.set(DeadLetterResend.LETTER_ID, letter.offsetMsgId);
-  return properties;
+function propertiesOf(
+  { record, properties, msgId, offsetMsgId }: StoredMessage,
+  retryTopic: string | null,
+): Buffer {
+  const id = MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX;
+  return new PropertyPairs(record.properties)
+    .remove((name) => !isOwnProperty(name) && !KEPT.includes(name))
+    .change([
+      ...(properties.has(id) ? [] : [[id, msgId] as const]),
+      [MessageProperty.RETRY_TOPIC, retryTopic],
+      [DeadLetterResend.LETTER_ID, offsetMsgId],
+    ])
+    .encode();
 }

@@ -66,7 +66,11 @@ export function storedMessage(record: MessageRecord, brokerName: string): Stored
 
 /** The properties that the application has set. */
 export function ownProperties({ properties }: Pick<StoredMessage, 'properties'>): [string, string][] {
-  return [...properties].filter(([name]) => !PROTOCOL_PROPERTIES.has(name));
+  return [...properties].filter(([name]) => isOwnProperty(name));
+}
+
+export function isOwnProperty(name: string): boolean {
+  return !PROTOCOL_PROPERTIES.has(name);
 }
 
 function bodyOf({ body, sysFlag }: MessageRecord): Buffer | null {

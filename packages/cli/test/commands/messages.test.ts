@@ -2,6 +2,7 @@ import test from 'ava';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { encodeBatch, encodeSendHeaderV2, readRecords, RequestCode } from '@ledgermq/protocol';
 import { ClusterClient } from '../../src/requests/cluster-client.ts';
 import { ResendLock } from '../../src/requests/resend-lock.ts';
 import { TestCluster } from '../test-cluster.ts';
@@ -129,6 +130,44 @@ test('a dead letter is resent once, to its group only', async (t) => {
 
   t.like(await cluster.run(['dlq', 'delete', 'billing', '--yes']), { code: 0 });
   t.is((await cluster.run(['dlq', 'list', 'billing'])).code, 1);
+});
+
+test('a resent dead letter keeps the bytes of its properties', async (t) => {
+  await cluster.run(['topics', 'create', 'signed', '--queues', '1']);
+  const pairs = ['note\u0001a\u0001b\u0002', 'signature\u0001\u00ff\u00fe\u0002'].map((pair) =>
+    Buffer.from(pair, 'latin1'),
+  );
+  const body = encodeBatch(pairs.map((properties, flag) => ({ flag, body: Buffer.from('x'), properties })));
+  const header = encodeSendHeaderV2({
+    producerGroup: 'p',
+    topic: 'signed',
+    defaultTopic: 'TBW102',
+    defaultTopicQueueNums: 1,
+    queueId: 0,
+    sysFlag: 0,
+    bornTimestamp: 0,
+    flag: 0,
+    properties: '',
+    reconsumeTimes: 0,
+    unitMode: false,
+    maxReconsumeTimes: null,
+    batch: true,
+    brokerName: null,
+  });
+  using client = new ClusterClient(cluster.local.namesrvAddr);
+  t.is((await client.askBroker('broker-a', RequestCode.SEND_BATCH_MESSAGE, header, { body })).code, 0);
+  await cluster.loseMessages('notary', 'signed', 2);
+  t.like(await cluster.run(['dlq', 'resend', 'notary', '--all', '--yes']), { code: 0 });
+
+  const resent = (await cluster.run(['messages', 'list', '%RETRY%notary', '--json'])).json;
+  t.is(resent.length, 2);
+  for (const { offsetMsgId } of resent) {
+    const offset = String(Number.parseInt(String(offsetMsgId).slice(-16), 16));
+    const [record] = readRecords(
+      (await client.askBroker('broker-a', RequestCode.VIEW_MESSAGE_BY_ID, { offset })).body,
+    );
+    t.true(record?.properties.includes(pairs[record.flag] ?? 'no such pair'));
+  }
 });
 
 test('--to-topic resends the dead letters of a sharding key to its queue, in their order', async (t) => {

@@ -1,7 +1,6 @@
 import {
   createRequest,
   createResponse,
-  decodeProperties,
   encodeCommand,
   encodeHostAddress,
   encodeProperties,
@@ -203,7 +202,7 @@ function replyOf({ extFields, body }: RemotingCommand): MessageExt {
     queueOffset: 0,
     physicalOffset: 0,
     body,
-    properties: encodeProperties(decodeProperties(properties)),
+    properties,
   };
   const record = Buffer.alloc(recordSize(spec));
   writeRecord(record, 0, spec);

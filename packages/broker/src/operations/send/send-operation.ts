@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import type { Clock } from '@ledgermq/platform';
-import { isRetryTopic, RETRY_TOPIC_PREFIX, SysFlag } from '@ledgermq/protocol';
+import { DeadLetterResend, isRetryTopic, SysFlag } from '@ledgermq/protocol';
 import type { HostAddress, RecordSpec } from '@ledgermq/protocol';
 import type { Caller } from '../../clients/caller.ts';
 import type { ClientOrigin, ClientOrigins } from '../../clients/client-origins.ts';
@@ -272,7 +272,9 @@ export class SendOperation {
       settle(SLAVES_MISSING);
       return;
     }
-    if (target.topic !== message.topic || message.topic.startsWith(RETRY_TOPIC_PREFIX)) {
+    // Only a batch can carry the properties of a dead letter that are not UTF-8.
+    const resent = message.producerGroup === DeadLetterResend.PRODUCER_GROUP;
+    if (target.topic !== message.topic || (isRetryTopic(message.topic) && !resent)) {
       settle(refused('message-illegal', 'batch request does not support retry group'));
       return;
     }

@@ -124,3 +124,13 @@ test('a reply to a client that is connected nowhere fails', async (t) => {
   t.is(answer?.code, 1);
   t.regex(answer?.remark ?? '', /asker.*not connected/);
 });
+
+test('a reply keeps a separator in a value, and is refused if its properties are too large', (t) => {
+  const { fixture, requester } = withRequester();
+  const withNote = (note: string): Record<string, string> =>
+    encodeSendHeaderV2({ ...reply, properties: `${reply.properties}note\u0001${note}` });
+  fixture.request(325, withNote('ü\u0001b'), Buffer.from('pong'));
+  const pushed = requester.written.find((command) => command.code === 326);
+  t.is(decodeProperties(pushed?.extFields['properties'] ?? '').get('note'), 'ü\u0001b');
+  t.is(fixture.ask(325, withNote('ü'.repeat(16_380)), Buffer.from('pong')).code, 13);
+});
