@@ -8,6 +8,7 @@ import { groupsOf, type BrokerConfig } from './config/config.ts';
 import { announcementOf } from './config/node-announcement.ts';
 import { BrokerError } from './errors.ts';
 import { ClientCounters } from './metrics/client-counters.ts';
+import { Faults } from './metrics/faults.ts';
 import { MetricsPage } from './metrics/metrics-page.ts';
 import type { NamesrvRegistrationOptions } from './namesrv/namesrv-registration.ts';
 import { GroupOpener } from './node/group-opener.ts';
@@ -21,7 +22,12 @@ import type { NodeAnnouncement } from './replica/peers/node-announcement.ts';
 import { ClusterMembership } from './server/cluster-membership.ts';
 import { ForwardConnections } from './server/forward-connections.ts';
 import { ReplicaAddresses } from './server/replica-addresses.ts';
-import { connectionOptionsOf, serverLimits, type ServerLimits } from './server/server-limits.ts';
+import {
+  connectionOptionsOf,
+  MESSAGE_BYTES_MAX,
+  serverLimits,
+  type ServerLimits,
+} from './server/server-limits.ts';
 
 export interface BrokerOptions {
   readonly loggers: LoggerFactory;
@@ -183,7 +189,8 @@ export class Broker {
         // All requests that waited for a master may be sent at once.
         writeBufferBytesMax: Math.max(limits.writeBufferBytesMax, limits.parkedBytesMax),
         peerFrames: {
-          frameBytesMax: connectionOptions.frameBytesMax,
+          // A response may contain a message that was stored while `maxMessageSize` was higher.
+          frameBytesMax: connectionOptionsOf(limits, MESSAGE_BYTES_MAX).frameBytesMax,
           headerBytesMax: limits.headerBytesMax,
         },
         connectTimeoutMs: FORWARD_CONNECT_TIMEOUT_MS,
@@ -216,6 +223,7 @@ export class Broker {
     return new AdminHttp(config, {
       status: () => this.status(),
       failed: () => this.#failed,
+      faults: new Faults(this.#options.loggers.component('admin'), clock),
       isMaster: (brokerName) => this.#isMaster(brokerName),
       onlyGroup: () => {
         const [first, ...others] = groupsOf(config);
@@ -237,6 +245,10 @@ export class Broker {
           this.#groups.flatMap(({ server, replica: { brokerName } }) =>
             server.subscriptionConflicts().map((conflict) => ({ brokerName, ...conflict })),
           ),
+        failures: () =>
+          this.#groups.map(({ server, replica: { brokerName, faults } }) => {
+            return { brokerName, errors: faults.counts(), setAsideCount: server.setAside().setAsideCount };
+          }),
         clients,
         clock,
       }),

@@ -1,3 +1,4 @@
+import { silentLogger, type LogFields } from '@ledgermq/platform';
 import { defaultSubscriptionGroup, plainTopic } from '@ledgermq/protocol';
 import { configurationOf, type RaftStatus } from '@ledgermq/raft';
 import type { TimerIndex } from '@ledgermq/store';
@@ -24,6 +25,7 @@ import type {
 } from '../src/replica/group-port.ts';
 import { GroupSettings } from '../src/replica/group-settings.ts';
 import type { SettingsPort } from '../src/replica/hosted-replica.ts';
+import { Faults } from '../src/metrics/faults.ts';
 import { LeaderDuties } from '../src/replica/leader-duties.ts';
 import { openLeadership } from '../src/replica/open-leadership.ts';
 import type { WorkProgress } from '../src/replica/progress-watch.ts';
@@ -128,12 +130,20 @@ export class MemoryGroup implements GroupPort, ProposalScript {
     },
   };
 
+  /** The fields of the logged faults. */
+  readonly logged: LogFields[] = [];
+  readonly faults: Faults = new Faults(
+    { ...silentLogger, error: (_text, fields = {}) => this.logged.push(fields) },
+    { monotonic: () => 0 },
+  );
+
+  get proposalCount(): number {
+    return this.#consensus.proposer.acceptedCount;
+  }
+
   readonly duties: LeaderDuties = new LeaderDuties({
     leadership: openLeadership(this),
     transferring: () => false,
-    onFailure: (error) => {
-      throw error;
-    },
   });
 
   readonly topicTable: TopicView = new TopicView(this.machine, (one) => this.#consensus.commit(one));

@@ -5,6 +5,7 @@ import { parseHostPort, Type, type SettingsOf } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { BrokerError } from '../errors.ts';
 import type { AdministrationAnswer, GroupAdministration } from '../replica/group-administration.ts';
+import type { Faults } from '../metrics/faults.ts';
 import type { MetricsPage } from '../metrics/metrics-page.ts';
 import { AdminAccess, type AdminRefusal, type AdminRequest } from './admin-access.ts';
 import { AdminToken } from './admin-token.ts';
@@ -14,6 +15,7 @@ import { noSchemaCompilers, withBody } from './request-body.ts';
 export interface AdminHttpPorts extends ProbePorts {
   readonly administration: GroupAdministration;
   readonly metrics: Pick<MetricsPage, 'text' | 'contentType'>;
+  readonly faults?: Faults;
 }
 
 /** Limits for unauthenticated clients. Times in ms. */
@@ -64,6 +66,14 @@ export class AdminHttp {
       token: await AdminToken.open(this.#config),
     });
     const server = createServer();
+    server.addHook('onError', (request, _reply, error, done) => {
+      // Fastify's own errors for bad requests have a status code.
+      if ((error.statusCode ?? 500) >= 500)
+        this.#ports.faults?.report('admin', 'a request failed', error, {
+          path: request.routeOptions.url ?? null,
+        });
+      done();
+    });
     addProbes(server, this.#ports);
     this.#addReports(server, access);
     this.#addOrders(server, access);

@@ -1,5 +1,6 @@
 import { ProtocolError } from '@ledgermq/protocol';
 import { machineLimits } from '../machine/machine-limits.ts';
+import { errorText } from '../metrics/faults.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, RefusalReason as ReplicaReason } from '../replica/outcome.ts';
 
@@ -40,6 +41,11 @@ export interface Refusal {
   readonly reason: RefusalReason;
   /** Shown in the client's log. */
   readonly remark: string;
+  /**
+   * Present if the operation threw this exception. It may then have had an effect after all, so the protocol must report
+   * it with `answerRefused`.
+   */
+  readonly thrown?: { readonly error: unknown };
 }
 
 /** This replica is not the master and did not execute the operation. */
@@ -95,12 +101,18 @@ export function needsUpgrade(
   );
 }
 
-/** The rejection that describes an error. */
+/** The rejection that describes an exception. */
 export function refusalOf(error: unknown): Refusal {
-  if (error instanceof ProtocolError) {
-    return refused(reasonOf(error), `${error.code}: ${error.message}`);
-  }
-  return refused('failed', error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+  const refusal =
+    error instanceof ProtocolError
+      ? refused(reasonOf(error), `${error.code}: ${error.message}`)
+      : failed(error);
+  return { ...refusal, thrown: { error } };
+}
+
+/** The rejection for an error that is to be expected, such as that of a request to a client. */
+export function failed(error: unknown): Refusal {
+  return refused('failed', errorText(error));
 }
 
 /** Some reasons prevent the producer from retrying, because a retry cannot succeed after these errors. */

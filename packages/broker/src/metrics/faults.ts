@@ -49,7 +49,10 @@ export class Faults {
 
   /** Errors since the process started, by source. */
   counts(): ReadonlyMap<string, number> {
-    return new Map(Array.from(this.#sources, ([source, { count }]) => [source, count]));
+    // An alert on an increase needs a sample before the first error.
+    const counts = new Map([['request', 0]]);
+    for (const [source, { count }] of this.#sources) counts.set(source, count);
+    return counts;
   }
 }
 

@@ -2,6 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import { Counter, Gauge, Registry } from 'prom-client';
 import { BucketHistogram, type BucketCase } from './bucket-histogram.ts';
 import type { ClientCounters } from './client-counters.ts';
+import { addFailureMetrics, type ReplicaFailures } from './failure-metrics.ts';
 import { LABELS, NODE_LABELS, type Labels } from './metric-labels.ts';
 import type { StoreFigures } from './store-figures.ts';
 import type { StoreCounters } from './store-counters.ts';
@@ -20,6 +21,7 @@ export interface MetricsPageOptions {
   readonly clients: ClientCounters;
   readonly sendDeduplication?: () => readonly RepeatedSendCount[];
   readonly subscriptionConflicts?: () => readonly ConflictingMembers[];
+  readonly failures?: () => readonly ReplicaFailures[];
   readonly clock: Pick<Clock, 'monotonic' | 'setTimer'>;
 }
 
@@ -190,6 +192,7 @@ export class MetricsPage {
     this.#addFigures();
     this.#addSendDeduplication();
     this.#addSubscriptionConflicts();
+    addFailureMetrics(this.#registry, options.failures ?? (() => []), (replica) => this.#labelsOf(replica));
     this.#addClients();
   }
 

@@ -5,6 +5,7 @@ import type { BrokerConfig } from '../config/config.ts';
 import { namesrvRegistrationDefaults } from '../namesrv/namesrv-registration.ts';
 import type { GroupMode } from '../replica/copy-policy.ts';
 import type { GroupPort } from '../replica/group-port.ts';
+import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
 
 /** The Raft state, with names that no RocketMQ key has. */
 export function memberStateOf(status: RaftStatus, config: BrokerConfig): Readonly<Record<string, string>> {
@@ -94,4 +95,9 @@ export function configurationTable(
 /** As in RocketMQ, an elected master is reported as SYNC_MASTER. */
 function masterRole(mode: GroupMode): string {
   return mode === 'classic-async' ? 'ASYNC_MASTER' : 'SYNC_MASTER';
+}
+
+/** The list is JSON, because `ledgermq status` reads it. */
+export function setAsideFacts({ setAsideCount, setAside }: SetAsideStatus): Readonly<Record<string, string>> {
+  return { setAsideCount: String(setAsideCount), setAside: JSON.stringify(setAside) };
 }

@@ -12,9 +12,9 @@ import {
 import type { RemotingCommand } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClientEntry, ClientRegistry } from '../clients/client-registry.ts';
-import { refusalOf } from '../clients/refusal.ts';
+import { failed } from '../clients/refusal.ts';
 import type { ColdRecords } from '../operations/pull/cold-records.ts';
-import { answerRefused } from '../request/failure.ts';
+import { answerRefused, answerThrown } from '../request/failure.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { anyReplica } from '../request/route.ts';
 import type { Route } from '../request/route.ts';
@@ -90,17 +90,20 @@ function callableMember(
 }
 
 function call(client: ClientEntry, request: RemotingCommand, context: RequestContext): void {
-  client.connection.request(request, CLIENT_TIMEOUT_MS).then(
-    ({ code, remark, extFields, body }) => context.respond(code, { remark, extFields, body }),
-    (error: unknown) => {
-      const timeout = error instanceof ConnectionError && error.code === 'TIMEOUT';
-      if (timeout) {
-        context.respond(ResponseCode.CONSUME_MSG_TIMEOUT, {
-          remark: `consumer <${client.clientId}> did not respond within ${CLIENT_TIMEOUT_MS} ms`,
-        });
-      } else {
-        answerRefused(context, refusalOf(error));
-      }
-    },
-  );
+  client.connection
+    .request(request, CLIENT_TIMEOUT_MS)
+    .then(
+      ({ code, remark, extFields, body }) => context.respond(code, { remark, extFields, body }),
+      (error: unknown) => {
+        const timeout = error instanceof ConnectionError && error.code === 'TIMEOUT';
+        if (timeout) {
+          context.respond(ResponseCode.CONSUME_MSG_TIMEOUT, {
+            remark: `consumer <${client.clientId}> did not respond within ${CLIENT_TIMEOUT_MS} ms`,
+          });
+        } else {
+          answerRefused(context, failed(error));
+        }
+      },
+    )
+    .catch((error: unknown) => answerThrown(context, error));
 }

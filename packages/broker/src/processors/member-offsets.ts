@@ -9,8 +9,8 @@ import {
 } from '@ledgermq/protocol';
 import type { ConsumerStatusHeader, QueueNumber } from '@ledgermq/protocol';
 import type { ClientEntry, ClientRegistry } from '../clients/client-registry.ts';
-import { refusalOf } from '../clients/refusal.ts';
-import { answerRefused } from '../request/failure.ts';
+import { failed } from '../clients/refusal.ts';
+import { answerRefused, answerThrown } from '../request/failure.ts';
 import { anyReplica } from '../request/route.ts';
 import type { Route } from '../request/route.ts';
 
@@ -38,11 +38,13 @@ export function memberOffsetRoutes(clients: ClientRegistry): [number, Route][] {
           context.respond(ResponseCode.SYSTEM_ERROR, { remark });
           return;
         }
-        Promise.all(asked.map((client) => askOne(client, header))).then(
-          (offsets) =>
-            context.respond(ResponseCode.SUCCESS, { body: encodeConsumerStatus(new Map(offsets)) }),
-          (error: unknown) => answerRefused(context, refusalOf(error)),
-        );
+        Promise.all(asked.map((client) => askOne(client, header)))
+          .then(
+            (offsets) =>
+              context.respond(ResponseCode.SUCCESS, { body: encodeConsumerStatus(new Map(offsets)) }),
+            (error: unknown) => answerRefused(context, failed(error)),
+          )
+          .catch((error: unknown) => answerThrown(context, error));
       }),
     ],
   ];

@@ -10,9 +10,9 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { groupsOf, PRODUCER_GROUP, type ProducerChecks } from '../clients/producer-checks.ts';
-import { refusalOf } from '../clients/refusal.ts';
+import { failed } from '../clients/refusal.ts';
 import type { Requesters } from '../clients/requesters.ts';
-import { answerRefused } from '../request/failure.ts';
+import { answerRefused, answerThrown } from '../request/failure.ts';
 import { FORWARDED_FOR } from '../request/forwarded-fields.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { anyReplica, type Route } from '../request/route.ts';
@@ -55,10 +55,13 @@ export function producerRelayRoutes(
         }
         const fields = Object.entries(extFields).filter(([name]) => !OWN_FIELDS.has(name));
         const request = createRequest(code, Object.fromEntries(fields), body);
-        requester.request(request, REQUESTER_TIMEOUT_MS).then(
-          ({ code, remark }) => context.respond(code, { remark }),
-          (error: unknown) => answerRefused(context, refusalOf(error)),
-        );
+        requester
+          .request(request, REQUESTER_TIMEOUT_MS)
+          .then(
+            ({ code, remark }) => context.respond(code, { remark }),
+            (error: unknown) => answerRefused(context, failed(error)),
+          )
+          .catch((error: unknown) => answerThrown(context, error));
       }),
     ],
   ];

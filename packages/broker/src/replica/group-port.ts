@@ -1,4 +1,5 @@
 import type { RaftStatus } from '@ledgermq/raft';
+import type { Faults } from '../metrics/faults.ts';
 import type { Traffic } from '../metrics/traffic-history.ts';
 import type { CopyRules } from './copy-policy.ts';
 import type { LeaderDuty } from './leader-duty.ts';
@@ -142,6 +143,9 @@ export interface GroupPort {
   readonly keys: KeyReader;
   readonly timers: TimersPort;
   readonly proposer: GroupProposer;
+  /** Rises with each proposal that is not rejected at once. */
+  readonly proposalCount: number;
+  readonly faults: Faults;
   readonly leadership: LeadershipPort;
   readonly duties: DutiesPort;
   readonly replication: ReplicationPort;

@@ -1,4 +1,3 @@
-import { BrokerError } from '../errors.ts';
 import type { Command } from '../machine/command.ts';
 import type { DutiesPort, LeadershipPort } from './group-port.ts';
 import type { LeaderDuty } from './leader-duty.ts';
@@ -8,8 +7,6 @@ export interface LeaderDutiesPorts {
   readonly leadership: Pick<LeadershipPort, 'current' | 'readsAreCurrent'>;
   /** Whether a leadership transfer is in progress. The new leader can be elected before the lease ends. */
   readonly transferring: () => boolean;
-  /** A duty threw an exception. All duties have been stopped and will not start again. */
-  readonly onFailure: (error: BrokerError) => void;
 }
 
 /** Starts the duties when this replica becomes master, and stops them when it may no longer be. */
@@ -21,7 +18,6 @@ export class LeaderDuties implements DutiesPort {
   /** The term for which they were started; null if none are running. */
   #term: number | null = null;
   #closed = false;
-  #failed = false;
 
   constructor(ports: LeaderDutiesPorts) {
     this.#ports = ports;
@@ -59,9 +55,8 @@ export class LeaderDuties implements DutiesPort {
     this.#running = running;
     this.#term = term;
     for (const duty of this.#duties) {
-      // Added before the start, so that a duty that throws in `start` is also stopped.
       running.push(duty);
-      this.#attempt(() => duty.start(term), 'start');
+      duty.start(term);
       // The duty may have ended the master role.
       if (this.#running !== running) return;
     }
@@ -71,20 +66,6 @@ export class LeaderDuties implements DutiesPort {
     const running = this.#running.reverse();
     this.#running = [];
     this.#term = null;
-    for (const duty of running) this.#attempt(() => duty.stop(), 'stop');
-  }
-
-  #attempt(step: () => void, what: string): void {
-    try {
-      step();
-    } catch (cause) {
-      const told = this.#failed;
-      this.#failed = true;
-      this.close();
-      if (told) return;
-      this.#ports.onFailure(
-        new BrokerError('REPLICA_FAILED', `a duty of the master did not ${what}`, { cause }),
-      );
-    }
+    for (const duty of running) duty.stop();
   }
 }

@@ -4,6 +4,8 @@ import type { Command } from '../machine/command.ts';
  * Background work that only the master does, such as timers. Everything that a duty decides must go through the log,
  * which rejects proposals of a former master. The process can be suspended for longer than its lease, and the other
  * members elect a new master at once when their connections to the old one close.
+ *
+ * No method may throw. `DutyLoop` implements this interface for all duties.
  */
 export interface LeaderDuty {
   /**

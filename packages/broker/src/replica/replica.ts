@@ -2,6 +2,7 @@ import { RaftDriver, type Entry, type RaftStatus } from '@ledgermq/raft';
 import { firstCommands } from '../machine/bootstrap.ts';
 import type { MemberAddresses } from '../machine/machine-settings.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
+import { Faults } from '../metrics/faults.ts';
 import type { StoreCounters } from '../metrics/store-counters.ts';
 import { Applier, applierDefaults } from './apply/applier.ts';
 import { SnapshotSchedule, snapshotScheduleDefaults } from './apply/snapshot-schedule.ts';
@@ -56,6 +57,7 @@ export class GroupReplica implements HostedReplica {
   readonly queueLocks: GroupPort['queueLocks'];
   readonly proposer: GroupPort['proposer'];
   readonly leadership: GroupPort['leadership'];
+  readonly faults: Faults;
   readonly duties: LeaderDuties;
   readonly replication: GroupPort['replication'];
   readonly settings: GroupSettings;
@@ -102,11 +104,12 @@ export class GroupReplica implements HostedReplica {
     this.offsets = machine.offsets;
     this.transactions = machine.transactions;
     this.queueLocks = machine.queueLocks;
+    this.faults = new Faults(logger, clock);
     this.#gatherer = new Proposer(config.proposer ?? proposerDefaults, {
       clock,
       propose: (kind, frame) => this.#driver.propose(kind, frame),
       startWork: () => this.#driver.flush(),
-      report: (error) => logger.error('a callback threw an exception', { error: String(error) }),
+      report: (error) => this.faults.report('callback', 'a callback threw an exception', error),
     });
     this.settings = new GroupSettings(machine, this.#gatherer);
     this.#deliveryClock = new DeliveryClock(clock, machine.waiting.time);
@@ -167,7 +170,6 @@ export class GroupReplica implements HostedReplica {
     this.duties = new LeaderDuties({
       leadership: openLeadership(this),
       transferring: () => this.#driver.transferTarget !== null,
-      onFailure: (error) => this.#fail(error),
     });
     this.#lastEntry = new LastEntry({
       proposer: this.#gatherer,
@@ -280,6 +282,10 @@ export class GroupReplica implements HostedReplica {
 
   earlierSendsOpen(): boolean {
     return this.#machine.earlierSendsOpen;
+  }
+
+  get proposalCount(): number {
+    return this.#gatherer.acceptedCount;
   }
 
   get appliedEnd(): number {

@@ -1,4 +1,4 @@
-import { ResponseCode } from '@ledgermq/protocol';
+import { ProtocolError, ResponseCode } from '@ledgermq/protocol';
 import { refusalOf } from '../clients/refusal.ts';
 import type { Done, NotDone, Refusal, RefusalReason } from '../clients/refusal.ts';
 import { unknownOutcomeRemark, type RequestContext } from './request-context.ts';
@@ -51,12 +51,24 @@ export function guarded(context: RequestContext, run: () => void): void {
   try {
     run();
   } catch (error) {
-    answerRefused(context, refusalOf(error));
+    answerThrown(context, error);
   }
 }
 
-export function answerRefused(context: RequestContext, { reason, remark }: Refusal): void {
-  context.respond(CODES[reason], { remark });
+export function answerThrown(context: RequestContext, error: unknown): void {
+  answerRefused(context, refusalOf(error));
+}
+
+/**
+ * An exception is a rejection only while nothing was proposed, and bad input only if it is a `ProtocolError` at that time.
+ * All other exceptions are bugs or disk failures, and are reported.
+ */
+export function answerRefused(context: RequestContext, { reason, remark, thrown }: Refusal): void {
+  const unknown = thrown !== undefined && context.mayHaveProposed;
+  if (thrown !== undefined && (unknown || !(thrown.error instanceof ProtocolError)))
+    context.report(thrown.error);
+  if (unknown) context.respond(ResponseCode.SYSTEM_ERROR, { remark: unknownOutcomeRemark(remark) });
+  else context.respond(CODES[reason], { remark });
 }
 
 /** Responds to a request that was not executed, or whose outcome is unknown. */

@@ -8,6 +8,7 @@ import {
 } from '@ledgermq/protocol';
 import type { ResponseParts } from '@ledgermq/protocol';
 import type { Caller, ClientConnection } from '../clients/caller.ts';
+import type { GroupPort } from '../replica/group-port.ts';
 
 /** The fields of a request that identify it and determine the format of its response. */
 export interface RequestIdentity {
@@ -49,17 +50,22 @@ export class RequestContext implements Caller {
   /** False for a one-way request, even if the replica that forwarded it expects a response. */
   readonly clientWaits: boolean;
   readonly mayBeGivenUp: boolean;
+  readonly #group: Pick<GroupPort, 'faults' | 'proposalCount'>;
+  #proposalsBefore: number;
   #answered = false;
   #attemptLost = false;
   #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
+    group: Pick<GroupPort, 'faults' | 'proposalCount'>,
     connection: ClientConnection,
     identity: RequestIdentity,
     arrivedAt: number,
     forwarded: ForwardedRequest | null = null,
     clientId: string | null = null,
   ) {
+    this.#group = group;
+    this.#proposalsBefore = group.proposalCount;
     this.connection = connection;
     this.identity = identity;
     this.arrivedAt = arrivedAt;
@@ -83,6 +89,22 @@ export class RequestContext implements Caller {
    */
   get abandoned(): boolean {
     return this.connection.closed && !this.oneway;
+  }
+
+  /** The execution on this replica begins, after the request has waited. */
+  begin(): void {
+    this.#proposalsBefore = this.#group.proposalCount;
+  }
+
+  /** False if this replica has proposed nothing since the execution began, for this request or any other. */
+  get mayHaveProposed(): boolean {
+    return this.#group.proposalCount !== this.#proposalsBefore;
+  }
+
+  /** Logs and counts an unexpected exception. */
+  report(error: unknown): void {
+    const client = this.forwardedFor ?? this.connection.remoteAddress;
+    this.#group.faults.report('request', 'a request failed', error, { code: this.identity.code, client });
   }
 
   /**

@@ -27,9 +27,10 @@ import {
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ClientConnection } from '../clients/caller.ts';
 import type { Requesters } from '../clients/requesters.ts';
+import type { GroupPort } from '../replica/group-port.ts';
 import { RequestContext } from '../request/request-context.ts';
 import type { ForwardedRequest, RequestIdentity } from '../request/request-context.ts';
-import { guarded } from '../request/failure.ts';
+import { answerThrown, guarded } from '../request/failure.ts';
 import { FORWARDED_FOR, FORWARDED_ONEWAY, STILL_WAITS, WAITED_MS } from '../request/forwarded-fields.ts';
 import type { MasterRequest } from './master-request.ts';
 import type { PullMessageProcessor } from '../processors/pull/pull-message.ts';
@@ -46,6 +47,7 @@ export interface DispatchConnection extends ClientConnection {
 }
 
 export interface DispatcherPorts extends SendRequestPorts {
+  readonly group: Pick<GroupPort, 'faults' | 'proposalCount'>;
   readonly routes: RouteTable;
   readonly pull: PullMessageProcessor;
   /** Determines which connections belong to other replicas, whose forwarding fields are trusted. */
@@ -142,8 +144,12 @@ export class Dispatcher {
       if (scanned === null || isResponse(scanned)) {
         return false;
       }
-      const context = new RequestContext(connection, scanned, arrivedAt);
-      this.#send(scanned.header, frame, sizeOf(frame), context);
+      const context = new RequestContext(this.#ports.group, connection, scanned, arrivedAt);
+      try {
+        this.#send(scanned.header, frame, sizeOf(frame), context);
+      } catch (error) {
+        answerThrown(context, error);
+      }
       return true;
     }
     if (code === RequestCode.PULL_MESSAGE) {
@@ -151,8 +157,12 @@ export class Dispatcher {
       if (scanned === null || isResponse(scanned)) {
         return false;
       }
-      const context = new RequestContext(connection, scanned, arrivedAt);
-      this.#pull(scanned.header, frame, sizeOf(frame), context);
+      const context = new RequestContext(this.#ports.group, connection, scanned, arrivedAt);
+      try {
+        this.#pull(scanned.header, frame, sizeOf(frame), context);
+      } catch (error) {
+        answerThrown(context, error);
+      }
       return true;
     }
     return false;
@@ -176,7 +186,14 @@ export class Dispatcher {
             oneway: command.extFields[FORWARDED_ONEWAY] !== undefined,
             stillWaits: command.extFields[STILL_WAITS] !== undefined,
           };
-    const context = new RequestContext(connection, command, arrivedThereAt, forwarded, clientId);
+    const context = new RequestContext(
+      this.#ports.group,
+      connection,
+      command,
+      arrivedThereAt,
+      forwarded,
+      clientId,
+    );
     if (forwardedFor !== null && !this.#ports.proofs.trusts(connection)) {
       context.respond(ResponseCode.NO_PERMISSION, {
         remark: `only nodes that have proved the cluster secret may set ${FORWARDED_FOR}`,
@@ -355,9 +372,7 @@ export class Dispatcher {
       version: 0,
       language: 'JAVA',
     };
-    guarded(new RequestContext(connection, identity, arrivedAt), () => {
-      throw error;
-    });
+    answerThrown(new RequestContext(this.#ports.group, connection, identity, arrivedAt), error);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import type { ClusterProofs } from '@ledgermq/protocol';
-import { configurationTable, memberStateOf } from '../processors/broker-facts.ts';
+import { configurationTable, memberStateOf, setAsideFacts } from '../processors/broker-facts.ts';
 import type { ClientOrigins } from '../clients/client-origins.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ProducerChecks } from '../clients/producer-checks.ts';
@@ -13,6 +13,7 @@ import type { ColdPulls } from '../operations/pull/cold-pulls.ts';
 import type { LongPolls } from '../operations/pull/long-polls.ts';
 import type { MasterRouter } from './master-router.ts';
 import type { ReplicaRequests } from './replica-requests.ts';
+import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
 import type { GroupPort, LeadershipPort } from '../replica/group-port.ts';
 import { brokerInfoRoutes } from '../processors/broker-info.ts';
 import { checkClientRoutes } from '../processors/check-client.ts';
@@ -76,6 +77,7 @@ export interface GroupRoutesParts {
   readonly sharedIds: SharedClientIds;
   readonly conflicts: SubscriptionConflicts;
   readonly masterWatches: MasterWatches;
+  readonly setAside: () => SetAsideStatus;
   readonly held: LongPolls;
   readonly cold: ColdPulls;
   readonly router: MasterRouter;
@@ -152,6 +154,7 @@ export function groupRoutes(parts: GroupRoutesParts): RouteTable {
       memberState: () => ({
         ...memberStateOf(group.status(), config),
         groupMode: group.monitor.copyRules().mode,
+        ...setAsideFacts(parts.setAside()),
         longWork: workText(group.monitor.longWork()),
         sharedClientIds: sharedIdsText(parts.sharedIds.list()),
         subscriptionConflicts: conflictsText(parts.conflicts.list()),

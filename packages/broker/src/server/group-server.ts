@@ -31,12 +31,11 @@ import { ReplicaAddresses } from './replica-addresses.ts';
 import { ReplicaRequests } from './replica-requests.ts';
 import type { ServerLimits } from './server-limits.ts';
 import { DutyLoop } from '../replica/duties/duty-loop.ts';
-import type { SetAsideItem } from '../replica/duties/set-aside.ts';
+import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
 import type { GroupPort, LeadershipPort } from '../replica/group-port.ts';
 import { PullMessageProcessor } from '../processors/pull/pull-message.ts';
 import { MasterWatches } from '../processors/master-watch.ts';
 import { SendMessageProcessor } from '../processors/send/send-message.ts';
-import { Faults } from '../metrics/faults.ts';
 import type { ConflictingMembers } from '../metrics/metrics-page.ts';
 import { TrafficStats } from '../metrics/traffic-stats.ts';
 import { GroupTables } from '../metadata/group-tables.ts';
@@ -59,15 +58,13 @@ export interface GroupServerPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Those of the replica. Default: its own. */
-  readonly faults?: Faults;
   readonly limits: ServerLimits;
   /** Hour of the day, local time, from the wall clock in ms; default: UTC. */
   readonly localHour?: (now: number) => number;
 }
 
 /** Status of one replica's clients. */
-export interface GroupServerStatus {
+export interface GroupServerStatus extends SetAsideStatus {
   readonly clients: number;
   readonly longPolls: number;
   readonly coldPulls: number;
@@ -78,9 +75,6 @@ export interface GroupServerStatus {
   readonly sharedClientIds: readonly SharedClientId[];
   /** Members of one group with different subscriptions. */
   readonly subscriptionConflicts: readonly SubscriptionConflict[];
-  /** Number of messages that this master cannot deliver, check or relocate for now, and the first of them. */
-  readonly setAsideCount: number;
-  readonly setAside: readonly SetAsideItem[];
 }
 
 const SET_ASIDE_LISTED_MAX = 100;
@@ -123,7 +117,7 @@ export class GroupServer {
   #wasLeading = false;
 
   constructor(config: BrokerConfig, groupConfig: GroupConfig, storePort: number, ports: GroupServerPorts) {
-    const { group, clock, memory, limits, faults = new Faults(ports.logger, clock) } = ports;
+    const { group, clock, memory, limits } = ports;
     this.#ports = ports;
     this.#config = runtimeConfig(config, () => group.settings.changed);
     this.#leadership = openLeadership(group);
@@ -187,6 +181,7 @@ export class GroupServer {
     });
     this.#dispatcher = new Dispatcher(
       {
+        group,
         routes: groupRoutes({
           config: this.#config,
           listenPort: storePort,
@@ -208,6 +203,7 @@ export class GroupServer {
           sharedIds: this.#sharedIds,
           conflicts: this.#conflicts,
           masterWatches: this.#masterWatches,
+          setAside: () => this.setAside(),
           held: this.#held,
           cold: this.#cold,
           router: this.#router,
@@ -225,7 +221,7 @@ export class GroupServer {
       },
       limits,
     );
-    this.#duties = this.#operations.duties.map((duty) => new DutyLoop(duty, { clock, faults }));
+    this.#duties = this.#operations.duties.map((duty) => new DutyLoop(duty, { clock, faults: group.faults }));
     group.duties.assign(this.#duties);
   }
 
@@ -322,13 +318,13 @@ export class GroupServer {
     });
   }
 
-  /** The messages that the duties have set aside. */
-  setAside(): readonly SetAsideItem[] {
-    return this.#duties.flatMap((duty) => duty.setAside());
+  /** What the duties have set aside. */
+  setAside(): SetAsideStatus {
+    const items = this.#duties.flatMap((duty) => duty.setAside());
+    return { setAsideCount: items.length, setAside: items.slice(0, SET_ASIDE_LISTED_MAX) };
   }
 
   status(): GroupServerStatus {
-    const setAside = this.setAside();
     return {
       clients: this.#clients.memberships,
       longPolls: this.#held.count,
@@ -338,8 +334,7 @@ export class GroupServer {
       lockedQueues: this.#ports.group.queueLocks.count,
       sharedClientIds: this.#sharedIds.list(),
       subscriptionConflicts: this.#conflicts.list(),
-      setAsideCount: setAside.length,
-      setAside: setAside.slice(0, SET_ASIDE_LISTED_MAX),
+      ...this.setAside(),
     };
   }
 

@@ -14,7 +14,7 @@ import {
 } from '../request/forwarded-fields.ts';
 import type { ClientConnection } from '../clients/caller.ts';
 import { refused } from '../clients/refusal.ts';
-import { answerRefused } from '../request/failure.ts';
+import { answerRefused, answerThrown } from '../request/failure.ts';
 import type { MasterNeed } from '../request/route.ts';
 import type { Leadership, LeadershipPort } from '../replica/group-port.ts';
 import { ClosedClientNotifier } from './closed-client-notifier.ts';
@@ -182,7 +182,7 @@ export class MasterRouter {
     }
     const { leading } = this.#leadershipNow;
     if (this.mayRunHere(request.need)) {
-      request.run();
+      runHere(request);
       return;
     }
     if (leading && (request.need === 'current' || request.need === 'exclusive')) {
@@ -202,7 +202,7 @@ export class MasterRouter {
   #runConfirmed(request: MasterRequest, deadline: number): void {
     this.#leadership.confirm((confirmed) => {
       if (confirmed) {
-        if (!request.context.abandoned) request.run();
+        if (!request.context.abandoned) runHere(request);
       } else if (request.context.forwardedFor !== null) {
         this.#refuse(request, 'this replica is not the master');
       } else {
@@ -233,18 +233,24 @@ export class MasterRouter {
         ...(overtaken ? { [STILL_WAITS]: 'true' } : {}),
       },
     };
-    this.#client.forward(address, marked, request.answerMs, forwarded.abort.signal).then(
-      (response) => {
-        this.#forwardEnded(forwarded);
-        this.#forwardAnswered(request, response, deadline);
-        this.#checkSettled();
-      },
-      (error: unknown) => {
-        this.#forwardEnded(forwarded);
-        this.#forwardFailed(forwarded, error, deadline);
-        this.#checkSettled();
-      },
-    );
+    this.#client
+      .forward(address, marked, request.answerMs, forwarded.abort.signal)
+      .then(
+        (response) => {
+          this.#forwardEnded(forwarded);
+          this.#forwardAnswered(request, response, deadline);
+          this.#checkSettled();
+        },
+        (error: unknown) => {
+          this.#forwardEnded(forwarded);
+          this.#forwardFailed(forwarded, error, deadline);
+          this.#checkSettled();
+        },
+      )
+      .catch((error: unknown) => {
+        context.loseAttempt();
+        answerThrown(context, error);
+      });
   }
 
   #forwardAnswered(request: MasterRequest, response: RemotingCommand, deadline: number): void {
@@ -378,5 +384,15 @@ export class MasterRouter {
       this.#clock.clearTimer(this.#timer);
       this.#timer = null;
     }
+  }
+}
+
+/** Also called from timers and from Raft's callbacks, where an exception would end the process. */
+function runHere(request: MasterRequest): void {
+  request.context.begin();
+  try {
+    request.run();
+  } catch (error) {
+    answerThrown(request.context, error);
   }
 }

@@ -64,6 +64,9 @@ export const serverLimits: ServerLimits = Object.freeze({
   idleGroupExpiryMs: 86_400_000,
 });
 
+/** The highest value of `maxMessageSize`. */
+export const MESSAGE_BYTES_MAX: number = 31 * 1024 * 1024;
+
 /** Room for headers, properties and record fields in addition to the message body. */
 const FRAME_ROOM_BYTES = 1024 * 1024;
 

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { decodeKvTable } from '@ledgermq/protocol';
 import type { SetAsideItem } from '../../src/replica/duties/set-aside.ts';
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { GroupServer } from '../../src/server/group-server.ts';
@@ -22,6 +23,11 @@ for (const failure of FAILURES) {
     await served.cluster.pass(3_200);
     t.deepEqual(await served.stored(), ['a', 'c']);
     t.like(setAside(served), [{ duty: 'delivery', physicalOffset: broken, failures: 1 }]);
+    const client = served.connect('n1');
+    const facts = decodeKvTable((await served.answer(client, served.request(client, 28, {}))).body);
+    t.is(facts.get('setAsideCount'), '1');
+    t.like(JSON.parse(facts.get('setAside') ?? ''), [{ physicalOffset: broken }]);
+    t.is(served.cluster.member('n1').live.faults.counts().get('delivery'), 1);
     repair();
     await served.cluster.pass(2_500);
     t.deepEqual(await served.stored(), ['a', 'c', 'b']);

@@ -11,6 +11,7 @@ import { RecordingConnection } from '../recording-connection.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
 const context = new RequestContext(
+  new MemoryGroup(),
   new RecordingConnection(),
   { code: 310, opaque: 1, flag: 0, serializeType: 0, version: 479, language: 'JAVA' },
   0,

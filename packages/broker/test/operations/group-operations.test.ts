@@ -167,7 +167,8 @@ test('a rejected operation returns a typed result and does not throw', (t) => {
     },
   };
   fixture.operations.sends.sendBatch(message, unreadable, caller, (result) => batch.push(result));
-  t.deepEqual(batch, [{ type: 'refused', reason: 'failed', remark: 'Error: unreadable' }]);
+  const thrown = { error: new Error('unreadable') };
+  t.deepEqual(batch, [{ type: 'refused', reason: 'failed', remark: 'Error: unreadable', thrown }]);
   fixture.group.outcome = { type: 'refused', reason: 'not-leader', leader: 'n2' };
   t.deepEqual(fixture.send(), [{ type: 'not-master' }]);
   fixture.group.outcome = { type: 'unknown', reason: 'the answer did not come' };

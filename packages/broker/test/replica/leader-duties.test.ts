@@ -1,6 +1,6 @@
 import test from 'ava';
 import { configurationOf } from '@ledgermq/raft';
-import type { BrokerError } from '../../src/errors.ts';
+import { DutyLoop } from '../../src/replica/duties/duty-loop.ts';
 import { LeaderDuties } from '../../src/replica/leader-duties.ts';
 import type { LeaderDuty } from '../../src/replica/leader-duty.ts';
 import { MasterRole } from '../../src/replica/master-role.ts';
@@ -15,25 +15,17 @@ class Master {
   current = true;
   transferring = false;
   term = 1;
-  readonly failures: BrokerError[] = [];
   readonly duties: LeaderDuties = new LeaderDuties({
     leadership: {
       current: () => ({ leading: this.leading, leader: null, term: this.term }),
       readsAreCurrent: () => this.leading && this.current,
     },
     transferring: () => this.transferring,
-    onFailure: (error) => {
-      this.failures.push(error);
-    },
   });
 }
 
-function noted(log: string[], name: string, fails: 'start' | 'stop' | null = null): LeaderDuty {
-  const note = (what: 'start' | 'stop', text: string): void => {
-    log.push(text);
-    if (fails === what) throw new Error(`${name} does not ${what}`);
-  };
-  return { start: (term) => note('start', `+${name}${term}`), stop: () => note('stop', `-${name}`) };
+function noted(log: string[], name: string): LeaderDuty {
+  return { start: (term) => log.push(`+${name}${term}`), stop: () => log.push(`-${name}`) };
 }
 
 test('duties start and stop with the master role, and stop in reverse order', (t) => {
@@ -85,23 +77,6 @@ test('newly assigned duties replace the previous ones, and nothing starts after 
   t.deepEqual(log, ['+a1', '-a', '+b1', '-b']);
 });
 
-for (const step of ['start', 'stop'] as const) {
-  test(`a duty that throws in ${step} fails the replica once, and the others stop`, (t) => {
-    const master = new Master();
-    const log: string[] = [];
-    master.duties.assign([noted(log, 'a'), noted(log, 'b', step), noted(log, 'c', step)]);
-    master.leading = false;
-    master.duties.look();
-    master.leading = true;
-    master.duties.look();
-    t.deepEqual(log, step === 'start' ? ['+a1', '+b1', '-b', '-a'] : ['+a1', '+b1', '+c1', '-c', '-b', '-a']);
-    t.deepEqual(
-      master.failures.map(({ code }) => code),
-      ['REPLICA_FAILED'],
-    );
-  });
-}
-
 test('duties start only after the leader has applied an entry of its term and has topics', (t) => {
   const consensus = {
     role: 'leader' as const,
@@ -116,7 +91,6 @@ test('duties start only after the leader has applied an entry of its term and ha
   const duties = new LeaderDuties({
     leadership: openLeadership({ leadership: role, topics }),
     transferring: () => false,
-    onFailure: (error) => t.fail(error.message),
   });
   const log: string[] = [];
   duties.assign([noted(log, 'a')]);
@@ -225,10 +199,14 @@ test('a leadership transfer or a stop of the replica stops the duty immediately'
   t.is(log.filter((line) => line === `${target.id} stops`).length, 1);
 });
 
-test('a duty that throws ends the replica', async (t) => {
+test('a duty that throws does not end the replica', async (t) => {
   const cluster = await ReplicaCluster.start({}, 0, { members: 1 });
   const { live, fatal } = cluster.member('n1');
-  live.duties.assign([noted([], 'a', 'start')]);
-  await cluster.until('the replica fails', () => fatal.length > 0);
-  t.like(fatal[0], { code: 'REPLICA_FAILED' });
+  const work = (): never => {
+    throw new Error('broken');
+  };
+  live.duties.assign([new DutyLoop({ name: 'broken', work }, { clock: cluster.clock, faults: live.faults })]);
+  await cluster.until('it fails twice', () => live.faults.counts().get('broken') === 2);
+  await cluster.createTopic('T');
+  t.deepEqual(fatal, []);
 });

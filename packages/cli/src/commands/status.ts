@@ -11,10 +11,15 @@ import {
   type OutputOptions,
 } from '../options/common-options.ts';
 import { ClusterClient } from '../requests/cluster-client.ts';
-import { brokerState, type BrokerState, type ReplicaState } from '../requests/replica-states.ts';
+import {
+  brokerState,
+  type BrokerState,
+  type ReplicaState,
+  type SetAsideMessage,
+} from '../requests/replica-states.ts';
 import { printJson } from '../screen/results.ts';
 import { printTable, type Column } from '../screen/table.ts';
-import { countText } from '../screen/text.ts';
+import { countOf, countText, durationText, printable } from '../screen/text.ts';
 
 type StatusOptions = ClusterOptions & OutputOptions & BrokerSelection;
 
@@ -45,6 +50,14 @@ const REPLICAS: readonly Column<ReplicaState & Pick<BrokerState, 'brokerName' | 
   { title: 'COMMITTED', cell: ({ commitIndex }) => numberText(commitIndex), right: true },
   { title: 'LAG', cell: ({ lag }) => numberText(lag), right: true },
   { title: 'WORK', cell: ({ work }) => work, long: true, optional: true },
+];
+
+const SET_ASIDE: readonly Column<SetAsideMessage>[] = [
+  { title: 'DUTY', cell: ({ duty }) => printable(duty) },
+  { title: 'LOG ADDRESS', cell: ({ physicalOffset }) => String(physicalOffset), right: true },
+  { title: 'FAILURES', cell: ({ failures }) => countText(failures), right: true },
+  { title: 'RETRY IN', cell: ({ retryInMs }) => durationText(retryInMs), right: true },
+  { title: 'ERROR', cell: ({ error }) => printable(error), long: true },
 ];
 
 export function addStatus(program: Command): void {
@@ -79,6 +92,11 @@ async function status(options: StatusOptions): Promise<void> {
   for (const { brokerName, master, mode, replicas, warnings } of states) {
     if (master === null && isFixed(mode)) console.log(promotionHint(brokerName, replicas));
     for (const warning of warnings) console.log(`${brokerName}: ${warning}`);
+  }
+  for (const { brokerName, setAsideCount, setAside } of states) {
+    if (setAsideCount === 0) continue;
+    console.log(`\n${brokerName}: ${countOf(setAsideCount, 'message')} set aside; see the log of its master`);
+    await printTable(setAside, SET_ASIDE, process.stdout);
   }
 }
 

@@ -44,6 +44,17 @@ export interface BrokerState {
   readonly failuresTolerated: number;
   readonly replicas: readonly ReplicaState[];
   readonly warnings: readonly string[];
+  /** Number of messages that the master cannot deliver, check or relocate for now, and the first of them. */
+  readonly setAsideCount: number;
+  readonly setAside: readonly SetAsideMessage[];
+}
+
+export interface SetAsideMessage {
+  readonly duty: string;
+  readonly physicalOffset: number;
+  readonly failures: number;
+  readonly error: string;
+  readonly retryInMs: number;
 }
 
 type Members = Pick<BrokerState, 'voters' | 'learners'>;
@@ -109,6 +120,8 @@ export async function brokerState(cluster: ClusterClient, brokerName: string): P
       ...new Set([...answered.values()].flatMap(({ facts }) => warningsOf(facts))),
       ...unconfirmed.map((id) => `${id} has confirmed no entry of this master; if that lasts, see its log`),
     ],
+    setAsideCount: Number(master?.facts.get('setAsideCount') ?? 0),
+    setAside: setAsideOf(master?.facts.get('setAside') ?? '[]'),
   };
 }
 
@@ -181,6 +194,21 @@ function warningsOf(facts: ReadonlyMap<string, string>): string[] {
     ...(shared === '' ? [] : [`consumers with the same client id: ${shared}`]),
     ...(conflicts === '' ? [] : [`consumers of one group with different subscriptions: ${conflicts}`]),
   ];
+}
+
+/** Empty if the text is no list. */
+function setAsideOf(text: string): SetAsideMessage[] {
+  try {
+    return (JSON.parse(text) as readonly Readonly<Record<string, unknown>>[]).map((one) => ({
+      duty: String(one['duty']),
+      physicalOffset: Number(one['physicalOffset']),
+      failures: Number(one['failures']),
+      error: String(one['error']),
+      retryInMs: Number(one['retryInMs']),
+    }));
+  } catch {
+    return [];
+  }
 }
 
 function idsOf(facts: ReadonlyMap<string, string> | undefined, name: string): string[] {

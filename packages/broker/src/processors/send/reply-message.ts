@@ -16,7 +16,7 @@ import type { Requesters } from '../../clients/requesters.ts';
 import { rewriteProperties } from '../../operations/properties/rewritten-properties.ts';
 import { valueOf } from '../../operations/properties/stored-properties.ts';
 import { headerRefusal, propertiesRefusal } from '../../operations/send/message-limits.ts';
-import { answerRefused } from '../../request/failure.ts';
+import { answerRefused, answerThrown } from '../../request/failure.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import type { Route } from '../../request/route.ts';
 
@@ -69,17 +69,21 @@ function passOn(ports: ReplyPorts, command: RemotingCommand, context: RequestCon
     storeTimestamp,
   });
   const request = createRequest(RequestCode.PUSH_REPLY_MESSAGE_TO_CLIENT, fields, command.body);
-  deliver(ports, clientId, request).then(
-    (answer) => {
-      if (answer?.code === ResponseCode.SUCCESS) succeed(context, header.queueId);
-      else if (answer === null) fail(context, `the requester <${clientId}> is not connected to this broker`);
-      else {
-        const { code, remark } = answer;
-        fail(context, `the requester <${clientId}> rejected the reply: ${remark ?? `code ${code}`}`);
-      }
-    },
-    (error: unknown) => fail(context, `the requester <${clientId}> did not take the reply: ${String(error)}`),
-  );
+  deliver(ports, clientId, request)
+    .then(
+      (answer) => {
+        if (answer?.code === ResponseCode.SUCCESS) succeed(context, header.queueId);
+        else if (answer === null)
+          fail(context, `the requester <${clientId}> is not connected to this broker`);
+        else {
+          const { code, remark } = answer;
+          fail(context, `the requester <${clientId}> rejected the reply: ${remark ?? `code ${code}`}`);
+        }
+      },
+      (error: unknown) =>
+        fail(context, `the requester <${clientId}> did not take the reply: ${String(error)}`),
+    )
+    .catch((error: unknown) => answerThrown(context, error));
 }
 
 /** Resolves to the requester's response; to null if it is not connected to any replica. */

@@ -12,6 +12,13 @@ export interface SetAsideItem {
   readonly retryInMs: number;
 }
 
+/** The messages that a master cannot deliver, check or relocate for now. */
+export interface SetAsideStatus {
+  readonly setAsideCount: number;
+  /** The first of them. */
+  readonly setAside: readonly SetAsideItem[];
+}
+
 interface Entry {
   readonly failures: number;
   readonly error: string;

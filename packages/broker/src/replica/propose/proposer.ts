@@ -93,6 +93,7 @@ export class Proposer {
   #diskFull = false;
   #stopped = false;
   #gatheredBytes = 0;
+  #acceptedCount = 0;
 
   constructor(config: ProposerConfig, ports: ProposerPorts) {
     this.#config = config;
@@ -102,6 +103,11 @@ export class Proposer {
   /** Records and commands that have been accepted and have no outcome yet. */
   get pendingCount(): number {
     return this.pending.count + (this.#batch?.waiters.count ?? 0);
+  }
+
+  /** Proposals since the start that were not rejected at once. */
+  get acceptedCount(): number {
+    return this.#acceptedCount;
   }
 
   get pendingBytes(): number {
@@ -141,7 +147,7 @@ export class Proposer {
     this.#gatheredBytes += written;
     batch.addRecord(at, record.sender ?? INTERNAL_SENDER);
     batch.waiters.addRecord(settle);
-    this.#schedule();
+    this.#accepted();
   }
 
   /**
@@ -173,7 +179,7 @@ export class Proposer {
     const batch = this.#room(total);
     this.#write(batch, sizes, total, write, senders);
     batch.waiters.addRecords(sizes.length, settleAll);
-    this.#schedule();
+    this.#accepted();
   }
 
   /**
@@ -206,7 +212,7 @@ export class Proposer {
     batch.waiters.addCommand(settle);
     batch.waiters.addRecords(sizes.length, settleAll);
     this.#gatheredBytes += encoded.length;
-    this.#schedule();
+    this.#accepted();
   }
 
   /**
@@ -225,7 +231,7 @@ export class Proposer {
     batch.addCommand(encoded);
     batch.waiters.addCommand(settle);
     this.#gatheredBytes += encoded.length;
-    this.#schedule();
+    this.#accepted();
   }
 
   /** An entry with these commands, which the caller appends itself; null if there are none. */
@@ -343,6 +349,11 @@ export class Proposer {
     const wanted = Math.max(this.#averageBytes * 1.25, batchBytesMin);
     const rounded = Math.ceil(wanted / FRAME_ROUNDING) * FRAME_ROUNDING;
     return Math.max(Math.min(rounded, batchBytesMax + COMMANDS_ROOM_BYTES), size + FRAME_ROUNDING);
+  }
+
+  #accepted(): void {
+    this.#acceptedCount += 1;
+    this.#schedule();
   }
 
   #schedule(): void {

@@ -94,7 +94,7 @@ test('a duty that throws is logged with its stack, counted, and begins again', (
   t.regex(String(world.errors[0]?.['stack']), /broken[\s\S]*duty-loop\.test/);
   t.is(loop.lastCommand(), null);
   loop.stop();
-  t.deepEqual([...world.faults.counts()], [['test', 5]]);
+  t.is(world.faults.counts().get('test'), 5);
 });
 
 test('a duty has a share of each iteration, in items and in time', (t) => {

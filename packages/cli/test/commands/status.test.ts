@@ -1,0 +1,62 @@
+import test, { type ExecutionContext } from 'ava';
+import {
+  createResponse,
+  decodeCommand,
+  encodeClusterInfo,
+  encodeCommand,
+  encodeKvTable,
+  RequestCode,
+} from '@ledgermq/protocol';
+import { CONNECTION_DEFAULTS, Listener } from '@ledgermq/protocol/net';
+import { runCli } from '../run-cli.ts';
+
+const ITEM = {
+  duty: 'delivery',
+  physicalOffset: 4096,
+  failures: 3,
+  error: 'Error: \u001b[2JEIO',
+  retryInMs: 4_000,
+};
+
+/** One port that answers as the name server, and as the master of broker-a with these facts. */
+async function serve(t: ExecutionContext, facts: Readonly<Record<string, string>>): Promise<string> {
+  let address = '';
+  const bodyOf = (code: number): Buffer => {
+    if (code === RequestCode.GET_BROKER_RUNTIME_INFO)
+      return encodeKvTable(
+        new Map(Object.entries({ nodeId: 'n1', raftRole: 'leader', raftVoters: 'n1', ...facts })),
+      );
+    const broker = { cluster: 'c', brokerName: 'broker-a', enableActingMaster: false, zoneName: null };
+    return encodeClusterInfo({
+      brokerAddrTable: new Map([['broker-a', { ...broker, brokerAddrs: new Map([[0, address]]) }]]),
+      clusterAddrTable: new Map([['c', ['broker-a']]]),
+    });
+  };
+  const listener = new Listener(
+    { ...CONNECTION_DEFAULTS, host: '127.0.0.1', port: 0, connectionsMax: 10 },
+    {
+      onFrames: (frames, connection) => {
+        for (const command of frames.map(decodeCommand))
+          connection.write(encodeCommand(createResponse(command, 0, { body: bodyOf(command.code) })));
+      },
+      onClose: () => undefined,
+    },
+  );
+  t.teardown(() => listener.stop());
+  address = `127.0.0.1:${await listener.start()}`;
+  return address;
+}
+
+test('status lists the messages that a master has set aside', async (t) => {
+  const address = await serve(t, { setAsideCount: '120', setAside: JSON.stringify([ITEM]) });
+  const { stdout } = await runCli(['status', '-n', address]);
+  t.regex(stdout, /broker-a: 120 messages set aside.*\nDUTY .*\ndelivery +4096 +3 .*EIO/);
+  t.false(stdout.includes('\u001b'));
+  const json = await runCli(['status', '-n', address, '--json']);
+  t.like(JSON.parse(json.stdout), { setAsideCount: 120, setAside: [ITEM] });
+});
+
+test('status works with a master that does not report such messages', async (t) => {
+  const { stdout } = await runCli(['status', '-n', await serve(t, {}), '--json']);
+  t.like(JSON.parse(stdout), { master: 'n1', setAsideCount: 0, setAside: [] });
+});
