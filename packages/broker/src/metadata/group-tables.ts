@@ -63,6 +63,7 @@ export class GroupTables {
     this.offsetAdmission = new OffsetAdmission({ ...this, groups, offsets });
     const { offsetAdmission } = this;
     this.commitRules = new OffsetCommitRules({
+      topics,
       offsets,
       queues,
       clients,

@@ -1,13 +1,21 @@
-import { isRetryTopic, isSystemGroup } from '@ledgermq/protocol';
+import { isSystemGroup, retryTopicOf } from '@ledgermq/protocol';
 import type { Caller } from '../clients/caller.ts';
-import type { ClientRegistry } from '../clients/client-registry.ts';
+import type { ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
 import { QueuePullers } from '../clients/queue-pullers.ts';
 import { notDone, type NotDone } from '../clients/refusal.ts';
-import type { ConsumerOffsetsPort, OffsetProposer, QueueReader } from '../replica/group-port.ts';
+import type {
+  ConsumerOffsetsPort,
+  OffsetProposer,
+  QueueReader,
+  StoredTopicsPort,
+} from '../replica/group-port.ts';
 import type { ConsumerOffset } from '../machine/consumer-offsets.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
+import { allows, OffsetWindows, openWindow, widen, type OffsetWindow } from './offset-windows.ts';
+import { ReplacedTopics } from './replaced-topics.ts';
 
 export interface OffsetCommitPorts {
+  readonly topics: Pick<StoredTopicsPort, 'topic'>;
   readonly offsets: ConsumerOffsetsPort;
   readonly queues: QueueReader;
   readonly clients: ClientRegistry;
@@ -34,19 +42,15 @@ export type CommitVerdict =
   /** The offset is already stored. */
   | { readonly type: 'unchanged' }
   /**
-   * The offset would move backwards and the sender may not rewind, another member has locked the queue, or members have not
-   * followed a reset or a promotion yet.
+   * The offset would move backwards and the sender may not rewind, another member has locked the queue, or the offset is outside
+   * the queue's window.
    */
   | { readonly type: 'outdated' }
   | { readonly type: 'beyond-end'; readonly maxOffset: number };
 
-interface Reset {
-  readonly offset: number;
-  /** Whether the reset offset is stored. */
-  applied: boolean;
-}
+type GroupQueue = Pick<ConsumerOffset, 'group' | 'topic' | 'queueId'>;
 
-/** Limit of (group, queue) pairs for which the last puller or a pending reset is remembered. */
+/** Limit of (group, queue) pairs for which the last puller or a window is remembered. */
 const QUEUES_MAX = 200_000;
 /** Offsets per command. Even with the longest names the command stays well below the size limit of an entry. */
 export const COMMITS_PER_COMMAND = 1_024;
@@ -55,22 +59,33 @@ export const COMMITS_PER_COMMAND = 1_024;
  * Decides which offset commits are accepted.
  *
  * A commit of a consumer that has lost a queue may arrive after one of the new owner. A smaller offset than the stored
- * one is therefore accepted only from the consumer that last pulled the queue, or from a client that is not a member of
- * the group, such as an administration tool. Only the master knows who pulled last, in memory. After a change of
- * master, a consumer can rewind only after it has pulled again.
+ * one is therefore accepted only from the consumer that last pulled the queue, from the only member of the group, or from a
+ * client that is not a member, such as an administration tool. Only the master knows who pulled last, in memory.
+ *
+ * A reset, a promotion and a topic that is created again leave consumers with positions that mean nothing any more. Each sets an
+ * `OffsetWindow`, outside which pulls are redirected and commits are ignored. See docs/decisions/0020-never-skip-a-message.md.
  */
 export class OffsetCommitRules {
   readonly #ports: OffsetCommitPorts;
   readonly #pullers: QueuePullers = new QueuePullers(QUEUES_MAX);
-  /** Resets by an administrator that members have not followed yet, by queue. */
-  readonly #resets: Map<string, Reset> = new Map();
+  readonly #windows: OffsetWindows = new OffsetWindows(QUEUES_MAX);
+  readonly #replaced: ReplacedTopics;
   /** Offsets of first pulls that are not stored yet, by queue. */
   readonly #starts: Map<string, number> = new Map();
-  /** Where each queue ended at the promotion, until its group pulls from there or earlier; at most one per stored offset. */
-  readonly #fences: Map<string, number> = new Map();
 
   constructor(ports: OffsetCommitPorts) {
     this.#ports = ports;
+    this.#replaced = new ReplacedTopics(ports.topics);
+  }
+
+  /** Differs for a topic that was deleted and created again; undefined if the topic is not stored. */
+  topicNumber(topic: string): number | undefined {
+    return this.#ports.topics.topic(topic)?.number;
+  }
+
+  /** Called on every replica when the members or subscriptions of a group have changed. */
+  membersChanged(members: ConsumerGroupView): void {
+    for (const topic of members.subscriptions.keys()) this.#replaced.used(members, topic);
   }
 
   /**
@@ -87,47 +102,61 @@ export class OffsetCommitRules {
    */
   pulledTo(group: string, topic: string, queueId: number, consumerOffset: number): number {
     if (this.#ports.clients.consumerGroup(group) === undefined) return consumerOffset;
-    const pulled = this.#pullers.offsetOf(queueKey(group, topic, queueId));
+    const pulled = this.#pullers.offsetOf(this.#keyOf({ group, topic, queueId }));
     return Math.max(consumerOffset, Math.min(pulled, this.#endOf(topic, queueId)));
   }
 
-  judge({ group, topic, queueId, offset }: ConsumerOffset, caller: Caller): CommitVerdict {
+  judge(commit: ConsumerOffset, caller: Caller): CommitVerdict {
+    const { group, topic, queueId, offset } = commit;
     const maxOffset = this.#endOf(topic, queueId);
     if (offset > maxOffset) return { type: 'beyond-end', maxOffset };
     const stored = this.#ports.offsets.get(group, topic, queueId);
     if (stored === offset) return { type: 'unchanged' };
     if (this.#isLockedOut(group, topic, queueId, caller)) return { type: 'outdated' };
-    const queue = queueKey(group, topic, queueId);
-    if (this.#resetOf(queue, stored) !== undefined || this.#isFenced(queue, offset)) {
-      if (this.#isConsumer(group, caller)) return { type: 'outdated' };
-      this.#fences.delete(queue);
-      this.#resets.delete(queue);
+    const queue = this.#keyOf(commit);
+    const window = this.#windowOf(commit, queue, stored);
+    const isOutside = window !== undefined && !allows(window, offset);
+    if (isOutside && this.#isConsumer(group, caller)) return { type: 'outdated' };
+    // A window stays until the consumers have followed it, or an administrator overrules it.
+    const endsWindow = isOutside || window === undefined || window.state === 'followed';
+    if (stored === undefined || offset > stored) {
+      if (endsWindow) this.#windows.delete(queue);
+      return { type: 'store', force: false };
     }
-    if (stored === undefined || offset > stored) return { type: 'store', force: false };
-    if (stored > maxOffset || this.#mayGoBack(group, queue, caller)) return { type: 'store', force: true };
-    return { type: 'outdated' };
+    if (stored <= maxOffset && !this.#mayGoBack(group, queue, caller)) return { type: 'outdated' };
+    if (endsWindow) this.#windows.set(queue, openWindow());
+    return { type: 'store', force: true };
   }
 
   /**
    * Records which client pulls, and stores the committed offset of the pull. Returns an offset if the consumer has to
-   * continue there, because an administrator has reset the group or promoted this master.
+   * continue there, because its own position is outside the queue's window, or outside the queue.
    */
-  pulled({ group, topic, queueId, offset, commitOffset }: PullPosition, caller: Caller): number | null {
-    const queue = queueKey(group, topic, queueId);
+  pulled(position: PullPosition, caller: Caller): number | null {
+    const { group, topic, queueId, offset, commitOffset } = position;
+    const members = this.#ports.clients.consumerGroup(group);
+    if (members !== undefined) this.#replaced.used(members, topic);
+    const queue = this.#keyOf(position);
     const stored = this.#ports.offsets.get(group, topic, queueId);
-    if (stored !== undefined && offset > stored && this.#isFenced(queue, offset)) return stored;
-    const reset = this.#resetOf(queue, stored);
-    if (reset?.applied === true) {
-      this.#notePuller(queue, caller, reset.offset, false);
-      // Java and Go clients commit their old position for ten more seconds, and then ask where to continue.
-      if (reset.offset !== offset) return reset.offset;
-      this.#resets.delete(queue);
-      return null;
+    const window = this.#windowOf(position, queue, stored);
+    const target = this.#redirect(position, window, stored);
+    if (target !== null) return target;
+    if (window !== undefined && window.state !== 'proposed') {
+      window.state = 'followed';
+      widen(window, offset);
     }
     if (commitOffset !== null) this.#store({ group, topic, queueId, offset: commitOffset }, caller);
-    this.#fences.delete(queue);
-    this.#notePuller(queue, caller, offset, stored !== undefined && offset < stored);
+    // Slaves may serve the next pulls, so this window could not grow with them.
+    if (window?.cause === 'promotion') this.#windows.delete(queue);
+    const puller = caller.clientId ?? caller.connection.id;
+    this.#pullers.pulled(queue, puller, offset, stored !== undefined && offset < stored);
     return null;
+  }
+
+  /** A consumer has received the messages before `nextOffset`, and may commit it. */
+  served(position: GroupQueue, nextOffset: number): void {
+    const window = this.#windows.get(this.#keyOf(position));
+    if (window?.state === 'followed') widen(window, nextOffset);
   }
 
   /**
@@ -139,14 +168,20 @@ export class OffsetCommitRules {
   begin(position: PullPosition, caller: Caller, done: (failure: NotDone | null) => void): void {
     const { group, topic, queueId, offset, commitOffset } = position;
     const known = this.#ports.offsets.get(group, topic, queueId) !== undefined;
-    // All members start at the beginning of a retry topic.
-    if (known || commitOffset !== null || isRetryTopic(topic) || !this.#keepsOffsets(group)) {
+    if (
+      known ||
+      commitOffset !== null ||
+      this.topicNumber(topic) === undefined ||
+      !this.#keepsOffsets(group)
+    ) {
       done(null);
       return;
     }
-    const queue = queueKey(group, topic, queueId);
+    const queue = this.#keyOf(position);
     const start = { group, topic, queueId, offset: this.#starts.get(queue) ?? offset };
-    if (this.judge(start, caller).type !== 'store') {
+    const isRedirected =
+      this.#redirect(position, this.#windowOf(position, queue, undefined), undefined) !== null;
+    if (isRedirected || this.judge(start, caller).type !== 'store') {
       done(null);
       return;
     }
@@ -163,25 +198,22 @@ export class OffsetCommitRules {
     });
   }
 
-  /** Members continue at `offset` with their next pull. Their commits are ignored until one has pulled from there. */
-  expectReset({ group, topic, queueId, offset }: ConsumerOffset): void {
-    this.#fences.delete(queueKey(group, topic, queueId));
-    if (this.#ports.clients.consumerGroup(group) === undefined) return;
-    if (this.#resets.size >= QUEUES_MAX) {
-      const [oldest = ''] = this.#resets.keys();
-      this.#resets.delete(oldest);
-    }
-    this.#resets.set(queueKey(group, topic, queueId), { offset, applied: false });
+  /** Members continue at `offset` with their next pull. Their commits count only for what they pull from there on. */
+  expectReset(reset: ConsumerOffset): void {
+    const { group, offset } = reset;
+    const window: OffsetWindow = { cause: 'reset', from: offset, to: offset, state: 'proposed' };
+    const hasMembers = this.#ports.clients.consumerGroup(group) !== undefined;
+    this.#windows.set(this.#keyOf(reset), hasMembers ? window : openWindow());
   }
 
   /** The reset offset has been stored. */
-  resetApplied({ group, topic, queueId }: ConsumerOffset): void {
-    const reset = this.#resets.get(queueKey(group, topic, queueId));
-    if (reset !== undefined) reset.applied = true;
+  resetApplied(reset: ConsumerOffset): void {
+    const window = this.#windows.get(this.#keyOf(reset));
+    if (window?.state === 'proposed') window.state = 'set';
   }
 
-  forgetReset({ group, topic, queueId }: ConsumerOffset): void {
-    this.#resets.delete(queueKey(group, topic, queueId));
+  forgetReset(reset: ConsumerOffset): void {
+    this.#windows.delete(this.#keyOf(reset));
   }
 
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
@@ -202,8 +234,15 @@ export class OffsetCommitRules {
     for (const group of offsets.groups()) {
       if (isSystemGroup(group)) continue;
       for (const topic of offsets.topicsOf(group)) {
-        for (const [queueId] of offsets.queuesOf(group, topic))
-          this.#fences.set(queueKey(group, topic, queueId), this.#endOf(topic, queueId));
+        for (const [queueId] of offsets.queuesOf(group, topic)) {
+          const to = this.#endOf(topic, queueId);
+          this.#windows.set(this.#keyOf({ group, topic, queueId }), {
+            cause: 'promotion',
+            from: 0,
+            to,
+            state: 'set',
+          });
+        }
       }
     }
   }
@@ -211,21 +250,58 @@ export class OffsetCommitRules {
   /** Called when this replica becomes master or is no longer master. */
   clear(): void {
     this.#pullers.clear();
-    this.#resets.clear();
+    this.#windows.clear();
     this.#starts.clear();
-    this.#fences.clear();
   }
 
-  #isFenced(queue: string, offset: number): boolean {
-    return offset > (this.#fences.get(queue) ?? Infinity);
+  /** Windows that follow from the replicated state are set when they are first needed, so they survive a change of master. */
+  #windowOf(place: GroupQueue, queue: string, stored: number | undefined): OffsetWindow | undefined {
+    const { group, topic, queueId } = place;
+    const window = this.#windows.get(queue);
+    if (stored !== undefined) {
+      if (window !== undefined || !this.#ports.offsets.wasForced(group, topic, queueId)) return window;
+      return this.#windows.set(queue, { cause: 'reset', from: stored, to: Infinity, state: 'followed' });
+    }
+    if (window?.cause === 'new-topic' || window?.state === 'proposed') return window;
+    // The offset to which the window referred was deleted with its group.
+    if (window !== undefined) this.#windows.delete(queue);
+    if (!this.#startsAtBeginning(place) || this.#pullers.lastOf(queue) !== undefined) return undefined;
+    const to = this.#startOf(topic, queueId);
+    return this.#windows.set(queue, { cause: 'new-topic', from: 0, to, state: 'set' });
   }
 
-  /** If the stored offset differs from an applied reset, the topic or group has been deleted since. */
-  #resetOf(queue: string, stored: number | undefined): Reset | undefined {
-    const reset = this.#resets.get(queue);
-    if (reset === undefined || !reset.applied || reset.offset === stored) return reset;
-    this.#resets.delete(queue);
-    return undefined;
+  /** Whether every message of the topic was stored for the group, so that any other first position is one in a deleted topic. */
+  #startsAtBeginning({ group, topic }: GroupQueue): boolean {
+    if (this.topicNumber(topic) === undefined) return false;
+    if (topic === retryTopicOf(group)) return true;
+    const members = this.#ports.clients.consumerGroup(group);
+    return members?.messageModel === 'CLUSTERING' && this.#replaced.isReplaced(members, topic);
+  }
+
+  /** Where a consumer has to continue instead of its own position; null if it may pull there. */
+  #redirect(
+    position: PullPosition,
+    window: OffsetWindow | undefined,
+    stored: number | undefined,
+  ): number | null {
+    const { group, topic, queueId, offset } = position;
+    if (window?.state === 'set' && !allows(window, offset)) {
+      // Java and Go clients commit their old position for ten more seconds, and then ask where to continue.
+      const target =
+        stored === undefined
+          ? this.#startOf(topic, queueId)
+          : Math.max(window.from, Math.min(stored, window.to));
+      return target === offset ? null : target;
+    }
+    const end = this.#endOf(topic, queueId);
+    if (offset >= 0 && offset <= end) return null;
+    // The end of the queue, which other clients are told, would make a member skip messages.
+    const members = this.#ports.clients.consumerGroup(group);
+    if (members === undefined) return null;
+    const start = this.#startOf(topic, queueId);
+    if (members.messageModel !== 'CLUSTERING')
+      return this.#replaced.isReplaced(members, topic) ? start : null;
+    return Math.min(Math.max(stored ?? 0, start), end);
   }
 
   /** The outcome is ignored, because the next pull or commit of this queue repeats the offset. */
@@ -243,8 +319,13 @@ export class OffsetCommitRules {
     return this.#ports.queues.bounds(topic, queueId)?.maxOffset ?? 0;
   }
 
-  #notePuller(queue: string, caller: Caller, offset: number, behind: boolean): void {
-    this.#pullers.pulled(queue, caller.clientId ?? caller.connection.id, offset, behind);
+  #startOf(topic: string, queueId: number): number {
+    return this.#ports.queues.bounds(topic, queueId)?.minOffset ?? 0;
+  }
+
+  /** Contains the topic's number, so that nothing that is remembered applies to a later topic of the same name. */
+  #keyOf({ group, topic, queueId }: GroupQueue): string {
+    return `${this.topicNumber(topic) ?? ''}/${queueId}/${group}`;
   }
 
   /** Members of a broadcasting group, and consumers that assign queues themselves, store their own offsets. */
@@ -267,6 +348,8 @@ export class OffsetCommitRules {
       // A consumer that assigns queues itself may pull and rewind before its first heartbeat.
       return caller.clientWaits || (caller.forwardedFor === null && last === caller.connection.id);
     }
+    const members = this.#ports.clients.consumerGroup(group)?.clients;
+    if (members?.size === 1 && members.has(client)) return true;
     return client === (typeof last === 'number' ? this.#ports.clients.memberOn(group, last) : last);
   }
 
@@ -283,11 +366,4 @@ export class OffsetCommitRules {
     if (clientId !== null) return clientId;
     return forwardedFor === null ? this.#ports.clients.memberOn(group, connection.id) : null;
   }
-}
-
-/**
- * Unambiguous for all names: the queue id ends at the first slash, and the length determines where the group name ends.
- */
-function queueKey(group: string, topic: string, queueId: number): string {
-  return `${queueId}/${group.length}/${group}${topic}`;
 }

@@ -21,6 +21,8 @@ export interface TopicsPort {
 /** The topics in the replicated state. `ServedTopics` are those that clients see. */
 export interface StoredTopicsPort extends TopicsPort {
   readonly size: number;
+  /** A topic that is deleted and created again gets a new number. */
+  topic(name: string): { readonly number: number } | undefined;
   /** Undefined for an unknown topic. */
   received(topic: string): Traffic | undefined;
   /** Number of topics created on behalf of this client address. */

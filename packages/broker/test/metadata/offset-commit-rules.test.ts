@@ -172,8 +172,9 @@ test('a consumer without a heartbeat can go back in a queue that it pulled last'
   t.is(after(fixture, 15, { commitOffset: '5' }, first, ONEWAY), 6);
 });
 
-test('after a change of master a consumer can go back once it has pulled', (t) => {
+test('after a change of master one of two members can go back once it has pulled', (t) => {
   const fixture = consumed();
+  member(fixture, 'c2');
   const connection = member(fixture, 'c1');
   after(fixture, 11, {}, connection);
   fixture.lead('n2');
@@ -198,6 +199,7 @@ test('a forwarded request contains the id of its consumer, by which the master i
   const master = consumed();
   const peer = new RecordingConnection();
   const direct = member(master, 'c1');
+  member(master, 'c3');
   const binary = { serializeType: 1 as const };
   master.request(15, commit, undefined, binary, peer);
   t.is(master.group.offsetTable.get('g|T|0'), 10, 'nobody has pulled');

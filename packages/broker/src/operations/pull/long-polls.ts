@@ -15,6 +15,8 @@ export interface LongPoll {
   readonly queueId: number;
   /** The next queue offset that the consumer needs. */
   readonly fromOffset: number;
+  /** Whether `fromOffset` refers to a topic that has been deleted. Any message of its successor then resumes the pull. */
+  readonly isStale?: () => boolean;
   /** Monotonic time at which the pull is answered in any case, ms. */
   readonly deadline: number;
   /**
@@ -101,7 +103,11 @@ export class LongPolls {
       return;
     }
     for (const pull of held) {
-      if (pull.fromOffset < maxOffset && (pull.filter === null || pull.filter.mayMatch(tagsCode))) {
+      if (
+        pull.fromOffset < maxOffset
+          ? pull.filter === null || pull.filter.mayMatch(tagsCode)
+          : pull.isStale?.() === true
+      ) {
         this.#wake(pull);
       }
     }

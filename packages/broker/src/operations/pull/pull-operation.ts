@@ -42,6 +42,8 @@ interface Pull {
   readonly settle: Settle<PullResult>;
   /** Monotonic time until which the pull may wait for a message, ms; null if it has not waited yet. */
   readonly deadline: number | null;
+  /** The topic to which the offset refers; see `OffsetCommitRules.topicNumber`. */
+  readonly topicNumber: number | undefined;
 }
 
 type ColdRead = Extract<QueueRead, { readonly type: 'cold' }>;
@@ -76,7 +78,8 @@ export class PullOperation {
 
   pull(request: PullRequest, caller: Caller, settle: Settle<PullResult>): void {
     settling(settle, () => {
-      this.#pull({ request, caller, settle, deadline: null });
+      const topicNumber = this.#ports.commitRules.topicNumber(request.topic);
+      this.#pull({ request, caller, settle, deadline: null, topicNumber });
     });
   }
 
@@ -199,6 +202,7 @@ export class PullOperation {
       topic: request.topic,
       queueId: request.queueId,
       fromOffset: request.offset,
+      isStale: () => this.#ports.commitRules.topicNumber(request.topic) !== pull.topicNumber,
       deadline,
       filter,
       bytes: request.bytes,
@@ -267,8 +271,18 @@ export class PullOperation {
     const { groups, filters } = this.#ports;
     const group = groups.get(pull.request.group) ?? newGroup;
     const found = group.consumeEnable ? filters.find(pull.request, group) : consumeDisabled(pull.request);
+    const topicNumber = this.#ports.commitRules.topicNumber(pull.request.topic);
     if (found.type === 'refused') pull.settle(found);
+    else if (topicNumber !== undefined && topicNumber !== pull.topicNumber)
+      this.#pullNewTopic({ ...pull, topicNumber }, group);
     else this.#readConfirmed(pull, found.filter, attempt);
+  }
+
+  /** The topic was created while the pull waited. This is the consumer's first pull of it, and starts at its beginning. */
+  #pullNewTopic(pull: Pull, group: ConsumePermissions): void {
+    if (pull.request.offset > 0) this.#settleReset(pull, 0);
+    else
+      this.#pullAsGroup({ ...pull, request: { ...pull.request, commitOffset: null, holdMs: null } }, group);
   }
 
   /** Fetches the messages from disk and runs the pull again. */
@@ -340,6 +354,7 @@ export class PullOperation {
         if (read.coldBytes > 0 && !paid && !this.#ports.pace.take(read.coldBytes)) {
           return { type: 'paced', bytes: read.coldBytes };
         }
+        this.#ports.commitRules.served(request, read.nextBeginOffset);
         settle({ type: 'found', messages: read, bounds });
         return null;
       case 'cold':
