@@ -1,5 +1,8 @@
 /** Internal: creates clients with another network, clock and random source, for simulations. Not part of the public API. */
+import { DefaultMQAdmin, type AdminOptions } from './admin/admin.ts';
 import type { PushConsumerOptions } from './consumer/consumer-options.ts';
+import { DefaultLitePullConsumer } from './consumer/lite-pull-consumer.ts';
+import type { LitePullConsumerOptions } from './consumer/lite-pull-options.ts';
 import { DefaultMQPushConsumer } from './consumer/push-consumer.ts';
 import type { ClientPorts } from './network/client-ports.ts';
 import { withPorts } from './network/ports-option.ts';
@@ -36,4 +39,18 @@ export function createPushConsumer(
   ports: ClientPorts,
 ): DefaultMQPushConsumer {
   return new DefaultMQPushConsumer(consumerGroup, withPorts(options, ports));
+}
+
+/** Like `new DefaultLitePullConsumer(consumerGroup, options)`. */
+export function createLitePullConsumer(
+  consumerGroup: string,
+  options: LitePullConsumerOptions,
+  ports: ClientPorts,
+): DefaultLitePullConsumer {
+  return new DefaultLitePullConsumer(consumerGroup, withPorts(options, ports));
+}
+
+/** Like `new DefaultMQAdmin(options)`. */
+export function createAdmin(options: AdminOptions, ports: ClientPorts): DefaultMQAdmin {
+  return new DefaultMQAdmin(withPorts(options, ports));
 }

@@ -69,19 +69,21 @@ export function answerRequest(
       return createResponse(command, ResponseCode.SUCCESS);
     }
     case RequestCode.LOCK_BATCH_MQ: {
-      const { clientId, mqSet } = decodeLockQueues(command.body);
+      const { consumerGroup, clientId, mqSet } = decodeLockQueues(command.body);
+      const locks = consumerGroup.endsWith('%HANDOVER') ? group.handoverLocks : group.locks;
       const locked = mqSet.filter(({ topic, queueId }) => {
         const queue = `${topic}@${queueId}`;
-        if (!group.locks.has(queue)) group.locks.set(queue, clientId);
-        return group.locks.get(queue) === clientId;
+        if (!locks.has(queue)) locks.set(queue, clientId);
+        return locks.get(queue) === clientId;
       });
       return createResponse(command, ResponseCode.SUCCESS, { body: encodeLockedQueues(locked) });
     }
     case RequestCode.UNLOCK_BATCH_MQ: {
-      const { clientId, mqSet } = decodeLockQueues(command.body);
+      const { consumerGroup, clientId, mqSet } = decodeLockQueues(command.body);
+      const locks = consumerGroup.endsWith('%HANDOVER') ? group.handoverLocks : group.locks;
       for (const { topic, queueId } of mqSet) {
         const queue = `${topic}@${queueId}`;
-        if (group.locks.get(queue) === clientId) group.locks.delete(queue);
+        if (locks.get(queue) === clientId) locks.delete(queue);
       }
       return createResponse(command, ResponseCode.SUCCESS);
     }

@@ -57,8 +57,10 @@ export class FakeGroup {
   readonly watch: Watch = new Watch();
   /** Client ids by consumer group, with the connections over which they sent heartbeats. */
   readonly members: Map<string, Map<string, Set<Connection>>> = new Map();
-  /** Client ids by queue, of the only group that locks queues. */
+  /** Client ids by queue, of the only group that consumes in order. */
   readonly locks: Map<string, string> = new Map();
+  /** The same for the locks with which the members of one group hand over other queues. */
+  readonly handoverLocks: Map<string, string> = new Map();
   intervene: (command: RemotingCommand, replica: number) => Intervention | null = () => null;
   /** Called for each consumer group that sends a heartbeat, as brokers create its retry topic then. */
   onGroup: (group: string) => void = () => undefined;

@@ -296,6 +296,7 @@ export {
   decodeUpdateConsumerOffsetHeader,
   encodeQueryConsumerOffsetHeader,
   encodeUpdateConsumerOffsetHeader,
+  GROUP_STARTED_AT,
 } from './headers/consumer-offset.ts';
 export type { QueryConsumerOffsetHeader, UpdateConsumerOffsetHeader } from './headers/consumer-offset.ts';
 export {

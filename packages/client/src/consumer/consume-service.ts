@@ -86,9 +86,17 @@ export class ConsumeService {
     this.#calls.stop();
   }
 
-  /** Starts no further calls for a queue that is consumed in order. Resolves when the current ones have ended. */
-  close(source: MessageSource): Promise<void> {
-    return this.#ordered.close(source);
+  /** Signals running calls to end. */
+  announceStop(): void {
+    this.#calls.stop();
+  }
+
+  /** Ends the calls for a queue, and resolves when the last one has ended; `catchUpMs` as in `OrderedMessages.close`. */
+  async close(source: MessageSource, catchUpMs: number = 0): Promise<void> {
+    await Promise.all([
+      this.#ordered.close(source, this.#suspended ? 0 : catchUpMs),
+      this.#unordered.close(source),
+    ]);
   }
 
   /** Whether a call is still running for a queue that was closed. */

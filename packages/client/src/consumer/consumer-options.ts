@@ -36,6 +36,12 @@ export interface ConsumerOptions extends ClientOptions {
   readonly pullThresholdForQueue?: number | undefined;
   /** The same in MiB. Default 100. */
   readonly pullThresholdSizeForQueue?: number | undefined;
+  /**
+   * Time in which this member may finish the messages in progress of a queue that goes to another member, ms. The other member waits
+   * for their commit, so that they are not delivered again. Use the same value for all members. With 0, queues that are not consumed in
+   * order change hands at once. Default 5000.
+   */
+  readonly handoverTimeout?: number | undefined;
 }
 
 /** Options of `DefaultMQPushConsumer`. */
@@ -90,6 +96,7 @@ export interface ConsumerConfig extends ClientConfig {
   readonly pullThresholdForQueue: number;
   readonly pullThresholdBytesForQueue: number;
   readonly consumeConcurrentlyMaxSpan: number;
+  readonly handoverTimeout: number;
   /** Null if only the application commits offsets. */
   readonly persistConsumerOffsetInterval: number | null;
 }
@@ -178,6 +185,7 @@ export function parseSharedOptions(
     consumeTimestamp: parseConsumeTimestamp(options.consumeTimestamp, ports.clock.now()),
     pullThresholdForQueue: options.pullThresholdForQueue ?? 1000,
     pullThresholdBytesForQueue: (options.pullThresholdSizeForQueue ?? 100) * MIB,
+    handoverTimeout: options.handoverTimeout ?? 5000,
   };
   try {
     validateGroup(consumerGroup);
@@ -191,6 +199,7 @@ export function parseSharedOptions(
     faults.push(`consumeFromWhere must be one of ${FROM_WHERE.join(', ')}`);
   }
   if (!Number.isFinite(config.consumeTimestamp)) faults.push('consumeTimestamp must be yyyyMMddHHmmss');
+  requireWithin(faults, 'handoverTimeout', config.handoverTimeout, 0, 3_600_000);
   requireWithin(faults, 'pullThresholdForQueue', config.pullThresholdForQueue, 1, 65_535);
   if (!(config.pullThresholdBytesForQueue > 0 && config.pullThresholdBytesForQueue <= 1024 * MIB)) {
     faults.push('pullThresholdSizeForQueue must be above 0 and at most 1024 MiB');

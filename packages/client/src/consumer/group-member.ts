@@ -20,14 +20,16 @@ import { ClientCore, type CoreEvents } from '../network/client-core.ts';
 import type { ClientPorts } from '../network/client-ports.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { QuietMasters } from '../network/quiet-masters.ts';
+import { atMost } from '../network/silence.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import type { Delivery } from './delivery.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
+import { Handover, type HandoverPorts } from './handover.ts';
 import { BrokerOffsetStore, MemoryOffsetStore, tryCommit, type OffsetStore } from './offset-store.ts';
 import { PullLoop, type PullPorts } from './pull-loop.ts';
 import { Rebalance, type QueueOwnership, type RebalancePorts } from './rebalance.ts';
 import { checkSelectors } from './selector-check.ts';
-import { findMinOffset, findStartOffset } from './start-offset.ts';
+import { findGroupStart, findMinOffset, findStartOffset } from './start-offset.ts';
 import { Subscriptions } from './subscriptions.ts';
 
 /** Interval for checking missing topics, new brokers and incomplete rebalancing. */
@@ -38,6 +40,8 @@ const TICKS_PER_REBALANCE = 20;
 const TICKS_PER_ROUTE_LOOK = 5;
 /** Interval for checking brokers that hold pulls. */
 const QUIET_LOOK_MS = 250;
+/** Time for which a start waits until other members have handed over their queues. */
+const START_HANDOVER_MS = 1000;
 
 /** What distinguishes the kinds of consumers. */
 export interface MemberRole {
@@ -50,8 +54,10 @@ export interface MemberRole {
   readonly isPaused: (queue: MessageQueue) => boolean;
   /** See `RebalancePorts`. */
   readonly offsetToCommit: (loop: PullLoop) => number | null;
-  /** See `RebalancePorts`. */
+  /** For a topic that is consumed in order; null for the others. */
   readonly ownershipOf: (topic: string) => QueueOwnership | null;
+  /** See `HandoverPorts`. */
+  readonly drain: HandoverPorts['drain'];
   /** See `RebalancePorts`. */
   readonly onChange: RebalancePorts['onChange'];
   /** Called every second. */
@@ -69,12 +75,14 @@ export class GroupMember {
   readonly #clock: Clock;
   readonly #core: ClientCore;
   readonly #quietMasters: QuietMasters;
+  readonly #handover: Handover;
   readonly #timers: RepeatingTimer[] = [];
   #ticks = 0;
   #resubscribing: Promise<void> | null = null;
   #stopped = false;
   /** Topics in which this new group skips messages. */
   readonly #skippedIn: Set<string> = new Set();
+  readonly #groupStarts: Map<string, Promise<number>> = new Map();
 
   constructor(config: ConsumerConfig, role: MemberRole, ports: ClientPorts) {
     const { clock, random } = ports;
@@ -112,6 +120,14 @@ export class GroupMember {
       clock,
       isAlive: (address, timeoutMs) => this.#core.isAlive(address, timeoutMs),
     });
+    this.#handover = new Handover({
+      config,
+      requests: this.requests,
+      clock,
+      drain: role.drain,
+      rebalance: () => this.rebalance.trigger(),
+    });
+    const handsOver = config.messageModel === 'CLUSTERING' && config.handoverTimeout > 0;
     this.rebalance = new Rebalance({
       config,
       requests: this.requests,
@@ -120,7 +136,9 @@ export class GroupMember {
       subscriptions: () => this.subscriptions.all(),
       assignedQueues: role.assignedQueues,
       startOffset: async (queue, since) => {
-        const offset = await findStartOffset(this.requests, queue, config, since);
+        const offset = await findStartOffset(this.requests, queue, config, since, () =>
+          this.#startOfGroup(queue.topic),
+        );
         if (offset > 0 && config.warnsOfSkipped && !isRetryTopic(queue.topic))
           void this.#warnOfSkipped(queue, offset);
         return offset;
@@ -128,7 +146,9 @@ export class GroupMember {
       clock,
       createLoop: (queue, offset) => new PullLoop(pullPorts, queue, offset, role.isPaused(queue)),
       offsetToCommit: role.offsetToCommit,
-      ownershipOf: role.ownershipOf,
+      ownershipOf: (topic) =>
+        role.ownershipOf(topic) ?? (handsOver && role.assignedQueues(topic) === null ? this.#handover : null),
+      onMembers: (members) => this.#handover.membersAre(members),
       onChange: role.onChange,
     });
   }
@@ -161,6 +181,7 @@ export class GroupMember {
     await checkSelectors(subscriptions, this.#config, this.#core.routes, this.requests);
     await this.#core.heartbeat();
     await this.rebalance.trigger();
+    await atMost(this.#clock, START_HANDOVER_MS, this.#handover.settled());
     if (this.#stopped) return;
     this.#core.start();
     this.#timers.push(
@@ -213,8 +234,9 @@ export class GroupMember {
   }
 
   /** Leaves the group and closes all connections. Never rejects. */
-  leave(): Promise<void> {
-    return this.#core.stop({ producerGroup: null, consumerGroup: this.#config.consumerGroup });
+  async leave(): Promise<void> {
+    await this.#handover.stop();
+    await this.#core.stop({ producerGroup: null, consumerGroup: this.#config.consumerGroup });
   }
 
   /** Ticks may overlap if a server does not respond, so that it does not delay others; concurrent requests are shared. */
@@ -222,11 +244,24 @@ export class GroupMember {
     this.#ticks += 1;
     const ticks = this.#ticks;
     this.#role.onTick();
+    this.#handover.check();
     void this.#core.heartbeatNew();
     const found = await this.rebalance.findQueues(ticks % TICKS_PER_ROUTE_LOOK === 0);
     const { complete } = this.rebalance;
     if (found || !complete) await this.#resubscribe();
     if (found || !complete || ticks % TICKS_PER_REBALANCE === 0) await this.rebalance.trigger();
+  }
+
+  /** See `findGroupStart`. The queues of a topic that start together share the requests. */
+  #startOfGroup(topic: string): Promise<number> {
+    const { consumerGroup, messageModel } = this.#config;
+    if (messageModel !== 'CLUSTERING') return Promise.resolve(Infinity);
+    const queues = this.routes.peek(topic)?.subscribeQueues ?? [];
+    const asked =
+      this.#groupStarts.get(topic) ??
+      findGroupStart(this.requests, consumerGroup, queues).finally(() => this.#groupStarts.delete(topic));
+    this.#groupStarts.set(topic, asked);
+    return asked;
   }
 
   /** Once per topic, and only if the queue still has messages. Never rejects. */

@@ -6,6 +6,7 @@ import type { StartOptions } from '../network/config.ts';
 import { MQClientException, shutDownError } from '../network/errors.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { portsOf } from '../network/ports-option.ts';
+import { atMost } from '../network/silence.ts';
 import { emitSafely, type ConsumerEvents } from './consumer-events.ts';
 import type { Delivery } from './delivery.ts';
 import { GroupMember } from './group-member.ts';
@@ -42,6 +43,12 @@ export class DefaultLitePullConsumer<T = unknown>
   #assigned: readonly MessageQueue[] | null = null;
   /** The messages that the application has now. */
   #current: Delivery | null = null;
+  /** Called when the application is done with `#current`. */
+  #waitingForCurrent: (() => void)[] = [];
+  /** Whether the body of a `for await` loop has `#current`. */
+  #iterating = false;
+  /** The commits of the application. Never rejects. */
+  #committing: Promise<unknown> = Promise.resolve();
   #polling = false;
   readonly #life: Lifecycle;
   /** Resolves when the last change of subscriptions or queues has taken effect. */
@@ -67,6 +74,7 @@ export class DefaultLitePullConsumer<T = unknown>
         isPaused,
         offsetToCommit: (loop) => (config.autoCommit ? loop.committedOffset : null),
         ownershipOf: () => null,
+        drain: (loop) => this.#drain(loop),
         onChange: (change, queues) => emitSafely(this, config.logger, change, queues),
         onTick: () => undefined,
       },
@@ -78,9 +86,14 @@ export class DefaultLitePullConsumer<T = unknown>
       prepare: () => undefined,
       finish: async () => {
         this.#pulled.wake();
+        if (this.#iterating) await atMost(ports.clock, config.handoverTimeout, this.#currentEnded());
+        await this.#committing;
         return true;
       },
-      release: () => Promise.resolve(),
+      release: () => {
+        this.#member.rebalance.revokeClosing();
+        return this.#member.rebalance.closed();
+      },
     });
   }
 
@@ -156,13 +169,15 @@ export class DefaultLitePullConsumer<T = unknown>
       while (!this.#life.stopped) {
         for (const message of await this.#poll(this.#config.pollTimeoutMillis, 1)) {
           consumed = false;
+          this.#iterating = true;
           yield message;
           consumed = true;
+          this.#finishCurrent();
         }
       }
     } finally {
       if (!consumed && this.#current !== null) this.#pulled.giveBack(this.#current);
-      if (!consumed) this.#current = null;
+      if (!consumed) this.#endCurrent();
     }
   }
 
@@ -183,7 +198,9 @@ export class DefaultLitePullConsumer<T = unknown>
   async commit(): Promise<void> {
     this.#finishCurrent();
     const { rebalance, offsets } = this.#member;
-    await Promise.all(rebalance.loops().map((loop) => offsets.commit(loop.queue, loop.committedOffset)));
+    const commits = rebalance.ownedLoops().map((loop) => offsets.commit(loop.queue, loop.committedOffset));
+    this.#committing = Promise.allSettled(commits);
+    await Promise.all(commits);
   }
 
   /** The offset at which the group continues; null if it has committed none. */
@@ -206,7 +223,7 @@ export class DefaultLitePullConsumer<T = unknown>
 
   /**
    * Commits offsets if `autoCommit` is set, leaves the group and closes all connections. The messages of the last `poll` are returned again
-   * later, unless `commit` was called. Never rejects.
+   * later, unless `commit` was called. The body of a `for await` loop gets `handoverTimeout` to finish its message. Never rejects.
    */
   shutdown(): Promise<void> {
     return this.#life.shutdown();
@@ -239,7 +256,26 @@ export class DefaultLitePullConsumer<T = unknown>
 
   #finishCurrent(): void {
     if (this.#current !== null) finishDelivery(this.#current);
+    this.#endCurrent();
+  }
+
+  #endCurrent(): void {
     this.#current = null;
+    this.#iterating = false;
+    if (this.#waitingForCurrent.length > 0)
+      for (const resolve of this.#waitingForCurrent.splice(0)) resolve();
+  }
+
+  #currentEnded(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waitingForCurrent.push(resolve);
+    });
+  }
+
+  async #drain(loop: PullLoop): Promise<void> {
+    this.#pulled.close(loop);
+    if (this.#current?.source === loop) await this.#currentEnded();
+    await this.#committing;
   }
 
   #subscribe(topic: string | Topic<unknown>, selector: string | MessageSelector): void {

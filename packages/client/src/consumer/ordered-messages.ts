@@ -18,8 +18,13 @@ interface Item {
 interface QueueWork {
   /** By sharding key, or a single one; in a retry queue also by topic. Those without messages are removed. */
   readonly lanes: Map<string, Lane>;
-  /** Set when no further calls may start for the queue. */
+  /** The latest message that was passed to a listener. */
+  lastStarted: Item | null;
+  /** Set when the queue takes no further messages. */
   closed: (() => void) | null;
+  closing: Promise<void> | null;
+  /** Ends the time for overtaken messages. */
+  catchUp: TimerHandle | null;
 }
 
 const WHOLE_QUEUE = 'queue';
@@ -44,7 +49,7 @@ export class OrderedMessages {
   add({ source, processQueue, messages, firstSlot }: Delivery, order: 'queue' | 'key'): void {
     let work = this.#queues.get(source);
     if (work === undefined) {
-      work = { lanes: new Map(), closed: null };
+      work = { lanes: new Map(), lastStarted: null, closed: null, closing: null, catchUp: null };
       this.#queues.set(source, work);
     }
     if (work.closed !== null) return;
@@ -61,19 +66,38 @@ export class OrderedMessages {
   }
 
   stop(): void {
-    for (const { lanes } of this.#queues.values()) for (const lane of lanes.values()) lane.stop();
+    for (const { lanes, catchUp } of this.#queues.values()) {
+      if (catchUp !== null) this.#ports.options.clock.clearTimer(catchUp);
+      for (const lane of lanes.values()) lane.stop();
+    }
   }
 
-  /** Starts no further calls for a queue. Resolves when the current ones have ended. */
-  async close(source: MessageSource): Promise<void> {
+  /**
+   * Ends the calls for a queue, and resolves when the last one has ended. Messages of different keys overtake each other, so for up to
+   * `catchUpMs` those that were overtaken are still passed on. The offset to commit is then beyond all finished messages.
+   */
+  close(source: MessageSource, catchUpMs: number = 0): Promise<void> {
     const work = this.#queues.get(source);
-    if (work === undefined) return;
+    if (work === undefined) return Promise.resolve();
+    work.closing ??= this.#close(source, work, catchUpMs);
+    return work.closing;
+  }
+
+  async #close(source: MessageSource, work: QueueWork, catchUpMs: number): Promise<void> {
+    const { clock } = this.#ports.options;
     const closed = new Promise<void>((resolve) => {
       work.closed = resolve;
     });
-    for (const lane of [...work.lanes.values()]) lane.stop();
+    const stop = (): void => {
+      for (const lane of [...work.lanes.values()]) lane.stop();
+    };
+    const { lastStarted } = work;
+    if (lastStarted === null || catchUpMs === 0) stop();
+    else for (const lane of [...work.lanes.values()]) lane.endAt(lastStarted);
     this.#removeIfDone(source, work);
+    work.catchUp = work.lanes.size === 0 || catchUpMs === 0 ? null : clock.setTimer(catchUpMs, stop);
     await closed;
+    if (work.catchUp !== null) clock.clearTimer(work.catchUp);
   }
 
   /** Whether a queue has unfinished messages. After `close`, these are only those of running calls. */
@@ -85,7 +109,7 @@ export class OrderedMessages {
   #laneOf(source: MessageSource, work: QueueWork, key: string): Lane {
     let lane = work.lanes.get(key);
     if (lane === undefined) {
-      lane = new Lane(this.#ports, source, () => {
+      lane = new Lane(this.#ports, source, work, () => {
         work.lanes.delete(key);
         this.#removeIfDone(source, work);
       });
@@ -110,15 +134,17 @@ function keyOf({ shardingKey, queueOffset }: MessageExt): string {
 class Lane implements Work {
   readonly #ports: WorkPorts;
   readonly #source: MessageSource;
+  readonly #work: QueueWork;
   readonly #onEmpty: () => void;
   #items: Item[] = [];
   #state: 'idle' | 'ready' | 'running' | 'suspended' = 'idle';
   #timer: TimerHandle | null = null;
   #stopped = false;
 
-  constructor(ports: WorkPorts, source: MessageSource, onEmpty: () => void) {
+  constructor(ports: WorkPorts, source: MessageSource, work: QueueWork, onEmpty: () => void) {
     this.#ports = ports;
     this.#source = source;
+    this.#work = work;
     this.#onEmpty = onEmpty;
   }
 
@@ -135,6 +161,14 @@ class Lane implements Work {
     }
     this.#state = 'ready';
     this.#ports.ready(this);
+  }
+
+  /** Drops the messages after `last`. Stops if the first one has failed, because the offset to commit cannot pass it. */
+  endAt(last: Item): void {
+    this.#items = this.#items.filter(
+      ({ processQueue, slot }) => processQueue === last.processQueue && slot <= last.slot,
+    );
+    if (this.#items.length === 0 || this.#state === 'suspended') this.stop();
   }
 
   /** Makes no further calls. */
@@ -163,6 +197,9 @@ class Lane implements Work {
     // A queue that this member may no longer consume is revoked.
     if (!options.mayConsume(source.queue)) return null;
     this.#state = 'running';
+    const last = batch.at(-1) as Item;
+    const before = this.#work.lastStarted;
+    if (before?.processQueue !== last.processQueue || before.slot < last.slot) this.#work.lastStarted = last;
     return {
       source,
       messages: messages.slice(0, batch.length),
@@ -234,8 +271,8 @@ class Lane implements Work {
   #pause(batch: readonly Item[], { retryAfterMs }: Failure): void {
     for (const item of batch) if (this.#items.includes(item)) countRetry(item.message);
     this.#state = 'idle';
-    if (this.#stopped) {
-      this.#onEmpty();
+    if (this.#stopped || this.#work.closed !== null) {
+      this.stop();
       return;
     }
     const { clock, suspendCurrentQueueTimeMillis } = this.#ports.options;

@@ -1,7 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atDeadline } from '../network/deadline.ts';
-import type { Delivery } from './delivery.ts';
+import type { Delivery, MessageSource } from './delivery.ts';
 
 /** A delivery, and the index of its first message that was not taken. */
 interface Waiting extends Delivery {
@@ -12,6 +12,7 @@ interface Waiting extends Delivery {
 export class PulledMessages {
   readonly #clock: Clock;
   readonly #isPaused: (queue: MessageQueue) => boolean;
+  readonly #closed: WeakSet<MessageSource> = new WeakSet();
   #waiting: Waiting[] = [];
   #wake: (() => void) | null = null;
 
@@ -28,7 +29,8 @@ export class PulledMessages {
   /** Removes up to `count` messages of one queue; null if there are none. */
   take(count: number): Delivery | null {
     this.#waiting = this.#waiting.filter(
-      ({ source, processQueue, next, messages }) => next < messages.length && source.holds(processQueue),
+      ({ source, processQueue, next, messages }) =>
+        next < messages.length && source.holds(processQueue) && !this.#closed.has(source),
     );
     const found = this.#waiting.find(({ source }) => !this.#isPaused(source.queue));
     if (found === undefined) return null;
@@ -36,6 +38,11 @@ export class PulledMessages {
     const messages = found.messages.slice(next, next + count);
     found.next += messages.length;
     return { source, processQueue, messages, firstSlot: firstSlot + next };
+  }
+
+  /** `take` returns no further messages of this queue. */
+  close(source: MessageSource): void {
+    this.#closed.add(source);
   }
 
   /** The next call of `take` returns these again. */

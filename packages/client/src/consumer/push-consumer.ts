@@ -32,6 +32,7 @@ import { Lifecycle } from './lifecycle.ts';
 import { messageDetails } from './listener-calls.ts';
 import type { MessageHandler, MessageListener, MessageListenerConcurrently } from './message-listener.ts';
 import { MessageSelector } from './message-selector.ts';
+import type { PullLoop } from './pull-loop.ts';
 import { QueueLocks } from './queue-locks.ts';
 import type { QueueOwnership } from './rebalance.ts';
 import { encodeSendBackHeader } from './send-back-header.ts';
@@ -104,9 +105,10 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
       mayConsume: (queue) => !isShared || isRetryTopic(queue.topic) || this.#locks.holds(queue),
       sendBack: isShared ? (message, failure) => this.#sendBack(message, failure) : null,
     });
+    const drain = (loop: PullLoop): Promise<void> => this.#consume.close(loop, config.handoverTimeout);
     const ownership: QueueOwnership = {
       lock: (queue) => this.#locks.lock(queue),
-      close: (loop) => this.#consume.close(loop),
+      close: drain,
       unlock: (queues) => this.#locks.unlock(queues),
     };
     this.#member = new GroupMember(
@@ -118,6 +120,7 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
         isPaused: () => this.#suspended,
         offsetToCommit: (loop) => loop.committedOffset,
         ownershipOf: (topic) => (isLocked(topic) ? ownership : null),
+        drain,
         onChange: (change, queues) => emitSafely(this, logger, change, queues),
         onTick: () => this.#locks.check(),
       },
@@ -257,15 +260,21 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
   }
 
   async #finish(graceMs: number): Promise<boolean> {
-    this.#consume.stop();
+    const { rebalance, clock } = this.#member;
+    const endsAt = clock.monotonic() + graceMs;
+    const catchUpMs = Math.min(graceMs, this.#config.handoverTimeout);
     // The timers of the member have stopped, but running handlers still rely on their locks.
-    const renewal = new RepeatingTimer(this.#member.clock, TICK_MS, () => this.#locks.check());
-    const ended = await this.#consume.idle(graceMs);
+    const renewal = new RepeatingTimer(clock, TICK_MS, () => this.#locks.check());
+    const closed = rebalance.ownedLoops().map((loop) => this.#consume.close(loop, catchUpMs));
+    this.#consume.announceStop();
+    await atMost(clock, catchUpMs, Promise.all(closed));
+    this.#consume.stop();
+    const ended = await this.#consume.idle(Math.max(0, endsAt - clock.monotonic()));
     renewal.stop();
     if (!ended) {
       this.#config.logger.warn({ ms: graceMs }, 'message handlers are still running at shutdown');
     }
-    if (this.#trace !== null) await atMost(this.#member.clock, TRACE_GRACE_MS, this.#trace.stop());
+    if (this.#trace !== null) await atMost(clock, TRACE_GRACE_MS, this.#trace.stop());
     return ended;
   }
 
@@ -275,7 +284,10 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
     if (!ended) rebalance.revokeClosing();
     const closed = Promise.all([
       rebalance.closed(),
-      ...rebalance.loops().map((loop) => this.#consume.close(loop)),
+      ...rebalance
+        .loops()
+        .filter(({ queue }) => this.#consume.isBusy(queue))
+        .map((loop) => this.#consume.close(loop)),
     ]);
     await (ended ? closed : atMost(clock, ABORT_GRACE_MS, closed));
     const locked = this.#locks.queues();

@@ -32,7 +32,7 @@ interface Lock {
 const LOCK_TIMEOUT_MS = 1000;
 
 /**
- * This member's locks on the queues that it consumes in order. The broker reassigns a lock long after this member has stopped relying
+ * This member's locks on queues. The broker reassigns a lock long after this member has stopped relying
  * on it, because the member counts the lock's lifetime from the moment at which it sent the request.
  */
 export class QueueLocks {
@@ -90,6 +90,11 @@ export class QueueLocks {
     );
   }
 
+  /** Releases the lock of another client, if it has one. Rejects if no broker responds. */
+  async unlockFor(clientId: string, queue: MessageQueue): Promise<void> {
+    await this.#ask(queue.brokerName, RequestCode.UNLOCK_BATCH_MQ, [queue], clientId);
+  }
+
   /** The queues that this member has locked. */
   queues(): MessageQueue[] {
     return [...this.#locks.values()].map(({ queue }) => queue);
@@ -138,9 +143,14 @@ export class QueueLocks {
     return new Set(decodeLockedQueues(response.body).map(queueKey));
   }
 
-  async #ask(brokerName: string, code: number, mqSet: readonly MessageQueue[]): Promise<RemotingCommand> {
+  async #ask(
+    brokerName: string,
+    code: number,
+    mqSet: readonly MessageQueue[],
+    clientId: string = this.#ports.config.clientId,
+  ): Promise<RemotingCommand> {
     const { config, requests } = this.#ports;
-    const { consumerGroup, clientId } = config;
+    const { consumerGroup } = config;
     const body = encodeLockQueues({ consumerGroup, clientId, onlyThisBroker: false, mqSet });
     // A second copy might lock a queue after this member has released it.
     const limits = { timeoutMs: LOCK_TIMEOUT_MS, repeatable: false };

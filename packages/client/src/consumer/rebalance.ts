@@ -3,6 +3,7 @@ import {
   createRequest,
   decodeConsumerList,
   encodeConsumerGroupHeader,
+  isRetryTopic,
   RequestCode,
   ResponseCode,
   type MessageQueue,
@@ -15,10 +16,15 @@ import type { PullLoop } from './pull-loop.ts';
 import type { RouteCache, TopicRoute } from '../network/route-cache.ts';
 import type { Subscription } from './subscriptions.ts';
 
-/** Exclusive use of queues, for consumption in order. */
+export interface LockAttempt {
+  /** Time since the lock was first denied, ms. */
+  readonly waitedMs: number;
+}
+
+/** Makes the next owner of a queue wait for the previous one. */
 export interface QueueOwnership {
   /** False while another member has the queue. */
-  lock(queue: MessageQueue): Promise<boolean>;
+  lock(queue: MessageQueue, attempt: LockAttempt): Promise<boolean>;
   /** Resolves when no listener call for the queue is running, and none will start. */
   close(loop: PullLoop): Promise<void>;
   unlock(queues: readonly MessageQueue[]): Promise<void>;
@@ -34,12 +40,14 @@ export interface RebalancePorts {
   readonly assignedQueues: (topic: string) => readonly MessageQueue[] | null;
   /** Start offset of a queue without a committed offset; `since` as in `findStartOffset`. */
   readonly startOffset: (queue: MessageQueue, since: number | null) => Promise<number>;
-  readonly clock: Pick<Clock, 'now'>;
+  readonly clock: Pick<Clock, 'now' | 'monotonic'>;
   readonly createLoop: (queue: MessageQueue, startOffset: number) => PullLoop;
   /** The offset to commit when another member takes over a queue; null if only the application commits. */
   readonly offsetToCommit: (loop: PullLoop) => number | null;
   /** For the queues of a topic; null if members may consume them at the same time for a moment. */
   readonly ownershipOf: (topic: string) => QueueOwnership | null;
+  /** Called with the members of the group before their queues are assigned. */
+  readonly onMembers: (members: readonly string[]) => void;
   /** This member has gained or lost queues. */
   readonly onChange: (change: 'assigned' | 'revoked', queues: readonly MessageQueue[]) => void;
 }
@@ -67,6 +75,10 @@ export class Rebalance {
   readonly #firstQueues: Set<string> = new Set();
   /** Queues that this member could not start consuming, and the time of the first attempt. */
   readonly #wantedSince: Map<string, number> = new Map();
+  /** Queues that another member still has, and the monotonic time at which their lock was first denied. */
+  readonly #denied: Map<string, { readonly topic: string; readonly since: number }> = new Map();
+  /** Requests for locks that have no response yet. */
+  readonly #locking: Set<Promise<boolean>> = new Set();
   /** Topics that will probably get more queues soon, with the number of remaining route refreshes. */
   readonly #growing: Map<string, number> = new Map();
   #running: Promise<void> | null = null;
@@ -158,8 +170,9 @@ export class Rebalance {
     await this.trigger();
   }
 
-  /** Resolves when all queues that this member had to give up are released. */
+  /** Resolves when all queues that this member had to give up are released, and it gets no further locks. */
   async closed(): Promise<void> {
+    await Promise.allSettled(this.#locking);
     await Promise.all([...this.#closing.values()].map(({ closed }) => closed));
   }
 
@@ -210,6 +223,7 @@ export class Rebalance {
     if (chosen === null && config.messageModel === 'CLUSTERING') {
       const group = await this.#membersFor(route, members);
       if (!group.includes(config.clientId)) return false;
+      this.#ports.onMembers(group);
       wanted = config.allocateMessageQueueStrategy(route.subscribeQueues, group, config.clientId);
     }
     if (this.#stopped) return true;
@@ -247,6 +261,8 @@ export class Rebalance {
 
   async #revokeOthers(topic: string, wanted: ReadonlySet<string>): Promise<void> {
     const { config, offsets, offsetToCommit, ownershipOf, onChange } = this.#ports;
+    for (const [key, denied] of this.#denied)
+      if (denied.topic === topic && !wanted.has(key)) this.#denied.delete(key);
     const lost = [...this.#loops].filter(([key, loop]) => loop.queue.topic === topic && !wanted.has(key));
     await Promise.all(
       lost.map(async ([key, loop]) => {
@@ -300,16 +316,22 @@ export class Rebalance {
     const since = this.#wantedSince.get(key) ?? null;
     const now = clock.now();
     let offset: number;
+    let isLocked = false;
     try {
-      if (ownership !== null && !(await ownership.lock(queue))) return false;
+      if (ownership !== null && !(await this.#lock(ownership, queue))) return false;
+      isLocked = true;
       const bornLater = this.#bornLater.has(queue.topic);
       const committed = await offsets.read(queue, !bornLater && !this.#firstQueues.has(key));
       offset = committed ?? (bornLater ? 0 : await startOffset(queue, since));
       // Commit the start offset, so that another member that takes over the queue does not choose a different one.
-      if (committed === null && offset > 0) await tryCommit(offsets, queue, offset, config.logger);
+      const isChosen =
+        offset > 0 || (config.consumeFromWhere !== 'CONSUME_FROM_FIRST_OFFSET' && !isRetryTopic(queue.topic));
+      if (committed === null && isChosen) await tryCommit(offsets, queue, offset, config.logger);
     } catch (error) {
       config.logger.warn({ messageQueue: queue, error: String(error) }, 'cannot start to consume a queue');
       this.#wantedSince.set(key, since ?? now);
+      // The next round may assign the queue to another member.
+      if (isLocked) await ownership?.unlock([queue]);
       return false;
     }
     this.#wantedSince.delete(key);
@@ -318,6 +340,19 @@ export class Rebalance {
     this.#loops.set(key, loop);
     loop.start();
     return true;
+  }
+
+  async #lock(ownership: QueueOwnership, queue: MessageQueue): Promise<boolean> {
+    if (this.#stopped) return false;
+    const key = queueKey(queue);
+    const now = this.#ports.clock.monotonic();
+    const since = this.#denied.get(key)?.since ?? now;
+    const locking = ownership.lock(queue, { waitedMs: now - since });
+    this.#locking.add(locking);
+    const isLocked = await locking.finally(() => this.#locking.delete(locking));
+    if (isLocked) this.#denied.delete(key);
+    else this.#denied.set(key, { topic: queue.topic, since });
+    return isLocked;
   }
 
   /** Refreshes the topic's route; null if the topic does not exist. Rejects if no name server responds. */

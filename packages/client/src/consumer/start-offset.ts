@@ -2,8 +2,10 @@ import {
   createRequest,
   decodeOffsetHeader,
   encodeMaxOffsetHeader,
+  encodeQueryConsumerOffsetHeader,
   encodeQueueHeader,
   encodeSearchOffsetHeader,
+  GROUP_STARTED_AT,
   RequestCode,
   ResponseCode,
   type RemotingCommand,
@@ -21,31 +23,45 @@ const OFFSET_TIMEOUT_MS = 3000;
  * first pull.
  *
  * `since` is the time at which this consumer first tried to consume the queue, if that failed; later messages are not
- * skipped.
+ * skipped. Neither are those after `groupStart`, so a queue that was added to the topic starts at its beginning.
  */
 export async function findStartOffset(
   requests: BrokerRequests,
   queue: MessageQueue,
   { consumeFromWhere, consumeTimestamp }: ConsumerConfig,
   since: number | null,
+  groupStart: () => Promise<number>,
 ): Promise<number> {
-  switch (consumeFromWhere) {
-    case 'CONSUME_FROM_FIRST_OFFSET':
-      return 0;
-    case 'CONSUME_FROM_LAST_OFFSET':
-      if (isRetryTopic(queue.topic)) return 0;
-      return askOffset(
-        requests,
-        queue,
-        since === null ? maxOffsetRequest(queue) : searchRequest(queue, since),
-      );
-    case 'CONSUME_FROM_TIMESTAMP':
-      return askOffset(
-        requests,
-        queue,
-        isRetryTopic(queue.topic) ? maxOffsetRequest(queue) : searchRequest(queue, consumeTimestamp),
-      );
-  }
+  if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET') return 0;
+  const fromLast = consumeFromWhere === 'CONSUME_FROM_LAST_OFFSET';
+  if (isRetryTopic(queue.topic)) return fromLast ? 0 : findMaxOffset(requests, queue);
+  const from = Math.min(fromLast ? (since ?? Infinity) : consumeTimestamp, await groupStart());
+  return from === Infinity ? findMaxOffset(requests, queue) : findOffsetAt(requests, queue, from);
+}
+
+/**
+ * The time at which a group began to consume a topic on any broker group, in ms since 1970; `Infinity` if it has not. RocketMQ's
+ * brokers do not report it. Rejects if a broker group does not respond.
+ *
+ * @param queues all queues of the topic
+ */
+export async function findGroupStart(
+  requests: BrokerRequests,
+  consumerGroup: string,
+  queues: readonly MessageQueue[],
+): Promise<number> {
+  const oneEach = new Map(queues.map((queue) => [queue.brokerName, queue]));
+  const times = [...oneEach.values()].map(async (queue) => {
+    const header = encodeQueryConsumerOffsetHeader({ ...queue, consumerGroup, setZeroIfNotFound: false });
+    const command = createRequest(RequestCode.QUERY_CONSUMER_OFFSET, header);
+    const response = await requests.request(queue.brokerName, command, {
+      timeoutMs: OFFSET_TIMEOUT_MS,
+      repeatable: true,
+    });
+    const time = Number(response.extFields[GROUP_STARTED_AT]);
+    return time >= 0 ? time : Infinity;
+  });
+  return Math.min(...(await Promise.all(times)));
 }
 
 /** The first offset that the queue still has. */

@@ -1,7 +1,7 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import type { Call } from './listener-calls.ts';
 import type { Work, WorkPorts } from './consume-work.ts';
-import type { Delivery } from './delivery.ts';
+import type { Delivery, MessageSource } from './delivery.ts';
 import type { Failure } from './failure.ts';
 
 interface Redelivery {
@@ -9,11 +9,20 @@ interface Redelivery {
   readonly delivery: Delivery;
 }
 
+/** The calls for one queue. */
+interface QueueCalls {
+  /** Calls that have started and whose messages are neither finished nor sent back. */
+  running: number;
+  /** Set when no further calls may start. */
+  closed: { readonly promise: Promise<void>; readonly resolve: () => void } | null;
+}
+
 /** Messages without an order. Failed ones are sent back to the broker, which delivers them again later. */
 export class UnorderedMessages {
   readonly #ports: WorkPorts;
   /** Messages that could not be sent back, in the order of their due time, because the delay is constant. */
   readonly #later: Redelivery[] = [];
+  readonly #queues: WeakMap<MessageSource, QueueCalls> = new WeakMap();
   #timer: TimerHandle | null = null;
   #stopped = false;
 
@@ -22,18 +31,36 @@ export class UnorderedMessages {
   }
 
   add(delivery: Delivery): void {
+    const calls = this.#callsOf(delivery.source);
     let next = 0;
     const work: Work = {
       next: () => {
         const { source, processQueue, messages } = delivery;
-        if (!source.holds(processQueue)) return null;
+        if (calls.closed !== null || !source.holds(processQueue)) return null;
         const from = next;
         const count = this.#ports.batchSizeOf(source, messages, from);
         next += count;
-        return count === 0 ? null : this.#callFor(delivery, from, count);
+        return count === 0 ? null : this.#callFor(delivery, from, count, calls);
       },
     };
     this.#ports.ready(work);
+  }
+
+  /**
+   * Starts no further calls for a queue. Resolves when the current ones have ended. Calls start in the order of their offsets, so
+   * the offset to commit is then beyond all of them.
+   */
+  close(source: MessageSource): Promise<void> {
+    const calls = this.#callsOf(source);
+    if (calls.closed === null) {
+      let resolve = (): void => undefined;
+      const promise = new Promise<void>((done) => {
+        resolve = done;
+      });
+      calls.closed = { promise, resolve };
+    }
+    if (calls.running === 0) calls.closed.resolve();
+    return calls.closed.promise;
   }
 
   stop(): void {
@@ -43,7 +70,17 @@ export class UnorderedMessages {
     this.#timer = null;
   }
 
-  #callFor(delivery: Delivery, from: number, count: number): Call {
+  #callsOf(source: MessageSource): QueueCalls {
+    let calls = this.#queues.get(source);
+    if (calls === undefined) {
+      calls = { running: 0, closed: null };
+      this.#queues.set(source, calls);
+    }
+    return calls;
+  }
+
+  #callFor(delivery: Delivery, from: number, count: number, calls: QueueCalls): Call {
+    calls.running += 1;
     const { source, messages } = delivery;
     return {
       source,
@@ -51,7 +88,10 @@ export class UnorderedMessages {
       ordered: false,
       ended: (failure) => {
         if (failure === null) this.#finish(delivery, from, count);
-        else this.#failed(delivery, from, count, failure);
+        const sending = failure === null ? null : this.#failed(delivery, from, count, failure);
+        if (sending === null) callEnded(calls);
+        // Occupies a slot, so that a failing listener cannot start an unlimited number of requests.
+        else this.#ports.calls.occupy(sending.then(() => callEnded(calls)));
       },
     };
   }
@@ -60,17 +100,17 @@ export class UnorderedMessages {
     for (let i = from; i < from + count; i += 1) source.finish(processQueue, firstSlot + i);
   }
 
-  #failed(delivery: Delivery, from: number, count: number, failure: Failure): void {
+  /** Null if nothing is sent back. */
+  #failed(delivery: Delivery, from: number, count: number, failure: Failure): Promise<unknown> | null {
     const { source, processQueue } = delivery;
     // If the queue was assigned to another member, that member continues from the committed offset.
-    if (!source.holds(processQueue)) return;
+    if (!source.holds(processQueue)) return null;
     if (this.#ports.options.sendBack === null) {
       this.#finish(delivery, from, count);
-      return;
+      return null;
     }
-    // Occupies a slot, so that a failing listener cannot start an unlimited number of requests.
     const sends = Array.from({ length: count }, (_, i) => this.#sendBack(delivery, from + i, failure));
-    this.#ports.calls.occupy(Promise.all(sends));
+    return Promise.all(sends);
   }
 
   async #sendBack(delivery: Delivery, index: number, failure: Failure): Promise<void> {
@@ -109,4 +149,9 @@ export class UnorderedMessages {
       this.add(first.delivery);
     }
   }
+}
+
+function callEnded(calls: QueueCalls): void {
+  calls.running -= 1;
+  if (calls.running === 0) calls.closed?.resolve();
 }

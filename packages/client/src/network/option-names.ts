@@ -15,6 +15,7 @@ const OPTIONS = [
   'consumeTimestamp',
   'enableMsgTrace',
   'handlerTimeout',
+  'handoverTimeout',
   'heartbeatBrokerInterval',
   'instanceName',
   'logger',

@@ -190,7 +190,7 @@ test('a loop over messages returns the one that was not finished again', async (
   await consume();
   t.deepEqual(seen, ['a', 'b', 'b', 'c']);
   await consumer.shutdown();
-  t.is(offsetOf(group, 'Orders', 0), 2);
+  t.is(offsetOf(group, 'Orders', 0), 3, 'a shutdown lets the body of the loop finish its message');
 });
 
 test('the values of a typed topic are decoded', async (t) => {

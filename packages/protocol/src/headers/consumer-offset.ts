@@ -40,6 +40,12 @@ export function encodeQueryConsumerOffsetHeader(header: QueryConsumerOffsetHeade
 }
 
 /**
+ * Ext field that LedgerMQ adds to the responses to an offset query if the group has an offset in any queue of the topic: the time of
+ * its first commit, in ms since 1970, or 0 if that is unknown.
+ */
+export const GROUP_STARTED_AT = 'groupStartedAt';
+
+/**
  * The client that sent a request. LedgerMQ consumers include it, and a replica that forwards a request adds the id of the
  * consumer on that connection. Other clients are identified by the heartbeats on their connection.
  */

@@ -2,7 +2,13 @@ import type { ClientPorts as ProductionPorts } from '@ledgermq/client/ports';
 import type { ClientPorts } from './client-ports.ts';
 
 /** The ports of the production client on a simulated machine. */
-export function clientPortsOf({ id, life, net, clock, random }: ClientPorts): ProductionPorts {
+export function clientPortsOf({
+  id,
+  life,
+  net,
+  clock,
+  random,
+}: Pick<ClientPorts, 'id' | 'life' | 'net' | 'clock' | 'random'>): ProductionPorts {
   return {
     net,
     clock,

@@ -1,0 +1,142 @@
+import { createAdmin, createProducer, type ClientPorts } from '@ledgermq/client/ports';
+import { ProgramHost, type Program } from '../../src/machines/program-host.ts';
+import { drawParameters } from '../../src/seed/parameter-drawing.ts';
+import { SeededRandom } from '../../src/seed/seeded-random.ts';
+import { clientPortsOf } from '../../src/workload/client-process.ts';
+import { SimWorld } from '../../src/world/sim-world.ts';
+
+export const TOPIC = 'orders';
+
+/** What an application needs to create a client. */
+export interface Environment {
+  readonly options: { readonly namesrvAddr: string; readonly instanceName: string; readonly logger: false };
+  readonly ports: ClientPorts;
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+/** A healthy simulated cluster of two broker groups, and applications that use the production client, each on its own machine. */
+export class Applications {
+  /** Bodies of the acknowledged messages. */
+  readonly sent: string[] = [];
+  readonly #world: SimWorld;
+  #machines = 0;
+
+  private constructor() {
+    this.#world = new SimWorld(1, {
+      ...drawParameters(new SeededRandom(1)),
+      ...{ nodes: 1, spareNodes: 0, groups: 2, masters: 'elected', nameServers: 1, rareStory: null },
+      ...{ producers: 0, consumers: 0, pushConsumers: 0, orderlyConsumers: 0, transactionProducers: 0 },
+      ...{
+        logBytesMax: 0,
+        segmentBytes: 4_194_304,
+        tailCacheBytes: 4_194_304,
+        snapshotIntervalBytes: 4_194_304,
+      },
+      ...{ latencyMs: 1, syncMs: 1, socketBufferBytes: 262_144, uncommittedEntriesMax: 1_024 },
+    });
+  }
+
+  /** Runs a scenario, and ends all its processes. Rejects if one of them threw an exception. */
+  static async run(queues: number, scenario: (applications: Applications) => Promise<void>): Promise<void> {
+    const applications = new Applications();
+    const world = applications.#world;
+    try {
+      world.start();
+      await applications.pass(5_000);
+      await applications.growTopic(queues);
+      await scenario(applications);
+    } finally {
+      world.end();
+    }
+    if (world.violations.length > 0) throw new Error(world.violations[0]?.message);
+  }
+
+  get now(): number {
+    return this.#world.now;
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#world.scheduler.run(this.now + ms);
+  }
+
+  async until(what: string, holds: () => boolean): Promise<void> {
+    if (!(await this.#world.scheduler.run(this.now + 30_000, holds))) throw new Error(`never: ${what}`);
+  }
+
+  launch(program: (environment: Environment) => Program): ProgramHost {
+    this.#machines += 1;
+    const id = `app${this.#machines}`;
+    const { scheduler, network } = this.#world;
+    const options = {
+      namesrvAddr: `${this.#world.addressOf('ns1')}:9876`,
+      instanceName: id,
+      logger: false,
+    } as const;
+    const host = new ProgramHost({
+      id,
+      scheduler,
+      network,
+      machine: network.addMachine(id, `10.0.9.${this.#machines}`),
+      random: this.#world.random(id),
+      syncMs: 1,
+      launch: (life) =>
+        program({
+          options,
+          ports: clientPortsOf({ ...life, id, life: 1 }),
+          sleep: (ms) => new Promise((resolve) => void life.clock.setTimer(ms, () => resolve())),
+        }),
+      onChange: ({ state, failure }) => {
+        if (state === 'failed') this.#world.thrown(null, failure);
+      },
+    });
+    host.start();
+    return host;
+  }
+
+  /** Resolves when the application has started. */
+  async start(program: (environment: Environment) => Program): Promise<ProgramHost> {
+    const host = this.launch(program);
+    await this.until('an application starts', () => host.state !== 'starting');
+    return host;
+  }
+
+  async stop(host: ProgramHost): Promise<void> {
+    host.stop();
+    await this.until('an application stops', () => host.state === 'down');
+  }
+
+  /** One queue is on the first broker group only; more are spread across both. */
+  async growTopic(queues: number): Promise<void> {
+    const host = await this.start(({ options, ports }) => {
+      const admin = createAdmin(options, ports);
+      return { start: () => admin.ensureTopic(TOPIC, { queues }), stop: () => admin.shutdown() };
+    });
+    await this.stop(host);
+  }
+
+  /** Starts to send 200 messages per second. The application has started when all are acknowledged. */
+  produce(count: number, keys = 0): ProgramHost {
+    const prefix = `${this.#machines}-`;
+    return this.launch(({ options, ports, sleep }) => {
+      const producer = createProducer('shop', options, ports);
+      const start = async (): Promise<void> => {
+        await producer.start();
+        const sends: Promise<unknown>[] = [];
+        for (let i = 0; i < count; i += 1) {
+          const body = prefix + i;
+          const key = keys === 0 ? {} : { shardingKey: `key${i % keys}` };
+          sends.push(producer.send({ topic: TOPIC, body, ...key }).then(() => this.sent.push(body)));
+          await sleep(5);
+        }
+        await Promise.all(sends);
+      };
+      return { start, stop: () => producer.shutdown() };
+    });
+  }
+
+  async send(count: number): Promise<void> {
+    const host = this.produce(count);
+    await this.until('all messages are sent', () => host.state !== 'starting');
+    await this.stop(host);
+  }
+}

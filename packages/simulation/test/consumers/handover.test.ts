@@ -1,0 +1,83 @@
+import test from 'ava';
+import type { PushConsumerOptions } from '@ledgermq/client';
+import type { ProgramHost } from '../../src/machines/program-host.ts';
+import { Applications } from './applications.ts';
+import { consumers, type ConsumerKind, type Handle } from './consumer-programs.ts';
+
+const push = consumers['push consumers'];
+
+/** Replaces four members one after the other under 200 messages per second; returns the number of repeated messages. */
+async function rollingRestart(
+  kind: ConsumerKind,
+  handleMs: number,
+  options: PushConsumerOptions = {},
+): Promise<number> {
+  const handled: string[] = [];
+  const handle: Handle = async (body, { sleep, ports }) => {
+    handled.push(body);
+    await sleep(1 + ports.random.nextInt(2 * handleMs));
+  };
+  await Applications.run(8, async (apps) => {
+    const members: ProgramHost[] = [];
+    for (let i = 0; i < 4; i += 1) members.push(await apps.start(kind(handle, options)));
+    await apps.pass(1_000);
+    const producer = apps.produce(800, 40);
+    for (const [i, old] of members.entries()) {
+      await apps.pass(400);
+      // Deployments either stop the old process first, or start the new one first, or do both at once.
+      if (i === 0) await apps.stop(old);
+      if (i === 1) old.stop();
+      await apps.start(kind(handle, options));
+      await apps.pass(300);
+      if (i > 1) await apps.stop(old);
+    }
+    await apps.until('all are handled', () => producer.state === 'up' && new Set(handled).size === 800);
+    await apps.pass(2_000);
+  });
+  return handled.length - 800;
+}
+
+for (const [name, kind] of Object.entries(consumers)) {
+  test.serial(`a rolling restart of ${name} repeats no message`, async (t) => {
+    const isConcurrent = kind === push || kind === consumers['push consumers in order of keys'];
+    t.is(await rollingRestart(kind, isConcurrent ? 150 : 10), 0);
+  });
+}
+
+test.serial('without a handover the same restart repeats messages', async (t) => {
+  t.true((await rollingRestart(push, 150, { handoverTimeout: 0 })) > 0);
+});
+
+/** Time until all of 40 messages are handled by a healthy member, after `fail` was applied to the other one. */
+async function takeOverMs(fail: 'kill' | 'pause' | 'hang'): Promise<number> {
+  const handled = new Set<string>();
+  const healthy = push(async (body) => void handled.add(body));
+  const hanging = push((_, { sleep }) => sleep(100_000));
+  let ms = 0;
+  await Applications.run(2, async (apps) => {
+    const first = await apps.start(hanging);
+    await apps.send(40);
+    const from = apps.now;
+    if (fail === 'pause') first.pause();
+    const members = [await apps.start(healthy), await apps.start(healthy)];
+    if (fail === 'kill') first.kill('kill');
+    await apps.until('a queue is taken over', () => handled.size >= (fail === 'kill' ? 40 : 20));
+    ms = apps.now - from;
+    for (const member of members) await apps.stop(member);
+  });
+  return ms;
+}
+
+test.serial('the queues of a member that was killed are taken at once', async (t) => {
+  t.true((await takeOverMs('kill')) < 3_000);
+});
+
+test.serial('a member whose handlers hang gives up a queue after handoverTimeout', async (t) => {
+  const ms = await takeOverMs('hang');
+  t.true(ms >= 5_000 && ms < 6_500, `${ms} ms`);
+});
+
+test.serial('a queue is taken from a member that does not react after a bounded time', async (t) => {
+  const ms = await takeOverMs('pause');
+  t.true(ms >= 7_000 && ms < 10_000, `${ms} ms`);
+});
