@@ -5,10 +5,15 @@ import type { Traffic, TrafficPeriod, TrafficSamples, WindowName } from './traff
 export interface TrafficStatsPorts {
   /** All topics of this broker group. */
   topics(): Iterable<{ readonly topicName: string }>;
-  /** Messages that a topic has received since this process started; undefined for an unknown topic. */
+  /**
+   * Messages that a topic has received since this process started; undefined for an unknown topic. One object counts for each
+   * incarnation of the topic.
+   */
   received(topic: string): Traffic | undefined;
   /** The same for all topics together. */
   allReceived(): Traffic;
+  /** Changes when the topic or the group is created again. */
+  incarnationOf(topic: string, group: string): number;
   /** Delayed messages that this replica has delivered since this process started. */
   delayedDelivered(): number;
   /** Monotonic milliseconds. */
@@ -26,12 +31,15 @@ const PAIRS_MAX = 20_000;
 /** Counts what was sent to clients. */
 class TrafficCounter implements Traffic {
   readonly samples: TrafficSamples;
+  /** See `TrafficStatsPorts.incarnationOf`. */
+  readonly incarnation: number;
   requests = 0;
   messages = 0;
   bytes = 0;
 
-  constructor(samples: TrafficSamples) {
+  constructor(samples: TrafficSamples, incarnation = 0) {
     this.samples = samples;
+    this.incarnation = incarnation;
   }
 
   add(messages: number, bytes: number): void {
@@ -44,18 +52,21 @@ class TrafficCounter implements Traffic {
 /** One kind of traffic between topics and consumer groups. */
 class PairTable {
   readonly #history: TrafficHistory;
+  readonly #incarnationOf: TrafficStatsPorts['incarnationOf'];
   /** By topic and group. */
   readonly #counters = new Map<string, Map<string, TrafficCounter>>();
   #size = 0;
   readonly total: TrafficCounter;
 
-  constructor(history: TrafficHistory) {
+  constructor(history: TrafficHistory, incarnationOf: TrafficStatsPorts['incarnationOf']) {
+    this.#incarnationOf = incarnationOf;
     this.#history = history;
     this.total = new TrafficCounter(history.newSamples());
   }
 
   get(topic: string, group: string): TrafficCounter | undefined {
-    return this.#counters.get(topic)?.get(group);
+    const counter = this.#counters.get(topic)?.get(group);
+    return counter?.incarnation === this.#incarnationOf(topic, group) ? counter : undefined;
   }
 
   add(topic: string, group: string, messages: number, bytes: number): void {
@@ -65,8 +76,9 @@ class PairTable {
       known.add(messages, bytes);
       return;
     }
+    if (this.#counters.get(topic)?.delete(group) === true) this.#size -= 1;
     if (this.#size >= PAIRS_MAX) return;
-    const counter = new TrafficCounter(this.#history.newSamples());
+    const counter = new TrafficCounter(this.#history.newSamples(), this.#incarnationOf(topic, group));
     counter.add(messages, bytes);
     const ofTopic = this.#counters.get(topic);
     if (ofTopic === undefined) this.#counters.set(topic, new Map([[group, counter]]));
@@ -101,12 +113,12 @@ export type TrafficWithin = (window: WindowName, ms?: number) => TrafficPeriod;
 export class TrafficStats {
   readonly #ports: TrafficStatsPorts;
   readonly #history = new TrafficHistory();
-  /** By topic; none for a topic that has not received a message. */
-  readonly #received = new Map<string, TrafficSamples>();
+  /** By the counter of a topic; none for a topic that has not received a message. */
+  readonly #received = new WeakMap<Traffic, TrafficSamples>();
   readonly #allReceived: TrafficSamples = this.#history.newSamples();
   readonly #delivered: TrafficSamples = this.#history.newSamples();
-  readonly #pulled = new PairTable(this.#history);
-  readonly #sentBack = new PairTable(this.#history);
+  readonly #pulled = new PairTable(this.#history, (...pair) => this.#ports.incarnationOf(...pair));
+  readonly #sentBack = new PairTable(this.#history, (...pair) => this.#ports.incarnationOf(...pair));
   readonly #missed = new TrafficCounter(this.#history.newSamples());
   readonly #none = new TrafficCounter(this.#history.newSamples());
   readonly #dailyReceived: DailyCount;
@@ -169,7 +181,7 @@ export class TrafficStats {
   receivedBy(topic: string): TrafficWithin | null {
     const traffic = this.#ports.received(topic);
     if (traffic === undefined) return null;
-    return (...within) => this.#since(this.#received.get(topic) ?? this.#none.samples, traffic, ...within);
+    return (...within) => this.#since(this.#received.get(traffic) ?? this.#none.samples, traffic, ...within);
   }
 
   /** Messages of a topic that a group has pulled. */
@@ -193,20 +205,16 @@ export class TrafficStats {
   }
 
   #sampleTopics(places: readonly number[]): void {
-    const gone = new Set(this.#received.keys());
     for (const { topicName } of this.#ports.topics()) {
       const traffic = this.#ports.received(topicName);
       if (traffic === undefined || traffic.messages === 0) continue;
-      let samples = this.#received.get(topicName);
+      let samples = this.#received.get(traffic);
       if (samples === undefined) {
         samples = this.#history.newSamples();
-        this.#received.set(topicName, samples);
+        this.#received.set(traffic, samples);
       }
       this.#history.store(samples, places, traffic);
-      gone.delete(topicName);
     }
-    // Deleted topics, and those that were created again.
-    for (const topicName of gone) this.#received.delete(topicName);
   }
 
   #sinceOf(counter: TrafficCounter, window: WindowName, ms?: number): TrafficPeriod {

@@ -1,5 +1,6 @@
 import type { RaftStatus } from '@ledgermq/raft';
 import type { Faults } from '../metrics/faults.ts';
+import type { Incarnations } from '../machine/incarnation.ts';
 import type { Traffic } from '../metrics/traffic-history.ts';
 import type { CopyRules } from './copy-policy.ts';
 import type { LeaderDuty } from './leader-duty.ts';
@@ -133,8 +134,8 @@ export interface ChangedSettingsPort {
 export interface GroupPort {
   readonly brokerName: string;
   readonly memberId: string;
-  readonly topics: StoredTopicsPort;
-  readonly groups: SubscriptionGroupsPort;
+  readonly topics: StoredTopicsPort & Incarnations;
+  readonly groups: SubscriptionGroupsPort & Incarnations;
   readonly offsets: ConsumerOffsetsPort;
   readonly transactions: TransactionsPort;
   readonly queueLocks: StoredLocksPort;

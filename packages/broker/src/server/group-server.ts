@@ -346,10 +346,12 @@ export class GroupServer {
 
   #newTraffic(): TrafficStats {
     const { group, clock, localHour = hourInUtc } = this.#ports;
-    const { topics } = group;
+    const { topics, groups } = group;
     return new TrafficStats({
       topics: () => topics.all(),
       received: (topic) => topics.received(topic),
+      incarnationOf: (topic, name) =>
+        Math.max(topics.incarnationOf(topic) ?? 0, groups.incarnationOf(name) ?? 0),
       allReceived: () => group.monitor.traffic().received,
       delayedDelivered: () => group.monitor.traffic().delayedDelivered,
       now: () => clock.monotonic(),

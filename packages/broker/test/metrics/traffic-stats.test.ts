@@ -9,6 +9,7 @@ const HOUR = 3_600 * SECOND;
 class World {
   now = 0;
   delayedDelivered = 0;
+  incarnation = 0;
   readonly topics = new Map<string, { requests: number; messages: number; bytes: number }>();
   readonly stats: TrafficStats = new TrafficStats({
     topics: () => Array.from(this.topics.keys(), (topicName) => ({ topicName })),
@@ -17,15 +18,19 @@ class World {
       const messages = [...this.topics.values()].reduce((sum, topic) => sum + topic.messages, 0);
       return { requests: messages, messages, bytes: messages * 100 };
     },
+    incarnationOf: () => this.incarnation,
     delayedDelivered: () => this.delayedDelivered,
     now: () => this.now,
     hour: () => Math.floor(this.now / HOUR) % 24,
   });
 
   receive(topic: string, messages: number): void {
-    const before = this.topics.get(topic)?.messages ?? 0;
-    const after = before + messages;
-    this.topics.set(topic, { requests: after, messages: after, bytes: after * 100 });
+    const counter = this.topics.get(topic);
+    const after = (counter?.messages ?? 0) + messages;
+    this.topics.set(
+      topic,
+      Object.assign(counter ?? {}, { requests: after, messages: after, bytes: after * 100 }),
+    );
   }
 
   /** Lets time pass with a sample every 10 s, as the server takes them. `each` runs before each sample. */
@@ -73,10 +78,16 @@ test('a topic that was created again starts from zero', (t) => {
   const world = new World();
   world.receive('T', 100);
   world.pass(20 * SECOND);
+  world.stats.addPulled('T', 'g', 100, 1);
+  world.pass(80 * SECOND);
   world.topics.delete('T');
-  world.pass(10 * SECOND);
+  world.incarnation += 1;
   world.receive('T', 3);
+  t.is(world.stats.receivedBy('T')?.('minute').messages, 3);
   t.is(world.stats.receivedBy('T')?.('day').messages, 3);
+  t.is(world.stats.pulledBy('T', 'g')('day').messages, 0);
+  world.stats.addPulled('T', 'g', 2, 1);
+  t.is(world.stats.pulledBy('T', 'g')('day').messages, 2);
 });
 
 test('pulls are counted by topic and group, until the pair is idle for a day', (t) => {

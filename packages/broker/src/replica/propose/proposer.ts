@@ -218,10 +218,12 @@ export class Proposer {
   /**
    * Adds a command. It is applied before all records in the same entry, including those added earlier. Throws if the
    * command cannot be encoded.
+   *
+   * @param makesRoom see `RecordWriter`
    */
-  appendCommand(command: Command, settle: CommandSettled): void {
+  appendCommand(command: Command, settle: CommandSettled, makesRoom: boolean = false): void {
     const encoded = encodeCommandBatch([command]);
-    const refusal = this.#refusal(1, encoded.length);
+    const refusal = this.#refusal(1, encoded.length, makesRoom);
     if (refusal !== null) {
       settle({ type: 'refused', reason: refusal, leader: this.#leader });
       return;
