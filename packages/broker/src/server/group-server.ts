@@ -131,6 +131,7 @@ export class GroupServer {
       clientsMax: limits.clientsMax,
       subscriptionsPerGroupMax: limits.subscriptionsPerGroupMax,
       onGroupChanged: (members) => {
+        this.#tables.commitRules.membersChanged(members);
         const { notifyConsumerIdsChangedEnable = true } = group.groups.get(members.groupName) ?? {};
         if (notifyConsumerIdsChangedEnable) this.#notices.changed(members);
       },
