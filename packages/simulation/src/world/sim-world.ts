@@ -26,6 +26,8 @@ import { Member } from './member.ts';
 import { SimPrograms, type SimProgramsPorts } from './sim-programs.ts';
 import type { World } from './world.ts';
 
+/** The errors that a mistake in the code causes, as the log names them. */
+const BUG = /^(TypeError|RangeError|ReferenceError|SyntaxError|ProtocolError|BrokerError):/;
 /** Range of the time after which a supervisor restarts a process that exited by itself. */
 const RESTART_MS_MIN = 300;
 const RESTART_MS_MAX = 3_000;
@@ -415,6 +417,9 @@ export class SimWorld implements World {
   #logged(id: string, level: string, text: string, fields: LogFields | undefined): void {
     this.count(`log: ${text}`);
     this.scheduler.trace.name(text);
+    // A broker survives its exceptions. Those that no injected fault explains are bugs all the same.
+    if (typeof fields?.['stack'] === 'string' && BUG.test(String(fields['error'])))
+      this.report('uncaught', `${id}: ${text}: ${fields['stack']}`);
     if (this.#onEvent !== null) {
       const detail = fields === undefined ? '' : ` ${JSON.stringify(fields)}`;
       this.note({ node: id, kind: level, text: text + detail });
