@@ -56,7 +56,7 @@ const masterCutOff: Episode = async ({ world, master, random, bulk, replace, pas
 
 /** More waits than the log is to retain. */
 const backlog: Episode = async ({ master, random, bulk }) => {
-  await bulk(master, random.between(1, 2), true);
+  await bulk(master, random.between(1, 3), true);
   await bulk(master, random.between(0, 5));
 };
 
@@ -120,13 +120,17 @@ const restartWithWrongClock: Episode = async ({ world, random, pass }) => {
  */
 const twoTimes: Episode = async ({ world, master, others, random, replace, pass }) => {
   for (const node of others) node.pause();
-  await pass(100, 300);
+  await pass(400, 900);
   cutOff(world, master.id);
   await pass(10_000, 25_000);
   for (const node of others) node.resume();
   await replace();
   await pass(2_000, 5_000);
-  for (const node of others) node.kill('kill');
+  for (const node of others) {
+    node.kill('kill');
+    // What the partition has held back is lost.
+    world.network.reset(master.id, node.id);
+  }
   world.network.heal();
   random.pick(others).start();
   await pass(5_000, 10_000);

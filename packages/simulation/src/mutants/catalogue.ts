@@ -5,6 +5,7 @@ import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { raftMutants } from './raft-mutants.ts';
+import { retentionMutants } from './retention-mutants.ts';
 import { storeMutants } from './store-mutants.ts';
 import { transactionMutants } from './transaction-mutants.ts';
 
@@ -16,6 +17,7 @@ export const mutants: readonly Mutant[] = [
   ...brokerMutants,
   ...transactionMutants,
   ...delayMutants,
+  ...retentionMutants,
   ...clientMutants,
   ...fixedMasterMutants,
 ];

@@ -16,11 +16,14 @@ import { Turns } from './turns.ts';
 
 const EPISODES = 4;
 const SETTLE_MS = 90_000;
+/** A member that has caught up with the log gets the waiting messages that it lacks within this time. */
+const COMPLETE_MS = 6_000;
 /** Interval at which the run checks what it waits for. */
 const LOOK_MS = 250;
-/** A group is idle if its log grows by less than a message within this time, in which retention runs at least once. */
+/** A group is idle if its log grows by less than a message within this time. */
 const IDLE_MS = 12_000;
 const IDLE_BYTES_MAX = 400;
+const RETENTION_RUNS = 4;
 const IDLE_TRIES = 6;
 /** The topic of the producers that use the production client. */
 const OTHER_TOPICS = ['topic-1'];
@@ -173,8 +176,11 @@ class FeatureRun {
         return level && status.leader === master && status.memberState === 'full';
       });
     });
-    await this.#until('waiting-unreadable', `all members have the waiting messages after ${after}`, () =>
-      this.#replicas().every((replica) => unreadableCount(replica) === 0),
+    await this.#until(
+      'waiting-unreadable',
+      `all members have the waiting messages after ${after}`,
+      () => this.#replicas().every((replica) => unreadableCount(replica) === 0),
+      COMPLETE_MS,
     );
   }
 
@@ -203,15 +209,19 @@ class FeatureRun {
     let written = 0;
     for (let tries = 0; tries < IDLE_TRIES; tries += 1) {
       const before = end();
-      await this.#pass(IDLE_MS);
+      // Retention runs only a minute after a start, unless an operator asks for it.
+      for (let run = 0; run < RETENTION_RUNS; run += 1) {
+        for (const replica of this.#replicas()) void replica.deleteExpiredLog();
+        await this.#pass(IDLE_MS / RETENTION_RUNS);
+      }
       written = end() - before;
       if (written <= IDLE_BYTES_MAX) return;
     }
     this.#violations.report('idle-writes', `an idle group still writes ${written} bytes in ${IDLE_MS} ms`);
   }
 
-  async #until(checker: string, what: string, holds: () => boolean): Promise<void> {
-    const deadline = this.#world.now + SETTLE_MS;
+  async #until(checker: string, what: string, holds: () => boolean, ms = SETTLE_MS): Promise<void> {
+    const deadline = this.#world.now + ms;
     while (!holds()) {
       if (this.#world.now >= deadline) {
         const members = this.#replicas().map((replica) => {
