@@ -264,6 +264,7 @@ export class MemoryGroup implements GroupPort, ProposalScript {
 function timersOf(group: MemoryGroup, index: TimerIndex): ReplicaTimers {
   return new ReplicaTimers({
     index: () => index,
+    recalls: group.machine.waiting.recalls,
     clock: { now: () => group.deliveryTime() },
     retention: {
       get heldLogTo() {

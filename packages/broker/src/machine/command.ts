@@ -71,6 +71,12 @@ export interface OffsetCommit extends ConsumerOffset {
   readonly groupIncarnation?: number;
 }
 
+/** Removes a delayed record that its producer has recalled, and keeps a receipt under each key. */
+export interface RecallTimer extends TimerPlace {
+  readonly type: 'recallTimer';
+  readonly keys: readonly string[];
+}
+
 /** Every `timestamp` is the leader's clock, ms. */
 export type Command =
   | {
@@ -133,6 +139,7 @@ export type Command =
     }
   | ExpireSubscriptionGroups
   | RemoveTimers
+  | RecallTimer
   | RaiseClusterVersion
   | QueueLockChange
   | { readonly type: 'putSettings'; readonly settings: MachineSettings }
@@ -254,6 +261,8 @@ function toProto(command: Command): ledgermq.machine.Command.$Properties {
           origins: [...(command.origins ?? [])],
         },
       };
+    case 'recallTimer':
+      return { recallTimer: { ...command, keys: [...command.keys] } };
     case 'lockQueues':
       return { lockQueues: queueLocksToProto(command) };
     case 'unlockQueues':
@@ -326,6 +335,10 @@ function readMachineCommand(proto: ledgermq.machine.Command.$Properties): Comman
   if (countTransactionChecks) {
     const { addresses } = countTransactionChecks;
     return { type: 'countTransactionChecks', addresses: (addresses ?? []).map(readInt64) };
+  }
+  if (proto.recallTimer) {
+    const { due, address, keys } = proto.recallTimer;
+    return { type: 'recallTimer', due: readInt64(due), address: readInt64(address), keys: keys ?? [] };
   }
   const { lockQueues, unlockQueues } = proto;
   if (lockQueues) return readQueueLocks('lockQueues', lockQueues);

@@ -21,6 +21,10 @@ export function isDeduplicatedTopic(topic: string, attributes: Attributes): bool
     (OPEN_SYSTEM_TOPICS.has(topic) || !isSystemTopic(topic)) &&
     !isRetryTopic(topic) &&
     !topic.startsWith(DLQ_TOPIC_PREFIX) &&
-    attributes[DEDUPLICATION_ATTRIBUTE] !== 'false'
+    !isDeduplicationDisabled(attributes)
   );
+}
+
+export function isDeduplicationDisabled(attributes: Attributes): boolean {
+  return attributes[DEDUPLICATION_ATTRIBUTE] === 'false';
 }

@@ -30,6 +30,8 @@ export const machineLimits = {
    * `TransactionTable.isWithdrawn`.
    */
   withdrawnTransactionsMax: 20_000,
+  /** Ended transactions, and separately recalls, of which the result is remembered; see `Receipts`. */
+  receiptsMax: 100_000,
   /** Queues locked by orderly consumers, counted per group. */
   lockedQueuesMax: 100_000,
   clientIdBytesMax: 1_024,

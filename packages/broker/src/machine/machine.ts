@@ -66,7 +66,9 @@ export class BrokerMachine {
     const queue = this.queue(topic, queueId);
     return queue === undefined ? 0 : this.#stores.consumeQueues.nextOffset(queue.number);
   });
-  readonly transactions: TransactionTable = new TransactionTable();
+  readonly transactions: TransactionTable = new TransactionTable(
+    () => this.clusterVersion >= ClusterVersion.V3,
+  );
   readonly queueLocks: QueueLockTable = new QueueLockTable();
   readonly arrivals: Arrivals = new Arrivals();
   /** Results of the records of the last applied entry. */
@@ -178,6 +180,7 @@ export class BrokerMachine {
     const topicsChanged = this.topics.takeChanges();
     const groupsChanged = this.groups.takeChanges();
     const transactionsChanged = this.transactions.takeChanges();
+    const recallsChanged = this.waiting.recalls.takeChanges();
     const locksChanged = this.queueLocks.takeChanges();
     this.offsets.takeChanges(changes);
     if (
@@ -185,6 +188,7 @@ export class BrokerMachine {
       topicsChanged ||
       groupsChanged ||
       transactionsChanged ||
+      recallsChanged ||
       locksChanged ||
       changes.puts.length + changes.deletes.length > 0
     ) {
@@ -209,6 +213,9 @@ export class BrokerMachine {
       else if (name.startsWith(rowPrefix.subscriptionGroup)) this.groups.restoreRow(value);
       else if (name.startsWith(rowPrefix.consumerOffset)) this.offsets.restoreRow(value);
       else if (name.startsWith(rowPrefix.transaction)) this.transactions.restoreRow(value);
+      else if (name.startsWith(rowPrefix.endedTransaction))
+        this.transactions.receipts.restoreRow(name, value);
+      else if (name.startsWith(rowPrefix.recall)) this.waiting.recalls.restoreRow(name, value);
       else if (name.startsWith(rowPrefix.queueLock)) this.queueLocks.restoreRow(value);
       else
         throw new BrokerError('STORE_FAILED', `the state database contains an unknown kind of row: ${name}`);
@@ -219,6 +226,7 @@ export class BrokerMachine {
     }
     this.offsets.restored();
     this.transactions.restored();
+    this.waiting.recalls.restored();
   }
 
   /** The queue with this id; undefined if it has never received a message. */
@@ -232,6 +240,7 @@ export class BrokerMachine {
       this.groups.nextChanges() ??
       this.offsets.nextChanges() ??
       this.transactions.nextChanges() ??
+      this.waiting.recalls.nextChanges() ??
       this.queueLocks.nextChanges()
     );
   }
@@ -241,6 +250,7 @@ export class BrokerMachine {
     this.groups.reset();
     this.offsets.reset();
     this.transactions.reset();
+    this.waiting.recalls.reset();
     this.queueLocks.reset();
     this.outcomes.clear();
     this.#repeated.unanswered.reset();
@@ -307,6 +317,8 @@ export class BrokerMachine {
       case 'removeTimers':
         this.#rowDirty = true;
         return this.waiting.remove(command, entry) ? 'changed' : 'unchanged';
+      case 'recallTimer':
+        return this.waiting.recall(command) ? 'changed' : 'unchanged';
       case 'lockQueues':
       case 'unlockQueues':
         return this.queueLocks.apply(command);

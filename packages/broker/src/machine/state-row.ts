@@ -39,4 +39,6 @@ export const rowPrefix = {
   consumerOffset: 'offset/',
   transaction: 'transaction/',
   queueLock: 'lock/',
+  endedTransaction: 'ended/',
+  recall: 'recall/',
 } as const;

@@ -13,6 +13,7 @@ import {
 import { ChangedRows } from './changed-rows.ts';
 import { machineLimits } from './machine-limits.ts';
 import { readInt64 } from './proto-int64.ts';
+import { Ending, Receipts, type Receipt } from './receipts.ts';
 import { RecordFate } from './record-outcomes.ts';
 import { rowPrefix, type StateChangeList, type StateChanges } from './state-row.ts';
 
@@ -73,6 +74,14 @@ export class TransactionTable {
   readonly #withdrawn = new Set<number>();
   #openBytes = 0;
   readonly #rows = new ChangedRows((key, changes) => this.#writeRow(key, changes));
+  /** By address. */
+  readonly receipts: Receipts = new Receipts(rowPrefix.endedTransaction, machineLimits.receiptsMax);
+  readonly #keepsReceipts: () => boolean;
+
+  /** @param keepsReceipts false before cluster version 3, which has `isWithdrawn` in their place */
+  constructor(keepsReceipts: () => boolean = () => false) {
+    this.#keepsReceipts = keepsReceipts;
+  }
 
   get openCount(): number {
     return this.#open.size;
@@ -84,6 +93,11 @@ export class TransactionTable {
 
   get(address: number): Transaction | undefined {
     return this.#open.get(address) ?? this.#parked.get(address);
+  }
+
+  /** How a recent transaction ended. */
+  receiptOf(address: number): Receipt | undefined {
+    return this.receipts.get(String(address));
   }
 
   /** Transactions whose producers are asked, in the order of the log. */
@@ -150,8 +164,12 @@ export class TransactionTable {
       return;
     }
     const parked = topicName === SystemTopic.CHECK_MAX_TIME;
-    if (ends !== null) this.end(ends, parked);
-    if (!parked && topicName !== SystemTopic.HALF) return;
+    if (!parked && topicName !== SystemTopic.HALF) {
+      if (ends !== null) this.end(ends, false, Ending.COMMITTED);
+      return;
+    }
+    const sameSend = parked || (recordSysFlag(frame, at) & SysFlag.UNIQ_KEY_PER_SEND) !== 0;
+    if (ends !== null) this.end(ends, parked, sameSend ? Ending.CONTINUED : Ending.REPLACED, address);
     const immunity = textOf(frame, parts, CHECK_IMMUNITY);
     this.#put({
       address,
@@ -174,12 +192,14 @@ export class TransactionTable {
   }
 
   /** Returns false if the transaction had already ended. `withdraws`: see `isWithdrawn`. */
-  end(address: number, withdraws: boolean): boolean {
+  end(address: number, withdraws: boolean, ending: Ending = Ending.CANCELLED, successor = 0): boolean {
     const transaction = this.get(address);
     if (transaction === undefined) return false;
     this.#rows.willChange(keyOf(address));
     this.#remove(transaction);
-    if (withdraws) this.#withdraw(address);
+    const { queueOffset } = transaction;
+    if (this.#keepsReceipts()) this.receipts.add(String(address), { ending, queueOffset, successor });
+    else if (withdraws) this.#withdraw(address);
     return true;
   }
 
@@ -195,12 +215,13 @@ export class TransactionTable {
    * Claims all changes so far for a checkpoint, which reads them with `nextChanges`. Returns false if there are none.
    */
   takeChanges(): boolean {
-    return this.#rows.take();
+    const receiptsChanged = this.receipts.takeChanges();
+    return this.#rows.take() || receiptsChanged;
   }
 
   /** The next changes that the last `takeChanges` claimed, as of that call; null if none are left. */
   nextChanges(): StateChanges | null {
-    return this.#rows.next(ROWS_PER_TURN);
+    return this.#rows.next(ROWS_PER_TURN) ?? this.receipts.nextChanges();
   }
 
   /** Removes everything before the rows of a snapshot are restored. */
@@ -210,6 +231,7 @@ export class TransactionTable {
     this.#parked.clear();
     this.#withdrawn.clear();
     this.#rows.clear();
+    this.receipts.reset();
   }
 
   restoreRow(value: Uint8Array): void {
@@ -235,6 +257,7 @@ export class TransactionTable {
 
   /** Called after the last row. Rows are restored in the order of their addresses. */
   restored(): void {
+    this.receipts.restored();
     const open = [...this.#open.values()].sort((one, other) => one.storedAt - other.storedAt);
     this.#open.clear();
     for (const transaction of open) this.#open.set(transaction.address, transaction);

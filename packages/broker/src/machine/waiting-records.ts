@@ -2,10 +2,12 @@ import type { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import type { Entry } from '@ledgermq/raft';
 import type { TimerIndex } from '@ledgermq/store';
-import type { CommandBatch, RemoveTimers, TimerPlace } from './command.ts';
+import type { CommandBatch, RecallTimer, RemoveTimers, TimerPlace } from './command.ts';
 import type { EntryTimers } from './entry-timers.ts';
 import { machineLimits } from './machine-limits.ts';
+import { Ending, Receipts } from './receipts.ts';
 import type { RecordProperties } from './record-properties.ts';
+import { rowPrefix } from './state-row.ts';
 
 /** The time in an entry, by the delivery clock of the master that proposed it. */
 export interface DeliveryTime {
@@ -19,6 +21,8 @@ const UNKNOWN_TIME: DeliveryTime = Object.freeze({ now: 0, wallAhead: 0, index: 
 
 /** The delayed records in the log. */
 export class WaitingRecords {
+  /** By the keys of `RecallTimer`. */
+  readonly recalls: Receipts = new Receipts(rowPrefix.recall, machineLimits.receiptsMax);
   readonly #stores: { readonly timers: TimerIndex };
   #time: DeliveryTime = UNKNOWN_TIME;
   /** Timers of the entry that is being applied. */
@@ -67,6 +71,13 @@ export class WaitingRecords {
   add(due: number, address: number, frame: Buffer, { uniqKeyAt, uniqKeyBytes }: RecordProperties): void {
     const key = hashTimerKey(frame.subarray(uniqKeyAt, uniqKeyAt + uniqKeyBytes));
     this.#stores.timers.add(due, address, key);
+  }
+
+  /** Returns whether the timer existed. */
+  recall({ due, address, keys }: RecallTimer): boolean {
+    if (!this.#stores.timers.remove(due, address)) return false;
+    for (const key of keys) this.recalls.add(key, { ending: Ending.CANCELLED, queueOffset: 0, successor: 0 });
+    return true;
   }
 
   /** Returns whether any of the timers existed. */

@@ -33,6 +33,7 @@ import { SlaveReads } from './pull/slave-reads.ts';
 import { Relocation } from './relocation/relocation.ts';
 import { WaitingHalves } from './relocation/waiting-halves.ts';
 import { WaitingTimers } from './relocation/waiting-timers.ts';
+import { judgeFirstCopy } from './send/first-copy.ts';
 import { RetriedSends } from './send/retried-sends.ts';
 import { SendBackOperation } from './send/send-back.ts';
 import { SendOperation } from './send/send-operation.ts';
@@ -117,6 +118,7 @@ export class GroupOperations {
       queues,
       appliedEnd: () => group.appliedEnd,
       earlierSendsOpen: () => group.earlierSendsOpen(),
+      firstCopy: (spec, address) => judgeFirstCopy(group, spec, address),
       clock,
       random,
       logger: ports.logger,
@@ -164,7 +166,13 @@ export class GroupOperations {
         },
       },
     );
-    this.recalls = new RecallOperation({ timers, records: this.records, topics, proposer });
+    this.recalls = new RecallOperation({
+      timers,
+      records: this.records,
+      topics,
+      proposer,
+      clusterVersion: () => group.clusterVersion,
+    });
     const messages = new WaitingMessages({ timers, records: group.records, queues });
     const order = new SendOrder(messages, () => group.appliedEnd);
     this.timerDelivery = new TimerDelivery(

@@ -83,6 +83,8 @@ export interface TimerProposer {
     records: readonly RecordWriter[],
     settle: CommandSettled,
   ): void;
+  /** Discards a waiting message. `TimersPort.wasRecalled` then knows each of the keys. Needs cluster version 3. */
+  recallTimer(timer: TimerPlace, keys: readonly string[], settle: CommandSettled): void;
 }
 
 export interface TransactionProposer {

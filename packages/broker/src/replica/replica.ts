@@ -126,6 +126,7 @@ export class GroupReplica implements HostedReplica {
     });
     this.timers = new ReplicaTimers({
       index: () => store.state.timers,
+      recalls: machine.waiting.recalls,
       clock: this.#deliveryClock,
       retention: this.#retention.group,
       counters,

@@ -2,6 +2,7 @@ import type { DataVersion, TopicConfig } from '@ledgermq/protocol';
 import type { ConsumerOffset } from '../machine/consumer-offsets.ts';
 import type { TimerPlace } from '../machine/command.ts';
 import type { LockedQueue } from '../machine/queue-lock-table.ts';
+import type { Receipt } from '../machine/receipts.ts';
 import type { GroupHistory, SubscriptionGroupConfig } from '../machine/subscription-groups.ts';
 import type { Transaction } from '../machine/transactions.ts';
 import type { Traffic } from '../metrics/traffic-history.ts';
@@ -80,6 +81,8 @@ export interface TransactionsPort {
   /** Log address of the first open half message; Infinity if there is none. */
   readonly firstAddress: number;
   get(address: number): Transaction | undefined;
+  /** How a recent transaction ended. */
+  receiptOf(address: number): Receipt | undefined;
   open(): Iterable<Transaction>;
   parked(): Iterable<Transaction>;
   readonly openCount: number;
@@ -96,6 +99,8 @@ export interface TimersPort {
   /** Visits those due from `from` up to `to`, inclusive, the earliest first, until `visitor` returns false. */
   visit(from: number, to: number, visitor: (due: number, address: number, key: number) => boolean): void;
   has(timer: TimerPlace): boolean;
+  /** Whether a recent `recallTimer` with this key took effect. */
+  wasRecalled(key: string): boolean;
   /** Log address up to which some member would delete its log if no message waited there; 0 if none does. */
   readonly heldLogTo: number;
   /** Records the delivery of a message and its delay after the due time, ms. */

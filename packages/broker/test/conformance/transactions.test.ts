@@ -78,10 +78,10 @@ const sequences: readonly [name: string, ends: readonly End[], stored: number][]
   ['a rollback', [['rollback', 0]], 0],
   ['an unknown state', [['unknown', 0]], 0],
   ['a commit after an unknown state', [['unknown', 0], ['commit', 0]], 1], // oxfmt-ignore
-  ['a repeated commit', [['commit', 0], ['commit', 1]], 1], // oxfmt-ignore
+  ['a repeated commit', [['commit', 0], ['commit', 0]], 1], // oxfmt-ignore
   ['a commit after a rollback', [['rollback', 0], ['commit', 1]], 0], // oxfmt-ignore
-  ['a rollback after a commit', [['commit', 0], ['rollback', 1], ['commit', 1]], 1], // oxfmt-ignore
-  ['a repeated rollback', [['rollback', 0], ['rollback', 1]], 0], // oxfmt-ignore
+  ['a rollback after a commit', [['commit', 0], ['rollback', 1], ['commit', 0]], 1], // oxfmt-ignore
+  ['a repeated rollback', [['rollback', 0], ['rollback', 0]], 0], // oxfmt-ignore
 ];
 for (const [name, ends, stored] of sequences) {
   testRoles(`${name} leaves ${stored} messages`, async (t, start) => {
@@ -98,8 +98,11 @@ testRoles('decisions at the same time: the first one counts', async (t, start) =
   const answers = await Promise.all(
     (['commit', 'commit', 'rollback', 'commit'] as const).map((decision) => producer.end(half, decision)),
   );
-  t.deepEqual(answers.map(({ code }) => code).sort(), [0, 1, 1, 1]);
-  t.is((await served.stored()).length, answers[2]?.code === 0 ? 0 : 1);
+  const committed = (await served.stored()).length;
+  t.deepEqual(
+    [committed, answers.map(({ code }) => code)],
+    committed === 0 ? [0, [1, 1, 0, 1]] : [1, [0, 0, 1, 0]],
+  );
 });
 
 const mistaken: readonly [string, (half: HalfMessage) => Partial<HalfMessage & { producerGroup: string }>][] =
@@ -226,7 +229,6 @@ testRoles('after the last check an operator decides', async (t, start) => {
     parked.map(({ body }) => body.toString()),
     ['lost', 'discarded'],
   );
-  t.is((await producer.end(lost, 'commit')).code, 1, 'it has another place now');
   const [one, other] = parked.map(({ physicalOffset, queueOffset }) => ({
     ...lost,
     commitLogOffset: physicalOffset,
@@ -234,7 +236,8 @@ testRoles('after the last check an operator decides', async (t, start) => {
   }));
   if (one === undefined || other === undefined) throw new Error('messages are missing');
   t.is((await producer.end(one, 'commit')).code, 0);
-  t.is((await producer.end(one, 'commit')).code, 1);
+  t.is((await producer.end(lost, 'commit')).code, 0, 'its producer agrees');
+  t.is((await producer.end(lost, 'rollback')).code, 1);
   t.is((await producer.end(other, 'rollback')).code, 0);
   t.is((await producer.end(other, 'commit')).code, 1);
   t.deepEqual(await served.stored(), ['lost']);
@@ -256,7 +259,7 @@ testRoles('the checks of a given up message can be resumed', async (t, start) =>
     return (await served.answer(producer.client, opaque)).code;
   };
   t.is(await resume(), 0);
-  t.is(await resume(), 1, 'it is not there any more');
+  t.is(await resume(), 0, 'a repetition changes nothing');
   await served.cluster.pass(6_700);
   const [check] = producer.checks();
   if (check === undefined) throw new Error('the producer was not asked again');
@@ -312,7 +315,7 @@ testRoles('a new master goes on where the old one was', async (t, start) => {
   t.is((await survivor.end(toCommit, 'commit')).code, 0, 'any node takes it');
   t.is((await survivor.end(toRollBack, 'rollback')).code, 0);
   for (const ended of [committed, rolledBack, toCommit, toRollBack]) {
-    t.is((await survivor.end(ended, 'commit')).code, 1);
+    t.is((await survivor.end(ended, 'commit')).code, ended === committed || ended === toCommit ? 0 : 1);
   }
   const { id } = await served.cluster.leader();
   const successor = new TransactionClient(served, id);
@@ -342,11 +345,13 @@ testRoles(
     const again = new TransactionClient(served, 'n3');
     // As the Java client does: with the same key, to the next queue.
     const repeated = await again.sent(again.post(key, 'm', {}, 2));
-    if (half !== null) t.deepEqual(repeated, half);
     const { live } = await served.cluster.leader();
     t.is(live.transactions.openCount, 1);
     t.is((await again.end(repeated, 'commit')).code, 0);
+    if (half !== null) t.is((await again.end(half, 'commit')).code, 0);
     t.is(live.transactions.openCount, 0);
+    t.is(live.queues.bounds('T', 2)?.maxOffset, 1);
+    t.is(live.queues.bounds('T', 1)?.maxOffset ?? 0, 0);
   },
 );
 

@@ -48,7 +48,7 @@ export const delayMutants: readonly Mutant[] = [
     name: 'recall-without-effect',
     breaks: 'a recall is confirmed, but the message is delivered',
     module: broker('operations/delay/recall-message'),
-    find: 'proposer.replaceTimers([candidate], [], (outcome) => {',
+    find: 'this.#remove(candidate, [...keys], (outcome) => {',
     replace:
       "((_, __, settled) => settled({ type: 'applied', changed: true }))([candidate], [], (outcome) => {",
     expectedCheckers: ['delay-recalled'],

@@ -16,7 +16,7 @@ export const transactionMutants: readonly Mutant[] = [
     name: 'commit-does-not-end-the-transaction',
     breaks: 'the committed message is stored, but the transaction stays open',
     module: broker('machine/transactions'),
-    find: 'this.end(ends, parked);',
+    find: 'this.end(ends, false, Ending.COMMITTED);',
     replace: 'void parked;',
     expectedCheckers: ['transaction-repeated', 'duplicate', 'convergence'],
   },

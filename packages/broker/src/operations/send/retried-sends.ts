@@ -18,6 +18,7 @@ import type {
 import type { RecordTimer } from '../../machine/entry-timers.ts';
 import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../machine/senders.ts';
 import type { SendOutcome, SendSettled, SendsSettled } from '../../replica/outcome.ts';
+import { isVouchedFor, type FirstCopy } from './first-copy.ts';
 import type { SentMessage } from './sent-message.ts';
 import type { CompletedProperties } from '../properties/stored-properties.ts';
 import { FETCHES_MAX } from '../../replica/read-ports.ts';
@@ -30,6 +31,8 @@ export interface RetriedSendsPorts {
   readonly appliedEnd: () => number;
   /** Whether a client may still repeat a send that an earlier master did not answer. */
   readonly earlierSendsOpen: () => boolean;
+  /** See `judgeFirstCopy`. */
+  readonly firstCopy: (spec: RecordSpec, address: number) => FirstCopy;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -84,7 +87,7 @@ const REAL_QUEUE_ID = 'REAL_QID\u0001';
 /**
  * Stores a message only once if its client retries after a lost response. The log entry states which sends may be
  * retries. The state machine compares only checksums. Therefore this class compares a suspected retry with the stored
- * message, and proposes it again as a new message if they differ.
+ * message, and proposes it again if they differ, or if the stored one no longer counts.
  */
 export class RetriedSends {
   readonly #ports: RetriedSendsPorts;
@@ -157,9 +160,17 @@ export class RetriedSends {
         settle(outcome);
         return;
       }
-      this.#findMistaken([send], [outcome], ([mistaken]) => {
-        if (mistaken === undefined) settle(outcome);
-        else messages.appendMessage(asNew(mistaken), settle);
+      this.#findSubstitutes([send], [outcome], ([substitute = null]) => {
+        if (substitute === null) {
+          settle(outcome);
+          return;
+        }
+        this.append(substitute, messages, (again) => {
+          // The half message that was to be replaced got its decision first.
+          if (again.type === 'refused' && again.reason === 'transaction-ended')
+            this.append(send, messages, settle);
+          else settle(again);
+        });
       });
     });
   }
@@ -167,14 +178,17 @@ export class RetriedSends {
   /** Like `append`, for the messages of a batch, which are stored in one entry. */
   appendAll(sends: readonly TrackedSend[], messages: MessageProposer, settle: SendsSettled): void {
     messages.appendMessages(sends, (outcomes) => {
-      this.#findMistaken(sends, outcomes, (mistaken) => {
-        if (mistaken.length === 0) {
+      this.#findSubstitutes(sends, outcomes, (substitutes) => {
+        const unstored = substitutes.filter((send) => send !== null);
+        if (unstored.length === 0) {
           settle(outcomes);
           return;
         }
-        messages.appendMessages(mistaken.map(asNew), (again) => {
-          const corrected = new Map(mistaken.map((send, i) => [send, again[i]] as const));
-          settle(outcomes.map((outcome, i) => corrected.get(sends[i] as TrackedSend) ?? outcome));
+        this.appendAll(unstored, messages, (again) => {
+          const corrected = again.values();
+          settle(
+            outcomes.map((outcome, i) => (substitutes[i] ? (corrected.next().value ?? outcome) : outcome)),
+          );
         });
       });
     });
@@ -189,15 +203,15 @@ export class RetriedSends {
   }
 
   /**
-   * Finds new messages that the state machine mistook for retries. `found` is called before this method returns unless
-   * a stored message has to be fetched for the comparison.
+   * Finds `#substituteFor` each send. `found` is called before this method returns unless a stored message has to be
+   * fetched for the comparison.
    */
-  #findMistaken(
+  #findSubstitutes(
     sends: readonly TrackedSend[],
     outcomes: readonly SendOutcome[],
-    found: (mistaken: readonly TrackedSend[]) => void,
+    found: (substitutes: readonly (TrackedSend | null)[]) => void,
   ): void {
-    const mistaken: TrackedSend[] = [];
+    const substitutes: (TrackedSend | null)[] = [];
     const goOn = (from: number, fetches: number): void => {
       let fetched = fetches;
       for (let i = from; i < sends.length; i += 1) {
@@ -208,9 +222,9 @@ export class RetriedSends {
           return;
         }
         fetched = 0;
-        if (this.#isMistaken(send, outcome)) mistaken.push(send);
+        substitutes.push(this.#substituteFor(send, outcome));
       }
-      found(mistaken);
+      found(substitutes);
     };
     goOn(0, 0);
   }
@@ -221,19 +235,22 @@ export class RetriedSends {
     return this.#ports.records.readRecord(outcome.physicalOffset) === 'cold';
   }
 
-  /** Whether the state machine mistook a new message for a retry. */
-  #isMistaken(
-    { producerGroup, spec, sender, attempt }: TrackedSend,
-    outcome: SendOutcome | undefined,
-  ): boolean {
-    if (outcome?.type !== 'stored' || !outcome.duplicate) return false;
+  /** What must be stored for a send that the state machine took for a retry; null if the outcome stands. */
+  #substituteFor(send: TrackedSend, outcome: SendOutcome | undefined): TrackedSend | null {
+    if (outcome?.type !== 'stored' || !outcome.duplicate) return null;
+    const { producerGroup, spec, sender, attempt } = send;
     const address = outcome.physicalOffset;
-    if (!isVouchedFor(spec) && !this.#isSame(spec, sender.contentKey !== undefined, address)) return true;
+    if (!isVouchedFor(spec) && !this.#isSame(spec, sender.contentKey !== undefined, address))
+      return asNew(send, NEVER_STORED);
+    const copy = this.#ports.firstCopy(spec, address);
+    // Another attempt may have stored a later copy meanwhile. If the search for one finds this copy again, there is none.
+    if (copy.type === 'void')
+      return asNew(send, sender.storedFrom === address + 1 ? NEVER_STORED : address + 1);
     if (attempt !== null) this.#attempts.repeated(attempt, address);
     const topic = spec.topic.toString();
     this.#repeated.set(topic, (this.#repeated.get(topic) ?? 0) + 1);
     this.#report(producerGroup, spec, address);
-    return false;
+    return copy.type === 'undecided' ? asSuccessor(send, copy.address) : null;
   }
 
   #isSame(spec: RecordSpec, generated: boolean, address: number): boolean {
@@ -273,13 +290,25 @@ export class RetriedSends {
   }
 }
 
-/** Whether the client guarantees a unique UNIQ_KEY for each send. */
-function isVouchedFor({ sysFlag }: RecordSpec): boolean {
-  return (sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0;
+/** The send as one that only a copy at or after `storedFrom` can stand for. */
+function asNew({ producerGroup, spec, sender, attempt }: TrackedSend, storedFrom: number): TrackedSend {
+  // With this flag the state machine would find the first copy by its key again.
+  const sysFlag = spec.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND;
+  return new TrackedSend(producerGroup, { ...spec, sysFlag }, { ...sender, storedFrom }, attempt);
 }
 
-function asNew({ producerGroup, spec, sender, attempt }: TrackedSend): TrackedSend {
-  return new TrackedSend(producerGroup, spec, { ...sender, storedFrom: NEVER_STORED }, attempt);
+/**
+ * The half message as one that ends the transaction at `address` and takes its place. It gets a new address, so that a late
+ * rollback of the earlier one does not hit it.
+ */
+function asSuccessor({ producerGroup, spec, sender, attempt }: TrackedSend, address: number): TrackedSend {
+  const sysFlag = (spec.sysFlag & ~SysFlag.TRANSACTION_MASK) | SysFlag.TRANSACTION_COMMIT;
+  return new TrackedSend(
+    producerGroup,
+    { ...spec, sysFlag, preparedTransactionOffset: address },
+    sender,
+    attempt,
+  );
 }
 
 /**

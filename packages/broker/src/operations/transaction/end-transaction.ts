@@ -24,6 +24,7 @@ import type { MessageProposer, TransactionProposer, TransactionsPort } from '../
 import type { ColdRecords } from '../pull/cold-records.ts';
 import type { MessagePlace } from '../send/half-message.ts';
 import { placeOfCommit, successorOf } from './half-record.ts';
+import { fateOf } from './transaction-fate.ts';
 
 /**
  * A producer's decision on one of its half messages. `unknown` changes nothing, and returns whether the transaction is
@@ -47,10 +48,23 @@ export interface EndTransactionPorts {
 }
 
 const HALF_PLACE: MessagePlace = { topic: SystemTopic.HALF, queueId: 0 };
+const OTHER_OFFSET = refused('invalid', 'the half message has another tranStateTableOffset');
+const ENDED_OTHERWISE = {
+  committed: refused('transaction-ended', 'the transaction was committed before; nothing was changed'),
+  cancelled: refused(
+    'transaction-ended',
+    'the transaction was rolled back or abandoned before; nothing was changed',
+  ),
+  forgotten: finalRefusal('transaction-ended'),
+} as const;
+const REPLACED = refused(
+  'transaction-ended',
+  'a later half message has taken the place of this one, and needs its own rollback; nothing was changed',
+);
 
 /**
  * Commits or rolls back a half message. The replicated state knows which transactions are open, so repeated or late
- * decisions change nothing.
+ * decisions change nothing. A decision succeeds if the transaction has ended that way, now or before.
  */
 export class EndTransactionOperation {
   readonly #ports: EndTransactionPorts;
@@ -63,17 +77,30 @@ export class EndTransactionOperation {
 
   end(ended: EndedTransaction, caller: Caller, settle: Settle<Done | NotDone>): void {
     settling(settle, () => {
-      const transaction = this.#ports.transactions.get(ended.commitLogOffset);
-      if (transaction === undefined) {
-        settle(finalRefusal('transaction-ended'));
+      const { transactions } = this.#ports;
+      const { commitLogOffset, decision } = ended;
+      const named = transactions.get(commitLogOffset) ?? transactions.receiptOf(commitLogOffset);
+      if (named !== undefined && named.queueOffset !== ended.tranStateTableOffset) {
+        settle(OTHER_OFFSET);
         return;
       }
+      const fate = fateOf(transactions, commitLogOffset);
+      if (fate.type !== 'undecided') {
+        const agrees = decision === 'commit' ? fate.type === 'committed' : fate.type === 'cancelled';
+        settle(agrees && decision !== 'unknown' ? DONE : ENDED_OTHERWISE[fate.type]);
+        return;
+      }
+      const { transaction, replaced } = fate;
       const refusal = this.#refusalOf(ended, transaction);
+      const proposed = judgedAgainIfEnded(settle, () => this.end(ended, caller, settle));
       if (refusal !== null) settle(refusal);
-      else if (ended.decision === 'unknown') settle(DONE);
-      else if (ended.decision === 'commit') {
-        this.#replace(transaction, (half) => this.#existing(placeOfCommit(half)), caller, settle);
-      } else this.#rollBack(ended, settle);
+      else if (decision === 'unknown') settle(DONE);
+      else if (decision === 'commit') {
+        this.#replace(transaction, (half) => this.#existing(placeOfCommit(half)), caller, proposed);
+      } else if (replaced || (ended.fromTransactionCheck && transaction.address !== commitLogOffset)) {
+        // The producer may have begun its local transaction for the later half message since.
+        settle(REPLACED);
+      } else this.#rollBack(transaction, ended, proposed);
     });
   }
 
@@ -85,20 +112,20 @@ export class EndTransactionOperation {
    */
   resumeChecks(address: number, caller: Caller, settle: Settle<Done | NotDone>): void {
     settling(settle, () => {
-      const transaction = this.#ports.transactions.get(address);
-      if (transaction === undefined) settle(finalRefusal('transaction-ended'));
-      else if (!transaction.parked) settle(DONE);
-      else this.#replace(transaction, () => HALF_PLACE, caller, settle);
+      const fate = fateOf(this.#ports.transactions, address);
+      const proposed = judgedAgainIfEnded(settle, () => this.resumeChecks(address, caller, settle));
+      if (fate.type === 'undecided' && fate.transaction.parked) {
+        this.#replace(fate.transaction, () => HALF_PLACE, caller, proposed);
+      } else if (fate.type === 'undecided' || this.#ports.transactions.receiptOf(address)?.successor) {
+        settle(DONE);
+      } else settle(ENDED_OTHERWISE[fate.type]);
     });
   }
 
   #refusalOf(ended: EndedTransaction, transaction: Transaction): Refusal | null {
-    const { producerGroup, queueOffset, storeTimestamp, checkImmunitySeconds, parked } = transaction;
+    const { producerGroup, storeTimestamp, checkImmunitySeconds, parked } = transaction;
     if (ended.producerGroup !== producerGroup) {
       return refused('invalid', `the half message is of producer group ${producerGroup}`);
-    }
-    if (ended.tranStateTableOffset !== queueOffset) {
-      return refused('invalid', 'the half message has another tranStateTableOffset');
     }
     if (ended.fromTransactionCheck || parked || checkImmunitySeconds === null) return null;
     const late = this.#ports.clock.now() - storeTimestamp > checkImmunitySeconds * 1_000;
@@ -108,10 +135,11 @@ export class EndTransactionOperation {
   }
 
   #rollBack(
-    { commitLogOffset, fromTransactionCheck }: EndedTransaction,
+    { address }: Transaction,
+    { fromTransactionCheck }: EndedTransaction,
     settle: Settle<Done | NotDone>,
   ): void {
-    this.#ports.proposer.endTransactions([commitLogOffset], fromTransactionCheck, (outcome) => {
+    this.#ports.proposer.endTransactions([address], fromTransactionCheck, (outcome) => {
       settling(settle, () => {
         if (outcome.type !== 'applied') settle(notDone(outcome));
         else settle(outcome.changed ? DONE : finalRefusal('transaction-ended'));
@@ -155,4 +183,12 @@ export class EndTransactionOperation {
     if (queueId < Math.max(readQueueNums, writeQueueNums)) return { topic, queueId };
     return writeQueueNums > 0 ? { topic, queueId: queueId % writeQueueNums } : null;
   }
+}
+
+/** Another entry may end the transaction before the proposed one is applied. The answer then depends on how it did. */
+function judgedAgainIfEnded(settle: Settle<Done | NotDone>, again: () => void): Settle<Done | NotDone> {
+  return (result) => {
+    if (result.type === 'refused' && result.reason === 'transaction-ended') again();
+    else settle(result);
+  };
 }

@@ -124,6 +124,10 @@ export class ReplicaProposer implements GroupProposer {
     );
   }
 
+  recallTimer(timer: TimerPlace, keys: readonly string[], settle: CommandSettled): void {
+    this.#proposer.appendCommand({ type: 'recallTimer', ...timer, keys }, settle);
+  }
+
   endTransactions(addresses: readonly number[], fromCheck: boolean, settle: CommandSettled): void {
     this.#proposer.appendCommand({ type: 'endTransactions', addresses, fromCheck }, settle);
   }

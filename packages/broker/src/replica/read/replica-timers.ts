@@ -1,5 +1,6 @@
 import type { TimerIndex } from '@ledgermq/store';
 import type { TimerPlace } from '../../machine/command.ts';
+import type { Receipts } from '../../machine/receipts.ts';
 import type { StoreCounters } from '../../metrics/store-counters.ts';
 import type { DeliveryClock } from '../delivery-clock.ts';
 import type { TimersPort } from '../group-port.ts';
@@ -8,6 +9,7 @@ import type { GroupRetention } from '../storage/group-retention.ts';
 export interface ReplicaTimersPorts {
   /** The current index. Installing a snapshot replaces the object. */
   readonly index: () => TimerIndex;
+  readonly recalls: Pick<Receipts, 'get'>;
   readonly clock: Pick<DeliveryClock, 'now'>;
   readonly retention: Pick<GroupRetention, 'heldLogTo'>;
   readonly counters: Pick<StoreCounters, 'deliveryLateMs'>;
@@ -35,6 +37,10 @@ export class ReplicaTimers implements TimersPort {
 
   visit(from: number, to: number, visitor: (due: number, address: number, key: number) => boolean): void {
     this.#ports.index().visit(from, to, visitor);
+  }
+
+  wasRecalled(key: string): boolean {
+    return this.#ports.recalls.get(key) !== undefined;
   }
 
   has({ due, address }: TimerPlace): boolean {
