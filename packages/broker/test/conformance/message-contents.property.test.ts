@@ -18,8 +18,9 @@ import {
 import { halfOf, MessageRoute } from './message-route.ts';
 import { ServedCluster } from './served-cluster.ts';
 
+/** The variables are for longer runs with other seeds. Each way has this many runs. */
 const SEED = Number(process.env['CONTENTS_SEED'] ?? 22_001);
-const RUNS = Number(process.env['CONTENTS_RUNS'] ?? 60);
+const RUNS = Number(process.env['CONTENTS_RUNS'] ?? 4);
 const SETTINGS = {
   messageDelayLevel: '1s',
   transactionTimeOut: 500,
@@ -285,25 +286,27 @@ test('a rewrite of any stored bytes fits into a record and makes its changes', (
 test('whatever a send contains is refused, or survives every way through the broker', async (t) => {
   const delivered = new Set<string>();
   const steps = fc.array(fc.constantFrom(...STEPS), { minLength: 1, maxLength: 5 });
-  await fc.assert(
-    fc.asyncProperty(content, fc.constantFrom(...WAYS), steps, async (message, way, chosen) => {
-      const served = await ServedCluster.start(SETTINGS, RETAINED);
-      const route = await MessageRoute.start(served, message.group, message.host);
-      const first = await sendFirst(route, message, way);
-      if (first === null) return;
-      let received = first;
-      for (const step of chosen) {
-        received = await takeStep(route, received, message.group, step);
-        assert.deepEqual(ownValues(received), ownValues(first));
-        assert.deepEqual([received.body.toString(), received.flag], ['body', message.flag]);
-        delivered.add(way).add(step);
-      }
-      assert.deepEqual(
-        served.cluster.members.flatMap(({ fatal }) => fatal),
-        [],
-      );
-    }),
-    { seed: SEED, numRuns: RUNS, endOnFailure: true, includeErrorInReport: true },
-  );
+  for (const [i, way] of WAYS.entries()) {
+    await fc.assert(
+      fc.asyncProperty(content, steps, async (message, chosen) => {
+        const served = await ServedCluster.start(SETTINGS, RETAINED);
+        const route = await MessageRoute.start(served, message.group, message.host);
+        const first = await sendFirst(route, message, way);
+        if (first === null) return;
+        let received = first;
+        for (const step of chosen) {
+          received = await takeStep(route, received, message.group, step);
+          assert.deepEqual(ownValues(received), ownValues(first));
+          assert.deepEqual([received.body.toString(), received.flag], ['body', message.flag]);
+          delivered.add(way).add(step);
+        }
+        assert.deepEqual(
+          served.cluster.members.flatMap(({ fatal }) => fatal),
+          [],
+        );
+      }),
+      { seed: SEED + i, numRuns: RUNS, endOnFailure: true, includeErrorInReport: true },
+    );
+  }
   t.deepEqual([...delivered].sort(), [...WAYS, ...STEPS].sort());
 });
