@@ -35,12 +35,16 @@ export function cloneOffsets(
   }
   const queues = queuesOf(ports, topics);
   const offsets: ConsumerOffset[] = [];
+  /** The topics that the offsets were read from. One may be deleted between two iterations. */
+  const numbers = new Map(topics.map((name) => [name, ports.commitRules.topicNumber(name)]));
+  const isCurrent = (one: ConsumerOffset): boolean =>
+    ports.commitRules.topicNumber(one.topic) === numbers.get(one.topic);
   const some = (): void => {
     settling(settle, () => {
       for (let looked = 0; looked < QUEUES_PER_TURN; looked += 1) {
         const next = queues.next();
         if (next.done === true) {
-          storeOffsets(ports, offsets, caller, settle);
+          storeOffsets(ports, offsets.filter(isCurrent), caller, settle);
           return;
         }
         const offset = ports.commitRules.get(source, ...next.value);

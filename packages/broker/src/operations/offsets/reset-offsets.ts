@@ -95,8 +95,13 @@ function findTargets(
   const first = reset.queueId ?? 0;
   const end = reset.queueId === null ? topic.readQueueNums : first + 1;
   const targets: ConsumerOffset[] = [];
+  const topicNumber = ports.commitRules.topicNumber(reset.topic);
   const some = (): void => {
     settling(settle, () => {
+      if (topicNumber !== undefined && ports.commitRules.topicNumber(reset.topic) !== topicNumber) {
+        settle(refused('topic-missing', `topic [${reset.topic}] was deleted meanwhile`));
+        return;
+      }
       const next = first + targets.length;
       for (let queueId = next; queueId < Math.min(end, next + QUEUES_PER_TURN); queueId += 1) {
         targets.push(targetIn(ports, reset, queueId));
