@@ -4,6 +4,7 @@
  *
  * - `counting` counts the stored messages of retried sends and of sends with equal ids;
  * - `failovers` kills masters during delays, orderly consumption and transactions;
+ * - `outage` starts a consumer of 4.9.8 while there is no master;
  * - `clients` sends and consumes in every way with three groups, also while a master is killed;
  * - `mqadmin` runs every command of mqadmin;
  * - `backlog` reads more messages than fit in memory;
@@ -26,7 +27,7 @@ import { runClient } from './interop/client-program.ts';
 import { compileJava, isJavaInstalled, JAVA_VERSIONS, javaProgram } from './interop/java-programs.ts';
 import { runDelayCases } from './interop/delay-cases.ts';
 import { runOrderCase } from './interop/order-cases.ts';
-import { runOffsetCases } from './interop/offset-cases.ts';
+import { runNoMasterCase, runOffsetCases } from './interop/offset-cases.ts';
 import { runResetCase } from './interop/reset-cases.ts';
 import { runRoleCases } from './interop/role-cases.ts';
 import { runDistinctSends, runRetries, runMode } from './interop/send-cases.ts';
@@ -150,6 +151,8 @@ async function runFailovers(table: CaseTable): Promise<void> {
 const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Promise<void>>> = {
   counting: countMessages,
   failovers: runFailovers,
+  // 5.x tells errors from a missing offset.
+  outage: (table) => runNoMasterCase(table, javaProgram('NoMaster', '4.9.8')),
   clients: (table) => withSettledCluster({ groups: 3 }, (cluster) => runAllModes(table, cluster)),
   mqadmin: (table) => withSettledCluster({ groups: 2 }, (cluster) => runCommands(table, cluster)),
   backlog: (table, backlog) =>
@@ -168,7 +171,7 @@ const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Pro
 
 /** The clients mostly wait, so two parts at a time use the machine better than one. */
 const LANES = [
-  ['counting', 'failovers'],
+  ['counting', 'failovers', 'outage'],
   ['clients', 'mqadmin', 'roles'],
 ];
 /** Measures a send rate, so no other part runs beside it. */

@@ -1,6 +1,9 @@
-import type { LocalCluster } from '@ledgermq/cluster';
+import { fetchClusterStatus, findLeader, type LocalCluster } from '@ledgermq/cluster';
+import { setTimeout as delay } from 'node:timers/promises';
+import { masterOf, startTestCluster, waitUntil } from '../test-cluster.ts';
 import type { CaseTable, Outcome } from './case-table.ts';
-import { runClient, type ClientEvent, type ClientProgram } from './client-program.ts';
+import { runClient, waitForClient, type ClientEvent, type ClientProgram } from './client-program.ts';
+import { waitUntilSettled } from './settled-cluster.ts';
 
 /** In the order in which the program `Offsets` expects their topics. */
 const CASES = [
@@ -26,6 +29,40 @@ export async function runOffsetCases(
       const events = await run;
       return judgeConsumption(events.filter(({ topic }) => topic === topics[ordinal]));
     });
+  }
+}
+
+/** Longer than other requests wait for a master. */
+const NO_MASTER_MS = 3_000;
+
+/** A consumer starts while its broker group has lost its majority. */
+export async function runNoMasterCase(table: CaseTable, program: ClientProgram): Promise<void> {
+  const cluster = await startTestCluster({ groups: 1 });
+  const go = new AbortController();
+  try {
+    await waitUntilSettled(cluster);
+    await table.run('a consumer asks for its offset while there is no master', program.client, async () => {
+      let waits = false;
+      const onEvent = ({ event }: ClientEvent): void => {
+        waits ||= event === 'suspended';
+      };
+      const run = runClient(program, [cluster.namesrvAddr, 'NoMaster'], onEvent, go.signal);
+      await waitForClient(run, () => waits, 'the consumer is about to ask for its offset');
+      const group = cluster.layout.groups[0]?.brokerName ?? '';
+      const master = await masterOf(cluster, group);
+      const others = cluster.layout.nodes.map(({ id }) => id).filter((id) => id !== master);
+      await Promise.all(others.map((id) => cluster.killNode(id)));
+      const hasNone = async (): Promise<boolean> =>
+        findLeader(await fetchClusterStatus(cluster.layout), group) === null;
+      await waitUntil(hasNone, 'the master steps down');
+      go.abort();
+      await delay(NO_MASTER_MS);
+      await Promise.all(others.map((id) => cluster.startNode(id)));
+      return judgeConsumption(await run);
+    });
+  } finally {
+    go.abort();
+    await cluster.stop();
   }
 }
 
