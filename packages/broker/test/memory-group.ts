@@ -102,7 +102,7 @@ export class MemoryGroup implements GroupPort, ProposalScript {
   readonly proposer: GroupPort['proposer'] = new ReplicaProposer(
     this.#consensus.proposer,
     { now: () => this.wallTime() },
-    { now: () => this.deliveryTime(), wallAhead: () => this.wallTime() - this.deliveryTime() },
+    { state: () => ({ now: this.deliveryTime(), wallAhead: this.wallTime() - this.deliveryTime() }) },
   );
   readonly queues: IndexedQueueReader = new IndexedQueueReader({
     machine: this.machine,
@@ -265,7 +265,11 @@ function timersOf(group: MemoryGroup, index: TimerIndex): ReplicaTimers {
   return new ReplicaTimers({
     index: () => index,
     recalls: group.machine.waiting.recalls,
-    clock: { now: () => group.deliveryTime() },
+    time: {
+      now: () => group.deliveryTime(),
+      stamp: () => group.deliveryTime(),
+      fromWall: (wall) => wall - group.wallTime() + group.deliveryTime(),
+    },
     retention: {
       get heldLogTo() {
         return group.heldLogTo;

@@ -3,7 +3,7 @@ import { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
 import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
 import type { RaiseClusterVersion } from './cluster-version.ts';
-import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
+import { EntryTimers, readWallClocks, timersToProto, type RecordTimer } from './entry-timers.ts';
 import type { ConsumerOffset } from './consumer-offsets.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
 import { readInt64, toNumber } from './proto-int64.ts';
@@ -57,10 +57,10 @@ export interface TimerPlace {
 export interface RemoveTimers {
   readonly type: 'removeTimers';
   readonly timers: readonly TimerPlace[];
-  /** By the delivery clock of the master. */
+  /** This and the following values are the state of the master's `GroupClock`. */
   readonly now: number;
-  /** How far the master's wall clock is ahead of its delivery clock. */
   readonly wallAhead: number;
+  readonly wallOffset?: number;
   /** For each record of the entry, the log address of the one that it replaces; see `stillExists`. */
   readonly origins?: readonly number[];
 }
@@ -256,6 +256,7 @@ function toProto(command: Command): ledgermq.machine.Command.$Properties {
         removeTimers: {
           now: command.now,
           wallAhead: command.wallAhead,
+          wallOffset: command.wallOffset ?? null,
           dues: command.timers.map(({ due }) => due),
           addresses: command.timers.map(({ address }) => address),
           origins: [...(command.origins ?? [])],
@@ -346,13 +347,13 @@ function readMachineCommand(proto: ledgermq.machine.Command.$Properties): Comman
   const { confirmAnswers, putSettings, bootstrap, passGroupTime, expireSubscriptionGroups, removeTimers } =
     proto;
   if (removeTimers) {
-    const { now, wallAhead, dues, addresses } = removeTimers;
+    const { now, dues, addresses } = removeTimers;
     const timers = (dues ?? []).map((due, at) => ({
       due: readInt64(due),
       address: readInt64(addresses?.[at]),
     }));
     const origins = removeTimers.origins?.length ? { origins: removeTimers.origins.map(readInt64) } : {};
-    return { type: 'removeTimers', timers, now: readInt64(now), wallAhead: toNumber(wallAhead), ...origins };
+    return { type: 'removeTimers', timers, now: readInt64(now), ...readWallClocks(removeTimers), ...origins };
   }
   if (confirmAnswers) {
     return {

@@ -1,7 +1,7 @@
 import type { ledgermq } from '#generated/command.js';
-import { readInt64 } from './proto-int64.ts';
+import { readInt64, toNumber } from './proto-int64.ts';
 
-/** When a delayed record is to be delivered. Both times are by the `DeliveryClock` of the master. */
+/** When a delayed record is to be delivered. Both times are by the `GroupClock`. */
 export interface RecordTimer {
   readonly due: number;
   /** When the record was proposed. */
@@ -19,9 +19,24 @@ export class EntryTimers {
     this.#dues = new Map((positions ?? []).map((position, at) => [position, readInt64(dues?.[at])] as const));
   }
 
-  due(position: number): number | null {
-    return this.#dues.get(position) ?? null;
+  of(position: number): RecordTimer | null {
+    const due = this.#dues.get(position);
+    return due === undefined ? null : { due, now: this.now };
   }
+}
+
+/** What a command or the machine's row says about wall clocks; see `GroupClock`. */
+export function readWallClocks({
+  wallAhead,
+  wallOffset = null,
+}: Pick<ledgermq.machine.RemoveTimers.$Properties, 'wallAhead' | 'wallOffset'>): {
+  readonly wallAhead: number;
+  readonly wallOffset?: number;
+} {
+  return {
+    wallAhead: toNumber(wallAhead),
+    ...(wallOffset === null ? {} : { wallOffset: toNumber(wallOffset) }),
+  };
 }
 
 /** Null if the entry has no delayed record. */

@@ -24,10 +24,11 @@ import {
 import { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { restoreDataVersion } from './data-version.ts';
 import { locateBody, partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
+import { readWallClocks } from './entry-timers.ts';
 import { hasExpired } from './group-expiry.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import { machineLimits } from './machine-limits.ts';
-import { readInt64, toNumber } from './proto-int64.ts';
+import { readInt64 } from './proto-int64.ts';
 import { QueueLockTable } from './queue-lock-table.ts';
 import { ReceivedMessages, type Queue } from './queues.ts';
 import { RecordFate, RecordOutcomes } from './record-outcomes.ts';
@@ -37,8 +38,8 @@ import { rowPrefix, StateChangeList, type CheckpointChanges, type StateChanges }
 import { SubscriptionGroupTable } from './subscription-groups.ts';
 import { RemovedQueues } from './removed-queues.ts';
 import { TopicTable, type Topic } from './topics.ts';
-import { WaitingRecords } from './waiting-records.ts';
-import { TransactionTable } from './transactions.ts';
+import { UNKNOWN_TIME, WaitingRecords } from './waiting-records.ts';
+import { holdsTransactions, TransactionTable } from './transactions.ts';
 
 /** Result of a command; the same on every replica. */
 export type CommandReply = 'changed' | 'unchanged' | 'invalid' | 'limit-exceeded';
@@ -260,7 +261,7 @@ export class BrokerMachine {
     this.#queuesByNumber.length = 0;
     this.#nextQueueNumber = 0;
     this.#removedQueues.restore([]);
-    this.waiting.restore(0, 0);
+    this.waiting.restore(UNKNOWN_TIME);
     this.#rowDirty = false;
     this.#membership = null;
     this.#membershipDirty = false;
@@ -448,7 +449,9 @@ export class BrokerMachine {
         return;
       }
     }
-    const due = this.waiting.due(this.outcomes.count);
+    const timer = this.waiting.timerOf(this.outcomes.count);
+    // A half message waits for its producer first, so its transaction keeps the timer.
+    const due = timer === null || holdsTransactions(topicName) ? null : timer.due;
     const full = due !== null && this.waiting.full;
     const queue = full ? null : (topic.queues.get(queueId) ?? this.#openQueue(topic, queueId));
     if (queue === null) {
@@ -464,7 +467,7 @@ export class BrokerMachine {
     consumeQueues.append(number, queueOffset, address, size, tagsCode, storeTimestamp);
     if (due !== null) this.waiting.add(due, address, frame, properties);
     if (step !== null) {
-      this.transactions.stored(step, topicName, frame, at, parts, address, queueOffset);
+      this.transactions.stored(step, topicName, frame, at, parts, address, queueOffset, timer);
     }
     this.#messages += 1;
     if (storeTimestamp >= this.#countedFrom) {
@@ -521,6 +524,7 @@ export class BrokerMachine {
       removedQueues: this.#removedQueues.toRow(),
       deliveryTime: this.waiting.time.now,
       wallAhead: this.waiting.time.wallAhead,
+      wallOffset: this.waiting.time.wallOffset ?? null,
     }).finish();
   }
 
@@ -533,7 +537,8 @@ export class BrokerMachine {
     this.#nextQueueNumber = row.nextQueueNumber ?? 0;
     if (row.unansweredSends) this.#repeated.unanswered.restore(row.unansweredSends);
     this.#removedQueues.restore(row.removedQueues ?? []);
-    this.waiting.restore(readInt64(row.deliveryTime), toNumber(row.wallAhead));
+    const term = readInt64(row.unansweredSends?.term);
+    this.waiting.restore({ now: readInt64(row.deliveryTime), term, ...readWallClocks(row) });
     this.topics.restore(restoreDataVersion(row.topics), row.nextTopicNumber ?? 0);
     this.groups.restore(restoreDataVersion(row.subscriptionGroups), readInt64(row.groupTime));
   }

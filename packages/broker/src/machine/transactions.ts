@@ -11,6 +11,7 @@ import {
   type RecordParts,
 } from '@ledgermq/protocol';
 import { ChangedRows } from './changed-rows.ts';
+import type { RecordTimer } from './entry-timers.ts';
 import { machineLimits } from './machine-limits.ts';
 import { readInt64 } from './proto-int64.ts';
 import { Ending, Receipts, type Receipt } from './receipts.ts';
@@ -39,6 +40,8 @@ export interface Transaction {
   readonly parked: boolean;
   /** Time during which its producer is not asked, if the half message specifies it. */
   readonly checkImmunitySeconds: number | null;
+  /** When it began, and the earliest time to deliver its message. Missing if it began below cluster version 3. */
+  readonly timer?: RecordTimer;
 }
 
 /** The effect of a record on transactions. */
@@ -156,6 +159,7 @@ export class TransactionTable {
     parts: RecordParts,
     address: number,
     queueOffset: number,
+    timer: RecordTimer | null = null,
   ): void {
     const moved = moves === null ? undefined : this.#open.get(moves);
     if (moved !== undefined) {
@@ -164,7 +168,7 @@ export class TransactionTable {
       return;
     }
     const parked = topicName === SystemTopic.CHECK_MAX_TIME;
-    if (!parked && topicName !== SystemTopic.HALF) {
+    if (!holdsTransactions(topicName)) {
       if (ends !== null) this.end(ends, false, Ending.COMMITTED);
       return;
     }
@@ -183,6 +187,7 @@ export class TransactionTable {
       checkImmunitySeconds: /^[0-9]{1,10}$/.test(immunity)
         ? Math.min(Number(immunity), CHECK_IMMUNITY_SECONDS_MAX)
         : null,
+      ...(timer === null ? {} : { timer }),
     });
     if (this.#parked.size <= machineLimits.parkedTransactionsMax) return;
     for (const oldest of this.#parked.keys()) {
@@ -252,6 +257,9 @@ export class TransactionTable {
       checks: row.checks ?? 0,
       parked: row.parked ?? false,
       checkImmunitySeconds: row.checkImmunitySeconds ?? null,
+      ...((row.began ?? null) === null
+        ? {}
+        : { timer: { due: readInt64(row.due), now: readInt64(row.began) } }),
     });
   }
 
@@ -303,7 +311,13 @@ export class TransactionTable {
   }
 }
 
-function rowOf({ storedAt, ...row }: Transaction): ledgermq.machine.TransactionRow.$Properties {
+/** Whether the records of this topic are the half messages of open or parked transactions. */
+export function holdsTransactions(topicName: string): boolean {
+  return topicName === SystemTopic.HALF || topicName === SystemTopic.CHECK_MAX_TIME;
+}
+
+function rowOf({ storedAt, timer, ...rest }: Transaction): ledgermq.machine.TransactionRow.$Properties {
+  const row = timer === undefined ? rest : { ...rest, began: timer.now, due: timer.due };
   return storedAt === row.address ? row : { ...row, storedAt };
 }
 

@@ -3,28 +3,26 @@ import { crc32 } from 'node:zlib';
 import type { Entry } from '@ledgermq/raft';
 import type { TimerIndex } from '@ledgermq/store';
 import type { CommandBatch, RecallTimer, RemoveTimers, TimerPlace } from './command.ts';
-import type { EntryTimers } from './entry-timers.ts';
+import type { EntryTimers, RecordTimer } from './entry-timers.ts';
 import { machineLimits } from './machine-limits.ts';
 import { Ending, Receipts } from './receipts.ts';
 import type { RecordProperties } from './record-properties.ts';
 import { rowPrefix } from './state-row.ts';
 
-/** The time in an entry, by the delivery clock of the master that proposed it. */
-export interface DeliveryTime {
-  readonly now: number;
-  /** How far the wall clock of that master was ahead of its delivery clock. */
-  readonly wallAhead: number;
-  readonly index: number;
+/** The state of the `GroupClock` according to the log. */
+export interface LoggedTime extends Pick<RemoveTimers, 'now' | 'wallAhead' | 'wallOffset'> {
+  /** Term of the master that wrote it, or a later one if it was restored from a checkpoint. */
+  readonly term: number;
 }
 
-const UNKNOWN_TIME: DeliveryTime = Object.freeze({ now: 0, wallAhead: 0, index: 0 });
+export const UNKNOWN_TIME: LoggedTime = Object.freeze({ now: 0, wallAhead: 0, term: 0 });
 
 /** The delayed records in the log. */
 export class WaitingRecords {
   /** By the keys of `RecallTimer`. */
   readonly recalls: Receipts = new Receipts(rowPrefix.recall, machineLimits.receiptsMax);
   readonly #stores: { readonly timers: TimerIndex };
-  #time: DeliveryTime = UNKNOWN_TIME;
+  #time: LoggedTime = UNKNOWN_TIME;
   /** Timers of the entry that is being applied. */
   #entryTimers: EntryTimers | null = null;
   #storedBefore = false;
@@ -35,7 +33,7 @@ export class WaitingRecords {
   }
 
   /** The time in the last entry that contained one. */
-  get time(): DeliveryTime {
+  get time(): LoggedTime {
     return this.#time;
   }
 
@@ -51,13 +49,17 @@ export class WaitingRecords {
     this.#entryTimers = batch?.timers ?? null;
     this.#storedBefore = batch?.atomic === true && batch.commands[0]?.type === 'removeTimers';
     if (this.#entryTimers === null) return false;
-    this.#tellTime(this.#entryTimers.now, this.#time.wallAhead, entry);
+    this.#time = { ...this.#time, now: this.#entryTimers.now, term: entry.term };
     return true;
   }
 
-  /** When the record at this position of the entry is due; null if it is not delayed. */
-  due(position: number): number | null {
-    return this.#entryTimers?.due(position) ?? null;
+  /** The times of the record at this position of the entry; null if it does not wait. */
+  timerOf(position: number): RecordTimer | null {
+    return this.#entryTimers?.of(position) ?? null;
+  }
+
+  get size(): number {
+    return this.#stores.timers.size;
   }
 
   get full(): boolean {
@@ -81,8 +83,8 @@ export class WaitingRecords {
   }
 
   /** Returns whether any of the timers existed. */
-  remove({ timers, now, wallAhead }: RemoveTimers, entry: Entry): boolean {
-    this.#tellTime(now, wallAhead, entry);
+  remove({ timers, now, wallAhead, wallOffset }: RemoveTimers, entry: Entry): boolean {
+    this.#time = { now, wallAhead, term: entry.term, ...(wallOffset === undefined ? {} : { wallOffset }) };
     let removed = false;
     for (const { due, address } of timers) {
       if (this.#stores.timers.remove(due, address)) removed = true;
@@ -90,13 +92,9 @@ export class WaitingRecords {
     return removed;
   }
 
-  /** The time as of the last checkpoint; all 0 if there was none. */
-  restore(now: number, wallAhead: number): void {
-    this.#time = { now, wallAhead, index: 0 };
-  }
-
-  #tellTime(now: number, wallAhead: number, { index }: Entry): void {
-    this.#time = { now, wallAhead, index };
+  /** The time as of the last checkpoint. */
+  restore(time: LoggedTime): void {
+    this.#time = time;
   }
 }
 

@@ -126,7 +126,7 @@ export class GroupOperations {
     const levels = new DelayLevels(config.messageDelayLevel);
     this.delayLevels = () => levelProgress({ timers, queues, clock }, levels);
     const delays = new MessageDelays(
-      { timers, records: group.records, clock },
+      { timers, records: group.records, group, clock },
       {
         levels,
         get timerMaxDelaySec(): number {
@@ -190,7 +190,15 @@ export class GroupOperations {
       new Relocation(new WaitingHalves({ transactions, proposer, clock }, storeHost), { timers, messages }),
     ];
     this.transactionEnds = new EndTransactionOperation(
-      { transactions: group.transactions, topics, records: this.records, proposer, clock },
+      {
+        transactions: group.transactions,
+        timers,
+        transactionTimeOut: () => config.transactionTimeOut,
+        topics,
+        records: this.records,
+        proposer,
+        clock,
+      },
       storeHost,
     );
     this.pulls = new PullOperation(
@@ -285,7 +293,7 @@ function transactionChecks(
       messages,
       proposer: group.proposer,
       producers: producerChecks,
-      appliedEnd: () => group.appliedEnd,
+      timers: group.timers,
       logStart: () => group.logRange().start,
       clock,
       logger,

@@ -1,15 +1,17 @@
 import type { Clock } from '@ledgermq/platform';
 import type { RaftDriver } from '@ledgermq/raft';
 import { ClusterVersion } from '../machine/cluster-version.ts';
-import type { DeliveryClock } from './delivery-clock.ts';
+import type { GroupClock } from './group-clock.ts';
 import type { MemberReport } from './peers/member-report.ts';
 import type { Reporting } from './peers/peer-link.ts';
 import type { GroupRetention } from './storage/group-retention.ts';
+import type { SlowestWallClock } from './storage/slowest-wall-clock.ts';
 import type { VersionUpgrade } from './version-upgrade.ts';
 
 export interface MemberReportsPorts {
-  readonly consensus: Pick<RaftDriver, 'role' | 'leader'>;
-  readonly deliveryClock: Pick<DeliveryClock, 'known' | 'heard'>;
+  readonly consensus: Pick<RaftDriver, 'role' | 'leader' | 'term'>;
+  readonly groupClock: Pick<GroupClock, 'report' | 'heard'>;
+  readonly slowestWall: Pick<SlowestWallClock, 'saw'>;
   readonly retention: Pick<GroupRetention, 'own' | 'heard'>;
   readonly upgrade: Pick<VersionUpgrade, 'heard'>;
   readonly clock: Pick<Clock, 'now'>;
@@ -30,9 +32,9 @@ export class MemberReports implements Reporting {
   }
 
   own(): MemberReport {
-    const { deliveryClock, retention, clock } = this.#ports;
+    const { groupClock, retention, clock } = this.#ports;
     return {
-      deliveryTime: deliveryClock.known(),
+      ...groupClock.report(),
       wallTime: clock.now(),
       ...retention.own(),
       supportedVersion: ClusterVersion.CURRENT,
@@ -40,10 +42,11 @@ export class MemberReports implements Reporting {
   }
 
   heard(from: string, report: MemberReport): void {
-    const { consensus, deliveryClock, retention, upgrade, clock } = this.#ports;
+    const { consensus, groupClock, retention, upgrade, clock } = this.#ports;
     const byMaster = consensus.role !== 'leader' && consensus.leader === from;
     if (byMaster) this.#masterHeardAt = clock.now();
-    deliveryClock.heard(from, report, byMaster);
+    if (byMaster) this.#ports.slowestWall.saw(report.wallTime);
+    groupClock.heard(from, report, consensus.term, byMaster);
     retention.heard(from, report);
     upgrade.heard(from, report.supportedVersion);
   }

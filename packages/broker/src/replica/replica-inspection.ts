@@ -2,7 +2,7 @@ import type { HardState, RaftDriver, RaftStatus, RaftView, SnapshotMeta } from '
 import type { DerivedState, SegmentLog } from '@ledgermq/store';
 import type { BrokerMachine } from '../machine/machine.ts';
 import type { Applier } from './apply/applier.ts';
-import type { DeliveryClock } from './delivery-clock.ts';
+import type { GroupClock } from './group-clock.ts';
 import type { ReplicaStore } from './storage/replica-store.ts';
 
 /** Read-only access to the parts of a replica, for verification. */
@@ -18,7 +18,7 @@ export interface ReplicaInspection {
   readonly consensus: RaftView;
   /** Index of the last applied entry. */
   readonly machineIndex: () => number;
-  /** Whether this replica, as master, determined the time from wall clocks; see `DeliveryClock`. */
+  /** Whether this replica, as master, determined the time from wall clocks; see `GroupClock`. */
   readonly timeByWallClocks: () => boolean;
   /** Number of driver cycles since the start. The Raft state changes only within a cycle. */
   readonly turns: () => number;
@@ -31,7 +31,7 @@ export interface InspectedParts {
   readonly machine: BrokerMachine;
   readonly consensus: RaftDriver;
   readonly applier: Applier;
-  readonly deliveryClock: DeliveryClock;
+  readonly groupClock: GroupClock;
 }
 
 export function inspectionOf({
@@ -39,7 +39,7 @@ export function inspectionOf({
   machine,
   consensus,
   applier,
-  deliveryClock,
+  groupClock,
 }: InspectedParts): ReplicaInspection {
   const { log, state, hardState, snapshots } = store;
   return {
@@ -52,7 +52,7 @@ export function inspectionOf({
     status: () => consensus.status(),
     consensus,
     machineIndex: () => applier.appliedIndex,
-    timeByWallClocks: () => deliveryClock.byWallClocks,
+    timeByWallClocks: () => groupClock.byWallClocks,
     turns: () => consensus.turns,
     snapshots: () => snapshots.list(),
   };

@@ -7,7 +7,6 @@ import type { StoreCounters } from '../metrics/store-counters.ts';
 import { Applier, applierDefaults } from './apply/applier.ts';
 import { SnapshotSchedule, snapshotScheduleDefaults } from './apply/snapshot-schedule.ts';
 import { CopyPolicies } from './copy-policy.ts';
-import { DeliveryClock } from './delivery-clock.ts';
 import type { GroupPort, LogRange } from './group-port.ts';
 import { GroupSettings } from './group-settings.ts';
 import type { HostedReplica } from './hosted-replica.ts';
@@ -38,6 +37,7 @@ import { logRetentionDefaults } from './storage/log-retention.ts';
 import { replicaRetention, type ReplicaRetention } from './storage/replica-retention.ts';
 import type { ReplicaStore } from './storage/replica-store.ts';
 import { UsageWatch } from './storage/usage-watch.ts';
+import { TimeKeeper } from './time-keeper.ts';
 import { VersionUpgrade, versionUpgradeDefaults } from './version-upgrade.ts';
 
 export type { ReplicaConfig, ReplicaOptions } from './replica-options.ts';
@@ -80,7 +80,7 @@ export class GroupReplica implements HostedReplica {
   readonly #peers: PeerLink;
   readonly #others: OtherMembers;
   readonly #reports: MemberReports;
-  readonly #deliveryClock: DeliveryClock;
+  readonly #time: TimeKeeper;
   readonly #masterRole: MasterRole;
   readonly #shutdownTransfer: ShutdownTransfer;
   readonly #copyPolicies: CopyPolicies;
@@ -112,8 +112,8 @@ export class GroupReplica implements HostedReplica {
       report: (error) => this.faults.report('callback', 'a callback threw an exception', error),
     });
     this.settings = new GroupSettings(machine, this.#gatherer);
-    this.#deliveryClock = new DeliveryClock(clock, machine.waiting.time);
-    this.proposer = new ReplicaProposer(this.#gatherer, clock, this.#deliveryClock);
+    this.#time = new TimeKeeper({ machine, proposer: this.#gatherer, others: () => this.#others.ids, clock });
+    this.proposer = new ReplicaProposer(this.#gatherer, clock, this.#time);
     this.#retention = replicaRetention(options, {
       store,
       machine,
@@ -127,7 +127,7 @@ export class GroupReplica implements HostedReplica {
     this.timers = new ReplicaTimers({
       index: () => store.state.timers,
       recalls: machine.waiting.recalls,
-      clock: this.#deliveryClock,
+      time: this.#time,
       retention: this.#retention.group,
       counters,
     });
@@ -159,7 +159,8 @@ export class GroupReplica implements HostedReplica {
     this.#reports = new MemberReports({
       upgrade: this.upgrade,
       consensus: this.#driver,
-      deliveryClock: this.#deliveryClock,
+      groupClock: this.#time.clock,
+      slowestWall: this.#retention.slowestWall,
       retention: this.#retention.group,
       clock,
     });
@@ -309,7 +310,7 @@ export class GroupReplica implements HostedReplica {
       machine: this.#machine,
       consensus: this.#driver,
       applier: this.#applier,
-      deliveryClock: this.#deliveryClock,
+      groupClock: this.#time.clock,
     });
   }
 
@@ -395,6 +396,7 @@ export class GroupReplica implements HostedReplica {
         this.#slaves.tick();
         this.#retention.group.tick();
         this.#becomeMaster();
+        if (this.#masterRole.current().leading) this.#time.tick();
         this.upgrade.look();
         this.duties.look();
       },
@@ -451,7 +453,6 @@ export class GroupReplica implements HostedReplica {
   #onApplied(entries: readonly Entry[]): void {
     this.#gatherer.entriesApplied();
     this.#tellAddresses();
-    this.#deliveryClock.told(this.#machine.waiting.time);
     this.#becomeMaster();
     this.#options.flushAnswers();
     this.#lastEntry.look();
@@ -460,17 +461,13 @@ export class GroupReplica implements HostedReplica {
 
   /** Becomes master if this replica is the new leader and has applied all the entries it needs. */
   #becomeMaster(): void {
-    if (!this.#masterRole.mayOpen(this.#applier.appliedTerm) || !this.#knowsTime()) return;
-    if (!this.#retention.group.mayServe()) return;
+    if (!this.#masterRole.mayOpen(this.#applier.appliedTerm)) return;
+    if (!this.#retention.group.mayServe() || !this.#time.begin(this.#driver.term)) return;
     this.#masterRole.open();
     this.#options.logger.info('became master', { term: this.#applier.appliedTerm });
     this.#onRole();
     this.upgrade.look();
     this.#prepareState();
-  }
-
-  #knowsTime(): boolean {
-    return this.timers.size === 0 || this.#deliveryClock.mayBegin(this.#others.ids.length);
   }
 
   #prepareState(): void {

@@ -89,10 +89,13 @@ export interface TransactionsPort {
   readonly parkedCount: number;
 }
 
-/** The messages that wait in the log until they are due. All times are in milliseconds, by the delivery clock. */
+/** The messages that wait in the log until they are due. All times are in milliseconds, by the `GroupClock`. */
 export interface TimersPort {
-  /** See `DeliveryClock`. */
   now(): number;
+  /** Like `now`, for a time that the master is about to write to the log. */
+  stamp(): number;
+  /** Converts a wall time; see `GroupClock.fromWall`. */
+  fromWall(wall: number): number;
   readonly size: number;
   /** The earliest due time; Infinity if no message waits. */
   readonly nextDue: number;

@@ -12,7 +12,7 @@ import { electedMaster, fixedMaster, type MembershipPolicy } from '../../src/rep
 import { brokerConfig } from '../broker-config.ts';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 import { RecordingConnection, framesOf } from '../recording-connection.ts';
-import { ReplicaCluster, type Member } from '../replica-cluster.ts';
+import { ReplicaCluster, type ClusterShape, type Member } from '../replica-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 
@@ -72,9 +72,10 @@ export class ServedCluster {
     settings: Readonly<Record<string, unknown>> = {},
     retained = 0,
     role: MasterRole = 'elected',
+    shape: Pick<ClusterShape, 'clusterVersion'> = {},
   ): Promise<ServedCluster> {
     const raft = role === 'elected' ? { preferredLeader: 'n1' } : {};
-    const cluster = await ReplicaCluster.start(raft, retained, { membership: MEMBERSHIPS[role] });
+    const cluster = await ReplicaCluster.start(raft, retained, { ...shape, membership: MEMBERSHIPS[role] });
     const served = new ServedCluster(cluster, settings, role);
     for (const member of served.cluster.members) served.#serve(member);
     await served.cluster.createTopic('T');

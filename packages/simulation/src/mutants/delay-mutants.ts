@@ -15,17 +15,17 @@ export const delayMutants: readonly Mutant[] = [
   {
     name: 'delivery-by-wall-clock',
     breaks: 'a wall clock that jumps makes messages early',
-    module: broker('replica/delivery-clock'),
-    find: 'return Math.floor(this.#base + this.#clock.monotonic());',
-    replace: 'return this.#clock.now();',
+    module: broker('replica/group-clock'),
+    find: 'return Math.floor((this.#reading?.base ?? this.#baseByWallClocks()) + this.#ports.clock.monotonic());',
+    replace: 'return this.#ports.clock.now();',
     expectedCheckers: ['delay-early'],
   },
   {
     name: 'restarted-master-trusts-its-wall-clock',
     breaks: 'a master that was restarted does not listen to the members that know the time',
-    module: broker('replica/delivery-clock'),
-    find: 'if (deliveryTime !== null && (byMaster || this.#base === null))',
-    replace: 'if (false)',
+    module: broker('replica/group-clock'),
+    find: 'if (deliveryTime === null || timeTerm === null)',
+    replace: 'if (true)',
     expectedCheckers: ['delay-clock'],
   },
   {

@@ -1,4 +1,4 @@
-import { findProperty, MessageProperty, SystemTopic } from '@ledgermq/protocol';
+import { findProperty, MessageProperty, SysFlag, SystemTopic } from '@ledgermq/protocol';
 import type {
   HostAddress,
   MessageRecord,
@@ -44,6 +44,7 @@ export function deliveredRecord(
   return {
     ...movedRecord(waiting, storeHost, now),
     ...place,
+    sysFlag: waiting.sysFlag,
     preparedTransactionOffset: 0,
     properties: timed ? rewriteProperties(waiting.properties, times) : waiting.properties,
   };
@@ -64,7 +65,8 @@ export function movedRecord(waiting: MessageRecord, storeHost: HostAddress, now:
     topic,
     queueId,
     flag,
-    sysFlag,
+    // Outside the topic of timers, a record of a committed message with an earlier address would have to end a transaction.
+    sysFlag: topic === SystemTopic.TIMER ? sysFlag : sysFlag & ~SysFlag.TRANSACTION_MASK,
     bornTimestamp,
     bornHost,
     storeTimestamp: now,

@@ -2,18 +2,20 @@ import type { Buffer } from 'node:buffer';
 import type { Clock } from '@ledgermq/platform';
 import { decodeProperties, MessageProperty, readRecord, SystemTopic } from '@ledgermq/protocol';
 import type { PropertyChanges } from '@ledgermq/protocol';
-import { refused, type Refusal } from '../../clients/refusal.ts';
+import { needsUpgrade, refused, type Refusal } from '../../clients/refusal.ts';
 import { RETRY_MS_MAX } from '../../clients/send-attempts.ts';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { RecordTimer } from '../../machine/entry-timers.ts';
-import type { RecordReader, TimersPort } from '../../replica/group-port.ts';
+import type { GroupPort, RecordReader, TimersPort } from '../../replica/group-port.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { initialOf, valueOf } from '../properties/stored-properties.ts';
 import type { DelayLevels } from './delay-levels.ts';
 import { DELAY_REQUEST_NAMES, delayRequestOf, wholeNumber, type DelayRequest } from './delay-request.ts';
 
 export interface MessageDelaysPorts {
-  readonly timers: Pick<TimersPort, 'now' | 'size'>;
+  readonly timers: Pick<TimersPort, 'now' | 'stamp' | 'fromWall' | 'size'>;
   readonly records: Pick<RecordReader, 'readStoredRecord'>;
+  readonly group: Pick<GroupPort, 'brokerName' | 'clusterVersion' | 'nodesToUpgrade'>;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -83,21 +85,40 @@ export class MessageDelays {
         'message-type-unsupported',
         'TIMER_DEL_UNIQKEY is not supported, recall the message instead',
       );
-    return request === null ? null : this.#byTime(request, now);
+    return request === null ? null : this.#byTime(request);
+  }
+
+  /** Like `of`, for a half message. Its delay counts from now, but it cannot be delivered before its commit. */
+  ofHalf(...args: Parameters<MessageDelays['of']>): Delay | Refusal | null {
+    const delay = this.of(...args);
+    const { group } = this.#ports;
+    if (delay?.type !== 'delay') return delay;
+    if (group.clusterVersion >= ClusterVersion.V3) return { ...delay, recallable: false };
+    const passed = delay.timer.due <= delay.timer.now + 1;
+    return passed ? null : needsUpgrade('a delayed message in a transaction', ClusterVersion.V3, group);
+  }
+
+  /** The times of a half message without a delay; null if the group cannot keep them. */
+  undelayedHalf(): RecordTimer | null {
+    const { group, timers } = this.#ports;
+    return group.clusterVersion >= ClusterVersion.V3 ? { due: 0, now: timers.stamp() } : null;
   }
 
   /** Whether a message of a batch requests a delay, according to its encoded properties. */
   askedIn(topic: string, properties: Buffer, initials: number): boolean {
     if ((initials & INITIALS) === 0 || !properties.includes(IN_ALL_NAMES)) return false;
-    const delay = this.of({ topic, properties: properties.toString('latin1') }, initials);
+    const text = properties.toString('latin1');
+    const { clock, timers } = this.#ports;
+    const request = delayRequestOf(text, topic, clock.now());
     // A message whose time has passed can be delivered at once.
-    return delay !== null && (delay.type === 'refused' || delay.timer.due > delay.timer.now + 1);
+    if (request?.kind === 'time' && timers.fromWall(request.value) <= timers.now()) return false;
+    return this.of({ topic, properties: text }, initials) !== null;
   }
 
   byLevel(wanted: number): Delay | Refusal {
     const { levels } = this.#options;
     const level = levels.clamp(wanted);
-    return this.#waiting(levels.delayMs(level), (timer) => ({
+    return this.#waiting(this.#timerIn(levels.delayMs(level)), (timer) => ({
       type: 'delay',
       topic: SystemTopic.SCHEDULE,
       queueId: level - 1,
@@ -110,7 +131,7 @@ export class MessageDelays {
 
   /** The requested delay, or the maximum if it is longer. */
   byMs(delayMs: number): Delay | Refusal {
-    return this.#byTimer(Math.min(delayMs, this.#options.timerMaxDelaySec * 1_000), null);
+    return this.#byTimer(this.#timerIn(Math.min(delayMs, this.#options.timerMaxDelaySec * 1_000)), null);
   }
 
   /** When the delayed message stored at this log address is due; null if it cannot be read any more. */
@@ -121,21 +142,32 @@ export class MessageDelays {
     return wholeNumber(properties.get(MessageProperty.TIMER_OUT_MS) ?? '');
   }
 
-  #byTime({ name, kind, value }: DelayRequest, now: number): Delay | Refusal | null {
+  #byTime({ name, kind, value }: DelayRequest): Delay | Refusal | null {
+    const { timers, clock } = this.#ports;
+    const at = kind === 'time' ? timers.fromWall(value) : null;
+    const delayMs = at === null ? value : at - timers.now();
     // Shortly after the requested time, the message may be a retry of an earlier send that was delayed. It is then stored in the
     // same topic, so that the first attempt can be found.
-    if (value <= (kind === 'time' ? now - RETRY_MS_MAX : 0)) return null;
-    const delayMs = Math.max(0, kind === 'time' ? value - now : value);
+    if (delayMs <= (at === null ? 0 : -RETRY_MS_MAX)) return null;
     const { timerMaxDelaySec } = this.#options;
-    if (!(delayMs <= timerMaxDelaySec * 1_000))
+    if (!((at === null ? value : value - clock.now()) <= timerMaxDelaySec * 1_000))
       return illegal(
         `timer message illegal, the delay time should not be bigger than the max delay of ${spanText(timerMaxDelaySec)}`,
       );
-    return this.#byTimer(delayMs, name);
+    if (at === null) return this.#byTimer(this.#timerIn(delayMs), name);
+    // The due time does not depend on the moment of the send, so that messages with the same time keep their order.
+    const now = timers.stamp();
+    return this.#byTimer({ due: Math.max(at, now) + 1, now }, name);
   }
 
-  #byTimer(delayMs: number, askedBy: string | null): Delay | Refusal {
-    return this.#waiting(delayMs, (timer) => ({
+  #timerIn(delayMs: number): RecordTimer {
+    const now = this.#ports.timers.stamp();
+    // The current millisecond has already begun.
+    return { due: now + 1 + delayMs, now };
+  }
+
+  #byTimer(times: RecordTimer, askedBy: string | null): Delay | Refusal {
+    return this.#waiting(times, (timer) => ({
       type: 'delay',
       topic: SystemTopic.TIMER,
       queueId: 0,
@@ -146,16 +178,14 @@ export class MessageDelays {
     }));
   }
 
-  #waiting(delayMs: number, delayOf: (timer: RecordTimer) => Delay): Delay | Refusal {
+  #waiting(timer: RecordTimer, delayOf: (timer: RecordTimer) => Delay): Delay | Refusal {
     const { timers } = this.#ports;
     if (timers.size >= machineLimits.timersMax)
       return refused(
         'limit',
         `[LIMIT]${machineLimits.timersMax} messages wait for their delivery (timersMax), no more can`,
       );
-    const now = timers.now();
-    // The current millisecond has already begun.
-    return delayOf({ due: now + 1 + delayMs, now });
+    return delayOf(timer);
   }
 }
 

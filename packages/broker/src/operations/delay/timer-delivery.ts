@@ -23,8 +23,6 @@ export interface TimerDeliveryPorts {
 const SORTED_MAX = 100_000;
 /** Maximum time between two checks while messages are waiting. */
 const LOOK_MS_MAX = 1_000;
-/** Interval at which the time is sent to the other replicas while messages are waiting. */
-const TELL_TIME_MS = 5_000;
 const BEFORE_ALL: TimerPlace = { due: 0, address: -1 };
 
 /**
@@ -52,16 +50,10 @@ export class TimerDelivery implements Duty, Rewrite<TimerPlace> {
   }
 
   *work(run: DutyRun): Steps {
-    const { timers, messages, order, proposer, clock } = this.#ports;
+    const { timers, messages, order } = this.#ports;
     order.begin();
-    let toldTimeAt = -Infinity;
     let after = BEFORE_ALL;
     for (;;) {
-      if (timers.size > 0 && clock.monotonic() - toldTimeAt >= TELL_TIME_MS) {
-        // A new master then knows the time without its own wall clock; see `DeliveryClock`.
-        toldTimeAt = clock.monotonic();
-        proposer.replaceTimers([], [], () => undefined);
-      }
       const now = timers.now();
       const due = this.#due(run, after, now);
       const last = due.at(-1);

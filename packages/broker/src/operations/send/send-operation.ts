@@ -181,9 +181,10 @@ export class SendOperation {
     const heldMs = this.#heldMs(held);
     const ordinary = delay === null && target.topic === message.topic;
     const sent = completed.forwarded || isRetryTopic(message.topic) ? withUsedKey(stored) : stored;
+    const place = half ? HALF_PLACE : (delay ?? target);
     const spec = ordinary
-      ? this.#specOf(sent, half ? HALF_PLACE : target, body, properties, origin)
-      : this.#specOf(sent, delay ?? target, body, redirectedProperties(properties, target, delay), origin);
+      ? this.#specOf(sent, place, body, properties, origin)
+      : this.#specOf(sent, place, body, redirectedProperties(properties, target, delay), origin);
     const begun = retried.begin(sent, spec, completed, origin, caller, heldMs);
     if (typeof begun === 'string') {
       this.#defer(begun, body.length, { origin, ms: heldMs }, caller, settle, (longer) => {
@@ -191,16 +192,18 @@ export class SendOperation {
       });
       return;
     }
-    const send = delay === null ? begun : begun.waiting(delay.timer);
+    const timer = delay?.timer ?? (half ? this.#ports.delays.undelayedHalf() : null);
+    const send = timer === null ? begun : begun.waiting(timer);
     retried.append(send, target.messages, (outcome) => {
       this.#settleOne(message, outcome, target, delay, send, uniqKey, settle);
     });
   }
 
-  /** Null for a message that is delivered at once, as dead letters and half messages are. */
+  /** Null for a message that is delivered at once, as dead letters are, or at its commit. */
   #delayOf(message: SentMessage, target: SendTarget, initials: number): Delay | Refusal | null {
-    if (target.half === true || target.topic !== message.topic) return null;
-    return this.#ports.delays.of(message, initials);
+    if (target.topic !== message.topic) return null;
+    const { delays } = this.#ports;
+    return target.half === true ? delays.ofHalf(message, initials) : delays.of(message, initials);
   }
 
   #settleOne(

@@ -37,7 +37,7 @@ export interface SentBatch {
 export interface StoredDelay {
   /** The queue in which it will be delivered. */
   readonly queueId: number;
-  /** When it is due, by the delivery clock; null if it cannot be recalled. */
+  /** When it is due, by the group clock; null if it cannot be recalled. */
   readonly recallDue: number | null;
 }
 

@@ -20,10 +20,16 @@ import {
   type Settle,
 } from '../../clients/refusal.ts';
 import type { Transaction } from '../../machine/transactions.ts';
-import type { MessageProposer, TransactionProposer, TransactionsPort } from '../../replica/group-port.ts';
+import type {
+  MessageProposer,
+  TimersPort,
+  TransactionProposer,
+  TransactionsPort,
+} from '../../replica/group-port.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import type { MessagePlace } from '../send/half-message.ts';
 import { placeOfCommit, successorOf } from './half-record.ts';
+import { immunityMs } from './transaction-ages.ts';
 import { fateOf } from './transaction-fate.ts';
 
 /**
@@ -44,6 +50,9 @@ export interface EndTransactionPorts {
   readonly topics: { stored(topic: string): TopicConfig | undefined };
   readonly records: ColdRecords;
   readonly proposer: MessageProposer & TransactionProposer;
+  readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
+  /** The setting of that name, ms. */
+  readonly transactionTimeOut: () => number;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -123,12 +132,14 @@ export class EndTransactionOperation {
   }
 
   #refusalOf(ended: EndedTransaction, transaction: Transaction): Refusal | null {
-    const { producerGroup, storeTimestamp, checkImmunitySeconds, parked } = transaction;
+    const { producerGroup, timer, checkImmunitySeconds, parked } = transaction;
     if (ended.producerGroup !== producerGroup) {
       return refused('invalid', `the half message is of producer group ${producerGroup}`);
     }
     if (ended.fromTransactionCheck || parked || checkImmunitySeconds === null) return null;
-    const late = this.#ports.clock.now() - storeTimestamp > checkImmunitySeconds * 1_000;
+    const { timers, transactionTimeOut } = this.#ports;
+    const late =
+      timer !== undefined && timers.now() - timer.now > immunityMs(transaction, transactionTimeOut());
     return late
       ? refused('decision-late', 'CHECK_IMMUNITY_TIME_IN_SECONDS is over: the producer will be asked')
       : null;
@@ -167,7 +178,14 @@ export class EndTransactionOperation {
           settle(finalRefusal('topic-missing'));
           return;
         }
-        const record = successorOf(half, transaction, place, this.#storeHost, clock.now());
+        const record = successorOf(
+          half,
+          transaction,
+          place,
+          this.#storeHost,
+          clock.now(),
+          this.#ports.timers,
+        );
         proposer.appendMessage(record, (outcome) => {
           settling(settle, () => {
             settle(outcome.type === 'stored' ? DONE : notDone(outcome));

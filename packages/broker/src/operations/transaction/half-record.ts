@@ -3,14 +3,22 @@ import {
   MessageProperty,
   recordSize,
   SysFlag,
+  SystemTopic,
   writeRecord,
   type HostAddress,
   type MessageRecord,
   type RecordSpec,
 } from '@ledgermq/protocol';
-import type { Transaction } from '../../machine/transactions.ts';
-import type { RecordWriter } from '../../replica/group-port.ts';
+import { INTERNAL_SENDER } from '../../machine/senders.ts';
+import { holdsTransactions, type Transaction } from '../../machine/transactions.ts';
+import type { RecordWriter, TimersPort } from '../../replica/group-port.ts';
 import type { MessagePlace } from '../send/half-message.ts';
+
+/**
+ * Where a committed message waits until it is due. In the topic of timers, `preparedTransactionOffset` has another meaning, so
+ * a record there could not end a transaction.
+ */
+const COMMITTED_PLACE: MessagePlace = { topic: SystemTopic.SCHEDULE, queueId: 0 };
 
 /** The queue to which a commit moves a half message. */
 export function placeOfCommit({ properties }: Pick<MessageRecord, 'properties'>): MessagePlace {
@@ -23,17 +31,25 @@ export function placeOfCommit({ properties }: Pick<MessageRecord, 'properties'>)
 
 /**
  * The record that replaces a half message and ends its transaction: the same message in another queue. As in RocketMQ
- * it keeps all properties.
+ * it keeps all properties. If it is committed before it is due, it becomes a delayed message; if it is parked or resumed,
+ * the next transaction takes over the due time.
  */
 export function successorOf(
   half: MessageRecord,
-  transaction: Pick<Transaction, 'address'>,
+  transaction: Pick<Transaction, 'address' | 'timer'>,
   place: MessagePlace,
   storeHost: HostAddress,
   storeTimestamp: number,
+  timers: Pick<TimersPort, 'now' | 'stamp'>,
 ): RecordWriter {
   const sysFlag = (half.sysFlag & ~SysFlag.TRANSACTION_MASK) | SysFlag.TRANSACTION_COMMIT;
-  return writerOf({ ...half, ...place, sysFlag }, transaction, storeHost, storeTimestamp);
+  const writerIn = (queue: MessagePlace): RecordWriter =>
+    writerOf({ ...half, ...queue, sysFlag }, transaction, storeHost, storeTimestamp);
+  const due = transaction.timer?.due;
+  const commits = !holdsTransactions(place.topic);
+  if (due === undefined || (commits && due <= timers.now())) return writerIn(place);
+  const sender = { ...INTERNAL_SENDER, timer: { due, now: timers.stamp() } };
+  return { ...writerIn(commits ? COMMITTED_PLACE : place), sender };
 }
 
 /** A half message that is relocated, and continues to wait for its producer. */

@@ -2,7 +2,12 @@ import type { Clock, LogFields, Logger } from '@ledgermq/platform';
 import { decodeProperties, MessageProperty, SystemTopic } from '@ledgermq/protocol';
 import type { HostAddress, MessageRecord } from '@ledgermq/protocol';
 import type { Transaction } from '../../machine/transactions.ts';
-import type { MessageProposer, RecordWriter, TransactionsPort } from '../../replica/group-port.ts';
+import type {
+  MessageProposer,
+  RecordWriter,
+  TimersPort,
+  TransactionsPort,
+} from '../../replica/group-port.ts';
 import { outcomeOfAll, type Rewrite, type RewriteOutcome } from '../delay/rewrite.ts';
 import type { MessagePlace } from '../send/half-message.ts';
 import { placeOfCommit, successorOf } from './half-record.ts';
@@ -10,6 +15,7 @@ import { placeOfCommit, successorOf } from './half-record.ts';
 export interface ParkingPorts {
   readonly transactions: Pick<TransactionsPort, 'get'>;
   readonly proposer: MessageProposer;
+  readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
 }
@@ -34,7 +40,8 @@ export class Parking implements Rewrite<Transaction> {
   }
 
   recordOf(transaction: Transaction, half: MessageRecord): RecordWriter {
-    const record = successorOf(half, transaction, PARKING_PLACE, this.#storeHost, this.#ports.clock.now());
+    const { clock, timers } = this.#ports;
+    const record = successorOf(half, transaction, PARKING_PLACE, this.#storeHost, clock.now(), timers);
     this.#descriptions.set(record, {
       topic: placeOfCommit(half).topic,
       producerGroup: transaction.producerGroup,

@@ -3,13 +3,18 @@ import { SystemTopic, type HostAddress } from '@ledgermq/protocol';
 import type { TransactionProducers } from '../../clients/transaction-producers.ts';
 import type { Transaction } from '../../machine/transactions.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
-import type { MessageProposer, TransactionProposer, TransactionsPort } from '../../replica/group-port.ts';
+import type {
+  MessageProposer,
+  TimersPort,
+  TransactionProposer,
+  TransactionsPort,
+} from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { rewrite } from '../delay/rewrite.ts';
 import type { WaitingMessages } from '../delay/waiting-messages.ts';
 import { checkRequest } from './check-request.ts';
-import { LogAge } from './log-age.ts';
 import { Parking } from './parking.ts';
+import { immunityMs, TransactionAges } from './transaction-ages.ts';
 
 export interface TransactionChecksPorts {
   readonly brokerName: string;
@@ -17,8 +22,7 @@ export interface TransactionChecksPorts {
   readonly messages: WaitingMessages;
   readonly proposer: MessageProposer & TransactionProposer;
   readonly producers: TransactionProducers;
-  /** Log address up to which everything is applied. */
-  readonly appliedEnd: () => number;
+  readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
   /** Start of the log. */
   readonly logStart: () => number;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
@@ -36,8 +40,6 @@ export interface TransactionChecksOptions {
   readonly storeHost: HostAddress;
 }
 
-/** Accuracy of the time for which a producer is not asked. */
-const MARK_MS = 500;
 /** Transactions whose producers are asked together, and the size of their messages. One command counts their checks. */
 const CHECKED_AT_ONCE = 256;
 const CHECKED_BYTES_MAX = 1024 * 1024;
@@ -61,7 +63,6 @@ export class TransactionChecks implements Duty {
   readonly name = 'transaction-checks';
   readonly #ports: TransactionChecksPorts;
   readonly #options: TransactionChecksOptions;
-  readonly #age: LogAge = new LogAge();
   readonly #parking: Parking;
 
   constructor(ports: TransactionChecksPorts, options: TransactionChecksOptions) {
@@ -71,33 +72,25 @@ export class TransactionChecks implements Duty {
   }
 
   *work(run: DutyRun): Steps {
-    const { clock } = this.#ports;
-    this.#age.clear();
+    const { clock, timers } = this.#ports;
+    const ages = new TransactionAges(timers);
     for (let roundAt = clock.monotonic() + this.#options.transactionCheckInterval; ;) {
-      yield* this.#pause(run, roundAt - clock.monotonic());
+      yield* run.sleep(Math.max(1, roundAt - clock.monotonic()));
       roundAt = clock.monotonic() + this.#options.transactionCheckInterval;
-      yield* this.#round(run, roundAt);
+      ages.nextRound();
+      yield* this.#round(run, ages, roundAt);
     }
   }
 
-  *#pause(run: DutyRun, ms: number): Steps {
-    const { clock, appliedEnd } = this.#ports;
-    const until = clock.monotonic() + Math.max(1, ms);
-    for (;;) {
-      const now = clock.monotonic();
-      this.#age.mark(appliedEnd(), now);
-      if (now >= until) return;
-      yield* run.sleep(Math.min(MARK_MS, until - now));
-    }
-  }
-
-  *#round(run: DutyRun, nextRoundAt: number): Steps {
+  *#round(run: DutyRun, ages: TransactionAges, nextRoundAt: number): Steps {
     const { transactions, producers, messages, clock } = this.#ports;
+    const { transactionTimeOut, transactionCheckMax, reservedMs } = this.#options;
     const givenUp: Transaction[] = [];
     const due: Transaction[] = [];
     for (const transaction of Array.from(transactions.open())) {
-      if (this.#isGivenUp(transaction)) givenUp.push(transaction);
-      else if (this.#isDue(transaction)) due.push(transaction);
+      const ageMs = ages.of(transaction);
+      if (ageMs >= immunityMs(transaction, transactionTimeOut))
+        (transaction.checks >= transactionCheckMax || ageMs > reservedMs ? givenUp : due).push(transaction);
       if (run.spend()) yield 0;
     }
     yield* rewrite(run, messages, this.#parking, givenUp);
@@ -112,7 +105,7 @@ export class TransactionChecks implements Duty {
       for (const group of groups) if (producers.stateOf(group) === 'absent') groups.delete(group);
       rest = rest.filter(({ producerGroup }) => groups.has(producerGroup));
       if (rest.length === 0) return;
-      yield* this.#pause(run, BUSY_MS);
+      yield* run.sleep(BUSY_MS);
     }
   }
 
@@ -188,20 +181,5 @@ export class TransactionChecks implements Duty {
       count: deleted.length,
     });
     proposer.endTransactions(deleted, false, () => undefined);
-  }
-
-  #isDue({ address, checkImmunitySeconds }: Transaction): boolean {
-    const immuneMs =
-      checkImmunitySeconds === null ? this.#options.transactionTimeOut : checkImmunitySeconds * 1_000;
-    return this.#age.of(address, this.#ports.clock.monotonic()) >= immuneMs;
-  }
-
-  #isGivenUp(transaction: Transaction): boolean {
-    if (!this.#isDue(transaction)) return false;
-    const { transactionCheckMax, reservedMs } = this.#options;
-    return (
-      transaction.checks >= transactionCheckMax ||
-      this.#ports.clock.now() - transaction.storeTimestamp > reservedMs
-    );
   }
 }

@@ -2,7 +2,7 @@ import { ClusterVersion } from '../../machine/cluster-version.ts';
 
 /** Information that members exchange with votes and heartbeats, independent of consensus. */
 export interface MemberReport {
-  /** Time by the `DeliveryClock` of the sender, ms; null if the sender does not know it. */
+  /** Time by the `GroupClock` of the sender, ms; null if the sender does not know it. */
   readonly deliveryTime: number | null;
   /** Wall clock of the sender, ms. */
   readonly wallTime: number;
@@ -17,15 +17,18 @@ export interface MemberReport {
   readonly supportedVersion: number;
   /** The sender cannot read messages that wait before this log address; 0 if it does not say. */
   readonly logKeptFrom: number;
+  /** Term of the master whose clock `deliveryTime` continues; null if that is unknown. */
+  readonly timeTerm: number | null;
 }
 
 /*
- * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, and another
- * float64. Members that support only the lowest version leave the last two out.
+ * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, and two more
+ * float64. Members that support only the lowest version send only the first four values.
  */
 const VERSION_AT = 32;
 const KEPT_FROM_AT = 34;
-const REPORT_BYTES = 42;
+const TIME_TERM_AT = 42;
+const REPORT_BYTES = 50;
 
 export function encodeReport(report: MemberReport): Uint8Array {
   const { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion } = report;
@@ -36,6 +39,7 @@ export function encodeReport(report: MemberReport): Uint8Array {
   });
   view.setUint16(VERSION_AT, supportedVersion);
   view.setFloat64(KEPT_FROM_AT, report.logKeptFrom);
+  view.setFloat64(TIME_TERM_AT, report.timeTerm ?? Number.NaN);
   return bytes;
 }
 
@@ -46,12 +50,14 @@ export function decodeReport(bytes: Uint8Array): MemberReport | null {
   const [time = 0, wallTime = 0, logHeldTo = 0, logNeededFrom = 0] = [0, 8, 16, 24].map((at) =>
     view.getFloat64(at),
   );
-  const logKeptFrom = bytes.length < REPORT_BYTES ? 0 : view.getFloat64(KEPT_FROM_AT);
+  const logKeptFrom = bytes.length < TIME_TERM_AT ? 0 : view.getFloat64(KEPT_FROM_AT);
   if (![wallTime, logHeldTo, logNeededFrom, logKeptFrom].every(isNatural)) return null;
   if (!Number.isNaN(time) && !isNatural(time)) return null;
   const deliveryTime = Number.isNaN(time) ? null : time;
   const supportedVersion = bytes.length < KEPT_FROM_AT ? ClusterVersion.LOWEST : view.getUint16(VERSION_AT);
-  return { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion, logKeptFrom };
+  const term = bytes.length < REPORT_BYTES ? Number.NaN : view.getFloat64(TIME_TERM_AT);
+  const timeTerm = isNatural(term) ? term : null;
+  return { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion, logKeptFrom, timeTerm };
 }
 
 function isNatural(value: number): boolean {

@@ -9,23 +9,19 @@ import type { QueueLockChange } from '../../machine/queue-lock-change.ts';
 import type { SubscriptionGroupConfig } from '../../machine/subscription-groups.ts';
 import type { CommandSettled, SendSettled, SendsSettled } from '../outcome.ts';
 import type { AtomicCommand } from '../../machine/atomic-entry.ts';
-import type { DeliveryClock } from '../delivery-clock.ts';
+import type { TimeKeeper } from '../time-keeper.ts';
 import type { Proposer } from './proposer.ts';
 
 /** Encodes the replicated changes that the request server makes as records and commands. */
 export class ReplicaProposer implements GroupProposer {
   readonly #proposer: Proposer;
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #deliveryClock: Pick<DeliveryClock, 'now' | 'wallAhead'>;
+  readonly #time: Pick<TimeKeeper, 'state'>;
 
-  constructor(
-    proposer: Proposer,
-    clock: Pick<Clock, 'now'>,
-    deliveryClock: Pick<DeliveryClock, 'now' | 'wallAhead'>,
-  ) {
+  constructor(proposer: Proposer, clock: Pick<Clock, 'now'>, time: Pick<TimeKeeper, 'state'>) {
     this.#proposer = proposer;
     this.#clock = clock;
-    this.#deliveryClock = deliveryClock;
+    this.#time = time;
   }
 
   appendMessage(record: RecordWriter, settle: SendSettled): void {
@@ -106,8 +102,7 @@ export class ReplicaProposer implements GroupProposer {
     records: readonly RecordWriter[],
     settle: CommandSettled,
   ): void {
-    const { now, wallAhead } = { now: this.#deliveryClock.now(), wallAhead: this.#deliveryClock.wallAhead() };
-    const command: AtomicCommand = { type: 'removeTimers', timers, now, wallAhead };
+    const command: AtomicCommand = { type: 'removeTimers', timers, ...this.#time.state() };
     if (records.length === 0) {
       this.#proposer.appendCommand(command, settle);
       return;

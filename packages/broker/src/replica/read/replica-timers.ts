@@ -2,15 +2,15 @@ import type { TimerIndex } from '@ledgermq/store';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Receipts } from '../../machine/receipts.ts';
 import type { StoreCounters } from '../../metrics/store-counters.ts';
-import type { DeliveryClock } from '../delivery-clock.ts';
 import type { TimersPort } from '../group-port.ts';
 import type { GroupRetention } from '../storage/group-retention.ts';
+import type { TimeKeeper } from '../time-keeper.ts';
 
 export interface ReplicaTimersPorts {
   /** The current index. Installing a snapshot replaces the object. */
   readonly index: () => TimerIndex;
   readonly recalls: Pick<Receipts, 'get'>;
-  readonly clock: Pick<DeliveryClock, 'now'>;
+  readonly time: Pick<TimeKeeper, 'now' | 'stamp' | 'fromWall'>;
   readonly retention: Pick<GroupRetention, 'heldLogTo'>;
   readonly counters: Pick<StoreCounters, 'deliveryLateMs'>;
 }
@@ -24,7 +24,15 @@ export class ReplicaTimers implements TimersPort {
   }
 
   now(): number {
-    return this.#ports.clock.now();
+    return this.#ports.time.now();
+  }
+
+  stamp(): number {
+    return this.#ports.time.stamp();
+  }
+
+  fromWall(wall: number): number {
+    return this.#ports.time.fromWall(wall);
   }
 
   get size(): number {

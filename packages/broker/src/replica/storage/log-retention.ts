@@ -6,11 +6,13 @@ import {
   dropPoints,
   expiredBefore,
   relocationPoint,
+  reservedMs,
   retentionRuleDefaults,
   type CleaningMode,
   type DropInput,
   type RetentionRules,
 } from './retention-policy.ts';
+import type { SlowestWallClock } from './slowest-wall-clock.ts';
 import type { Census } from './waiting-census.ts';
 
 export interface LogRetentionConfig extends RetentionRules {
@@ -56,6 +58,8 @@ export interface LogRetentionPorts {
   readonly directory: string;
   /** Converts a time to the local hour, 0 to 23. */
   readonly localHour: (now: number) => number;
+  /** Determines the age of messages. */
+  readonly slowestWall: Pick<SlowestWallClock, 'now'>;
   readonly clock: Pick<Clock, 'now' | 'immediate' | 'setTimer' | 'clearTimer'>;
   readonly logger: Logger;
 }
@@ -189,12 +193,13 @@ export class LogRetention {
     const now = clock.now();
     const hour = this.#atAnyHour ? this.#config.deleteWhen[0] : localHour(now);
     const mode = cleaningMode(this.#config, hour ?? localHour(now), this.#usedPercent());
+    const slowest = this.#ports.slowestWall.now(reservedMs(this.#config));
     const within = snapshots
       .list()
       .filter(({ position: { index } }) => index >= log.firstIndex() && index <= checkpointIndex());
     const [oldest] = within;
     if (oldest === undefined) return null;
-    const expiredAddress = await this.#expiredAddress(mode, now, oldest.position.address);
+    const expiredAddress = await this.#expiredAddress(mode, slowest, oldest.position.address);
     const input = { snapshots: within, endAddress: log.endAddress(), mode, expiredAddress };
     // Waiting messages only make the rules keep more, and measuring them takes time.
     if (dropPoints(this.#config, input).length === 0) return null;

@@ -5,6 +5,7 @@ import { GroupRetention, type GroupRetentionPorts } from './group-retention.ts';
 import { LogRetention, logRetentionDefaults } from './log-retention.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { hourInUtc } from './retention-policy.ts';
+import { SlowestWallClock } from './slowest-wall-clock.ts';
 import { WaitingCensus } from './waiting-census.ts';
 import { WaitingLog } from './waiting-log.ts';
 
@@ -25,6 +26,7 @@ export interface ReplicaRetentionParts extends Pick<
 export interface ReplicaRetention {
   readonly log: LogRetention;
   readonly group: GroupRetention;
+  readonly slowestWall: SlowestWallClock;
 }
 
 /** The log retention of one replica. It keeps delayed messages and half messages of open transactions. */
@@ -46,6 +48,7 @@ export function replicaRetention(
   });
   const heldUpTo = (): number => retention.heldUpTo;
   const group = new GroupRetention({ ...parts, waiting, heldUpTo, appliedEnd, clock, logger });
+  const slowestWall = new SlowestWallClock(clock);
   const retention = new LogRetention(changedRetention(config.retention ?? logRetentionDefaults, changed), {
     log,
     snapshots,
@@ -61,8 +64,9 @@ export function replicaRetention(
     disk,
     directory,
     localHour,
+    slowestWall,
     clock,
     logger,
   });
-  return { log: retention, group };
+  return { log: retention, group, slowestWall };
 }

@@ -56,9 +56,13 @@ export function hourInUtc(now: number): number {
   return Math.floor(now / HOUR_MS) % 24;
 }
 
+export function reservedMs(rules: RetentionRules): number {
+  return rules.fileReservedTime * HOUR_MS;
+}
+
 /** Messages stored before this time (ms) have expired. */
 export function expiredBefore(rules: RetentionRules, now: number): number {
-  return now - rules.fileReservedTime * HOUR_MS;
+  return now - reservedMs(rules);
 }
 
 /** How much of the log is taken by messages that wait: delayed ones and open half messages. */

@@ -7,11 +7,12 @@ const report = {
   logHeldTo: 7,
   logNeededFrom: 2 ** 52,
   supportedVersion: 3,
+  timeTerm: 9,
   logKeptFrom: 5,
 };
 
 test('a report is read as it was written, with or without a time', (t) => {
-  for (const one of [report, { ...report, deliveryTime: null }])
+  for (const one of [report, { ...report, deliveryTime: null, timeTerm: null }])
     t.deepEqual(decodeReport(encodeReport(one)), one);
 });
 
@@ -19,6 +20,7 @@ test('a member that reports no version supports the lowest', (t) => {
   t.deepEqual(decodeReport(encodeReport(report).subarray(0, 32)), {
     ...report,
     supportedVersion: 2,
+    timeTerm: null,
     logKeptFrom: 0,
   });
 });

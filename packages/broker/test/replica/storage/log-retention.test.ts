@@ -71,6 +71,7 @@ class Fixture {
         appliedDurable: () => this.durable,
         census: (addresses) => Promise.resolve(new Census(addresses, 3_500)),
         onDropped: () => void (this.dropped += 1),
+        slowestWall: { now: () => this.clock.now() },
         disk: { totalBytes: () => 1_000, freeBytes: () => 1_000 - this.used * 10 },
         directory: '/data',
         localHour: () => this.hour,

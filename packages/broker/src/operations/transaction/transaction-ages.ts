@@ -1,0 +1,34 @@
+import type { Transaction } from '../../machine/transactions.ts';
+import type { TimersPort } from '../../replica/group-port.ts';
+
+/** How long the producer of a transaction is not asked, ms. As in RocketMQ, a message can only extend this time. */
+export function immunityMs({ checkImmunitySeconds }: Transaction, transactionTimeOut: number): number {
+  return Math.max(transactionTimeOut, (checkImmunitySeconds ?? 0) * 1_000);
+}
+
+/** The ages of open transactions by the group clock, for rounds that visit all of them. */
+export class TransactionAges {
+  readonly #timers: Pick<TimersPort, 'now'>;
+  /** For transactions without a time of their own, by address: when this master first saw them. */
+  #seen: Map<number, number> = new Map();
+  #seenBefore: Map<number, number> = new Map();
+
+  constructor(timers: Pick<TimersPort, 'now'>) {
+    this.#timers = timers;
+  }
+
+  /** Forgets the transactions that the last round did not visit. */
+  nextRound(): void {
+    this.#seenBefore = this.#seen;
+    this.#seen = new Map();
+  }
+
+  /** Milliseconds; never more than the true age. */
+  of({ address, timer }: Transaction): number {
+    const now = this.#timers.now();
+    if (timer !== undefined) return now - timer.now;
+    const since = this.#seen.get(address) ?? this.#seenBefore.get(address) ?? now;
+    this.#seen.set(address, since);
+    return now - since;
+  }
+}
