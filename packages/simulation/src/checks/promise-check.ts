@@ -20,6 +20,9 @@ interface Sighting {
   readonly id: string;
   /** Real time, ms. */
   readonly at: number;
+  readonly address: number;
+  /** Start of the log at that time. */
+  readonly logStart: number;
 }
 
 /** What was read from one replica since its start. */
@@ -39,7 +42,8 @@ const ROUNDING_MS = 2;
  *
  * - `-lost`: an acknowledged message neither came nor still waits.
  * - `-early`: it came before its delay was over.
- * - `-twice`: it came twice. Retries and dead letters may, if the consumer asked twice.
+ * - `-twice`: it came twice. Retries and dead letters may, if the consumer asked twice; so may a repeated send whose
+ *   first copy retention has deleted.
  * - `-cancelled`: it came although it was recalled, or its transaction was not committed.
  * - `-changed`: it came with another property.
  * - `-outlived`: it was sent to a topic that was then deleted, and came to the next topic of that name.
@@ -75,7 +79,7 @@ export class PromiseCheck {
       if (queue === undefined || bounds === null) continue;
       const from = Math.max(reading.readTo.get(queue) ?? 0, bounds.minOffset);
       for (const record of recordsFrom(replica, { topic, queueId }, from, bounds.maxOffset)) {
-        const sighting = this.#sighted(record);
+        const sighting = this.#sighted(record, replica.logRange().start);
         reading.readTo.set(queue, record.queueOffset + 1);
         reading.sightings.set(record.physicalOffset, sighting);
         if (counts) this.#count(record.physicalOffset, sighting);
@@ -119,8 +123,12 @@ export class PromiseCheck {
   #judge(promised: Promised, sightings: readonly Sighting[]): void {
     const { kind, topic, comes, ackedAt } = promised;
     if (comes === 'never') this.#report(promised, 'cancelled', 'came');
-    const mayRepeat = kind === 'retry' || kind === 'dead-letter' || this.#mayBeDeleted(promised);
-    if (sightings.length > 1 && !mayRepeat) this.#report(promised, 'twice', `came ${sightings.length} times`);
+    const [one, other] = sightings;
+    const firstDeleted = kind === 'send' && (one?.address ?? 0) < (other?.logStart ?? 0);
+    const mayRepeat =
+      firstDeleted || kind === 'retry' || kind === 'dead-letter' || this.#mayBeDeleted(promised);
+    if (sightings.length > 1 && !mayRepeat)
+      this.#report(promised, 'twice', `came at ${sightings.map(({ at }) => at.toFixed(0)).join(' and ')} ms`);
     if (topic !== FLEETING_TOPIC || ackedAt === null) return;
     const first = Math.min(...sightings.map(({ at }) => at));
     if (
@@ -137,8 +145,14 @@ export class PromiseCheck {
     );
   }
 
-  #sighted({ topic, body, properties }: MessageRecord): Sighting {
-    const sighting = { topic, id: idOfText(body) ?? '?', at: this.#promises.now };
+  #sighted({ topic, body, properties, physicalOffset }: MessageRecord, logStart: number): Sighting {
+    const sighting = {
+      topic,
+      id: idOfText(body) ?? '?',
+      at: this.#promises.now,
+      address: physicalOffset,
+      logStart,
+    };
     const promised = this.#promises.get(topic, sighting.id);
     if (promised === undefined) return sighting;
     const waited = sighting.at - promised.sentAt;

@@ -121,9 +121,13 @@ const restartWithWrongClock: Episode = async ({ world, random, pass }) => {
 const twoTimes: Episode = async ({ world, master, others, random, replace, pass }) => {
   for (const node of others) node.pause();
   await pass(400, 900);
-  cutOff(world, master.id);
+  master.pause();
   await pass(10_000, 25_000);
+  // They read the last heartbeats only now.
   for (const node of others) node.resume();
+  await pass(100, 200);
+  cutOff(world, master.id);
+  master.resume();
   await replace();
   await pass(2_000, 5_000);
   for (const node of others) {
