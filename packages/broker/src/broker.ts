@@ -7,6 +7,7 @@ import type { LoggerFactory } from './admin/process-logger.ts';
 import { groupsOf, type BrokerConfig } from './config/config.ts';
 import { announcementOf } from './config/node-announcement.ts';
 import { BrokerError } from './errors.ts';
+import { ClusterVersion } from './machine/cluster-version.ts';
 import { ClientCounters } from './metrics/client-counters.ts';
 import { Faults } from './metrics/faults.ts';
 import { MetricsPage } from './metrics/metrics-page.ts';
@@ -17,6 +18,7 @@ import type { NodeParts } from './node/node-parts.ts';
 import type { ReplicaHost } from './node/replica-host.ts';
 import type { RunningGroup } from './node/running-group.ts';
 import { ColdReadThrottle } from './operations/pull/cold-read-throttle.ts';
+import { RELEASE } from './release.ts';
 import type { HostedReplica } from './replica/hosted-replica.ts';
 import type { NodeAnnouncement } from './replica/peers/node-announcement.ts';
 import { ClusterMembership } from './server/cluster-membership.ts';
@@ -119,6 +121,8 @@ export class Broker {
     return {
       nodeId: this.#config.nodeId,
       brokerClusterName: this.#config.brokerClusterName,
+      release: RELEASE,
+      supportedClusterVersion: ClusterVersion.CURRENT,
       startedAt: this.#startedAt,
       started: this.#started && this.#reopening.size === 0,
       pullsGivingWay: this.#node.coldReadThrottle.waiting,
@@ -237,6 +241,7 @@ export class Broker {
           this.#groups.map(({ replica: { brokerName, storeCounters, monitor } }) => {
             return { brokerName, storeCounters, storeFigures: () => monitor.storeFigures() };
           }),
+        clusterVersions: () => this.#groups.map(({ replica }) => replica),
         sendDeduplication: () =>
           this.#groups.flatMap(({ server, replica: { brokerName } }) =>
             Array.from(server.sendDeduplication, ([topic, count]) => ({ brokerName, topic, count })),

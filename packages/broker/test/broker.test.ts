@@ -63,6 +63,7 @@ class MemoryReplica extends MemoryGroup implements HostedReplica {
     changeMembers: (): null => null,
     promote: (): null => null,
     changeMode: (): null => null,
+    finalizeUpgrade: (): null => null,
   };
 
   override get monitor(): HostedMonitorPort {

@@ -214,6 +214,7 @@ export class MemoryGroup implements GroupPort, ProposalScript {
       followers: (): FollowerProgress[] =>
         this.leadershipNow.leading ? [{ id: 'n2', acknowledgedEnd: this.#log.end - 5, inSync: true }] : [],
       copyRules: (): CopyRules => this.rules,
+      memberVersions: () => ({}),
       longWork: (): WorkProgress[] => [],
     };
   }

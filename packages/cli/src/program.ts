@@ -20,6 +20,7 @@ import { addTopics } from './commands/topics.ts';
 import { addTransactions } from './commands/transactions.ts';
 import { addTransfer } from './commands/transfer.ts';
 import { addUp } from './commands/up.ts';
+import { addUpgrade } from './commands/upgrade.ts';
 
 function packageVersion(): string {
   const file = new URL('../../package.json', import.meta.url);
@@ -56,6 +57,7 @@ export function buildProgram(names: KnownNames = { topic: [], group: [] }): Comm
   addPromote(program);
   addMode(program);
   addMembers(program);
+  addUpgrade(program);
   addStore(program);
   program.commandsGroup('Servers:');
   addUp(program);

@@ -26,6 +26,10 @@ export interface ReplicaStatus {
   readonly groupCommitIndex: number;
   /** When the replica last heard from a master, by its wall clock; null if it has not since it started. */
   readonly masterHeardAt: number | null;
+  /** The cluster version in force. Like the next field, absent on nodes that support only the lowest. */
+  readonly clusterVersion?: number;
+  /** The highest cluster version of each other member, as far as it is known. */
+  readonly memberVersions?: Readonly<Record<string, number>>;
   /** Number of event-loop stalls longer than half an election timeout, and the longest one. */
   readonly stalls: number;
   readonly longestStallMs: number;
@@ -42,6 +46,9 @@ export interface FollowerLag {
 export interface NodeStatus {
   readonly heapUsedBytes: number;
   readonly nodeId: string;
+  /** Like the next field, absent on nodes that support only the lowest cluster version. */
+  readonly release?: string;
+  readonly supportedClusterVersion?: number;
   readonly groups: readonly ReplicaStatus[];
 }
 

@@ -127,6 +127,11 @@ export class AdminHttp {
       { onRequest, ...withBody(Type.Object({})) },
       ({ params }, reply) => send(reply, this.#ports.administration.promote(params.brokerName)),
     );
+    server.post<{ Params: GroupPath }>(
+      '/groups/:brokerName/upgrade',
+      { onRequest, ...withBody(Type.Object({})) },
+      ({ params }, reply) => send(reply, this.#ports.administration.finalizeUpgrade(params.brokerName)),
+    );
     server.post<{ Params: GroupPath; Body: SettingsOf<typeof modeBody> }>(
       '/groups/:brokerName/mode',
       { onRequest, ...withBody(modeBody) },

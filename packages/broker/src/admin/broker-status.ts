@@ -38,6 +38,10 @@ export interface GroupStatus extends GroupServerStatus, ReplicaHealth, GroupView
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   readonly followers: readonly FollowerStatus[];
+  /** The cluster version in force. */
+  readonly clusterVersion: number;
+  /** The highest cluster version of each other member, as far as it is known. */
+  readonly memberVersions: Readonly<Record<string, number>>;
   readonly listenAddress: string;
   readonly connections: number;
   readonly queues: number;
@@ -53,6 +57,9 @@ export interface GroupStatus extends GroupServerStatus, ReplicaHealth, GroupView
 export interface BrokerStatus {
   readonly nodeId: string;
   readonly brokerClusterName: string;
+  readonly release: string;
+  /** The highest cluster version that this node can apply. */
+  readonly supportedClusterVersion: number;
   readonly startedAt: number;
   /** Whether all replicas of this node are open and running. */
   readonly started: boolean;

@@ -48,6 +48,7 @@ export function replicaConfigOf(
       deleteWhen: store.retention.deleteWhen.split(';').map(Number),
     },
     diskSpace: { ...diskGuardDefaults, ...store.diskSpace, ...change.diskSpace },
+    upgrade: { settleMs: config.upgradeSettleMs === 0 ? null : config.upgradeSettleMs, raisesNewGroup: true },
     bootstrap: {
       brokerClusterName,
       brokerName,

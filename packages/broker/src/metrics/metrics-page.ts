@@ -7,6 +7,7 @@ import { LABELS, NODE_LABELS, type Labels } from './metric-labels.ts';
 import type { StoreFigures } from './store-figures.ts';
 import type { StoreCounters } from './store-counters.ts';
 import type { Buckets, MemoryCounter } from './counters.ts';
+import { addVersionMetrics, type VersionSources } from './version-metrics.ts';
 
 export interface MeasuredReplica {
   readonly brokerName: string;
@@ -14,9 +15,7 @@ export interface MeasuredReplica {
   storeFigures(): Promise<StoreFigures>;
 }
 
-export interface MetricsPageOptions {
-  readonly cluster: string;
-  readonly nodeId: string;
+export interface MetricsPageOptions extends VersionSources {
   readonly replicas: () => readonly MeasuredReplica[];
   readonly clients: ClientCounters;
   readonly sendDeduplication?: () => readonly RepeatedSendCount[];
@@ -194,6 +193,7 @@ export class MetricsPage {
     this.#addSubscriptionConflicts();
     addFailureMetrics(this.#registry, options.failures ?? (() => []), (replica) => this.#labelsOf(replica));
     this.#addClients();
+    addVersionMetrics(this.#registry, options);
   }
 
   get contentType(): string {

@@ -49,6 +49,10 @@ export class NodeAdministration implements GroupAdministration {
     );
   }
 
+  finalizeUpgrade(brokerName: string): AdministrationAnswer {
+    return this.#request(brokerName, ({ administration }) => administration.finalizeUpgrade());
+  }
+
   /** @param make returns the reason of a rejection, or null */
   #request(brokerName: string, make: (replica: HostedReplica) => string | null): AdministrationAnswer {
     const replica = this.#replicaOf(brokerName);

@@ -114,6 +114,7 @@ export class RaftReplicaHost implements ReplicaHost {
         ...(localHour === undefined ? {} : { localHour }),
         logger: loggers.component('replica', { group: brokerName }),
         join: (peerEvents) => this.#join(brokerName, peerEvents),
+        peerVersion: (id) => this.#peers.versionOf(id),
         events,
         stopped,
         surplusFrom,

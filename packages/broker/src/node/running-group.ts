@@ -97,6 +97,8 @@ export class RunningGroup {
       followers: Object.entries(raft.progress)
         .filter(([id]) => id !== replica.memberId)
         .map(([id, { match, state }]) => ({ id, matchIndex: match, lag: raft.lastIndex - match, state })),
+      clusterVersion: replica.clusterVersion,
+      memberVersions: monitor.memberVersions(),
       listenAddress: `${parseHostPort(address)?.host ?? ''}:${port}`,
       connections: this.#parts.listener.connections().length,
       ...monitor.holdings(),

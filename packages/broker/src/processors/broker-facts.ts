@@ -2,7 +2,9 @@ import { isAnyAddress, MASTER_ID } from '@ledgermq/protocol';
 import type { RaftStatus } from '@ledgermq/raft';
 import { parseHostPort } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
+import { ClusterVersion } from '../machine/cluster-version.ts';
 import { namesrvRegistrationDefaults } from '../namesrv/namesrv-registration.ts';
+import { RELEASE } from '../release.ts';
 import type { GroupMode } from '../replica/copy-policy.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
@@ -26,6 +28,18 @@ export function memberStateOf(status: RaftStatus, config: BrokerConfig): Readonl
     raftUnconfirmed: Object.entries(status.progress)
       .flatMap(([id, { match }]) => (match === 0 ? [id] : []))
       .join(','),
+  };
+}
+
+/** The release of this node, and the cluster versions of its group. */
+export function versionsOf(
+  group: Pick<GroupPort, 'clusterVersion' | 'monitor'>,
+): Readonly<Record<string, string>> {
+  return {
+    release: RELEASE,
+    clusterVersion: String(group.clusterVersion),
+    supportedClusterVersion: String(ClusterVersion.CURRENT),
+    memberVersions: JSON.stringify(group.monitor.memberVersions()),
   };
 }
 

@@ -26,4 +26,6 @@ export interface GroupAdministration {
   changeMode(brokerName: string, mode: GroupMode): AdministrationAnswer;
   /** Changes the members of a group, by joint consensus if more than one voter changes. */
   changeMembers(brokerName: string, wish: MembershipWish): AdministrationAnswer;
+  /** Raises the cluster version of a group whose members all support a later one. */
+  finalizeUpgrade(brokerName: string): AdministrationAnswer;
 }

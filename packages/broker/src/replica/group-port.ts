@@ -116,6 +116,8 @@ export interface MonitorPort {
   followers(): readonly FollowerProgress[];
   /** How many copies of a message the group requires now, and why. */
   copyRules(): CopyRules;
+  /** The highest cluster version of each other member, as far as it is known. */
+  memberVersions(): Readonly<Record<string, number>>;
   /** Long operations that were running at the last check. */
   longWork(): readonly WorkProgress[];
 }

@@ -75,6 +75,8 @@ export interface AdministrationPort {
   changeMode(mode: GroupMode): string | null;
   /** Starts a membership change. */
   changeMembers(wish: MembershipWish): string | null;
+  /** Raises the cluster version without waiting for the settling time. */
+  finalizeUpgrade(): string | null;
 }
 
 export interface SettingsPort extends ChangedSettingsPort {

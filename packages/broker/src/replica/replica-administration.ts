@@ -6,16 +6,18 @@ import type { MembershipWish } from './group-administration.ts';
 import type { GroupSettings } from './group-settings.ts';
 import type { AdministrationPort } from './hosted-replica.ts';
 import type { OtherMembers } from './other-members.ts';
+import type { VersionUpgrade } from './version-upgrade.ts';
 
 export interface ReplicaAdministrationPorts {
   /** Id of this member. */
   readonly memberId: string;
   readonly consensus: Pick<
     RaftDriver,
-    'role' | 'leader' | 'transferLeadership' | 'promote' | 'changeMembers'
+    'role' | 'leader' | 'transferLeadership' | 'promote' | 'changeMembers' | 'configuration'
   >;
   readonly others: Pick<OtherMembers, 'ids'>;
   readonly settings: Pick<GroupSettings, 'put'>;
+  readonly upgrade: Pick<VersionUpgrade, 'isOutdated' | 'finalize'>;
   /** Whether an operator has requested a fixed master. An elected group that grows from one member also has a single voter. */
   readonly fixedMaster: () => boolean;
   /** The counts that apply with a fixed master. */
@@ -52,8 +54,18 @@ export class ReplicaAdministration implements AdministrationPort {
     return this.#orderMembers(wish);
   }
 
+  finalizeUpgrade(): string | null {
+    return this.#ports.upgrade.finalize();
+  }
+
   #orderMembers({ voters, learners }: MembershipWish): string | null {
-    const result = this.#ports.consensus.changeMembers({ voters, learners });
+    const { consensus, others, upgrade } = this.#ports;
+    const newcomers = [
+      ...voters.filter((id) => !consensus.configuration.voters.includes(id)),
+      ...learners.filter((id) => !others.ids.includes(id)),
+    ];
+    if (newcomers.some((id) => upgrade.isOutdated(id))) return 'node-outdated';
+    const result = consensus.changeMembers({ voters, learners });
     return result.type === 'appended' ? null : result.reason;
   }
 

@@ -16,6 +16,7 @@ import type { ReplicaReads } from './read/replica-reads.ts';
 import type { DiskGuard } from './storage/disk-guard.ts';
 import type { ReplicaStore } from './storage/replica-store.ts';
 import type { UsageWatch } from './storage/usage-watch.ts';
+import type { VersionUpgrade } from './version-upgrade.ts';
 
 /** The parts of a replica whose state is reported. */
 export interface MonitoredParts {
@@ -33,6 +34,7 @@ export interface MonitoredParts {
   readonly progress: ProgressWatch;
   readonly usage: UsageWatch;
   readonly diskGuard: DiskGuard;
+  readonly upgrade: VersionUpgrade;
 }
 
 /** Reports the state of a replica for status, metrics and RocketMQ's tools. Changes nothing. */
@@ -67,6 +69,10 @@ export class ReplicaMonitor implements HostedMonitorPort {
 
   followers(): readonly FollowerProgress[] {
     return this.#parts.others.progress();
+  }
+
+  memberVersions(): Readonly<Record<string, number>> {
+    return this.#parts.upgrade.memberVersions();
   }
 
   longWork(): readonly WorkProgress[] {

@@ -48,6 +48,8 @@ export interface ReplicaOptions {
   readonly logger: Logger;
   /** Registers the group with the peer transport. Received messages go to `events`; the returned transport sends messages. */
   readonly join: (events: PeerEvents) => Transport;
+  /** The highest cluster version that a node named in its last handshake; null if there was none. */
+  readonly peerVersion?: (nodeId: string) => number | null;
   readonly events: ReplicaEvents;
   /** Quarantines the log from this entry on; see `ReplicaEvents.onSurplus`. Default: null. */
   readonly surplusFrom?: LogIndex | null;

@@ -152,6 +152,7 @@ export class GroupReplica implements HostedReplica {
       proposer: this.#gatherer,
       others: () => this.#others.ids,
       isOpen,
+      peerVersion: options.peerVersion ?? ((): null => null),
       leading: () => this.leadership.current().leading,
       clock,
       logger,
@@ -207,6 +208,7 @@ export class GroupReplica implements HostedReplica {
       consensus: this.#driver,
       others: this.#others,
       settings: this.settings,
+      upgrade: this.upgrade,
       fixedMaster: () => machine.settings.fixedMaster ?? options.membership.fixed,
       replicaCounts: () => machine.settings.replicaCounts ?? options.membership.replicaCounts,
       onPromotion: () => this.#masterRole.notePromotion(),
@@ -228,6 +230,7 @@ export class GroupReplica implements HostedReplica {
       progress: this.#progress,
       usage: new UsageWatch({ disk: options.disk, directory: options.directory, clock }),
       diskGuard: this.#diskGuard,
+      upgrade: this.upgrade,
     });
   }
 

@@ -24,6 +24,8 @@ export interface VersionUpgradePorts {
   /** Ids of the other voters and learners. */
   readonly others: () => readonly string[];
   readonly isOpen: (id: string) => boolean;
+  /** See `ReplicaOptions`. */
+  readonly peerVersion: (id: string) => number | null;
   readonly leading: () => boolean;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly logger: Logger;
@@ -39,6 +41,8 @@ export class VersionUpgrade {
   /** This replica founded the group, and no member has run an earlier release: there is none to go back to. */
   #newGroup = false;
   #proposing = false;
+  /** The outdated nodes that have been logged. */
+  readonly #warned = new Set<string>();
 
   constructor(config: VersionUpgradeConfig, ports: VersionUpgradePorts) {
     this.#config = config;
@@ -62,9 +66,29 @@ export class VersionUpgrade {
     return this.#ports.others().filter((id) => (this.supportedBy(id) ?? ClusterVersion.LOWEST) < version);
   }
 
+  /** The highest version that each other member supported when it was last heard of. */
+  memberVersions(): Record<string, number> {
+    const known = this.#ports.others().map((id) => [id, this.#lastKnown(id)] as const);
+    return Object.fromEntries(known.filter((pair): pair is [string, number] => pair[1] !== null));
+  }
+
+  /** Whether a node is known to run a release that cannot apply the log of this group. Logs that once. */
+  isOutdated(id: string): boolean {
+    const { machine, logger } = this.#ports;
+    const { clusterVersion } = machine;
+    const supported = this.#lastKnown(id) ?? clusterVersion;
+    if (supported >= clusterVersion) this.#warned.delete(id);
+    else if (!this.#warned.has(id)) {
+      this.#warned.add(id);
+      logger.error('a node is too old for this group; upgrade it', { member: id, supported, clusterVersion });
+    }
+    return supported < clusterVersion;
+  }
+
   /** Must be called when this replica becomes master, before it proposes anything else, and then on every tick. */
   look(): void {
     const { machine, leading, others, clock } = this.#ports;
+    if (leading()) for (const id of others()) this.isOutdated(id);
     if (machine.clusterVersion >= ClusterVersion.CURRENT || !leading()) {
       this.#agreedSince = null;
       return;
@@ -88,6 +112,11 @@ export class VersionUpgrade {
     if (this.nodesToUpgrade(ClusterVersion.CURRENT).length > 0) return 'needs-upgrade';
     this.#raise();
     return null;
+  }
+
+  /** A node that is too old may stop before it has sent a report, but not before its handshake. */
+  #lastKnown(id: string): number | null {
+    return this.#ports.peerVersion(id) ?? this.#reports.get(id)?.version ?? null;
   }
 
   #raise(): void {

@@ -1,6 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import type { ClusterProofs } from '@ledgermq/protocol';
-import { configurationTable, memberStateOf, setAsideFacts } from '../processors/broker-facts.ts';
+import { configurationTable, memberStateOf, versionsOf, setAsideFacts } from '../processors/broker-facts.ts';
 import type { ClientOrigins } from '../clients/client-origins.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ProducerChecks } from '../clients/producer-checks.ts';
@@ -153,6 +153,7 @@ export function groupRoutes(parts: GroupRoutesParts): RouteTable {
       waiting: () => ({ sends: parts.router.parkedCount, pulls: parts.cold.count }),
       memberState: () => ({
         ...memberStateOf(group.status(), config),
+        ...versionsOf(group),
         groupMode: group.monitor.copyRules().mode,
         ...setAsideFacts(parts.setAside()),
         longWork: workText(group.monitor.longWork()),

@@ -26,6 +26,8 @@ async function startAdmin(
   const status: BrokerStatus = {
     nodeId: 'n1',
     brokerClusterName: 'C',
+    release: '0.1.0',
+    supportedClusterVersion: 3,
     startedAt: 0,
     started: true,
     pullsGivingWay: 0,
@@ -48,6 +50,10 @@ async function startAdmin(
       },
       promote: (brokerName) => {
         orders.push({ brokerName, promotion: true });
+        return { type: 'accepted' };
+      },
+      finalizeUpgrade: (brokerName) => {
+        orders.push({ brokerName, upgrade: true });
         return { type: 'accepted' };
       },
       changeMode: (brokerName, mode) => {

@@ -1,7 +1,14 @@
 import test from 'ava';
+import { needsUpgrade } from '../../src/clients/refusal.ts';
 import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import { fixedMaster } from '../../src/replica/membership-policy.ts';
-import { ReplicaCluster, type ClusterShape } from '../replica-cluster.ts';
+import {
+  clusterConfig,
+  Member,
+  ReplicaCluster,
+  type ClusterOptions,
+  type ClusterShape,
+} from '../replica-cluster.ts';
 
 const shapes: Record<string, ClusterShape> = {
   'an elected master': {},
@@ -28,3 +35,96 @@ for (const [name, shape] of Object.entries(shapes)) {
     t.is(cluster.member('n1').live.clusterVersion, ClusterVersion.CURRENT);
   });
 }
+
+const SETTLE_MS = 2_000;
+
+/** A group in which the members in `old` report as the earlier release does. */
+async function mixedGroup(old: Set<string>, options: ClusterOptions = {}): Promise<ReplicaCluster> {
+  const members = ['n1', 'n2', 'n3'].map((id) => new Member(id));
+  const config = { ...clusterConfig({}), upgrade: { settleMs: SETTLE_MS, raisesNewGroup: true } };
+  const cluster = new ReplicaCluster(members, config, options);
+  cluster.watch = (message) => {
+    if (old.has(message.from) && message.note !== undefined)
+      Object.assign(message, { note: message.note.subarray(0, 32) });
+  };
+  for (const { id } of members) await cluster.open(id);
+  await cluster.createTopic('T');
+  return cluster;
+}
+
+const FIXED = { membership: fixedMaster('n1', ['n2', 'n3']) };
+
+test('a learner of the earlier release holds the version back, and a refusal names it', async (t) => {
+  const cluster = await mixedGroup(new Set(['n3']), FIXED);
+  await cluster.pass(2 * SETTLE_MS);
+  const { live } = cluster.member('n1');
+  t.is(live.administration.finalizeUpgrade(), 'needs-upgrade');
+  t.is(live.clusterVersion, ClusterVersion.LOWEST);
+  t.deepEqual(live.monitor.memberVersions(), { n2: 3, n3: 2 });
+  t.is(
+    needsUpgrade('A lease', ClusterVersion.V3, live).remark,
+    'A lease needs cluster version 3, and broker-a has version 2: upgrade or start n3, then run "ledgermq upgrade finalize"',
+  );
+});
+
+test('the version rises when all members have supported it for the whole settling time', async (t) => {
+  const old = new Set(['n3']);
+  const cluster = await mixedGroup(old, FIXED);
+  const { live } = cluster.member('n1');
+  old.clear();
+  await cluster.pass(SETTLE_MS - 500);
+  old.add('n3');
+  await cluster.pass(500);
+  old.clear();
+  await cluster.pass(SETTLE_MS - 500);
+  t.is(live.clusterVersion, ClusterVersion.LOWEST);
+  await cluster.pass(1_000);
+  t.deepEqual(
+    cluster.members.map((member) => member.live.clusterVersion),
+    [3, 3, 3],
+  );
+});
+
+test('a stopped or silent member holds the version back, because it may return with the earlier release', async (t) => {
+  const old = new Set(['n3']);
+  const cluster = await mixedGroup(old, FIXED);
+  const { live } = cluster.member('n1');
+  old.clear();
+  await cluster.pass(500);
+  await cluster.stop('n3');
+  t.is(live.administration.finalizeUpgrade(), 'needs-upgrade');
+  cluster.cut('n2');
+  await cluster.pass(6_000);
+  t.deepEqual(live.nodesToUpgrade(ClusterVersion.V3), ['n2', 'n3']);
+  t.is(live.clusterVersion, ClusterVersion.LOWEST);
+});
+
+test('a node that is too old for its group does not become a voter', async (t) => {
+  const old = new Set<string>();
+  const cluster = await mixedGroup(old, { founders: ['n1', 'n2'] });
+  const { live } = await cluster.leader();
+  t.is(live.administration.changeMembers({ voters: ['n1', 'n2'], learners: ['n3'] }), null);
+  old.add('n3');
+  await cluster.pass(500);
+  t.is(live.administration.changeMembers({ voters: ['n1', 'n2', 'n3'], learners: [] }), 'node-outdated');
+  t.is(live.administration.changeMembers({ voters: ['n1', 'n2'], learners: [] }), null);
+});
+
+test('a member that catches up from a snapshot gets the version with it', async (t) => {
+  const cluster = await ReplicaCluster.start({}, 16_384, { clusterVersion: ClusterVersion.LOWEST });
+  await cluster.createTopic('T');
+  const master = await cluster.leader();
+  const behind = cluster.members.find((member) => member !== master) ?? master;
+  await cluster.level();
+  await cluster.pass(500);
+  const { end } = behind.live.logRange();
+  cluster.cut(behind.id);
+  t.is(master.live.administration.finalizeUpgrade(), null);
+  for (let sent = 0; sent < 60; sent += 1)
+    await cluster.send({ topic: 'T', uniqKey: `k${sent}`, body: 'x'.repeat(1_000) });
+  await cluster.until('the entry is deleted', () => master.live.logRange().start > end + 1_000);
+  t.is(behind.live.clusterVersion, ClusterVersion.LOWEST);
+  cluster.heal(behind.id);
+  await cluster.level();
+  t.is(behind.live.clusterVersion, ClusterVersion.CURRENT);
+});

@@ -39,6 +39,7 @@ const BROKERS: readonly Column<BrokerState>[] = [
     },
   },
   { title: 'MODE', cell: ({ mode }) => mode ?? '-' },
+  { title: 'VERSION', cell: ({ clusterVersion }) => numberText(clusterVersion), right: true },
 ];
 
 const REPLICAS: readonly Column<ReplicaState & Pick<BrokerState, 'brokerName' | 'mode'>>[] = [
@@ -49,6 +50,7 @@ const REPLICAS: readonly Column<ReplicaState & Pick<BrokerState, 'brokerName' | 
   { title: 'TERM', cell: ({ term, mode }) => numberText(isFixed(mode) ? null : term), right: true },
   { title: 'COMMITTED', cell: ({ commitIndex }) => numberText(commitIndex), right: true },
   { title: 'LAG', cell: ({ lag }) => numberText(lag), right: true },
+  { title: 'RELEASE', cell: releaseText },
   { title: 'WORK', cell: ({ work }) => work, long: true, optional: true },
 ];
 
@@ -115,6 +117,11 @@ function promotionHint(brokerName: string, replicas: readonly ReplicaState[]): s
       ? 'no slave is available to replace it'
       : `\`ledgermq promote ${brokerName} ${best.nodeId}\` replaces it`;
   return `${brokerName}: its fixed master is away; ${remedy}`;
+}
+
+/** With the highest cluster version that it supports. */
+function releaseText({ release, supportedClusterVersion }: ReplicaState): string {
+  return supportedClusterVersion === null ? '-' : `${release ?? '-'} (v${supportedClusterVersion})`;
 }
 
 function numberText(number: number | null): string {

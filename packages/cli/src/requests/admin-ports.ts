@@ -7,11 +7,12 @@ import { brokerState } from './replica-states.ts';
 const STATUS_TIMEOUT_MS = 3_000;
 
 /** What a node can be asked to do with a group. */
-export type GroupOrder = 'leader' | 'members' | 'promotion' | 'mode';
+export type GroupOrder = 'leader' | 'members' | 'promotion' | 'mode' | 'upgrade';
 
 /** The master of a broker, reached over the admin port of its node. */
 export interface MasterNode {
   readonly address: string;
+  readonly node: NodeStatus;
   readonly status: ReplicaStatus;
 }
 
@@ -64,8 +65,10 @@ export class AdminPorts {
   /** @throws CommandError if there is no master, or no such broker. */
   async masterOf(brokerName: string): Promise<MasterNode> {
     const nodes = await this.requireStatuses();
-    const replicas = nodes.flatMap(({ address, groups }) =>
-      groups.filter((group) => group.brokerName === brokerName).map((status) => ({ address, status })),
+    const replicas = nodes.flatMap(({ address, ...node }) =>
+      node.groups
+        .filter((group) => group.brokerName === brokerName)
+        .map((status) => ({ address, node, status })),
     );
     if (replicas.length === 0) {
       const known = [

@@ -127,6 +127,8 @@ async function waitForLearner(
 ): Promise<void> {
   for (;;) {
     const { status } = await masterBefore(ports, brokerName, performance.now() + PASSING_MS_MAX);
+    if ((status.memberVersions?.[id] ?? Infinity) < (status.clusterVersion ?? 0))
+      throw refusalOf(brokerName, 'node-outdated');
     const lag = lagOf(status, id);
     if (lag !== null && lag <= CAUGHT_UP_LAG_MAX && (await mayVote(ports, brokerName, id))) return;
     onWait(lag ?? status.lastIndex);

@@ -18,6 +18,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'not-a-member': 'this node has not joined the group yet, so it has none of its messages',
   'no-data': 'this node has no messages, or is still receiving a snapshot',
   'no-slaves': 'it has only one member; `ledgermq members --add` adds others',
+  'node-outdated':
+    'a node to be added runs a release that does not support the cluster version of this broker; upgrade it first',
   'disk-full': 'the disk of the master is full',
 };
 

@@ -1,6 +1,7 @@
 import { decodeKvTable, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClusterClient } from './cluster-client.ts';
+import { LOWEST_CLUSTER_VERSION, upgradeWarnings } from './upgrade-state.ts';
 
 /** `none`: the node is configured, but not a member of the broker now. */
 export type ReplicaRole = 'master' | 'slave' | 'learner' | 'candidate' | 'none';
@@ -24,6 +25,10 @@ export interface ReplicaState {
   readonly lag: number | null;
   /** Long operations in progress, as text; empty if there are none. */
   readonly work: string;
+  /** Null if the node does not say. */
+  readonly release: string | null;
+  /** The highest cluster version that it can apply; null if unknown. */
+  readonly supportedClusterVersion: number | null;
   readonly adminAddress: string | null;
   readonly problem: string | null;
 }
@@ -36,6 +41,8 @@ export interface BrokerState {
   readonly master: string | null;
   /** `raft`, `classic-sync` or `classic-async`; null if no replica reports it. */
   readonly mode: string | null;
+  /** The cluster version in force; null if no replica responds. */
+  readonly clusterVersion: number | null;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   /** Number of replicas that have all but the latest entries. */
@@ -96,7 +103,10 @@ export async function brokerState(cluster: ClusterClient, brokerName: string): P
     replicaOf(nodeId, address, facts, end, { voters, learners }),
   );
   const missing = [...voters, ...learners].filter((id) => !answered.has(id));
-  replicas.push(...missing.map((nodeId, i) => silentReplica(nodeId, silent[i] ?? null)));
+  const heard = JSON.parse(source?.facts.get('memberVersions') ?? '{}') as Readonly<Record<string, number>>;
+  replicas.push(
+    ...missing.map((nodeId, i) => silentReplica(nodeId, silent[i] ?? null, heard[nodeId] ?? null)),
+  );
   replicas.sort((a, b) => a.nodeId.localeCompare(b.nodeId));
   // A log of the same length may have other entries.
   const unconfirmed = idsOf(master?.facts, 'raftUnconfirmed').filter((id) => answered.has(id));
@@ -106,17 +116,23 @@ export async function brokerState(cluster: ClusterClient, brokerName: string): P
   );
   const votingCopies = copies.filter(({ nodeId }) => voters.includes(nodeId)).length;
   const quorum = Math.floor(voters.length / 2) + 1;
+  const clusterVersion = source === undefined ? null : versionOf(source.facts, 'clusterVersion');
   return {
     brokerName,
     clusterName: data?.cluster ?? '',
     master: master?.facts.get('nodeId') ?? null,
     mode: source?.facts.get('groupMode') ?? null,
+    clusterVersion,
     voters,
     learners,
     copies: copies.length,
     failuresTolerated: Math.max(0, votingCopies - quorum),
     replicas,
     warnings: [
+      ...upgradeWarnings(
+        clusterVersion,
+        replicas.filter(({ role }) => role !== 'none'),
+      ),
       ...new Set([...answered.values()].flatMap(({ facts }) => warningsOf(facts))),
       ...unconfirmed.map((id) => `${id} has confirmed no entry of this master; if that lasts, see its log`),
     ],
@@ -156,6 +172,8 @@ function replicaOf(
     memberState: facts.get('raftMemberState') ?? null,
     lag: Math.max(0, end - lastIndex),
     work: facts.get('longWork') ?? '',
+    release: facts.get('release') ?? null,
+    supportedClusterVersion: versionOf(facts, 'supportedClusterVersion'),
     adminAddress: facts.get('adminAddress') || null,
     problem: null,
   };
@@ -169,7 +187,7 @@ function roleOf(nodeId: string, raftRole: string, { voters, learners }: Members)
   return raftRole.includes('candidate') ? 'candidate' : 'slave';
 }
 
-function silentReplica(nodeId: string, silent: Silent | null): ReplicaState {
+function silentReplica(nodeId: string, silent: Silent | null, supported: number | null): ReplicaState {
   return {
     nodeId,
     address: silent?.address ?? null,
@@ -182,6 +200,8 @@ function silentReplica(nodeId: string, silent: Silent | null): ReplicaState {
     memberState: null,
     lag: null,
     work: '',
+    release: null,
+    supportedClusterVersion: supported,
     adminAddress: null,
     problem: silent?.problem ?? 'not registered',
   };
@@ -213,6 +233,10 @@ function setAsideOf(text: string): SetAsideMessage[] {
 
 function idsOf(facts: ReadonlyMap<string, string> | undefined, name: string): string[] {
   return (facts?.get(name) ?? '').split(',').filter((id) => id !== '');
+}
+
+function versionOf(facts: ReadonlyMap<string, string>, name: string): number {
+  return Number(facts.get(name) ?? LOWEST_CLUSTER_VERSION);
 }
 
 function numberOf(facts: ReadonlyMap<string, string>, name: string): number {

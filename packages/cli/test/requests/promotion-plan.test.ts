@@ -59,6 +59,8 @@ test('replicas count even if their admin ports cannot be reached', (t) => {
     ...{ nodeId, address: '10.0.0.2:10911', adminAddress: '127.0.0.1:10913', problem: null, work: '' },
     ...{ term: 3, lastTerm: 3, commitIndex: 100, appliedIndex: 100, lastIndex: 100, lag: 0 },
     role: 'slave',
+    release: null,
+    supportedClusterVersion: null,
     memberState: 'full',
     ...change,
   });

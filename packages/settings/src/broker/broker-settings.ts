@@ -352,6 +352,17 @@ const raft = {
   }),
 };
 
+const upgrades = {
+  upgradeSettleMs: integer({
+    default: 600_000,
+    minimum: 0,
+    maximum: 31_536_000_000,
+    unit: 'ms',
+    description:
+      'How long all members of a group must have run a new release before its master raises the cluster version, which ends the way back. With 0 only `ledgermq upgrade finalize` raises it.',
+  }),
+};
+
 /** The settings of a broker node, in the groups of the documentation. */
 export const brokerSettingGroups = {
   'Node and groups': node,
@@ -368,6 +379,7 @@ export const brokerSettingGroups = {
     }),
   },
   Elections: { raft: Type.Object(raft, { default: {}, description: 'Settings of the consensus protocol.' }) },
+  Upgrades: upgrades,
   Storage: {
     store: Type.Object(store, { default: {}, description: 'Settings of the storage of each replica.' }),
   },
@@ -382,6 +394,7 @@ export const brokerSettings = Type.Object({
   ...brokerSettingGroups.Limits,
   ...brokerSettingGroups['Quotas of one client address'],
   ...brokerSettingGroups.Elections,
+  ...upgrades,
   ...brokerSettingGroups.Storage,
 });
 

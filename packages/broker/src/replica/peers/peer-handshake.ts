@@ -1,5 +1,6 @@
 import type { Random } from '@ledgermq/platform';
 import { freshNonce, type ClusterSecret, type Introduction } from '@ledgermq/protocol';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { NodeAnnouncement } from './node-announcement.ts';
 import { encodeHello, HelloReader, refused } from './peer-hello.ts';
 
@@ -53,6 +54,7 @@ export class CallerHandshake {
   opening(): Buffer {
     const { announcement = null } = this.#identity;
     return this.#hello({
+      supports: ClusterVersion.CURRENT,
       ...(this.#nonce === null ? {} : { nonce: this.#nonce }),
       ...(announcement === null ? {} : { node: announcement }),
     });
@@ -100,6 +102,7 @@ export class CalledHandshake {
   #reader: HelloReader;
   #introduction: Introduction | null = null;
   #node: NodeAnnouncement | null = null;
+  #supports: number = ClusterVersion.LOWEST;
 
   constructor(identity: PeerIdentity, random: Random) {
     this.#identity = identity;
@@ -117,6 +120,11 @@ export class CalledHandshake {
     return this.#node;
   }
 
+  /** The highest cluster version of the caller. Valid like `peer`. */
+  get supports(): number {
+    return this.#supports;
+  }
+
   push(chunk: Buffer): HandshakeStep {
     const rest = this.#reader.push(chunk);
     if (rest === null) return MORE_NEEDED;
@@ -127,6 +135,7 @@ export class CalledHandshake {
     const { secret, secretRequired, clusterName: cluster, nodeId: callee } = this.#identity;
     const { peer: caller, nonce: callerNonce } = this.#reader;
     this.#node = this.#reader.node;
+    this.#supports = this.#reader.supports;
     if (secret === null || callerNonce === null) {
       if (secret !== null && secretRequired) throw refused('it did not prove the cluster secret');
       return { send: encodeHello(cluster, callee, caller), rest };

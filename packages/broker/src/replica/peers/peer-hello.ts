@@ -1,11 +1,13 @@
 import { BrokerError } from '../../errors.ts';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import { readAnnouncement, type NodeAnnouncement } from './node-announcement.ts';
 
 /*
  * A hello, the first message on a peer connection: u32 magic "LMQP", u8 version, u16 length,
  * JSON {"cluster","from","to"}. The called node answers with a hello of its own. Without a cluster secret, frames with
  * Raft messages follow. With a secret, both hellos contain a "nonce", and each side sends a second one with a "proof",
- * the caller first; see peer-handshake.ts. The first hello of the caller may have a "node" with its addresses.
+ * the caller first; see peer-handshake.ts. The first hello of the caller may have a "node" with its addresses, and
+ * "supports" with its highest cluster version.
  *
  * Version 2 added the answer. Without it, any port that accepts connections would look like a working peer.
  */
@@ -17,6 +19,7 @@ const HELLO_BYTES_MAX = 4096;
 /** Additional fields of a hello. */
 export interface HelloFields {
   readonly node?: NodeAnnouncement;
+  readonly supports?: number;
   /** Only when the cluster has a secret, like `proof`. */
   readonly nonce?: string;
   readonly proof?: string;
@@ -41,6 +44,7 @@ export class HelloReader {
   #nonce: string | null = null;
   #proof: string | null = null;
   #node: NodeAnnouncement | null = null;
+  #supports: number = ClusterVersion.LOWEST;
 
   constructor(cluster: string, nodeId: string) {
     this.#cluster = cluster;
@@ -62,6 +66,10 @@ export class HelloReader {
 
   get node(): NodeAnnouncement | null {
     return this.#node;
+  }
+
+  get supports(): number {
+    return this.#supports;
   }
 
   /** Returns the bytes after the hello, or null while it is incomplete. Throws PEER_FRAME_INVALID. */
@@ -91,13 +99,22 @@ export class HelloReader {
       throw refused('its handshake message is not JSON', error);
     }
     if (typeof hello !== 'object' || hello === null) throw refused('its handshake message is empty');
-    const { cluster, from, to, nonce = null, proof = null, node = null } = hello as Record<string, unknown>;
+    const {
+      cluster,
+      from,
+      to,
+      nonce = null,
+      proof = null,
+      node = null,
+      supports,
+    } = hello as Record<string, unknown>;
     if (cluster !== this.#cluster) throw refused(`it belongs to the cluster ${JSON.stringify(cluster)}`);
     if (to !== this.#nodeId) throw refused(`it expected the node ${JSON.stringify(to)}`);
     if (typeof from !== 'string' || from === '') throw refused('its handshake message has no node id');
     if (!isTextOrNull(nonce) || !isTextOrNull(proof)) throw refused('its nonce or proof is not a string');
     this.#node = node === null ? null : readAnnouncement(node);
     if (node !== null && this.#node === null) throw refused('its addresses are not valid');
+    if (typeof supports === 'number' && Number.isSafeInteger(supports)) this.#supports = supports;
     this.#peer = from;
     this.#nonce = nonce;
     this.#proof = proof;

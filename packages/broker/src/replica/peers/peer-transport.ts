@@ -2,7 +2,7 @@ import { parseHostPort } from '@ledgermq/settings';
 import type { ServerPort, SocketPort } from '@ledgermq/protocol/net';
 import { PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
 import { OutgoingPeer, type OutgoingPeerConfig, type PeerAddress, type PeerPorts } from './outgoing-peer.ts';
-import type { NodeAnnouncement, NodeListener } from './node-announcement.ts';
+import type { NodeListener } from './node-announcement.ts';
 import { CalledHandshake } from './peer-handshake.ts';
 
 export interface PeerTransportConfig extends OutgoingPeerConfig {
@@ -68,6 +68,7 @@ export class PeerTransport {
   readonly #strangers: Set<SocketPort> = new Set();
   /** Peers with a connection in at least one direction whose loss has not been reported. */
   readonly #present: Set<string> = new Set();
+  readonly #versions: Map<string, number> = new Map();
   #onNode: NodeListener = () => undefined;
   #server: ServerPort | null = null;
   #stopped = false;
@@ -130,6 +131,11 @@ export class PeerTransport {
     };
   }
 
+  /** The highest cluster version that a node named when it last connected; null if it never has. */
+  versionOf(nodeId: string): number | null {
+    return this.#versions.get(nodeId) ?? null;
+  }
+
   /** Connects to a node whose address is not configured. */
   locate(nodeId: string, address: string): void {
     const target = parseHostPort(address);
@@ -187,7 +193,7 @@ export class PeerTransport {
           return;
         }
         const { send, rest } = handshake.push(chunk);
-        if (rest !== null) this.#introduced(handshake.peer, handshake.node, socket);
+        if (rest !== null) this.#introduced(handshake, socket);
         if (send !== null) socket.write(send);
         if (rest === null) return;
         peer = handshake.peer;
@@ -214,7 +220,7 @@ export class PeerTransport {
     });
   }
 
-  #introduced(peer: string, node: NodeAnnouncement | null, socket: SocketPort): void {
+  #introduced({ peer, node, supports }: CalledHandshake, socket: SocketPort): void {
     if (!this.#outgoing.has(peer)) {
       if (!this.#config.acceptNewNodes || node === null)
         throw new Error(`node ${peer} is not configured here`);
@@ -232,6 +238,7 @@ export class PeerTransport {
       throw new Error(
         `node ${peer} is connected from another address; each node needs its own nodeId or brokerId`,
       );
+    this.#versions.set(peer, supports);
     if (node !== null) {
       this.locate(peer, node.peerAddress);
       this.#onNode(peer, node);
