@@ -7,11 +7,13 @@ import { join } from 'node:path';
 import { runChaos } from './chaos/run/chaos-run.ts';
 import { optionsOrExit } from './chaos/run/command-line.ts';
 import { parseChaosOptions, USAGE } from './chaos/run/run-options.ts';
+import { unbrokenSends } from './chaos/run/unbroken-sends.ts';
 
 const options = optionsOrExit(USAGE, parseChaosOptions);
 console.log(`seed ${options.seed}`);
 const directory = await runChaos(options, (line) => console.log(line));
-const { verdict, cases } = await judgeRun(directory);
+const { verdict, cases: judged } = await judgeRun(directory);
+const cases = [...judged, ...unbrokenSends(options, directory)];
 for (const { name, passed, detail } of cases) console.log(`${passed ? 'ok' : 'FAILED'} ${name}: ${detail}`);
 console.log(`verdict: ${verdict}\nreport: ${join(directory, 'report.html')}`);
 const failed = cases.filter(({ passed }) => !passed).length;

@@ -28,8 +28,8 @@ import {
   pauseFollower,
   pauseMaster,
   rollingRestart,
-  rollingUpgrade,
 } from './process-faults.ts';
+import { rollingUpgrade } from './upgrade-fault.ts';
 
 export const faultPlanners: Readonly<Record<FaultKind, FaultPlanner>> = {
   'kill-master': killMaster,

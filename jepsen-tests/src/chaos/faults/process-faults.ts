@@ -95,13 +95,7 @@ export const pauseFollower: FaultPlanner = async (cluster, scheduled) => {
 };
 
 /** Restarts one node after the other. */
-export const rollingRestart: FaultPlanner = async (cluster, { pick }) => restartEach(cluster, pick, () => {});
-
-/** The same, from the earlier build to this one. */
-export const rollingUpgrade: FaultPlanner = async (cluster, { pick }) =>
-  restartEach(cluster, pick, (id) => cluster.upgrade(id));
-
-function restartEach(cluster: ChaosCluster, pick: number, prepare: (id: string) => void): Fault {
+export const rollingRestart: FaultPlanner = async (cluster, { pick }) => {
   const nodes = rotate(cluster.nodes, pick);
   let restarted = 0;
   return {
@@ -109,7 +103,6 @@ function restartEach(cluster: ChaosCluster, pick: number, prepare: (id: string) 
     async begin() {
       for (const id of nodes) {
         await cluster.shutDown(id);
-        prepare(id);
         await cluster.revive(id);
         await cluster.caughtUp();
         restarted += 1;
@@ -119,4 +112,4 @@ function restartEach(cluster: ChaosCluster, pick: number, prepare: (id: string) 
       return { effective: restarted === nodes.length, text: `${restarted} nodes restarted` };
     },
   };
-}
+};

@@ -22,6 +22,8 @@ export interface ClusterSize {
   readonly namesrvs: number;
   readonly mode: GroupMode;
   readonly dataDir: string;
+  /** Only with proxies. */
+  readonly gateway?: boolean;
 }
 
 /**

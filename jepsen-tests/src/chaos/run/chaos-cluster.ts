@@ -28,6 +28,8 @@ export interface ChaosClusterOptions {
   /** Default: raft. */
   readonly mode?: GroupMode;
   readonly network: NetworkKind;
+  /** Default: false. */
+  readonly gateway?: boolean;
   /** Whether disks and clocks can fail on request. Such disks do not wait for the real one. */
   readonly faultyNodes: boolean;
   /** Root of the earlier build that nodes run until they are upgraded; default: none. Needs `faultyNodes`. */
@@ -86,9 +88,9 @@ export class ChaosCluster {
   }
 
   static async start(options: ChaosClusterOptions, recorder: HistoryRecorder): Promise<ChaosCluster> {
-    const { nodes, groups, namesrvs, mode = 'raft', directory } = options;
+    const { nodes, groups, namesrvs, mode = 'raft', gateway = false, directory } = options;
     const dataDir = join(directory, 'data');
-    const size = { nodes, groups, namesrvs, mode, dataDir };
+    const size = { nodes, groups, namesrvs, mode, gateway, dataDir };
     const cluster = new ChaosCluster(await placeCluster(options.network, size), options, recorder);
     try {
       await cluster.network.open();
@@ -168,6 +170,25 @@ export class ChaosCluster {
   /** The node runs this build from its next start on. */
   upgrade(node: string): void {
     this.#upgraded.add(node);
+  }
+
+  /** The node runs the earlier build from its next start on. */
+  rollBack(node: string): void {
+    this.#upgraded.delete(node);
+  }
+
+  /** Raises the cluster version of all groups. Returns whether every replica has the version that this build supports. */
+  finalizeUpgrade(): Promise<boolean> {
+    return isTrueWithin(CAUGHT_UP_MS_MAX, async () => {
+      const statuses = await fetchClusterStatus(this.layout);
+      for (const group of this.groups) {
+        const master = this.layout.nodes.find(({ id }) => id === findLeader(statuses, group));
+        if (master !== undefined) await this.#ask(master, `/groups/${group}/upgrade`, {});
+      }
+      return [...statuses.values()].every((status) =>
+        status?.groups.every(({ clusterVersion = 0 }) => clusterVersion === status.supportedClusterVersion),
+      );
+    });
   }
 
   /** The process will end by itself because of a fault, and stays down until `revive`. */

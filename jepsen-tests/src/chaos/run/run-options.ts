@@ -29,6 +29,8 @@ export interface ChaosOptions {
   readonly flushDiskType: 'SYNC_FLUSH' | 'ASYNC_FLUSH';
   readonly mode: GroupMode;
   readonly network: NetworkKind;
+  /** Whether clients reach the masters through a gateway. */
+  readonly gateway: boolean;
   /** One of RocketMQ's clients to use instead of ours; null: ours. */
   readonly officialClient: string | null;
   /** Multiplier for all pauses between operations of the clients. */
@@ -43,7 +45,7 @@ export interface ChaosOptions {
 
 export const USAGE: string = `npm run chaos -- [--workload LIST] [--faults LIST] [--without LIST] [--time 5m] [--seed N]
   [--nodes 3] [--groups 1] [--namesrvs 2] [--flush SYNC_FLUSH] [--mode raft] [--network proxies] [--client ledgermq]
-  [--pace 1] [--from REVISION] [--out DIRECTORY] [--bug NAME]
+  [--pace 1] [--gateway] [--from REVISION] [--out DIRECTORY] [--bug NAME]
 workloads: all ${WORKLOAD_NAMES.join(' ')}
 faults: all ${FAULT_KINDS.join(' ')}
   or two that strike together: ${COMBINATIONS.join(' ')} or others
@@ -72,6 +74,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
       network: { type: 'string', default: 'proxies' },
       client: { type: 'string', default: 'ledgermq' },
       pace: { type: 'string', default: '1' },
+      gateway: { type: 'boolean', default: false },
       from: { type: 'string' },
       out: { type: 'string' },
       bug: { type: 'string' },
@@ -80,6 +83,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
   const { flush } = values;
   const mode = oneOf('mode', values.mode, GROUP_MODES);
   const network = oneOf('network', values.network, NETWORK_KINDS);
+  if (values.gateway && network !== 'proxies') throw new Error('--gateway needs --network proxies');
   if (flush !== 'SYNC_FLUSH' && flush !== 'ASYNC_FLUSH')
     throw new Error(`--flush must be SYNC_FLUSH or ASYNC_FLUSH, not ${flush}`);
   const seed =
@@ -99,6 +103,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
     flushDiskType: flush,
     mode,
     network,
+    gateway: values.gateway,
     officialClient: values.client === 'ledgermq' ? null : oneOf('client', values.client, OFFICIAL_CLIENTS),
     pace: countOf('pace', values.pace),
     from: values.from ?? null,
