@@ -5,10 +5,13 @@ import {
   encodeCommand,
   frameBytes,
   isOneway,
+  mayTakeAnyResponseForSuccess,
   peekRequest,
   RequestCode,
   ResponseCode,
+  takesAnyResponseForSuccess,
   type Frame,
+  type RemotingCommand,
 } from '@ledgermq/protocol';
 import {
   AFTER_LOST_OFFSET_QUERY,
@@ -20,9 +23,9 @@ import {
 import type { Connection, MemoryBudget, NetPorts, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import { Introduction } from './introduction.ts';
-import { HeldRequests, type HeldRequest } from './held-requests.ts';
+import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink } from './node-link.ts';
-import { isPull, isRepeatable, waitMsMax } from './request-rules.ts';
+import { isExecuted, isPull, isRepeatable, isRepeatableChange, waitMsMax } from './request-rules.ts';
 
 export interface SessionPorts {
   readonly net: NetPorts;
@@ -54,6 +57,8 @@ const ONEWAY_WAIT_MS_MAX = 20_000;
 const FULL_MS = 20;
 /** Ext field of a response 14 from a replica that certainly did not execute the request. */
 const NOT_LEADER = 'notLeader';
+/** Longer than the Go client waits for the requests whose errors it does not get. */
+const SUCCESS_ONLY_HOLD_MS = 5_000;
 /** Maximum number of unanswered requests from nodes to one client. */
 const ASKED_MAX = 1_000;
 
@@ -94,7 +99,7 @@ export class ClientSession {
     for (const [i, frame] of frames.entries()) {
       const { code, opaque, flag } = peekRequest(frame) ?? decodeCommand(frame);
       const isQuery = code === RequestCode.QUERY_CONSUMER_OFFSET;
-      const fields = isQuery || asksForStart(code) ? fieldsOf(frame) : undefined;
+      const fields = isQuery || asksForStart(code) ? commandOf(frame)?.extFields : undefined;
       const bytes = Buffer.from(frameBytes(frame));
       if (this.#requests.full || !this.#ports.memory.take(bytes.length)) {
         this.#client.postponeFor(FULL_MS, frames.slice(i));
@@ -108,6 +113,9 @@ export class ClientSession {
         ...{ code, opaque, oneway, bytes, arrivedAt, link: null },
         serializeType: frame.serializeType,
         offsetQuery: isQuery ? fields : undefined,
+        successOnly:
+          mayTakeAnyResponseForSuccess(code) &&
+          takesAnyResponseForSuccess(commandOf(frame) ?? { code, language: '' }),
       };
       if (oneway && this.#link?.open === true) {
         this.#link.write(bytes);
@@ -115,6 +123,7 @@ export class ClientSession {
         continue;
       }
       this.#forget(this.#requests.add(request));
+      if (request.successOnly === true) this.#forgetAfter(SUCCESS_ONLY_HOLD_MS, request);
       if (fields === undefined || oneway) this.#send(request);
       else if (isQuery) this.#sendOffsetQuery(request, fields);
       else if (!this.#offsetQueries.takeLost(fields, arrivedAt)) this.#send(request);
@@ -124,10 +133,14 @@ export class ClientSession {
 
   /** The query is answered with an offset or not at all, here as on the nodes; see `isOffsetAnswer`. */
   #sendOffsetQuery(request: HeldRequest, fields: Readonly<Record<string, string>>): void {
-    const { opaque, arrivedAt } = request;
-    this.#offsetQueries.asked(fields, arrivedAt);
+    this.#offsetQueries.asked(fields, request.arrivedAt);
     this.#send(request);
-    this.#after(OFFSET_QUERY_HOLD_MS, () => {
+    this.#forgetAfter(OFFSET_QUERY_HOLD_MS, request);
+  }
+
+  /** For a request that may never get a response. */
+  #forgetAfter(ms: number, { opaque, arrivedAt }: HeldRequest): void {
+    this.#after(ms, () => {
       const held = this.#requests.get(opaque);
       if (held?.arrivedAt === arrivedAt) this.#forget(this.#requests.take(opaque));
     });
@@ -225,7 +238,7 @@ export class ClientSession {
   #send(request: HeldRequest): void {
     if (this.#link?.open === true) {
       request.link = this.#link;
-      this.#link.write(request.bytes);
+      this.#link.write(frameOf(request));
     } else {
       this.#scan();
     }
@@ -249,6 +262,8 @@ export class ClientSession {
       request.link = null;
       this.#scan();
       this.#after(RETRY_MS, () => this.#sendWaiting());
+    } else if (request.repeated === true && !isExecuted(code)) {
+      this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
       this.#forget(this.#requests.take(opaque));
       if (this.#isPassedOn(request, code)) this.#client.write(frameBytes(frame));
@@ -256,8 +271,8 @@ export class ClientSession {
     this.#leaveWhenDone(link);
   }
 
-  #isPassedOn({ offsetQuery, arrivedAt }: HeldRequest, code: number): boolean {
-    if (offsetQuery === undefined) return true;
+  #isPassedOn({ offsetQuery, arrivedAt, successOnly }: HeldRequest, code: number): boolean {
+    if (offsetQuery === undefined) return successOnly !== true || code === ResponseCode.SUCCESS;
     if (!isOffsetAnswer(code)) return false;
     this.#offsetQueries.answered(offsetQuery, arrivedAt, this.#ports.net.clock.monotonic());
     return true;
@@ -303,6 +318,7 @@ export class ClientSession {
     for (const request of this.#requests.of(link)) {
       if (!which(request.code)) continue;
       request.link = null;
+      request.repeated = isRepeatableChange(request.code);
       if (isRepeatable(request.code)) this.#send(request);
       else this.#refuse(request, ResponseCode.SYSTEM_ERROR, UNKNOWN_OUTCOME);
     }
@@ -333,9 +349,18 @@ export class ClientSession {
     });
   }
 
-  #refuse({ opaque, serializeType }: HeldRequest, code: number, remark: string): void {
+  #refuse({ opaque, serializeType, repeated, successOnly }: HeldRequest, code: number, remark: string): void {
     this.#forget(this.#requests.take(opaque));
-    this.#client.write(encodeCommand(createResponse({ opaque, serializeType }, code, { remark })));
+    if (successOnly === true) return;
+    const request = { opaque, serializeType };
+    // A rejection would wrongly claim that nothing was stored.
+    const response =
+      repeated === true
+        ? createResponse(request, ResponseCode.SYSTEM_ERROR, {
+            remark: `${UNKNOWN_OUTCOME}; the last attempt returned ${code} ${remark}`,
+          })
+        : createResponse(request, code, { remark });
+    this.#client.write(encodeCommand(response));
   }
 
   #forget(request: HeldRequest | null): void {
@@ -355,9 +380,9 @@ export class ClientSession {
 const UNKNOWN_OUTCOME = '[UNKNOWN_OUTCOME] the master failed before it responded';
 
 /** Undefined for an invalid header, which the node rejects. */
-function fieldsOf(frame: Frame): Readonly<Record<string, string>> | undefined {
+function commandOf(frame: Frame): RemotingCommand | undefined {
   try {
-    return decodeCommand(frame).extFields;
+    return decodeCommand(frame);
   } catch {
     return undefined;
   }

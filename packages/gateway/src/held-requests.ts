@@ -1,3 +1,4 @@
+import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
 import type { SerializeType } from '@ledgermq/protocol';
 import type { NodeLink } from './node-link.ts';
 
@@ -13,6 +14,10 @@ export interface HeldRequest {
   readonly arrivedAt: number;
   /** The header fields of an offset query (14); absent for other requests. */
   readonly offsetQuery?: Readonly<Record<string, string>> | undefined;
+  /** Its client would take an error for success; see `takesAnyResponseForSuccess`. */
+  readonly successOnly?: boolean;
+  /** It changes state, and an earlier attempt may have been executed. */
+  repeated?: boolean;
   /** The connection over which it was sent last; null while it waits for one. */
   link: NodeLink | null;
 }
@@ -81,5 +86,23 @@ export class HeldRequests {
     this.#oneway = this.#oneway.filter(({ arrivedAt }) => arrivedAt >= before);
     for (const { bytes } of taken) this.#bytes -= bytes.length;
     return taken;
+  }
+}
+
+/** The prefix of a frame ends with the length of its header. */
+const HEADER_LENGTH_BYTES = 3;
+
+/** The frame to send to a node. */
+export function frameOf({ bytes, serializeType, repeated }: HeldRequest): Buffer {
+  if (repeated !== true) return bytes;
+  const bodyAt =
+    FRAME_PREFIX_BYTES + bytes.readUIntBE(FRAME_PREFIX_BYTES - HEADER_LENGTH_BYTES, HEADER_LENGTH_BYTES);
+  const [header, body] = [bytes.subarray(FRAME_PREFIX_BYTES, bodyAt), bytes.subarray(bodyAt)];
+  try {
+    const command = decodeCommand({ serializeType, header, body });
+    return encodeCommand({ ...command, flag: command.flag | CommandFlag.repeated });
+  } catch {
+    // The node cannot read this header either, and rejects the request.
+    return bytes;
   }
 }

@@ -1,14 +1,27 @@
-import { RequestCode } from '@ledgermq/protocol';
+import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 
 /**
- * Requests that a broker may execute twice without harm, so that they are sent again if their response is lost: reads, sends
- * (a broker group stores a repeated one once), heartbeats, locks, and changes that set a value. Others, among them codes that
- * this version does not know, are not repeated.
+ * Changes that are sent again if their response is lost, with `CommandFlag.repeated`. The master recognises the first attempt,
+ * or reports an unknown outcome without executing them. Deletions are missing because a name may be in use again, and changes of
+ * offsets because they would undo later ones.
  */
-const REPEATABLE: ReadonlySet<number> = new Set([
+const REPEATABLE_CHANGES: ReadonlySet<number> = new Set([
   RequestCode.SEND_MESSAGE,
   RequestCode.SEND_MESSAGE_V2,
   RequestCode.SEND_BATCH_MESSAGE,
+  RequestCode.CONSUMER_SEND_MSG_BACK,
+  RequestCode.RECALL_MESSAGE,
+  RequestCode.END_TRANSACTION,
+  RequestCode.RESUME_CHECK_HALF_MESSAGE,
+  RequestCode.UPDATE_AND_CREATE_TOPIC,
+  RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+]);
+
+/**
+ * Other requests that a broker may execute twice without harm: reads, heartbeats and locks. The rest, among them codes that this
+ * version does not know, are not repeated.
+ */
+const REPEATABLE: ReadonlySet<number> = new Set([
   RequestCode.PULL_MESSAGE,
   RequestCode.LITE_PULL_MESSAGE,
   RequestCode.QUERY_MESSAGE,
@@ -24,12 +37,8 @@ const REPEATABLE: ReadonlySet<number> = new Set([
   RequestCode.GET_CONSUMER_LIST_BY_GROUP,
   RequestCode.LOCK_BATCH_MQ,
   RequestCode.UNLOCK_BATCH_MQ,
-  RequestCode.UPDATE_AND_CREATE_TOPIC,
-  RequestCode.DELETE_TOPIC_IN_BROKER,
   RequestCode.GET_ALL_TOPIC_CONFIG,
   RequestCode.GET_TOPIC_CONFIG,
-  RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
-  RequestCode.DELETE_SUBSCRIPTIONGROUP,
   RequestCode.GET_ALL_SUBSCRIPTIONGROUP_CONFIG,
   RequestCode.GET_SUBSCRIPTIONGROUP_CONFIG,
   RequestCode.GET_TOPIC_STATS_INFO,
@@ -46,7 +55,20 @@ const WAIT_MS_MAX = 2_500;
 const PULL_WAIT_MS_MAX = 20_000;
 
 export function isRepeatable(code: number): boolean {
-  return REPEATABLE.has(code);
+  return REPEATABLE.has(code) || REPEATABLE_CHANGES.has(code);
+}
+
+export function isRepeatableChange(code: number): boolean {
+  return REPEATABLE_CHANGES.has(code);
+}
+
+/** Whether a response says that a change took effect, although perhaps with too few copies. */
+export function isExecuted(responseCode: number): boolean {
+  return (
+    responseCode === ResponseCode.SUCCESS ||
+    responseCode === ResponseCode.SLAVE_NOT_AVAILABLE ||
+    responseCode === ResponseCode.FLUSH_SLAVE_TIMEOUT
+  );
 }
 
 export function isPull(code: number): boolean {

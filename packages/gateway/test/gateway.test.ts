@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import {
   asOneway,
+  CommandFlag,
   createRequest,
   createResponse,
   decodeCommand,
@@ -109,6 +110,51 @@ test('a request whose repetition could do harm is not repeated', async (t) => {
     nodes[1].received.map(({ command }) => command.code),
     [RequestCode.SEND_MESSAGE],
   );
+});
+
+test('a repeated change is marked, and its rejection is an unknown outcome', async (t) => {
+  const { nodes, client } = await world(t);
+  const sent = send(client, 'a');
+  const deletion = client.request(createRequest(RequestCode.DELETE_TOPIC_IN_BROKER, { topic: 'a' }), 10_000);
+  await nodes[0].until(() => nodes[0].received.length === 2);
+  await nodes[0].kill();
+  nodes[1].onRequest = (received) => answer(received, ResponseCode.NO_PERMISSION, { remark: 'read only' });
+  nodes[1].lead(2);
+  const { code, remark } = await sent;
+  t.is(code, ResponseCode.SYSTEM_ERROR);
+  t.regex(remark ?? '', /^\[UNKNOWN_OUTCOME\].* 16 read only$/);
+  t.regex((await deletion).remark ?? '', /^\[UNKNOWN_OUTCOME\]/);
+  const [first, second] = nodes.map((node) => node.received[0]?.command);
+  t.is(first?.flag, 0);
+  t.like(second, { flag: CommandFlag.repeated, serializeType: 0, extFields: { topic: 'a' } });
+  t.is(nodes[1].received.length, 1);
+});
+
+test('a send whose master died is not reported as rejected if no other is elected', async (t) => {
+  const { clock, nodes, client } = await world(t);
+  const sent = send(client, 'a');
+  await nodes[0].until(() => nodes[0].received.length === 1);
+  await Promise.all(nodes.map((node) => node.kill()));
+  t.regex((await clock.advanceUntil(sent)).remark ?? '', /^\[UNKNOWN_OUTCOME\]/);
+});
+
+test('a Go client gets no error for a send-back, which it would take for success', async (t) => {
+  const { clock, nodes, client } = await world(t);
+  const answered: string[] = [];
+  const sendBack = (language: string): Promise<unknown> =>
+    client.request({ ...createRequest(RequestCode.CONSUMER_SEND_MSG_BACK, {}), language }, 10_000).then(
+      ({ code }) => answered.push(`${language} ${code}`),
+      () => undefined,
+    );
+  nodes[0].onRequest = (received) => answer(received);
+  await sendBack('GO');
+  nodes[0].onRequest = (received) => answer(received, ResponseCode.SYSTEM_BUSY);
+  void sendBack('GO');
+  await sendBack('JAVA');
+  await Promise.all(nodes.map((node) => node.kill()));
+  void sendBack('GO');
+  await clock.advanceUntil(send(client, 'later'));
+  t.deepEqual(answered, ['GO 0', 'JAVA 2']);
 });
 
 test('a client that connects while there is no master waits for it', async (t) => {

@@ -24,6 +24,7 @@ export {
   encodeCommand,
   encodeCommandAround,
   isOneway,
+  isRepeated,
   isResponse,
   PROTOCOL_VERSION,
 } from './frame/command.ts';
@@ -32,6 +33,7 @@ export type { CommandHeader } from './frame/command-header.ts';
 export type { RemotingCommand, ResponseParts } from './frame/command.ts';
 export { EXT_FIELDS_MAX } from './frame/command-json.ts';
 export { LANGUAGES } from './frame/language.ts';
+export { mayTakeAnyResponseForSuccess, takesAnyResponseForSuccess } from './frame/unchecked-response.ts';
 export { peekCode, peekRequest, scanPullHeader, scanSendHeaderV2 } from './headers/hot-header.ts';
 export type { HotRequest } from './headers/hot-request.ts';
 export { scanSendResponse } from './headers/send-response-scan.ts';

@@ -54,6 +54,15 @@ export interface NotMaster {
 }
 export const NOT_MASTER: NotMaster = Object.freeze({ type: 'not-master' });
 
+/** RocketMQ's IN_SYNC_REPLICAS_NOT_ENOUGH. */
+export const SLAVES_MISSING: Refusal = refused('slaves-missing', 'in-sync replicas not enough');
+
+/** The result for a repetition of a request whose first attempt could not be recognised. */
+export const NOT_REPEATED: OutcomeUnknown = Object.freeze({
+  type: 'unknown',
+  reason: 'the response to an earlier attempt was lost, and this request cannot be repeated safely',
+});
+
 /** The ways in which an operation can fail on any replica. */
 export type NotDone = Refusal | NotMaster | OutcomeUnknown;
 

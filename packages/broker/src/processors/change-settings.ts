@@ -1,3 +1,4 @@
+import type { Buffer } from 'node:buffer';
 import { RequestCode, decodeSettingChanges } from '@ledgermq/protocol';
 import { refused } from '../clients/refusal.ts';
 import { changeFault } from '../config/runtime-config.ts';
@@ -35,10 +36,17 @@ export function changeSettingsRoutes(
             });
           });
         },
-        { repeatable: true },
+        { repeatable: true, copies: ({ body }) => (changesCounts(body) ? 'none' : 'minimum') },
       ),
     ],
   ];
+}
+
+/** An operator must be able to let the master go on without its slaves. */
+function changesCounts(body: Buffer): boolean {
+  return [...decodeSettingChanges(body)].some(
+    ([name]) => name === 'minInSyncReplicas' || name === 'inSyncReplicas',
+  );
 }
 
 /** A master that requires more replicas than its group has would reject every message. */

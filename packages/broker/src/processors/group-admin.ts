@@ -63,7 +63,8 @@ export function groupAdminRoutes({ changes, groups, clock }: GroupAdminPorts): [
             answerDone(context, result, retry);
           });
         },
-        { repeatable: true },
+        // If repeated later, it could delete a group that was created since.
+        { repeatable: false },
       ),
     ],
     [

@@ -75,7 +75,8 @@ export function topicAdminRoutes({ changes, topics, clock }: TopicAdminPorts): [
             answerDone(context, result, retry);
           });
         },
-        { repeatable: true },
+        // If repeated later, it could delete a topic that was created since.
+        { repeatable: false },
       ),
     ],
     [

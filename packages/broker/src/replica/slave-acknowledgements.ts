@@ -42,6 +42,8 @@ export class SlaveAcknowledgements implements ReplicationPort {
   #missed: LogIndex = 0;
   /** As of the last tick. */
   #inSync = 0;
+  /** Waits for `copiesMin` slaves; created when it is first needed. */
+  #minimum: SlaveAcknowledgements | null = null;
 
   constructor(timeoutMs: number, ports: SlaveAcknowledgementsPorts) {
     this.#timeoutMs = timeoutMs;
@@ -56,14 +58,28 @@ export class SlaveAcknowledgements implements ReplicationPort {
     return this.#inSync >= this.#ports.policy().copiesMin;
   }
 
-  whenReplicated(done: (status: ReplicationStatus) => void): void {
-    const { policy, appliedIndex, replicatedIndex, connected, clock } = this.#ports;
+  whenReplicated(done: (status: ReplicationStatus) => void, orMinimum: boolean = false): void {
+    if (orMinimum) {
+      const index = this.#ports.appliedIndex();
+      this.#wait(index, (status) => (status === 'ok' ? done(status) : this.#waitForMinimum(index, done)));
+    } else {
+      this.#wait(this.#ports.appliedIndex(), done);
+    }
+  }
+
+  #waitForMinimum(index: LogIndex, done: (status: ReplicationStatus) => void): void {
+    const policy = (): CopyPolicy => ({ copies: this.#ports.policy().copiesMin, copiesMin: 0 });
+    this.#minimum ??= new SlaveAcknowledgements(this.#timeoutMs, { ...this.#ports, policy });
+    this.#minimum.#wait(index, done);
+  }
+
+  #wait(index: LogIndex, done: (status: ReplicationStatus) => void): void {
+    const { policy, replicatedIndex, connected, clock } = this.#ports;
     const { copies } = policy();
     if (copies === 0) {
       done('ok');
       return;
     }
-    const index = appliedIndex();
     const replicated = replicatedIndex(copies);
     if (replicated >= this.#missed) this.#missed = 0;
     if (replicated >= index) {
@@ -80,6 +96,7 @@ export class SlaveAcknowledgements implements ReplicationPort {
 
   /** Must be called when a slave may have acknowledged entries. */
   check(): void {
+    this.#minimum?.check();
     const [first] = this.#waiters;
     if (first === undefined) return;
     const { copies } = first;
@@ -95,6 +112,7 @@ export class SlaveAcknowledgements implements ReplicationPort {
   /** Answers all waiting senders. The messages are stored. */
   stop(): void {
     this.#settle(() => true, 'slave-not-available');
+    this.#minimum?.stop();
     if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
     this.#timer = null;
   }

@@ -30,9 +30,27 @@ export interface ForwardedRequest {
   readonly stillWaits: boolean;
 }
 
+const UNKNOWN_OUTCOME = '[UNKNOWN_OUTCOME]';
+
 /** Remark of a response that leaves open whether the request was executed. */
 export function unknownOutcomeRemark(reason: string): string {
-  return `[UNKNOWN_OUTCOME] ${reason}`;
+  return `${UNKNOWN_OUTCOME} ${reason}`;
+}
+
+export function isUnknownOutcome(remark: string | null): boolean {
+  return remark?.startsWith(UNKNOWN_OUTCOME) === true;
+}
+
+/** Decides whether and when a response is sent. It may respond otherwise instead. */
+export type ResponseGate = (code: number, remark: string | null, send: () => void) => void;
+
+/** The request took effect, although perhaps with too few copies. */
+function isExecuted(code: number): boolean {
+  return (
+    code === ResponseCode.SUCCESS ||
+    code === ResponseCode.SLAVE_NOT_AVAILABLE ||
+    code === ResponseCode.FLUSH_SLAVE_TIMEOUT
+  );
 }
 
 /**
@@ -54,6 +72,7 @@ export class RequestContext implements Caller {
   #proposalsBefore: number;
   #answered = false;
   #attemptLost = false;
+  #gate: ResponseGate | null = null;
   #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
@@ -115,17 +134,32 @@ export class RequestContext implements Caller {
     this.#attemptLost = true;
   }
 
+  get attemptLost(): boolean {
+    return this.#attemptLost;
+  }
+
+  /** The next response of `respond` passes this gate; null removes it. */
+  holdResponse(gate: ResponseGate | null): void {
+    this.#gate = gate;
+  }
+
   /** If `isSent` returns false for the code of the response, the client gets none. */
   filterResponse(isSent: (code: number) => boolean): void {
     this.#isSent = isSent;
   }
 
   respond(code: number, parts: ResponseParts = {}): void {
+    const gate = this.#gate;
+    if (gate !== null) {
+      this.#gate = null;
+      gate(code, parts.remark ?? null, () => this.respond(code, parts));
+      return;
+    }
     if (!this.#answered && this.#isSent?.(code) === false) {
       this.#answered = true;
       return;
     }
-    if (this.#attemptLost && code !== ResponseCode.SUCCESS) {
+    if (this.#attemptLost && !isExecuted(code)) {
       const remark = unknownOutcomeRemark(
         `an earlier attempt may have been executed; the last one returned ${code} ${parts.remark ?? ''}`,
       );

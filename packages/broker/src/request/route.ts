@@ -26,12 +26,26 @@ export type Route =
       readonly place: 'any-replica';
       handle(command: RemotingCommand, context: RequestContext): void;
     }
-  | {
-      readonly place: MasterNeed;
-      /** Whether the request can be repeated without harm if the response of the master is lost. */
-      readonly repeatable: boolean;
-      handle(command: RemotingCommand, context: RequestContext, retry: Retry): void;
-    };
+  | MasterRoute;
+
+export interface MasterRoute {
+  readonly place: MasterNeed;
+  /** Whether the request can be repeated without harm if the response of the master is lost. */
+  readonly repeatable: boolean;
+  /** Present if the request may change the replicated state; see `CommitPath`. */
+  readonly copies?: (command: RemotingCommand) => Copies;
+  handle(command: RemotingCommand, context: RequestContext, retry: Retry): void;
+}
+
+/**
+ * The copies that a fixed master needs to report success:
+ *
+ * - `all`: `inSyncReplicas`.
+ * - `minimum`: the same, but `minInSyncReplicas` if slaves are missing or too slow. A send then has a status of its own. Other
+ *   requests have none, and clients answer an error with a second copy or stop consuming.
+ * - `none`: only its own, for a request that changes these numbers.
+ */
+export type Copies = 'all' | 'minimum' | 'none';
 
 /** Routes by request code. */
 export type RouteTable = ReadonlyMap<number, Route>;
@@ -47,17 +61,17 @@ export function masterReads(
   return { place: 'current', repeatable: true, handle };
 }
 
-/** A request about state in the master's memory. */
+/** A request about state in the master's memory, which it may also store. */
 export function masterAnswers(
   handle: (command: RemotingCommand, context: RequestContext, retry: Retry) => void,
 ): Route {
-  return { place: 'exclusive', repeatable: true, handle };
+  return { place: 'exclusive', repeatable: true, copies: () => 'minimum', handle };
 }
 
 /** A request that changes the replicated state. */
 export function masterProposes(
   handle: (command: RemotingCommand, context: RequestContext, retry: Retry) => void,
-  { repeatable }: { readonly repeatable: boolean },
-): Route {
-  return { place: 'proposals', repeatable, handle };
+  { repeatable, copies = () => 'minimum' }: Pick<MasterRoute, 'repeatable' | 'copies'>,
+): MasterRoute {
+  return { place: 'proposals', repeatable, copies, handle };
 }

@@ -15,6 +15,7 @@ import {
   PullSysFlag,
   scanPullHeader,
   scanSendHeaderV2,
+  takesAnyResponseForSuccess,
 } from '@ledgermq/protocol';
 import type { ClusterProofs, Frame, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import {
@@ -32,9 +33,10 @@ import { RequestContext } from '../request/request-context.ts';
 import type { ForwardedRequest, RequestIdentity } from '../request/request-context.ts';
 import { answerThrown, guarded } from '../request/failure.ts';
 import { FORWARDED_FOR, FORWARDED_ONEWAY, STILL_WAITS, WAITED_MS } from '../request/forwarded-fields.ts';
+import { CommitPath, type CommitPathGroup } from './commit-path.ts';
 import type { MasterRequest } from './master-request.ts';
 import type { PullMessageProcessor } from '../processors/pull/pull-message.ts';
-import type { MasterNeed, Route, RouteTable } from '../request/route.ts';
+import type { MasterNeed, MasterRoute, RouteTable } from '../request/route.ts';
 import { SendRequest } from './send-request.ts';
 import type { SendRequestPorts } from './send-request.ts';
 import { commandOf, copyOf, type RequestSource } from './request-source.ts';
@@ -47,7 +49,7 @@ export interface DispatchConnection extends ClientConnection {
 }
 
 export interface DispatcherPorts extends SendRequestPorts {
-  readonly group: Pick<GroupPort, 'faults' | 'proposalCount'>;
+  readonly group: Pick<GroupPort, 'faults' | 'proposalCount'> & CommitPathGroup;
   readonly routes: RouteTable;
   readonly pull: PullMessageProcessor;
   /** Determines which connections belong to other replicas, whose forwarding fields are trusted. */
@@ -89,6 +91,7 @@ const COSTLY_MS = 2;
 export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #options: DispatcherOptions;
+  readonly #commitPath: CommitPath;
   readonly #offsetQueries = new WeakMap<ClientConnection, OffsetQueries>();
   /** Requests that could not be read since the last log line about them. */
   #unreadable = 0;
@@ -97,6 +100,7 @@ export class Dispatcher {
   constructor(ports: DispatcherPorts, options: DispatcherOptions) {
     this.#ports = ports;
     this.#options = options;
+    this.#commitPath = new CommitPath(ports.group);
   }
 
   /** Processes the requests received in one chunk, in order. Those that have to wait are delivered again. */
@@ -254,6 +258,9 @@ export class Dispatcher {
 
   #dispatchRoute(command: RemotingCommand, bytes: number, context: RequestContext): void {
     const route = this.#ports.routes.get(command.code);
+    if (context.forwardedFor === null && takesAnyResponseForSuccess(command)) {
+      context.filterResponse((code) => code === ResponseCode.SUCCESS);
+    }
     if (route === undefined) {
       context.respond(ResponseCode.REQUEST_CODE_NOT_SUPPORTED, {
         remark: notSupportedRemark(command.code),
@@ -266,7 +273,7 @@ export class Dispatcher {
   }
 
   #submitRoute(
-    route: Exclude<Route, { place: 'any-replica' }>,
+    route: MasterRoute,
     need: MasterNeed,
     command: RemotingCommand,
     bytes: number,
@@ -284,7 +291,7 @@ export class Dispatcher {
       command: () => this.#withClient(command, context),
       run: () => {
         guarded(context, () => {
-          route.handle(command, context, () => {
+          this.#commitPath.run(route, command, context, () => {
             router.defer(request);
           });
         });

@@ -1,5 +1,5 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
-import { asAnswered, ResponseCode } from '@ledgermq/protocol';
+import { asAnswered, CommandFlag, ResponseCode } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
@@ -225,6 +225,7 @@ export class MasterRouter {
       ...command,
       // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields.
       serializeType: 1,
+      flag: command.flag | (context.attemptLost ? CommandFlag.repeated : 0),
       extFields: {
         ...command.extFields,
         [FORWARDED_FOR]: context.connection.remoteAddress,

@@ -1,5 +1,7 @@
 import type { Buffer } from 'node:buffer';
-import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
+import { isRepeated, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
+import { NOT_REPEATED } from '../clients/refusal.ts';
+import { answerNotDone } from '../request/failure.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { MasterRequest } from './master-request.ts';
 import type { MasterRouter } from './master-router.ts';
@@ -60,6 +62,11 @@ export class SendRequest implements MasterRequest {
   }
 
   run(): void {
+    // A gateway knows neither the topic nor the settings, so the master decides for it.
+    if (isRepeated(this.context.identity) && !this.repeatable) {
+      answerNotDone(this.context, NOT_REPEATED, () => undefined);
+      return;
+    }
     this.#ports.send.send(this.#header, this.#source.body, this.context, () => {
       this.#ports.router.defer(this);
     });

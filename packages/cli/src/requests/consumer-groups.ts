@@ -150,7 +150,9 @@ export async function deleteGroup(
   const header = encodeDeleteGroupHeader({ groupName, cleanOffset: true });
   await onEach(brokers, async (brokerName) => {
     requireSuccess(
-      await cluster.askBroker(brokerName, RequestCode.DELETE_SUBSCRIPTIONGROUP, header),
+      await cluster.askBroker(brokerName, RequestCode.DELETE_SUBSCRIPTIONGROUP, header, {
+        repeatable: false,
+      }),
       brokerName,
     );
   });

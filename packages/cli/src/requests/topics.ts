@@ -177,7 +177,7 @@ export async function deleteTopic(
   const header = encodeDeleteTopicHeader({ topic, clusterName: null });
   await onEach(brokers, async (brokerName) => {
     requireSuccess(
-      await cluster.askBroker(brokerName, RequestCode.DELETE_TOPIC_IN_BROKER, header),
+      await cluster.askBroker(brokerName, RequestCode.DELETE_TOPIC_IN_BROKER, header, { repeatable: false }),
       brokerName,
     );
   });

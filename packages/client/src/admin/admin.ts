@@ -319,8 +319,10 @@ export class DefaultMQAdmin implements AsyncDisposable {
   }
 
   async #ask(brokerName: string, command: RemotingCommand): Promise<RemotingCommand> {
-    // A reset that is repeated later would undo what the group has consumed since.
-    const repeatable = command.code !== RequestCode.INVOKE_BROKER_TO_RESET_OFFSET;
+    // If repeated later, a reset would undo what the group has consumed since, and a deletion could hit a new topic.
+    const repeatable =
+      command.code !== RequestCode.INVOKE_BROKER_TO_RESET_OFFSET &&
+      command.code !== RequestCode.DELETE_TOPIC_IN_BROKER;
     const limits = { timeoutMs: TIMEOUT_MS, repeatable };
     const response = await this.#requests.request(brokerName, command, limits);
     if (response.code !== ResponseCode.SUCCESS) throw unexpectedAnswer(response);

@@ -15,7 +15,11 @@ export interface RemotingCommand extends CommandHeader {
 /** The release whose behaviour this implementation follows: 5.3.3. */
 export const PROTOCOL_VERSION = 479;
 
-export const CommandFlag = { response: 1, oneway: 2 } as const;
+/**
+ * `repeated` is LedgerMQ's own: a node or gateway sends the request again because it lost the response, so it may have been
+ * executed already.
+ */
+export const CommandFlag = { response: 1, oneway: 2, repeated: 256 } as const;
 
 const NO_BODY: Buffer = Buffer.alloc(0);
 
@@ -76,6 +80,10 @@ export function createResponse(
 
 export function isResponse(command: { readonly flag: number }): boolean {
   return (command.flag & CommandFlag.response) !== 0;
+}
+
+export function isRepeated(command: { readonly flag: number }): boolean {
+  return (command.flag & CommandFlag.repeated) !== 0;
 }
 
 export function isOneway(command: { readonly flag: number }): boolean {

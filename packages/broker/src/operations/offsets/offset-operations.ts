@@ -86,7 +86,12 @@ export class OffsetOperations {
       return;
     }
     // Clients commit each queue every few seconds. An unchanged offset need not be stored again, but only a confirmed
-    // master knows that it is unchanged: a new master may have stored another one.
+    // master knows that it is unchanged: a new master may have stored another one. `CommitPath` sees to that if
+    // the client waits for a response.
+    if (caller.clientWaits) {
+      this.#settleConfirmed(commit, caller, settle);
+      return;
+    }
     this.#ports.confirmReads((confirmed) => {
       settling(settle, () => {
         if (confirmed) this.#settleConfirmed(commit, caller, settle);

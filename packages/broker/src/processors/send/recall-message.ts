@@ -35,7 +35,8 @@ export function recallMessageRoutes(operation: RecallOperation, brokerName: stri
             else context.respond(ResponseCode.SUCCESS, { extFields: { ...REGION, msgId: uniqKey } });
           });
         },
-        { repeatable: true },
+        // A promoted slave that lacks the recall delivers the message, and nothing makes up for that.
+        { repeatable: true, copies: () => 'all' },
       ),
     ],
   ];

@@ -1,0 +1,24 @@
+import type { CommandHeader } from './command-header.ts';
+import { RequestCode } from './request-code.ts';
+
+const CODES: ReadonlySet<number> = new Set([
+  RequestCode.CONSUMER_SEND_MSG_BACK,
+  RequestCode.GET_CONSUMER_LIST_BY_GROUP,
+]);
+
+/** Whether `takesAnyResponseForSuccess` can be true for a request with this code. */
+export function mayTakeAnyResponseForSuccess(code: number): boolean {
+  return CODES.has(code);
+}
+
+/**
+ * Whether the client ignores the code of the response, so that it notices a failure only if it gets no response. RocketMQ's Go
+ * client up to 2.1.2 commits past a message whose send-back was refused, and all its releases give up their queues if the list
+ * of consumers is refused. Its requests do not tell its release.
+ */
+export function takesAnyResponseForSuccess({
+  code,
+  language,
+}: Pick<CommandHeader, 'code' | 'language'>): boolean {
+  return language === 'GO' && CODES.has(code);
+}
