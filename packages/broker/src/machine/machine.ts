@@ -415,7 +415,10 @@ export class BrokerMachine {
       return;
     }
     const destination = topic.waiting || step !== null ? this.#destinationOf(topicName, frame, parts) : null;
-    if (!this.#belongsTo(destination, step?.ends ?? step?.moves ?? NO_ORIGIN)) {
+    const origin = step?.ends ?? step?.moves ?? NO_ORIGIN;
+    if (!this.#belongsTo(destination, origin)) {
+      // Its transaction, if it has one, can never be committed.
+      this.transactions.end(origin, false);
       this.outcomes.add(RecordFate.TOPIC_MISSING, queueId, 0, address);
       return;
     }

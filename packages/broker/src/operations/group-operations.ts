@@ -16,6 +16,7 @@ import { SubscriptionGroupOperations } from './admin/subscription-group-operatio
 import { TopicOperations } from './admin/topic-operations.ts';
 import { DelayLevels } from './delay/delay-levels.ts';
 import { levelProgress, type LevelProgress } from './delay/level-progress.ts';
+import { Destinations } from './delay/destinations.ts';
 import { MessageDelays } from './delay/message-delays.ts';
 import { RecallOperation } from './delay/recall-message.ts';
 import { SendOrder } from './delay/send-order.ts';
@@ -175,26 +176,33 @@ export class GroupOperations {
     });
     const messages = new WaitingMessages({ timers, records: group.records, queues });
     const order = new SendOrder(messages, () => group.appliedEnd);
+    const destinations = new Destinations(group.topics, ports.logger);
     this.timerDelivery = new TimerDelivery(
-      { timers, messages, order, topics: group.topics, proposer, clock, logger: ports.logger },
+      { timers, messages, order, destinations, proposer, clock },
       storeHost,
     );
     const { transactions } = group;
     this.duties = [
       this.retried.confirmations,
-      transactionChecks(config, storeHost, messages, ports),
+      transactionChecks(config, storeHost, messages, destinations, ports),
       idleGroups,
       messages,
       this.timerDelivery,
-      new Relocation(new WaitingTimers({ timers, order, proposer, clock }, storeHost), { timers, messages }),
-      new Relocation(new WaitingHalves({ transactions, proposer, clock }, storeHost), { timers, messages }),
+      new Relocation(new WaitingTimers({ timers, order, destinations, proposer, clock }, storeHost), {
+        timers,
+        messages,
+      }),
+      new Relocation(new WaitingHalves({ transactions, destinations, proposer, clock }, storeHost), {
+        timers,
+        messages,
+      }),
     ];
     this.transactionEnds = new EndTransactionOperation(
       {
         transactions: group.transactions,
         timers,
         transactionTimeOut: () => config.transactionTimeOut,
-        topics,
+        destinations,
         records: this.records,
         proposer,
         clock,
@@ -284,6 +292,7 @@ function transactionChecks(
   config: BrokerConfig,
   storeHost: HostAddress,
   messages: WaitingMessages,
+  destinations: Destinations,
   { group, producerChecks, clock, logger }: GroupOperationsPorts,
 ): TransactionChecks {
   return new TransactionChecks(
@@ -291,6 +300,7 @@ function transactionChecks(
       brokerName: group.brokerName,
       transactions: group.transactions,
       messages,
+      destinations,
       proposer: group.proposer,
       producers: producerChecks,
       timers: group.timers,

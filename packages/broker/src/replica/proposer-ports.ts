@@ -15,6 +15,8 @@ export interface RecordWriter {
   readonly size: number;
   /** Absent for records that the broker creates. */
   readonly sender?: RecordSender;
+  /** Log address of the waiting message that it replaces in `replaceTimers`; see `stillExists`. */
+  readonly origin?: number;
   /** Also accepted while the disk is nearly full: old log can be deleted when this record is stored. Default: false. */
   readonly makesRoom?: boolean;
   write(target: Buffer, at: number): number;

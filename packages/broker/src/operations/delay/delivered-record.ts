@@ -1,33 +1,6 @@
-import { findProperty, MessageProperty, SysFlag, SystemTopic } from '@ledgermq/protocol';
-import type {
-  HostAddress,
-  MessageRecord,
-  PropertyChanges,
-  RecordSpec,
-  TopicConfig,
-} from '@ledgermq/protocol';
+import { MessageProperty, SysFlag, SystemTopic } from '@ledgermq/protocol';
+import type { HostAddress, MessageRecord, PropertyChanges, RecordSpec } from '@ledgermq/protocol';
 import { rewriteProperties } from '../properties/rewritten-properties.ts';
-
-const REAL_TOPIC: Buffer = Buffer.from(MessageProperty.REAL_TOPIC);
-const REAL_QUEUE_ID: Buffer = Buffer.from(MessageProperty.REAL_QUEUE_ID);
-
-/** The queue to which a delayed message is delivered; null if its topic was deleted. */
-export function deliveryPlace(
-  { properties }: Pick<MessageRecord, 'properties'>,
-  topicOf: (name: string) => TopicConfig | undefined,
-): { readonly topic: string; readonly queueId: number } | null {
-  const valueOf = (name: Buffer): string => {
-    const found = findProperty(properties, 0, properties.length, name);
-    return found === null ? '' : properties.toString('utf8', found.at, found.at + found.bytes);
-  };
-  const topic = valueOf(REAL_TOPIC);
-  const queueId = Number.parseInt(valueOf(REAL_QUEUE_ID), 10);
-  const config = topicOf(topic);
-  const queues = config === undefined ? 0 : Math.max(config.readQueueNums, config.writeQueueNums);
-  if (queues === 0 || !(queueId >= 0)) return null;
-  // The topic may have fewer queues than when the message was sent.
-  return { topic, queueId: queueId < queues ? queueId : queueId % queues };
-}
 
 /** A delayed message as consumers receive it. Its delay properties stay visible to them, as in RocketMQ. */
 export function deliveredRecord(

@@ -1,10 +1,11 @@
-import type { Clock, Logger } from '@ledgermq/platform';
+import type { Clock } from '@ledgermq/platform';
 import { recordSize, writeRecord } from '@ledgermq/protocol';
 import type { HostAddress, MessageRecord } from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
-import type { RecordWriter, TimerProposer, TimersPort, TopicsPort } from '../../replica/group-port.ts';
-import { deliveredRecord, deliveryPlace } from './delivered-record.ts';
+import type { RecordWriter, TimerProposer, TimersPort } from '../../replica/group-port.ts';
+import { deliveredRecord } from './delivered-record.ts';
+import type { Destinations } from './destinations.ts';
 import { BATCH_COUNT_MAX, rewrite, type Rewrite, type RewriteOutcome } from './rewrite.ts';
 import type { SendOrder } from './send-order.ts';
 import type { WaitingMessages } from './waiting-messages.ts';
@@ -13,10 +14,9 @@ export interface TimerDeliveryPorts {
   readonly timers: TimersPort;
   readonly messages: WaitingMessages;
   readonly order: SendOrder;
-  readonly topics: Pick<TopicsPort, 'get'>;
+  readonly destinations: Destinations;
   readonly proposer: TimerProposer;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
-  readonly logger: Logger;
 }
 
 /** Messages with one due time that are sorted together. Among more of them, a relocation can change the order. */
@@ -75,14 +75,12 @@ export class TimerDelivery implements Duty, Rewrite<TimerPlace> {
   }
 
   recordOf({ address }: TimerPlace, message: MessageRecord): RecordWriter | null {
-    const { topics, clock, logger } = this.#ports;
-    const place = deliveryPlace(message, (name) => topics.get(name));
-    if (place === null) {
-      logger.warn('delayed message dropped, its topic was deleted', { physicalOffset: address });
-      return null;
-    }
+    const { destinations, clock } = this.#ports;
+    if (destinations.drops(message)) return null;
+    const place = destinations.placeOf(message);
+    if (place === null) throw new Error('its topic has no queues');
     const spec = deliveredRecord(message, place, this.#storeHost, clock.now());
-    return { size: recordSize(spec), write: (buffer, at) => writeRecord(buffer, at, spec) };
+    return { size: recordSize(spec), origin: address, write: (buffer, at) => writeRecord(buffer, at, spec) };
   }
 
   propose(

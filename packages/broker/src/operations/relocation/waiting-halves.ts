@@ -3,12 +3,14 @@ import type { HostAddress, MessageRecord } from '@ledgermq/protocol';
 import type { Transaction } from '../../machine/transactions.ts';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { MessageProposer, RecordWriter, TransactionsPort } from '../../replica/group-port.ts';
+import type { Destinations } from '../delay/destinations.ts';
 import { outcomeOfAll, type RewriteOutcome } from '../delay/rewrite.ts';
 import { movedHalf } from '../transaction/half-record.ts';
 import type { WaitingKind } from './relocation.ts';
 
 export interface WaitingHalvesPorts {
   readonly transactions: TransactionsPort;
+  readonly destinations: Destinations;
   readonly proposer: MessageProposer;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -43,6 +45,8 @@ export class WaitingHalves implements WaitingKind<Transaction> {
   }
 
   recordOf(transaction: Transaction, message: MessageRecord): RecordWriter {
+    // If its topic was deleted, the state machine ends the transaction instead of storing the record.
+    this.#ports.destinations.drops(message);
     return { ...movedHalf(message, transaction, this.#storeHost, this.#ports.clock.now()), makesRoom: true };
   }
 

@@ -5,6 +5,7 @@ import { INTERNAL_SENDER } from '../../machine/senders.ts';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { RecordWriter, TimerProposer, TimersPort } from '../../replica/group-port.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
+import type { Destinations } from '../delay/destinations.ts';
 import type { RewriteOutcome } from '../delay/rewrite.ts';
 import type { SendOrder } from '../delay/send-order.ts';
 import type { WaitingKind } from './relocation.ts';
@@ -12,6 +13,7 @@ import type { WaitingKind } from './relocation.ts';
 export interface WaitingTimersPorts {
   readonly timers: Pick<TimersPort, 'now' | 'visit' | 'has'>;
   readonly order: Pick<SendOrder, 'relocating'>;
+  readonly destinations: Destinations;
   readonly proposer: TimerProposer;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -57,13 +59,15 @@ export class WaitingTimers implements WaitingKind<TimerPlace> {
     return this.#ports.timers.has(timer) ? timer.address : null;
   }
 
-  recordOf({ due }: TimerPlace, message: MessageRecord): RecordWriter {
-    const { clock, timers } = this.#ports;
+  recordOf({ due, address }: TimerPlace, message: MessageRecord): RecordWriter | null {
+    const { clock, timers, destinations } = this.#ports;
+    if (destinations.drops(message)) return null;
     const spec = movedRecord(message, this.#storeHost, clock.now());
     const sender = { ...INTERNAL_SENDER, timer: { due, now: timers.now() } };
     return {
       size: recordSize(spec),
       sender,
+      origin: address,
       makesRoom: true,
       write: (buffer, at) => writeRecord(buffer, at, spec),
     };

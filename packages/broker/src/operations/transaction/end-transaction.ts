@@ -4,7 +4,6 @@ import {
   SystemTopic,
   type HostAddress,
   type MessageRecord,
-  type TopicConfig,
   type TransactionDecision,
 } from '@ledgermq/protocol';
 import type { Caller } from '../../clients/caller.ts';
@@ -26,9 +25,10 @@ import type {
   TransactionProposer,
   TransactionsPort,
 } from '../../replica/group-port.ts';
+import type { Destinations } from '../delay/destinations.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import type { MessagePlace } from '../send/half-message.ts';
-import { placeOfCommit, successorOf } from './half-record.ts';
+import { successorOf } from './half-record.ts';
 import { immunityMs } from './transaction-ages.ts';
 import { fateOf } from './transaction-fate.ts';
 
@@ -47,7 +47,7 @@ export interface EndedTransaction {
 
 export interface EndTransactionPorts {
   readonly transactions: TransactionsPort;
-  readonly topics: { stored(topic: string): TopicConfig | undefined };
+  readonly destinations: Destinations;
   readonly records: ColdRecords;
   readonly proposer: MessageProposer & TransactionProposer;
   readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
@@ -58,6 +58,14 @@ export interface EndTransactionPorts {
 
 const HALF_PLACE: MessagePlace = { topic: SystemTopic.HALF, queueId: 0 };
 const OTHER_OFFSET = refused('invalid', 'the half message has another tranStateTableOffset');
+const TOPIC_DELETED = refused(
+  'topic-missing',
+  'the topic of the half message was deleted; the message is dropped',
+);
+const NO_QUEUES = refused(
+  'topic-missing',
+  'the topic of the half message has no queues; nothing was changed',
+);
 const ENDED_OTHERWISE = {
   committed: refused('transaction-ended', 'the transaction was committed before; nothing was changed'),
   cancelled: refused(
@@ -105,7 +113,7 @@ export class EndTransactionOperation {
       if (refusal !== null) settle(refusal);
       else if (decision === 'unknown') settle(DONE);
       else if (decision === 'commit') {
-        this.#replace(transaction, (half) => this.#existing(placeOfCommit(half)), caller, proposed);
+        this.#replace(transaction, (half) => this.#ports.destinations.placeOf(half), caller, proposed);
       } else if (replaced || (ended.fromTransactionCheck && transaction.address !== commitLogOffset)) {
         // The producer may have begun its local transaction for the later half message since.
         settle(REPLACED);
@@ -165,41 +173,42 @@ export class EndTransactionOperation {
     caller: Caller,
     settle: Settle<Done | NotDone>,
   ): void {
-    const { records, proposer, clock } = this.#ports;
-    records.find(transaction.storedAt, caller, (found) => {
+    this.#ports.records.find(transaction.storedAt, caller, (found) => {
       settling(settle, () => {
         if (found.type !== 'found') {
           settle(found.type === 'none' ? refused('message-missing', 'the half message is gone') : found);
           return;
         }
         const half = readRecord(found.record, 0);
-        const place = placeFor(half);
-        if (place === null) {
-          settle(finalRefusal('topic-missing'));
-          return;
-        }
-        const record = successorOf(
-          half,
-          transaction,
-          place,
-          this.#storeHost,
-          clock.now(),
-          this.#ports.timers,
-        );
-        proposer.appendMessage(record, (outcome) => {
-          settling(settle, () => {
-            settle(outcome.type === 'stored' ? DONE : notDone(outcome));
-          });
+        this.#store(transaction, half, placeFor(half), (result) => {
+          // The topic or the queue was removed before the entry was applied.
+          const overtaken = result.type === 'refused' && result.reason === 'topic-missing';
+          if (!overtaken || result === TOPIC_DELETED) settle(result);
+          else this.#store(transaction, half, placeFor(half), settle);
         });
       });
     });
   }
 
-  /** The topic may have fewer queues than when the half message was sent. Null if it no longer has any. */
-  #existing({ topic, queueId }: MessagePlace): MessagePlace | null {
-    const { readQueueNums = 0, writeQueueNums = 0 } = this.#ports.topics.stored(topic) ?? {};
-    if (queueId < Math.max(readQueueNums, writeQueueNums)) return { topic, queueId };
-    return writeQueueNums > 0 ? { topic, queueId: queueId % writeQueueNums } : null;
+  #store(
+    transaction: Transaction,
+    half: MessageRecord,
+    place: MessagePlace | null,
+    settle: Settle<Done | NotDone>,
+  ): void {
+    const { destinations, proposer, clock, timers } = this.#ports;
+    if (destinations.drops(half)) {
+      proposer.endTransactions([transaction.address], false, (outcome) => {
+        settling(settle, () => settle(outcome.type === 'applied' ? TOPIC_DELETED : notDone(outcome)));
+      });
+    } else if (place === null) {
+      settle(NO_QUEUES);
+    } else {
+      const record = successorOf(half, transaction, place, this.#storeHost, clock.now(), timers);
+      proposer.appendMessage(record, (outcome) => {
+        settling(settle, () => settle(outcome.type === 'stored' ? DONE : notDone(outcome)));
+      });
+    }
   }
 }
 

@@ -8,12 +8,14 @@ import type {
   TimersPort,
   TransactionsPort,
 } from '../../replica/group-port.ts';
+import type { Destinations } from '../delay/destinations.ts';
 import { outcomeOfAll, type Rewrite, type RewriteOutcome } from '../delay/rewrite.ts';
 import type { MessagePlace } from '../send/half-message.ts';
 import { placeOfCommit, successorOf } from './half-record.ts';
 
 export interface ParkingPorts {
   readonly transactions: Pick<TransactionsPort, 'get'>;
+  readonly destinations: Destinations;
   readonly proposer: MessageProposer;
   readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
   readonly clock: Pick<Clock, 'now'>;
@@ -41,6 +43,8 @@ export class Parking implements Rewrite<Transaction> {
 
   recordOf(transaction: Transaction, half: MessageRecord): RecordWriter {
     const { clock, timers } = this.#ports;
+    // If its topic was deleted, the state machine ends the transaction instead of storing the record.
+    this.#ports.destinations.drops(half);
     const record = successorOf(half, transaction, PARKING_PLACE, this.#storeHost, clock.now(), timers);
     this.#descriptions.set(record, {
       topic: placeOfCommit(half).topic,

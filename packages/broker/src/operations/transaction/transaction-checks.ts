@@ -10,6 +10,7 @@ import type {
   TransactionsPort,
 } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
+import type { Destinations } from '../delay/destinations.ts';
 import { rewrite } from '../delay/rewrite.ts';
 import type { WaitingMessages } from '../delay/waiting-messages.ts';
 import { checkRequest } from './check-request.ts';
@@ -20,6 +21,7 @@ export interface TransactionChecksPorts {
   readonly brokerName: string;
   readonly transactions: TransactionsPort;
   readonly messages: WaitingMessages;
+  readonly destinations: Destinations;
   readonly proposer: MessageProposer & TransactionProposer;
   readonly producers: TransactionProducers;
   readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
@@ -133,14 +135,19 @@ export class TransactionChecks implements Duty {
     return rest;
   }
 
-  /** Null if the transaction has ended, or is set aside. Such a check is not counted. */
+  /** Null if the transaction has ended, is dropped, or is set aside. Such a check is not counted. */
   *#prepare(run: DutyRun, address: number): Steps<Check | null> {
-    const { transactions, messages, brokerName } = this.#ports;
+    const { transactions, messages, destinations, proposer, brokerName } = this.#ports;
     const transaction = transactions.get(address);
     if (transaction === undefined || transaction.parked || run.aside.has(transaction.storedAt)) return null;
     const { storedAt } = transaction;
     try {
-      const request = checkRequest(transaction, yield* messages.load(run, storedAt), brokerName);
+      const half = yield* messages.load(run, storedAt);
+      if (destinations.drops(half)) {
+        proposer.endTransactions([address], false, () => undefined);
+        return null;
+      }
+      const request = checkRequest(transaction, half, brokerName);
       run.aside.delete(storedAt);
       return { transaction, request };
     } catch (error) {
