@@ -122,6 +122,7 @@ export class GroupReplica implements HostedReplica {
       others: () => this.#others.ids,
       logRefuses: () => refusesEntries(this.#diskGuard.room),
       consensus: () => this.#driver,
+      faults: this.faults,
       onDropped: () => this.#keyIndexer.logDropped(),
     });
     this.timers = new ReplicaTimers({
@@ -137,6 +138,7 @@ export class GroupReplica implements HostedReplica {
       retention: this.#retention.log,
       clock,
       logger,
+      faults: this.faults,
       metrics: counters,
     });
     this.#applier = this.#createApplier();

@@ -3,6 +3,7 @@ import type { ConfigurationState, Entry, LogPosition, SnapshotMeta } from '@ledg
 import type { DerivedExport, DerivedState, SnapshotFiles, StoreMetrics } from '@ledgermq/store';
 import type { SnapshotTaker } from './applier.ts';
 import type { LogRetention } from '../storage/log-retention.ts';
+import type { Faults } from '../../metrics/faults.ts';
 
 export interface SnapshotScheduleConfig {
   /**
@@ -23,6 +24,7 @@ export interface SnapshotSchedulePorts {
   readonly retention: LogRetention;
   readonly clock: { monotonic(): number };
   readonly logger: Logger;
+  readonly faults: Faults;
   readonly metrics: Pick<StoreMetrics, 'snapshotMs' | 'snapshotBytes'>;
 }
 
@@ -78,7 +80,7 @@ export class SnapshotSchedule implements SnapshotTaker {
   /** Verifies all existing snapshots once, so that damage is found before a snapshot is needed. */
   start(): void {
     this.#reading = this.#readAll().catch((error: unknown) => {
-      this.#ports.logger.warn('cannot read the snapshots', { error: String(error) });
+      this.#ports.faults.report('snapshots', 'cannot read the snapshots', error);
     });
   }
 
@@ -116,7 +118,7 @@ export class SnapshotSchedule implements SnapshotTaker {
       metrics.snapshotBytes.observe(bytes);
       logger.info('snapshot taken', { index: position.index, bytes, ms });
     } catch (error) {
-      logger.warn('cannot take a snapshot', { index: position.index, error: String(error) });
+      this.#ports.faults.report('snapshots', 'cannot take a snapshot', error, { index: position.index });
     }
     await retention.enforce();
   }

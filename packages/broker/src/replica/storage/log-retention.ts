@@ -14,6 +14,7 @@ import {
 } from './retention-policy.ts';
 import type { SlowestWallClock } from './slowest-wall-clock.ts';
 import type { Census } from './waiting-census.ts';
+import type { Faults } from '../../metrics/faults.ts';
 
 export interface LogRetentionConfig extends RetentionRules {
   /** Time between two runs, ms. */
@@ -62,6 +63,7 @@ export interface LogRetentionPorts {
   readonly slowestWall: Pick<SlowestWallClock, 'now'>;
   readonly clock: Pick<Clock, 'now' | 'immediate' | 'setTimer' | 'clearTimer'>;
   readonly logger: Logger;
+  readonly faults: Faults;
 }
 
 /** Queues checked in one event-loop iteration. */
@@ -113,7 +115,7 @@ export class LogRetention {
   enforce(): Promise<void> {
     this.#running ??= this.#enforce()
       .catch((error: unknown) => {
-        this.#ports.logger.warn('cannot delete old log segments, retrying later', { error: String(error) });
+        this.#ports.faults.report('retention', 'cannot delete old log segments, retrying later', error);
       })
       .finally(() => {
         this.#running = null;

@@ -8,12 +8,14 @@ import { hourInUtc } from './retention-policy.ts';
 import { SlowestWallClock } from './slowest-wall-clock.ts';
 import { WaitingCensus } from './waiting-census.ts';
 import { WaitingLog } from './waiting-log.ts';
+import type { Faults } from '../../metrics/faults.ts';
 
 export interface ReplicaRetentionParts extends Pick<
   GroupRetentionPorts,
   'others' | 'logRefuses' | 'consensus'
 > {
   readonly store: ReplicaStore;
+  readonly faults: Faults;
   readonly machine: BrokerMachine;
   /** Settings that an administrator changed, by name. */
   readonly changed: () => Readonly<Record<string, string>>;
@@ -67,6 +69,7 @@ export function replicaRetention(
     slowestWall,
     clock,
     logger,
+    faults: parts.faults,
   });
   return { log: retention, group, slowestWall };
 }

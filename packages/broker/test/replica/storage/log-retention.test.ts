@@ -10,6 +10,7 @@ import {
 } from '../../../src/replica/storage/log-retention.ts';
 import { Census } from '../../../src/replica/storage/waiting-census.ts';
 import { VirtualClock } from '../../virtual-clock.ts';
+import { Faults } from '../../../src/metrics/faults.ts';
 
 const ENTRY_BYTES = 100;
 const HOUR_MS = 3_600_000;
@@ -82,6 +83,7 @@ class Fixture {
           clearTimer: (timer) => this.clock.clearTimer(timer),
         },
         logger: silentLogger,
+        faults: new Faults(silentLogger, { monotonic: () => 0 }),
       },
     );
   }
