@@ -32,10 +32,12 @@ export interface ReplicationPort {
   /** Whether enough slaves are in sync to accept messages, see `minInSyncReplicas`. */
   readonly enoughInSync: boolean;
   /**
-   * Must be called within the callback of a proposal. Calls `done` once, when enough slaves have its entry or are no
-   * longer expected to get it, possibly before this method returns.
+   * Calls `done` once, when enough slaves have everything that is applied now or are no longer expected to get it, possibly
+   * before this method returns.
+   *
+   * @param orMinimum in the second case the status is still `ok` if `minInSyncReplicas` replicas get it
    */
-  whenReplicated(done: (status: ReplicationStatus) => void): void;
+  whenReplicated(done: (status: ReplicationStatus) => void, orMinimum?: boolean): void;
 }
 
 /** The master of the group, as far as this replica knows. */

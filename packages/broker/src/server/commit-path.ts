@@ -1,6 +1,6 @@
 import { isRepeated, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { NOT_REPEATED, SLAVES_MISSING } from '../clients/refusal.ts';
-import type { GroupPort, ReplicationStatus } from '../replica/group-port.ts';
+import type { GroupPort } from '../replica/group-port.ts';
 import { answerNotDone, answerRefused, guarded } from '../request/failure.ts';
 import { isUnknownOutcome, type RequestContext } from '../request/request-context.ts';
 import type { MasterRoute, Retry } from '../request/route.ts';
@@ -8,11 +8,7 @@ import type { MasterRoute, Retry } from '../request/route.ts';
 export type CommitPathGroup = Pick<
   GroupPort,
   'replication' | 'logRange' | 'appliedEnd' | 'proposer' | 'leadership'
-> & {
-  readonly replication: {
-    whenReplicated(done: (status: ReplicationStatus) => void, orMinimum: boolean): void;
-  };
-};
+>;
 
 const NOT_COPIED = { type: 'unknown', reason: 'the master has the change, but too few slaves do' } as const;
 

@@ -180,14 +180,18 @@ test('a topic without deduplication gets each delayed message', async (t) => {
   t.deepEqual(await served.stored(), ['hello', 'hello']);
 });
 
-test('a retry is stored if retention has removed its first copy', async (t) => {
-  const served = await ServedCluster.start({}, 16_384);
-  const client = served.connect('n1');
-  const header = { properties: `UNIQ_KEY\u0001${KEY}\u0002`, sysFlag: SysFlag.UNIQ_KEY_PER_SEND };
-  t.is(await served.send(client, header), 0);
-  const { live } = served.cluster.member('n1');
-  const { end } = live.logRange();
-  while (live.logRange().start < end) await served.send(client, { queueId: 1 }, 'x'.repeat(2_000));
-  t.is(await served.send(client, header), 1);
-  t.is(await served.send(client, header), 1, 'the new copy counts');
-});
+for (const [sysFlag, offset, title] of [
+  [0, 1, 'an equal message is stored'],
+  [SysFlag.UNIQ_KEY_PER_SEND, 0, 'a late attempt of the same send is not stored'],
+] as const) {
+  test(`after retention has removed the first copy, ${title}`, async (t) => {
+    const served = await ServedCluster.start({}, 16_384);
+    const client = served.connect('n2');
+    const header = { properties: `UNIQ_KEY\u0001${KEY}\u0002`, sysFlag };
+    await sendSlowly(served, client, header);
+    const { live } = served.cluster.member('n1');
+    const { end } = live.logRange();
+    while (live.logRange().start < end) await served.send(client, { queueId: 1 }, 'x'.repeat(2_000));
+    t.is(await served.send(client, header), offset);
+  });
+}

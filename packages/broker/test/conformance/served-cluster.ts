@@ -187,9 +187,10 @@ export class ServedCluster {
     fields: Readonly<Record<string, string>>,
     body: Buffer = Buffer.alloc(0),
     flag = 0,
+    language = 'JAVA',
   ): number {
     this.#opaque += 1;
-    const command = { ...createRequest(code, fields, body, this.#opaque), flag };
+    const command = { ...createRequest(code, fields, body, this.#opaque), flag, language };
     this.#servers.get(node)?.onFrames(framesOf(command), connection);
     return command.opaque;
   }

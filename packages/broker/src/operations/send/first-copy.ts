@@ -5,7 +5,7 @@ import type { GroupPort } from '../../replica/group-port.ts';
 import { recallKeyOf } from '../delay/recall-message.ts';
 import { fateOf } from '../transaction/transaction-fate.ts';
 
-export type FirstCopyPorts = Pick<GroupPort, 'topics' | 'transactions' | 'timers' | 'logRange'>;
+export type FirstCopyPorts = Pick<GroupPort, 'topics' | 'transactions' | 'timers'>;
 
 /** Whether the stored copy of a message can stand for a later send of it. */
 export type FirstCopy =
@@ -27,8 +27,9 @@ const WAITING_TOPICS: ReadonlySet<string> = new Set([
 /** Judges the copy at `address`, which the state machine found for the record `spec`. */
 export function judgeFirstCopy(group: FirstCopyPorts, spec: RecordSpec, address: number): FirstCopy {
   const topic = spec.topic.toString();
-  // A topic that is created again has a new number in the deduplication window.
-  if (!WAITING_TOPICS.has(topic)) return address < group.logRange().start ? VOID : COUNTS;
+  // Consumers could read it from the start. If retention has removed it since, only a key that stands for one send leads here,
+  // and that send may have been acknowledged: other retries cannot be compared with it, and are stored.
+  if (!WAITING_TOPICS.has(topic)) return COUNTS;
   const destination = decodeProperties(spec.properties).get(MessageProperty.REAL_TOPIC) ?? '';
   if (isDeduplicationDisabled(group.topics.get(destination)?.attributes ?? {})) return VOID;
   if (topic !== SystemTopic.HALF) {
