@@ -73,6 +73,7 @@ const adapters = [
   'packages/store/src/disk/node-disk.ts',
   // These schedule and time the runs; the code inside a run sees only virtual time.
   'packages/simulation/src/machines/scheduler.ts',
+  'packages/simulation/src/run/feature-run.ts',
   'packages/simulation/src/run/fixed-master-run.ts',
   'packages/simulation/src/run/run-seed.ts',
   'packages/simulation/src/run/stray-rejections.ts',

@@ -272,6 +272,8 @@ function timersOf(group: MemoryGroup, index: TimerIndex): ReplicaTimers {
       fromWall: (wall) => wall - group.wallTime() + group.deliveryTime(),
     },
     retention: {
+      lostBefore: 0,
+      missing: false,
       get heldLogTo() {
         return group.heldLogTo;
       },

@@ -31,6 +31,7 @@ import { ColdRecords } from './pull/cold-records.ts';
 import type { LongPolls } from './pull/long-polls.ts';
 import { PullOperation } from './pull/pull-operation.ts';
 import { SlaveReads } from './pull/slave-reads.ts';
+import { LostMessages } from './relocation/lost-messages.ts';
 import { Relocation } from './relocation/relocation.ts';
 import { WaitingHalves } from './relocation/waiting-halves.ts';
 import { WaitingTimers } from './relocation/waiting-timers.ts';
@@ -188,6 +189,7 @@ export class GroupOperations {
       idleGroups,
       messages,
       this.timerDelivery,
+      new LostMessages({ timers, transactions, proposer, logger: ports.logger }),
       new Relocation(new WaitingTimers({ timers, order, destinations, proposer, clock }, storeHost), {
         timers,
         messages,
@@ -304,7 +306,6 @@ function transactionChecks(
       proposer: group.proposer,
       producers: producerChecks,
       timers: group.timers,
-      logStart: () => group.logRange().start,
       clock,
       logger,
     },

@@ -104,8 +104,12 @@ export interface TimersPort {
   has(timer: TimerPlace): boolean;
   /** Whether a recent `recallTimer` with this key took effect. */
   wasRecalled(key: string): boolean;
-  /** Log address up to which some member would delete its log if no message waited there; 0 if none does. */
+  /** Messages that wait before this log address must be relocated; see `GroupRetention`. */
   readonly heldLogTo: number;
+  /** No member can read the messages that wait before this log address; 0 if that is not known. */
+  readonly lostBefore: number;
+  /** Whether this member lacks delayed messages or open half messages. */
+  readonly incomplete: boolean;
   /** Records the delivery of a message and its delay after the due time, ms. */
   delivered(lateMs: number): void;
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path/posix';
 import test from 'ava';
 import { DIRECTORY, type Member } from '../replica-cluster.ts';
-import { ServedCluster } from './served-cluster.ts';
+import { ServedCluster, type MasterRole } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
 
 // Segments have 4 KiB here, and there is a snapshot every 8 KiB.
@@ -79,8 +79,10 @@ test('after a promotion, the addresses of the replaced master delete nothing tha
 });
 
 /** n3 is away while the log moves on. The messages wait just behind the oldest snapshot of n1, which is then damaged. */
-async function behindDamagedSnapshot(): Promise<{ served: ServedCluster; half: HalfMessage }> {
-  const served = await ServedCluster.start({}, 20 * KIB);
+async function behindDamagedSnapshot(
+  role: MasterRole = 'elected',
+): Promise<{ served: ServedCluster; half: HalfMessage }> {
+  const served = await ServedCluster.start({}, 20 * KIB, role);
   const { cluster } = served;
   await cluster.level();
   served.kill('n3');
@@ -130,6 +132,23 @@ test('until it has them, a member that wins the election hands over without beco
   t.true(cluster.member('n3').roles.includes('leader false'));
   t.false(cluster.member('n3').roles.includes('leader true'));
   t.deepEqual(await outcome(served, half), [...TEN, 'paid']);
+});
+
+test('a slave that is promoted without them gives them up only when no member can have them', async (t) => {
+  const { served } = await behindDamagedSnapshot('ASYNC_MASTER');
+  const { cluster } = served;
+  const { live } = cluster.member('n3');
+  served.kill('n1');
+  served.kill('n2');
+  await cluster.until('the slave may be promoted', () => live.administration.promote() === null);
+  await cluster.leader();
+  await served.send(served.connect('n3'), { properties: uniqKey() }, 'served');
+  await cluster.pass(12_000);
+  t.deepEqual([live.timers.size, live.transactions.openCount], [10, 1]);
+  t.is(live.administration.changeMembers({ voters: ['n3'], learners: [] }), null);
+  await cluster.pass(7_000);
+  t.deepEqual([live.timers.size, live.transactions.openCount], [0, 0]);
+  t.false(live.timers.incomplete);
 });
 
 test('more delayed messages than logBytesMax are not rewritten, and push no other message out', async (t) => {

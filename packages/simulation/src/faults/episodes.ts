@@ -13,11 +13,11 @@ export interface Stage {
   /** The other two, in random order. */
   readonly others: readonly [WorldNode, WorldNode];
   /** Lets a random time of `fromMs` to `toMs` pass. */
-  pass(fromMs: number, toMs: number): Promise<void>;
+  readonly pass: (fromMs: number, toMs: number) => Promise<void>;
   /** Sends this node about `times` the size of the retained log, and waits until it was sent. */
-  bulk(node: WorldNode, times: number, delayed?: boolean): Promise<void>;
+  readonly bulk: (node: WorldNode, times: number, delayed?: boolean) => Promise<void>;
   /** Waits until another node is master: an elected one, or the slave that an operator promotes. */
-  replace(): Promise<WorldNode>;
+  readonly replace: () => Promise<WorldNode>;
 }
 
 /** Faults that belong together. The run then ends all of them, and waits until the group is whole. */

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@ledgermq/platform';
-import { SystemTopic, type HostAddress } from '@ledgermq/protocol';
+import type { HostAddress } from '@ledgermq/protocol';
 import type { TransactionProducers } from '../../clients/transaction-producers.ts';
 import type { Transaction } from '../../machine/transactions.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
@@ -25,8 +25,6 @@ export interface TransactionChecksPorts {
   readonly proposer: MessageProposer & TransactionProposer;
   readonly producers: TransactionProducers;
   readonly timers: Pick<TimersPort, 'now' | 'stamp'>;
-  /** Start of the log. */
-  readonly logStart: () => number;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
   readonly logger: Logger;
 }
@@ -47,8 +45,6 @@ const CHECKED_AT_ONCE = 256;
 const CHECKED_BYTES_MAX = 1024 * 1024;
 /** Pause for producers that have not read their checks yet. */
 const BUSY_MS = 50;
-/** Transactions abandoned by one command. */
-const FORGOTTEN_AT_ONCE = 4_096;
 
 /** A transaction whose producer is about to be asked. */
 interface Check {
@@ -96,7 +92,6 @@ export class TransactionChecks implements Duty {
       if (run.spend()) yield 0;
     }
     yield* rewrite(run, messages, this.#parking, givenUp);
-    this.#forgetDeleted();
     let rest = yield* this.#ask(run, due);
     if (rest.length === 0) return;
     const groups = new Set(rest.map(({ producerGroup }) => producerGroup));
@@ -171,22 +166,5 @@ export class TransactionChecks implements Duty {
         producers.ask(transaction.producerGroup, request.header, request.record),
       );
     yield* run.settled(Promise.all(sent));
-  }
-
-  /** Log retention also deletes parked messages, which can then no longer be committed. */
-  #forgetDeleted(): void {
-    const { transactions, proposer, logStart, logger } = this.#ports;
-    const deleted: number[] = [];
-    const start = logStart();
-    for (const { address } of transactions.parked()) {
-      if (address >= start || deleted.length === FORGOTTEN_AT_ONCE) break;
-      deleted.push(address);
-    }
-    if (deleted.length === 0) return;
-    logger.warn('log retention has deleted messages of unresolved transactions', {
-      topic: SystemTopic.CHECK_MAX_TIME,
-      count: deleted.length,
-    });
-    proposer.endTransactions(deleted, false, () => undefined);
   }
 }

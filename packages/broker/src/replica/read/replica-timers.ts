@@ -11,7 +11,7 @@ export interface ReplicaTimersPorts {
   readonly index: () => TimerIndex;
   readonly recalls: Pick<Receipts, 'get'>;
   readonly time: Pick<TimeKeeper, 'now' | 'stamp' | 'fromWall'>;
-  readonly retention: Pick<GroupRetention, 'heldLogTo'>;
+  readonly retention: Pick<GroupRetention, 'heldLogTo' | 'lostBefore' | 'missing'>;
   readonly counters: Pick<StoreCounters, 'deliveryLateMs'>;
 }
 
@@ -57,6 +57,14 @@ export class ReplicaTimers implements TimersPort {
 
   get heldLogTo(): number {
     return this.#ports.retention.heldLogTo;
+  }
+
+  get lostBefore(): number {
+    return this.#ports.retention.lostBefore;
+  }
+
+  get incomplete(): boolean {
+    return this.#ports.retention.missing;
   }
 
   delivered(lateMs: number): void {

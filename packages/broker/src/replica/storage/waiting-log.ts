@@ -1,6 +1,7 @@
 import { SystemTopic } from '@ledgermq/protocol';
 import { QueueUnits, type ConsumeQueueStore, type TimerIndex } from '@ledgermq/store';
 import type { BrokerMachine } from '../../machine/machine.ts';
+import { queueCountOf } from '../../machine/topics.ts';
 
 export interface WaitingLogPorts {
   readonly log: { startAddress(): number };
@@ -60,11 +61,10 @@ export class WaitingLog {
 
   #queuesOf(topics: readonly string[]): number[] {
     const { machine } = this.#ports;
-    return topics.flatMap((topic) =>
-      Array.from(
-        { length: machine.topics.get(topic)?.writeQueueNums ?? 0 },
-        (_, queueId) => machine.queue(topic, queueId)?.number ?? [],
-      ).flat(),
-    );
+    return topics.flatMap((topic) => {
+      const config = machine.topics.get(topic);
+      const length = config === undefined ? 0 : queueCountOf(config);
+      return Array.from({ length }, (_, queueId) => machine.queue(topic, queueId)?.number ?? []).flat();
+    });
   }
 }
