@@ -148,3 +148,13 @@ test('snapshots and key index files are deleted with the log, and a restart find
     t.deepEqual(group.member.warnings, []);
   }
 });
+
+test('a wall clock that jumps ahead expires no message', async (t) => {
+  const group = await filled({ fileReservedTime: 2, deleteWhen: Array.from({ length: 24 }, (_, h) => h) });
+  Object.assign(group.member.clock ?? {}, { wallAheadMs: 100 * HOUR_MS });
+  await round(group);
+  t.is(logStart(group), 0);
+  group.cluster.clock.leap(2 * HOUR_MS);
+  await round(group);
+  t.true(logStart(group) > 0, 'they expire when their time has really passed');
+});

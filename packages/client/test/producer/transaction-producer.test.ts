@@ -41,3 +41,13 @@ test('a value of a typed topic is sent in a transaction, and the listener gets i
   t.deepEqual(executed, [`${result.msgId} {"id":7}`]);
   t.deepEqual(group.storage.bodies('Orders', 0), ['{"id":7}']);
 });
+
+test('a message in a transaction keeps its delay', async (t) => {
+  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
+  const group = onlyGroup(cluster);
+  group.intervene = ({ code }) => (code === RequestCode.END_TRANSACTION ? { type: 'answer', code: 0 } : null);
+  await using producer = new TransactionMQProducer('shop', listener, { namesrvAddr: cluster.namesrvAddr });
+  await producer.sendMessageInTransaction({ topic: 'Orders', body: 'm', delayTimeMs: 900 });
+  const [sent] = group.of(RequestCode.SEND_MESSAGE_V2);
+  t.regex(sent?.extFields['i'] ?? '', /TIMER_DELAY_MS.900.TRAN_MSG.true/);
+});

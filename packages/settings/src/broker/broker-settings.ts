@@ -287,7 +287,7 @@ const transactions = {
     maximum: 86_400_000,
     unit: 'ms',
     description:
-      'Minimum age of a transaction before its producer is asked for the state. The message property `CHECK_IMMUNITY_TIME_IN_SECONDS` takes precedence.',
+      'Minimum age of a transaction before its producer is asked for the state. The message property `CHECK_IMMUNITY_TIME_IN_SECONDS` can extend it.',
   }),
   transactionCheckInterval: integer({
     default: 30_000,
