@@ -103,6 +103,7 @@ export class MemoryGroup implements GroupPort, ProposalScript {
     this.#consensus.proposer,
     { now: () => this.wallTime() },
     { state: () => ({ now: this.deliveryTime(), wallAhead: this.wallTime() - this.deliveryTime() }) },
+    this.machine,
   );
   readonly queues: IndexedQueueReader = new IndexedQueueReader({
     machine: this.machine,

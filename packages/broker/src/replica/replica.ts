@@ -113,7 +113,7 @@ export class GroupReplica implements HostedReplica {
     });
     this.settings = new GroupSettings(machine, this.#gatherer);
     this.#time = new TimeKeeper({ machine, proposer: this.#gatherer, others: () => this.#others.ids, clock });
-    this.proposer = new ReplicaProposer(this.#gatherer, clock, this.#time);
+    this.proposer = new ReplicaProposer(this.#gatherer, clock, this.#time, machine);
     this.#retention = replicaRetention(options, {
       store,
       machine,

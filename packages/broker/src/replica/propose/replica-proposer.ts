@@ -2,9 +2,12 @@ import type { Clock } from '@ledgermq/platform';
 import type { TopicConfig } from '@ledgermq/protocol';
 import type { Creation, GroupProposer, RecordWriter } from '../group-port.ts';
 import { normalizeAttributes } from '../../machine/attributes.ts';
-import type { TimerPlace } from '../../machine/command.ts';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
+import type { OffsetCommit, RemoveTimers, TimerPlace } from '../../machine/command.ts';
 import type { ConsumerOffset } from '../../machine/consumer-offsets.ts';
 import type { IdleLimits } from '../../machine/group-expiry.ts';
+import { NO_ORIGIN } from '../../machine/incarnation.ts';
+import type { BrokerMachine } from '../../machine/machine.ts';
 import type { QueueLockChange } from '../../machine/queue-lock-change.ts';
 import type { SubscriptionGroupConfig } from '../../machine/subscription-groups.ts';
 import type { CommandSettled, SendSettled, SendsSettled } from '../outcome.ts';
@@ -12,14 +15,23 @@ import type { AtomicCommand } from '../../machine/atomic-entry.ts';
 import type { TimeKeeper } from '../time-keeper.ts';
 import type { Proposer } from './proposer.ts';
 
+type NamedState = Pick<BrokerMachine, 'clusterVersion' | 'topics' | 'groups'>;
+
 /** Encodes the replicated changes that the request server makes as records and commands. */
 export class ReplicaProposer implements GroupProposer {
   readonly #proposer: Proposer;
+  readonly #machine: NamedState;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #time: Pick<TimeKeeper, 'state'>;
 
-  constructor(proposer: Proposer, clock: Pick<Clock, 'now'>, time: Pick<TimeKeeper, 'state'>) {
+  constructor(
+    proposer: Proposer,
+    clock: Pick<Clock, 'now'>,
+    time: Pick<TimeKeeper, 'state'>,
+    machine: NamedState,
+  ) {
     this.#proposer = proposer;
+    this.#machine = machine;
     this.#clock = clock;
     this.#time = time;
   }
@@ -94,7 +106,10 @@ export class ReplicaProposer implements GroupProposer {
   }
 
   commitOffsets(commits: readonly ConsumerOffset[], force: boolean, settle: CommandSettled): void {
-    this.#proposer.appendCommand({ type: 'commitOffsets', commits, force }, settle);
+    this.#proposer.appendCommand(
+      { type: 'commitOffsets', commits: commits.map((commit) => this.#identified(commit)), force },
+      settle,
+    );
   }
 
   replaceTimers(
@@ -102,13 +117,15 @@ export class ReplicaProposer implements GroupProposer {
     records: readonly RecordWriter[],
     settle: CommandSettled,
   ): void {
-    const command: AtomicCommand = { type: 'removeTimers', timers, ...this.#time.state() };
+    const command: RemoveTimers = { type: 'removeTimers', timers, ...this.#time.state() };
     if (records.length === 0) {
-      this.#proposer.appendCommand(command, settle);
+      // A message that is dropped must not keep old log on a full disk.
+      this.#proposer.appendCommand(command, settle, timers.length > 0);
       return;
     }
+    const origins = this.#hasIncarnations ? records.map(({ origin = NO_ORIGIN }) => origin) : [];
     this.#proposer.appendAtomically(
-      command,
+      { ...command, origins },
       records.map((record) => record.size),
       writerOf(records),
       records.map((record) => record.sender),
@@ -133,6 +150,22 @@ export class ReplicaProposer implements GroupProposer {
 
   changeQueueLocks(change: QueueLockChange, settle: CommandSettled): void {
     this.#proposer.appendCommand(change, settle);
+  }
+
+  get #hasIncarnations(): boolean {
+    return this.#machine.clusterVersion >= ClusterVersion.V3;
+  }
+
+  /** Binds an offset to the topic and the group against which it was judged. */
+  #identified(commit: ConsumerOffset): OffsetCommit {
+    if (!this.#hasIncarnations) return commit;
+    const topicIncarnation = this.#machine.topics.incarnationOf(commit.topic);
+    const groupIncarnation = this.#machine.groups.incarnationOf(commit.group);
+    return {
+      ...commit,
+      ...(topicIncarnation === undefined ? {} : { topicIncarnation }),
+      ...(groupIncarnation === undefined ? {} : { groupIncarnation }),
+    };
   }
 
   #putTopic(topic: TopicConfig, creation: Creation): AtomicCommand {
