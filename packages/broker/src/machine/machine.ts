@@ -1,6 +1,7 @@
 import { ledgermq } from '#generated/command.js';
 import {
   bytesMatch,
+  DLQ_TOPIC_PREFIX,
   recordQueueId,
   recordStoreTimestamp,
   retryTopicOf,
@@ -427,7 +428,7 @@ export class BrokerMachine {
     const { tagsCode } = properties;
     const keyed =
       properties.uniqKeyBytes > 0 &&
-      topic.deduplicated &&
+      (topic.deduplicated || this.#isSentBack(topicName)) &&
       !this.waiting.storedBefore &&
       // A commit is not a send, and takes effect only once anyway. A relocated half message is not a send either.
       (step === null || (step.ends === null && step.moves === null)) &&
@@ -488,6 +489,15 @@ export class BrokerMachine {
 
   #belongsTo(destination: string | null, origin: number): boolean {
     return destination === null || stillExists(this.topics, destination, origin);
+  }
+
+  /** Whether the current record is a dead letter with the key of its send-back. Retries wait in deduplicated topics. */
+  #isSentBack(topicName: string): boolean {
+    return (
+      this.clusterVersion >= ClusterVersion.V3 &&
+      this.#repeated.hasContentKey(this.outcomes.count) &&
+      topicName.startsWith(DLQ_TOPIC_PREFIX)
+    );
   }
 
   #topicOf(frame: Buffer, { topicAt, topicBytes }: RecordParts): Topic | null {

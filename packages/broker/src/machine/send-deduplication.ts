@@ -38,6 +38,11 @@ export class SendDeduplication {
     this.#senders = senders;
   }
 
+  /** Whether something other than its UNIQ_KEY identifies the record at this position of the entry. */
+  hasContentKey(position: number): boolean {
+    return (this.#senders?.contentKey(position) ?? null) !== null;
+  }
+
   /**
    * Finds the first attempt of the record at `at`. Returns its handle in the deduplication window, or -1.
    *

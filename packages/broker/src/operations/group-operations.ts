@@ -8,6 +8,7 @@ import type { QueueLocks } from '../clients/queue-locks.ts';
 import type { SharedClientIds } from '../clients/shared-client-ids.ts';
 import type { SubscriptionConflicts } from '../clients/subscription-conflicts.ts';
 import type { BrokerConfig } from '../config/config.ts';
+import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { GroupTables } from '../metadata/group-tables.ts';
 import type { TopicAnnouncer } from '../metadata/topic-auto-creation.ts';
 import type { Duty } from '../replica/duties/duty.ts';
@@ -160,9 +161,22 @@ export class GroupOperations {
       },
     );
     this.sendBacks = new SendBackOperation(
-      { records: this.records, groups, groupCreation, topics: topicCreation, delays, clock, random },
+      {
+        records: this.records,
+        groups,
+        groupCreation,
+        topics: topicCreation,
+        delays,
+        retried: this.retried,
+        origins: ports.origins,
+        clock,
+        random,
+      },
       {
         storeHost,
+        get deduplicated(): boolean {
+          return config.enableSendDeduplication && group.clusterVersion >= ClusterVersion.V3;
+        },
         get autoCreateSubscriptionGroup(): boolean {
           return config.autoCreateSubscriptionGroup;
         },

@@ -4,6 +4,7 @@ import {
   encodeCommand,
   encodeCommandAround,
   isOneway,
+  isRepeated,
   ResponseCode,
 } from '@ledgermq/protocol';
 import type { ResponseParts } from '@ledgermq/protocol';
@@ -134,8 +135,9 @@ export class RequestContext implements Caller {
     this.#attemptLost = true;
   }
 
-  get attemptLost(): boolean {
-    return this.#attemptLost;
+  /** Whether this replica, another one or a gateway has lost the response to an earlier attempt. */
+  get repeated(): boolean {
+    return this.#attemptLost || isRepeated(this.identity);
   }
 
   /** The next response of `respond` passes this gate; null removes it. */

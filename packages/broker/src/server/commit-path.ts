@@ -1,4 +1,4 @@
-import { isRepeated, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { NOT_REPEATED, SLAVES_MISSING } from '../clients/refusal.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import { answerNotDone, answerRefused, guarded } from '../request/failure.ts';
@@ -25,7 +25,7 @@ export class CommitPath {
   }
 
   run(route: MasterRoute, command: RemotingCommand, context: RequestContext, retry: Retry): void {
-    if (isRepeated(command) && !route.repeatable) {
+    if (context.repeated && !route.repeatable) {
       answerNotDone(context, NOT_REPEATED, retry);
       return;
     }

@@ -225,7 +225,7 @@ export class MasterRouter {
       ...command,
       // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields.
       serializeType: 1,
-      flag: command.flag | (context.attemptLost ? CommandFlag.repeated : 0),
+      flag: command.flag | (context.repeated ? CommandFlag.repeated : 0),
       extFields: {
         ...command.extFields,
         [FORWARDED_FOR]: context.connection.remoteAddress,

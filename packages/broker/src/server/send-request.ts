@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { isRepeated, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
+import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import { NOT_REPEATED } from '../clients/refusal.ts';
 import { answerNotDone } from '../request/failure.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -63,7 +63,7 @@ export class SendRequest implements MasterRequest {
 
   run(): void {
     // A gateway knows neither the topic nor the settings, so the master decides for it.
-    if (isRepeated(this.context.identity) && !this.repeatable) {
+    if (this.context.repeated && !this.repeatable) {
       answerNotDone(this.context, NOT_REPEATED, () => undefined);
       return;
     }

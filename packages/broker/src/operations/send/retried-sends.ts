@@ -39,7 +39,10 @@ export interface RetriedSendsPorts {
 }
 
 /** The UNIQ_KEY of a message, and whether the broker generated it. */
-type MessageId = Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'>;
+interface MessageId extends Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'> {
+  /** Identifies the request in place of the body, if the UNIQ_KEY does not. */
+  readonly content?: string;
+}
 
 /** A message that is being sent. */
 export class TrackedSend implements RecordWriter {
@@ -119,11 +122,11 @@ export class RetriedSends {
    * try again later, with the time the message has been held back.
    */
   begin(
-    { producerGroup, sysFlag }: SentMessage,
+    { producerGroup, sysFlag }: Pick<SentMessage, 'producerGroup' | 'sysFlag'>,
     spec: RecordSpec,
-    { uniqKey, generated }: MessageId,
+    { uniqKey, generated, content }: MessageId,
     origin: ClientOrigin,
-    caller: Caller,
+    caller: Pick<Caller, 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp'>,
     heldMs: number,
   ): TrackedSend | Deferral {
     let sender = this.#senderOf(producerGroup);
@@ -132,7 +135,7 @@ export class RetriedSends {
     }
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0)
       return new TrackedSend(producerGroup, spec, VOUCHED_SENDER, null);
-    const contentKey = generated ? hash('md5', spec.body, 'binary') : null;
+    const contentKey = generated ? hash('md5', content ?? spec.body, 'binary') : null;
     if (contentKey !== null) sender = { ...sender, contentKey: Buffer.from(contentKey, 'latin1') };
     const attempt = this.#attempts.begin(
       contentKey ?? uniqKey,
@@ -150,6 +153,30 @@ export class RetriedSends {
     const storedFrom = this.#attempts.storedFrom(attempt);
     if (storedFrom !== null) sender = { ...sender, storedFrom };
     return new TrackedSend(producerGroup, spec, sender, attempt);
+  }
+
+  /**
+   * Like `begin`, for the record that a send-back (36) stores. Only the group and the log address of the message that failed
+   * identify the request. It is never held back, because a second copy only repeats a retry.
+   */
+  beginSendBack(
+    group: string,
+    address: number,
+    spec: RecordSpec,
+    origin: ClientOrigin,
+    caller: Caller,
+  ): TrackedSend {
+    const id = { uniqKey: '', generated: true, content: `${address} ${group}` };
+    const { clientWaits, arrivedAt } = caller;
+    const waiting = { clientWaits, arrivedAt, mayBeGivenUp: false };
+    return this.begin(
+      { producerGroup: group, sysFlag: 0 },
+      spec,
+      id,
+      origin,
+      waiting,
+      Infinity,
+    ) as TrackedSend;
   }
 
   /** @param messages stores the message in its topic */

@@ -2,26 +2,26 @@ import type { Clock, Random } from '@ledgermq/platform';
 import {
   isRetryTopic,
   readRecord,
-  recordSize,
   RETRY_TOPIC_PREFIX,
   retryDelayMs,
   retryTopicOf,
   SysFlag,
   SystemTopic,
-  writeRecord,
 } from '@ledgermq/protocol';
 import type { HostAddress, MessageRecord, RecordSpec } from '@ledgermq/protocol';
 import type { Caller } from '../../clients/caller.ts';
 import { clientAddressOf } from '../../clients/client-address.ts';
-import { notDone, refused, settling } from '../../clients/refusal.ts';
+import type { ClientOrigins } from '../../clients/client-origins.ts';
+import { NOT_REPEATED, notDone, refused, settling } from '../../clients/refusal.ts';
 import type { NotDone, Refusal, Settle } from '../../clients/refusal.ts';
 import type { GroupCreation } from '../../metadata/group-creation.ts';
 import type { TopicAutoCreation } from '../../metadata/topic-auto-creation.ts';
 import type { SubscriptionGroupsPort, SubscriptionGroupView } from '../../replica/group-port.ts';
-import { NEVER_STORED, type RecordSender } from '../../machine/senders.ts';
 import { delayProperties, type Delay, type MessageDelays } from '../delay/message-delays.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { retryProperties } from '../properties/retry-properties.ts';
+import { valueOf } from '../properties/stored-properties.ts';
+import type { RetriedSends } from './retried-sends.ts';
 import { deadLetterTarget } from './send-target.ts';
 import type { SendTarget, SendTargetFound } from './send-target.ts';
 
@@ -44,6 +44,8 @@ export interface SentBack {
   readonly useRetryPolicy: boolean;
   /** Null for the setting of the group. */
   readonly maxReconsumeTimes: number | null;
+  /** A node or gateway repeats the request, so it must not be executed unless an earlier attempt can be recognised. */
+  readonly repeated: boolean;
 }
 
 export interface SendBackPorts {
@@ -52,6 +54,8 @@ export interface SendBackPorts {
   readonly topics: TopicAutoCreation;
   readonly groupCreation: GroupCreation;
   readonly delays: Pick<MessageDelays, 'byLevel' | 'byMs'>;
+  readonly retried: RetriedSends;
+  readonly origins: ClientOrigins;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -59,6 +63,8 @@ export interface SendBackPorts {
 export interface SendBackOptions {
   readonly storeHost: HostAddress;
   readonly autoCreateSubscriptionGroup: boolean;
+  /** Whether the state machine deduplicates retries and dead letters. */
+  readonly deduplicated: boolean;
 }
 
 /**
@@ -76,8 +82,6 @@ const UNDELIVERED_TOPICS: ReadonlySet<string> = new Set([
 const FIRST_RETRY_LEVEL = 3;
 /** The field is an int32. */
 const RECONSUME_TIMES_MAX = 0x7fffffff;
-/** Each attempt is a separate message, although all have the same UNIQ_KEY. */
-const REPEATED: RecordSender = Object.freeze({ producerGroup: 0, storedFrom: NEVER_STORED });
 
 /**
  * Handles a message that a consumer could not process. It is stored again: in the retry topic of its group, after a delay that
@@ -90,6 +94,11 @@ export class SendBackOperation {
   constructor(ports: SendBackPorts, options: SendBackOptions) {
     this.#ports = ports;
     this.#options = options;
+  }
+
+  /** Whether a repeated request stores no second copy. */
+  get repeatable(): boolean {
+    return this.#options.deduplicated;
   }
 
   sendBack(message: SentBack, caller: Caller, settle: Settle<StoredAgain | NotDone>): void {
@@ -136,6 +145,8 @@ export class SendBackOperation {
       const original = found.type === 'found' ? readRecord(found.record, 0) : null;
       if (original === null || UNDELIVERED_TOPICS.has(original.topic)) {
         settle(refused('message-missing', `look message by offset failed, ${message.offset}`));
+      } else if (message.repeated && valueOf(original.properties.toString('latin1'), 'DEDUP') === 'false') {
+        settle(NOT_REPEATED);
       } else {
         // Its producer may have sent any count.
         const reconsumeTimes = Math.max(0, original.reconsumeTimes);
@@ -163,19 +174,17 @@ export class SendBackOperation {
     }
     const { storeHost } = this.#options;
     const spec = retryRecord(original, group.groupName, target, delay, storeHost, this.#ports.clock.now());
-    const sender = delay === null ? REPEATED : { ...REPEATED, timer: delay.timer };
-    target.messages.appendMessage(
-      { size: recordSize(spec), sender, write: (buffer, at) => writeRecord(buffer, at, spec) },
-      (outcome) => {
-        settling(settle, () => {
-          settle(
-            outcome.type === 'stored'
-              ? { type: 'stored-again', deadLetter: delay === null }
-              : notDone(outcome),
-          );
-        });
-      },
-    );
+    const { retried, origins } = this.#ports;
+    const begun = retried.beginSendBack(group.groupName, message.offset, spec, origins.of(caller), caller);
+    const send = delay === null ? begun : begun.waiting(delay.timer);
+    retried.append(send, target.messages, (outcome) => {
+      settling(settle, () => {
+        retried.end(send, outcome.type === 'stored' ? 'answered' : outcome.type);
+        settle(
+          outcome.type === 'stored' ? { type: 'stored-again', deadLetter: delay === null } : notDone(outcome),
+        );
+      });
+    });
   }
 
   #delayOf(

@@ -4,7 +4,7 @@ import { DeadLetterResend, isRetryTopic, SysFlag } from '@ledgermq/protocol';
 import type { HostAddress, RecordSpec } from '@ledgermq/protocol';
 import type { Caller } from '../../clients/caller.ts';
 import type { ClientOrigin, ClientOrigins } from '../../clients/client-origins.ts';
-import { notDone, refusalOf, refused, settling } from '../../clients/refusal.ts';
+import { notDone, refusalOf, refused, settling, SLAVES_MISSING } from '../../clients/refusal.ts';
 import type { NotDone, Refusal, Settle } from '../../clients/refusal.ts';
 import { CLOSE_NOTICE_MS_MAX, type Deferral } from '../../clients/send-attempts.ts';
 import type { TopicAutoCreation } from '../../metadata/topic-auto-creation.ts';
@@ -77,9 +77,6 @@ interface BatchMessage {
 
 /** With the value "false" the sender does not wait for slaves; RocketMQ's `waitStoreMsgOK`. */
 const WAIT_STORE_MSG_OK = 'WAIT';
-
-/** RocketMQ's IN_SYNC_REPLICAS_NOT_ENOUGH. */
-const SLAVES_MISSING = refused('slaves-missing', 'in-sync replicas not enough');
 
 /** Stores the messages that clients send. */
 export class SendOperation {

@@ -18,32 +18,31 @@ import type { Route } from '../../request/route.ts';
 
 /** CONSUMER_SEND_MSG_BACK (36): a consumer could not process a message. */
 export function sendBackRoutes(operation: SendBackOperation, traffic: TrafficStats): [number, Route][] {
-  return [
-    [
-      RequestCode.CONSUMER_SEND_MSG_BACK,
-      masterProposes(
-        (command, context, retry) => {
-          const sentBack = readSentBack(command.extFields);
-          const topic = readOptionalText(command.extFields, 'originTopic');
-          operation.sendBack(sentBack, context, (result) => {
-            if (result.type !== 'stored-again') {
-              answerNotDone(context, result, retry);
-              return;
-            }
-            if (topic !== null) traffic.addSentBack(topic, sentBack.group);
-            context.respond(
-              ResponseCode.SUCCESS,
-              result.deadLetter ? { extFields: { deadLetter: 'true' } } : {},
-            );
-          });
-        },
-        { repeatable: false },
-      ),
-    ],
-  ];
+  const route = masterProposes(
+    (command, context, retry) => {
+      const sentBack = readSentBack(command.extFields, context.repeated);
+      const topic = readOptionalText(command.extFields, 'originTopic');
+      operation.sendBack(sentBack, context, (result) => {
+        if (result.type !== 'stored-again') {
+          answerNotDone(context, result, retry);
+          return;
+        }
+        if (topic !== null) traffic.addSentBack(topic, sentBack.group);
+        context.respond(ResponseCode.SUCCESS, result.deadLetter ? { extFields: { deadLetter: 'true' } } : {});
+      });
+    },
+    { repeatable: false },
+  );
+  const current: Route = {
+    ...route,
+    get repeatable(): boolean {
+      return operation.repeatable;
+    },
+  };
+  return [[RequestCode.CONSUMER_SEND_MSG_BACK, current]];
 }
 
-function readSentBack(ext: ExtFields): SentBack {
+function readSentBack(ext: ExtFields, repeated: boolean): SentBack {
   return {
     offset: readOffset(ext, 'offset'),
     group: readText(ext, 'group'),
@@ -51,6 +50,7 @@ function readSentBack(ext: ExtFields): SentBack {
     delayMs: readDelay(ext),
     useRetryPolicy: readOptionalBoolean(ext, 'useRetryPolicy') ?? false,
     maxReconsumeTimes: readOptionalInt(ext, 'maxReconsumeTimes'),
+    repeated,
   };
 }
 

@@ -1,0 +1,268 @@
+import { Buffer } from 'node:buffer';
+import {
+  createOffsetMsgId,
+  encodeBatch,
+  encodeEndTransactionHeader,
+  encodeSendHeaderV2,
+  RequestCode,
+  SystemTopic,
+  type RemotingCommand,
+  type SendHeader,
+} from '@ledgermq/protocol';
+import type { GroupPort } from '../../src/replica/group-port.ts';
+import { sendHeader } from '../server-fixture.ts';
+import type { ServedCluster } from './served-cluster.ts';
+import { TransactionClient, type HalfMessage } from './transaction-client.ts';
+
+export interface Request {
+  readonly code: number;
+  readonly fields?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+}
+
+/** One kind of request that changes the state of a broker group. */
+export interface ChangingRequest {
+  readonly name: string;
+  /** Brings the group into a state in which the request has an effect, and returns the request. */
+  prepare(served: ServedCluster): Promise<Request> | Request;
+  /** How often the request has taken effect. */
+  effects(group: GroupPort): number;
+  /** Whether a node or gateway that has lost the response reports an unknown outcome, and does not have it executed again. */
+  readonly once?: true;
+}
+
+export async function ask(
+  served: ServedCluster,
+  { code, fields = {}, body }: Request,
+): Promise<RemotingCommand> {
+  const client = served.connect((await served.cluster.leader()).id);
+  return served.answer(client, served.request(client, code, fields, body));
+}
+
+export async function done(served: ServedCluster, request: Request): Promise<RemotingCommand> {
+  const answer = await ask(served, request);
+  if (answer.code !== 0)
+    throw new Error(`${request.code} was answered with ${answer.code}: ${answer.remark}`);
+  return answer;
+}
+
+const KEY = `UNIQ_KEY\u0001${'A'.repeat(32)}\u0002`;
+
+export function send(change: Partial<SendHeader> = {}, more = ''): Request {
+  const fields = encodeSendHeaderV2(sendHeader({ properties: KEY + more, ...change }));
+  return { code: RequestCode.SEND_MESSAGE_V2, fields, body: Buffer.from('hello') };
+}
+
+function putTopic(topic: string, attributes = ''): Request {
+  const queues = { readQueueNums: '4', writeQueueNums: '4', perm: '6', topicFilterType: 'SINGLE_TAG' };
+  const fields = { topic, defaultTopic: 'TBW102', ...queues, order: 'false', attributes };
+  return { code: RequestCode.UPDATE_AND_CREATE_TOPIC, fields };
+}
+
+function putGroup(groupName: string): Request {
+  return { code: RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, body: json({ groupName }) };
+}
+
+export function setting(text: string): Request {
+  return { code: RequestCode.UPDATE_BROKER_CONFIG, body: Buffer.from(`${text}\n`) };
+}
+
+export async function recall(served: ServedCluster, delayMs = 60_000): Promise<Request> {
+  const { extFields } = await done(served, send({}, `TIMER_DELAY_MS\u0001${delayMs}\u0002`));
+  return {
+    code: RequestCode.RECALL_MESSAGE,
+    fields: { topic: 'T', recallHandle: extFields['recallHandle'] ?? '' },
+  };
+}
+
+export async function sendBack(served: ServedCluster, delayLevel: number, properties = ''): Promise<Request> {
+  const { extFields } = await done(served, send({}, properties));
+  await done(served, putGroup('g'));
+  const offset = String(Number.parseInt((extFields['msgId'] ?? '').slice(-16), 16));
+  return {
+    code: RequestCode.CONSUMER_SEND_MSG_BACK,
+    fields: { group: 'g', offset, delayLevel: String(delayLevel) },
+  };
+}
+
+function decide(half: HalfMessage, decision: 'commit' | 'rollback'): Request {
+  const header = { ...half, producerGroup: 'shop', decision, fromTransactionCheck: false };
+  return { code: RequestCode.END_TRANSACTION, fields: encodeEndTransactionHeader(header) };
+}
+
+async function commitOffset(served: ServedCluster): Promise<Request> {
+  await done(served, send());
+  await done(served, putGroup('g'));
+  const fields = { consumerGroup: 'g', topic: 'T', queueId: '0', commitOffset: '1' };
+  return { code: RequestCode.UPDATE_CONSUMER_OFFSET, fields };
+}
+
+function lock(code: number): Request {
+  const mqSet = [{ topic: 'T', brokerName: 'broker-a', queueId: 0 }];
+  return { code, body: json({ consumerGroup: 'g', clientId: 'c', mqSet }) };
+}
+
+function json(value: unknown): Buffer {
+  return Buffer.from(JSON.stringify(value));
+}
+
+function stored(topic: string, queueId = 0): (group: GroupPort) => number {
+  return ({ queues }) => queues.bounds(topic, queueId)?.maxOffset ?? 0;
+}
+
+/** For the settings `CHECKS`. */
+async function parked(served: ServedCluster): Promise<number> {
+  const producer = new TransactionClient(served);
+  await producer.heartbeat();
+  await producer.send('m');
+  const { transactions } = served.cluster.member('n1').live;
+  await served.cluster.until('it is parked', () => transactions.parkedCount === 1);
+  served.end(producer.client);
+  return [...transactions.parked()][0]?.address ?? 0;
+}
+
+/** Settings with which a half message is parked soon if its producer is connected and silent. */
+export const CHECKS = {
+  transactionTimeOut: 0,
+  transactionCheckInterval: 200,
+  transactionCheckMax: 1,
+} as const;
+
+export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
+  { name: 'a send', prepare: () => send(), effects: stored('T') },
+  {
+    name: 'a batch',
+    prepare: () => ({
+      ...send({ batch: true }),
+      code: RequestCode.SEND_BATCH_MESSAGE,
+      body: encodeBatch([{ flag: 0, body: Buffer.from('hello'), properties: KEY }]),
+    }),
+    effects: stored('T'),
+  },
+  {
+    name: 'a delayed send',
+    prepare: () => send({}, 'DELAY\u00015\u0002'),
+    effects: ({ timers }) => timers.size,
+  },
+  {
+    name: 'a half message',
+    prepare: () => send({ sysFlag: 4 }),
+    effects: ({ transactions }) => transactions.openCount,
+  },
+  {
+    name: 'a send to a topic without deduplication',
+    prepare: async (served) => {
+      await done(served, putTopic('T', '+deduplication=false'));
+      return send();
+    },
+    effects: stored('T'),
+    once: true,
+  },
+  {
+    name: 'a send with DEDUP=false',
+    prepare: () => send({}, 'DEDUP\u0001false\u0002'),
+    effects: stored('T'),
+    once: true,
+  },
+  {
+    name: 'a send to a retry topic',
+    prepare: async (served) => {
+      await done(served, putGroup('g'));
+      return send({ topic: '%RETRY%g' });
+    },
+    effects: stored('%RETRY%g'),
+    once: true,
+  },
+  { name: 'a send-back', prepare: (served) => sendBack(served, 5), effects: ({ timers }) => timers.size },
+  {
+    name: 'a send-back of a dead letter',
+    prepare: (served) => sendBack(served, -1),
+    effects: stored('%DLQ%g'),
+  },
+  {
+    name: 'a send-back of a message with DEDUP=false',
+    prepare: (served) => sendBack(served, 5, 'DEDUP\u0001false\u0002'),
+    effects: ({ timers }) => timers.size,
+    once: true,
+  },
+  { name: 'a recall', prepare: (served) => recall(served), effects: ({ timers }) => 1 - timers.size },
+  {
+    name: 'a commit',
+    prepare: async (served) => decide(await new TransactionClient(served).send('m'), 'commit'),
+    effects: stored('T'),
+  },
+  {
+    name: 'a rollback',
+    prepare: async (served) => decide(await new TransactionClient(served).send('m'), 'rollback'),
+    effects: ({ transactions }) => 1 - transactions.openCount,
+  },
+  {
+    name: 'a resumption of checks',
+    prepare: async (served) => ({
+      code: RequestCode.RESUME_CHECK_HALF_MESSAGE,
+      fields: { msgId: createOffsetMsgId('127.0.0.1', 10_911, await parked(served)) },
+    }),
+    effects: (group) => stored(SystemTopic.HALF)(group) - 1,
+  },
+  {
+    name: 'an offset commit',
+    prepare: commitOffset,
+    effects: ({ offsets }) => offsets.get('g', 'T', 0) ?? 0,
+    once: true,
+  },
+  {
+    name: 'a reset',
+    prepare: async (served) => {
+      await done(served, await commitOffset(served));
+      const fields = { topic: 'T', group: 'g', timestamp: '-1', isForce: 'true', queueId: '0', offset: '0' };
+      return { code: RequestCode.INVOKE_BROKER_TO_RESET_OFFSET, fields };
+    },
+    effects: ({ offsets }) => 1 - (offsets.get('g', 'T', 0) ?? 1),
+    once: true,
+  },
+  {
+    name: 'a clone of offsets',
+    prepare: async (served) => {
+      await done(served, await commitOffset(served));
+      await done(served, putGroup('h'));
+      return { code: RequestCode.CLONE_GROUP_OFFSET, fields: { srcGroup: 'g', destGroup: 'h', topic: 'T' } };
+    },
+    effects: ({ offsets }) => offsets.get('h', 'T', 0) ?? 0,
+    once: true,
+  },
+  {
+    name: 'a lock',
+    prepare: () => lock(RequestCode.LOCK_BATCH_MQ),
+    effects: ({ queueLocks }) => queueLocks.count,
+  },
+  {
+    name: 'an unlock',
+    prepare: async (served) => {
+      await done(served, lock(RequestCode.LOCK_BATCH_MQ));
+      return lock(RequestCode.UNLOCK_BATCH_MQ);
+    },
+    effects: ({ queueLocks }) => 1 - queueLocks.count,
+  },
+  { name: 'a new topic', prepare: () => putTopic('U'), effects: ({ topics }) => (topics.get('U') ? 1 : 0) },
+  {
+    name: 'a deletion of a topic',
+    prepare: () => ({ code: RequestCode.DELETE_TOPIC_IN_BROKER, fields: { topic: 'T' } }),
+    effects: ({ topics }) => (topics.get('T') ? 0 : 1),
+    once: true,
+  },
+  { name: 'a new group', prepare: () => putGroup('g'), effects: ({ groups }) => (groups.get('g') ? 1 : 0) },
+  {
+    name: 'a deletion of a group',
+    prepare: async (served) => {
+      await done(served, putGroup('g'));
+      return { code: RequestCode.DELETE_SUBSCRIPTIONGROUP, fields: { groupName: 'g', cleanOffset: 'true' } };
+    },
+    effects: ({ groups }) => (groups.get('g') ? 0 : 1),
+    once: true,
+  },
+  {
+    name: 'a change of settings',
+    prepare: () => setting('timerMaxDelaySec=600'),
+    effects: ({ settings }) => (settings.changed['timerMaxDelaySec'] === '600' ? 1 : 0),
+  },
+];

@@ -1,0 +1,193 @@
+import test from 'ava';
+import { CommandFlag, RequestCode, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  ask,
+  CHANGING_REQUESTS,
+  CHECKS,
+  done,
+  recall,
+  send,
+  sendBack,
+  setting,
+  type Request,
+} from './changing-requests.ts';
+import { ServedCluster, type TestClient } from './served-cluster.ts';
+
+const UNKNOWN = /^\[UNKNOWN_OUTCOME\]/;
+
+function post(
+  served: ServedCluster,
+  client: TestClient,
+  { code, fields = {}, body }: Request,
+  flag = 0,
+): number {
+  return served.request(client, code, fields, body, flag);
+}
+
+function askAt(served: ServedCluster, node: string, request: Request, flag = 0): Promise<RemotingCommand> {
+  const client = served.connect(node);
+  return served.answer(client, post(served, client, request, flag));
+}
+
+/** Kills n1 when the entry of a request has reached a follower, so that it is committed and never answered. */
+async function loseAnswer(served: ServedCluster, postRequest: () => number): Promise<number> {
+  const { cluster } = served;
+  await cluster.pass(500);
+  const { lastIndex } = cluster.member('n1').live.status();
+  let cut = false;
+  cluster.watch = (message) => {
+    cut ||= 'entries' in message && message.entries.some(({ index }) => index > lastIndex);
+    if (cut) cluster.cut('n1');
+  };
+  const opaque = postRequest();
+  await cluster.until('a follower has the entry', () => cut);
+  cluster.watch = null;
+  served.kill('n1');
+  return opaque;
+}
+
+async function withTwoCopies(): Promise<ServedCluster> {
+  const served = await ServedCluster.start(CHECKS, 0, 'SYNC_MASTER');
+  await done(served, setting('minInSyncReplicas=2'));
+  await served.cluster.pass(200);
+  return served;
+}
+
+for (const { name, prepare, effects, once = false } of CHANGING_REQUESTS) {
+  test(`${name} is not acknowledged by a master that is cut off, even if nothing is left to change`, async (t) => {
+    const served = await ServedCluster.start(CHECKS);
+    const request = await prepare(served);
+    await done(served, request);
+    served.cluster.cut('n1');
+    const client = served.connect('n1');
+    const opaque = post(served, client, request);
+    await served.cluster.pass(500);
+    t.is(client.connection.answer(opaque), undefined);
+  });
+
+  test(`${name} is not acknowledged without minInSyncReplicas copies`, async (t) => {
+    const served = await withTwoCopies();
+    const request = await prepare(served);
+    served.cluster.cut('n1');
+    t.not((await askAt(served, 'n1', request)).code, 0, 'before the master has missed its slaves');
+    const { live } = served.cluster.member('n1');
+    await served.cluster.until('the master misses its slaves', () => !live.replication.enoughInSync);
+    const { end } = live.logRange();
+    const { code, remark } = await askAt(served, 'n1', request);
+    t.deepEqual([code, remark], [1, 'in-sync replicas not enough']);
+    t.is(live.logRange().end, end);
+  });
+
+  test(`${name} takes effect once if a node forwards it to a master that fails`, async (t) => {
+    const served = await ServedCluster.start(CHECKS);
+    const request = await prepare(served);
+    const client = served.connect('n2');
+    const answer = await served.answer(client, await loseAnswer(served, () => post(served, client, request)));
+    if (once) t.regex(answer.remark ?? '', UNKNOWN);
+    else t.is(answer.code, 0, answer.remark ?? '');
+    t.is(effects((await served.cluster.leader()).live), 1);
+  });
+
+  test(`${name} takes effect once if a gateway repeats it`, async (t) => {
+    const served = await ServedCluster.start(CHECKS);
+    const request = await prepare(served);
+    await loseAnswer(served, () => post(served, served.connect('n1'), request));
+    const { id, live } = await served.cluster.leader();
+    const answer = await askAt(served, id, request, CommandFlag.repeated);
+    if (once) t.regex(answer.remark ?? '', UNKNOWN);
+    else t.is(answer.code, 0, answer.remark ?? '');
+    t.is(effects(live), 1);
+  });
+
+  if (once) continue;
+  test(`${name} takes effect once if its client repeats it`, async (t) => {
+    const served = await ServedCluster.start(CHECKS);
+    const request = await prepare(served);
+    const first = served.connect('n1');
+    post(served, first, request);
+    served.disconnect(first);
+    await served.cluster.pass(200);
+    t.is((await ask(served, request)).code, 0);
+    t.is(effects(served.cluster.member('n1').live), 1);
+  });
+}
+
+test('a send is not repeated if the group has deduplication switched off', async (t) => {
+  const served = await ServedCluster.start({ enableSendDeduplication: false });
+  t.regex((await askAt(served, 'n1', send(), CommandFlag.repeated)).remark ?? '', UNKNOWN);
+  t.deepEqual(await served.stored(), []);
+});
+
+test('a recall that is repeated after the due time, and after a change of master, still succeeds', async (t) => {
+  const served = await ServedCluster.start();
+  const request = await recall(served, 1_000);
+  await done(served, request);
+  await served.loseMaster();
+  await served.cluster.pass(3_000);
+  t.is((await ask(served, request)).code, 0);
+  t.deepEqual(await served.stored(), []);
+});
+
+test('a replaced fixed master does not confirm the recall of a message that it does not know', async (t) => {
+  const other = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+  const request = await recall(other);
+  const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+  await served.cluster.pass(200);
+  served.cluster.cut('n1');
+  t.regex((await askAt(served, 'n1', request)).remark ?? '', UNKNOWN);
+});
+
+test('where one copy is enough, a master without slaves serves consumers, and confirms no recall', async (t) => {
+  const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+  const requests = [await sendBack(served, 5), await recall(served)] as const;
+  served.kill('n2');
+  served.kill('n3');
+  t.is((await ask(served, requests[0])).code, 0);
+  t.regex((await ask(served, requests[1])).remark ?? '', UNKNOWN);
+});
+
+test('minInSyncReplicas can be lowered while slaves are missing', async (t) => {
+  const served = await withTwoCopies();
+  served.kill('n2');
+  served.kill('n3');
+  const { replication } = served.cluster.member('n1').live;
+  await served.cluster.until('the master misses its slaves', () => !replication.enoughInSync);
+  t.is((await ask(served, setting('minInSyncReplicas=1'))).code, 0);
+  t.is((await ask(served, send())).code, 11);
+});
+
+test('a message that is sent back again after its answer was received is retried again', async (t) => {
+  const served = await ServedCluster.start();
+  const request = await sendBack(served, 5);
+  await done(served, request);
+  await done(served, request);
+  t.is(served.cluster.member('n1').live.timers.size, 2);
+});
+
+test('groups that send back the same message each get their retry', async (t) => {
+  const served = await ServedCluster.start();
+  const request = await sendBack(served, 5);
+  await loseAnswer(served, () => post(served, served.connect('n1'), request));
+  await done(served, { code: RequestCode.CONSUMER_SEND_MSG_BACK, fields: { ...request.fields, group: 'h' } });
+  t.is((await served.cluster.leader()).live.timers.size, 2);
+});
+
+test('a Go client gets no error that it would take for success, from any node', async (t) => {
+  const served = await ServedCluster.start();
+  const stored = await sendBack(served, 5);
+  const refused = { ...stored, fields: { ...stored.fields, offset: '1' } };
+  const noMembers = { code: RequestCode.GET_CONSUMER_LIST_BY_GROUP, fields: { consumerGroup: 'g' } };
+  for (const node of ['n1', 'n2']) {
+    const client = served.connect(node);
+    const opaques = ['GO', 'JAVA'].flatMap((language) =>
+      [stored, refused, noMembers].map(({ code, fields = {} }) =>
+        served.request(client, code, fields, undefined, 0, language),
+      ),
+    );
+    await served.cluster.pass(3_000);
+    t.deepEqual(
+      opaques.map((opaque) => client.connection.answer(opaque)?.code),
+      [0, undefined, undefined, 0, 1, 1],
+    );
+  }
+});
