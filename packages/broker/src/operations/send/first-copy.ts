@@ -1,11 +1,12 @@
 import { decodeProperties, MessageProperty, SysFlag, SystemTopic } from '@ledgermq/protocol';
 import type { RecordSpec } from '@ledgermq/protocol';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import { isDeduplicationDisabled } from '../../machine/deduplicated-topics.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { recallKeyOf } from '../delay/recall-message.ts';
 import { fateOf } from '../transaction/transaction-fate.ts';
 
-export type FirstCopyPorts = Pick<GroupPort, 'topics' | 'transactions' | 'timers'>;
+export type FirstCopyPorts = Pick<GroupPort, 'topics' | 'transactions' | 'timers' | 'clusterVersion'>;
 
 /** Whether the stored copy of a message can stand for a later send of it. */
 export type FirstCopy =
@@ -36,6 +37,9 @@ export function judgeFirstCopy(group: FirstCopyPorts, spec: RecordSpec, address:
     // Only a response tells how to recall a message. If the key stands for one send, this is a late attempt of it.
     return !isVouchedFor(spec) && group.timers.wasRecalled(recallKeyOf(address)) ? VOID : COUNTS;
   }
+  // Without receipts, a copy that was committed or replaced looks like a cancelled one, and each further attempt would begin
+  // another transaction. A key that stands for one send can be cancelled only by a check, which the state machine knows.
+  if (group.clusterVersion < ClusterVersion.V3 && isVouchedFor(spec)) return COUNTS;
   const fate = fateOf(group.transactions, address);
   if (fate.type === 'undecided') return { type: 'undecided', address: fate.transaction.address };
   return fate.type === 'committed' ? COUNTS : VOID;
