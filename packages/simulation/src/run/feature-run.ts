@@ -109,9 +109,13 @@ class FeatureRun {
     this.#episodes += 1;
     world.note({ node: master.id, kind: 'fault', text: `episode ${name}` });
     world.count(`episode: ${name}`);
+    const beganAt = world.now;
     await episode(this.#stage(master));
     world.heal();
     await this.#settle(name);
+    // Such a master may act alone, and only the response to a send can say that no slave has it (decision 19).
+    if (world.parameters.minInSyncReplicas === 1 && this.#fixedMaster !== master.id)
+      this.#promises.doubtChanges(beganAt);
   }
 
   #stage(master: WorldNode): Stage {

@@ -61,6 +61,15 @@ export class Promises {
     return this.#byPlace.values();
   }
 
+  /** Send-backs and deletions that were acknowledged from this time on may have been discarded. */
+  doubtChanges(from: number): void {
+    for (const promised of this.all()) {
+      const sentBack = promised.kind === 'retry' || promised.kind === 'dead-letter';
+      if (sentBack && (promised.ackedAt ?? -Infinity) >= from) promised.comes = 'perhaps';
+    }
+    for (const deletion of this.deletions) if ((deletion.doneAt ?? -Infinity) >= from) deletion.doneAt = null;
+  }
+
   begin(message: Pick<Promised, 'id' | 'kind' | 'topic' | 'delayMs' | 'note'>): Promised {
     const comes = message.kind === 'transaction' ? 'never' : 'perhaps';
     const promised: Promised = { ...message, sentAt: this.now, ackedAt: null, comes };
