@@ -403,6 +403,7 @@ function readCommitOffsets(proto: ledgermq.machine.CommitOffsets.$Properties): C
       topic: commit.topic ?? '',
       queueId: commit.queueId ?? 0,
       offset: readOffset(commit.offset),
+      ...(isSet(commit.timestamp) ? { timestamp: readInt64(commit.timestamp) } : {}),
       ...(isSet(commit.topicIncarnation) ? { topicIncarnation: readInt64(commit.topicIncarnation) } : {}),
       ...(isSet(commit.groupIncarnation) ? { groupIncarnation: readInt64(commit.groupIncarnation) } : {}),
     })),

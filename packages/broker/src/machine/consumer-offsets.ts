@@ -2,7 +2,7 @@ import { ledgermq } from '#generated/command.js';
 import { nameWithinLimits } from './attributes.ts';
 import { machineLimits } from './machine-limits.ts';
 import { readInt64 } from './proto-int64.ts';
-import { ChangedOffsetRows, offsetRowKey, type QueueOffsets } from './offset-rows.ts';
+import { ChangedOffsetRows, offsetRowKey, QueueOffsets } from './offset-rows.ts';
 import type { StateChangeList, StateChanges } from './state-row.ts';
 
 /** The next queue offset that `group` will consume from this queue. */
@@ -11,6 +11,8 @@ export interface ConsumerOffset {
   readonly topic: string;
   readonly queueId: number;
   readonly offset: number;
+  /** Wall clock of the master that proposed the commit, ms. From cluster version 3 on. */
+  readonly timestamp?: number;
 }
 
 export type OffsetChange = 'changed' | 'unchanged' | 'invalid' | 'limit-exceeded';
@@ -45,6 +47,11 @@ export class ConsumerOffsetTable {
 
   get(group: string, topic: string, queueId: number): number | undefined {
     return this.#groups.get(group)?.get(topic)?.get(queueId);
+  }
+
+  /** See `QueueOffsets.startedAt`; undefined if the group has no offset in the topic. */
+  startedAt(group: string, topic: string): number | undefined {
+    return this.#groups.get(group)?.get(topic)?.startedAt;
   }
 
   /** Whether the last commit was forced, as a reset is. False for an offset that was restored from a checkpoint or snapshot. */
@@ -126,7 +133,7 @@ export class ConsumerOffsetTable {
       return 'unchanged';
     }
     this.#rows.willChange(group, topic);
-    const row = known ?? this.#addRow(group, topic);
+    const row = known ?? this.#addRow(group, topic, commit.timestamp ?? 0);
     row.set(queueId, offset);
     this.#noteForce(row, queueId, force);
     this.#compareWithEnd(commit);
@@ -186,7 +193,7 @@ export class ConsumerOffsetTable {
 
   restoreRow(value: Uint8Array): void {
     const row = ledgermq.machine.OffsetRow.decode(value);
-    const offsets = this.#addRow(row.group ?? '', row.topic ?? '');
+    const offsets = this.#addRow(row.group ?? '', row.topic ?? '', readInt64(row.startedAt));
     (row.queueIds ?? []).forEach((queueId, position) => {
       offsets.set(queueId, readInt64(row.offsets?.[position]));
     });
@@ -209,10 +216,10 @@ export class ConsumerOffsetTable {
       this.#beyondEnd.set(`${offsetRowKey(group, topic)}/${queueId}`, commit);
   }
 
-  #addRow(group: string, topic: string): QueueOffsets {
+  #addRow(group: string, topic: string, startedAt: number): QueueOffsets {
     const topics = this.#groups.get(group) ?? new Map<string, QueueOffsets>();
     this.#groups.set(group, topics);
-    const offsets: QueueOffsets = new Map();
+    const offsets = new QueueOffsets(startedAt);
     topics.set(topic, offsets);
     const groups = this.#byTopic.get(topic);
     if (groups === undefined) this.#byTopic.set(topic, new Set([group]));

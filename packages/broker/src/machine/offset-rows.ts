@@ -2,7 +2,15 @@ import { ledgermq } from '#generated/command.js';
 import { rowPrefix, StateChangeList, type StateChanges } from './state-row.ts';
 
 /** Next offset of each queue, for one group and topic. */
-export type QueueOffsets = Map<number, number>;
+export class QueueOffsets extends Map<number, number> {
+  /** Wall-clock time of the group's first commit in the topic, ms; 0 if that was before cluster version 3. */
+  readonly startedAt: number;
+
+  constructor(startedAt: number) {
+    super();
+    this.startedAt = startedAt;
+  }
+}
 
 /**
  * Rows of committed offsets that changed since the last checkpoint. Encoding hundreds of thousands of rows would block
@@ -99,5 +107,6 @@ function encodeRow(group: string, topic: string, offsets: QueueOffsets): Uint8Ar
     topic,
     queueIds: [...offsets.keys()],
     offsets: [...offsets.values()],
+    ...(offsets.startedAt === 0 ? {} : { startedAt: offsets.startedAt }),
   }).finish();
 }

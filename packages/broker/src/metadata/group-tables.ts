@@ -63,6 +63,8 @@ export class GroupTables {
     this.offsetAdmission = new OffsetAdmission({ ...this, groups, offsets });
     const { offsetAdmission } = this;
     this.commitRules = new OffsetCommitRules({
+      clusterVersion: () => group.clusterVersion,
+      clock,
       topics,
       offsets,
       queues,

@@ -1,3 +1,4 @@
+import type { Clock } from '@ledgermq/platform';
 import { isSystemGroup, retryTopicOf } from '@ledgermq/protocol';
 import type { Caller } from '../clients/caller.ts';
 import type { ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
@@ -9,12 +10,16 @@ import type {
   QueueReader,
   StoredTopicsPort,
 } from '../replica/group-port.ts';
+import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../machine/consumer-offsets.ts';
+import type { CommandSettled } from '../replica/outcome.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
 import { allows, OffsetWindows, openWindow, widen, type OffsetWindow } from './offset-windows.ts';
 import { ReplacedTopics } from './replaced-topics.ts';
 
 export interface OffsetCommitPorts {
+  readonly clusterVersion: () => number;
+  readonly clock: Pick<Clock, 'now'>;
   readonly topics: Pick<StoredTopicsPort, 'topic'>;
   readonly offsets: ConsumerOffsetsPort;
   readonly queues: QueueReader;
@@ -94,6 +99,15 @@ export class OffsetCommitRules {
   get(group: string, topic: string, queueId: number): number | undefined {
     const stored = this.#ports.offsets.get(group, topic, queueId);
     return stored === undefined ? undefined : Math.min(stored, this.#endOf(topic, queueId));
+  }
+
+  /**
+   * Time of the group's first commit in the topic, ms; null if it has none. Below cluster version 3 no time is stored, so a group that
+   * is just starting could not be told from one that has consumed the topic for long.
+   */
+  startedAt(group: string, topic: string): number | null {
+    if (this.#ports.clusterVersion() < ClusterVersion.V3) return null;
+    return this.#ports.offsets.startedAt(group, topic) ?? null;
   }
 
   /**
@@ -191,7 +205,7 @@ export class OffsetCommitRules {
       done(null);
       return;
     }
-    this.#ports.proposer.commitOffsets([start], false, (outcome) => {
+    this.propose([start], false, (outcome) => {
       if (outcome.type === 'applied') this.#starts.delete(queue);
       const failure = outcome.type === 'applied' ? null : notDone(outcome);
       done(failure?.type === 'refused' ? null : failure);
@@ -216,11 +230,22 @@ export class OffsetCommitRules {
     this.#windows.delete(this.#keyOf(reset));
   }
 
+  /** Proposes offsets that were judged, or that an administrator has set. */
+  propose(commits: readonly ConsumerOffset[], force: boolean, settle: CommandSettled): void {
+    const { clusterVersion, clock, proposer } = this.#ports;
+    const stamp = clusterVersion() >= ClusterVersion.V3 ? { timestamp: clock.now() } : {};
+    proposer.commitOffsets(
+      commits.map((commit) => ({ ...commit, ...stamp })),
+      force,
+      settle,
+    );
+  }
+
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
   correct(): void {
     const commits = this.#ports.offsets.beyondEnd();
     for (let at = 0; at < commits.length; at += COMMITS_PER_COMMAND) {
-      this.#ports.proposer.commitOffsets(commits.slice(at, at + COMMITS_PER_COMMAND), true, () => undefined);
+      this.propose(commits.slice(at, at + COMMITS_PER_COMMAND), true, () => undefined);
     }
   }
 
@@ -308,7 +333,7 @@ export class OffsetCommitRules {
   #store(commit: ConsumerOffset, caller: Caller): void {
     const verdict = this.judge(commit, caller);
     if (verdict.type === 'store' && this.#isAdmitted(commit, caller))
-      this.#ports.proposer.commitOffsets([commit], verdict.force, () => undefined);
+      this.propose([commit], verdict.force, () => undefined);
   }
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {

@@ -268,7 +268,6 @@ export class GroupOperations {
       groups,
       queues,
       commitRules,
-      proposer,
       clock,
       confirmReads,
       get autoCreateSubscriptionGroup(): boolean {

@@ -1,4 +1,5 @@
 import {
+  GROUP_STARTED_AT,
   RequestCode,
   ResponseCode,
   decodeQueryConsumerOffsetHeader,
@@ -19,12 +20,17 @@ export function consumerOffsetRoutes(offsets: OffsetOperations): [number, Route]
         const header = decodeQueryConsumerOffsetHeader(command.extFields);
         const { consumerGroup, topic, queueId, setZeroIfNotFound } = header;
         const offset = offsets.find(consumerGroup, topic, queueId, setZeroIfNotFound !== false);
+        const startedAt = offsets.startedAt(consumerGroup, topic);
+        const extFields = startedAt === null ? {} : { [GROUP_STARTED_AT]: String(startedAt) };
         if (offset === null) {
           context.respond(ResponseCode.QUERY_NOT_FOUND, {
+            extFields,
             remark: 'Not found, maybe this consumer group boot first',
           });
         } else {
-          context.respond(ResponseCode.SUCCESS, { extFields: encodeOffsetHeader({ offset }) });
+          context.respond(ResponseCode.SUCCESS, {
+            extFields: { ...encodeOffsetHeader({ offset }), ...extFields },
+          });
         }
       }),
     ],

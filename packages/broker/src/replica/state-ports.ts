@@ -50,6 +50,8 @@ export interface SubscriptionGroupsPort {
 export interface ConsumerOffsetsPort {
   /** The next queue offset that the group will consume; undefined if it never committed one. */
   get(group: string, topic: string, queueId: number): number | undefined;
+  /** See `ConsumerOffsetTable.startedAt`. */
+  startedAt(group: string, topic: string): number | undefined;
   /** See `ConsumerOffsetTable.wasForced`. */
   wasForced(group: string, topic: string, queueId: number): boolean;
   /** Committed offsets by queue. */

@@ -31,7 +31,8 @@ export class OffsetOperations {
   }
 
   /**
-   * Returns the offset at which a group continues in a queue; null if it has committed none.
+   * Returns the offset at which a group continues in a queue; null if it has committed none. If all messages of the queue
+   * came after the group began to consume the topic, as in a queue that was added, it starts at the first one.
    *
    * @param orStart for a group without a committed offset, return where it starts; null if its consumers decide that
    */
@@ -39,7 +40,18 @@ export class OffsetOperations {
     const { commitRules, queues } = this.#ports;
     const committed = commitRules.get(group, topic, queueId);
     if (committed !== undefined) return committed;
-    return orStart ? startOf(queues.bounds(topic, queueId)) : null;
+    const bounds = queues.bounds(topic, queueId);
+    const startedAt = this.startedAt(group, topic);
+    if (bounds !== null && startedAt !== null) {
+      const firstAt = queues.storeTimestampAt(topic, queueId, bounds.minOffset);
+      if (firstAt !== null && firstAt >= startedAt) return bounds.minOffset;
+    }
+    return orStart ? startOf(bounds) : null;
+  }
+
+  /** See `OffsetCommitRules.startedAt`. */
+  startedAt(group: string, topic: string): number | null {
+    return this.#ports.commitRules.startedAt(group, topic);
   }
 
   /** Stores an offset if `OffsetCommitRules` accepts it from this client. */
@@ -129,7 +141,7 @@ export class OffsetOperations {
     } else if (admission.type === 'needless') {
       settle(DONE);
     } else {
-      this.#ports.proposer.commitOffsets([commit], force, (outcome) => {
+      this.#ports.commitRules.propose([commit], force, (outcome) => {
         settling(settle, () => {
           settle(outcome.type === 'applied' ? DONE : notDone(outcome));
         });

@@ -7,7 +7,6 @@ import type { ConsumerOffset } from '../../machine/consumer-offsets.ts';
 import type { OffsetAdmission } from '../../metadata/offset-admission.ts';
 import { COMMITS_PER_COMMAND, type OffsetCommitRules } from '../../metadata/offset-commit-rules.ts';
 import type {
-  OffsetProposer,
   QueueReader,
   SubscriptionGroupsPort,
   TimeReader,
@@ -21,7 +20,6 @@ export interface ResetOffsetsPorts {
   readonly queues: QueueReader & TimeReader;
   readonly commitRules: OffsetCommitRules;
   readonly offsetAdmission: OffsetAdmission;
-  readonly proposer: OffsetProposer;
   readonly clock: Pick<Clock, 'immediate'>;
 }
 
@@ -169,7 +167,7 @@ export function storeOffsets(
     settle({ type: 'reset', offsets });
     return;
   }
-  const { commitRules, proposer } = ports;
+  const { commitRules } = ports;
   // Set before the reset is applied, because a commit proposed in the meantime would undo it.
   for (const target of targets) commitRules.expectReset(target);
   let waitedFor = Math.ceil(targets.length / COMMITS_PER_COMMAND);
@@ -187,6 +185,6 @@ export function storeOffsets(
     });
   };
   for (let at = 0; at < targets.length; at += COMMITS_PER_COMMAND) {
-    proposer.commitOffsets(targets.slice(at, at + COMMITS_PER_COMMAND), true, settleOne);
+    commitRules.propose(targets.slice(at, at + COMMITS_PER_COMMAND), true, settleOne);
   }
 }
