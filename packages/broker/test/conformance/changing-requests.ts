@@ -24,9 +24,9 @@ export interface Request {
 export interface ChangingRequest {
   readonly name: string;
   /** Brings the group into a state in which the request has an effect, and returns the request. */
-  prepare(served: ServedCluster): Promise<Request> | Request;
+  readonly prepare: (served: ServedCluster) => Promise<Request> | Request;
   /** How often the request has taken effect. */
-  effects(group: GroupPort): number;
+  readonly effects: (group: GroupPort) => number;
   /** Whether a node or gateway that has lost the response reports an unknown outcome, and does not have it executed again. */
   readonly once?: true;
 }

@@ -2,9 +2,9 @@ import { decodeProperties, MessageProperty, SysFlag, SystemTopic } from '@ledger
 import type { RecordSpec } from '@ledgermq/protocol';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import { isDeduplicationDisabled } from '../../machine/deduplicated-topics.ts';
+import { fateOf } from '../../machine/transaction-fate.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { recallKeyOf } from '../delay/recall-message.ts';
-import { fateOf } from '../transaction/transaction-fate.ts';
 
 export type FirstCopyPorts = Pick<GroupPort, 'topics' | 'transactions' | 'timers' | 'clusterVersion'>;
 

@@ -18,6 +18,7 @@ import {
   type Refusal,
   type Settle,
 } from '../../clients/refusal.ts';
+import { fateOf } from '../../machine/transaction-fate.ts';
 import type { Transaction } from '../../machine/transactions.ts';
 import type {
   MessageProposer,
@@ -30,7 +31,6 @@ import type { ColdRecords } from '../pull/cold-records.ts';
 import type { MessagePlace } from '../send/half-message.ts';
 import { successorOf } from './half-record.ts';
 import { immunityMs } from './transaction-ages.ts';
-import { fateOf } from './transaction-fate.ts';
 
 /**
  * A producer's decision on one of its half messages. `unknown` changes nothing, and returns whether the transaction is

@@ -1,6 +1,5 @@
-import { Ending } from '../../machine/receipts.ts';
-import type { Transaction } from '../../machine/transactions.ts';
-import type { TransactionsPort } from '../../replica/group-port.ts';
+import { Ending } from './receipts.ts';
+import type { Transaction, TransactionTable } from './transactions.ts';
 
 /** What became of a half message, after all those that took its place. */
 export type TransactionFate =
@@ -14,7 +13,7 @@ export type TransactionFate =
   | { readonly type: 'committed' | 'cancelled' | 'forgotten' };
 
 export function fateOf(
-  transactions: Pick<TransactionsPort, 'get' | 'receiptOf'>,
+  transactions: Pick<TransactionTable, 'get' | 'receiptOf'>,
   address: number,
 ): TransactionFate {
   let replaced = false;
