@@ -1,15 +1,21 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const PROGRAM = fileURLToPath(
   new URL('../../../../../bench/dist/src/compare/build-revision.js', import.meta.url),
 );
 
+/** @param from a revision, or the root of a checkout that is already built */
+export function earlierBuild(from: string): Disposable & { readonly root: string } {
+  if (!existsSync(join(from, 'jepsen-tests', 'dist'))) return new EarlierBuild(from);
+  return { root: resolve(from), [Symbol.dispose]: () => undefined };
+}
+
 /** A revision of this repository, built in a temporary directory. */
-export class EarlierBuild {
+class EarlierBuild {
   readonly root: string;
   readonly #directory: string;
 

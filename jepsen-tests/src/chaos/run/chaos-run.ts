@@ -7,7 +7,7 @@ import type { ClientProgram } from '../../interop/client-program.ts';
 import { kindsOf } from '../faults/fault-kinds.ts';
 import { scheduleFaults, type ScheduledFault } from '../faults/fault-schedule.ts';
 import { FaultInjector } from '../faults/injector.ts';
-import { EarlierBuild } from '../nodes/earlier-build.ts';
+import { earlierBuild } from '../nodes/earlier-build.ts';
 import { argumentsWithBug } from '../nodes/planted-bugs.ts';
 import type { ClientLibrary } from '../clients/client-library.ts';
 import { LEDGERMQ, LedgerMqLibrary } from '../clients/ledgermq-library.ts';
@@ -57,7 +57,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
   const commit = commitOf();
   const { officialClient } = options;
   const program = officialClient === null ? null : buildOfficialClient(officialClient);
-  using earlier = options.from === null ? null : new EarlierBuild(options.from);
+  using earlier = options.from === null ? null : earlierBuild(options.from);
   const history = new HistoryFile(join(directory, 'history.ndjson'));
   const { recorder } = history;
   describeRun(directory, options, { schedule, program, commit, startedAt: history.startedAt });

@@ -35,7 +35,7 @@ export interface ChaosOptions {
   readonly officialClient: string | null;
   /** Multiplier for all pauses between operations of the clients. */
   readonly pace: number;
-  /** Revision from which nodes are upgraded during the run; null: none. */
+  /** Revision or built checkout from which nodes are upgraded during the run; null: none. */
   readonly from: string | null;
   /** Directory for the results; null for a new temporary one. */
   readonly out: string | null;
@@ -45,7 +45,7 @@ export interface ChaosOptions {
 
 export const USAGE: string = `npm run chaos -- [--workload LIST] [--faults LIST] [--without LIST] [--time 5m] [--seed N]
   [--nodes 3] [--groups 1] [--namesrvs 2] [--flush SYNC_FLUSH] [--mode raft] [--network proxies] [--client ledgermq]
-  [--pace 1] [--gateway] [--from REVISION] [--out DIRECTORY] [--bug NAME]
+  [--pace 1] [--gateway] [--from REVISION|CHECKOUT] [--out DIRECTORY] [--bug NAME]
 workloads: all ${WORKLOAD_NAMES.join(' ')}
 faults: all ${FAULT_KINDS.join(' ')}
   or two that strike together: ${COMBINATIONS.join(' ')} or others
