@@ -18,7 +18,7 @@ import type { NodeParts } from './node/node-parts.ts';
 import type { ReplicaHost } from './node/replica-host.ts';
 import type { RunningGroup } from './node/running-group.ts';
 import { ColdReadThrottle } from './operations/pull/cold-read-throttle.ts';
-import { RELEASE } from './release.ts';
+import { RELEASE } from './metrics/release.ts';
 import type { HostedReplica } from './replica/hosted-replica.ts';
 import type { NodeAnnouncement } from './replica/peers/node-announcement.ts';
 import { ClusterMembership } from './server/cluster-membership.ts';

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from 'prom-client';
 import { ClusterVersion } from '../machine/cluster-version.ts';
-import { RELEASE } from '../release.ts';
+import { RELEASE } from './release.ts';
 import { LABELS, NODE_LABELS } from './metric-labels.ts';
 
 export interface VersionSources {

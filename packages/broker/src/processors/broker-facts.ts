@@ -4,7 +4,7 @@ import { parseHostPort } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import { namesrvRegistrationDefaults } from '../namesrv/namesrv-registration.ts';
-import { RELEASE } from '../release.ts';
+import { RELEASE } from '../metrics/release.ts';
 import type { GroupMode } from '../replica/copy-policy.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
