@@ -124,6 +124,24 @@ test('relocation drops what waits for a deleted topic, and keeps what waits for 
   t.deepEqual(await served.stored(), ['new half']);
 });
 
+test('what waits for a deleted topic does not keep old log on disks that accept no sends', async (t) => {
+  const served = await ServedCluster.start({}, 1e9);
+  const { cluster } = served;
+  await send(served, 'old', 'TIMER_DELAY_SEC\u00013600\u0002');
+  const half = await new TransactionClient(served).send('old half');
+  await recreate(served);
+  const client = served.connect('n1');
+  for (let i = 0; i < 20; i += 1) await served.send(client, { properties: '' }, String(i).repeat(2_000));
+  for (const { disk } of cluster.members) {
+    disk.totalBytes = () => 1e11;
+    disk.freeBytes = () => 8e9;
+  }
+  const kept = (): boolean => cluster.member('n1').live.logRange().start <= half.commitLogOffset;
+  for (let round = 0; round < 20 && kept(); round += 1) await cluster.pass(10_000);
+  t.false(kept());
+  t.is(waiting(served), 0);
+});
+
 test('messages that were relocated before the deletion do not reach the new topic', async (t) => {
   const served = await ServedCluster.start({}, SMALL_LOG);
   const producer = new TransactionClient(served);
