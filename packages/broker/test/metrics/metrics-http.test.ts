@@ -36,7 +36,9 @@ test('Prometheus gets every documented metric of each group over HTTP', async (t
     // Have samples only for topics with such sends or consumers.
     if (name === 'ledgermq_repeated_sends_total' || name === 'ledgermq_subscription_conflict') continue;
     // All clients of the process share one budget.
-    const group = name.startsWith('ledgermq_clients_') ? '' : 'broker_name="broker-a"[^}]*';
+    const group = /^ledgermq_(clients_|build_info|supported_)/.test(name)
+      ? ''
+      : 'broker_name="broker-a"[^}]*';
     const sample = new RegExp(`^${name}${kind === 'histogram' ? '_count' : ''}\\{[^}]*${group}\\} \\d`, 'm');
     t.regex(text, sample, name);
   }

@@ -5,6 +5,7 @@ import type { ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { encodePeerFrame, PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
+import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { encodeHello } from '../../../src/replica/peers/peer-hello.ts';
 import {
   PeerTransport,
@@ -443,7 +444,7 @@ test('all messages of an iteration are sent together and completely', async (t) 
   const events = new Events();
   const server = new RawServer(t, (socket) => {
     const decoder = new PeerFrameDecoder();
-    let hello = encodeHello('c', 'n1', 'n2').length;
+    let hello = encodeHello('c', 'n1', 'n2', { supports: ClusterVersion.CURRENT }).length;
     socket.on('data', (chunk) => {
       const skipped = Math.min(hello, chunk.length);
       hello -= skipped;
