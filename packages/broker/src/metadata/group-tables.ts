@@ -66,6 +66,7 @@ export class GroupTables {
       clusterVersion: () => group.clusterVersion,
       clock,
       topics,
+      groups,
       offsets,
       queues,
       clients,

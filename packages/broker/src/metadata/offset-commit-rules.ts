@@ -1,4 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
+import { LRUCache } from 'lru-cache';
 import { isSystemGroup, retryTopicOf } from '@ledgermq/protocol';
 import type { Caller } from '../clients/caller.ts';
 import type { ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
@@ -13,6 +14,7 @@ import type {
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../machine/consumer-offsets.ts';
 import type { CommandSettled } from '../replica/outcome.ts';
+import type { Incarnations } from '../machine/incarnation.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
 import { allows, OffsetWindows, openWindow, widen, type OffsetWindow } from './offset-windows.ts';
 import { ReplacedTopics } from './replaced-topics.ts';
@@ -20,7 +22,8 @@ import { ReplacedTopics } from './replaced-topics.ts';
 export interface OffsetCommitPorts {
   readonly clusterVersion: () => number;
   readonly clock: Pick<Clock, 'now'>;
-  readonly topics: Pick<StoredTopicsPort, 'topic'>;
+  readonly topics: Pick<StoredTopicsPort, 'topic'> & Incarnations;
+  readonly groups: Incarnations;
   readonly offsets: ConsumerOffsetsPort;
   readonly queues: QueueReader;
   readonly clients: ClientRegistry;
@@ -77,6 +80,8 @@ export class OffsetCommitRules {
   readonly #replaced: ReplacedTopics;
   /** Offsets of first pulls that are not stored yet, by queue. */
   readonly #starts: Map<string, number> = new Map();
+  /** Queues for which a client has asked this master and found no stored offset. */
+  readonly #queried = new LRUCache<string, true>({ maxSize: QUEUES_MAX, sizeCalculation: () => 1 });
 
   constructor(ports: OffsetCommitPorts) {
     this.#ports = ports;
@@ -118,6 +123,14 @@ export class OffsetCommitRules {
     if (this.#ports.clients.consumerGroup(group) === undefined) return consumerOffset;
     const pulled = this.#pullers.offsetOf(this.#keyOf({ group, topic, queueId }));
     return Math.max(consumerOffset, Math.min(pulled, this.#endOf(topic, queueId)));
+  }
+
+  /** A client was told that the group has no offset in this queue, and will choose one. */
+  queried(place: GroupQueue): void {
+    const isKnown =
+      this.topicNumber(place.topic) !== undefined &&
+      this.#ports.groups.incarnationOf(place.group) !== undefined;
+    if (isKnown) this.#queried.set(this.#keyOf(place), true);
   }
 
   judge(commit: ConsumerOffset, caller: Caller): CommitVerdict {
@@ -277,6 +290,7 @@ export class OffsetCommitRules {
     this.#pullers.clear();
     this.#windows.clear();
     this.#starts.clear();
+    this.#queried.clear();
   }
 
   /** Windows that follow from the replicated state are set when they are first needed, so they survive a change of master. */
@@ -290,17 +304,21 @@ export class OffsetCommitRules {
     if (window?.cause === 'new-topic' || window?.state === 'proposed') return window;
     // The offset to which the window referred was deleted with its group.
     if (window !== undefined) this.#windows.delete(queue);
-    if (!this.#startsAtBeginning(place) || this.#pullers.lastOf(queue) !== undefined) return undefined;
+    if (!this.#startsAtBeginning(place, queue) || this.#pullers.lastOf(queue) !== undefined) return undefined;
     const to = this.#startOf(topic, queueId);
     return this.#windows.set(queue, { cause: 'new-topic', from: 0, to, state: 'set' });
   }
 
   /** Whether every message of the topic was stored for the group, so that any other first position is one in a deleted topic. */
-  #startsAtBeginning({ group, topic }: GroupQueue): boolean {
+  #startsAtBeginning({ group, topic }: GroupQueue, queue: string): boolean {
     if (this.topicNumber(topic) === undefined) return false;
     if (topic === retryTopicOf(group)) return true;
     const members = this.#ports.clients.consumerGroup(group);
-    return members?.messageModel === 'CLUSTERING' && this.#replaced.isReplaced(members, topic);
+    if (members?.messageModel === 'CLUSTERING' && this.#replaced.isReplaced(members, topic)) return true;
+    // The member may have connected after the topic was replaced. A push consumer asks for the offset before it starts in a queue.
+    const { topics, groups } = this.#ports;
+    const isYounger = (topics.incarnationOf(topic) ?? 0) > (groups.incarnationOf(group) ?? Infinity);
+    return isYounger && this.#keepsOffsets(group) && !this.#queried.has(queue);
   }
 
   /** Where a consumer has to continue instead of its own position; null if it may pull there. */

@@ -86,8 +86,23 @@ test('a group that starts after a topic was created again chooses its own start'
   await replaceTopic(served);
   await sendSome(served, 8);
   const next = await new GroupConsumer(served).join('c2');
+  t.is(await next.query(), null);
   t.deepEqual(await next.pull(7), ['m7']);
 });
+
+for (const change of ['the member reconnects', 'the master is lost']) {
+  test(`a position in a deleted topic skips nothing if ${change} before the next pull`, async (t) => {
+    const { served, member } = await afterFive();
+    await replaceTopic(served);
+    const bodies = await sendSome(served, 8);
+    served.disconnect(member.client);
+    if (change === 'the master is lost') await served.loseMaster();
+    const again = await new GroupConsumer(served, (await served.cluster.leader()).id).join();
+    await again.commit(5);
+    t.deepEqual(await again.pull(5), { movedTo: 0 });
+    t.deepEqual(await again.pull(0), bodies);
+  });
+}
 
 test('a member whose group is deleted keeps its position in other topics', async (t) => {
   const { served, member } = await afterFive();

@@ -40,6 +40,7 @@ export class OffsetOperations {
     const { commitRules, queues } = this.#ports;
     const committed = commitRules.get(group, topic, queueId);
     if (committed !== undefined) return committed;
+    commitRules.queried({ group, topic, queueId });
     const bounds = queues.bounds(topic, queueId);
     const startedAt = this.startedAt(group, topic);
     if (bounds !== null && startedAt !== null) {
