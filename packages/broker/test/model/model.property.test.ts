@@ -1,0 +1,18 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { stories } from './steps.ts';
+import { tell } from './story.ts';
+
+// `npm run model` tells more stories, for as long as it is asked to.
+for (const seed of [1, 2, 3]) {
+  test(`random stories of all features keep to the reference model (seed ${seed})`, async (t) => {
+    await t.notThrowsAsync(
+      fc.assert(fc.asyncProperty(stories, tell), {
+        seed,
+        numRuns: 15,
+        interruptAfterTimeLimit: 100_000,
+        markInterruptAsFailure: true,
+      }),
+    );
+  });
+}

@@ -1,0 +1,116 @@
+import { Buffer } from 'node:buffer';
+import { readRecords, SystemTopic, type MessageRecord } from '@ledgermq/protocol';
+import { pullFields } from '../server-fixture.ts';
+import { expect, type ReferenceModel } from './reference-model.ts';
+import { GROUPS, TOPICS, type Mishap } from './steps.ts';
+import { textOf, type Request, type Session, type UnreliableCluster } from './unreliable-cluster.ts';
+
+const WATCHED = [...TOPICS, ...GROUPS.flatMap((group) => [`%RETRY%${group}`, `%DLQ%${group}`])];
+
+/** Changes topics, groups and settings, and shows the model everything that appears in a topic. */
+export class Operator {
+  readonly #cluster: UnreliableCluster;
+  readonly #model: ReferenceModel;
+  readonly #session: Session = { client: null, heartbeat: () => null };
+  readonly settings: Map<string, string> = new Map();
+  #watchedAt = -1;
+  #parkedTo = 0;
+
+  constructor(cluster: UnreliableCluster, model: ReferenceModel) {
+    this.#cluster = cluster;
+    this.#model = model;
+  }
+
+  /** As in the route of the topic; 0 if there is none. */
+  async queuesOf(topic: string): Promise<number> {
+    const { answer } = await this.#cluster.ask(this.#session, { code: 351, fields: { topic } });
+    return answer.code === 0
+      ? (JSON.parse(answer.body.toString()) as { readQueueNums: number }).readQueueNums
+      : 0;
+  }
+
+  /** Returns the half messages that were abandoned since the last call. */
+  async watch(): Promise<MessageRecord[]> {
+    if (this.#watchedAt === this.#cluster.arrivals) return [];
+    this.#watchedAt = this.#cluster.arrivals;
+    for (const topic of WATCHED) await this.#watch(topic, await this.queuesOf(topic));
+    const { records, from } = await this.#read(SystemTopic.CHECK_MAX_TIME, 0, this.#parkedTo);
+    this.#parkedTo = from + records.length;
+    return records;
+  }
+
+  async putTopic(topic: string, queues: number, mishap: Mishap): Promise<void> {
+    const before = await this.queuesOf(topic);
+    const counts = { readQueueNums: String(queues), writeQueueNums: String(queues) };
+    const fields = {
+      topic,
+      ...counts,
+      defaultTopic: 'TBW102',
+      perm: '6',
+      topicFilterType: 'SINGLE_TAG',
+      order: 'false',
+    };
+    // Queues with unread messages cannot be removed.
+    await this.change({ code: 17, fields }, mishap, queues < before);
+    await this.#watch(topic, before);
+  }
+
+  async deleteTopic(topic: string, mishap: Mishap): Promise<void> {
+    await this.change({ code: 215, fields: { topic } }, mishap);
+    this.#model.topicDeleted(topic);
+  }
+
+  async deleteGroup(groupName: string, mishap: Mishap): Promise<void> {
+    await this.change({ code: 207, fields: { groupName, cleanOffset: 'true' } }, mishap);
+    this.#model.groupDeleted(groupName);
+  }
+
+  async set(setting: string, mishap: Mishap): Promise<void> {
+    await this.change({ code: 25, body: Buffer.from(`${setting}\n`) }, mishap);
+    const [name = '', value = ''] = setting.split('=');
+    this.settings.set(name, value);
+  }
+
+  async change(request: Request, mishap: Mishap, mayFail = false): Promise<void> {
+    const { answer, lost } = await this.#cluster.ask(this.#session, request, mishap);
+    const what = `${request.code}: ${textOf(answer)}`;
+    expect(answer.code === 0 || lost === null, 'a repeated request gets another answer', what);
+    expect(answer.code === 0 || mayFail, 'a legal change is refused', what);
+  }
+
+  async #watch(topic: string, queues: number): Promise<void> {
+    for (let queueId = 0; queueId < queues; queueId += 1) {
+      const { records, from } = await this.#read(topic, queueId, this.#model.endOf(topic, queueId));
+      expect(
+        this.#cluster.retained > 0 || from === this.#model.endOf(topic, queueId),
+        'a queue has a gap',
+        `${topic}/${queueId}`,
+      );
+      this.#model.expired(topic, queueId, from);
+      for (const record of records) this.#model.appeared(record);
+    }
+  }
+
+  /** The result begins later than `from` if retention has deleted messages. */
+  async #read(
+    topic: string,
+    queueId: number,
+    from: number,
+  ): Promise<{ records: MessageRecord[]; from: number }> {
+    const records: MessageRecord[] = [];
+    for (;;) {
+      const place = { topic, queueId: String(queueId), queueOffset: String(from + records.length) };
+      const fields = pullFields({
+        ...place,
+        consumerGroup: 'TOOLS_CONSUMER',
+        sysFlag: '4',
+        subscription: '*',
+      });
+      const { answer } = await this.#cluster.ask(this.#session, { code: 11, fields });
+      const minOffset = Number(answer.extFields['minOffset']);
+      if (minOffset > from + records.length) return this.#read(topic, queueId, minOffset);
+      if (answer.code !== 0) return { records, from };
+      records.push(...readRecords(answer.body));
+    }
+  }
+}

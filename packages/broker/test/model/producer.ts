@@ -1,0 +1,316 @@
+import { Buffer } from 'node:buffer';
+import {
+  createOffsetMsgId,
+  decodeCheckTransactionHeader,
+  encodeEndTransactionHeader,
+  encodeHeartbeat,
+  encodeSendHeaderV2,
+  readRecord,
+  type MessageRecord,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import { sendHeader } from '../server-fixture.ts';
+import type { Operator } from './operator.ts';
+import { expect, idOf, type Content, type Delivery, type ReferenceModel } from './reference-model.ts';
+import type { Delay, Draft, Mishap } from './steps.ts';
+import {
+  NO_MISHAP,
+  textOf,
+  TRANSACTION_TIMEOUT_MS,
+  type Outcome,
+  type Request,
+  type Session,
+  type UnreliableCluster,
+} from './unreliable-cluster.ts';
+
+type Properties = Readonly<Record<string, string>>;
+
+interface Transaction {
+  readonly delivery: Delivery;
+  readonly draft: Draft;
+  readonly immunitySec: number | null;
+  readonly begunAt: number;
+  readonly term: number;
+  readonly place: { readonly tranStateTableOffset: number; readonly commitLogOffset: number };
+  /** Null while the application has not decided. */
+  commit: boolean | null;
+  checks: number;
+}
+
+const GROUP = 'shop';
+const LEVEL_MS = { 1: 1_000, 2: 5_000 };
+/** The lowest value of `transactionCheckMax` in a story. */
+const CHECKS_MIN = 3;
+/** Larger properties may be refused, because the broker needs room for its own. */
+const NOTE_BYTES_ALWAYS_ACCEPTED = 30_500;
+const FORWARDED: Properties = {
+  TIMER_OUT_MS: '1600000001000',
+  TIMER_ENQUEUE_MS: '1600000000000',
+  TIMER_DEQUEUE_MS: '1600000001001',
+  REAL_TOPIC: 'elsewhere',
+  REAL_QID: '7',
+  TRANSACTION_CHECK_TIMES: '99',
+};
+
+/** An application that sends messages, recalls them, and runs transactions. */
+export class Producer {
+  readonly #cluster: UnreliableCluster;
+  readonly #model: ReferenceModel;
+  readonly #operator: Operator;
+  readonly #session: Session = { client: null, heartbeat };
+  readonly #contents = new Map<string, Content>();
+  /** The newest first. */
+  readonly #handles: { readonly delivery: Delivery; readonly handle: string }[] = [];
+  readonly #transactions: Transaction[] = [];
+
+  constructor(cluster: UnreliableCluster, model: ReferenceModel, operator: Operator) {
+    this.#cluster = cluster;
+    this.#model = model;
+    this.#operator = operator;
+  }
+
+  contentOf(record: MessageRecord): Content {
+    return this.#contents.get(idOf(record)) as Content;
+  }
+
+  async send(draft: Draft, count: number, mishap: Mishap): Promise<void> {
+    const sentAt = this.#cluster.now;
+    for (let i = 0; i < count; i += 1) {
+      const content = this.#newContent(draft);
+      const { delivery, answer } = await this.#send(
+        draft,
+        content,
+        null,
+        sentAt,
+        i === 0 ? mishap : NO_MISHAP,
+      );
+      const handle = answer.extFields['recallHandle'];
+      if (handle !== undefined && delivery.copiesMax === 1) this.#handles.unshift({ delivery, handle });
+    }
+  }
+
+  async recall(pick: number, mishap: Mishap): Promise<void> {
+    const picked = this.#handles[pick % this.#handles.length];
+    if (picked === undefined) return;
+    const { delivery, handle } = picked;
+    const fields = { topic: delivery.topic, recallHandle: handle, producerGroup: GROUP };
+    const { answer, lost } = await this.#cluster.ask(this.#session, { code: 370, fields }, mishap);
+    if (delivery.barred === 'deleted') return;
+    const what = `${delivery.content.id}: ${textOf(answer)}`;
+    if (answer.code === 0) {
+      expect(delivery.copies === 0, 'a message is recalled that was delivered', what);
+      delivery.barred = 'recalled';
+      return;
+    }
+    expect(lost === null && delivery.barred === null, 'a repeated recall gets another answer', what);
+    expect(this.#cluster.now >= delivery.notBefore, 'a recall in time is refused', what);
+  }
+
+  begin(draft: Draft, immunitySec: number | null, mishap: Mishap): Promise<void> {
+    return this.#begin(draft, this.#newContent(draft), immunitySec, mishap);
+  }
+
+  async beginAgain(pick: number, mishap: Mishap): Promise<void> {
+    const open = this.#transactions.filter(({ commit }) => commit === null);
+    const first = open[pick % open.length];
+    if (first === undefined) return;
+    // The application cannot be sure that the first attempt has arrived.
+    const ended = await this.#end(
+      first,
+      false,
+      mishap.type === 'none' ? { type: 'answer lost', pauseMs: 0 } : mishap,
+    );
+    // An application tells checks apart only by their message, so the first attempt must be over.
+    if (!ended) return;
+    await this.answerChecks();
+    await this.#begin(first.draft, first.delivery.content, first.immunitySec, NO_MISHAP);
+  }
+
+  async end(pick: number, commit: boolean, silent: boolean, mishap: Mishap): Promise<void> {
+    const open = this.#transactions.filter((one) => one.commit === null);
+    const transaction = open[pick % open.length];
+    if (transaction === undefined) return;
+    if (silent) decide(transaction, commit);
+    else await this.#end(transaction, commit, mishap);
+  }
+
+  /** The broker has to ask for these decisions. */
+  commitAll(): void {
+    for (const transaction of this.#transactions) if (transaction.commit === null) decide(transaction, true);
+  }
+
+  async answerChecks(): Promise<void> {
+    const { connection } = await this.#cluster.connect(this.#session);
+    for (const { code, extFields, body } of connection.written.splice(0)) {
+      if (code !== 39) continue;
+      const transaction = this.#transactionOf(readRecord(body, 0));
+      transaction.checks += 1;
+      if (transaction.commit === null) continue;
+      const request = endRequest(decodeCheckTransactionHeader(extFields), transaction.commit, true);
+      await this.#cluster.ask(this.#session, request);
+    }
+  }
+
+  /** An operator has the checks of an abandoned transaction resumed. */
+  async resume(parked: MessageRecord): Promise<void> {
+    const { checks, term, delivery } = this.#transactionOf(parked);
+    // A check is lost with the connection on which it travels.
+    const lost = this.#cluster.term - term;
+    expect(
+      checks + lost >= CHECKS_MIN,
+      'a transaction is abandoned without checks',
+      `${idOf(parked)} after ${checks}`,
+    );
+    const msgId = createOffsetMsgId(parked.storeHost.host, parked.storeHost.port, parked.physicalOffset);
+    await this.#operator.change({ code: 323, fields: { msgId } }, NO_MISHAP, delivery.barred === 'deleted');
+  }
+
+  #transactionOf(half: MessageRecord): Transaction {
+    const transaction = this.#transactions.find(({ delivery }) => delivery.content.id === idOf(half));
+    expect(transaction !== undefined, 'a half message exists that was refused', idOf(half));
+    return transaction as Transaction;
+  }
+
+  async #begin(draft: Draft, content: Content, immunitySec: number | null, mishap: Mishap): Promise<void> {
+    const { now: begunAt, term } = this.#cluster;
+    const immunity = immunitySec === null ? {} : { CHECK_IMMUNITY_TIME_IN_SECONDS: String(immunitySec) };
+    const half = { TRAN_MSG: 'true', PGROUP: GROUP, ...immunity };
+    const { delivery, answer } = await this.#send(draft, content, half, begunAt, mishap);
+    if (answer.code !== 0) return;
+    const place = {
+      tranStateTableOffset: Number(answer.extFields['queueOffset']),
+      commitLogOffset: Number.parseInt((answer.extFields['msgId'] ?? '').slice(-16), 16),
+    };
+    const progress = { commit: null, checks: 0 };
+    this.#transactions.unshift({ delivery, draft, immunitySec, begunAt, term, place, ...progress });
+  }
+
+  /** Returns whether the broker accepted the decision. */
+  async #end(transaction: Transaction, commit: boolean, mishap: Mishap): Promise<boolean> {
+    decide(transaction, commit);
+    const { delivery, begunAt, place } = transaction;
+    const { answer, lost, attempts } = await this.#cluster.ask(
+      this.#session,
+      endRequest(place, commit, false),
+      mishap,
+    );
+    // Later, the broker may insist on asking. After a repetition, the transaction may have ended.
+    const inTime = this.#cluster.now - begunAt < TRANSACTION_TIMEOUT_MS && attempts === 1;
+    const what = `${delivery.content.id}: ${textOf(answer)}`;
+    expect(
+      answer.code === 0 || !inTime || delivery.barred === 'deleted',
+      'a decision in time is refused',
+      what,
+    );
+    return answer.code === 0 || lost !== null;
+  }
+
+  /** @param half the properties that make it a half message */
+  async #send(
+    draft: Draft,
+    content: Content,
+    half: Properties | null,
+    sentAt: number,
+    mishap: Mishap,
+  ): Promise<{ readonly delivery: Delivery; readonly answer: RemotingCommand }> {
+    const { topic, delay } = draft;
+    const queues = await this.#operator.queuesOf(topic);
+    const pairs = {
+      UNIQ_KEY: content.id.padStart(32, '0'),
+      TAGS: content.tag,
+      note: content.note,
+      ...(draft.forwarded ? FORWARDED : {}),
+      ...(delay === null ? {} : { [delay.type]: String(delayValue(delay, sentAt)) }),
+      ...half,
+    };
+    const header = sendHeader({
+      producerGroup: GROUP,
+      topic,
+      queueId: queues === 0 ? 0 : draft.queue % queues,
+      flag: content.flag,
+      sysFlag: half === null ? 0 : 4,
+      properties: Object.entries(pairs)
+        .map(([name, value]) => `${name}\u0001${value}\u0002`)
+        .join(''),
+    });
+    const delivery = this.#model.announce({
+      content,
+      topic,
+      reconsumeTimes: 0,
+      notBefore: sentAt + delayMs(delay),
+      series: half === null && delay?.type === 'TIMER_DELIVER_MS' ? `${sentAt}+${delay.ms}/${queues}` : null,
+      barred: half === null ? null : 'not committed',
+    });
+    const request = { code: 310, fields: encodeSendHeaderV2(header), body: content.body };
+    const outcome = await this.#cluster.ask(this.#session, request, mishap);
+    this.#judge(draft, delivery, queues, outcome);
+    return { delivery, answer: outcome.answer };
+  }
+
+  #judge(
+    { topic, delay }: Draft,
+    delivery: Delivery,
+    queues: number,
+    { answer, lost, attempts }: Outcome,
+  ): void {
+    const { settings } = this.#operator;
+    const what = `${delivery.content.id}: ${textOf(answer)}`;
+    // In a retry topic, the id of a message does not identify a send.
+    if (topic.startsWith('%RETRY%')) delivery.copiesMax = attempts;
+    if (answer.code === 0) return;
+    delivery.barred = 'refused';
+    expect(lost === null, 'a repeated send gets another answer', what);
+    const tooLarge = Buffer.byteLength(delivery.content.note) > NOTE_BYTES_ALWAYS_ACCEPTED;
+    const tooLate =
+      delay?.type !== 'DELAY' && delayMs(delay) > Number(settings.get('timerMaxDelaySec')) * 1_000;
+    const missing =
+      queues === 0 && (topic.startsWith('%RETRY%') || settings.get('autoCreateTopicEnable') === 'false');
+    expect(tooLarge || tooLate || missing, 'a legal message is refused', what);
+  }
+
+  #newContent({ tag, flag, text, padding, bodyBytes }: Draft): Content {
+    const id = `A${this.#contents.size}`;
+    const body = Buffer.concat([Buffer.from(`${id};`), Buffer.alloc(bodyBytes, 0xfe)]);
+    const content = { id, body, flag, tag, note: text + 'x'.repeat(padding) };
+    this.#contents.set(id, content);
+    return content;
+  }
+}
+
+function decide(transaction: Transaction, commit: boolean): void {
+  transaction.commit = commit;
+  const { delivery } = transaction;
+  if (delivery.barred === 'not committed') delivery.barred = commit ? null : 'rolled back';
+}
+
+function endRequest(place: Transaction['place'], commit: boolean, fromTransactionCheck: boolean): Request {
+  const { tranStateTableOffset, commitLogOffset } = place;
+  const decision = commit ? 'commit' : 'rollback';
+  const header = {
+    tranStateTableOffset,
+    commitLogOffset,
+    msgId: '',
+    producerGroup: GROUP,
+    fromTransactionCheck,
+  };
+  return { code: 37, fields: encodeEndTransactionHeader({ ...header, decision }) };
+}
+
+function delayMs(delay: Delay | null): number {
+  if (delay === null) return 0;
+  return delay.type === 'DELAY' ? LEVEL_MS[delay.level] : delay.ms;
+}
+
+function delayValue(delay: Delay, sentAt: number): number {
+  if (delay.type === 'DELAY') return delay.level;
+  if (delay.type === 'TIMER_DELAY_SEC') return delay.ms / 1_000;
+  return delay.type === 'TIMER_DELAY_MS' ? delay.ms : sentAt + delay.ms;
+}
+
+function heartbeat(): Request {
+  const groups = { producerDataSet: [{ groupName: GROUP }], consumerDataSet: [] };
+  return {
+    code: 34,
+    body: encodeHeartbeat({ clientID: GROUP, ...groups, heartbeatFingerprint: 0, withoutSub: false }),
+  };
+}

@@ -1,0 +1,212 @@
+import { Buffer } from 'node:buffer';
+import type { MessageRecord } from '@ledgermq/protocol';
+
+/** The broker did something that a user may not expect. */
+export class Violation extends Error {
+  /** The same for all failures of one kind. */
+  readonly rule: string;
+
+  constructor(rule: string, details: string) {
+    super(`${rule}: ${details}`);
+    this.rule = rule;
+  }
+}
+
+export function expect(holds: boolean, rule: string, details: string): void {
+  if (!holds) throw new Violation(rule, details);
+}
+
+/** What a message carries wherever it is moved. */
+export interface Content {
+  /** The start of its body; differs from that of all other messages. */
+  readonly id: string;
+  readonly body: Buffer;
+  readonly flag: number;
+  readonly tag: string;
+  /** The value of its property `note`. */
+  readonly note: string;
+}
+
+/** One appearance of a message in a topic: its first delivery, a retry or a dead letter. */
+export interface Delivery {
+  readonly content: Content;
+  readonly topic: string;
+  readonly reconsumeTimes: number;
+  readonly notBefore: number;
+  /** Deliveries with the same value keep their order within a queue; null for those that need not. */
+  readonly series: string | null;
+  /** Why it must not appear; null if it must. */
+  barred: 'refused' | 'not committed' | 'rolled back' | 'recalled' | 'deleted' | null;
+  /** Above 1 if a request was repeated that the broker cannot recognise. */
+  copiesMax: number;
+  copies: number;
+}
+
+/** What a consumer group is owed in one topic. */
+interface Debt {
+  /** The offset from which it gets every message, by queue. Queues that are added later start at 0. */
+  readonly from: Map<number, number>;
+  readonly received: Set<string>;
+}
+
+/**
+ * What the users of a broker group may expect. It knows nothing of logs, timers or masters:
+ *
+ * - A message that was accepted appears in its topic, once, unchanged, and not before its time.
+ * - A message that was refused, rolled back or recalled never appears, and a half message not before its commit.
+ * - Deleting a topic deletes what waits for it. Nothing reaches a later topic of the same name.
+ * - A consumer group receives every message from where it started, unless an administrator skips it.
+ */
+export class ReferenceModel {
+  readonly #deliveries: Delivery[] = [];
+  /** The contents of each queue, by topic and queue id; null for those that expired unseen. */
+  readonly #topics = new Map<string, (Content | null)[][]>();
+  readonly #incarnations = new Map<string, number>();
+  /** By group and topic. */
+  readonly #debts = new Map<string, Map<string, Debt>>();
+  /** The position in `#deliveries` of the last delivery, by series and queue. */
+  readonly #series = new Map<string, number>();
+
+  /** Must be called before the request that causes the delivery. The caller then records its outcome in the result. */
+  announce(delivery: Omit<Delivery, 'copies' | 'copiesMax'>): Delivery {
+    const announced = { ...delivery, copies: 0, copiesMax: 1 };
+    this.#deliveries.push(announced);
+    return announced;
+  }
+
+  /** The time at which nothing waits any more. */
+  get lastDue(): number {
+    return Math.max(0, ...this.#missing().map(({ notBefore }) => notBefore));
+  }
+
+  get complete(): boolean {
+    return this.#missing().length === 0;
+  }
+
+  /** How often the topic has been deleted. */
+  incarnationOf(topic: string): number {
+    return this.#incarnations.get(topic) ?? 0;
+  }
+
+  endOf(topic: string, queueId: number): number {
+    return this.#queue(topic, queueId).length;
+  }
+
+  /** The next record of a queue. */
+  appeared(record: MessageRecord): void {
+    const { topic, queueId, queueOffset, reconsumeTimes, storeTimestamp } = record;
+    const id = idOf(record);
+    const where = `${id} at ${topic}/${queueId}/${queueOffset}, attempt ${reconsumeTimes}`;
+    const known = this.#deliveries.filter(
+      (one) => one.content.id === id && one.topic === topic && one.reconsumeTimes === reconsumeTimes,
+    );
+    const allowed = known.filter(({ barred }) => barred === null);
+    const open = allowed.filter(({ copies, copiesMax }) => copies < copiesMax);
+    const due = open.filter(({ notBefore }) => notBefore <= storeTimestamp);
+    expect(known.length > 0, 'a message appears where nobody sent it', where);
+    expect(allowed.length > 0, `a message appears that was ${known.at(-1)?.barred}`, where);
+    expect(open.length > 0, 'a message appears twice', where);
+    const early = Math.min(...open.map(({ notBefore }) => notBefore)) - storeTimestamp;
+    expect(due.length > 0, 'a message is early', `${where}, by ${early} ms`);
+    const delivery = (due.find(({ copies }) => copies === 0) ?? due[0]) as Delivery;
+    delivery.copies += 1;
+    expect(carries(record, delivery.content), 'a message has changed', where);
+    const queue = this.#queue(topic, queueId);
+    expect(queueOffset === queue.length, 'a queue has a gap', where);
+    queue.push(delivery.content);
+    if (delivery.series === null) return;
+    const series = `${delivery.series}/${topic}/${queueId}`;
+    const position = this.#deliveries.indexOf(delivery);
+    expect(position >= (this.#series.get(series) ?? 0), 'messages with one due time are reordered', where);
+    this.#series.set(series, position);
+  }
+
+  /** Retention has deleted the messages before this offset. Those that had not been seen yet may be any of the topic. */
+  expired(topic: string, queueId: number, minOffset: number): void {
+    const queue = this.#queue(topic, queueId);
+    while (queue.length < minOffset) queue.push(null);
+  }
+
+  topicDeleted(topic: string): void {
+    for (const delivery of this.#deliveries) if (delivery.topic === topic) delivery.barred = 'deleted';
+    this.#incarnations.set(topic, this.incarnationOf(topic) + 1);
+    this.#topics.delete(topic);
+    for (const debts of this.#debts.values()) debts.delete(topic);
+  }
+
+  groupDeleted(group: string): void {
+    this.#debts.delete(group);
+    this.topicDeleted(`%RETRY%${group}`);
+  }
+
+  /** A member begins to consume these queues at these offsets. No effect if its group consumes the topic already. */
+  subscribed(group: string, topic: string, from: ReadonlyMap<number, number>): void {
+    const debts = this.#debts.get(group) ?? new Map<string, Debt>();
+    this.#debts.set(group, debts);
+    if (debts.has(topic)) return;
+    // A queue that was removed keeps its messages, and may be added again.
+    const ends = (this.#topics.get(topic) ?? []).flatMap((queue, queueId) => [
+      [queueId, queue.length] as const,
+    ]);
+    debts.set(topic, { from: new Map([...ends, ...from]), received: new Set() });
+  }
+
+  received(group: string, record: MessageRecord): void {
+    const { topic, queueId, queueOffset } = record;
+    this.#debts.get(group)?.get(topic)?.received.add(`${queueId}/${queueOffset}`);
+  }
+
+  /** The group is owed the messages from this offset, including those that it has received before. */
+  moved(group: string, topic: string, queueId: number, offset: number): void {
+    const debt = this.#debts.get(group)?.get(topic);
+    debt?.from.set(queueId, offset);
+    for (let at = offset; at < this.endOf(topic, queueId); at += 1) debt?.received.delete(`${queueId}/${at}`);
+  }
+
+  /** Must hold when a member has read a queue to its end. Retention may have deleted the messages before `minOffset`. */
+  caughtUp(group: string, topic: string, queueId: number, minOffset: number, end: number): void {
+    const debt = this.#debts.get(group)?.get(topic);
+    for (let at = Math.max(minOffset, debt?.from.get(queueId) ?? 0); at < end; at += 1) {
+      const kind = topic.startsWith('%RETRY%') ? 'retry' : 'message';
+      const where = `${this.#queue(topic, queueId)[at]?.id} at ${topic}/${queueId}/${at}, by ${group}`;
+      expect(debt?.received.has(`${queueId}/${at}`) === true, `a consumer skips a ${kind}`, where);
+    }
+  }
+
+  /** Must hold when all transactions are decided and all delays are over. */
+  ended(): void {
+    const lost = this.#missing().map(({ content, topic }) => `${content.id} in ${topic}`);
+    expect(lost.length === 0, 'an accepted message never appears', lost.join(', '));
+  }
+
+  #missing(): Delivery[] {
+    const unseen = this.#deliveries.filter(({ barred, copies }) => barred === null && copies === 0);
+    const expired = (topic: string): number =>
+      this.#topics
+        .get(topic)
+        ?.flat()
+        .filter((one) => one === null).length ?? 0;
+    return unseen.filter(({ topic }) => unseen.filter((one) => one.topic === topic).length > expired(topic));
+  }
+
+  #queue(topic: string, queueId: number): (Content | null)[] {
+    const queues = this.#topics.get(topic) ?? [];
+    this.#topics.set(topic, queues);
+    return (queues[queueId] ??= []);
+  }
+}
+
+export function idOf({ body }: Pick<MessageRecord, 'body'>): string {
+  return body.toString('latin1', 0, body.indexOf(';'));
+}
+
+function carries({ body, flag, properties }: MessageRecord, content: Content): boolean {
+  const pairs = Buffer.concat([Buffer.from('\u0002'), properties, Buffer.from('\u0002')]);
+  const has = (name: string, value: string): boolean => pairs.includes(`\u0002${name}\u0001${value}\u0002`);
+  return (
+    body.equals(content.body) &&
+    flag === content.flag &&
+    has('TAGS', content.tag) &&
+    has('note', content.note)
+  );
+}

@@ -1,0 +1,155 @@
+import fc from 'fast-check';
+
+export const TOPICS: readonly string[] = ['T', `U${'u'.repeat(126)}`];
+export const GROUPS: readonly string[] = ['java', 'go'];
+export const TAGS: readonly string[] = ['plain', '订单', 'café'];
+
+/** What happens to the first attempt of a request. The client repeats it until it has a definite answer. */
+export type Mishap =
+  | { readonly type: 'none' }
+  /** It reaches a follower, which forwards it. */
+  | { readonly type: 'follower' }
+  /** It reaches the master that was last replaced, if that one has not noticed it yet. */
+  | { readonly type: 'former master' }
+  | { readonly type: 'answer lost'; readonly pauseMs: number }
+  | { readonly type: 'master killed'; readonly afterMs: number };
+
+export type Delay =
+  | { readonly type: 'DELAY'; readonly level: 1 | 2 }
+  | { readonly type: 'TIMER_DELAY_SEC' | 'TIMER_DELAY_MS' | 'TIMER_DELIVER_MS'; readonly ms: number };
+
+export interface Draft {
+  readonly topic: string;
+  readonly queue: number;
+  readonly tag: string;
+  readonly flag: number;
+  /** The property `note` consists of this text, and as many ASCII characters as `padding` says. */
+  readonly text: string;
+  readonly padding: number;
+  readonly bodyBytes: number;
+  /** The application forwards a message that it has received, with the properties that the broker added to it. */
+  readonly forwarded: boolean;
+  readonly delay: Delay | null;
+}
+
+/** `pick` selects one of the things that a step applies to, counted from the newest. */
+export type Step = { readonly mishap: Mishap } & (
+  | { readonly type: 'send'; readonly draft: Draft; readonly count: number }
+  | { readonly type: 'recall'; readonly pick: number }
+  | { readonly type: 'begin'; readonly draft: Draft; readonly immunitySec: number | null }
+  /** `silent`: the broker learns the decision only from a check. */
+  | { readonly type: 'end'; readonly pick: number; readonly commit: boolean; readonly silent: boolean }
+  /** The message object of a transaction that was rolled back is sent again. */
+  | { readonly type: 'begin again'; readonly pick: number }
+  /** `fails`: how many of the messages are sent back, to be retried or as dead letters. */
+  | { readonly type: 'consume'; readonly group: string; readonly fails: number; readonly level: -1 | 0 | 1 }
+  | { readonly type: 'restart consumer'; readonly group: string; readonly outage: boolean }
+  | { readonly type: 'resubscribe' | 'delete group'; readonly group: string }
+  | { readonly type: 'rewind' | 'skip'; readonly group: string; readonly topic: string }
+  | { readonly type: 'put topic'; readonly topic: string; readonly queues: number }
+  | { readonly type: 'delete topic'; readonly topic: string }
+  | { readonly type: 'set'; readonly setting: string }
+  | { readonly type: 'pass'; readonly ms: number }
+  | { readonly type: 'kill master' | 'replace master' | 'restart all' }
+);
+
+export interface Story {
+  /** Bytes of log that the members keep; 0 for all. */
+  readonly retained: number;
+  readonly steps: readonly Step[];
+}
+
+const one = fc.constantFrom;
+const weighted = <T>(...choices: (readonly [number, fc.Arbitrary<T>])[]): fc.Arbitrary<T> =>
+  fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
+
+const mishap = weighted<Mishap>(
+  [8, one({ type: 'none' })],
+  [2, one({ type: 'follower' })],
+  [3, one({ type: 'former master' })],
+  [4, fc.record({ type: one('answer lost'), pauseMs: one(0, 1_500) })],
+  [1, fc.record({ type: one('master killed'), afterMs: one(0, 5, 10, 20) })],
+);
+const delay = weighted<Delay | null>(
+  [3, one(null)],
+  [1, fc.record({ type: one('DELAY'), level: one(1, 2) })],
+  [1, fc.record({ type: one('TIMER_DELAY_SEC'), ms: one(1_000, 4_000) })],
+  [2, fc.record({ type: one('TIMER_DELAY_MS', 'TIMER_DELIVER_MS'), ms: one(500, 1, 1_200, 3_000, 15_000) })],
+);
+const topic = weighted([3, one('T')], [1, one(...TOPICS)]);
+const group = one(...GROUPS);
+const pick = weighted([3, one(0)], [1, fc.nat(9)]);
+const draftTo = (target: fc.Arbitrary<string>): fc.Arbitrary<Draft> =>
+  fc.record({
+    topic: target,
+    queue: fc.nat(3),
+    tag: one(...TAGS),
+    flag: one(0, -1, 2 ** 31 - 1),
+    text: one('n', 'ü'.repeat(20), 'a\u0001b', '😀"\\\n\u0000', 'DELAY'),
+    padding: weighted(
+      [8, one(0)],
+      [1, fc.integer({ min: 30_000, max: 31_600 })],
+      [1, fc.integer({ min: 32_300, max: 32_700 })],
+    ),
+    bodyBytes: one(0, 0, 300, 20_000),
+    forwarded: weighted([4, one(false)], [1, one(true)]),
+    delay,
+  });
+const retryTopic = group.map((name) => `%RETRY%${name}`);
+const setting = one(
+  'transactionCheckInterval=1000',
+  'transactionCheckInterval=3000',
+  'transactionCheckMax=3',
+  'transactionCheckMax=15',
+  'timerMaxDelaySec=2',
+  'timerMaxDelaySec=3600',
+  'autoCreateTopicEnable=false',
+  'autoCreateTopicEnable=true',
+  'slaveReadEnable=true',
+);
+
+const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
+  [
+    8,
+    fc.record({
+      type: one('send'),
+      mishap,
+      draft: draftTo(weighted([5, topic], [1, retryTopic])),
+      count: one(1, 1, 3),
+    }),
+  ],
+  [3, fc.record({ type: one('recall'), mishap, pick })],
+  [4, fc.record({ type: one('begin'), mishap, draft: draftTo(topic), immunitySec: one(null, null, 1, 8) })],
+  [4, fc.record({ type: one('end'), mishap, pick, commit: fc.boolean(), silent: one(false, false, true) })],
+  [2, fc.record({ type: one('begin again'), mishap, pick })],
+  [6, fc.record({ type: one('consume'), mishap, group, fails: one(0, 1, 5), level: one(1, 1, 0, -1) })],
+  [1, fc.record({ type: one('restart consumer'), mishap, group, outage: one(false, false, true) })],
+  [1, fc.record({ type: one('resubscribe'), mishap, group })],
+  [1, fc.record({ type: one('delete group'), mishap, group })],
+  [1, fc.record({ type: one('rewind'), mishap, group, topic })],
+  [1, fc.record({ type: one('skip'), mishap, group, topic })],
+  [2, fc.record({ type: one('put topic'), mishap, topic, queues: fc.integer({ min: 1, max: 4 }) })],
+  [1, fc.record({ type: one('delete topic'), mishap, topic })],
+  [1, fc.record({ type: one('set'), mishap, setting })],
+  [4, fc.record({ type: one('pass'), mishap, ms: one(200, 1_500, 1_500, 4_000, 12_000) })],
+  [1, fc.record({ type: one('kill master', 'restart all'), mishap })],
+  [2, fc.record({ type: one('replace master'), mishap })],
+];
+
+const OPTIONAL: readonly Step['type'][] = [
+  ...(['recall', 'begin', 'end', 'consume', 'restart consumer', 'resubscribe', 'delete group'] as const),
+  ...(['rewind', 'skip', 'put topic', 'delete topic', 'set', 'pass', 'kill master', 'restart all'] as const),
+  'replace master',
+];
+
+/** Each story leaves out some kinds of steps, so that the others meet more often. */
+export const stories: fc.Arbitrary<Story> = fc
+  .record({
+    retained: one(0, 0, 131_072),
+    without: fc.oneof(one<Step['type'][]>([]), fc.subarray([...OPTIONAL])),
+    steps: fc.array(weighted(...KINDS), { minLength: 1, maxLength: 80, size: 'max' }),
+  })
+  .map(({ retained, without, steps }) => ({
+    retained,
+    steps: steps.filter(({ type }) => !without.includes(type)),
+  }));

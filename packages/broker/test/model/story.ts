@@ -1,0 +1,106 @@
+import { Consumer } from './consumer.ts';
+import { Operator } from './operator.ts';
+import { Producer } from './producer.ts';
+import { ReferenceModel } from './reference-model.ts';
+import { GROUPS, type Step, type Story } from './steps.ts';
+import { NO_MISHAP, UnreliableCluster } from './unreliable-cluster.ts';
+
+const SLICE_MS = 250;
+/** Time after the last due time in which everything must appear, including the commits that the broker has to ask for. */
+const GRACE_MS = 30_000;
+/** Time in which a message that must not appear would. */
+const AFTERMATH_MS = 16_000;
+
+/** Runs the steps against a real broker group. Throws a `Violation` if it departs from the reference model. */
+export async function tell({ retained, steps }: Story): Promise<void> {
+  const run = new Run(await UnreliableCluster.start(retained));
+  for (const step of steps) await run.take(step);
+  await run.finish();
+}
+
+class Run {
+  readonly #cluster: UnreliableCluster;
+  readonly #model = new ReferenceModel();
+  readonly #operator: Operator;
+  readonly #producer: Producer;
+  readonly #consumers = new Map<string, Consumer>();
+
+  constructor(cluster: UnreliableCluster) {
+    this.#cluster = cluster;
+    this.#operator = new Operator(cluster, this.#model);
+    this.#producer = new Producer(cluster, this.#model, this.#operator);
+    const ports = { cluster, model: this.#model, operator: this.#operator, producer: this.#producer };
+    for (const group of GROUPS) this.#consumers.set(group, new Consumer(group, ports));
+  }
+
+  async take(step: Step): Promise<void> {
+    await this.#take(step);
+    await this.#look();
+  }
+
+  async finish(): Promise<void> {
+    await this.#cluster.heal();
+    this.#producer.commitAll();
+    const until = Math.max(this.#cluster.now, this.#model.lastDue) + GRACE_MS;
+    await this.#pass(AFTERMATH_MS);
+    while (!this.#model.complete && this.#cluster.now < until) await this.#pass(SLICE_MS);
+    this.#model.ended();
+    for (const consumer of this.#consumers.values())
+      await consumer.consume({ fails: 0, level: 1, mishap: NO_MISHAP });
+  }
+
+  #take(step: Step): Promise<void> {
+    const { mishap } = step;
+    const consumer = this.#consumers.get('group' in step ? step.group : '') as Consumer;
+    switch (step.type) {
+      case 'send':
+        return this.#producer.send(step.draft, step.count, mishap);
+      case 'recall':
+        return this.#producer.recall(step.pick, mishap);
+      case 'begin':
+        return this.#producer.begin(step.draft, step.immunitySec, mishap);
+      case 'end':
+        return this.#producer.end(step.pick, step.commit, step.silent, mishap);
+      case 'begin again':
+        return this.#producer.beginAgain(step.pick, mishap);
+      case 'consume':
+        return consumer.consume({ fails: step.fails, level: step.level, mishap });
+      case 'restart consumer':
+        return consumer.restart(step.outage);
+      case 'resubscribe':
+        return consumer.resubscribe();
+      case 'rewind':
+        return consumer.rewind(step.topic, mishap);
+      case 'skip':
+        return consumer.skip(step.topic, mishap);
+      case 'delete group':
+        return this.#operator.deleteGroup(step.group, mishap);
+      case 'put topic':
+        return this.#operator.putTopic(step.topic, step.queues, mishap);
+      case 'delete topic':
+        return this.#operator.deleteTopic(step.topic, mishap);
+      case 'set':
+        return this.#operator.set(step.setting, mishap);
+      case 'pass':
+        return this.#pass(step.ms);
+      case 'kill master':
+        return this.#cluster.killMaster();
+      case 'replace master':
+        return this.#cluster.replaceMaster();
+      case 'restart all':
+        return this.#cluster.restartAll();
+    }
+  }
+
+  async #pass(ms: number): Promise<void> {
+    for (const until = this.#cluster.now + ms; this.#cluster.now < until;) {
+      await this.#cluster.pass(SLICE_MS);
+      await this.#look();
+    }
+  }
+
+  async #look(): Promise<void> {
+    await this.#producer.answerChecks();
+    for (const parked of await this.#operator.watch()) await this.#producer.resume(parked);
+  }
+}

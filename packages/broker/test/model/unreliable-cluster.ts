@@ -1,0 +1,222 @@
+import { Buffer } from 'node:buffer';
+import type { RemotingCommand } from '@ledgermq/protocol';
+import { ServedCluster, type TestClient } from '../conformance/served-cluster.ts';
+import { expect, Violation } from './reference-model.ts';
+import type { Mishap } from './steps.ts';
+
+export interface Request {
+  readonly code: number;
+  readonly fields?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+}
+
+export interface Outcome {
+  /** The answer on which the client acts. */
+  readonly answer: RemotingCommand;
+  /** A successful answer to an earlier attempt, which the client did not get. */
+  readonly lost: RemotingCommand | null;
+  /** How many attempts may have taken effect. */
+  readonly attempts: number;
+}
+
+/** A client. It sends its heartbeat, if it has one, on each new connection. */
+export interface Session {
+  client: TestClient | null;
+  readonly heartbeat: () => Request | null;
+}
+
+export const NO_MISHAP: Mishap = { type: 'none' };
+export const TRANSACTION_TIMEOUT_MS = 3_000;
+const ANSWER_MS = 4_000;
+const ATTEMPTS_MAX = 20;
+
+/** Three real replicas with their request servers, and the faults that clients meet when they use them. */
+export class UnreliableCluster {
+  readonly #served: ServedCluster;
+  /** A master that was replaced and is cut off from the other members. */
+  #former: string | null = null;
+
+  /** See `Story`. */
+  readonly retained: number;
+
+  private constructor(served: ServedCluster, retained: number) {
+    this.retained = retained;
+    this.#served = served;
+  }
+
+  static async start(retained: number): Promise<UnreliableCluster> {
+    const settings = { transactionTimeOut: TRANSACTION_TIMEOUT_MS, transactionCheckInterval: 1_000 };
+    return new UnreliableCluster(await ServedCluster.start(settings, retained), retained);
+  }
+
+  get now(): number {
+    return this.#served.cluster.clock.now();
+  }
+
+  /** Rises with each change of master. */
+  get term(): number {
+    return Math.max(...this.#served.cluster.members.map(({ live }) => live.leadership.current().term));
+  }
+
+  /** Changes whenever any message is stored. */
+  get arrivals(): number {
+    return this.#served.cluster.members.reduce((sum, { arrivals }) => sum + arrivals, 0);
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#served.cluster.pass(ms);
+    for (const { id, fatal } of this.#served.cluster.members)
+      expect(fatal.length === 0, 'a node exits', `${id}: ${fatal[0]?.stack}`);
+  }
+
+  /** Repeats a request until it has a definite answer. */
+  async ask(session: Session, request: Request, mishap: Mishap = NO_MISHAP): Promise<Outcome> {
+    let attempts = 0;
+    let lost: RemotingCommand | null = null;
+    if (mishap.type !== 'none' && (mishap.type !== 'former master' || this.#former !== null)) {
+      attempts += 1;
+      const answer = await this.#attemptWith(mishap, session, request);
+      const heard = mishap.type === 'follower' || mishap.type === 'former master';
+      if (heard && answer?.code === 0) return { answer, lost, attempts };
+      if (answer?.code === 0) lost = answer;
+    }
+    while (attempts < ATTEMPTS_MAX) {
+      attempts += 1;
+      const answer = await this.attempt(await this.connect(session), request);
+      if (answer !== null && isDefinite(answer)) return { answer, lost, attempts };
+      await this.pass(200);
+    }
+    throw new Violation('a request never gets a definite answer', `code ${request.code}`);
+  }
+
+  /** Null if there is no answer in time. */
+  async attempt(
+    client: TestClient,
+    request: Request,
+    waitMs: number = ANSWER_MS,
+  ): Promise<RemotingCommand | null> {
+    const { connection } = client;
+    const opaque = this.#served.request(
+      client,
+      request.code,
+      request.fields ?? {},
+      request.body ?? Buffer.alloc(0),
+    );
+    const until = this.now + waitMs;
+    await this.#served.cluster.until(
+      'an attempt ends',
+      () => connection.answer(opaque) !== undefined || connection.closed || this.now >= until,
+    );
+    const answer = connection.answer(opaque) ?? null;
+    if (answer !== null) connection.written.splice(connection.written.indexOf(answer), 1);
+    return answer;
+  }
+
+  /** The session's connection to the master. */
+  async connect(session: Session): Promise<TestClient> {
+    const { id } = await this.#served.cluster.leader();
+    if (session.client?.node === id && !session.client.connection.closed) return session.client;
+    return this.#reconnect(session, id);
+  }
+
+  close(session: Session): void {
+    if (session.client !== null) this.#served.end(session.client);
+    session.client = null;
+  }
+
+  async killMaster(): Promise<void> {
+    await this.heal();
+    const { id } = await this.#served.cluster.leader();
+    this.#served.kill(id);
+    await this.#served.cluster.leader();
+    await this.#served.open(id);
+  }
+
+  /** The others elect a new master at once, as when their connections to the old one break. It takes longer to notice. */
+  async replaceMaster(): Promise<void> {
+    await this.heal();
+    const { cluster } = this.#served;
+    const { id } = await cluster.leader();
+    this.#former = id;
+    cluster.cut(id);
+    for (const member of cluster.members) if (member.id !== id) member.events?.peerClosed(id);
+    await cluster.leader();
+  }
+
+  async restartAll(): Promise<void> {
+    await this.heal();
+    const { members } = this.#served.cluster;
+    for (const { id } of members) this.#served.kill(id);
+    for (const { id } of members) await this.#served.open(id);
+    await this.#served.cluster.leader();
+  }
+
+  /** The answer of a node that stays without a master; null if it gives none. */
+  async askInOutage(session: Session, request: Request): Promise<RemotingCommand | null> {
+    await this.heal();
+    const [alone, ...others] = this.#served.cluster.members.map(({ id }) => id);
+    for (const id of others) this.#served.kill(id);
+    await this.pass(2_500);
+    const answer = await this.attempt(await this.#reconnect(session, alone as string), request);
+    this.close(session);
+    for (const id of others) await this.#served.open(id);
+    return answer;
+  }
+
+  async heal(): Promise<void> {
+    const { cluster } = this.#served;
+    const former = this.#former;
+    if (former === null) return;
+    this.#former = null;
+    cluster.heal(former);
+    for (const member of cluster.members) if (member.id !== former) member.events?.peerOpened(former);
+    await cluster.until(
+      'one master is left',
+      () => !cluster.member(former).live.leadership.current().leading,
+    );
+    await cluster.level();
+  }
+
+  async #attemptWith(mishap: Mishap, session: Session, request: Request): Promise<RemotingCommand | null> {
+    if (mishap.type === 'former master' || mishap.type === 'follower') {
+      const { id } = await this.#served.cluster.leader();
+      const follower = this.#served.cluster.members.find((one) => one.id !== id && one.id !== this.#former);
+      const node = mishap.type === 'follower' ? follower?.id : this.#former;
+      // Clients stay connected to the master, and send it their heartbeats.
+      await this.connect(session);
+      const other = { ...session, client: null };
+      const answer = await this.attempt(await this.#reconnect(other, node as string), request);
+      this.close(other);
+      return answer;
+    }
+    if (mishap.type === 'master killed') await this.heal();
+    const client = await this.connect(session);
+    const answer = await this.attempt(
+      client,
+      request,
+      mishap.type === 'master killed' ? mishap.afterMs : ANSWER_MS,
+    );
+    if (mishap.type === 'master killed') await this.killMaster();
+    this.#served.disconnect(client);
+    if (mishap.type === 'answer lost') await this.pass(mishap.pauseMs);
+    return answer;
+  }
+
+  async #reconnect(session: Session, node: string): Promise<TestClient> {
+    this.close(session);
+    const client = this.#served.connect(node);
+    session.client = client;
+    const heartbeat = session.heartbeat();
+    if (heartbeat !== null) await this.attempt(client, heartbeat);
+    return client;
+  }
+}
+
+/** False for "busy", "not available" and an unknown outcome. */
+function isDefinite({ code, remark }: RemotingCommand): boolean {
+  return code !== 2 && code !== 14 && remark?.startsWith('[UNKNOWN_OUTCOME]') !== true;
+}
+
+export function textOf({ code, remark }: RemotingCommand): string {
+  return `${code} ${remark ?? ''}`;
+}
