@@ -297,6 +297,8 @@ export class OffsetCommitRules {
   #windowOf(place: GroupQueue, queue: string, stored: number | undefined): OffsetWindow | undefined {
     const { group, topic, queueId } = place;
     const window = this.#windows.get(queue);
+    // Retention may overtake a window. Java and Go clients then pull again only after they have committed the start of the queue.
+    if (window !== undefined) window.to = Math.max(window.to, this.#startOf(topic, queueId));
     if (stored !== undefined) {
       if (window !== undefined || !this.#ports.offsets.wasForced(group, topic, queueId)) return window;
       return this.#windows.set(queue, { cause: 'reset', from: stored, to: Infinity, state: 'followed' });

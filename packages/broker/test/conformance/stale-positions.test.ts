@@ -67,6 +67,20 @@ for (const topic of ['T', RETRY]) {
   });
 }
 
+test('five messages that fail after the group was deleted under its member are all retried', async (t) => {
+  const { served, member } = await afterFive(RETRY);
+  await administer(served, 207, { groupName: 'g', cleanOffset: 'true' });
+  await member.join();
+  const bodies = await sendSome(served, 5);
+  for (const { physicalOffset } of await served.records('T')) {
+    const sentBack = await member.ask(36, { group: 'g', offset: String(physicalOffset), delayLevel: '1' });
+    t.is(sentBack.code, 0);
+  }
+  await served.cluster.pass(1_500);
+  t.deepEqual(await member.pull(5, { sysFlag: '5', commitOffset: '5' }), { movedTo: 0 });
+  t.deepEqual(await member.pull(0), bodies);
+});
+
 test('a new master knows that a topic was created again under a running member', async (t) => {
   const { served } = await afterFive();
   const member = await new GroupConsumer(served, 'n2').join();
@@ -194,6 +208,24 @@ test('a consumer can seek back after it has followed a reset', async (t) => {
   await member.commit(7);
   t.is(await member.query(), 7);
 });
+
+for (const state of ['has not seen', 'has followed']) {
+  test(`a member that ${state} a rewind goes on if retention then deletes those messages`, async (t) => {
+    const served = await ServedCluster.start({}, 32_768);
+    const member = await new GroupConsumer(served).join();
+    await sendSome(served, 2);
+    await member.commit(2);
+    await reset(served, 0);
+    if (state === 'has followed') await member.pull(0);
+    const first = (): number => served.cluster.member('n1').live.queues.bounds('T', 0)?.minOffset ?? 0;
+    for (let i = 0; i < 200 && first() <= 2; i += 1) await sendSome(served, 4, 'x'.repeat(500));
+    await served.cluster.pass(2_000);
+    // Java and Go clients commit the offset to which they are sent, drop the queue, and ask where to continue.
+    t.deepEqual(await member.pull(0), { movedTo: first() });
+    await member.commit(first());
+    t.is(await member.query(), first());
+  });
+}
 
 test('the only member of a group may commit smaller offsets without a pull; one of two may not', async (t) => {
   const served = await ServedCluster.start();
