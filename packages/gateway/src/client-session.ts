@@ -139,11 +139,9 @@ export class ClientSession {
   }
 
   /** For a request that may never get a response. */
-  #forgetAfter(ms: number, { opaque, arrivedAt }: HeldRequest): void {
-    this.#after(ms, () => {
-      const held = this.#requests.get(opaque);
-      if (held?.arrivedAt === arrivedAt) this.#forget(this.#requests.take(opaque));
-    });
+  #forgetAfter(ms: number, request: HeldRequest): void {
+    if (request.oneway) return;
+    request.expiry = this.#after(ms, () => this.#forget(this.#requests.take(request.opaque)));
   }
 
   /** A response of the client to a request of a node. */
@@ -364,15 +362,20 @@ export class ClientSession {
   }
 
   #forget(request: HeldRequest | null): void {
-    if (request !== null) this.#ports.memory.give(request.bytes.length);
+    if (request === null) return;
+    this.#ports.memory.give(request.bytes.length);
+    if (request.expiry === undefined) return;
+    this.#ports.net.clock.clearTimer(request.expiry);
+    this.#timers.delete(request.expiry);
   }
 
-  #after(ms: number, fn: () => void): void {
+  #after(ms: number, fn: () => void): TimerHandle {
     const timer = this.#ports.net.clock.setTimer(ms, () => {
       this.#timers.delete(timer);
       if (!this.#ended) fn();
     });
     this.#timers.add(timer);
+    return timer;
   }
 }
 

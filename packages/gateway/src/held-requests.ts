@@ -1,3 +1,4 @@
+import type { TimerHandle } from '@ledgermq/platform';
 import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
 import type { SerializeType } from '@ledgermq/protocol';
 import type { NodeLink } from './node-link.ts';
@@ -18,6 +19,8 @@ export interface HeldRequest {
   readonly successOnly?: boolean;
   /** It changes state, and an earlier attempt may have been executed. */
   repeated?: boolean;
+  /** Ends the wait for a response that may never come. */
+  expiry?: TimerHandle;
   /** The connection over which it was sent last; null while it waits for one. */
   link: NodeLink | null;
 }

@@ -79,6 +79,14 @@ test('an offset query that finds no master is forgotten without a response', (t)
   t.false(client.session.waits);
 });
 
+test('offset queries that were answered or abandoned leave no timers', async (t) => {
+  const client = new Client(t);
+  await client.findMaster(t, () => 0);
+  for (let i = 0; i < 400; i += 1) client.request(14, i % 200);
+  await client.first(200);
+  t.true(client.clock.pendingTimers < 10, `${client.clock.pendingTimers} timers`);
+});
+
 test('an error of a node in response to an offset query does not reach the client', async (t) => {
   const client = new Client(t);
   await client.findMaster(t, (opaque) => opaque);

@@ -10,6 +10,10 @@ export class TestClock {
   readonly #timers = new Set<Timer>();
   #nowMs = 0;
 
+  get pendingTimers(): number {
+    return this.#timers.size;
+  }
+
   now(): number {
     return this.#nowMs;
   }
