@@ -1,3 +1,4 @@
+import type { DefaultMQAdmin } from '@ledgermq/client';
 import { createAdmin, createProducer, type ClientPorts } from '@ledgermq/client/ports';
 import { ProgramHost, type Program } from '../../src/machines/program-host.ts';
 import { drawParameters } from '../../src/seed/parameter-drawing.ts';
@@ -106,10 +107,14 @@ export class Applications {
   }
 
   /** One queue is on the first broker group only; more are spread across both. */
-  async growTopic(queues: number): Promise<void> {
+  growTopic(queues: number): Promise<void> {
+    return this.administer((admin) => admin.ensureTopic(TOPIC, { queues }));
+  }
+
+  async administer(task: (admin: DefaultMQAdmin) => Promise<unknown>): Promise<void> {
     const host = await this.start(({ options, ports }) => {
       const admin = createAdmin(options, ports);
-      return { start: () => admin.ensureTopic(TOPIC, { queues }), stop: () => admin.shutdown() };
+      return { start: async () => void (await task(admin)), stop: () => admin.shutdown() };
     });
     await this.stop(host);
   }

@@ -48,6 +48,36 @@ test.serial('without a handover the same restart repeats messages', async (t) =>
   t.true((await rollingRestart(push, 150, { handoverTimeout: 0 })) > 0);
 });
 
+test.serial('a message that fails during a rolling restart is retried once', async (t) => {
+  const calls = new Map<string, number>();
+  const fails = (body: string): boolean => body.endsWith('0');
+  const member = push(async (body, { sleep }) => {
+    const before = calls.get(body) ?? 0;
+    calls.set(body, before + 1);
+    await sleep(100);
+    if (before === 0 && fails(body)) throw new Error('failed');
+  });
+  await Applications.run(4, async (apps) => {
+    const members = [await apps.start(member), await apps.start(member)];
+    apps.produce(400);
+    // The first round meets the failures, and the second one their retries.
+    for (const pauseMs of [0, 8_500]) {
+      await apps.pass(pauseMs);
+      for (const old of members.splice(0)) {
+        await apps.pass(400);
+        await apps.stop(old);
+        members.push(await apps.start(member));
+      }
+    }
+    await apps.pass(5_000);
+    t.is(apps.sent.length, 400);
+    t.deepEqual(
+      apps.sent.filter((body) => calls.get(body) !== (fails(body) ? 2 : 1)),
+      [],
+    );
+  });
+});
+
 /** Time until all of 40 messages are handled by a healthy member, after `fail` was applied to the other one. */
 async function takeOverMs(fail: 'kill' | 'pause' | 'hang'): Promise<number> {
   const handled = new Set<string>();
