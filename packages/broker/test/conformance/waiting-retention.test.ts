@@ -1,7 +1,9 @@
 import test from 'ava';
 import type { Member } from '../replica-cluster.ts';
+import { ask, recall } from './changing-requests.ts';
 import { ServedCluster } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
+import { sendDelayed } from './waiting-client.ts';
 
 /** Larger than any log in these tests, so that the size has no effect. */
 const NO_SIZE = 1e9;
@@ -87,3 +89,29 @@ for (const [what, ratio] of [
     t.deepEqual(follower.fatal, []);
   });
 }
+
+test('delayed messages that fill the disks are delivered, so that their log can be deleted', async (t) => {
+  const served = await ServedCluster.start({}, NO_SIZE);
+  const { cluster } = served;
+  for (const member of cluster.members) use(member, 0.5);
+  const addresses: number[] = [];
+  for (let i = 0; i < 100; i += 1) addresses.push(...(await sendDelayed(served, [BODY.repeat(4)], 60)));
+  for (const member of cluster.members) use(member, 0.92);
+  await cluster.pass(65_000);
+  const { live } = await cluster.leader();
+  t.is(live.timers.size, 0);
+  const middle = addresses[50] ?? Infinity;
+  for (let rounds = 0; cluster.members.some((member) => logStart(member) <= middle);) {
+    await cluster.pass(10_000);
+    if ((rounds += 1) === 60) return t.fail('the old log stays');
+  }
+});
+
+test('a message can be recalled while the disks are nearly full', async (t) => {
+  const served = await ServedCluster.start({}, NO_SIZE);
+  const request = await recall(served);
+  for (const member of served.cluster.members) use(member, 0.92);
+  await served.cluster.pass(2_000);
+  t.is((await ask(served, request)).code, 0);
+  t.is(served.cluster.member('n1').live.timers.size, 0);
+});

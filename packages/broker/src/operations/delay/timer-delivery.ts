@@ -80,7 +80,13 @@ export class TimerDelivery implements Duty, Rewrite<TimerPlace> {
     const place = destinations.placeOf(message);
     if (place === null) throw new Error('its topic has no queues');
     const spec = deliveredRecord(message, place, this.#storeHost, clock.now());
-    return { size: recordSize(spec), origin: address, write: (buffer, at) => writeRecord(buffer, at, spec) };
+    return {
+      size: recordSize(spec),
+      origin: address,
+      // If waiting messages have filled the disk, nothing else lets retention delete them.
+      makesRoom: true,
+      write: (buffer, at) => writeRecord(buffer, at, spec),
+    };
   }
 
   propose(

@@ -137,7 +137,8 @@ export class ReplicaProposer implements GroupProposer {
   }
 
   recallTimer(timer: TimerPlace, keys: readonly string[], settle: CommandSettled): void {
-    this.#proposer.appendCommand({ type: 'recallTimer', ...timer, keys }, settle);
+    // Like a message that is dropped, it then keeps no old log on a full disk.
+    this.#proposer.appendCommand({ type: 'recallTimer', ...timer, keys }, settle, true);
   }
 
   endTransactions(addresses: readonly number[], fromCheck: boolean, settle: CommandSettled): void {
