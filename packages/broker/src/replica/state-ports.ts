@@ -101,8 +101,17 @@ export interface TimersPort {
   readonly size: number;
   /** The earliest due time; Infinity if no message waits. */
   readonly nextDue: number;
-  /** Visits those due from `from` up to `to`, inclusive, the earliest first, until `visitor` returns false. */
-  visit(from: number, to: number, visitor: (due: number, address: number, key: number) => boolean): void;
+  /**
+   * Visits those due from `from` up to `to`, inclusive, the earliest first, until `visitor` returns false.
+   *
+   * @param fromAddress of those due at `from`, the ones before this address are left out
+   */
+  visit(
+    from: number,
+    to: number,
+    visitor: (due: number, address: number, key: number) => boolean,
+    fromAddress?: number,
+  ): void;
   has(timer: TimerPlace): boolean;
   /** Whether a recent `recallTimer` with this key took effect. */
   wasRecalled(key: string): boolean;

@@ -74,12 +74,17 @@ export class TimerIndex {
     return true;
   }
 
-  /** Visits the timers due from `from` up to `to`, inclusive, the earliest first. */
-  visit(from: number, to: number, visitor: TimerVisitor): void {
-    const first = this.#chunkOf(from, 0);
+  /**
+   * Visits the timers due from `from` up to `to`, inclusive, the earliest first.
+   *
+   * @param fromAddress of those due at `from`, the ones before this address are left out. Any number of timers can have
+   * one due time, so a visit must be able to continue among them.
+   */
+  visit(from: number, to: number, visitor: TimerVisitor, fromAddress: number = 0): void {
+    const first = this.#chunkOf(from, fromAddress);
     for (let number = first; number < this.#chunks.length; number += 1) {
       const { dues, addresses, keys, count } = this.#chunks[number] as TimerChunk;
-      const start = number === first ? (this.#chunks[number] as TimerChunk).search(from, 0) : 0;
+      const start = number === first ? (this.#chunks[number] as TimerChunk).search(from, fromAddress) : 0;
       for (let at = start; at < count; at += 1) {
         const due = dues[at] as number;
         if (due > to) return;

@@ -53,13 +53,16 @@ export class TimerDelivery implements Duty, Rewrite<TimerPlace> {
     const { timers, messages, order } = this.#ports;
     order.begin();
     let after = BEFORE_ALL;
+    let now = 0;
     for (;;) {
-      const now = timers.now();
+      // A pass ends at the time when it began. Under load it would otherwise never return to the messages that failed.
+      if (after === BEFORE_ALL) now = timers.now();
       const due = this.#due(run, after, now);
       const last = due.at(-1);
       if (last === undefined) {
+        // After a pass over failing messages, an arrival must not begin the next one at once.
         this.#idle = after === BEFORE_ALL ? run : null;
-        yield this.#idleMs(now);
+        yield this.#idle !== null && timers.size === 0 ? Infinity : this.#idleMs(now);
         this.#idle = null;
         after = BEFORE_ALL;
       } else if (yield* rewrite(run, messages, this, yield* order.sorted(run, due))) {
@@ -106,19 +109,18 @@ export class TimerDelivery implements Duty, Rewrite<TimerPlace> {
   /** The first messages that are due: enough for an entry, and all that are due at the same time as the last one. */
   #due(run: DutyRun, after: TimerPlace, now: number): readonly TimerPlace[] {
     const found: TimerPlace[] = [];
-    this.#ports.timers.visit(after.due, now, (due, address) => {
+    const take = (due: number, address: number): boolean => {
       if (found.length >= BATCH_COUNT_MAX && due !== found.at(-1)?.due) return false;
-      const passed = due === after.due && address <= after.address;
-      if (!passed && !run.aside.has(address)) found.push({ due, address });
+      if (!run.aside.has(address)) found.push({ due, address });
       return found.length < SORTED_MAX;
-    });
+    };
+    this.#ports.timers.visit(after.due, now, take, after.address + 1);
     return found;
   }
 
   /** The time until the first message after `checkedTo` is due, or less. */
   #idleMs(checkedTo: number): number {
     const { timers } = this.#ports;
-    if (timers.size === 0) return Infinity;
     let next = Infinity;
     timers.visit(checkedTo + 1, Infinity, (due) => {
       next = due;

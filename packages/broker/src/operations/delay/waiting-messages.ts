@@ -81,13 +81,13 @@ export class WaitingMessages implements Duty {
       }
       const cold: TimerPlace[] = [];
       let complete = true;
-      timers.visit(after.due, timers.now() + AHEAD_MS, (due, address) => {
-        if (due === after.due && address <= after.address) return true;
+      const look = (due: number, address: number): boolean => {
         after = { due, address };
         if (this.#peek(address) === 'cold') cold.push(after);
         complete = cold.length < FETCHED_MAX && !run.spend();
         return complete;
-      });
+      };
+      timers.visit(after.due, timers.now() + AHEAD_MS, look, after.address + 1);
       if (cold.length > 0) yield* this.#hold(run, cold);
       else yield complete ? SEARCH_MS : 0;
     }

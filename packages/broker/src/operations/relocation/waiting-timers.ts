@@ -36,17 +36,17 @@ export class WaitingTimers implements WaitingKind<TimerPlace> {
 
   *find(run: DutyRun, before: number): Steps<readonly TimerPlace[]> {
     const found: TimerPlace[] = [];
-    for (let from = 0; ; yield 0) {
+    for (let from: TimerPlace = { due: 0, address: 0 }; ; yield 0) {
       let seen = 0;
       let complete = true;
-      this.#ports.timers.visit(from, Infinity, (due, address) => {
-        // All timers with the same due time are checked in one iteration, so that the next one knows where to start.
-        complete = seen < LOOKED_AT_MAX || due === from;
-        from = due;
+      const look = (due: number, address: number): boolean => {
+        complete = seen < LOOKED_AT_MAX;
         seen += 1;
-        if (complete && address < before && !run.aside.has(address)) found.push({ due, address });
+        if (!complete) from = { due, address };
+        else if (address < before && !run.aside.has(address)) found.push({ due, address });
         return complete;
-      });
+      };
+      this.#ports.timers.visit(from.due, Infinity, look, from.address);
       if (complete || found.length > 2 * FOUND_MAX) {
         found.sort((one, other) => one.address - other.address);
         found.length = Math.min(found.length, FOUND_MAX);

@@ -43,8 +43,13 @@ export class ReplicaTimers implements TimersPort {
     return this.#ports.index().nextDue;
   }
 
-  visit(from: number, to: number, visitor: (due: number, address: number, key: number) => boolean): void {
-    this.#ports.index().visit(from, to, visitor);
+  visit(
+    from: number,
+    to: number,
+    visitor: (due: number, address: number, key: number) => boolean,
+    fromAddress?: number,
+  ): void {
+    this.#ports.index().visit(from, to, visitor, fromAddress);
   }
 
   wasRecalled(key: string): boolean {

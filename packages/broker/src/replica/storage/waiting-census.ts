@@ -1,5 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import { QueueUnits, type ConsumeQueueStore, type TimerIndex } from '@ledgermq/store';
+import type { TimerPlace } from '../../machine/command.ts';
 import type { Transaction } from '../../machine/transactions.ts';
 import type { WaitingBytes } from './retention-policy.ts';
 
@@ -98,7 +99,7 @@ export class WaitingCensus {
     const { timers, consumeQueues } = state;
     if (lowest >= census.endAddress) return 0;
     const marks = new Marks(lowest, census.endAddress);
-    for (let due = marks.addSome(timers, 0); due !== null; due = marks.addSome(timers, due))
+    for (let next = marks.addSome(timers); next !== null; next = marks.addSome(timers, next))
       await this.#turn();
     const units = new QueueUnits(UNITS_PER_TURN);
     let read = 0;
@@ -138,13 +139,13 @@ class Marks {
     this.#bits = new Uint8Array(Math.ceil(Math.min(MARKS_MAX, (to - from) / BYTES_PER_MARK + 1) / 8));
   }
 
-  /** Marks timers that are due from `fromDue` on. Returns the due time at which to continue; null after the last. */
-  addSome(timers: TimerIndex, fromDue: number): number | null {
+  /** Marks timers from `first` on. Returns the one at which to continue; null after the last. */
+  addSome(timers: TimerIndex, first: TimerPlace = { due: 0, address: 0 }): TimerPlace | null {
     let seen = 0;
-    let next: number | null = null;
-    timers.visit(fromDue, Infinity, (due, address) => {
-      if (seen >= TIMERS_PER_TURN && due > fromDue) {
-        next = due;
+    let next: TimerPlace | null = null;
+    const add = (due: number, address: number): boolean => {
+      if (seen >= TIMERS_PER_TURN) {
+        next = { due, address };
         return false;
       }
       seen += 1;
@@ -152,7 +153,8 @@ class Marks {
       const mark = this.#markOf(address);
       this.#bits[mark >>> 3] = (this.#bits[mark >>> 3] as number) | (1 << (mark & 7));
       return true;
-    });
+    };
+    timers.visit(first.due, Infinity, add, first.address);
     return next;
   }
 
