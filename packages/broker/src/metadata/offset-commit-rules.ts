@@ -230,7 +230,8 @@ export class OffsetCommitRules {
     const { group, offset } = reset;
     const window: OffsetWindow = { cause: 'reset', from: offset, to: offset, state: 'proposed' };
     const hasMembers = this.#ports.clients.consumerGroup(group) !== undefined;
-    this.#windows.set(this.#keyOf(reset), hasMembers ? window : openWindow());
+    // A member may be about to connect, as after a change of master, and still have messages in its cache.
+    this.#windows.set(this.#keyOf(reset), hasMembers ? window : { ...openWindow(), from: offset });
   }
 
   /** The reset offset has been stored. */

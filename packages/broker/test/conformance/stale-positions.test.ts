@@ -200,6 +200,15 @@ test('commits of cached messages do not undo a rewind', async (t) => {
   t.is(await member.query(), 32);
 });
 
+test('a reset holds against a member that connects to the master only afterwards', async (t) => {
+  const { served, member } = await withCachedMessages();
+  served.disconnect(member.client);
+  await reset(served, -1);
+  const again = await new GroupConsumer(served).join();
+  await again.commit(20);
+  t.is(await again.query(), 100);
+});
+
 test('a consumer can seek back after it has followed a reset', async (t) => {
   const { served, member } = await withCachedMessages();
   await reset(served, -1);
