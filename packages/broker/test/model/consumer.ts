@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import {
   encodeHeartbeat,
   encodeSendHeaderV2,
+  GROUP_STARTED_AT,
   readRecords,
   tagSubscription,
   type MessageRecord,
@@ -45,7 +46,7 @@ const PULLS_MAX = 200;
 export class Consumer {
   readonly #group: string;
   readonly #ports: ConsumerPorts;
-  readonly #session: Session = { client: null, heartbeat: () => this.#heartbeat() };
+  readonly #session: Session = { client: null, unread: [], heartbeat: () => this.#heartbeat() };
   /** By topic and queue. */
   readonly #positions = new Map<string, { offset: number; incarnation: number; groupIncarnation: number }>();
   /** Where an administrator has last moved the group, by topic. */
@@ -116,11 +117,13 @@ export class Consumer {
       offset: String(end),
     };
     await operator.change({ code: 222, fields }, mishap);
+    const { term } = cluster;
     model.moved(this.#group, topic, 0, end);
     this.#resets.set(topic, end);
     await cluster.ask(this.#session, this.#pull(topic, 0, end));
     if (cachedFrom < end) await this.#commit(topic, 0, Math.min(cachedFrom + 1, end - 1), NO_MISHAP);
-    await this.#expectOffset(topic, end, 'a reset is undone');
+    // A master that has just restarted does not know that an offset was reset.
+    if (cluster.term === term) await this.#expectOffset(topic, end, 'a reset is undone');
   }
 
   /** The first offset of queue 0; null unless the member has a valid position there. */
@@ -135,21 +138,13 @@ export class Consumer {
 
   /** Finds a position in each queue of the topic, and returns their number. */
   async #assign(topic: string): Promise<number> {
-    const { cluster, model, operator } = this.#ports;
+    const { model, operator } = this.#ports;
     const queues = await operator.queuesOf(topic);
     const retries = topic.startsWith('%RETRY%');
     const owed = new Map<number, number>();
     for (let queueId = 0; queueId < queues; queueId += 1) {
       const known = this.#positions.get(`${topic}/${queueId}`);
-      if (known === undefined) {
-        let { answer } = await cluster.ask(this.#session, this.#query(topic, queueId));
-        if (answer.code === 22 && !retries)
-          ({ answer } = await cluster.ask(this.#session, {
-            code: 30,
-            fields: { topic, queueId: String(queueId) },
-          }));
-        this.#moveTo(topic, queueId, Number(answer.extFields['offset'] ?? 0));
-      }
+      if (known === undefined) this.#moveTo(topic, queueId, await this.#findOffset(topic, queueId));
       // The broker can recognise a position in a deleted topic only while the group exists.
       const stale =
         known !== undefined &&
@@ -159,6 +154,18 @@ export class Consumer {
     }
     if (queues > 0) model.subscribed(this.#group, topic, owed);
     return queues;
+  }
+
+  /** As `@ledgermq/client` does with CONSUME_FROM_LAST_OFFSET. */
+  async #findOffset(topic: string, queueId: number): Promise<number> {
+    const { cluster } = this.#ports;
+    const { answer } = await cluster.ask(this.#session, this.#query(topic, queueId));
+    if (answer.code === 0 || topic.startsWith('%RETRY%')) return Number(answer.extFields['offset'] ?? 0);
+    const queue = { topic, queueId: String(queueId) };
+    const timestamp = answer.extFields[GROUP_STARTED_AT];
+    const request =
+      timestamp === undefined ? { code: 30, fields: queue } : { code: 29, fields: { ...queue, timestamp } };
+    return Number((await cluster.ask(this.#session, request)).answer.extFields['offset']);
   }
 
   async #read(topic: string, queueId: number, handling: Handling): Promise<void> {

@@ -57,7 +57,7 @@ export class Producer {
   readonly #cluster: UnreliableCluster;
   readonly #model: ReferenceModel;
   readonly #operator: Operator;
-  readonly #session: Session = { client: null, heartbeat };
+  readonly #session: Session = { client: null, unread: [], heartbeat };
   readonly #contents = new Map<string, Content>();
   /** The newest first. */
   readonly #handles: { readonly delivery: Delivery; readonly handle: string }[] = [];
@@ -141,7 +141,10 @@ export class Producer {
 
   async answerChecks(): Promise<void> {
     const { connection } = await this.#cluster.connect(this.#session);
-    for (const { code, extFields, body } of connection.written.splice(0)) {
+    for (const { code, extFields, body } of [
+      ...this.#session.unread.splice(0),
+      ...connection.written.splice(0),
+    ]) {
       if (code !== 39) continue;
       const transaction = this.#transactionOf(readRecord(body, 0));
       transaction.checks += 1;
@@ -153,7 +156,11 @@ export class Producer {
 
   /** An operator has the checks of an abandoned transaction resumed. */
   async resume(parked: MessageRecord): Promise<void> {
-    const { checks, term, delivery } = this.#transactionOf(parked);
+    const newest = this.#transactionOf(parked);
+    // It may be an earlier attempt with the same message.
+    const attempts = this.#transactions.filter((one) => one.delivery.content === newest.delivery.content);
+    const { term, commit, delivery } = attempts.at(-1) as Transaction;
+    const checks = attempts.reduce((sum, one) => sum + one.checks, 0);
     // A check is lost with the connection on which it travels.
     const lost = this.#cluster.term - term;
     expect(
@@ -162,7 +169,11 @@ export class Producer {
       `${idOf(parked)} after ${checks}`,
     );
     const msgId = createOffsetMsgId(parked.storeHost.host, parked.storeHost.port, parked.physicalOffset);
-    await this.#operator.change({ code: 323, fields: { msgId } }, NO_MISHAP, delivery.barred === 'deleted');
+    await this.#operator.change(
+      { code: 323, fields: { msgId } },
+      NO_MISHAP,
+      commit !== null || delivery.barred === 'deleted',
+    );
   }
 
   #transactionOf(half: MessageRecord): Transaction {
@@ -242,7 +253,10 @@ export class Producer {
       barred: half === null ? null : 'not committed',
     });
     const request = { code: 310, fields: encodeSendHeaderV2(header), body: content.body };
+    const { term } = this.#cluster;
     const outcome = await this.#cluster.ask(this.#session, request, mishap);
+    // A master that has confirmed its answer does not tell its successor that the connection broke afterwards.
+    if (mishap.type === 'answer lost' && this.#cluster.term > term) delivery.copiesMax = outcome.attempts;
     this.#judge(draft, delivery, queues, outcome);
     return { delivery, answer: outcome.answer };
   }

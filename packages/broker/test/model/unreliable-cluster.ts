@@ -22,6 +22,8 @@ export interface Outcome {
 /** A client. It sends its heartbeat, if it has one, on each new connection. */
 export interface Session {
   client: TestClient | null;
+  /** Requests of the broker that arrived on connections that are closed now. */
+  readonly unread: RemotingCommand[];
   readonly heartbeat: () => Request | null;
 }
 
@@ -120,7 +122,9 @@ export class UnreliableCluster {
   }
 
   close(session: Session): void {
-    if (session.client !== null) this.#served.end(session.client);
+    if (session.client === null) return;
+    session.unread.push(...session.client.connection.requests);
+    this.#served.end(session.client);
     session.client = null;
   }
 
