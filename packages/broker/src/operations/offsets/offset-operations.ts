@@ -45,7 +45,8 @@ export class OffsetOperations {
     const startedAt = this.startedAt(group, topic);
     if (bounds !== null && startedAt !== null) {
       const firstAt = queues.storeTimestampAt(topic, queueId, bounds.minOffset);
-      if (firstAt !== null && firstAt >= startedAt) return bounds.minOffset;
+      // A client that asks only for committed offsets would take any other number for a commit.
+      if (firstAt !== null && firstAt >= startedAt) return orStart ? bounds.minOffset : 0;
     }
     return orStart ? startOf(bounds) : null;
   }
