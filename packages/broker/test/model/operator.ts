@@ -35,6 +35,7 @@ export class Operator {
     this.#watchedAt = this.#cluster.arrivals;
     for (const topic of WATCHED) await this.#watch(topic, await this.queuesOf(topic));
     const { records, from } = await this.#read(SystemTopic.CHECK_MAX_TIME, 0, this.#parkedTo);
+    this.#model.abandonedExpired(from - this.#parkedTo);
     this.#parkedTo = from + records.length;
     return records;
   }

@@ -66,6 +66,7 @@ export class ReferenceModel {
   readonly #debts = new Map<string, Map<string, Debt>>();
   /** The position in `#deliveries` of the last delivery, by series and queue. */
   readonly #series = new Map<string, number>();
+  #abandonedExpired = 0;
 
   /** Must be called before the request that causes the delivery. The caller then records its outcome in the result. */
   announce(delivery: Omit<Delivery, 'copies' | 'copiesMax'>): Delivery {
@@ -127,6 +128,11 @@ export class ReferenceModel {
     while (queue.length < minOffset) queue.push(null);
   }
 
+  /** Retention has deleted this many half messages that were abandoned, before an operator saw them. */
+  abandonedExpired(count: number): void {
+    this.#abandonedExpired += count;
+  }
+
   topicDeleted(topic: string): void {
     for (const delivery of this.#deliveries) if (delivery.topic === topic) delivery.barred = 'deleted';
     this.#incarnations.set(topic, this.incarnationOf(topic) + 1);
@@ -176,7 +182,7 @@ export class ReferenceModel {
   /** Must hold when all transactions are decided and all delays are over. */
   ended(): void {
     const lost = this.#missing().map(({ content, topic }) => `${content.id} in ${topic}`);
-    expect(lost.length === 0, 'an accepted message never appears', lost.join(', '));
+    expect(lost.length <= this.#abandonedExpired, 'an accepted message never appears', lost.join(', '));
   }
 
   #missing(): Delivery[] {
