@@ -85,6 +85,7 @@ export class ModelMachine {
       case 'raiseClusterVersion':
       // Transactions and delayed messages have models of their own.
       case 'removeTimers':
+      case 'recallTimer':
       case 'endTransactions':
       case 'lockQueues':
       case 'unlockQueues':

@@ -25,7 +25,10 @@ test('messages that an earlier release accepted but could not move are delivered
   await cluster.open('n1');
   const group = new ServedGroup(cluster);
   const pull = async (topic: string, queueId = '0', queueOffset = '0'): Promise<MessageRecord[]> =>
-    readRecords((await group.ask(11, pullFields({ topic, queueId, queueOffset, sysFlag: '4', subscription: '*' }))).body);
+    readRecords(
+      (await group.ask(11, pullFields({ topic, queueId, queueOffset, sysFlag: '4', subscription: '*' })))
+        .body,
+    );
   const sendBack = async (record: MessageRecord | undefined, delayLevel: string): Promise<number> =>
     (await group.ask(36, { group: 'g', offset: String(record?.physicalOffset), delayLevel })).code;
 
