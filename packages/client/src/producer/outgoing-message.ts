@@ -136,8 +136,12 @@ export function encodeMessage(
   }
   let sysFlag: number = SysFlag.UNIQ_KEY_PER_SEND;
   if (options.compressOver > 0 && body.length > options.compressOver) {
-    body = deflateSync(body, { level: ZLIB_LEVEL });
-    sysFlag |= SysFlag.COMPRESSED;
+    const compressed = deflateSync(body, { level: ZLIB_LEVEL });
+    // Random bytes grow, and could exceed the broker's limit.
+    if (compressed.length < body.length) {
+      body = compressed;
+      sysFlag |= SysFlag.COMPRESSED;
+    }
   }
   const delay = encodeDelay(message);
   let properties = encodeMessageProperties(message, uniqKey) + delay;

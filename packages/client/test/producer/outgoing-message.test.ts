@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { decodeProperties, PROPERTIES_BYTES_MAX, SysFlag } from '@ledgermq/protocol';
 import test from 'ava';
 import fc from 'fast-check';
@@ -90,6 +91,13 @@ test('ambiguous properties are rejected before anything is sent', (t) => {
     t.is(error?.outcome, 'rejected');
     t.false(error?.retryable);
   }
+});
+
+test('a body that compression would enlarge is sent unchanged', (t) => {
+  const body = createHash('shake256', { outputLength: 5000 }).update('noise').digest();
+  const { sysFlag, body: sent } = encode({ body });
+  t.is(sysFlag, SysFlag.UNIQ_KEY_PER_SEND);
+  t.deepEqual(sent, body);
 });
 
 test('bodies above the limit are compressed, others are unchanged', (t) => {
