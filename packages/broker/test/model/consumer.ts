@@ -129,9 +129,10 @@ export class Consumer {
   /** The first offset of queue 0; null unless the member has a valid position there. */
   async #startOf(topic: string): Promise<number | null> {
     const { model, operator } = this.#ports;
-    if (this.#positions.get(`${topic}/0`)?.incarnation !== model.incarnationOf(topic)) return null;
+    const position = this.#positions.get(`${topic}/0`);
+    if (position?.incarnation !== model.incarnationOf(topic)) return null;
+    if (position.groupIncarnation !== this.#incarnation) return null;
     if ((await operator.queuesOf(`%RETRY%${this.#group}`)) === 0) return null;
-    await this.#assign(topic);
     const offset = await this.#minOffset(topic, 0);
     return offset <= this.#positionIn(topic, 0) ? offset : null;
   }

@@ -121,7 +121,7 @@ export class Producer {
       mishap.type === 'none' ? { type: 'answer lost', pauseMs: 0 } : mishap,
     );
     // An application tells checks apart only by their message, so the first attempt must be over.
-    if (!ended) return;
+    if (!ended || first.delivery.copiesMax > 1) return;
     await this.answerChecks();
     await this.#begin(first.draft, first.delivery.content, first.immunitySec, NO_MISHAP);
   }
