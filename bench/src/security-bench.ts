@@ -12,6 +12,7 @@ import { runSendLoad } from './cluster-load.ts';
 import { CostMeter, type LoadCost } from './cost-meter.ts';
 import { geometricMean, printCells, sum, type Verdict } from './report.ts';
 import { runStockLoad } from './stock-client.ts';
+import { figures, inTurns, rotated, type Figures } from './turns.ts';
 
 export interface SecurityOptions {
   readonly directory: string;
@@ -37,14 +38,10 @@ const SETUPS: readonly Setup[] = [
 const CLIENTS = ['own', 'own, batched', 'stock'] as const;
 type Client = (typeof CLIENTS)[number];
 const IN_FLIGHT = 512;
-/** The speed of a shared machine changes within seconds, so the setups take short turns. */
-const TURN = { warmupMs: 100, durationMs: 250 };
 /** A new cluster needs this long under load until its functions are compiled and its rate is steady. */
 const COMPILING_MS = 10_000;
 const READY_MS_MAX = 10_000;
 const SENDER: Credentials = { accessKey: 'bench-producer', secretKey: randomUUID() };
-
-type Figures = Omit<LoadCost, 'failed'>;
 
 /** Geometric means over the rounds. */
 export interface SecurityRow extends LoadCost {
@@ -72,7 +69,7 @@ export async function benchSecurity(
 
 /** Uses new processes, because their speed depends on when they start and on when their functions are compiled. */
 async function measureRound(round: number, options: SecurityOptions): Promise<RoundCosts> {
-  const { directory, warmupMs, durationMs, bodyBytes } = options;
+  const { directory, bodyBytes } = options;
   const clusters = new Map<Setup, LocalCluster>();
   try {
     for (const setup of rotated(SETUPS, round)) {
@@ -83,25 +80,18 @@ async function measureRound(round: number, options: SecurityOptions): Promise<Ro
     }
     for (const [setup, cluster] of clusters)
       await measure(cluster, setup, CLIENTS[0], { warmupMs: 0, durationMs: COMPILING_MS, bodyBytes });
+    const inOrder = [...clusters].toSorted(([one], [other]) => SETUPS.indexOf(one) - SETUPS.indexOf(other));
     const costs = new Map<Client, LoadCost[]>();
     for (const client of CLIENTS) {
-      for (const [setup, cluster] of clusters)
-        await measure(cluster, setup, client, { warmupMs: 0, durationMs: warmupMs, bodyBytes });
-      const turns = new Map(SETUPS.map((setup) => [setup, [] as LoadCost[]]));
-      for (let turn = 0; turn * TURN.durationMs < durationMs; turn++) {
-        for (const [setup, cluster] of rotated([...clusters], turn))
-          turns.get(setup)?.push(await measure(cluster, setup, client, { ...TURN, bodyBytes }));
-      }
-      costs.set(client, Array.from(turns.values(), combined));
+      const measured = await inTurns(inOrder, options, ([setup, cluster], timing) =>
+        measure(cluster, setup, client, { ...timing, bodyBytes }),
+      );
+      costs.set(client, measured);
     }
     return costs;
   } finally {
     for (const cluster of clusters.values()) await cluster.stop();
   }
-}
-
-function rotated<Item>(items: readonly Item[], by: number): Item[] {
-  return [...items.slice(by % items.length), ...items.slice(0, by % items.length)];
 }
 
 async function createCluster(directory: string, { accessControl, tls }: Setup): Promise<LocalCluster> {
@@ -142,17 +132,6 @@ async function whenReady(request: () => Promise<unknown>): Promise<void> {
   }
 }
 
-/** The cost of turns of equal length, as if they were one. */
-function combined(turns: readonly LoadCost[]): LoadCost {
-  const counted = turns.filter(({ messagesPerSecond }) => messagesPerSecond > 0);
-  const rates = sum(counted.map(({ messagesPerSecond }) => messagesPerSecond));
-  return {
-    ...figures((name) => sum(counted.map((turn) => turn[name] * turn.messagesPerSecond)) / rates),
-    messagesPerSecond: rates / turns.length,
-    failed: sum(turns.map(({ failed }) => failed)),
-  };
-}
-
 function rowOf(rounds: readonly RoundCosts[], client: Client, setup: number): SecurityRow {
   const values = (at: number, name: keyof LoadCost): number[] =>
     rounds.map((round) => round.get(client)?.[at]?.[name] ?? Number.NaN);
@@ -165,14 +144,6 @@ function rowOf(rounds: readonly RoundCosts[], client: Client, setup: number): Se
     ...figures((name) => geometricMean(values(setup, name))),
     ratios: figures((name) => geometricMean(ratios(name))),
     rateRatios: ratios('messagesPerSecond'),
-  };
-}
-
-function figures(valueOf: (name: keyof Figures) => number): Figures {
-  return {
-    messagesPerSecond: valueOf('messagesPerSecond'),
-    clusterMicros: valueOf('clusterMicros'),
-    clientMicros: valueOf('clientMicros'),
   };
 }
 

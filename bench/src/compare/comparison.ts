@@ -1,7 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { geometricMean, mean, median, printCells, type Verdict } from '../report.ts';
+import { geometricMean, median, printCells, type Verdict } from '../report.ts';
+import { inTurns } from '../turns.ts';
 import { buildRevision, forgetRevision, ownLoadProgram } from './checkout.ts';
 import type { LoadCost } from '../cost-meter.ts';
 import type { ComparedLoad } from './load-program.ts';
@@ -100,10 +101,10 @@ async function measureRound(
     for (const loaded of started) await loaded.measure({ ...COMPILING_LOAD, warmupMs: 0, bodyBytes });
     const costs: (readonly [LoadCost, LoadCost])[] = [];
     for (const load of LOADS) {
-      const whole = { ...load, durationMs, warmupMs, bodyBytes };
-      const first = await revision.measure(whole);
-      const both = [await tree.measure(whole), await tree.measure(whole)];
-      costs.push([summary([first, await revision.measure(whole)], mean), summary(both, mean)]);
+      const both = await inTurns([revision, tree], { warmupMs, durationMs }, (loaded, timing) =>
+        loaded.measure({ ...load, ...timing, bodyBytes }),
+      );
+      costs.push(both as [LoadCost, LoadCost]);
     }
     return costs;
   };
@@ -123,14 +124,8 @@ function rowOf(
   return {
     client,
     inFlight,
-    revision: summary(
-      rounds.map(([revision]) => revision),
-      median,
-    ),
-    tree: summary(
-      rounds.map(([, tree]) => tree),
-      median,
-    ),
+    revision: medians(rounds.map(([revision]) => revision)),
+    tree: medians(rounds.map(([, tree]) => tree)),
     ratios: {
       messagesPerSecond: ratios('messagesPerSecond'),
       clusterMicros: ratios('clusterMicros'),
@@ -139,12 +134,12 @@ function rowOf(
   };
 }
 
-function summary(costs: readonly LoadCost[], of: (values: readonly number[]) => number): LoadCost {
+function medians(costs: readonly LoadCost[]): LoadCost {
   return {
-    messagesPerSecond: of(costs.map((cost) => cost.messagesPerSecond)),
+    messagesPerSecond: median(costs.map((cost) => cost.messagesPerSecond)),
     failed: costs.reduce((sum, { failed }) => sum + failed, 0),
-    clusterMicros: of(costs.map((cost) => cost.clusterMicros)),
-    clientMicros: of(costs.map((cost) => cost.clientMicros)),
+    clusterMicros: median(costs.map((cost) => cost.clusterMicros)),
+    clientMicros: median(costs.map((cost) => cost.clientMicros)),
   };
 }
 
