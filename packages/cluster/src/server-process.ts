@@ -27,7 +27,7 @@ const SERVER_NODE_ARGUMENTS: readonly string[] = ['--max-semi-space-size=32', HE
 
 /** Size of the log excerpt that is shown when a process does not start. */
 const LOG_TAIL_BYTES = 2000;
-const LOG_CHECK_MS = 1000;
+const LOG_CHECK_MS = 5_000;
 
 /**
  * A server as a child process. Its output goes to a log file. An IPC channel carries the "ready" message and ties the

@@ -1,3 +1,4 @@
+import { untilBeat } from '@ledgermq/platform/internal';
 import { inspect } from 'node:util';
 import type { Logger, TimerHandle } from '@ledgermq/platform';
 import {
@@ -72,7 +73,7 @@ export class ClusterFollower {
       .catch((error: unknown) => logger.error('cannot follow the cluster', { error: inspect(error) }))
       .then(() => {
         if (!this.#stopping.signal.aborted)
-          this.#timer = net.clock.setTimer(INTERVAL_MS, () => void this.#run());
+          this.#timer = net.clock.setTimer(untilBeat(net.clock, INTERVAL_MS), () => void this.#run());
       });
     return this.#running;
   }

@@ -7,7 +7,7 @@ async function idleGroup(seed: number, delayMsMax = 0): Promise<Cluster> {
   const cluster = new Cluster(seed, { preferredLeader: 'n1' });
   await cluster.awaitLeader(2_000);
   cluster.weather.delayMsMax = delayMsMax;
-  await cluster.run(3_000 + (seed % 250));
+  await cluster.run(3_000 + (seed % 500));
   cluster.sent.length = 0;
   return cluster;
 }
@@ -16,10 +16,10 @@ function heartbeatsToN2({ sent }: Cluster): number {
   return sent.filter(({ type, to }) => type === 'heartbeat-request' && to === 'n2').length;
 }
 
-test('an idle leader sends four heartbeats per second, and ten while a member is silent', async (t) => {
+test('an idle leader sends two heartbeats per second, and ten while a member is silent', async (t) => {
   const cluster = await idleGroup(1);
   await cluster.run(5_000);
-  t.is(heartbeatsToN2(cluster), 20);
+  t.is(heartbeatsToN2(cluster), 10);
   cluster.isolate('n3');
   await cluster.run(1_000);
   cluster.sent.length = 0;
@@ -28,7 +28,7 @@ test('an idle leader sends four heartbeats per second, and ten while a member is
 });
 
 test('the followers of an idle group learn of a commit within the usual heartbeat interval', async (t) => {
-  for (let seed = 0; seed < 250; seed += 50) {
+  for (let seed = 0; seed < 500; seed += 50) {
     const cluster = await idleGroup(seed);
     t.true(cluster.propose('n1', 'after the rest'));
     const ms = await cluster.until('all apply it', () => IDS.every((id) => cluster.texts(id).length === 1));

@@ -60,11 +60,11 @@ export class Leader implements RoleBehaviour {
     return this.#transfer?.target ?? null;
   }
 
-  /** See RaftNode.idle. The newest round may still be on its way. */
+  /** See RaftNode.idle. The newest round must be answered, so that the lease outlasts the rest. */
   get idle(): boolean {
     const { tracker, round } = this.#replication;
     for (const [, { match, ackedRound }] of tracker.followers()) {
-      if (match !== this.#raft.log.lastIndex || ackedRound < round - 1) return false;
+      if (match !== this.#raft.log.lastIndex || ackedRound < round) return false;
     }
     return this.#transfer === null && this.#raft.reads.pendingCount === 0;
   }

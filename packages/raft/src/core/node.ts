@@ -150,7 +150,7 @@ export class RaftNode implements LeaderView {
 
   /**
    * Whether the log has been complete and unchanged for an election timeout, and the leader and its followers hear each other. The
-   * next ticks may then be given at once, up to a third of an election timeout: they start no election and end no lease.
+   * next ticks may then be given at once, up to half an election timeout: they start no election and end no lease.
    */
   get idle(): boolean {
     return this.#raft.idle;

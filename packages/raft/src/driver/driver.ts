@@ -114,7 +114,7 @@ export class RaftDriver implements RaftView {
       onTurn: () => {
         this.#call(() => options.onTurn?.());
         this.#reportSurplus();
-        this.#ticker.wake();
+        this.#ticker.review();
       },
     });
     this.#failover = new FastFailover({

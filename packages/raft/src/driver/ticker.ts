@@ -15,7 +15,7 @@ export interface TickerOptions {
 }
 
 /** The longest time between the ticks, and so between the heartbeats, of an idle member. */
-const REST_MS_MAX = 250;
+const REST_MS_MAX = 500;
 
 /**
  * Converts time into ticks. If a timer is slightly late, all ticks that have passed are counted.
@@ -23,7 +23,7 @@ const REST_MS_MAX = 250;
  * If the event loop was blocked for more than half an election timeout, heartbeats of the leader may still be unread in the
  * sockets. They are read first, and the whole time counts as one tick, because this process caused the silence.
  *
- * An idle member rests: it gets its ticks in batches of at most a quarter of an election timeout, together with the other groups.
+ * An idle member rests: it gets its ticks in batches of at most half an election timeout, together with the other groups.
  */
 export class Ticker {
   readonly #options: TickerOptions;
@@ -41,7 +41,9 @@ export class Ticker {
 
   constructor(options: TickerOptions) {
     const { tickMs, electionTimeoutTicks, heartbeatTicks } = options.config;
-    const restTicks = Math.floor(Math.min(electionTimeoutTicks / 4, REST_MS_MAX / tickMs));
+    // A lease is two ticks shorter than the timeout. A rest begins up to a heartbeat and a tick after it, and may be a tenth too long.
+    const leasedTicks = (electionTimeoutTicks - heartbeatTicks - 3) / 1.1;
+    const restTicks = Math.floor(Math.min(electionTimeoutTicks / 2, leasedTicks, REST_MS_MAX / tickMs));
     this.#options = options;
     this.#restMs = restTicks > heartbeatTicks ? restTicks * tickMs : 0;
   }
@@ -72,11 +74,15 @@ export class Ticker {
     if (this.#resting) this.#countTo(Math.min(this.#options.clock.monotonic(), this.#dueAt));
   }
 
-  /** Must be called when the member may no longer be idle. */
-  wake(): void {
-    if (!this.#resting || this.#options.idle()) return;
+  /** Must be called when the member may have become idle, or may no longer be. */
+  review(): void {
+    if (this.#timer === null || this.#resting === this.#mayRest()) return;
     this.#disarm();
     this.#arm();
+  }
+
+  #mayRest(): boolean {
+    return this.#restMs > 0 && this.#options.idle();
   }
 
   #disarm(): void {
@@ -88,7 +94,7 @@ export class Ticker {
   #arm(): void {
     const { clock, config } = this.#options;
     const now = clock.monotonic();
-    this.#resting = this.#restMs > 0 && this.#options.idle();
+    this.#resting = this.#mayRest();
     this.#dueAt = this.#resting ? now + untilBeat(clock, this.#restMs) : this.#countedAt + config.tickMs;
     this.#timer = clock.setTimer(Math.max(0, this.#dueAt - now), () => this.#fire());
   }
