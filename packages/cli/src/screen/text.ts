@@ -1,9 +1,12 @@
-const COUNT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const SECONDS = { minute: 60, hour: 3_600, day: 86_400 } as const;
+
+/** Created on first use: loading the locale data would slow down every start. */
+let countFormat: Intl.NumberFormat | undefined;
 
 /** 1234567 as 1,234,567. */
 export function countText(count: number): string {
-  return COUNT.format(count);
+  countFormat ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+  return countFormat.format(count);
 }
 
 /** `1 message`, `2 messages`. */

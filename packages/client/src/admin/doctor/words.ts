@@ -1,4 +1,3 @@
-const COUNT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
 const NAMES_MAX = 5;
 const UNITS = [
   ['d', 86_400_000],
@@ -6,9 +5,13 @@ const UNITS = [
   ['min', 60_000],
 ] as const;
 
+/** Created on first use: loading the locale data would slow down every start. */
+let countFormat: Intl.NumberFormat | undefined;
+
 /** `1 message`, `2,000 messages`. */
 export function counted(count: number, noun: string): string {
-  return `${COUNT.format(count)} ${noun}${count === 1 ? '' : 's'}`;
+  countFormat ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+  return `${countFormat.format(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** In the largest unit of which there are at least two. */
