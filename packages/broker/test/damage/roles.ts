@@ -32,7 +32,7 @@ const losses: readonly FileKindName[] = [
   'member-folder',
 ];
 
-export const leaderRole: Role = {
+const leaderRole: Role = {
   title: 'the leader, after a graceful shutdown',
   company: 'group',
   // Its queues do not change between its last two checkpoints, so the last one has no queue tails.
@@ -42,7 +42,7 @@ export const leaderRole: Role = {
   late: () => null,
 };
 
-export const followerRoles: readonly Role[] = [
+const followerRoles: readonly Role[] = [
   {
     title: 'a follower, killed',
     company: 'group',
@@ -70,7 +70,7 @@ export const followerRoles: readonly Role[] = [
   },
 ];
 
-export const singleMemberRole: Role = {
+const singleMemberRole: Role = {
   title: 'the only member of its group',
   company: 'alone',
   kinds: allFileKinds,
@@ -79,7 +79,7 @@ export const singleMemberRole: Role = {
   late: () => null,
 };
 
-export const compactedRole: Role = {
+const compactedRole: Role = {
   title: 'a follower with a compacted log, while the group is running',
   company: 'compacted',
   kinds: [...promises, ...losses, 'old-snapshot', 'new-snapshot', 'snapshot-folder', 'derived-folder'],

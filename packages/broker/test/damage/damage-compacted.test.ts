@@ -1,4 +1,0 @@
-import { compactedRole } from './roles.ts';
-import { tableTests } from './table-test.ts';
-
-tableTests([compactedRole]);

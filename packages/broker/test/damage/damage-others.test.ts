@@ -1,4 +1,0 @@
-import { followerRoles } from './roles.ts';
-import { tableTests } from './table-test.ts';
-
-tableTests(followerRoles);

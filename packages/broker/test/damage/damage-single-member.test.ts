@@ -1,4 +1,0 @@
-import { singleMemberRole } from './roles.ts';
-import { tableTests } from './table-test.ts';
-
-tableTests([singleMemberRole]);
