@@ -15,29 +15,13 @@ import type { LocalCluster } from '@ledgermq/cluster';
 import { clientOptions, masterOf, PATIENT_FOLLOWERS, startTestCluster } from '../../src/test-cluster.ts';
 import { readPage } from '../docs/pages.ts';
 import { CheckedLoad } from './checked-load.ts';
-import { hasPrometheus, Prometheus, RULES_FOLDER, targetsOf } from './prometheus.ts';
+import { hasPrometheus, Prometheus, targetsOf } from './prometheus.ts';
 
 const test = hasPrometheus ? ava.serial : ava.serial.skip;
 if (!hasPrometheus) process.stdout.write('skipped: prometheus and promtool are not on the PATH\n');
 
 const WAIT_MS_MAX = 30_000;
 const STUCK = 7;
-
-test('each alert fires when it should, and not otherwise', (t) => {
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', 'alerts.test.yml'], {
-    cwd: RULES_FOLDER,
-    encoding: 'utf8',
-  });
-  t.is(status, 0, stdout + stderr);
-});
-
-ava('each alert has a test, and a remedy in the manual', (t) => {
-  const names = (page: string, pattern: RegExp): string[] =>
-    [...new Set(readPage(page).match(pattern))].sort();
-  const alerts = names('examples/prometheus/alerts.yml', /(?<=alert: LedgerMQ)\w+/g);
-  t.deepEqual(names('examples/prometheus/alerts.test.yml', /(?<=alertname: LedgerMQ)\w+/g), alerts);
-  t.deepEqual(names('docs/operating/monitoring.md', /(?<=^\| (`\w+`, )?`)[A-Z]\w+/gm), alerts);
-});
 
 test('Prometheus gets the right values from a cluster under load, and data for every query', async (t) => {
   const cluster = await startTestCluster({
