@@ -13,28 +13,29 @@ const REAL_TIME =
   /networkSuite|socket-(cluster|node)|fake-(cluster|name-server)|consumer-fixture|\/src\/net\/|node:(child_process|http|net|timers)|setTimeout\(/;
 /** Everything in these packages runs in virtual time. Some tests start programs that do as well. */
 const VIRTUAL_TIME = /packages.(checker|raft|simulation)$/;
-/** Hooks would apply to all tests of a combined file. The damage tests import theirs. */
-const HOOKS = /\btest\.(before|after)|tableTests\(/;
+/** Hooks would apply to all tests of a combined file. */
+const HOOKS = /\btest\.(before|after)/;
 /** ava starts the tests of a combined file while a member awaits, and then refuses those of that member. */
 const TOP_LEVEL_AWAIT = /^(const .*)?await /m;
 
 /**
- * Writes the combined files of a package to `dist/test-groups`.
+ * Writes the combined files of a package to `dist/test-groups`, or with `only` to `dist/long-test-groups`, which another
+ * run may use at the same time.
  *
- * @param options `allWait`: all files count as depending on real time; `except`: files to leave out.
+ * @param options `allWait`: all files count as depending on real time; `except`: files to leave out; `only`: the files to take.
  * @returns `computing`: files whose tests need nothing but CPU time; `waiting`: files whose tests depend on real time;
  *   `turns`: files that measure event-loop iterations or memory, and run alone.
  */
-export function groupTests(packageRoot, { allWait = false, except = [] } = {}) {
+export function groupTests(packageRoot, { allWait = false, except = [], only } = {}) {
   const tests = join(packageRoot, 'dist', 'test');
-  const groups = join(packageRoot, 'dist', 'test-groups');
+  const groups = join(packageRoot, 'dist', only === undefined ? 'test-groups' : 'long-test-groups');
   rmSync(groups, { recursive: true, force: true });
   const files = { computing: [], waiting: [], turns: [] };
   if (!existsSync(tests)) return files;
   const combined = { computing: [], waiting: [] };
   for (const name of readdirSync(tests, { recursive: true }).sort()) {
     const file = join(tests, name);
-    if (!name.endsWith('.test.js') || except.includes(file)) continue;
+    if (!name.endsWith('.test.js') || except.includes(file) || only?.includes(file) === false) continue;
     const source = readFileSync(file, 'utf8');
     if (!allWait && (TURNS.test(name) || MEMORY.test(source))) files.turns.push(file);
     else {

@@ -4,7 +4,7 @@
 // the one that TEST_DAY selects; `--all` tests everything. The tests that install the packages need the npm registry, and run only
 // with `--all` or as `node scripts/test.mjs installation`; the longest others only with `--all` or as `node scripts/test.mjs long`
 // (in virtual time) and `node scripts/test.mjs clusters` (with real processes). Those of operators' tasks run as
-// `npm run test:operations`.
+// `npm run test:operations`; with `--sample`, only the file that TEST_DAY selects.
 // What tests print is shown only with a failure. At the end, one line names each failed test.
 // The last line is "N passed, N failed"; the exit code is 0 only if nothing failed.
 import { spawn } from 'node:child_process';
@@ -13,6 +13,7 @@ import { availableParallelism, constants, getPriority, setPriority } from 'node:
 import { basename, dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { casesOfDay } from '../packages/store/dist/testing/cases-of-day.js';
 // Tests start the bundled programs.
 import './bundle.mjs';
 import { failureLine } from './failure-line.mjs';
@@ -40,6 +41,7 @@ const OPERATIONS_FOLDER = join(root, 'jepsen-tests', 'dist', 'test', 'operations
 /** These change a cluster of real processes under load. */
 const OPERATIONS = readdirSync(OPERATIONS_FOLDER)
   .filter((name) => name.endsWith('.test.js'))
+  .sort()
   .map((name) => join(OPERATIONS_FOLDER, name));
 /** Tests of whole clusters that take the most CPU time. */
 const LONG = Object.entries({
@@ -54,6 +56,8 @@ const LONG = Object.entries({
     'properties-cluster',
     'properties-raft',
     'recovery-run',
+    'regression-seeds',
+    'run',
     'topology/topology',
   ],
   broker: [
@@ -71,10 +75,20 @@ const LONG = Object.entries({
     'conformance/retention-rules',
     'conformance/retention-crash',
     'conformance/waiting-retention',
+    'damage/table',
     'machine/limits',
     'model/model.property',
   ],
-  cli: ['commands/secure', 'secrets', 'tls-rollout', 'users-in-groups'],
+  cli: [
+    'commands/secure',
+    'examples',
+    'fixed-master',
+    'properties-to-raft',
+    'rocketmq-files',
+    'secrets',
+    'tls-rollout',
+    'users-in-groups',
+  ],
   testing: ['credentials', 'tls'],
 }).flatMap(([workspace, names]) =>
   names.map((name) => join(root, 'packages', workspace, 'dist', 'test', `${name}.test.js`)),
@@ -85,18 +99,20 @@ const REAL_TIME_RUNS = 3;
 const LONGEST = ['packages/simulation', 'packages/broker', 'packages/store'];
 
 if (process.argv.includes('--help')) {
-  console.log(`usage: npm test -- [--all] [WORKSPACE...] [long] [clusters] [operations] [installation]
+  console.log(`usage: npm test -- [--all] [WORKSPACE...] [long] [clusters] [operations [--sample]] [installation]
 WORKSPACE: the name of its folder, such as raft or store; default: all
 long, clusters: the longest tests in virtual time, and with real processes
-operations: the tasks of operators, under load
+operations: the tasks of operators, under load; with --sample one file of them, which TEST_DAY selects
 installation: the tests that install the packages
 --all: include all four, and test large tables whole; otherwise TEST_DAY=2026-12-17 selects a part of them`);
   process.exit(0);
 }
 
-const names = process.argv.slice(2).filter((argument) => argument !== '--all');
+const names = process.argv.slice(2).filter((argument) => argument !== '--all' && argument !== '--sample');
 const all = process.argv.includes('--all') || process.env.TEST_ALL === '1';
 const env = { ...process.env, FORCE_COLOR: '0', ...(all ? { TEST_ALL: '1' } : {}) };
+/** Node spends about 50 ms of each start on loading these certificates, and tests start hundreds of programs. Only npm needs them. */
+const { NODE_EXTRA_CA_CERTS: _, ...envWithoutRegistry } = env;
 const total = { passed: 0, failed: 0, skipped: 0 };
 /** One line for each failed test. */
 const failures = [];
@@ -105,13 +121,16 @@ const failures = [];
  * Runs ava once over these files and adds up its tests. A run that fails without naming a test counts as one failure.
  * The tests of a file run one after the other: fewer objects and processes are alive at a time.
  */
-function run({ title, files }, priority) {
+function run({ title, files, usesRegistry = all }, priority) {
   const startedAt = Date.now();
   const count = { passed: 0, failed: 0, skipped: 0 };
   const args = [ava, '--tap', '--serial', '--config', join('scripts', 'ava.config.mjs')];
   const child = spawn(process.execPath, args, {
     cwd: root,
-    env: { ...env, TEST_FILES: JSON.stringify(files.map((file) => relative(root, file))) },
+    env: {
+      ...(usesRegistry ? env : envWithoutRegistry),
+      TEST_FILES: JSON.stringify(files.map((file) => relative(root, file))),
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   // Only root may raise a priority above the inherited one.
@@ -205,13 +224,18 @@ const selected = (name) =>
   [...MANUAL, ...LONG]
     .filter((file) => name === (isIn(WITH_PROCESSES, file) ? 'clusters' : 'long'))
     .filter((file) => names.includes(name) || (all && isIn(tested, file)));
-if (selected('long').length > 0) computing.push({ title: 'long tests', files: selected('long') });
+if (selected('long').length > 0) {
+  const groups = workspaces.map((workspace) => groupTests(join(root, workspace), { only: selected('long') }));
+  computing.push({ title: 'long tests', files: groups.flatMap(Object.values).flat() });
+}
 const alone = (file) => ({ title: basename(file, '.test.js'), files: [file] });
+if (names.includes('operations') || (all && tested.includes('jepsen-tests'))) {
+  const files = process.argv.includes('--sample') ? casesOfDay(OPERATIONS, 0, 0) : OPERATIONS;
+  inRealTime.push(...files.map(alone));
+}
 inRealTime.push(...selected('clusters').map(alone));
-if (names.includes('operations') || (all && tested.includes('jepsen-tests')))
-  inRealTime.push(...OPERATIONS.map(alone));
 if (names.includes('installation') || (all && tested.includes('jepsen-tests')))
-  inRealTime.push({ title: 'installation', files: [INSTALLATION] });
+  inRealTime.push({ title: 'installation', files: [INSTALLATION], usesRegistry: true });
 if (all && tested.includes('jepsen-tests')) inRealTime.push({ title: 'upgrade', files: [SECURING] });
 
 if (!all && tested.length > 0) {
