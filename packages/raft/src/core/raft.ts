@@ -1,14 +1,10 @@
 import { Candidate } from './candidate.ts';
+import { CurrentConfiguration } from './current-configuration.ts';
 import type { Election } from './election.ts';
 import type { RaftConfig } from '../ports/config.ts';
-import { Configuration } from '../membership/configuration.ts';
-import {
-  configurationOf,
-  decodeConfiguration,
-  sameConfiguration,
-  type ConfigurationState,
-} from '../wire/configuration-state.ts';
-import { entryBody, EntryKind, type Entry, type LogIndex } from '../wire/entry.ts';
+import type { Configuration } from '../membership/configuration.ts';
+import { configurationOf, type ConfigurationState } from '../wire/configuration-state.ts';
+import { EntryKind, type Entry, type LogIndex } from '../wire/entry.ts';
 import { invariant } from '../errors.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
@@ -21,7 +17,6 @@ import {
   termOfPromotion,
   type PromotionRefusal,
   type RecoveryRefusal,
-  type UnloggedConfiguration,
 } from './promotion.ts';
 import type { RaftLog } from './raft-log.ts';
 import type { RaftMember } from './raft-member.ts';
@@ -55,7 +50,7 @@ export interface RaftParts {
 }
 
 /**
- * Term, vote, known leader, configuration and role of one member, and the rules that apply in every role. Role changes
+ * Term, vote, known leader and role of one member, and the rules that apply in every role. Role changes
  * happen only in the four `becomeX` methods; each role has its own class.
  *
  * Invariants: the term never decreases; a vote never changes within a term; term >= term of the last entry.
@@ -75,11 +70,7 @@ export class Raft implements RaftMember {
   readonly #outbox: Outbox;
   readonly #memberState: MemberStateTracker;
   readonly #reach: TermReach;
-  #configuration: Configuration;
-  #configurationChanged = false;
-  #unlogged: UnloggedConfiguration | null;
-  /** The commit index must be saved: after a restart no other member could provide it. */
-  #commitUnsaved = false;
+  readonly #current: CurrentConfiguration;
   #surplusFrom: LogIndex | null = null;
   /** Ticks since the start. */
   #ticks = 0;
@@ -88,11 +79,6 @@ export class Raft implements RaftMember {
   #idleTicks = 0;
   /** Ticks since the last message of a leader, or since the start. */
   #sinceLeader = 0;
-  /**
-   * The last applied change of members. Its commit is saved as soon as the entry is durable: after a power failure, this member
-   * would otherwise ask for the votes of removed members, which may be gone.
-   */
-  #unsavedChange: LogIndex | null = null;
   #term: number;
   #votedFor: string | null;
   #leader: string | null = null;
@@ -110,10 +96,7 @@ export class Raft implements RaftMember {
     this.logger = parts.logger;
     this.reads = new ReadIndex(config.pendingReadsMax);
     this.#outbox = parts.outbox;
-    this.#configuration = parts.configuration;
-    this.#unlogged = parts.logsConfiguration
-      ? { state: parts.configuration.state, reason: 'founding' }
-      : null;
+    this.#current = new CurrentConfiguration({ ...parts, onChange: () => this.#behaviour.configured() });
     this.#term = usableTerm(hardState.term, log.lastTerm);
     const unusable = this.#term !== hardState.term;
     if (unusable) {
@@ -152,7 +135,7 @@ export class Raft implements RaftMember {
 
   /** As of the last entry passed to the state machine. */
   get configuration(): Configuration {
-    return this.#configuration;
+    return this.#current.value;
   }
 
   /**
@@ -160,9 +143,10 @@ export class Raft implements RaftMember {
    * is in the log: two membership entries prove that the first one is committed (`MembershipTrail`).
    */
   get unloggedConfiguration(): ConfigurationState | null {
-    if (this.#unlogged === null) return null;
-    const appended = this.#unlogged.reason === 'founding' && this.log.membershipPending;
-    return appended ? null : this.#unlogged.state;
+    const { unlogged } = this.#current;
+    if (unlogged === null) return null;
+    const appended = unlogged.reason === 'founding' && this.log.membershipPending;
+    return appended ? null : unlogged.state;
   }
 
   get memberState(): MemberState {
@@ -242,14 +226,14 @@ export class Raft implements RaftMember {
   /** Starts a pre-vote. Does nothing if this member must not lead now. */
   startElection(): void {
     // A learner cannot replace the leader, but callers have to know that the leader is unreachable.
-    if (!this.#configuration.isVoter(this.id) && this.memberState === 'full') this.setLeader(null);
+    if (!this.configuration.isVoter(this.id) && this.memberState === 'full') this.setLeader(null);
     if (this.#behaviour.role === 'leader' || !this.voter.mayCampaign) return;
     this.becomePreCandidate();
   }
 
   /** See RaftNode.promote. */
   promote(): PromotionRefusal | null {
-    const { state, members } = this.#configuration;
+    const { state, members } = this.configuration;
     const elects = state.voters.length > 1 && state.votersOutgoing.length !== 1;
     const others = members.filter((member) => member !== this.id);
     return this.#leadAlone(others, elects ? 'elects-its-leader' : null);
@@ -257,33 +241,28 @@ export class Raft implements RaftMember {
 
   /** See RaftNode.recover. */
   recover(): RecoveryRefusal | null {
-    return this.#leadAlone([], this.#configuration.voters.length === 1 ? 'only-voter' : null);
+    return this.#leadAlone([], this.configuration.voters.length === 1 ? 'only-voter' : null);
   }
 
   /** See RaftNode.fence. */
   fence(promotedTerm: number, source: string): void {
     if (promotedTerm > TERM_MAX || !promotedBetween(this.#term, promotedTerm)) return;
     // The learners of a single voter elect nobody, and the promoted member needs their acknowledgements.
-    const { voters } = this.#configuration;
+    const { voters } = this.configuration;
     if (voters.length > 1 || voters.includes(this.id)) this.superseded(source, true);
     this.becomeFollower(Math.min(promotedTerm, this.#reach.highest), null);
   }
 
   /** Entries were passed to the state machine; membership changes among them take effect now. */
   applied(entries: readonly Entry[]): void {
-    for (const entry of entries) {
-      if (entry.kind !== EntryKind.Membership) continue;
-      const state = decodeConfiguration(entryBody(entry));
-      if (!sameConfiguration(state, this.#configuration.state)) this.#unsavedChange = entry.index;
-      this.#membershipApplied(state);
-    }
+    for (const entry of entries) if (entry.kind === EntryKind.Membership) this.#current.applied(entry);
     this.#behaviour.applied();
   }
 
   /** Received a message from the leader of the current term. */
   leaderHeard(): void {
     this.#sinceLeader = 0;
-    this.#unlogged = null;
+    this.#current.leaderHeard();
     this.#memberState.leaderHeard();
   }
 
@@ -302,7 +281,7 @@ export class Raft implements RaftMember {
   superseded(by: string, promoted: boolean): void {
     if (this.memberState !== 'full') return;
     this.#memberState.replaced();
-    if (promoted && this.#configuration.voters.length > 1) {
+    if (promoted && this.configuration.voters.length > 1) {
       this.logger.error('the group was recovered without this member, which no longer votes or leads', {
         by,
       });
@@ -355,7 +334,7 @@ export class Raft implements RaftMember {
   snapshotInstalled(meta: SnapshotMeta): void {
     invariant(this.#behaviour.role === 'follower', 'only a follower installs a snapshot');
     this.log.restart(meta.position);
-    this.#configure(meta.configuration);
+    this.#current.replace(meta.configuration);
     this.logger.info('snapshot installed', { index: meta.position.index, term: meta.position.term });
     if (this.#behaviour.role === 'follower') this.#behaviour.snapshotInstalled(meta.position.index);
   }
@@ -443,27 +422,23 @@ export class Raft implements RaftMember {
     const commit = Math.min(this.log.commitIndex, this.log.durableIndex);
     const state = { term: this.#term, votedFor: this.#votedFor, commit, memberState: this.memberState };
     this.#saved = state;
-    this.#commitUnsaved = false;
-    if (commit >= (this.#unsavedChange ?? 0)) this.#unsavedChange = null;
+    this.#current.commitSaved(commit);
     return state;
   }
 
   get hardStateChanged(): boolean {
     const { term, votedFor, memberState } = this.#saved;
-    if (this.#commitUnsaved) return true;
-    if (this.#unsavedChange !== null && this.#unsavedChange <= this.log.durableIndex) return true;
+    if (this.#current.needsCommitSaved(this.log.durableIndex)) return true;
     return this.#term !== term || this.#votedFor !== votedFor || this.memberState !== memberState;
   }
 
   get configurationChanged(): boolean {
-    return this.#configurationChanged;
+    return this.#current.changed;
   }
 
   /** The configuration if it changed since the last call. */
   takeConfiguration(): ConfigurationState | null {
-    if (!this.#configurationChanged) return null;
-    this.#configurationChanged = false;
-    return this.#configuration.state;
+    return this.#current.take();
   }
 
   checkInvariants(): void {
@@ -486,14 +461,12 @@ export class Raft implements RaftMember {
   ): Unfit | Exclude<PromotionRefusal, 'elects-its-leader'> | null {
     const { id, log } = this;
     if (this.#behaviour.role === 'leader') return 'already-leader';
-    if (!this.#configuration.isMember(id)) return 'not-a-member';
+    if (!this.configuration.isMember(id)) return 'not-a-member';
     if (unfit !== null) return unfit;
     if (!this.leaderSilent) return 'leader-active';
     if (log.lastIndex === 0 || log.installing) return 'no-data';
-    const term = termOfPromotion(this.#term, id, this.#configuration);
-    const own = { ...configurationOf([id]), learners };
-    this.#unlogged = { state: own, reason: 'promotion' };
-    this.#configure(own);
+    const term = termOfPromotion(this.#term, id, this.configuration);
+    this.#current.promoted({ ...configurationOf([id]), learners });
     this.#memberState.promoted();
     this.logger.warn('promoted by an operator', { lastIndex: log.lastIndex, lastTerm: log.lastTerm });
     this.becomeCandidate({ type: 'promotion', term });
@@ -508,7 +481,7 @@ export class Raft implements RaftMember {
     const answer = answerToEarlierTerm(message, this.#term, this.voter.memory);
     if (answer === null) return;
     const { from, term } = message;
-    const replicated = this.#configuration.isLearner(from) || this.#configuration.isOnlyVoter(from);
+    const replicated = this.configuration.isLearner(from) || this.configuration.isOnlyVoter(from);
     if (!this.#knowsPromotionAfter(term)) this.send(answer);
     else if (replicated) this.send({ ...answer, promotedTerm: this.#term });
     else this.send(fenceFor(message, this.#term));
@@ -516,7 +489,7 @@ export class Raft implements RaftMember {
 
   /** A distant term alone proves nothing, because a faulty message may have set it. */
   #knowsPromotionAfter(term: number): boolean {
-    const trusted = this.memberState !== 'full' || this.#unlogged?.reason === 'promotion';
+    const trusted = this.memberState !== 'full' || this.#current.unlogged?.reason === 'promotion';
     return promotedBetween(term, trusted ? this.#term : this.log.lastTerm);
   }
 
@@ -531,7 +504,7 @@ export class Raft implements RaftMember {
       return false;
     }
     const { highest } = this.#reach;
-    if (this.#configuration.isOnlyVoter(this.id) && promotedBetween(this.#term, term))
+    if (this.configuration.isOnlyVoter(this.id) && promotedBetween(this.#term, term))
       this.superseded(from, true);
     if (term <= highest) {
       this.becomeFollower(term, news === 'led' ? from : null);
@@ -561,33 +534,9 @@ export class Raft implements RaftMember {
     if (!this.#memberState.repairedBy(Math.min(commitIndex, durableIndex), this.#term)) return;
     // This member may have voted in this term before it lost its state.
     this.#votedFor ??= this.#leader;
-    if (this.#configuration.isOnlyVoter(this.#leader))
+    if (this.configuration.isOnlyVoter(this.#leader))
       this.logger.info('learner has caught up with its leader', { commitIndex });
     else this.logger.info('member is repaired and votes again', { term: this.#term, commitIndex });
-  }
-
-  #membershipApplied(state: ConfigurationState): void {
-    if (this.#unlogged?.reason === 'promotion') {
-      // An earlier change, which the promotion replaces.
-      if (!sameConfiguration(state, this.#unlogged.state)) return;
-      this.#commitUnsaved = true;
-    }
-    this.#unlogged = null;
-    this.#configure(state);
-  }
-
-  #configure(state: ConfigurationState): void {
-    if (sameConfiguration(state, this.#configuration.state)) return;
-    this.#configuration = new Configuration(state);
-    this.#configurationChanged = true;
-    const { voters, votersOutgoing, learners } = state;
-    const outgoing = votersOutgoing.length === 0 ? {} : { outgoing: votersOutgoing.join(' ') };
-    this.logger.info('configuration changed', {
-      voters: voters.join(' '),
-      ...outgoing,
-      learners: learners.join(' '),
-    });
-    this.#behaviour.configured();
   }
 
   #enterTerm(term: number, vote: string | null): void {

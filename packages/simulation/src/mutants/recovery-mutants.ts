@@ -34,7 +34,7 @@ export const recoveryMutants: readonly Mutant[] = [
     name: 'recovery-begins-next-term',
     breaks: 'the survivor begins the next term, which the lost members reach too',
     module: 'packages/raft/dist/src/core/raft.js',
-    find: 'const term = termOfPromotion(this.#term, id, this.#configuration);',
+    find: 'const term = termOfPromotion(this.#term, id, this.configuration);',
     replace: 'const term = this.#term + 1;',
     masters: 'recovered',
     expectedCheckers: ['survivor-deposed', 'lost-not-fenced', 'convergence'],
