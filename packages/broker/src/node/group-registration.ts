@@ -2,6 +2,8 @@ import { createRequest, MASTER_ID, RequestCode, TopicPerm } from '@ledgermq/prot
 import { joinHostPort, REMOTE_LIVENESS_MS } from '@ledgermq/protocol/internal';
 import { connect, type Connection, type ConnectionHandler } from '@ledgermq/protocol/net';
 import { addressesIn, parseHostPort } from '@ledgermq/settings';
+import { derivedAddresses } from '../cluster/advertised-addresses.ts';
+import { isListed } from '../cluster/hosting.ts';
 import type { GroupConfig } from '../config/config.ts';
 import { brokerIdOf } from '../config/node-announcement.ts';
 import { runtimeConfig } from '../config/runtime-config.ts';
@@ -35,7 +37,13 @@ export function groupRegistration(
   const config = runtimeConfig(node.config, () => replica.settings.changed);
   const topics = new ServedTopics(replica.topics, replica.groups);
   const brokerId = brokerIdOf(group, config.nodeId);
-  const { advertisedAddresses = [], brokerRole } = group.members.find(({ id }) => id === config.nodeId) ?? {};
+  const own = group.members.find(({ id }) => id === config.nodeId);
+  const { topology } = node.cluster;
+  const known = topology.group(group.brokerName);
+  const advertisedAddresses =
+    known === undefined || isListed(topology, known)
+      ? (own?.advertisedAddresses ?? [])
+      : derivedAddresses(topology.file, port);
   const peerAddress = config.peers.find(({ id }) => id === config.nodeId)?.peerAddress ?? '';
   return new NamesrvRegistration(
     {
@@ -44,9 +52,9 @@ export function groupRegistration(
       connect: (address, onClose) => connectNamesrv(node, address, onClose),
       extra: {
         addresses: () => addressesIn(config.extraNamesrvAddr),
-        connect: (address, onClose) => connectNamesrv(node, address, onClose, () => Promise.resolve()),
+        connect: (address, onClose) => connectNamesrv(node, address, onClose, () => Promise.resolve(false)),
       },
-      seeksMaster: () => brokerRole === 'SLAVE' && replica.leadership.current().leader === null,
+      seeksMaster: () => own?.brokerRole === 'SLAVE' && replica.leadership.current().leader === null,
       onMaster: (address, nodeId) => {
         const master = nodeId ?? masterAt(address, group, replica);
         if (master !== null) node.replicas.locate(master, address);
@@ -91,13 +99,18 @@ export async function connectNamesrv(
   node: NodeParts,
   address: string,
   onClose: () => void,
-  introduce = (connection: Connection): Promise<void> =>
+  introduce = (connection: Connection): Promise<boolean> =>
     node.membership.introduceToNameServer(connection, address),
 ): Promise<NamesrvConnection> {
   const onFrames = (_frames: unknown, connection: Connection): void => {
     connection.close(new Error('requests from name servers are not supported'));
   };
-  return (await openNamesrv(node, address, { onFrames, onClose }, introduce)).connection;
+  const { connection, proof } = await openNamesrv(node, address, { onFrames, onClose }, introduce);
+  return {
+    request: (command, timeoutMs) => connection.request(command, timeoutMs),
+    close: () => connection.close(),
+    proven: proof,
+  };
 }
 
 export async function openNamesrv<Proof>(

@@ -51,9 +51,12 @@ export class ClusterMembership {
     }
   }
 
-  /** A rejection is ignored here: name servers that need the proof also reject each registration without it. */
-  async introduceToNameServer(connection: ProofRequester, address: string): Promise<void> {
-    await this.#prove(connection, 'namesrv', address);
+  /**
+   * Resolves with whether the name server has proved the secret in return. A rejection is no error here: name servers that need the
+   * proof also reject each registration without it.
+   */
+  async introduceToNameServer(connection: ProofRequester, address: string): Promise<boolean> {
+    return (await this.#prove(connection, 'namesrv', address)) === 'proven';
   }
 
   async #prove(

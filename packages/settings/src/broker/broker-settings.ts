@@ -174,6 +174,9 @@ const addresses = {
       description: 'IP address that the client ports bind to. Null for the host of each `listenAddress`.',
     }),
   ),
+  advertisedBase: listenerAddresses(
+    'For replicas that `groups` does not list: the `advertisedAddresses` that one on port 10911 would have. Other ports keep their distance from it. Default: as for the first replica of this node in `groups` that has some.',
+  ),
   vipChannel: flag({
     default: true,
     description:

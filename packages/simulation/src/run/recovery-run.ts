@@ -57,7 +57,9 @@ class RecoveryRun {
     const drawn = { ...drawOneGroup(root), masters: 'elected', nodes: this.#random.pick([3, 3, 5]) } as const;
     // Below cluster version 3 a removed replica stays open, so nothing but its fence keeps it from an election.
     const keepsClusterVersion = root.stream('cluster version').chance(0.5);
-    const world = new SimWorld(seed, { ...drawn, keepsClusterVersion, ...parameters }, onEvent ?? null);
+    // Without a secret, no name server can fence.
+    const fixed = { keepsClusterVersion, hasClusterSecret: true };
+    const world = new SimWorld(seed, { ...drawn, ...fixed, ...parameters }, onEvent ?? null);
     this.#world = world;
     this.#ids = world.nodes.map(({ id }) => id);
     this.#nameServers = world.nameServers.map(({ id }) => id);

@@ -22,6 +22,8 @@ export interface RunParameters {
   readonly minInSyncReplicas?: number;
   /** Groups never raise their cluster version, as in an upgrade that is not finalized; default: false. */
   readonly keepsClusterVersion?: boolean;
+  /** Nodes and name servers authenticate each other; default: false. */
+  readonly hasClusterSecret?: boolean;
   readonly nameServers: number;
   readonly producers: number;
   /** Clients that pull, commit offsets, create topics and lock queues with raw commands. */

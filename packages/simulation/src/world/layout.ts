@@ -36,6 +36,10 @@ export class Layout {
     this.groups = ['broker-a', 'broker-b'].slice(0, parameters.groups);
   }
 
+  get clusterSecret(): string | null {
+    return this.#parameters.hasClusterSecret === true ? 'the secret of the simulated cluster' : null;
+  }
+
   /** The IP address of a machine. */
   addressOf(id: string): string {
     const nets = [
@@ -75,6 +79,7 @@ export class Layout {
     const peers = listed.map((one) => ({ id: one, peerAddress: `${this.addressOf(one)}:${PEER_PORT}` }));
     return {
       brokerClusterName: 'simulated',
+      clusterSecret: this.clusterSecret,
       nodeId: id,
       dataDir: '/data',
       brokerIP1: this.addressOf(id),

@@ -76,7 +76,11 @@ export class SimPrograms {
 
   nameServer(id: string, life: Life): Program {
     const { layout, clients } = this.#ports;
-    const config = { ...namesrvDefaults, listen: layout.namesrvAddress(id) };
+    const config = {
+      ...namesrvDefaults,
+      listen: layout.namesrvAddress(id),
+      clusterSecret: layout.clusterSecret,
+    };
     const logger = {
       info: (_details: object, message: string) => clients.count(`log: ${message}`),
       warn: (_details: object, message: string) => clients.count(`log: ${message}`),

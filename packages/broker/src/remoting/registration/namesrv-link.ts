@@ -8,6 +8,8 @@ import type { RegisteredState, Registration } from './registration-command.ts';
 export interface NamesrvConnection {
   request(command: RemotingCommand, timeoutMs: number): Promise<RemotingCommand>;
   close(): void;
+  /** Whether the server has proved the cluster secret. Otherwise any client can register there, with any term. */
+  readonly proven?: boolean;
 }
 
 /** Opens a connection to "host:port"; `onClose` is called once if it closes unexpectedly. */
@@ -27,7 +29,7 @@ export interface NamesrvLinkPorts {
   registration(known: RegisteredState | null): Promise<Registration>;
   /** A name server returned the `haServerAddr` of a slave's master, and the node id of the master if it is known. */
   onMaster(address: string, nodeId: string | null): void;
-  /** The name server at `address` has refused this master, because one of this later term is registered. */
+  /** The `proven` name server at `address` has refused this master, because one of this later term is registered. */
   onLaterMaster(term: number, address: string): void;
   /** The confirmed number or the connection state changed. */
   onProgress(): void;
@@ -184,7 +186,7 @@ export class NamesrvLink {
             remark: response.remark,
           });
           const term = laterMasterTerm(response.remark);
-          if (term !== null) this.#ports.onLaterMaster(term, this.address);
+          if (term !== null && connection.proven === true) this.#ports.onLaterMaster(term, this.address);
         }
       },
       (error: unknown) => {

@@ -27,9 +27,12 @@ class FakeNamesrv {
   refusal: string | null = null;
   #onClose: () => void = () => undefined;
 
+  proven = true;
+
   connect(onClose: () => void): Promise<{
     request(command: RemotingCommand): Promise<RemotingCommand>;
     close(): void;
+    readonly proven: boolean;
   }> {
     if (!this.up) {
       return Promise.reject(new Error('refused'));
@@ -58,6 +61,7 @@ class FakeNamesrv {
           }
         }),
       close: () => undefined,
+      proven: this.proven,
     });
   }
 
@@ -176,6 +180,16 @@ test('a master is fenced by its successor, but not by a restored copy that an ea
   made.registration.start();
   await made.turn();
   t.deepEqual(made.fences, [5 + 2 ** 28]);
+});
+
+test('a name server without the cluster secret, at which anyone can register, fences nobody', async (t) => {
+  const made = fixture();
+  made.role = { brokerId: 0, term: 900 };
+  Object.assign(made.servers[0], { proven: false, refusal: laterMasterRefusal(5 + 2 ** 28, 900) });
+  made.registration.start();
+  await made.turn();
+  t.is(made.servers[0].received.length, 1);
+  t.deepEqual(made.fences, []);
 });
 
 test('a slave that starts before its master registers every second until it has found it', async (t) => {
