@@ -1,4 +1,3 @@
-import { faultWeights } from '../faults/fault-plan.ts';
 import type { FaultKind } from '../faults/fault.ts';
 import { RECOGNISED, TOLD_APART } from '../workload/send-doubts.ts';
 import { faultMark } from './coverage-marks.ts';
@@ -43,6 +42,7 @@ const struckRoles: Readonly<Record<FaultKind, readonly string[]>> = {
   'member-replace': LEADER,
   'member-remove': LEADER,
   'leadership-transfer': LEADER,
+  drain: BOTH,
 };
 
 /** Log lines and events of rare conditions. */
@@ -57,6 +57,7 @@ const code: readonly string[] = [
   'log: derived state quarantined, rebuilding it',
   'log: deleted old log segments',
   'log: transferring leadership because of a slow or full disk',
+  'log: transferring leadership because this node is drained',
   'log: leadership transfer aborted',
   'log: lost contact with the quorum, stepping down',
   'log: member is repaired and votes again',
@@ -81,9 +82,9 @@ const code: readonly string[] = [
   'run with ASYNC_FLUSH',
 ];
 
-const faults = (Object.keys(struckRoles) as FaultKind[])
-  .filter((kind) => faultWeights[kind] > 0)
-  .flatMap((kind) => struckRoles[kind].map((role) => faultMark(kind, role)));
+const faults = (Object.keys(struckRoles) as FaultKind[]).flatMap((kind) =>
+  struckRoles[kind].map((role) => faultMark(kind, role)),
+);
 
 /**
  * Marks that a set of at least `REQUIRED_FROM_SEEDS` seeds must reach: every kind of fault on every intended role, and code

@@ -71,6 +71,7 @@ export class FaultDrawing {
       case 'kill-all':
         return { kind, mode: this.#crashMode(), downMs: this.#short() };
       case 'pause':
+      case 'drain':
         return { kind, at: this.#target(), forMs: this.#time() };
       case 'name-server-kill':
         return { kind, pick: this.#node(), downMs: this.#time() };

@@ -37,6 +37,8 @@ export const faultWeights: Readonly<Record<FaultKind, number>> = {
   'member-replace': 2,
   'member-remove': 2,
   'leadership-transfer': 4,
+  // See `drawDrains`.
+  drain: 0,
 };
 
 const FAULTS_MIN = 24;
@@ -56,6 +58,9 @@ const STORY_GAP_MS = 2_000;
 const FIRST_MS = 1_000;
 /** Probability of selecting a kind. Subsets of half of the kinds cover all combinations faster than using all of them. */
 const KIND_CHANCE = 0.45;
+/** Probability that nodes are drained in a run. */
+const DRAIN_CHANCE = 0.2;
+const FAULTS_PER_DRAIN = 4;
 
 /**
  * Draws the faults of one run, ordered by time; the last one ends before `virtualMs`.
@@ -75,7 +80,8 @@ export function drawFaultPlan(
       ? []
       : drawStories(random.stream('stories'), parameters, virtualMs, make === 'both' ? 2 : 1);
   const rare = tellRareStory(random.stream('rare'), parameters, virtualMs);
-  return [...swarm, ...stories, ...rare].sort((a, b) => a.atMs - b.atMs);
+  const drains = drawDrains(random.stream('drains'), parameters, virtualMs);
+  return [...swarm, ...stories, ...rare, ...drains].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** Adds the rare scenario that the limits of the run were made for, if any. It may overlap with all other faults. */
@@ -85,6 +91,16 @@ function tellRareStory(random: SeededRandom, parameters: RunParameters, virtualM
   const endMs = Math.max(1, virtualMs - FIRST_MS);
   const atMs = Math.round(STORY_FIRST_MS + 0.5 * random.real() * Math.max(0, endMs - STORY_FIRST_MS));
   return [...drawScenario(rareStory, random, parameters, { atMs, endMs })];
+}
+
+/** Maintenance goes on beside whatever else happens, also during scenarios. */
+function drawDrains(random: SeededRandom, parameters: RunParameters, virtualMs: number): FaultStep[] {
+  if (!random.chance(DRAIN_CHANCE)) return [];
+  const times = drawTimes(random.stream('times'), virtualMs).filter((_, at) => at % FAULTS_PER_DRAIN === 0);
+  return times.map((atMs) => {
+    const drawing = new FaultDrawing(random, parameters.groups, parameters.nodes, virtualMs - atMs);
+    return { atMs, fault: drawing.draw('drain') };
+  });
 }
 
 function drawSwarm(random: SeededRandom, parameters: RunParameters, virtualMs: number): FaultStep[] {

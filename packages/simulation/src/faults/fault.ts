@@ -120,6 +120,9 @@ export type MembershipFault =
   | { readonly kind: 'member-remove'; readonly group: number; readonly out: number }
   | { readonly kind: 'leadership-transfer'; readonly group: number; readonly pick: number };
 
+/** The node gives up the role of master in all groups. It stays drained if it is down at the end, as when an operator forgets it. */
+export type DrainFault = Aimed & Lasting & { readonly kind: 'drain' };
+
 /** All faults. */
 export type Fault =
   | MessageFault
@@ -129,7 +132,8 @@ export type Fault =
   | ClockFault
   | DiskFaultOfNode
   | DamageFault
-  | MembershipFault;
+  | MembershipFault
+  | DrainFault;
 
 export type FaultKind = Fault['kind'];
 

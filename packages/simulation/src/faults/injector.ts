@@ -128,6 +128,16 @@ export class Injector {
       case 'member-remove':
       case 'leadership-transfer':
         return this.#memberships.strike(fault);
+      case 'drain':
+        return this.#aimed(fault.at, (hit) => {
+          const { id, state, paused } = hit.node;
+          if (state !== 'up' || paused) return NOTHING_TO_HIT;
+          this.#effects.run(`drain ${id}`, fault.forMs, () => {
+            this.#world.setDrained(id, true);
+            return () => this.#world.setDrained(id, false);
+          });
+          return struck(hit, `for ${fault.forMs} ms`);
+        });
     }
   }
 

@@ -103,6 +103,10 @@ export class ProgramHost implements WorldNode {
     return this.#process;
   }
 
+  get program(): Program | null {
+    return this.#program;
+  }
+
   /** The state database of a directory; it is moved together with the directory. */
   level(directory: string): MemoryLevel {
     const held = this.#levels.get(directory);

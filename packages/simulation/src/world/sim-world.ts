@@ -1,3 +1,4 @@
+import { Broker } from '@ledgermq/broker';
 import type { GroupReplica } from '@ledgermq/broker';
 import type { LogFields } from '@ledgermq/platform';
 import type { Message } from '@ledgermq/raft';
@@ -150,6 +151,12 @@ export class SimWorld implements World {
     const node = this.#nodes.get(id);
     if (node === undefined) throw new Error(`no node ${id}`);
     return node;
+  }
+
+  setDrained(id: string, drained: boolean): void {
+    const { program, state, paused } = this.node(id);
+    if (program instanceof Broker && state === 'up' && !paused)
+      void program.administration.cluster.drainNode(id, drained);
   }
 
   /** The IP address of a machine. */

@@ -41,6 +41,8 @@ export interface World {
   member(id: string, group: string): MemberView;
   /** Sets the fault rates of Raft messages from one node to another; null for none. */
   setMessageFaults(from: string, to: string, rates: MessageFaultRates | null): void;
+  /** Orders a node to drain or resume itself. Does nothing unless it runs. */
+  setDrained(id: string, drained: boolean): void;
   /** Called after each event of a node and its microtasks. */
   onStep(hook: (node: WorldNode) => void): void;
   /** Called when a process of a node starts or ends. */

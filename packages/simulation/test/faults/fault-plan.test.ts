@@ -48,7 +48,7 @@ test('a hundred seeds contain every kind of fault, and each seed omits some', (t
     for (const kind of kinds) all.add(kind);
     most = Math.max(most, kinds.size);
   }
-  const possible = (Object.keys(faultWeights) as FaultKind[]).filter((kind) => faultWeights[kind] > 0);
+  const possible = Object.keys(faultWeights) as FaultKind[];
   t.deepEqual([...all].sort(), possible.sort());
   t.true(most < possible.length);
 });

@@ -22,6 +22,25 @@ test.serial('a fault is counted by its kind and the role of its target', async (
   t.deepEqual(result.violations, []);
 });
 
+test.serial(
+  'a drained master hands over, and a group whose nodes are all drained still has one',
+  async (t) => {
+    const drain = { kind: 'drain', forMs: 4_000 } as const;
+    const result = await run(
+      { atMs: 3_000, fault: { ...drain, at: { ...at, role: 'leader' } } },
+      ...[0, 1, 2].map((pick): FaultStep => ({
+        atMs: 4_500,
+        fault: { ...drain, at: { ...at, role: 'any', pick } },
+      })),
+      { atMs: 5_000, fault: { kind: 'kill', at: { ...at, role: 'leader' }, downMs: 300 } },
+      { atMs: 8_000, fault: { kind: 'pause', at: { ...at, role: 'leader' }, forMs: 10 } },
+    );
+    t.is(result.faults, 6);
+    t.truthy(result.coverage['log: transferring leadership because this node is drained']);
+    t.deepEqual(result.violations, []);
+  },
+);
+
 test.serial('a second member of three is not damaged while the first may still be', async (t) => {
   const result = await run(
     { atMs: 4_000, fault: { kind: 'wipe', at: { ...at, pick: 0 }, downMs: 3_000 } },
