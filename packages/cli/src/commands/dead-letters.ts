@@ -1,4 +1,5 @@
 import {
+  failedAt,
   failureLine,
   failureOf,
   hasConditions,
@@ -37,7 +38,7 @@ type DeleteFlags = LetterOptions & LetterFilter & TaskOptions & { readonly resen
 
 interface LetterRow {
   readonly id: string;
-  readonly storeTimestamp: number;
+  readonly since: number;
   readonly topic: string;
   readonly keys: string;
   readonly failure: string;
@@ -53,7 +54,7 @@ const GROUPS: readonly Column<GroupLetters>[] = [
 ];
 const LETTERS: readonly Column<LetterRow>[] = [
   { title: 'ID', cell: ({ id }) => id },
-  timeColumn('SINCE', ({ storeTimestamp }) => storeTimestamp),
+  timeColumn('SINCE', ({ since }) => since),
   { title: 'RESENT', cell: ({ resentTimestamp }) => (resentTimestamp === null ? 'no' : 'yes') },
   { title: 'TOPIC', cell: ({ topic }) => topic, long: true },
   { title: 'KEYS', cell: ({ keys }) => keys, long: true, optional: true },
@@ -183,7 +184,7 @@ async function* lettersAsRows(letters: AsyncIterable<CheckedLetter>): AsyncGener
   for await (const { letter, resent } of letters) {
     yield {
       id: letter.msgId,
-      storeTimestamp: letter.storeTimestamp,
+      since: failedAt(letter),
       topic: originTopicOf(letter) ?? '-',
       keys: letter.keys.join(' '),
       failure: failureLine(failureOf(letter)),

@@ -27,6 +27,15 @@ export function failureOf({ properties }: Pick<StoredMessage, 'properties'>): Le
   };
 }
 
+/** When it became a dead letter, ms since 1970. That is its store time, unless it has moved from another broker. */
+export function failedAt({
+  properties,
+  storeTimestamp,
+}: Pick<StoredMessage, 'properties' | 'storeTimestamp'>): number {
+  const since = properties.get(DeadLetterFailure.SINCE) ?? '';
+  return /^\d{1,13}$/.test(since) ? Number(since) : storeTimestamp;
+}
+
 export function failureLine({ reason, error }: LetterFailure): string {
   return error === null ? reason : `${reason}: ${error}`;
 }
@@ -40,8 +49,8 @@ export function meets(
   { reason, key, since = 0, until = Infinity }: LetterFilter,
 ): boolean {
   return (
-    letter.storeTimestamp >= since &&
-    letter.storeTimestamp < until &&
+    failedAt(letter) >= since &&
+    failedAt(letter) < until &&
     (key === undefined || letter.keys.includes(key) || letter.shardingKey === key) &&
     (reason === undefined || failureLine(failureOf(letter)).toLowerCase().includes(reason.toLowerCase()))
   );

@@ -1,9 +1,11 @@
-/** The properties in which a dead letter says why it is one. LedgerMQ only. */
+/** The properties in which a dead letter says why and since when it is one. LedgerMQ only. */
 export const DeadLetterFailure = {
   /** A `DeadLetterReason`. */
   REASON: 'LEDGERMQ_DLQ_REASON',
   /** What the consumer said about its last attempt. */
   ERROR: 'LEDGERMQ_DLQ_ERROR',
+  /** Only in a letter that has moved between brokers: its first store time. */
+  SINCE: 'LEDGERMQ_DLQ_SINCE',
 } as const;
 
 /** `exhausted`: the last attempt has failed. `rejected`: the consumer wanted no further attempt. */

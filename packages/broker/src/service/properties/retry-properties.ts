@@ -65,14 +65,27 @@ function deadLetterChanges(text: string, topic: string | null, failure: LetterFa
 }
 
 /**
- * No room is reserved for these two, and a dead letter must pass the check of a send like any message that was received. So they are
+ * No room is reserved for these, and a dead letter must pass the check of a send like any message that was received. So they are
  * left out if they do not fit. Those of an earlier failure are always removed.
  */
 function failureChanges(text: string, { reason, error }: LetterFailure): PropertyChanges {
   const wanted = [
     [DeadLetterFailure.REASON, reason],
     [DeadLetterFailure.ERROR, failureText(error ?? '')],
+    [DeadLetterFailure.SINCE, ''],
   ] as const;
+  return fitting(text, wanted);
+}
+
+/** The properties of a dead letter that another broker group takes over, where it gets a new store time. */
+export function movedLetterProperties({ properties, storeTimestamp }: MessageRecord): Buffer {
+  const text = properties.toString();
+  if (valueOf(text, DeadLetterFailure.SINCE) !== null) return properties;
+  return rewriteProperties(properties, fitting(text, [[DeadLetterFailure.SINCE, String(storeTimestamp)]]));
+}
+
+/** Sets those that fit, and removes the others and the empty ones. */
+function fitting(text: string, wanted: readonly (readonly [string, string])[]): PropertyChanges {
   let room = SENT_PROPERTIES_BYTES_MAX - ownPropertyBytes(text);
   return wanted.map(([name, value]) => {
     // One separator may be missing after the last property.

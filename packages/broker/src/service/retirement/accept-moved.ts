@@ -26,6 +26,7 @@ import {
 import type { ServiceContext } from '../common/service-context.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
 import { writerOf } from '../delay/rewrite.ts';
+import { movedLetterProperties } from '../properties/retry-properties.ts';
 import { FORBIDDEN_TOPICS } from '../send/send-target.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import type { TopicParts } from '../topics/topic-auto-creation.ts';
@@ -106,7 +107,7 @@ function* ensureTopic(
 
 function recordOf({ replica, storeHost, clock }: ServiceContext, { message, delayMs }: Moved): RecordWriter {
   const spec = { ...movedRecord(message, storeHost, clock.now()), preparedTransactionOffset: 0 };
-  if (delayMs === null) return writerOf({ ...spec, queueId: 0 });
+  if (delayMs === null) return writerOf({ ...spec, queueId: 0, properties: movedLetterProperties(message) });
   const now = replica.timers.stamp();
   // The current millisecond has already begun.
   return { ...writerOf(spec), sender: { ...INTERNAL_SENDER, timer: { due: now + 1 + delayMs, now } } };
