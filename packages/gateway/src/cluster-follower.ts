@@ -21,6 +21,8 @@ export interface FollowerOptions {
   readonly join: readonly HostPort[];
   /** They know the present replicas of `groups` if all in the file have left. */
   readonly nameServers: readonly HostPort[];
+  /** Authenticates the gateway to a name server, which may give routes to nobody else without a user. */
+  readonly introduce?: ((connection: Connection, address: string) => Promise<unknown>) | undefined;
   /** Replaces the host of each advertised address. */
   readonly bind: string | null;
   readonly net: NetPorts;
@@ -93,13 +95,13 @@ export class ClusterFollower {
 
   /** While no replica is connected: asks every node that was ever named, and else those that the name servers know. */
   async #search(): Promise<Buffer[]> {
-    const { groups, join, nameServers } = this.#options;
+    const { groups, join, nameServers, introduce } = this.#options;
     const known = [...groups, ...(this.#view?.groups ?? [])];
     const members = known.flatMap((group) => group.members);
     const byNode = new Map(members.map(({ id, listenAddress }) => [id, listenAddress]));
     const answers = await this.#askAll([...join, ...hostPortsOf([...byNode.values()])], GET_CLUSTER);
     if (answers.length > 0) return answers;
-    const registered = (await this.#askAll(nameServers, GET_BROKERS)).flatMap((body) => {
+    const registered = (await this.#askAll(nameServers, GET_BROKERS, introduce)).flatMap((body) => {
       const { brokerAddrTable } = decodeClusterInfo(body);
       return known.flatMap(({ brokerName }) => [
         ...(brokerAddrTable.get(brokerName)?.brokerAddrs.values() ?? []),
@@ -112,12 +114,19 @@ export class ClusterFollower {
     return this.#askAll(hostPortsOf(replicas), GET_CLUSTER);
   }
 
-  async #askAll(targets: readonly HostPort[], request: RemotingCommand): Promise<Buffer[]> {
+  async #askAll(
+    targets: readonly HostPort[],
+    request: RemotingCommand,
+    introduce?: FollowerOptions['introduce'],
+  ): Promise<Buffer[]> {
     const handler = { onFrames: () => undefined, onClose: () => undefined };
     const [{ signal }, { net }] = [this.#stopping, this.#options];
     const answers = targets.map(({ host, port }) =>
       connect(host, port, CONNECTION_DEFAULTS, handler, TIMEOUT_MS, signal, net).then(
-        (connection) => this.#ask(connection, request).finally(() => connection.close()),
+        async (connection) => {
+          await introduce?.(connection, joinHostPort({ host, port })).catch(() => null);
+          return this.#ask(connection, request).finally(() => connection.close());
+        },
         () => [],
       ),
     );

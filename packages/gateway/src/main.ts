@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { parseArgs } from 'node:util';
 import { serveMetrics } from '@ledgermq/metrics/internal';
+import { SystemRandom } from '@ledgermq/platform';
 import { refusalLog, ServerTls, tlsMetrics } from '@ledgermq/protocol/internal/tls';
 import { nodeNet } from '@ledgermq/protocol/net';
 import {
@@ -29,7 +30,7 @@ import { pino } from 'pino';
 import { ClusterFollower } from './cluster-follower.ts';
 import { Gateway } from './gateway.ts';
 import { metricsPage } from './metrics-page.ts';
-import { readProxies, readSecret } from './trust.ts';
+import { nameServerProof, readProxies, readSecret } from './trust.ts';
 import { hostPortsOf, wantedGroups } from './wanted-groups.ts';
 
 interface Configuration {
@@ -107,10 +108,11 @@ function create(): Server {
   files?.watch();
   const net = tls?.secure(nodeNet) ?? nodeNet;
   const { groups } = settings;
+  const secret = readSecret(settings, (file) => readFileSync(file, 'utf8'), logger);
   const gateway = new Gateway(wantedGroups(groups, null, bind), {
     logger,
     net,
-    secret: readSecret(settings, (file) => readFileSync(file, 'utf8'), logger),
+    secret,
     isProxy: readProxies(proxies, settings, ownAddresses, logger),
     connectionsMax: settings.limits.connectionsMax,
     descriptorsMax: descriptorLimit(),
@@ -119,7 +121,9 @@ function create(): Server {
     vipChannel: settings.vipChannel ? { reservedPorts: configuredPorts(settings) } : null,
   });
   const nameServers = groups.length === 0 ? [] : hostPortsOf(addressesIn(settings.namesrvAddr));
-  const follower = new ClusterFollower(gateway, { groups, join, nameServers, bind, net, logger });
+  const introduce =
+    secret === null ? undefined : nameServerProof(secret, settings.brokerClusterName, new SystemRandom());
+  const follower = new ClusterFollower(gateway, { groups, join, nameServers, introduce, bind, net, logger });
   return {
     async start() {
       if (metrics !== null) {

@@ -1,7 +1,9 @@
-import type { Logger } from '@ledgermq/platform';
-import { ClusterSecret } from '@ledgermq/protocol';
+import type { Logger, Random } from '@ledgermq/platform';
+import { ClusterSecret, proveClusterSecret, type ProofRequester } from '@ledgermq/protocol';
 import { addressList, parseNetworkAddress, type BrokerSettings } from '@ledgermq/settings';
 import { messageOf, proxiesInFrontOf } from '@ledgermq/settings/internal';
+
+const PROOF_TIMEOUT_MS = 1_000;
 
 /** Null without a secret. A gateway need not have the file that its nodes have, and then proves nothing. */
 export function readSecret(
@@ -22,6 +24,17 @@ export function readSecret(
     );
     return null;
   }
+}
+
+/** Proves the secret on a connection to the name server at `callee`. */
+export function nameServerProof(
+  secret: ClusterSecret,
+  cluster: string,
+  random: Random,
+): (connection: ProofRequester, callee: string) => Promise<unknown> {
+  const subject = { service: 'namesrv', cluster, caller: 'gateway' } as const;
+  return (connection, callee) =>
+    proveClusterSecret(connection, secret, { ...subject, callee }, random, PROOF_TIMEOUT_MS);
 }
 
 /**

@@ -1,10 +1,19 @@
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
-import { createRequest, RequestCode } from '@ledgermq/protocol';
+import {
+  ClusterProofs,
+  ClusterSecret,
+  createRequest,
+  encodeClusterInfo,
+  encodeCommand,
+  RequestCode,
+  ResponseCode,
+} from '@ledgermq/protocol';
 import { freeClientPorts, joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
-import { ClusterFollower } from '../src/cluster-follower.ts';
+import { ClusterFollower, type FollowerOptions } from '../src/cluster-follower.ts';
 import { Gateway } from '../src/index.ts';
+import { nameServerProof } from '../src/trust.ts';
 import { wantedGroups, type GroupAddresses } from '../src/wanted-groups.ts';
 import { answer, FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
@@ -50,6 +59,7 @@ async function follow(
   t: ExecutionContext,
   groups: GroupAddresses[],
   join: FakeNode[] = [],
+  more: Partial<FollowerOptions> = {},
 ): Promise<Following> {
   const clock = new TestClock();
   const { net } = clock;
@@ -61,6 +71,7 @@ async function follow(
   const follower = new ClusterFollower(gateway, {
     ...{ groups, nameServers: [], bind: null, net: turns.net, logger },
     join: join.map(({ port }) => ({ host: HOST, port })),
+    ...more,
   });
   t.teardown(() => follower.stop().then(() => gateway.stop()));
   await gateway.start();
@@ -127,6 +138,35 @@ test('a gateway without a file opens the port of each group, and closes it when 
   await rounds(2);
   t.deepEqual(served(), ['a'], 'the outdated view of its replica does not bring it back');
   t.true(await isPortFree(HOST, squatter.port));
+});
+
+test('a gateway whose file is wholly outdated proves the secret to a name server that has no routes for strangers', async (t) => {
+  const [n2, namesrv] = [await master(t, 'n2', 1), await master(t, '', 1)];
+  const [port = 0, gone = 0] = await freeClientPorts(HOST, 2);
+  n2.view = viewOf(1, group('a', port, { n2: n2.port }));
+  const [secret, random] = [new ClusterSecret('the secret of the cluster'), { nextInt: () => 7 }];
+  const proofs = new ClusterProofs({ secret, service: 'namesrv', callee: null, random });
+  const broker = {
+    cluster: 'c',
+    brokerName: 'a',
+    enableActingMaster: false,
+    zoneName: null,
+    brokerAddrs: new Map([[1, `${HOST}:${n2.port}`]]),
+  };
+  const body = encodeClusterInfo({ brokerAddrTable: new Map([['a', broker]]), clusterAddrTable: new Map() });
+  namesrv.onRequest = (received) => {
+    const { command, connection } = received;
+    if (command.code === RequestCode.LEDGERMQ_PROVE_SECRET)
+      connection.write(encodeCommand(proofs.answer(command, connection)));
+    else if (proofs.trusts(connection)) answer(received, 0, { body });
+    else answer(received, ResponseCode.NO_PERMISSION);
+  };
+  await follow(t, [group('a', port, { n1: gone })], [], {
+    nameServers: [{ host: HOST, port: namesrv.port }],
+    introduce: nameServerProof(secret, 'c', random),
+  });
+  await n2.roleKnown();
+  t.is(await servedBy(await clientOf(t, port)), 'n2');
 });
 
 test("the file's addresses stay in use for the groups and members that still exist", (t) => {
