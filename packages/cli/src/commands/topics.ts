@@ -10,6 +10,7 @@ import { print, warn } from '../screen/output.ts';
 import { printFields, printJson, printOutcome, printResults } from '../screen/results.ts';
 import { printTable, timeColumn, type Column } from '../screen/table.ts';
 import { countOf, countText } from '../screen/text.ts';
+import { printPlan, type TaskOptions } from '../tasks/task.ts';
 import {
   brokersOfOneCluster,
   type ClusterCommand,
@@ -87,7 +88,7 @@ export function addTopics(program: ClusterCommand): void {
   addChangeOptions(
     topics.command('update').description('change the queues, the permission or the retention of a topic'),
   )
-    .confirms()
+    .task()
     .examples(
       'ledgermq topics update orders --queues 32',
       'ledgermq topics update orders --perm r',
@@ -202,7 +203,7 @@ async function create(
 async function update(
   { cluster, topics }: Administration,
   topic: string,
-  options: ChangeOptions,
+  options: ChangeOptions & TaskOptions,
 ): Promise<void> {
   const places = await topics.require(topic, await cluster.brokers(options));
   const changes = places.map(({ brokerName, config }) => ({ brokerName, config: changed(config, options) }));
@@ -212,17 +213,21 @@ async function update(
   const shrinks = changes.some(
     ({ config }, i) => config.readQueueNums < (places[i]?.config.readQueueNums ?? 0),
   );
-  if (shrinks)
-    await confirm(`consumers will not read the removed queues of "${topic}" any more. Go on?`, options.yes);
+  const warnings = shrinks ? [`consumers will not read the removed queues of "${topic}" any more`] : [];
   const keptMs = ({ config }: TopicOnBroker): number => reserveTimeMs(config.attributes) ?? Infinity;
   const shorter = changes.find((change, i) => keptMs(change) < keptMs(places[i] ?? change));
   if (shorter !== undefined) {
     const age = durationArgument(keptMs(shorter));
-    await confirm(
-      `messages of "${topic}" that are older than ${age} expire for good, consumed or not. Go on?`,
-      options.yes,
-    );
+    warnings.push(`messages of "${topic}" that are older than ${age} expire for good, consumed or not`);
   }
+  if (options.dryRun) {
+    const steps = changes.map(({ brokerName, config }, i) => ({
+      description: `change ${topic} on ${brokerName} from (${shapeOf(places[i]?.config ?? config)}) to (${shapeOf(config)})`,
+    }));
+    printPlan({ title: `update the topic ${topic}`, steps, warnings }, options.json);
+    return;
+  }
+  for (const warning of warnings) await confirm(`${warning}. Go on?`, options.yes);
   await topics.put(changes, changedAttributes(options));
   if (options.json) printJson({ topic, brokers: changes.map(placeJson) });
   else for (const { brokerName, config } of changes) print(`${brokerName}: ${shapeOf(config)}`);

@@ -26,6 +26,10 @@ export interface Task {
   result(): TaskResult | Promise<TaskResult>;
 }
 
+interface Plan extends Pick<Task, 'title' | 'warnings'> {
+  readonly steps: readonly Pick<Step, 'description'>[];
+}
+
 export interface TaskResult {
   readonly fields: object;
   readonly sentence: string;
@@ -57,19 +61,9 @@ export async function runTask(
   options: TaskOptions,
   screen: TaskScreen = TERMINAL,
 ): Promise<void> {
-  const { title, steps, warnings = [], question = null } = task;
-  const plan = {
-    task: title,
-    dryRun: options.dryRun,
-    steps: steps.map((step) => step.description),
-    warnings,
-  };
+  if (options.dryRun) return printPlan(task, options.json, screen);
+  const { steps, warnings = [], question = null } = task;
   for (const warning of warnings) screen.warn(`warning: ${warning}`);
-  if (options.dryRun) {
-    for (const line of options.json ? [JSON.stringify(plan)] : planLines(task, steps.length))
-      screen.print(line);
-    return;
-  }
   if (question !== null && steps.length > 0) {
     if (!options.yes) for (const line of planLines(task, STEPS_SHOWN_MAX)) screen.warn(line);
     await screen.confirm(question, options.yes);
@@ -79,10 +73,21 @@ export async function runTask(
     await step.run(progressOn(screen));
   }
   const { fields, sentence } = await task.result();
-  screen.print(options.json ? JSON.stringify({ ...plan, ...fields }) : sentence);
+  screen.print(options.json ? JSON.stringify({ ...planJson(task, false), ...fields }) : sentence);
 }
 
-function planLines({ title, steps }: Task, shownMax: number): string[] {
+/** The output of a dry run. */
+export function printPlan(plan: Plan, json: boolean, screen: TaskScreen = TERMINAL): void {
+  for (const warning of plan.warnings ?? []) screen.warn(`warning: ${warning}`);
+  for (const line of json ? [JSON.stringify(planJson(plan, true))] : planLines(plan, plan.steps.length))
+    screen.print(line);
+}
+
+function planJson({ title, steps, warnings = [] }: Plan, dryRun: boolean): object {
+  return { task: title, dryRun, steps: steps.map((step) => step.description), warnings };
+}
+
+function planLines({ title, steps }: Plan, shownMax: number): string[] {
   if (steps.length === 0) return [`${title}: nothing to do`];
   const lines = steps.slice(0, shownMax).map(({ description }, at) => `  ${at + 1}. ${description}`);
   const rest = steps.length - lines.length;

@@ -38,6 +38,10 @@ test('a topic gets a retention that its broker can keep', async (t) => {
   t.regex((await cluster.run(['topics', 'create', 'quotes', '--retention', '2d'])).stdout, /retention 2d/);
   const shorter = ['topics', 'update', 'quotes', '--retention', '90m'];
   t.regex((await cluster.run(shorter)).stderr, /older than 90m expire for good.*--yes/);
+  const preview = await cluster.run([...shorter, '--dry-run', '--yes']);
+  t.regex(preview.stdout, /from .*retention 2d\) to .*retention 90m/);
+  t.regex(preview.stderr, /warning: .*expire for good/);
+  t.regex((await cluster.run(['topics', 'show', 'quotes'])).stdout, /retention 2d/);
   await cluster.run([...shorter, '--yes']);
   t.regex((await cluster.run(['topics', 'show', 'quotes'])).stdout, /retention 90m/);
   await cluster.run(['topics', 'update', 'quotes', '--retention', 'broker']);
