@@ -36,6 +36,12 @@ test('with TLS and access control, a node joins, takes the place of another and 
     }, `${ids} have their replicas`);
 
   t.is((await ask('n4', 'GET /readyz')).code, 200);
+  const addresses = new RegExp(nodes.flatMap((node) => [node.peerAddress, node.adminAddress]).join('|'));
+  t.regex((await ask('n1', 'GET /cluster')).text, addresses);
+  const anonymous = { timeoutMs: 10_000, tls: cluster.clientTls };
+  const shown = await text(await adminRequest(nodes[0]?.adminAddress ?? '', '/cluster', anonymous));
+  t.is(decodeClusterView(shown)?.groups.length, 1);
+  t.notRegex(shown, addresses);
   await answers(202, 'n1', 'POST /groups/broker-a/members', { voters: ['n1', 'n2', 'n3'], learners: ['n4'] });
   await opened(0, 'n1,n2,n3,n4');
   await answers(200, 'n4', 'GET /readyz');

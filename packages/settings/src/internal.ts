@@ -16,6 +16,7 @@ export { readSecretFile, readTextFile, textOf } from './file-source.ts';
 export * from './credentials-file.ts';
 export { readJson } from './files/json-text.ts';
 export { decodeText, isUtf16, withoutMark } from '@ledgermq/platform/internal';
+export { fittedToDisk } from './broker/disk-defaults.ts';
 export { configuredPorts } from './broker/configured-ports.ts';
 export { ACCOUNT_SETTINGS, accountIn } from './broker/user-settings.ts';
 export { TlsFiles, type TlsFilesPorts } from './tls-files.ts';

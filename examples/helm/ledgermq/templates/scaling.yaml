@@ -34,6 +34,9 @@ spec:
             {{- range $job.ordinals }}
             - {{ $.Release.Name }}-{{ . }}
             {{- end }}
+            {{- if eq $job.command "remove" }}
+            - --ignore-unknown
+            {{- end }}
             - --yes
           env:
             {{- include "ledgermq.adminEnv" $ | nindent 12 }}

@@ -100,6 +100,7 @@ export class Topology {
   }
 
   view(): ClusterView {
+    const names = (kind: 'standing' | 'state'): string[] => this.facts.ofKind(kind).map(({ name }) => name);
     return {
       version: this.facts.version,
       nodes: this.nodes.map(({ id, peerAddress, drained, fact }) => {
@@ -116,6 +117,10 @@ export class Topology {
           role: group.voters.includes(id) ? 'voter' : 'learner',
         })),
       })),
+      removed: {
+        nodes: names('standing').filter((id) => this.isRemoved(id)),
+        groups: names('state').filter((name) => this.isRemovedGroup(name)),
+      },
     };
   }
 

@@ -20,7 +20,13 @@ const OF_ONE_NODE: ReadonlySet<string> = new Set([
   'memoryBudgetBytes',
   'initAuthenticationUser',
   'limits.memoryBytesMax',
+  'advertisedBase',
   'store.diskSpace.nodesOnDisk',
+  // Their defaults follow the size of the disk and the number of replicas in the file, and members need not agree.
+  'store.segmentBytes',
+  'store.snapshots.intervalBytes',
+  'store.deduplicationWindowMax',
+  'store.diskSpace.diskReserveBytes',
   'tls.cert',
   'tls.key',
   'tls.ca',

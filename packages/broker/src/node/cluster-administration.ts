@@ -10,6 +10,7 @@ import {
   type NewGroup,
 } from '../cluster/changes.ts';
 import type { NodeCluster } from '../cluster/node-cluster.ts';
+import { sharedSettings } from '../config/shared-settings.ts';
 
 /** Null if the request was executed. */
 export type ChangeAnswer = Promise<ChangeRefusal | null>;
@@ -24,6 +25,11 @@ export class ClusterAdministration {
 
   view(): ClusterView {
     return this.#cluster.topology.view();
+  }
+
+  /** Those of this node that the members of a group should agree on. */
+  settings(): Readonly<Record<string, string>> {
+    return sharedSettings(this.#cluster.state.config);
   }
 
   drainNode(id: string, drained: boolean): ChangeAnswer {

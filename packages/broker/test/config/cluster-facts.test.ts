@@ -1,4 +1,5 @@
 import { configurationOf } from '@ledgermq/raft';
+import { fittedToDisk } from '@ledgermq/settings/internal';
 import { MemoryDisk } from '@ledgermq/store/testing';
 import test from 'ava';
 import fc from 'fast-check';
@@ -8,6 +9,7 @@ import { factsIn, type Fact } from '../../src/cluster/fact.ts';
 import { membersStatements } from '../../src/cluster/own-facts.ts';
 import { Topology } from '../../src/cluster/topology.ts';
 import { shareOfReplica } from '../../src/config/replica-room.ts';
+import { sharedSettings } from '../../src/config/shared-settings.ts';
 import { brokerConfig } from '../broker-config.ts';
 
 const small = fc.nat(2);
@@ -107,4 +109,9 @@ test('replicas that open later share a reserve of memory', (t) => {
   for (let count = 1; count <= 64; count += 1) shares.push(shareOfReplica(shares, Math.max(3, count)));
   t.deepEqual(shares.slice(0, 3), [1 / 3, 1 / 3, 1 / 3]);
   t.true(shares.reduce((sum, share) => sum + share) < 1.201);
+});
+
+test('nodes whose disks give them other defaults report the same shared settings', (t) => {
+  const onDisk = (bytes: number): object => sharedSettings(fittedToDisk(brokerConfig(), {}, bytes));
+  t.deepEqual(onDisk(2 ** 28), onDisk(2 ** 42));
 });

@@ -5,6 +5,7 @@ import { CommandError } from '../errors.ts';
 import { parseNames } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
+import { settingRisks } from '../tasks/nodes/differing-settings.ts';
 import { planDrain, planResume } from '../tasks/nodes/drain-plan.ts';
 import { planAdd, planRemove, planReplace } from '../tasks/nodes/membership-plan.ts';
 import type { NodePlan } from '../tasks/nodes/node-plan.ts';
@@ -26,7 +27,7 @@ interface NodeTask {
 const COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'NODE', cell: ({ nodeId }) => nodeId },
   { title: 'STATE', cell: ({ up, drained }) => `${up ? 'up' : 'no response'}${drained ? ', drained' : ''}` },
-  { title: 'PEER ADDRESS', cell: ({ peerAddress }) => peerAddress },
+  { title: 'PEER ADDRESS', cell: ({ peerAddress }) => peerAddress ?? '-' },
   { title: 'MEMBER OF', cell: ({ memberOf }) => memberOf.join(', ') || '-', long: true },
   { title: 'MASTER OF', cell: ({ masterOf }) => masterOf.join(', ') || '-', long: true },
 ];
@@ -58,6 +59,7 @@ export function addNodes(program: ClusterCommand): void {
     .usesAdminPorts();
   task('remove', 'take nodes out of all brokers and out of the cluster')
     .argument('<nodes...>')
+    .option('--ignore-unknown', 'accept names that the cluster never had', false)
     .examples('ledgermq nodes remove n4 n5')
     .administer(remove)
     .usesAdminPorts();
@@ -100,11 +102,15 @@ function replace(admin: Administration, old: string, next: string, options: Opti
   });
 }
 
-function remove(admin: Administration, ids: readonly string[], options: Options): Promise<void> {
+function remove(
+  admin: Administration,
+  ids: readonly string[],
+  options: Options & { readonly ignoreUnknown: boolean },
+): Promise<void> {
   return run(admin, options, {
     title: `remove ${ids.join(', ')}`,
     leaving: ids,
-    plan: (overview) => planRemove(overview, ids),
+    plan: (overview) => planRemove(overview, ids, options.ignoreUnknown),
     result: (plan) => removal(plan, {}),
   });
 }
@@ -140,7 +146,12 @@ function resume(admin: Administration, nodeId: string, options: Options): Promis
 async function run({ cluster }: Administration, options: Options, task: NodeTask): Promise<void> {
   const { title, leaving = [] } = task;
   const { state, statuses, ports } = await readClusterState(await AdminPorts.find(cluster, options));
-  const plan = task.plan(overviewOf(state, statuses));
+  const overview = overviewOf(state, statuses);
+  const planned = task.plan(overview);
+  const plan = {
+    ...planned,
+    risks: [...planned.risks, ...(await settingRisks({ ports, statuses }, overview, planned))],
+  };
   // Each question to a machine that is gone takes until its timeout.
   const responding = ports.at(statuses.map(({ address }) => address));
   const staying = ports.at(

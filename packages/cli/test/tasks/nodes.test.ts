@@ -17,6 +17,7 @@ function cluster(
   }: { readonly down?: readonly string[]; readonly drained?: readonly string[] } = {},
 ): Overview {
   return {
+    removed: ['n8'],
     nodes: IDS.map((id) => ({
       ...{ id, peerAddress: `${id}:1`, adminAddress: null },
       up: !down.includes(id),
@@ -55,21 +56,49 @@ test('a dead node is replaced in the brokers that it belongs to, in its role, an
 
 test('running nodes hand over before they are removed, and their preferences are spread', (t) => {
   const group = { voters: IDS, master: 'n4', preferredLeader: 'n4' };
-  const plan = planRemove(cluster([group, { ...group, master: 'n2' }, {}]), ['n4', 'n5', 'n9']);
+  const plan = planRemove(cluster([group, { ...group, master: 'n2' }, {}]), ['n4', 'n5', 'n8']);
   t.deepEqual(outline(plan), [
     ...['mark n4', 'mark n5', 'hand-over n4 b0', 'b0 n1,n2,n3/', 'b1 n1,n2,n3/'],
     ...['b0 prefers n2', 'b1 prefers n3', 'forget n4', 'forget n5'],
   ]);
   t.regex(plan.risks.join(), /b0: with the voters n1, n2, n3 only 1 may fail/);
-  t.regex(plan.warnings.join(), /removed already: n9/);
+  t.regex(plan.warnings.join(), /removed already: n8/);
 });
 
 test('new nodes become voters, or slaves of a fixed master, except in a broker that retires', (t) => {
   const overview = cluster([{}, FIXED, { retiring: true }]);
-  t.deepEqual(outline(planAdd(overview, ['n4', 'n5'])), ['b0 n1,n2,n3,n4,n5/', 'b1 n1/n2,n4,n5']);
+  t.deepEqual(outline(planAdd(overview, ['n4', 'n5'])), [
+    'b0 n1,n2,n3,n4,n5/',
+    'b1 n1/n2,n4,n5',
+    'b0 prefers n4',
+  ]);
   const one = planAdd(overview, ['n4'], ['b2']);
-  t.deepEqual(outline(one), ['b2 n1,n2,n3,n4/']);
+  t.deepEqual(outline(one), ['b2 n1,n2,n3,n4/', 'b2 prefers n4']);
   t.deepEqual(one.warnings, ['b2: 4 voters tolerate no more failures than 3']);
+});
+
+test('new nodes get their share of the masters, or the operator gets the command', (t) => {
+  const preferring = (...ids: (string | null)[]): NodePlan =>
+    planAdd(cluster(ids.map((preferredLeader) => ({ preferredLeader }))), ['n4', 'n5']);
+  const six = preferring('n1', 'n2', 'n3', 'n1', 'n2', 'n3');
+  t.deepEqual([outline(six).slice(6), six.warnings], [['b0 prefers n4', 'b1 prefers n5'], []]);
+  for (const plan of [preferring('n1', 'n2', 'n3'), preferring(null, null, null)]) {
+    t.is(plan.actions.length, 3);
+    t.regex(
+      plan.warnings.join(),
+      /n4, n5 will be master of no broker; `ledgermq transfer BROKER n4 --prefer`/,
+    );
+  }
+});
+
+test('a replacement that would remove the wrong node must be confirmed', (t) => {
+  const risksOf = (down: string[], old: string, next: string): string =>
+    planReplace(cluster([{}], { down }), old, next).risks.join();
+  for (const down of [[], ['n3']]) t.regex(risksOf(down, 'n4', 'n3'), /`ledgermq nodes replace n3 n4`/);
+  t.regex(risksOf(['n3'], 'n2', 'n4'), /n2 runs and would be removed, while n3 does not respond/);
+  t.is(risksOf(['n5'], 'n2', 'n4'), '');
+  const interrupted = cluster([{ voters: ['n1', 'n2', 'n4'] }], { drained: ['n3'] });
+  t.deepEqual(planReplace(interrupted, 'n3', 'n4').risks, []);
 });
 
 test('a change that cannot succeed is refused before its first step, with a remedy', (t) => {
@@ -83,9 +112,12 @@ test('a change that cannot succeed is refused before its first step, with a reme
     [() => planReplace(cluster([{}, { master: null }]), 'n3', 'n4'), /b1 has no master.*ledgermq recover/],
     [() => planReplace(cluster([{ ...FIXED, master: null }]), 'n1', 'n4'), /ledgermq promote/],
     [() => planReplace(cluster([{}]), 'n3', 'n3'), /needs no replacement/],
+    [() => planRemove(cluster([{}]), ['n9']), /no node "n9"/],
+    [() => planReplace(cluster([{}]), 'n9', 'n4'), /no node "n9"/],
     [() => planResume(cluster([{}]), 'n9'), /no node "n9"/],
   ];
   for (const [plan, message] of refusals) t.throws(plan, { name: 'CommandError', message });
+  t.deepEqual(planRemove(cluster([{}]), ['n9'], true).actions, []);
 });
 
 test('a drain waits for the masters that can move, and says what stopping the node would cost', (t) => {
@@ -103,9 +135,10 @@ test('a drain waits for the masters that can move, and says what stopping the no
 });
 
 /** The cluster after an action, or after the part of a change of members in which the new ones learn. */
-function after({ nodes, groups }: Overview, action: NodeAction, complete: boolean): Overview {
+function after(overview: Overview, action: NodeAction, complete: boolean): Overview {
+  const { nodes, groups, removed } = overview;
   const inGroup = (name: string, change: (group: GroupOverview) => Partial<GroupOverview>): Overview => ({
-    nodes,
+    ...overview,
     groups: groups.map((group) => (group.brokerName === name ? { ...group, ...change(group) } : group)),
   });
   if (action.type === 'members') {
@@ -115,10 +148,18 @@ function after({ nodes, groups }: Overview, action: NodeAction, complete: boolea
       return { ...action.wish, healthy: [...group.healthy, ...membersOf(action.wish)] };
     });
   }
-  if (!complete || action.type === 'hand-over') return { nodes, groups };
+  if (!complete || action.type === 'hand-over') return overview;
   if (action.type === 'prefer') return inGroup(action.brokerName, () => ({ preferredLeader: action.node }));
-  if (action.type === 'forget') return { groups, nodes: nodes.filter(({ id }) => id !== action.node) };
-  return { groups, nodes: nodes.map((one) => (one.id === action.node ? { ...one, drained: true } : one)) };
+  if (action.type === 'forget')
+    return {
+      groups,
+      removed: [...removed, action.node],
+      nodes: nodes.filter(({ id }) => id !== action.node),
+    };
+  return {
+    ...overview,
+    nodes: nodes.map((one) => (one.id === action.node ? { ...one, drained: true } : one)),
+  };
 }
 
 test('a task that is interrupted anywhere and planned again ends with the same members', (t) => {

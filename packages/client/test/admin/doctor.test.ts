@@ -59,7 +59,7 @@ function state(
 
 function reports(nodes: Readonly<Record<string, Partial<MemberReport>>> = {}): MemberReport[] {
   return IDS.map((nodeId) => ({
-    ...{ nodeId, time: NOW, clockAheadMs: 0, clockErrorMs: 1, certificates: [] },
+    ...{ nodeId, time: NOW, clockAheadMs: 0, clockErrorMs: 1, certificates: [], adminAddresses: {} },
     ...{ clientPortExposed: true, peerPortExposed: false },
     ...nodes['all'],
     ...nodes[nodeId],
@@ -235,6 +235,13 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
   'a node has no replicas': [
     known({ id: 'n4', drained: false }),
     /^info membership n4: .* ledgermq nodes remove n4$/,
+  ],
+  'a node was lost, and its brokers were recovered without it': [
+    {
+      ...known({ id: 'n4', drained: false }),
+      adminPorts: [{ ...ADMIN_PORT, nodeId: 'n4', problem: 'refused' }],
+    },
+    /^warning membership n4: .* does not respond .* ledgermq nodes remove n4$/,
   ],
   'releases differ': [
     replicas({ n3: { release: '1.1.0' } }),

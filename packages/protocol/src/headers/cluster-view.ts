@@ -1,18 +1,21 @@
 import { Buffer } from 'node:buffer';
 import { parsedJson, shape } from '../json/shape.ts';
 
-/** The nodes and broker groups of a cluster as one node knows them: the response of `GET /cluster` and of LEDGERMQ_GET_CLUSTER. */
+/** The nodes and broker groups of a cluster as one node knows them: the response of `GET /cluster`. */
 export interface ClusterView {
   /** Grows with every change. Of two views, the one with the higher version has seen the later change. */
   readonly version: number;
   readonly nodes: readonly NodeView[];
   readonly groups: readonly BrokerGroupView[];
+  /** Names that the cluster had, and has no more. Absent in a `publicView`. */
+  readonly removed?: { readonly nodes: readonly string[]; readonly groups: readonly string[] };
 }
 
 export interface NodeView {
   readonly id: string;
-  readonly peerAddress: string;
-  /** Null until the node has reported it, which nodes of e2a4339b never do. */
+  /** Null in a `publicView`. */
+  readonly peerAddress: string | null;
+  /** Null in a `publicView`, and until the node has reported it, which nodes of e2a4339b never do. */
   readonly adminAddress: string | null;
   readonly drained: boolean;
 }
@@ -32,14 +35,24 @@ export interface MemberView {
   readonly role: 'voter' | 'learner';
 }
 
+/** What needs no user, and so all that a gateway gets: the response of LEDGERMQ_GET_CLUSTER. Its only addresses are those for clients. */
+export function publicView({ version, nodes, groups }: ClusterView): ClusterView {
+  return {
+    version,
+    nodes: nodes.map(({ id, drained }) => ({ id, peerAddress: null, adminAddress: null, drained })),
+    groups,
+  };
+}
+
 export function encodeClusterView(view: ClusterView): Buffer {
   return Buffer.from(JSON.stringify(view));
 }
 
 const { text, flag, natural, oneOf, orNull, list, object } = shape;
+const isRemoved = object({ nodes: list(text), groups: list(text) });
 const isView = object({
   version: natural,
-  nodes: list(object({ id: text, peerAddress: text, adminAddress: orNull(text), drained: flag })),
+  nodes: list(object({ id: text, peerAddress: orNull(text), adminAddress: orNull(text), drained: flag })),
   groups: list(
     object({
       brokerName: text,
@@ -49,6 +62,7 @@ const isView = object({
       members: list(object({ id: text, listenAddress: orNull(text), role: oneOf('voter', 'learner') })),
     }),
   ),
+  removed: (value) => value === undefined || isRemoved(value),
 });
 
 /** Null if the body is not a view. */

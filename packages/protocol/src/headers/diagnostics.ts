@@ -18,6 +18,8 @@ export interface NodeReport {
   /** Whether other machines can connect to the peer port without proving who they are. */
   readonly peerPortExposed: boolean;
   readonly certificates: readonly CertificateState[];
+  /** Of the nodes of the cluster that have reported theirs, by id. */
+  readonly adminAddresses: Readonly<Record<string, string>>;
 }
 
 export interface CertificateState {
@@ -95,6 +97,7 @@ export const decodeNodeReport: (body: Buffer) => NodeReport = decoder('a node re
   settings: texts,
   clientPortExposed: flag,
   peerPortExposed: flag,
+  adminAddresses: texts,
   certificates: list(object({ setting: text, expiresAt: natural, unusable: flag })),
 });
 

@@ -174,9 +174,15 @@ export class GrowingCluster {
   }
 
   /** What the name server answers about its brokers. */
-  async registered(): Promise<string> {
+  async registered(port: number = 9_876): Promise<string> {
     const request = createRequest(RequestCode.GET_BROKER_CLUSTER_INFO, {});
-    return (await this.#ask('ns', 9_876, request))?.body.toString() ?? '';
+    return (await this.#ask('ns', port, request))?.body.toString() ?? '';
+  }
+
+  /** What the replica of a node tells a gateway about the cluster. */
+  async publicView(id: string): Promise<string> {
+    const request = createRequest(RequestCode.LEDGERMQ_GET_CLUSTER, {});
+    return (await this.#ask(ipOf(id), 10_911, request))?.body.toString() ?? '';
   }
 
   async pass(ms: number): Promise<void> {
@@ -237,7 +243,7 @@ export class GrowingCluster {
 
   #nameServer({ net, disk, random }: Life): Program {
     const logger = { info: () => undefined, warn: () => undefined };
-    return new Namesrv({ ...namesrvDefaults, listen: 'ns:9876' }, logger, {
+    return new Namesrv({ ...namesrvDefaults, listen: 'ns:9876', listeners: ['host=ns:19876'] }, logger, {
       net,
       kvStore: new DiskKvStore(disk),
       random,

@@ -45,6 +45,10 @@ test.serial(
       t.is(cluster.replica('n4')?.messages, 3);
       t.like(cluster.broker('n3').status(), { groups: [] });
       for (const id of members) t.deepEqual(nodesAt(cluster, id), members);
+      t.deepEqual(cluster.view('n1').removed, { nodes: ['n3'], groups: [] });
+      const shown = await cluster.publicView('n1');
+      t.regex(shown, /10\.0\.0\.4:10911/);
+      t.notRegex(shown, /:20000/, 'peer ports are not shown to clients');
     }),
 );
 
@@ -192,6 +196,25 @@ test.serial(
           .some((name) => name.startsWith(`${B}.before-`)),
       );
     }),
+);
+
+test.serial('replicas that no file lists have addresses for the clients of another network', (t) =>
+  GrowingCluster.run(async (cluster) => {
+    const file = JSON.stringify(listing(FOUNDERS)).replace(
+      ':10911"',
+      ':10911","advertisedAddresses":["host=one:20921"]',
+    );
+    await cluster.restart('n1', JSON.parse(file) as Record<string, unknown>);
+    await cluster.join('n4', { advertisedBase: ['host=four:30911'] });
+    await cluster.pass(100);
+    const members = ['n1', 'n2', 'n4'];
+    t.is(await cluster.order('n1', (admin) => admin.createGroup({ ...NEW_GROUP, members })), null);
+    await cluster.until('it has a master', () => cluster.isSettled(B, members));
+    await cluster.pass(100);
+    const outside = await cluster.registered(19_876);
+    for (const address of ['one:20921', 'one:21021', 'four:31011', '10.0.0.2:11011'])
+      t.true(outside.includes(address), address);
+  }),
 );
 
 test.serial('a node is given no more replicas than its memory holds', (t) =>

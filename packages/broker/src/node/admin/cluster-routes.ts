@@ -1,4 +1,5 @@
 import type { AuditLog } from '@ledgermq/access/internal';
+import { publicView } from '@ledgermq/protocol/internal';
 import { Type, type SettingsOf } from '@ledgermq/settings';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { GroupChange } from '../../cluster/changes.ts';
@@ -71,7 +72,13 @@ export function addClusterRoutes(
     return reply.code(isMissing ? 404 : 409).send({ accepted: false, ...refusal });
   };
 
-  server.get('/cluster', { config: { rule: 'status' } }, (_request, reply) => reply.send(cluster.view()));
+  server.get('/cluster', { config: { rule: 'status' } }, (request, reply) =>
+    reply.send(operatorOf(request).restricted === true ? publicView(cluster.view()) : cluster.view()),
+  );
+  server.get('/settings', { config: { rule: 'status' } }, (request, reply) => {
+    const shown = operatorOf(request).restricted === true ? {} : cluster.settings();
+    return reply.send({ settings: Object.entries(shown).map(([name, value]) => ({ name, value })) });
+  });
   server.post<{ Params: { id: string } }>(
     '/nodes/:id',
     { config, ...withBody(nodeBody) },

@@ -7,7 +7,7 @@ import {
   ResponseCode,
   type ClusterProofs,
 } from '@ledgermq/protocol';
-import { encodeClusterView } from '@ledgermq/protocol/internal';
+import { encodeClusterView, publicView } from '@ledgermq/protocol/internal';
 import { DONE, failed } from '../../service/common/refusal.ts';
 import { REQUESTER_TIMEOUT_MS } from '../../service/send/replies.ts';
 import { groupsOf, PRODUCER_GROUP } from '../../service/transaction/producer-checks.ts';
@@ -48,7 +48,7 @@ export function clusterProcessors({
       const { id, role, lastIndex } = group.status();
       return { extFields: { nodeId: id, raftRole: role, raftLastIndex: String(lastIndex) } };
     },
-    LEDGERMQ_GET_CLUSTER: () => ({ body: encodeClusterView(clusterView()) }),
+    LEDGERMQ_GET_CLUSTER: () => ({ body: encodeClusterView(publicView(clusterView())) }),
     /** Clients whose requests another replica forwarded have disconnected. */
     LEDGERMQ_CLIENTS_CLOSED({ extFields, body }, { connection }) {
       const now = clock.monotonic();

@@ -22,7 +22,7 @@ const TOO_MANY_QUEUES = refused(
 
 /** What `ledgermq doctor`, `groups show` and `transactions list` ask. */
 export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
-  const { service, group, config, memberAddresses, certificates, clock } = parts;
+  const { service, group, config, memberAddresses, certificates, clusterView, clock } = parts;
   const statistics = new QueueStatistics(group, service, clock);
   return {
     LEDGERMQ_GET_NODE_REPORT() {
@@ -33,6 +33,11 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
         clientPortExposed: !isLoopback(host),
         peerPortExposed: isExposed(config),
         certificates: certificates(),
+        adminAddresses: Object.fromEntries(
+          clusterView().nodes.flatMap(({ id, adminAddress }) =>
+            adminAddress === null ? [] : [[id, adminAddress]],
+          ),
+        ),
       });
       return { body };
     },

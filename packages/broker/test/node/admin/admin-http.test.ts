@@ -102,7 +102,12 @@ async function startAdmin(
     onlyGroup: () => 'broker-a',
     metrics: { contentType: 'text/plain', text: () => Promise.resolve('figures') },
     cluster: {
-      view: () => ({ version: 1, nodes: [], groups: [] }),
+      view: () => ({
+        version: 1,
+        nodes: [{ id: 'n1', peerAddress: 'a-detail:1', adminAddress: 'a-detail:2', drained: false }],
+        groups: [],
+      }),
+      settings: () => ({ namesrvAddr: 'a-detail:3' }),
       drainNode: ordered,
       removeNode: ordered,
       createGroup: ordered,
@@ -428,10 +433,10 @@ for (const accessAuditOnly of [false, true]) {
         };
         const expected: object[] = [];
         if (OPEN_PATHS.includes(url)) t.true(code === 200 || (url === '/readyz' && code === 503), route);
-        else if (url === '/status' || url === '/cluster') {
+        else if (['/status', '/cluster', '/settings'].includes(url)) {
           t.is(code, accessAuditOnly || status === 'restricted' ? 200 : status, route);
-          if (route === 'GET /status')
-            t.is(text.includes('a-client-id'), accessAuditOnly || status === 200, route);
+          if (method === 'GET')
+            t.is(/a-client-id|a-detail/.test(text), accessAuditOnly || status === 200, route);
           if (status === 401) expected.push(refusal);
         } else {
           t.is(code, accessAuditOnly ? 202 : change, route);

@@ -2,11 +2,12 @@ import { shellWord } from '@ledgermq/settings/internal';
 import { isSame, redundancyLost, type Membership } from '../../admin-ports/membership.ts';
 import { CommandError } from '../../errors.ts';
 import { drainActions } from './drain-plan.ts';
+import { shareMasters } from './master-shares.ts';
 import { nodeOf, quorumOf, type NodeAction, type NodePlan } from './node-plan.ts';
 import { membersOf, type GroupOverview, type Overview } from './overview.ts';
 
 /**
- * Makes nodes voters of brokers, or slaves where the master is fixed.
+ * Makes nodes voters of brokers, or slaves where the master is fixed, and gives them their share of the masters.
  *
  * @param brokers default: all that are not retiring
  * @throws CommandError if that is not possible now.
@@ -17,17 +18,31 @@ export function planAdd(overview: Overview, ids: readonly string[], brokers?: re
   const unknown = brokers?.find((name) => !names.includes(name));
   if (unknown !== undefined)
     throw new CommandError(`there is no broker "${unknown}"; known: ${names.join(', ')}`);
-  return planMembers(overview, (group) => {
-    const { brokerName, retiring, fixed, voters, learners } = group;
-    if (!(brokers?.includes(brokerName) ?? !retiring)) return group;
+  const chosen = overview.groups.filter(
+    ({ brokerName, retiring }) => brokers?.includes(brokerName) ?? !retiring,
+  );
+  const members = planMembers(overview, (group) => {
+    const { fixed, voters, learners } = group;
+    if (!chosen.includes(group)) return group;
     return fixed
       ? { voters, learners: without(union(learners, ids), voters) }
       : { voters: union(voters, ids), learners: without(learners, ids) };
   });
+  const { actions, warnings } = shareMasters(overview, chosen, ids);
+  return {
+    actions: [...members.actions, ...actions],
+    warnings: [...members.warnings, ...warnings],
+    risks: members.risks,
+  };
 }
 
 /** Takes nodes out of all brokers and out of the cluster. @throws CommandError if that is not possible now. */
-export function planRemove(overview: Overview, ids: readonly string[]): NodePlan {
+export function planRemove(
+  overview: Overview,
+  ids: readonly string[],
+  ignoreUnknown: boolean = false,
+): NodePlan {
+  if (!ignoreUnknown) for (const id of without(ids, overview.removed)) nodeOf(overview, id);
   const members = planMembers(overview, (group) => {
     const voters = without(group.voters, ids);
     if (voters.length === 0) throw new CommandError(lastVoterRefusal(group, ids));
@@ -40,7 +55,7 @@ export function planRemove(overview: Overview, ids: readonly string[]): NodePlan
 export function planReplace(overview: Overview, old: string, next: string): NodePlan {
   if (old === next)
     throw new CommandError('a node that keeps its name needs no replacement: start it, and it catches up');
-  nodeOf(overview, next);
+  for (const id of [next, ...without([old], overview.removed)]) nodeOf(overview, id);
   const members = planMembers(overview, (group) => {
     if (!membersOf(group).includes(old)) return group;
     const voters = group.voters.includes(old) ? union(group.voters, [next]) : group.voters;
@@ -49,7 +64,27 @@ export function planReplace(overview: Overview, old: string, next: string): Node
       learners: without(union(group.learners, [next]), [old, ...voters]),
     };
   });
-  return withDeparture(overview, [old], members, next);
+  const risks = [...members.risks, ...signsOfMistake(overview, old, next)];
+  return withDeparture(overview, [old], { ...members, risks }, next);
+}
+
+/** A voter that an interrupted run has begun to replace is drained or down, so a repetition shows none of these signs. */
+function signsOfMistake({ nodes, groups }: Overview, old: string, next: string): string[] {
+  if (!nodes.some(({ id, up, drained }) => id === old && up && !drained)) return [];
+  const membersWith = (id: string): string[] =>
+    groups
+      .map(membersOf)
+      .filter((members) => members.includes(id))
+      .flat();
+  const fellows = membersWith(old);
+  if (fellows.length === 0 && membersWith(next).length > 0) {
+    const other = `ledgermq nodes replace ${shellWord(next)} ${shellWord(old)}`;
+    return [`${old} runs and has no replicas, and ${next} has some; to replace ${next}, run \`${other}\``];
+  }
+  const down = nodes.filter(({ id, up }) => !up && fellows.includes(id)).map(({ id }) => id);
+  return down.length === 0
+    ? []
+    : [`${old} runs and would be removed, while ${down.join(', ')} does not respond and would stay`];
 }
 
 function planMembers(overview: Overview, wishOf: (group: GroupOverview) => Membership): NodePlan {

@@ -4,7 +4,8 @@ import { lagOf, type Membership } from '../../admin-ports/membership.ts';
 
 export interface NodeOverview {
   readonly id: string;
-  readonly peerAddress: string;
+  /** Null for a user who may not know it. */
+  readonly peerAddress: string | null;
   readonly adminAddress: string | null;
   readonly drained: boolean;
   /** Whether its admin port responds. */
@@ -29,6 +30,8 @@ export interface GroupOverview extends Membership {
 export interface Overview {
   readonly nodes: readonly NodeOverview[];
   readonly groups: readonly GroupOverview[];
+  /** The ids of nodes that were removed. */
+  readonly removed: readonly string[];
 }
 
 /** A line of `ledgermq nodes list`. */
@@ -50,6 +53,7 @@ export function overviewOf(state: ClusterView, statuses: readonly NodeStatus[]):
       up: statuses.some(({ nodeId }) => nodeId === id),
     })),
     groups: state.groups.map((group) => groupOverview(group, statuses)),
+    removed: state.removed?.nodes ?? [],
   };
 }
 

@@ -5,7 +5,7 @@ import type { BrokerFacts, ClusterFacts } from './facts.ts';
 import { CHECKS, ledgermq, SEVERITIES, type Finding, type Unchecked } from './finding.ts';
 import { checkClocks, checkDiskUsage, checkSettings } from './machines.ts';
 import { checkNameServers } from './name-servers.ts';
-import { checkAdminPort, checkKnownCluster } from './nodes.ts';
+import { checkNodes } from './nodes.ts';
 import { checkRedundancy } from './placement.ts';
 import { checkCertificates, checkSecurity } from './security.ts';
 import { checkTransactions } from './transactions.ts';
@@ -22,8 +22,7 @@ export interface Diagnosis {
 export function diagnose(facts: ClusterFacts): Diagnosis {
   const findings = [
     ...checkNameServers(facts),
-    ...facts.adminPorts.flatMap(checkAdminPort),
-    ...checkKnownCluster(facts.known),
+    ...checkNodes(facts),
     ...facts.brokers.flatMap(checkBroker),
     ...checkClocks(facts.brokers.flatMap(({ reports }) => reports)),
     ...facts.groups.flatMap(checkGroup),

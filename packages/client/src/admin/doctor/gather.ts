@@ -69,7 +69,7 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     given.then((answers) => withOtherNameServers(cluster, asking, answers.flat(), brokers, options.namesrvs)),
     askGroups(admin, asking, states),
     states.length === 0 ? [] : asking.ask(['dead-letters'], 'consumer groups', () => lettersOf(admin)),
-    askAdminPorts(asking, states, known, options),
+    askAdminPorts(asking, registered, known, options),
   ]);
   const servers = [...nameServers, ...states.flatMap(({ gateway }) => gateway ?? [])];
   const responding = servers.filter(({ problem }) => problem === null).map(({ address }) => address);
@@ -179,11 +179,14 @@ async function lettersOf({ deadLetters }: Administration): Promise<GroupLetters[
 /** Of the nodes that respond as replicas, and of those that have none. */
 async function askAdminPorts(
   asking: Asking,
-  states: readonly BrokerState[],
+  brokers: readonly BrokerFacts[],
   known: KnownCluster,
   { namesrvs, probes }: GatherOptions,
 ): Promise<AdminPortFacts[]> {
-  const replicas = states.flatMap((state) => state.replicas);
+  const replicas = brokers.flatMap(({ state }) => state.replicas);
+  const reported = new Map(
+    brokers.flatMap(({ reports }) => reports.flatMap(({ adminAddresses }) => Object.entries(adminAddresses))),
+  );
   const spare = known.nodes.filter(({ id }) => !replicas.some(({ nodeId }) => nodeId === id));
   const candidates = [
     ...replicas
@@ -193,7 +196,7 @@ async function askAdminPorts(
         adminAddress,
         at: listenAddress ?? address,
       })),
-    ...spare.map(({ id, adminAddress }) => ({ nodeId: id, adminAddress, at: namesrvs[0] })),
+    ...spare.map(({ id }) => ({ nodeId: id, adminAddress: reported.get(id) ?? null, at: namesrvs[0] })),
   ];
   const nodes = new Map<string, string>();
   for (const { nodeId, adminAddress, at } of candidates) {

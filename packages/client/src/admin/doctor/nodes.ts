@@ -1,11 +1,39 @@
 import type { KnownCluster } from '../cluster-survey.ts';
-import type { AdminPortFacts } from './facts.ts';
+import type { AdminPortFacts, ClusterFacts } from './facts.ts';
 import { ledgermq, type Finding } from './finding.ts';
 import { listed } from './words.ts';
 
+/** A node that has no replicas and does not respond is gone, as after `ledgermq recover`: nothing is wrong with its admin port. */
+export function checkNodes({ known, adminPorts }: Pick<ClusterFacts, 'known' | 'adminPorts'>): Finding[] {
+  const members = membersIn(known);
+  const isSpare = (id: string): boolean => !members.has(id) && known.nodes.some((node) => node.id === id);
+  const gone = adminPorts.filter(({ nodeId, problem }) => problem !== null && isSpare(nodeId));
+  const nodes = known.nodes.filter(({ id }) => !gone.some(({ nodeId }) => nodeId === id));
+  return [
+    ...adminPorts.flatMap((port) => (gone.includes(port) ? goneNode(port) : checkAdminPort(port))),
+    ...checkKnownCluster({ ...known, nodes }),
+  ];
+}
+
+function membersIn({ groups }: KnownCluster): Set<string> {
+  return new Set(groups.flatMap((group) => group.members.map(({ id }) => id)));
+}
+
+function goneNode({ nodeId, address }: AdminPortFacts): Finding {
+  return {
+    severity: 'warning',
+    check: 'membership',
+    subject: nodeId,
+    cause: `the node is a member of no broker, and does not respond at ${address}`,
+    remedy: 'start it; if it is lost for good, remove it',
+    command: ledgermq('nodes', 'remove', nodeId),
+  };
+}
+
 /** What tasks of an operator have left unfinished. */
-export function checkKnownCluster({ nodes, groups }: KnownCluster): Finding[] {
-  const members = new Set(groups.flatMap((group) => group.members.map(({ id }) => id)));
+export function checkKnownCluster(known: KnownCluster): Finding[] {
+  const { nodes, groups } = known;
+  const members = membersIn(known);
   const ofNodes = nodes.flatMap(({ id, drained }): Finding[] => {
     const about = { check: 'membership', subject: id } as const;
     if (!members.has(id)) {
@@ -31,13 +59,7 @@ export function checkKnownCluster({ nodes, groups }: KnownCluster): Finding[] {
   return [...ofNodes, ...retiring];
 }
 
-export function checkAdminPort({
-  nodeId,
-  address,
-  problem,
-  notReady,
-  strayGroups,
-}: AdminPortFacts): Finding[] {
+function checkAdminPort({ nodeId, address, problem, notReady, strayGroups }: AdminPortFacts): Finding[] {
   const about = { severity: 'warning', subject: nodeId, command: null } as const;
   if (problem !== null) {
     const cause = `its admin port ${address} does not respond (${problem})`;
