@@ -12,7 +12,7 @@ const TIMERS = 300;
 const DELAY_MS = 35_000;
 
 test('a broker group retires under load, after it was interrupted and called off', async (t) => {
-  const cluster = await startTestCluster({ nodes: 3, groups: 2 });
+  const cluster = await startTestCluster({ nodes: 3, groups: 3 });
   t.teardown(() => cluster.stop());
   const { namesrvAddr } = cluster;
   // Its routes stay stale until a send is refused.
@@ -40,6 +40,7 @@ test('a broker group retires under load, after it was interrupted and called off
     });
     if (body === 'resent') await run('dlq', 'resend', 'mailer', msgId, '--yes');
   }
+  const failedBy = new Date(Date.now() + 1).toISOString();
   const dueAt = Date.now() + DELAY_MS;
   const delayed = await Promise.all(
     Array.from({ length: TIMERS }, (_, i) =>
@@ -58,8 +59,7 @@ test('a broker group retires under load, after it was interrupted and called off
     /300 delayed messages; .*mailer to consume 2 in reminders/,
   );
   await ledgermq(retire, environmentOf(cluster), /for producers/);
-  t.regex((await run('topics', 'create', 'invoices')).stdout, /on broker-a:/);
-  t.regex((await ledgermq(['brokers', 'retire', 'broker-a'], environmentOf(cluster))).stderr, /last active/);
+  t.regex((await run('topics', 'create', 'invoices')).stdout, /on broker-a, broker-c:/);
 
   // A run ends after another group has accepted a batch, and before this one has released it.
   await admin.brokers.setClosed('broker-b', true);
@@ -72,6 +72,9 @@ test('a broker group retires under load, after it was interrupted and called off
   await t.throwsAsync(new MessageMover(admin.cluster, 'broker-b', routes).moveTimers(), {
     message: 'interrupted',
   });
+  const refusalOf = async (name: string): Promise<string> =>
+    (await ledgermq(['brokers', 'retire', name, '--yes'], environmentOf(cluster))).stderr;
+  t.regex(await refusalOf('broker-a'), /broker-b is retiring too/, 'it has the receipts of that batch');
   await run('brokers', 'retire', 'broker-b', '--cancel');
   const [kept, moved] = [
     await admin.brokers.retirement('broker-b'),
@@ -89,8 +92,11 @@ test('a broker group retires under load, after it was interrupted and called off
   t.deepEqual((await run(...retire, '--json')).json[0]?.['steps'], []);
 
   admin.cluster.forgetInfo();
-  t.deepEqual(await admin.cluster.brokers(), ['broker-a']);
-  t.like((await run('dlq', 'list', 'mailer', '--json')).json, [{ body: 'failed', originTopic: 'reminders' }]);
+  t.deepEqual(await admin.cluster.brokers(), ['broker-a', 'broker-c']);
+  t.like((await run('dlq', 'list', 'mailer', '--until', failedBy, '--json')).json, [
+    { body: 'failed', originTopic: 'reminders' },
+  ]);
+  t.like(await ledgermq(['brokers', 'retire', 'broker-z'], environmentOf(cluster)), { code: 1 });
   await waitUntil(
     async () => (await admin.brokers.retirement('broker-a')).timers === 0,
     'all are delivered',
@@ -103,6 +109,8 @@ test('a broker group retires under load, after it was interrupted and called off
     t.is(message?.properties.get('note'), `n${i}`);
     t.true((message?.storeTimestamp ?? 0) >= dueAt);
   }
+  await run('brokers', 'retire', 'broker-c', '--grace', '1s', '--yes');
+  t.regex(await refusalOf('broker-a'), /last active/);
   const { failed, lost, skipped } = await load.finish();
   t.deepEqual({ failed, lost, skipped }, { failed: [], lost: [], skipped: [] });
 });

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterView, RetirementStatus } from '@ledgermq/protocol/internal';
+import { shellWord } from '@ledgermq/settings/internal';
 import { changeCluster, readClusterState } from '../../admin-ports/cluster-state.ts';
 import { poll } from '../../admin-ports/poll.ts';
 import { CommandError } from '../../errors.ts';
@@ -9,7 +10,6 @@ import { backlogOf, type Backlog } from './backlog.ts';
 import { Evacuation } from './evacuation.ts';
 import { dependsOn, isOrdered, topicToCopy } from './plans.ts';
 import {
-  findGroup,
   graceStep,
   listText,
   otherGroups,
@@ -44,12 +44,14 @@ export async function retireTask(
       `${name} is not part of the cluster any more; moved ${countOf(evacuation.timers, 'delayed message')} and ` +
       `${countOf(evacuation.deadLetters, 'dead letter')}. Its directories stay until you delete them`,
   });
-  const group = findGroup(state, name);
-  if (group === undefined) {
-    const sentence = `there is no broker group "${name}"; known: ${otherGroups(state, name).join(', ')}`;
+  if (state.removed?.groups.includes(name) === true) {
+    const sentence = `${name} has been retired already`;
     return { title, steps: [], result: async () => ({ ...(await result()), sentence }) };
   }
+  const group = requireGroup(state, name);
   const heir = heirOf(state, name, to);
+  // Of two that are retiring, each must be able to empty itself.
+  if (group.state === 'active') await requireNoOtherMove(scaling, name);
   const status = await admin.brokers.retirement(name);
   const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
   const { orphans, ordered } = await topicsOf(scaling, name, heir);
@@ -167,7 +169,20 @@ async function drain(
   }
 }
 
-function removalStep({ admin, ports }: Scaling, name: string): Step {
+/** A group has the receipts of what it has accepted. Without them, an interrupted retirement of another would move its batch again. */
+async function requireNoOtherMove({ admin, state }: Scaling, name: string): Promise<void> {
+  for (const other of otherGroups(state, name, 'retiring')) {
+    const { timers } = await admin.brokers.retirement(other);
+    if (timers === 0 && (await backlogOf(admin, other, [other])).deadLetters === 0) continue;
+    throw new CommandError(
+      `${other} is retiring too, and may have messages on their way to ${name}; ` +
+        `first finish \`ledgermq brokers retire ${shellWord(other)}\`, or call it off with --cancel`,
+    );
+  }
+}
+
+function removalStep(scaling: Scaling, name: string): Step {
+  const { admin, ports } = scaling;
   return {
     description: `remove ${name} and its routes`,
     async run() {
@@ -175,7 +190,9 @@ function removalStep({ admin, ports }: Scaling, name: string): Step {
       requireClosed(name, status);
       requireEmpty(name, status, await backlogOf(admin, name, [name]));
       // The others may have begun to retire meanwhile.
-      heirOf((await readClusterState(ports)).state, name);
+      const { state } = await readClusterState(ports);
+      heirOf(state, name);
+      await requireNoOtherMove({ ...scaling, state }, name);
       await changeCluster(ports, 'DELETE', pathOf(name));
       await poll(WAIT_MS, async (last) => {
         admin.cluster.forgetInfo();
