@@ -1,6 +1,5 @@
 import {
   ClusterError,
-  fetchClusterStatus,
   firstModeOf,
   GROUP_MODES,
   hadAccessControl,
@@ -8,20 +7,26 @@ import {
   LocalCluster,
   nodeName,
   portsFrom,
+  type ClusterLayout,
   type GroupMode,
 } from '@ledgermq/cluster';
+import { splitHostPort } from '@ledgermq/protocol/internal';
 import { shellWord } from '@ledgermq/settings/internal';
 import { Option, type Command } from 'commander';
+import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { readLocalState } from '../admin-ports/read-local-state.ts';
 import { examples } from '../options/common-options.ts';
 import { wholeNumber } from '../options/values.ts';
 import { stopWithNpm } from './npm-wrapper.ts';
-import { isSettled, modesOf, modesText, renderCluster } from '../screen/cluster-screen.ts';
+import { modesText, renderCluster } from '../screen/cluster-screen.ts';
 import { LiveScreen } from '../screen/live-screen.ts';
+import { isSettled, modesOf, type LocalState } from '../screen/local-state.ts';
 import { outputIsLog } from '../screen/standard-output.ts';
 
 interface UpOptions {
@@ -43,7 +48,6 @@ const LOG_FILE_BYTES_MAX = 4 * 1024 * 1024;
 const REFRESH_MS = 500;
 /** While neither the table nor the processes change. */
 const IDLE_REFRESH_MS = 3_000;
-const STATUS_MS_MAX = 1000;
 const RESTART_AFTER_MS = 2000;
 /** A server that exits more often than this within a minute is not restarted. */
 const RESTARTS_PER_MINUTE_MAX = 5;
@@ -53,8 +57,13 @@ export function addUp(program: Command): void {
   program
     .command('up')
     .description('run a cluster on this machine until Ctrl-C, and show its state')
-    .option('--nodes <n>', 'broker nodes (processes)', wholeNumber, 3)
-    .option('--groups <n>', 'broker groups; every node hosts a replica of each', wholeNumber, 3)
+    .option('--nodes <n>', 'broker nodes (processes) of a new cluster', wholeNumber, 3)
+    .option(
+      '--groups <n>',
+      'broker groups of a new cluster; every node hosts a replica of each',
+      wholeNumber,
+      3,
+    )
     .option(
       '--port <port>',
       'port of the name server, from 1024; all others move with it',
@@ -140,7 +149,8 @@ async function up(options: UpOptions): Promise<void> {
   stopWithNpm();
   printDiskWarnings(cluster, screen);
   await cluster.start();
-  let modes = await waitSettled(cluster, stopping.signal);
+  let state = await waitSettled(cluster, stopping.signal);
+  let modes = modesOf(state);
   if (
     firstMode !== null &&
     options.mode !== undefined &&
@@ -150,7 +160,8 @@ async function up(options: UpOptions): Promise<void> {
     throw modeMismatch(dataDir, modes, options.mode);
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  screen.log(...welcome(options, cluster, dataDir, seconds, modes));
+  await stopRemovedNodes(cluster, state, screen);
+  screen.log(...welcome(options, cluster, dataDir, seconds, state));
   const elects = (): boolean => [...modes.values()].every((one) => one === 'raft');
   if (options.restart) restartServers(cluster, elects, screen, stopping.signal);
   const tls = cluster.clientTls;
@@ -158,12 +169,13 @@ async function up(options: UpOptions): Promise<void> {
     new Map(layout.nodes.map(({ id }) => [id, cluster.node(id).pid]));
   let shown: readonly string[] = [];
   while (!stopping.signal.aborted) {
-    const statuses = await fetchClusterStatus(layout, STATUS_MS_MAX, tls);
-    modes = new Map([...modes, ...modesOf(layout, statuses)]);
+    state = await readLocalState(layout, tls, state.view);
+    modes = new Map([...modes, ...modesOf(state)]);
+    await stopRemovedNodes(cluster, state, screen);
     const shownPids = pids();
-    const table = renderCluster(layout, statuses, shownPids);
+    const table = renderCluster(state, shownPids);
     screen.update(table);
-    const isIdle = isSettled(layout, statuses) && isDeepStrictEqual(table, shown);
+    const isIdle = isSettled(state) && isDeepStrictEqual(table, shown);
     shown = table;
     for (let left = isIdle ? IDLE_REFRESH_MS : REFRESH_MS; left > 0; left -= REFRESH_MS) {
       await pause(REFRESH_MS, stopping.signal);
@@ -188,17 +200,43 @@ function dataDirectoryOf({ data, ephemeral }: UpOptions): string {
   return ephemeral ? mkdtempSync(join(tmpdir(), 'ledgermq-')) : resolve(DATA_DIRECTORY);
 }
 
-/** Returns the modes of the groups that have a master. */
-async function waitSettled(
-  { layout, clientTls }: LocalCluster,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, GroupMode>> {
+async function waitSettled({ layout, clientTls }: LocalCluster, signal: AbortSignal): Promise<LocalState> {
   const deadline = performance.now() + SETTLE_TIMEOUT_MS;
   for (;;) {
-    const statuses = await fetchClusterStatus(layout, STATUS_MS_MAX, clientTls);
-    if (isSettled(layout, statuses) || signal.aborted || performance.now() > deadline)
-      return modesOf(layout, statuses);
+    const state = await readLocalState(layout, clientTls, null);
+    const isReady = isSettled(state) && (await servesAddedGroups(layout, state));
+    if (isReady || signal.aborted || performance.now() > deadline) return state;
     await pause(50, signal);
+  }
+}
+
+/** The gateway learns from the nodes of the groups that are not in its file. */
+async function servesAddedGroups(layout: ClusterLayout, { groups }: LocalState): Promise<boolean> {
+  for (const { advertisedAddress: address, isLocal } of groups) {
+    if (address === null || !isLocal || layout.groups.some((one) => one.advertisedAddress === address))
+      continue;
+    const { host, port } = splitHostPort(address);
+    if (host !== layout.host) continue;
+    const socket = connect(port, host);
+    try {
+      await once(socket, 'connect');
+    } catch {
+      return false;
+    } finally {
+      socket.destroy();
+    }
+  }
+  return true;
+}
+
+async function stopRemovedNodes(
+  cluster: LocalCluster,
+  { removedNodes }: LocalState,
+  screen: LiveScreen,
+): Promise<void> {
+  for (const id of removedNodes.filter((one) => cluster.node(one).running)) {
+    await cluster.node(id).stop();
+    screen.log(`${id} was removed from the cluster, and is not run any more`);
   }
 }
 
@@ -220,19 +258,22 @@ function welcome(
   cluster: LocalCluster,
   dataDir: string,
   seconds: string,
-  modes: ReadonlyMap<string, GroupMode>,
+  state: LocalState,
 ): string[] {
-  const masterless = cluster.layout.groups
-    .map(({ brokerName }) => brokerName)
-    .filter((name) => !modes.has(name));
-  if (masterless.length > 0)
-    return [`No master for ${masterless.join(', ')} after ${seconds} s; see the logs in ${dataDir}/logs`, ''];
+  const { nodes, groups } = state;
+  const local = groups.filter(({ isLocal }) => isLocal);
+  const masterless = local.filter(({ witness }) => witness === null).map(({ brokerName }) => brokerName);
+  if (masterless.length > 0) {
+    const text = `No master for ${masterless.join(', ')} after ${seconds} s; see the logs in ${dataDir}/logs`;
+    return [text, ...notRunLines(state), ''];
+  }
   const kept = options.ephemeral ? 'deleted on exit' : 'kept between runs';
   return [
-    `LedgerMQ is ready after ${seconds} s: ${options.nodes} nodes, ${options.groups} broker groups, ${modesText(modes)}, ${options.flush}`,
+    `LedgerMQ is ready after ${seconds} s: ${nodes.length} nodes, ${local.length} broker groups, ${modesText(modesOf(state))}, ${options.flush}`,
     `name server  ${cluster.namesrvAddr}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,
     ...securityLines(cluster),
+    ...notRunLines(state),
     '',
     'Try in a second terminal:',
     ...(options.port === DEFAULT_PORT ? [] : [`  export NAMESRV_ADDR=${cluster.namesrvAddr}`]),
@@ -247,6 +288,13 @@ function welcome(
     'Press Ctrl-C to stop the cluster.',
     '',
   ];
+}
+
+function notRunLines({ otherNodes, groups }: LocalState): string[] {
+  if (otherNodes.length === 0) return [];
+  const away = groups.filter(({ isLocal }) => !isLocal).map(({ brokerName }) => brokerName);
+  const only = away.length === 0 ? '' : `; ${away.join(', ')} cannot be used without that`;
+  return [`not run      ${otherNodes.join(', ')} joined later: start each with its own file${only}`];
 }
 
 function securityLines({ tlsFiles, credentialsFile }: LocalCluster): string[] {
