@@ -97,6 +97,8 @@ test('a broker group retires under load, after it was interrupted and called off
     { body: 'failed', originTopic: 'reminders' },
   ]);
   t.like(await ledgermq(['brokers', 'retire', 'broker-z'], environmentOf(cluster)), { code: 1 });
+  await run('brokers', 'retire', 'broker-c', '--grace', '1s', '--yes');
+  t.regex(await refusalOf('broker-a'), /last active/);
   await waitUntil(
     async () => (await admin.brokers.retirement('broker-a')).timers === 0,
     'all are delivered',
@@ -109,8 +111,6 @@ test('a broker group retires under load, after it was interrupted and called off
     t.is(message?.properties.get('note'), `n${i}`);
     t.true((message?.storeTimestamp ?? 0) >= dueAt);
   }
-  await run('brokers', 'retire', 'broker-c', '--grace', '1s', '--yes');
-  t.regex(await refusalOf('broker-a'), /last active/);
   const { failed, lost, skipped } = await load.finish();
   t.deepEqual({ failed, lost, skipped }, { failed: [], lost: [], skipped: [] });
 });

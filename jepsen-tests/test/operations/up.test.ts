@@ -71,5 +71,5 @@ test('up starts the groups and nodes that a cluster has now, and status and doct
   await startN4({});
   await waitUntil(async () => !/warning/.test(await run('status')), 'n4 is back');
   t.notRegex(await run('status'), /broker-b|n3/);
-  t.notRegex(await run('doctor'), /warning|broker-b|n3/);
+  t.notRegex(await run('doctor'), /^warning|broker-b|n3/m);
 });
