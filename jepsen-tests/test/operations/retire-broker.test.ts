@@ -99,6 +99,7 @@ test('a broker group retires under load, after it was interrupted and called off
   t.like(await ledgermq(['brokers', 'retire', 'broker-z'], environmentOf(cluster)), { code: 1 });
   await run('brokers', 'retire', 'broker-c', '--grace', '1s', '--yes');
   t.regex(await refusalOf('broker-a'), /last active/);
+  admin.cluster.forgetInfo();
   await waitUntil(
     async () => (await admin.brokers.retirement('broker-a')).timers === 0,
     'all are delivered',
