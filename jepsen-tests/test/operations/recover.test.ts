@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
 import { fetchClusterStatus, type LocalCluster, type ReplicaStatus } from '@ledgermq/cluster';
 import {
@@ -101,4 +103,38 @@ test('one node of three continues alone, the other two close their replicas when
   t.is(exported.code, 0, exported.stderr);
   const bodies = exported.json.map(({ body }) => String(body));
   t.true(report.acknowledged.slice(0, 20).every((body) => bodies.includes(body)));
+});
+
+test('a survivor that was removed while it was down keeps its replica when a lost node returns', async (t) => {
+  t.timeout(120_000);
+  const cluster = await startTestCluster({ groups: 1, preferredLeaders: false });
+  t.teardown(() => cluster.stop());
+  const { namesrvAddr, layout } = cluster;
+  const admin = layout.nodes.map(({ adminAddress }) => adminAddress).join(';');
+  const run = async (...args: string[]): Promise<void> => {
+    const { code, stderr } = await ledgermq([...args, '--yes', '--admin', admin], {
+      NAMESRV_ADDR: namesrvAddr,
+    });
+    t.is(code, 0, stderr);
+  };
+  await waitForCatchUp(cluster);
+  await cluster.killNode('n3');
+  await waitUntil(
+    async () => (await replicasOn(cluster, 'n1')).some(({ leader }) => leader !== null && leader !== 'n3'),
+    'a master',
+  );
+  await run('nodes', 'remove', 'n3');
+  await Promise.all(['n1', 'n2'].map((id) => cluster.killNode(id)));
+  await cluster.startNode('n3');
+  await run('recover', 'broker-a');
+
+  const load = await CheckedLoad.start({ namesrvAddr });
+  t.teardown(() => load.stop());
+  await cluster.startNode('n1');
+  const log = (): string =>
+    readFileSync(join(layout.nodes[2]?.dataDir ?? '', '..', 'logs', 'n3.log'), 'utf8');
+  await waitUntil(() => log().includes('another node refuses this one'), 'n3 hears of its removal');
+  await load.progress();
+  t.like(await replicasOn(cluster, 'n3'), [{ role: 'leader' }]);
+  t.like(await load.finish(), { failed: [], lost: [], skipped: [] });
 });

@@ -1,3 +1,4 @@
+import { promotedBetween } from '@ledgermq/raft';
 import type { AppliedMembers } from '../replica/hosted-replica.ts';
 import { clusterLimits, type MembersFact, type NodeFact, type ReplicaFact, type Statement } from './fact.ts';
 import { namesNameServers } from './hosting.ts';
@@ -37,10 +38,11 @@ export function replicaStatements(
 
 /** Reports the members if they are later than the known ones. With its first report, a group from a file becomes part of the state. */
 export function membersStatements(
-  { facts }: Topology,
+  topology: Topology,
   group: KnownGroup,
   applied: AppliedMembers,
 ): Statement[] {
+  const { facts, file } = topology;
   const { brokerName: name, incarnation, listed, reported } = group;
   const statements: Statement[] = [];
   if (listed !== null && facts.get('group', name) === undefined)
@@ -58,7 +60,19 @@ export function membersStatements(
       ...membersIn(applied),
       confirmed: false,
     });
+  const isSurvivor = membersIn(applied).voters.join() === file.nodeId;
+  if (isSurvivor && !hasMembers(reported, applied) && promotedBetween(reported?.term ?? 0, term))
+    statements.push(survivorStatement(topology));
   return statements;
+}
+
+/**
+ * An operator has made this node the only voter of a group. That overrules a removal which happened while it was down, and which
+ * only the lost nodes know.
+ */
+function survivorStatement({ file: { nodeId: name }, facts }: Topology): Statement {
+  const { standing = 'active', barred = null } = facts.get('standing', name) ?? {};
+  return { kind: 'standing', name, standing, barred };
 }
 
 export function hasMembers(reported: MembersFact | null, applied: AppliedMembers): boolean {

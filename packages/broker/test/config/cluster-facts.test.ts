@@ -1,9 +1,11 @@
+import { silentLogger } from '@ledgermq/platform';
 import { configurationOf } from '@ledgermq/raft';
 import { fittedToDisk } from '@ledgermq/settings/internal';
 import { MemoryDisk } from '@ledgermq/store/testing';
 import test from 'ava';
 import fc from 'fast-check';
 import { ClusterFiles, STATE_FILE } from '../../src/cluster/cluster-files.ts';
+import { ClusterState } from '../../src/cluster/cluster-state.ts';
 import { FactTable } from '../../src/cluster/fact-table.ts';
 import { factsIn, type Fact } from '../../src/cluster/fact.ts';
 import { membersStatements } from '../../src/cluster/own-facts.ts';
@@ -11,6 +13,7 @@ import { Topology } from '../../src/cluster/topology.ts';
 import { shareOfReplica } from '../../src/config/replica-room.ts';
 import { sharedSettings } from '../../src/config/shared-settings.ts';
 import { brokerConfig } from '../broker-config.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 const small = fc.nat(2);
 const ofGroup = { name: fc.constantFrom('a', 'b'), stamp: small, incarnation: small };
@@ -70,6 +73,36 @@ test('members are ordered by the log, not by the time of the report', (t) => {
   );
   t.deepEqual(topology.group('broker-a')?.voters, ['n2']);
   t.false(reports.some(({ kind }) => kind === 'members'));
+});
+
+test('a recovery overrules a removal that only the lost nodes know, and an election does not', (t) => {
+  const hostedAfter = (term: number): string[] => {
+    const clock = new VirtualClock();
+    const ports = { clock, random: { nextInt: () => 0 }, logger: silentLogger };
+    const state = new ClusterState(brokerConfig({}), { ...ports, files: null, onNews: () => undefined });
+    state.load();
+    const report = (term: number, voters: string[]): void => {
+      const applied = { term, index: 9, configuration: configurationOf(voters) };
+      state.state(
+        state.topology.groups.flatMap((group) => membersStatements(state.topology, group, applied)),
+      );
+    };
+    report(1, ['n1', 'n2', 'n3']);
+    const stamp = clock.now() + 1_000;
+    clock.advance(2_000);
+    report(term, ['n1']);
+    const members = { kind: 'members', name: 'broker-a', incarnation: 0, term: 2, index: 20 } as const;
+    state.learn(
+      [
+        { ...members, voters: ['n2', 'n3'], learners: [], confirmed: true, stamp },
+        { kind: 'standing', name: 'n1', standing: 'removed', barred: state.identity, stamp },
+      ],
+      'n2',
+    );
+    return state.hosted.map(({ brokerName }) => brokerName);
+  };
+  t.deepEqual(hostedAfter(2 ** 28), ['broker-a']);
+  t.deepEqual(hostedAfter(3), []);
 });
 
 test('facts of unknown kinds, with bad fields or with a path as the name of a group are skipped', (t) => {
