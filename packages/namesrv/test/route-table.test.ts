@@ -410,3 +410,23 @@ test('the topics of a master replace those of a slave, and stay when the master 
   register(table, loneSlave(1, 9, 'A'), 0);
   t.deepEqual([...table.topics()], ['T']);
 });
+
+test('a restored cluster and its original get no place in the routes of the other, also during an election', (t) => {
+  for (const [first, second] of [
+    [undefined, 'a'],
+    ['a', undefined],
+    ['a', 'b'],
+  ]) {
+    const table = new RouteTable();
+    const replica = (host: number, brokerId: number, restoreId: string | undefined, raftTerm = 3) =>
+      register(table, registration({ brokerAddr: `10.0.0.${host}:1`, brokerId, restoreId, raftTerm }), 0)
+        .type;
+    t.is(replica(9, 3, undefined, 0), 'registered', 'an empty node takes no side');
+    t.is(replica(1, 1, first), 'registered');
+    t.deepEqual([replica(2, 0, second), replica(2, 1, second)], ['refused', 'refused']);
+    t.is(replica(3, 0, first), 'registered');
+    t.is(replica(2, 1, second), 'refused');
+    for (const host of [1, 3]) table.unregister('broker-a', `10.0.0.${host}:1`);
+    t.is(replica(2, 0, second), 'registered');
+  }
+});

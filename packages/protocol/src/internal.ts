@@ -7,6 +7,8 @@ export {
   isRestoredTerm,
   laterMasterRefusal,
   laterMasterTerm,
+  isOtherClusterRefusal,
+  otherClusterRefusal,
   RESTORE_ID,
   TERMS_OF_RESTORE,
 } from './headers/master-term.ts';

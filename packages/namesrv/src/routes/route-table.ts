@@ -1,5 +1,5 @@
 import { MASTER_ID, sameDataVersion, type DataVersion } from '@ledgermq/protocol';
-import { laterMasterRefusal } from '@ledgermq/protocol/internal';
+import { laterMasterRefusal, otherClusterRefusal } from '@ledgermq/protocol/internal';
 import type { BrokerRegistration, RegisterResult } from './broker-registration.ts';
 import { routeTableLimits, type RouteTableLimits } from './route-limits.ts';
 import type { BrokerView, QueueView, RouteView, TopicQueues } from './route-view.ts';
@@ -237,15 +237,30 @@ export class RouteTable {
     if (broker.cluster !== clusterName) {
       return `${brokerName} is a broker of cluster ${broker.cluster}: broker names must differ between clusters`;
     }
-    return this.#masterRefusalOf(registration, broker);
+    return this.#otherClusterRefusalOf(registration, broker) ?? this.#masterRefusalOf(registration, broker);
   }
 
   /**
-   * An elected master is replaced only by one of the same or a later term. Terms order only the masters of one group, so a
-   * restored copy and its original are refused while the other has a master here, without the term that would fence them.
+   * Terms order only the masters of one group. So a restored copy and its original are refused while the other has any replica
+   * here, also during its elections, and without the term that would fence them.
    */
+  #otherClusterRefusalOf(
+    registration: BrokerRegistration,
+    { brokerName, brokerAddrs }: Broker,
+  ): string | null {
+    if (isEmptySlave(registration)) return null;
+    for (const address of brokerAddrs.values()) {
+      const other = this.#registrants.get(registrantKey(brokerName, address));
+      if (other === undefined || isEmptySlave(other) || other.restoreId === registration.restoreId) continue;
+      if (address !== registration.brokerAddr || registration.ofGroup)
+        return otherClusterRefusal(brokerName, address, other.restoreId);
+    }
+    return null;
+  }
+
+  /** An elected master is replaced only by one of the same or a later term. */
   #masterRefusalOf(
-    { brokerId, brokerAddr, raftTerm, restoreId, ofGroup }: BrokerRegistration,
+    { brokerId, brokerAddr, raftTerm, ofGroup }: BrokerRegistration,
     broker: Broker,
   ): string | null {
     const masterAddr = broker.brokerAddrs.get(MASTER_ID);
@@ -254,10 +269,6 @@ export class RouteTable {
     // with a new term.
     if (masterAddr === brokerAddr && !ofGroup) return null;
     const master = this.#registrants.get(registrantKey(broker.brokerName, masterAddr));
-    // A slave without a restore id may be empty, and need the address of its master.
-    if (restoreId !== master?.restoreId && (brokerId === MASTER_ID || restoreId !== undefined)) {
-      return `${broker.brokerName} is registered by another cluster, at ${masterAddr}: a restored cluster needs name servers of its own`;
-    }
     const known = master?.raftTerm ?? null;
     if (brokerId !== MASTER_ID || known === null || (raftTerm !== null && raftTerm >= known)) return null;
     return laterMasterRefusal(known, raftTerm);
@@ -398,6 +409,11 @@ export class RouteTable {
     this.#leftovers.push(broker);
     this.#topicsVersion += 1;
   }
+}
+
+/** It belongs to the cluster that calls it first, and may need the address of its master. */
+function isEmptySlave({ brokerId, raftTerm, restoreId }: Omit<Registrant, 'expiresAt'>): boolean {
+  return brokerId !== MASTER_ID && restoreId === undefined && (raftTerm ?? 0) === 0;
 }
 
 /** The topics of a slave never replace those of a master, and those of another slave only if they are newer. */

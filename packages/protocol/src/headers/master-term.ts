@@ -10,6 +10,8 @@ export const TERMS_OF_RESTORE: number = 2 ** 36;
 /** Extension field of a registration: the id of the restore from which the sender's data comes. Absent if there was none. */
 export const RESTORE_ID = 'restoreId';
 
+const OTHER_CLUSTER = 'is registered by another cluster';
+
 /** Whether a group in the term `later` is a restored copy of the one in `term`, rather than its continuation. */
 export function isRestoredTerm(term: number, later: number): boolean {
   return later - term >= TERMS_OF_RESTORE / 2;
@@ -30,4 +32,18 @@ export function laterMasterRefusal(registered: number, own: number | null): stri
 export function laterMasterTerm(remark: string | null): number | null {
   const term = /a master of term (\d{1,15}) is registered/.exec(remark ?? '')?.[1];
   return term === undefined ? null : Number(term);
+}
+
+/** Why a name server refuses a replica of a restored cluster while it has the original, or the other way round. */
+export function otherClusterRefusal(
+  brokerName: string,
+  address: string,
+  restoreId: string | undefined,
+): string {
+  const which = restoreId === undefined ? 'the original' : `restore ${restoreId}`;
+  return `${brokerName} ${OTHER_CLUSTER} (${which}), at ${address}: a restored cluster needs name servers of its own`;
+}
+
+export function isOtherClusterRefusal(remark: string | null): boolean {
+  return remark?.includes(OTHER_CLUSTER) === true;
 }

@@ -1,7 +1,7 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
 import { ACCEPTS_CHANGES, ALL_TOPICS_NEEDED, MASTER_NODE_ID, ResponseCode } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
-import { laterMasterTerm } from '@ledgermq/protocol/internal';
+import { isOtherClusterRefusal, laterMasterTerm } from '@ledgermq/protocol/internal';
 import type { RegisteredState, Registration } from './registration-command.ts';
 
 /** The functions of a name server connection that registration needs. */
@@ -178,6 +178,8 @@ export class NamesrvLink {
           this.#send(connection);
         } else if (response.extFields[ALL_TOPICS_NEEDED] !== undefined) {
           this.#send(connection);
+        } else if (isOtherClusterRefusal(response.remark)) {
+          this.#standAside(response.remark);
         } else {
           // The next periodic registration repeats the request; a new connection would not help.
           this.#ports.logger.warn('name server rejected the registration', {
@@ -197,6 +199,22 @@ export class NamesrvLink {
         }
       },
     );
+  }
+
+  /** For good: a later attempt would take the clients of the other cluster as soon as that or the name server restarts. */
+  #standAside(reason: string | null): void {
+    this.#ports.logger.error(
+      'another cluster has this broker name; no longer registering at this name server',
+      {
+        namesrv: this.address,
+        reason,
+        cure: 'stop one of the clusters or give it other name servers, then restart this node',
+      },
+    );
+    // The address may be registered by the other cluster now. Closing removes only what this connection has registered.
+    this.#registered = null;
+    void this.stop();
+    this.#ports.onProgress();
   }
 
   /** If the replica registers a different address after a role change, unregisters its previous address. */

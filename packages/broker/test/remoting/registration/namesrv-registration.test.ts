@@ -7,7 +7,7 @@ import {
   checkRegistrationBodyCrc,
 } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
-import { laterMasterRefusal, TERMS_OF_RESTORE } from '@ledgermq/protocol/internal';
+import { laterMasterRefusal, otherClusterRefusal, TERMS_OF_RESTORE } from '@ledgermq/protocol/internal';
 import { NamesrvRegistration } from '../../../src/remoting/registration/namesrv-registration.ts';
 import { RAFT_TERM_FIELD } from '../../../src/remoting/registration/registration-command.ts';
 import { MemoryGroup } from '../../memory-group.ts';
@@ -189,6 +189,24 @@ test('a name server without the cluster secret, at which anyone can register, fe
   made.registration.start();
   await made.turn();
   t.is(made.servers[0].received.length, 1);
+  t.deepEqual(made.fences, []);
+});
+
+test('a replica that a name server refuses for another cluster does not take its routes later', async (t) => {
+  const made = fixture();
+  const [shared, own] = made.servers;
+  shared.refusal = otherClusterRefusal('broker-a', '10.0.0.1:10911', undefined);
+  made.registration.start();
+  await made.turn();
+  shared.refusal = null;
+  shared.die();
+  shared.up = true;
+  for (let period = 0; period < 3; period += 1) {
+    made.clock.advance(30_000);
+    await made.turn();
+  }
+  t.is(shared.received.length, 1);
+  t.true(own.received.length > 1);
   t.deepEqual(made.fences, []);
 });
 
