@@ -31,11 +31,13 @@ test('an export has each message once, marks those that wait, and can be sent ag
   await consumer.start();
   await waitUntil(() => consumed.size === 3, 'the timer and the commit arrive');
   await consumer.shutdown();
+  const directory = cluster.layout.nodes[0]?.dataDir ?? '';
+  t.regex((await ledgermq(['store', 'export', directory])).stderr, /the node is running \(process \d+/);
   await cluster.node('n1').stop();
 
-  const directory = cluster.layout.nodes[0]?.dataDir ?? '';
   const all = await ledgermq(['store', 'export', directory, '-t', topic]);
   t.is(all.code, 0, all.stderr);
+  t.is(all.stderr, 'broker-a: 5 messages, 1 timer, 1 half\n');
   t.deepEqual(all.json.map(({ body, marks }) => `${String(body)} ${String(marks)}`.trim()).sort(), [
     'COMMIT_MESSAGE',
     'UNKNOW half',
@@ -44,6 +46,9 @@ test('an export has each message once, marks those that wait, and can be sent ag
     'waiting timer',
   ]);
   t.is((await ledgermq(['store', 'export', directory, '-b', 'broker-z'])).code, 2);
+  const none = await ledgermq(['store', 'export', join(directory, 'none')]);
+  t.is(none.code, 2);
+  t.regex(none.stderr, /^ledgermq: ".*none" is neither the data directory of a node/);
 
   const file = join(directory, '..', 'orders.jsonl');
   writeFileSync(file, (await ledgermq(['store', 'export', directory, '--skip', 'half', 'timer'])).stdout);

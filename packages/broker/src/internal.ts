@@ -1,5 +1,6 @@
 // What only other LedgerMQ packages need. Any release may change it.
 export { lockDataDirectory, NodeDisk, nodeLevel } from '@ledgermq/store';
+export { likelyHolderOf } from '@ledgermq/store/internal';
 export { BackupDirectory } from './backup/backup-directory.ts';
 export { BackupError } from './backup/backup-error.ts';
 export { hasReached, planGroupBackup, pointOf, withCluster } from './backup/backup-plan.ts';

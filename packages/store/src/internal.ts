@@ -4,3 +4,4 @@ export { syncDirectoryNow } from './disk/directory-sync.ts';
 export { LogSalvage } from './log/recovery/log-salvage.ts';
 export { Ballast } from './disk/ballast.ts';
 export { diskSpaceAt, type DiskSpace } from './disk/disk-space.ts';
+export { likelyHolderOf } from './disk/data-directory-lock.ts';

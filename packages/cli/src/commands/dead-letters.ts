@@ -70,10 +70,10 @@ export function addDeadLetters(program: ClusterCommand): void {
     .command('dlq')
     .description('list, show, resend and delete dead letters: messages that a group failed to process');
   withFilter(dlq.command('list'))
-    .description('list the groups with dead letters, or the newest dead letters of one')
+    .description('list the groups with dead letters, or the newest dead letters of one, oldest first')
     .argument('[group]')
     .addOption(groupOption())
-    .addOption(limitOption(20, 'dead letters'))
+    .addOption(limitOption(20, 'of the newest dead letters'))
     .examples('ledgermq dlq list', 'ledgermq dlq list billing --reason timeout --since 2h --limit 100')
     .administer(list);
   dlq
@@ -160,24 +160,27 @@ async function list(
       warn('Resent letters are still counted; `ledgermq dlq list GROUP` shows which were resent.');
     return;
   }
-  const letters = admin.deadLetters.newest(
-    group,
-    await queuesOfLetters(admin, group),
-    options.limit,
-    options,
-  );
+  const queues = await queuesOfLetters(admin, group);
+  let count = 0;
+  async function* counted(all: AsyncIterable<CheckedLetter>): AsyncGenerator<CheckedLetter> {
+    for await (const one of all) {
+      count += 1;
+      yield one;
+    }
+  }
+  const letters = counted(admin.deadLetters.newest(group, queues, options.limit, options));
   if (options.json) {
     for await (const { letter, resent } of letters) {
       printJson({ ...letterJson(letter, group), resentTimestamp: resent?.storeTimestamp ?? null });
     }
-    return;
+  } else {
+    const none = `${group} has no ${hasConditions(options) ? 'such ' : ''}dead letters`;
+    await printResults(lettersAsRows(letters), { columns: LETTERS, json: false, none });
   }
-  const rows = lettersAsRows(letters);
-  await printResults(rows, {
-    columns: LETTERS,
-    json: false,
-    none: `${group} has no ${hasConditions(options) ? 'such ' : ''}dead letters`,
-  });
+  if (count === options.limit && count < queues.reduce((sum, { from, to }) => sum + to - from, 0))
+    warn(
+      `Only the newest ${countText(count)}, oldest first; a higher --limit or --until shows earlier ones.`,
+    );
 }
 
 async function* lettersAsRows(letters: AsyncIterable<CheckedLetter>): AsyncGenerator<LetterRow> {

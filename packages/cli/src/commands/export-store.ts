@@ -2,15 +2,20 @@ import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
-import { exportReplica, replicaDirectories, type ExportedMessage } from '@ledgermq/broker/internal';
+import {
+  exportReplica,
+  likelyHolderOf,
+  replicaDirectories,
+  type ExportedMessage,
+} from '@ledgermq/broker/internal';
 import { storedMessage } from '@ledgermq/client/internal';
 import { UsageError } from '../errors.ts';
 import { messageJson } from '../screen/message-text.ts';
 import { warn } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';
-import { countText } from '../screen/text.ts';
+import { countOf, countText } from '../screen/text.ts';
 
 export interface ExportStoreOptions {
   readonly broker?: string;
@@ -27,13 +32,21 @@ export interface ExportStoreOptions {
  */
 export async function exportStore(directory: string, options: ExportStoreOptions): Promise<number> {
   try {
+    const replicas = selected(directory, options.broker);
+    const holder = likelyHolderOf(directory) ?? likelyHolderOf(dirname(resolve(directory)));
+    if (holder !== null) {
+      warn(
+        `warning: the node is running (${holder}), so the export may lack the newest messages and report damage ` +
+          'that is none; stop it, or use `ledgermq tail TOPIC --from-start --json`',
+      );
+    }
     let sound = true;
-    for (const [brokerName, replica] of selected(directory, options.broker))
+    for (const [brokerName, replica] of replicas)
       sound = (await exportOne(brokerName, replica, options)) && sound;
     return sound ? 0 : 1;
   } catch (error) {
     if (error instanceof UsageError || !(error instanceof Error && 'code' in error)) throw error;
-    warn(`ledgermq: ${String(error.code)}\n${error.message}`);
+    warn(`ledgermq: ${error.message}`);
     return 2;
   }
 }
@@ -75,7 +88,7 @@ async function exportOne(brokerName: string, replica: string, options: ExportSto
     await rm(scratch, { recursive: true, force: true });
   }
   const marks = [...marked].map(([mark, count]) => `, ${countText(count)} ${mark}`).join('');
-  warn(`${brokerName}: ${countText(printed)} messages${marks}`);
+  warn(`${brokerName}: ${countOf(printed, 'message')}${marks}`);
   return sound;
 }
 

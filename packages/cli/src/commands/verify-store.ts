@@ -26,7 +26,7 @@ export async function verifyStore(directory: string, options: VerifyStoreOptions
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
     const advice = error.code === 'DIRECTORY_LOCKED' ? '; stop the node first' : '';
-    warn(`ledgermq: ${String(error.code)}\n${error.message}${advice}`);
+    warn(`ledgermq: ${error.message}${advice}`);
     return 2;
   }
 }

@@ -98,6 +98,10 @@ test('a dead letter is resent once, to its group only', async (t) => {
     [null, null, null],
   );
 
+  const newest = await cluster.run(['dlq', 'list', 'billing', '--json', '--limit', '2']);
+  t.deepEqual(newest.json, letters.slice(1));
+  t.regex(newest.stderr, /Only the newest 2, oldest first/);
+
   const id = String(letters[0]?.['offsetMsgId']);
   const msgId = String(letters[0]?.['msgId']);
   for (const args of [[id], [msgId], ['billing', msgId], ['-g', 'billing', id]]) {

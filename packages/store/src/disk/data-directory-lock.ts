@@ -56,6 +56,22 @@ export async function lockDataDirectory(directory: string): Promise<DataDirector
   }
 }
 
+/**
+ * The process on this machine that has locked the directory last, if one with its id still runs; otherwise null. Only reads, and is
+ * only a hint: another process may have got that id.
+ */
+export function likelyHolderOf(directory: string): string | null {
+  const holder = readHolder(join(directory, dataLockFolder));
+  const [, pid, host] = /^process (\d+) on (.*)$/.exec(holder ?? '') ?? [];
+  if (host !== hostname() || Number(pid) === process.pid) return null;
+  try {
+    process.kill(Number(pid), 0);
+    return holder;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM' ? holder : null;
+  }
+}
+
 async function openDatabase(directory: string, folder: string): Promise<Level> {
   try {
     return await openOnce(folder);
