@@ -325,6 +325,7 @@ export class Broker {
       onRefused: refusalLog(this.#options.loggers.component('admin'), clock, 'admin'),
       faults: new Faults(this.#options.loggers.component('admin'), clock),
       backup: {
+        state: cluster.state,
         sourceOf: (brokerName) => this.#replicaOf(brokerName)?.backupSource?.() ?? null,
         throttle: this.#node.coldReadThrottle,
         clock,

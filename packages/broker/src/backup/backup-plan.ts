@@ -5,7 +5,7 @@ import type { NodeOffer } from '../node/admin/backup-routes.ts';
 import type { BackupDirectory } from './backup-directory.ts';
 import { BackupError } from './backup-error.ts';
 import { entriesIn, follows, samePosition } from './entry-stream.ts';
-import { endOf, historiesOf, type History, type Manifest } from './manifest.ts';
+import { endOf, historiesOf, retiredAt, type History, type Manifest } from './manifest.ts';
 
 /** A replica, as a backup reads it; see `BackupSource`. */
 export interface RemoteReplica {
@@ -15,7 +15,7 @@ export interface RemoteReplica {
 }
 
 /**
- * - `first`: the backup has nothing of the group.
+ * - `first`: the backup has nothing of the group, or only of an earlier one with its name.
  * - `incremental`: the log continues the backup.
  * - `retention`: no replica has the entry after the backup any more.
  * - `history`: the group went on without the last entries of the backup, after a promotion, a recovery or a restore.
@@ -103,7 +103,7 @@ export async function planGroupBackup(
   };
   const last = historiesOf(directory.manifest, brokerName).at(-1);
   let kind: BackupKind = 'first';
-  if (last !== undefined) {
+  if (last !== undefined && !isOfEarlierGroup(directory.manifest, brokerName, last, point)) {
     const end = endOf(last);
     const source = candidates.find(({ offer }) => offer.firstIndex <= end.index + 1);
     if (source === undefined || !(await continues(source, end, point.applied)))
@@ -117,12 +117,23 @@ export async function planGroupBackup(
   const number = (last?.number ?? 0) + 1;
   return planOf(kind, source, {
     number,
+    placement: null,
     start: startOf(source),
     from: null,
     snapshots: [],
     files: [],
     runs: [],
   });
+}
+
+function isOfEarlierGroup(
+  manifest: Manifest,
+  brokerName: string,
+  { placement }: History,
+  point: NodeOffer,
+): boolean {
+  if (placement === null) return false;
+  return placement.incarnation !== point.placement.incarnation || retiredAt(manifest, brokerName) !== null;
 }
 
 async function continues(source: RemoteReplica, end: LogPosition, point: LogPosition): Promise<boolean> {

@@ -45,11 +45,13 @@ class GroupCopy {
     const base = await this.#base();
     if (this.#end.index < point.applied.index) await this.#copyEntries();
     if (!samePosition(this.#end, point.applied)) throw this.#changed();
-    const run = { time: point.time, base, index: this.#end.index, node: source.offer.nodeId };
+    const { time, retiring, placement } = point;
+    const run = { time, base, index: this.#end.index, node: source.offer.nodeId, retiring };
     const { runs } = this.#history;
     // Of several runs that have found nothing new, only the first and the last say something.
-    const isIdle = runs.length > 1 && runs.slice(-2).every((one) => one.index === run.index);
-    await this.#commit({ runs: [...(isIdle ? runs.slice(0, -1) : runs), run] });
+    const isIdle =
+      runs.length > 1 && runs.slice(-2).every((one) => one.index === run.index && one.retiring === retiring);
+    await this.#commit({ placement, runs: [...(isIdle ? runs.slice(0, -1) : runs), run] });
   }
 
   /**

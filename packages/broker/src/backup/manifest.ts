@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { LogIndex, LogPosition, SnapshotMeta } from '@ledgermq/raft';
 import { describeFault, readSettings, Type } from '@ledgermq/settings';
 import { decodeText, readJson } from '@ledgermq/settings/internal';
+import type { Placement } from '../node/admin/backup-routes.ts';
 import { BackupError } from './backup-error.ts';
 
 const FORMAT = 'ledgermq-backup';
@@ -34,12 +35,15 @@ export interface Run {
   readonly index: LogIndex;
   /** The one that was read. */
   readonly node: string;
+  readonly retiring: boolean;
 }
 
 /** One log without gaps. A group gets another one when its log no longer continues the last. */
 export interface History {
   /** Names its folder. */
   readonly number: number;
+  /** As of its last run; null before the first. */
+  readonly placement: Placement | null;
   /** The position of its first snapshot, or the origin. */
   readonly start: LogPosition;
   /** The earliest time that can be restored; null while no entry with a time was copied. */
@@ -56,6 +60,8 @@ export interface Manifest {
   readonly nodes: readonly { readonly id: string; readonly peerAddress: string }[];
   readonly nameServers: readonly string[];
   readonly groups: readonly { readonly brokerName: string; readonly histories: readonly History[] }[];
+  /** Removed groups, each with the first run in which the others had all that it has handed over. */
+  readonly retired: readonly { readonly brokerName: string; readonly time: number }[];
 }
 
 const count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
@@ -70,13 +76,32 @@ const configuration = Type.Object({
   learnersNext: names,
   autoLeave: Type.Boolean(),
 });
+const placement = Type.Object({
+  incarnation: count,
+  members: names,
+  port: count,
+  advertisedAddress: Type.Union([name, Type.Null()]),
+  preferredLeader: Type.Union([name, Type.Null()]),
+  inSyncReplicas: count,
+  minInSyncReplicas: count,
+  slaveTimeout: count,
+});
 const history = Type.Object({
   number: count,
+  placement: Type.Union([placement, Type.Null()], { default: null }),
   start: position,
   from: Type.Union([count, Type.Null()]),
   snapshots: Type.Array(Type.Object({ position, configuration, crc: count, ...checked })),
   files: Type.Array(Type.Object({ first: count, end: position, ...checked })),
-  runs: Type.Array(Type.Object({ time: count, base: count, index: count, node: name })),
+  runs: Type.Array(
+    Type.Object({
+      time: count,
+      base: count,
+      index: count,
+      node: name,
+      retiring: Type.Boolean({ default: false }),
+    }),
+  ),
 });
 const schema = Type.Object({
   content: Type.Object({
@@ -84,10 +109,17 @@ const schema = Type.Object({
     nodes: Type.Array(Type.Object({ id: name, peerAddress: name })),
     nameServers: names,
     groups: Type.Array(Type.Object({ brokerName: name, histories: Type.Array(history) })),
+    retired: Type.Array(Type.Object({ brokerName: name, time: count }), { default: [] }),
   }),
 });
 
-export const EMPTY_MANIFEST: Manifest = { clusterName: '', nodes: [], nameServers: [], groups: [] };
+export const EMPTY_MANIFEST: Manifest = {
+  clusterName: '',
+  nodes: [],
+  nameServers: [],
+  groups: [],
+  retired: [],
+};
 
 export function encodeManifest(manifest: Manifest): Buffer {
   const whole = { format: FORMAT, version: VERSION, sha256: checksumOf(manifest), content: manifest };
@@ -111,17 +143,17 @@ export function decodeManifest(bytes: Uint8Array, path: string): Manifest {
   }
   const { settings, faults } = readSettings(schema, { content: whole['content'] });
   if (settings === null) throw damaged(faults.slice(0, 1).map(describeFault).join(''));
-  if (whole['sha256'] !== checksumOf(settings.content)) throw damaged('its checksum is wrong');
+  if (whole['sha256'] !== checksumOf(whole['content'])) throw damaged('its checksum is wrong');
   return settings.content;
 }
 
 /** Does not depend on white space or the order of fields. */
-function checksumOf(manifest: Manifest): string {
+function checksumOf(content: unknown): string {
   const sorted = (_name: string, value: unknown): unknown =>
     typeof value !== 'object' || value === null || Array.isArray(value)
       ? value
       : Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
-  return createHash('sha256').update(JSON.stringify(manifest, sorted)).digest('hex');
+  return createHash('sha256').update(JSON.stringify(content, sorted)).digest('hex');
 }
 
 export function historiesOf({ groups }: Manifest, brokerName: string): readonly History[] {
@@ -136,6 +168,21 @@ export function withHistory(manifest: Manifest, brokerName: string, changed: His
     { brokerName, histories: [...others, changed] },
   ];
   return { ...manifest, groups: groups.sort((one, other) => (one.brokerName < other.brokerName ? -1 : 1)) };
+}
+
+/** The time of the run that found the group removed, if it had not returned by `time`; otherwise null. */
+export function retiredAt(manifest: Manifest, brokerName: string, time: number = Infinity): number | null {
+  const found = manifest.retired.findLast((one) => one.brokerName === brokerName && one.time <= time);
+  if (found === undefined) return null;
+  const runs = historiesOf(manifest, brokerName).flatMap((history) => history.runs);
+  return runs.some((run) => found.time <= run.time && run.time <= time) ? null : found.time;
+}
+
+export function withRetired(manifest: Manifest, names: readonly string[], time: number): Manifest {
+  return {
+    ...manifest,
+    retired: [...manifest.retired, ...names.map((brokerName) => ({ brokerName, time }))],
+  };
 }
 
 /** The position after its last entry. */

@@ -1,11 +1,15 @@
-import type { History, Manifest } from './manifest.ts';
+import { retiredAt, type History, type Manifest } from './manifest.ts';
 
 /**
  * The manifest without what only times before `from` need. The newest run of each group always stays, and with it every
- * message that the group had then.
+ * message that the group had then, unless the group was retired before that time.
  */
 export function pruned(manifest: Manifest, from: number): Manifest {
-  const groups = manifest.groups.map(({ brokerName, histories }) => {
+  const needed = manifest.groups.filter(({ brokerName }) => {
+    const retired = retiredAt(manifest, brokerName);
+    return retired === null || retired > from;
+  });
+  const groups = needed.map(({ brokerName, histories }) => {
     const newest = histories.findLastIndex(({ runs }) => runs.length > 0);
     const kept = histories.filter(({ runs }, at) => {
       const last = runs.at(-1);

@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
-import { groupsOf, membershipOf, type BrokerConfig, type GroupConfig } from '../config/config.ts';
+import type { Statement } from '../cluster/fact.ts';
+import { foundingConfig } from '../cluster/topology.ts';
+import { membershipOf, type BrokerConfig, type GroupConfig } from '../config/config.ts';
 import { ClusterVersion } from '../machine/cluster-version.ts';
+import { canPlaceGroups, definitionIn } from './added-groups.ts';
 import { BackupError } from './backup-error.ts';
-import { bytesOf, historiesOf, reachOf, type Manifest } from './manifest.ts';
+import { bytesOf, historiesOf, reachOf, retiredAt, type Manifest } from './manifest.ts';
 import { restorePointOf, type RestorePoint } from './restore-point.ts';
 
 export interface RestoreWish {
@@ -15,6 +18,8 @@ export interface RestoreWish {
 /** A replica of the new node, and what it is restored from. */
 export interface GroupRestore {
   readonly group: GroupConfig;
+  /** 0 for a group of the file. */
+  readonly incarnation: number;
   readonly point: RestorePoint;
   /** At most this much log is restored. */
   readonly bytes: number;
@@ -24,29 +29,87 @@ export interface RestorePlan {
   /** The same on all nodes that restore the same data; see `Lineage`. */
   readonly id: string;
   readonly groups: readonly GroupRestore[];
+  /** How the cluster of the backup differs from the file: groups that were added, are retiring, or were removed. */
+  readonly statements: readonly Statement[];
   readonly warnings: readonly string[];
 }
 
+/** A group of the backup, under its new name. */
+interface Saved {
+  readonly brokerName: string;
+  /** Its name in the backup. */
+  readonly source: string;
+  /** Null if the backup does not reach the time. */
+  readonly point: RestorePoint | null;
+}
+
 /**
- * What one node restores: the groups in which its configuration makes it a voter.
+ * What one node restores: the groups in which it votes. The cluster has the groups of the backup, also if the file is older: those
+ * that were added at run time come back, and those that were retired stay away.
  *
  * @throws BackupError
  */
 export function planRestore(manifest: Manifest, config: BrokerConfig, wish: RestoreWish): RestorePlan {
-  const { time, renames } = wish;
-  const saved = manifest.groups.map(({ brokerName }) => brokerName);
-  const unknown = [...renames.keys()].find((name) => !saved.includes(name));
-  if (unknown !== undefined)
-    throw new BackupError(`the backup has no ${unknown}; it has ${saved.join(', ')}`);
-  const sources = new Map(saved.map((name) => [renames.get(name) ?? name, name]));
-  if (sources.size < saved.length) throw new BackupError('--rename gives two broker groups the same name');
-  const unused = [...sources.keys()].filter((name) => !config.groups.some((one) => one.brokerName === name));
+  const { time } = wish;
+  if (config.groups.length === 0) {
+    throw new BackupError(
+      'a node that joins is not restored: restore the nodes whose files have peers and groups, ' +
+        'then start this one empty and use `ledgermq nodes add`',
+    );
+  }
+  const saved = savedGroups(manifest, wish);
+  const points = saved.flatMap(({ point }) => point ?? []);
+  if (points.length === 0) throw unreachable(manifest, saved[0]?.source);
+  const savedAs = (name: string): Saved | undefined => saved.find(({ brokerName }) => brokerName === name);
+  const retired = [...new Set(manifest.retired.map(({ brokerName }) => brokerName))].filter(
+    (name) => savedAs(name) === undefined,
+  );
+  const unlisted = saved.filter(
+    (one) => !config.groups.some(({ brokerName }) => brokerName === one.brokerName),
+  );
+  const isAdded = ({ source, point }: Saved): boolean =>
+    canPlaceGroups(config) &&
+    ((point?.history ?? historiesOf(manifest, source).at(-1))?.placement?.incarnation ?? 0) > 0;
+  const unused = unlisted.filter((one) => !isAdded(one)).map(({ brokerName }) => brokerName);
   const warnings = unused.map((name) => `${name} is in the backup, but not in this configuration`);
+  const added = unlisted.filter(isAdded).flatMap(({ brokerName: name, source, point }) => {
+    const placement = point?.history.placement ?? null;
+    if (placement === null) {
+      if (!beganAfter(manifest, source, time)) throw unreachable(manifest, source);
+      return [];
+    }
+    const { incarnation, ...settings } = placement;
+    const definition = definitionIn(config, manifest, settings);
+    if (definition.advertisedAddress !== placement.advertisedAddress)
+      warnings.push(
+        `${name} comes back without the gateway address ${placement.advertisedAddress}; to give it one, list it in the file`,
+      );
+    return { kind: 'group', name, incarnation, definition } as const;
+  });
+  const statements: Statement[] = [
+    ...added,
+    ...retired.map((name) => ({ kind: 'state', name, incarnation: 0, state: 'removed' }) as const),
+  ];
   const groups: GroupRestore[] = [];
-  for (const group of groupsOf(config)) {
+  for (const { group, incarnation } of [
+    ...config.groups
+      .filter(({ brokerName }) => !retired.includes(brokerName))
+      .map((group) => ({ group, incarnation: 0 })),
+    ...added.map(({ name, definition, incarnation }) => ({
+      group: foundingConfig(name, definition),
+      incarnation,
+    })),
+  ]) {
     const { brokerName } = group;
-    const source = sources.get(brokerName);
-    const point = source === undefined ? null : restorePointOf(manifest, source, time);
+    const { source, point = null } = savedAs(brokerName) ?? {};
+    if (point?.retiring === true) {
+      statements.push({ kind: 'state', name: brokerName, incarnation, state: 'retiring' });
+      warnings.push(
+        `${brokerName} was retiring: after the start, run \`ledgermq brokers retire ${brokerName}\` again, or with --cancel. ` +
+          'A few of its delayed messages may come twice',
+      );
+    }
+    if (!group.members.some(({ id }) => id === config.nodeId)) continue;
     if (source === undefined && unused.length > 0) {
       throw new BackupError(
         `the backup has no ${brokerName}; to give ${unused[0]} that name, add --rename ${unused[0]}=${brokerName}`,
@@ -58,19 +121,55 @@ export function planRestore(manifest: Manifest, config: BrokerConfig, wish: Rest
       warnings.push(`${brokerName} did not exist at that time, and starts empty`);
     } else if (membershipOf(group).initial.voters.includes(config.nodeId)) {
       const bytes = bytesOf({ snapshots: [], files: point.files });
-      groups.push({ group, point, bytes });
+      groups.push({ group, incarnation, point, bytes });
       warnings.push(...sizeWarnings(config, brokerName, bytes));
     } else {
       warnings.push(`this node does not vote in ${brokerName}; it fetches the data from the master`);
     }
   }
-  const points = saved.map((name) => restorePointOf(manifest, name, time));
-  if (points.every((point) => point === null)) throw unreachable(manifest, saved[0]);
+  warnings.push(...timeWarnings(manifest, points, time));
   if (manifest.clusterName !== config.brokerClusterName)
     warnings.push(
       `permissions on Cluster:${manifest.clusterName} do not apply to ${config.brokerClusterName}`,
     );
-  return { id: idOf(points), groups, warnings };
+  return { id: idOf(points, added), groups, statements, warnings };
+}
+
+/** Without those that had been retired by then. */
+function savedGroups(manifest: Manifest, { time, renames }: RestoreWish): Saved[] {
+  const saved = manifest.groups.flatMap(({ brokerName: source }) => {
+    const point = restorePointOf(manifest, source, time);
+    const isRetired =
+      retiredAt(manifest, source, time ?? Infinity) !== null && (time === null || point === null);
+    return isRetired ? [] : { brokerName: renames.get(source) ?? source, source, point };
+  });
+  const sources = saved.map(({ source }) => source);
+  const unknown = [...renames.keys()].find((name) => !sources.includes(name));
+  if (unknown !== undefined)
+    throw new BackupError(`the backup has no ${unknown}; it has ${sources.join(', ')}`);
+  if (new Set(saved.map(({ brokerName }) => brokerName)).size < saved.length)
+    throw new BackupError('--rename gives two broker groups the same name');
+  return saved;
+}
+
+/** About messages that a retirement may have moved between the restored groups, or from one that is missing. */
+function timeWarnings(manifest: Manifest, points: readonly RestorePoint[], time: number | null): string[] {
+  const newest = Math.max(...points.map((point) => point.time));
+  const older = points.filter((point) => point.time < newest);
+  const unsaved = manifest.retired.filter(
+    (one) => one.time > (time ?? Infinity) && historiesOf(manifest, one.brokerName).length === 0,
+  );
+  return [
+    ...older.map(
+      (point) =>
+        `the last backup of ${point.brokerName} is older than that of other groups, so messages that a retirement has moved ` +
+        `since may be missing or come twice; --to-time ${text(point.time)} restores all groups as of then`,
+    ),
+    ...unsaved.map(
+      (one) =>
+        `${one.brokerName} was retired before ${text(one.time)} without a backup, so what it had at that time is missing`,
+    ),
+  ];
 }
 
 function beganAfter(manifest: Manifest, brokerName: string, time: number | null): boolean {
@@ -79,11 +178,13 @@ function beganAfter(manifest: Manifest, brokerName: string, time: number | null)
 }
 
 function unreachable(manifest: Manifest, brokerName: string | undefined): BackupError {
-  const text = (ms: number): string => new Date(ms).toISOString();
   const reaches = historiesOf(manifest, brokerName ?? '').flatMap((history) => reachOf(history) ?? []);
   if (reaches.length === 0) return new BackupError(`no backup of ${brokerName ?? 'any group'} was completed`);
   const ranges = reaches.map(({ from, to }) => `${text(from)} to ${text(to)}`).join(', and from ');
-  return new BackupError(`the backup of ${brokerName} does not reach that time, only from ${ranges}`);
+  const retired = retiredAt(manifest, brokerName ?? '');
+  const after =
+    retired === null ? '' : `; it was retired, and times from ${text(retired)} are restored without it`;
+  return new BackupError(`the backup of ${brokerName} does not reach that time, only from ${ranges}${after}`);
 }
 
 function sizeWarnings({ store }: BrokerConfig, brokerName: string, bytes: number): string[] {
@@ -95,12 +196,15 @@ function sizeWarnings({ store }: BrokerConfig, brokerName: string, bytes: number
 }
 
 /** Later backups and pruning do not change it as long as they do not change what is restored. */
-function idOf(points: readonly (RestorePoint | null)[]): string {
-  const parts = points.flatMap((point) => {
-    if (point === null) return [];
+function idOf(points: readonly RestorePoint[], added: readonly Statement[]): string {
+  const parts = points.map((point) => {
     const { brokerName, time, lastIndex, files, base } = point;
-    return [[brokerName, time, lastIndex, (files.at(-1)?.end ?? base?.position)?.hash]];
+    return [brokerName, time, lastIndex, (files.at(-1)?.end ?? base?.position)?.hash];
   });
-  const hash = createHash('sha256').update(JSON.stringify([ClusterVersion.CURRENT, parts]));
+  const hash = createHash('sha256').update(JSON.stringify([ClusterVersion.CURRENT, parts, ...added]));
   return hash.digest('hex').slice(0, 16);
+}
+
+function text(ms: number): string {
+  return new Date(ms).toISOString();
 }

@@ -14,6 +14,8 @@ export interface RestorePoint {
   readonly time: number;
   /** Entries up to here were made before `time`, whatever clock they show. Of the others, the first with a later time ends the log. */
   readonly certainIndex: LogIndex;
+  /** Whether a run found the group like this during its retirement. */
+  readonly retiring: boolean;
 }
 
 /**
@@ -46,5 +48,6 @@ export function restorePointOf(
     lastIndex: after.index,
     time: time ?? after.time,
     certainIndex: before?.index ?? baseIndex,
+    retiring: before?.index === after.index && (before.retiring || after.retiring),
   };
 }

@@ -3,7 +3,7 @@ import type { UserRecord } from '@ledgermq/access/internal';
 import { silentLogger, type Clock } from '@ledgermq/platform';
 import { TERMS_OF_RESTORE } from '@ledgermq/protocol/internal';
 import { allocateFrame, encodeConfiguration, ENTRY_HEADER_BYTES, EntryKind, sealEntry } from '@ledgermq/raft';
-import type { ConfigurationState, Entry } from '@ledgermq/raft';
+import type { ConfigurationState } from '@ledgermq/raft';
 import { openMemberFiles, SnapshotFiles } from '@ledgermq/store';
 import type { Disk, SegmentLog, SegmentLogConfig, StateLevel } from '@ledgermq/store';
 import { namedTopics } from '../machine/bootstrap.ts';
@@ -17,10 +17,11 @@ import type { MembershipPolicy } from '../replica/membership-policy.ts';
 import { fileOwner } from '../replica/storage/file-owner.ts';
 import { replicaFolder } from '../replica/storage/replica-folder.ts';
 import { WaitingLog } from '../replica/storage/waiting-log.ts';
+import { HELD } from '../service/retirement/departures.ts';
 import type { BackupDirectory } from './backup-directory.ts';
 import { BackupError } from './backup-error.ts';
 import { positionAfter } from './entry-stream.ts';
-import { timeOf } from './entry-time.ts';
+import { lastIndexOf } from './log-cut.ts';
 import type { RestorePoint } from './restore-point.ts';
 
 /** The replica that a restore creates. */
@@ -29,7 +30,7 @@ export interface NewReplica {
   readonly brokerName: string;
   readonly memberId: string;
   readonly membership: MembershipPolicy;
-  /** Must not exist. */
+  /** Has no files of a replica. */
   readonly directory: string;
   readonly log: SegmentLogConfig;
   readonly snapshotIntervalBytes: number;
@@ -111,26 +112,20 @@ async function copyBase(
 
 async function copyEntries(
   backup: BackupDirectory,
-  { brokerName, history, files, lastIndex, time, certainIndex }: RestorePoint,
+  point: RestorePoint,
   log: SegmentLog,
   { onProgress }: RestorePorts,
 ): Promise<void> {
   const first = log.firstIndex();
-  const isLater = (entry: Entry): boolean =>
-    entry.index > lastIndex || (entry.index > certainIndex && (timeOf(entry) ?? 0) > time);
-  let ended = false;
-  for (const file of files) {
+  const { brokerName, history, files } = point;
+  const last = await lastIndexOf(backup, point);
+  for (const file of files.filter((one) => one.first <= last)) {
     // The checksum of a file is known only at its end.
     for await (const read of backup.entries(brokerName, history, file)) {
-      if (ended) continue;
-      const entries = read.filter(({ index }) => index >= first);
-      const later = entries.findIndex(isLater);
-      ended = later >= 0;
-      log.append(ended ? entries.slice(0, later) : entries);
-      onProgress('copying', (log.lastPosition().index - first + 1) / (lastIndex - first + 1));
+      log.append(read.filter(({ index }) => first <= index && index <= last));
+      onProgress('copying', (log.lastPosition().index - first + 1) / Math.max(1, last - first + 1));
     }
     await log.sync();
-    if (ended) return;
   }
 }
 
@@ -196,6 +191,9 @@ async function buildState(
   try {
     const waiting = new WaitingLog({ log, state: derived, machine, appliedEnd: () => log.endAddress() });
     if (waiting.first(0) < log.startAddress()) throw lacksWaiting(point);
+    let isHandingOver = machine.retirement.closed;
+    derived.timers.visit(HELD, Infinity, () => !(isHandingOver = true));
+    if (isHandingOver && !point.retiring) throw duringRetirement(point);
     const { openCount: openTransactions } = machine.transactions;
     return { timers: machine.waiting.size, openTransactions, users: [...machine.users.records.all()] };
   } finally {
@@ -208,5 +206,15 @@ function lacksWaiting({ brokerName, history, time }: RestorePoint): BackupError 
   return new BackupError(
     `at that time ${brokerName} had delayed or transactional messages that are older than the backup; ` +
       `restore it to ${new Date(next).toISOString()} or later`,
+  );
+}
+
+/** Only the points of a run are ordered between the groups; see `clusterPoints`. */
+function duringRetirement({ brokerName, history, time }: RestorePoint): BackupError {
+  const runs = [history.runs.findLast((run) => run.time < time), history.runs.find((run) => run.time > time)];
+  const times = runs.flatMap((run) => (run === undefined ? [] : new Date(run.time).toISOString()));
+  return new BackupError(
+    `at that time ${brokerName} was handing its messages to other groups, and some could be lost; ` +
+      `empty the data directory, and restore the time of a backup run: ${times.join(' or ')}`,
   );
 }

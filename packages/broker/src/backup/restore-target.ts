@@ -1,5 +1,6 @@
 import { join } from 'node:path/posix';
 import { dataLockFolder, segmentLogDefaults } from '@ledgermq/store';
+import { ClusterFiles } from '../cluster/cluster-files.ts';
 import { membershipOf, type BrokerConfig } from '../config/config.ts';
 import { readRestoreId, RESTORE_ID_FILE, RESTORING_FOLDER, writeRestoreId } from '../node/restore-mark.ts';
 import type { BackupDirectory } from './backup-directory.ts';
@@ -64,13 +65,14 @@ export class RestoreTarget {
 
   async restore(
     backup: BackupDirectory,
-    { group, point }: GroupRestore,
+    { group, incarnation, point }: GroupRestore,
     onProgress: RestorePorts['onProgress'],
   ): Promise<RestoredReplica> {
     const { disk } = this.#ports;
     const { brokerClusterName, nodeId, dataDir, store } = this.#config;
     const directory = join(this.#drafts, group.brokerName);
     if (disk.exists(directory)) await disk.removeTree(directory);
+    await new ClusterFiles(disk, this.#drafts).claim(group.brokerName, incarnation);
     const replica = {
       clusterName: brokerClusterName,
       brokerName: group.brokerName,
@@ -88,7 +90,16 @@ export class RestoreTarget {
 
   async finish(): Promise<void> {
     const { disk } = this.#ports;
+    const { dataDir, nodeId } = this.#config;
+    await new ClusterFiles(disk, dataDir).save({
+      identity: `${this.#plan.id}-${nodeId}`,
+      admitted: false,
+      service: {},
+      file: {},
+      // Whatever the new cluster states is later.
+      facts: this.#plan.statements.map((statement) => ({ ...statement, stamp: 1 })),
+    });
     await disk.removeTree(this.#drafts);
-    await disk.syncDirectory(this.#config.dataDir);
+    await disk.syncDirectory(dataDir);
   }
 }

@@ -18,6 +18,8 @@ export interface BackupOffer {
   readonly base: SnapshotMeta | null;
   /** Whether `base` and the log after it have the whole state, including the messages that wait. */
   readonly complete: boolean;
+  /** Whether the group may be handing its delayed messages and dead letters to others. */
+  readonly retiring: boolean;
 }
 
 export interface BackupSourceParts {
@@ -54,7 +56,8 @@ export class BackupSource {
     const base = firstIndex === 1 ? null : (snapshots.list().find(isBase) ?? null);
     const waitingFrom = new WaitingLog({ log, state, machine, appliedEnd: () => appliedEnd }).first(0);
     const complete = firstIndex === 1 || (base !== null && base.position.address <= waitingFrom);
-    return { time: clock.now(), master: isMaster(), applied, firstIndex, base, complete };
+    const retiring = machine.retirement.closed;
+    return { time: clock.now(), master: isMaster(), applied, firstIndex, base, complete, retiring };
   }
 
   /** The frames of the entries `first` to `last`; null unless the log has them and they are applied. */

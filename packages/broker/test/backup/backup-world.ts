@@ -5,7 +5,8 @@ import { planGroupBackup, pointOf, withCluster } from '../../src/backup/backup-p
 import type { GroupBackupPlan, RemoteReplica } from '../../src/backup/backup-plan.ts';
 import { copyGroup } from '../../src/backup/copy-group.ts';
 import { restorePointOf } from '../../src/backup/restore-point.ts';
-import { restoreReplica } from '../../src/backup/restore-replica.ts';
+import { restoreReplica, type NewReplica } from '../../src/backup/restore-replica.ts';
+import type { Placement } from '../../src/node/admin/backup-routes.ts';
 import { electedMaster, type MembershipPolicy } from '../../src/replica/membership-policy.ts';
 import { readQueue } from '../read-queue.ts';
 import { clusterConfig, Member, ReplicaCluster, type ClusterShape } from '../replica-cluster.ts';
@@ -31,8 +32,18 @@ export class BackupWorld {
   readonly cluster: ReplicaCluster;
   /** The bodies in T, by offset. */
   readonly sent: string[] = [];
+  placement: Placement = {
+    incarnation: 0,
+    members: ['n1', 'n2', 'n3'],
+    port: 10_911,
+    advertisedAddress: null,
+    preferredLeader: null,
+    inSyncReplicas: 2,
+    minInSyncReplicas: 1,
+    slaveTimeout: 3_000,
+  };
 
-  private constructor(cluster: ReplicaCluster) {
+  constructor(cluster: ReplicaCluster) {
     this.cluster = cluster;
     this.disk.mkdir(BACKUP);
     this.disk.syncDirectoryNow('/');
@@ -64,7 +75,15 @@ export class BackupWorld {
       const offer = source?.offer() ?? null;
       if (source === undefined || offer === null) return [];
       return {
-        offer: { ...offer, clusterName: 'c', nodeId: id, nodes, nameServers: [] },
+        offer: {
+          ...offer,
+          clusterName: 'c',
+          nodeId: id,
+          nodes,
+          nameServers: [],
+          placement: this.placement,
+          retired: [],
+        },
         entries: (first, last) => must(source.entries(first, last)),
         snapshot: (index) => must(source.snapshot(index)),
       };
@@ -98,36 +117,36 @@ export class BackupWorld {
     const config = clusterConfig(RAFT, 1 << 30, shape);
     const members = ids.map((id) => new Member(id));
     const restored = new ReplicaCluster(members, config, { membership, brokerName });
-    const point = must(restorePointOf(this.directory.manifest, GROUP, time));
     for (const member of members) {
-      const { id: memberId, directory, disk } = member;
       member.wallAheadMs = this.cluster.clock.monotonic() + laterMs;
-      if (empty.includes(memberId)) continue;
-      await restoreReplica(
-        this.directory,
-        point,
-        {
-          clusterName: 'c',
-          brokerName,
-          memberId,
-          membership,
-          directory,
-          log: config.log,
-          snapshotIntervalBytes: 8_192,
-        },
-        {
-          disk,
-          level: (path) => member.connect(path),
-          clock: { immediate: (fn) => void setImmediate(fn) },
-          onProgress: () => undefined,
-        },
-      );
-      disk.syncDirectoryNow('/');
-      member.crash('lose');
+      if (!empty.includes(member.id))
+        await this.fill(member, time, { brokerName, membership, log: config.log });
     }
     for (const id of ids) await restored.finish(restored.open(id));
     await restored.level();
     return restored;
+  }
+
+  /** Restores the replica of a member that does not run, and cuts its power. */
+  async fill(
+    member: Member,
+    time: number | null,
+    replica: Pick<NewReplica, 'brokerName' | 'membership' | 'log'>,
+  ): Promise<void> {
+    const { id: memberId, directory, disk } = member;
+    await restoreReplica(
+      this.directory,
+      must(restorePointOf(this.directory.manifest, GROUP, time)),
+      { ...replica, clusterName: 'c', memberId, directory, snapshotIntervalBytes: 8_192 },
+      {
+        disk,
+        level: (path) => member.connect(path),
+        clock: { immediate: (fn) => void setImmediate(fn) },
+        onProgress: () => undefined,
+      },
+    );
+    disk.syncDirectoryNow('/');
+    member.crash('lose');
   }
 }
 

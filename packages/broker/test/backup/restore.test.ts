@@ -50,7 +50,9 @@ test('a restore overwrites nothing, and the node does not start before it is com
   await target.finish();
   t.notThrows(() => requireCompleteRestore(disk, DATA));
   t.is(target.pending(), null);
-  t.throws(() => targetOf(point.time).pending(), { message: /is not empty \(broker-a\)/ });
+  t.throws(() => targetOf(point.time).pending(), {
+    message: /is not empty \(broker-a, cluster-state.json\)/,
+  });
 });
 
 test('a broker of the configuration that the backup lacks needs --rename', async (t) => {

@@ -185,8 +185,7 @@ export class AdminHttp {
   #addBackup(server: FastifyInstance): void {
     const { backup, audit, faults } = this.#ports;
     const operatorOf = (request: FastifyRequest): Operator => this.#operatorOf(request);
-    if (backup !== undefined)
-      new BackupRoutes(this.#config, { ...backup, audit, faults, operatorOf }).addTo(server);
+    if (backup !== undefined) new BackupRoutes({ ...backup, audit, faults, operatorOf }).addTo(server);
   }
 
   #addOrders(server: FastifyInstance): void {

@@ -4,22 +4,35 @@ import type { AuditLog } from '@ledgermq/access/internal';
 import type { Clock } from '@ledgermq/platform';
 import { addressesIn } from '@ledgermq/settings';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { BrokerConfig } from '../../config/config.ts';
+import type { ClusterState } from '../../cluster/cluster-state.ts';
+import type { GroupDefinition } from '../../cluster/fact.ts';
+import type { KnownGroup } from '../../cluster/topology.ts';
 import type { Faults } from '../../metrics/faults.ts';
 import type { BackupOffer, BackupSource } from '../../replica/backup-source.ts';
 import type { ColdReadThrottle } from '../../service/pull/cold-read-throttle.ts';
 import type { Operator } from './admin-authority.ts';
 
+/** What the cluster's state says about a group. */
+export interface Placement extends Omit<GroupDefinition, 'founders' | 'acceptNewSlaves'> {
+  /** 0 for a group from a file. */
+  readonly incarnation: number;
+  readonly members: readonly string[];
+}
+
 /** The response of GET /groups/NAME/backup. */
 export interface NodeOffer extends BackupOffer {
   readonly clusterName: string;
   readonly nodeId: string;
-  /** This node, and those whose addresses its configuration has. */
+  /** This node, and those whose addresses it knows. */
   readonly nodes: readonly { readonly id: string; readonly peerAddress: string }[];
   readonly nameServers: readonly string[];
+  readonly placement: Placement;
+  /** The groups that were removed from the cluster. */
+  readonly retired: readonly string[];
 }
 
 export interface BackupPorts {
+  readonly state: Pick<ClusterState, 'config' | 'topology'>;
   /** Null unless this node runs a replica of the group. */
   readonly sourceOf: (brokerName: string) => Pick<BackupSource, keyof BackupSource> | null;
   readonly throttle: Pick<ColdReadThrottle, 'take' | 'wait'>;
@@ -46,12 +59,10 @@ type BackupRequest = FastifyRequest<{
 
 /** The routes from which `ledgermq backup` reads a replica. */
 export class BackupRoutes {
-  readonly #config: BrokerConfig;
   readonly #ports: BackupRoutesPorts;
   #transfers = 0;
 
-  constructor(config: BrokerConfig, ports: BackupRoutesPorts) {
-    this.#config = config;
+  constructor(ports: BackupRoutesPorts) {
     this.#ports = ports;
   }
 
@@ -71,13 +82,24 @@ export class BackupRoutes {
 
   #offer({ params }: BackupRequest, reply: FastifyReply): FastifyReply {
     const offer = this.#ports.sourceOf(params.brokerName)?.offer();
-    if (offer === undefined) return refuse(reply, 404, 'unknown-group');
+    const { config, topology } = this.#ports.state;
+    const group = topology.group(params.brokerName);
+    if (offer === undefined || group === undefined) return refuse(reply, 404, 'unknown-group');
     if (offer === null) return refuse(reply, 409, 'no-data');
-    const { brokerClusterName: clusterName, nodeId, peers, peerListen, namesrvAddr } = this.#config;
+    const { brokerClusterName: clusterName, nodeId, peers, peerListen, namesrvAddr } = config;
     const own = peers.some(({ id }) => id === nodeId) ? [] : [{ id: nodeId, peerAddress: peerListen }];
     const nodes = [...own, ...peers.filter(({ peerAddress }) => !peerAddress.endsWith(':0'))];
-    const nameServers = addressesIn(namesrvAddr);
-    return reply.send({ ...offer, clusterName, nodeId, nodes, nameServers } satisfies NodeOffer);
+    const stated = topology.facts.ofKind('state').map(({ name }) => name);
+    return reply.send({
+      ...offer,
+      retiring: offer.retiring || group.state === 'retiring',
+      clusterName,
+      nodeId,
+      nodes,
+      nameServers: addressesIn(namesrvAddr),
+      placement: placementOf(group),
+      retired: stated.filter((name) => topology.isRemovedGroup(name)),
+    } satisfies NodeOffer);
   }
 
   /** @param names of the indexes in the query */
@@ -134,6 +156,13 @@ export class BackupRoutes {
       throw error;
     }
   }
+}
+
+function placementOf({ incarnation, members, definition }: KnownGroup): Placement {
+  const { port, advertisedAddress, preferredLeader, inSyncReplicas, minInSyncReplicas, slaveTimeout } =
+    definition;
+  const copies = { inSyncReplicas, minInSyncReplicas, slaveTimeout };
+  return { incarnation, members, port, advertisedAddress, preferredLeader, ...copies };
 }
 
 /** Other errors come from a reader that has closed its connection. */

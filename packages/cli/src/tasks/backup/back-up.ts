@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupDirectory, bytesOf, copyGroup, lockDataDirectory, NodeDisk } from '@ledgermq/broker/internal';
-import { planGroupBackup, pruned, withCluster } from '@ledgermq/broker/internal';
+import { planGroupBackup, pruned, retiredAt, withCluster, withRetired } from '@ledgermq/broker/internal';
 import type { BackupKind, GroupBackupPlan, Manifest } from '@ledgermq/broker/internal';
 import type { Cluster } from '@ledgermq/client/internal';
 import { AdminPorts, type AdminPortOptions } from '../../admin-ports/admin-ports.ts';
@@ -9,7 +9,7 @@ import { CommandError } from '../../errors.ts';
 import { bytesText, countOf } from '../../screen/text.ts';
 import { runTask, type Step, type Task, type TaskOptions } from '../task.ts';
 import { isExpected, plainly } from './failures.ts';
-import { remoteGroups, type RemoteGroup } from './remote-replicas.ts';
+import { remoteCluster, type RemoteCluster } from './remote-replicas.ts';
 
 export interface BackupOptions extends TaskOptions, AdminPortOptions {
   /** Milliseconds. */
@@ -38,12 +38,10 @@ export function backUp(cluster: Cluster, dir: string, options: BackupOptions): P
     if (!options.dryRun) mkdirSync(path, { recursive: true, mode: 0o700 });
     const lock = options.dryRun ? null : await lockDataDirectory(path);
     try {
-      const groups = (await remoteGroups(ports)).filter(
-        ({ point }) => options.cluster === undefined || point?.clusterName === options.cluster,
-      );
+      const remote = await remoteCluster(ports, options.cluster);
       const failures: string[] = [];
       await runTask(
-        await backupTask(BackupDirectory.openOrNew(disk, path), groups, options, failures),
+        await backupTask(BackupDirectory.openOrNew(disk, path), remote, options, failures),
         options,
       );
       if (failures.length > 0) throw new CommandError(`the backup is incomplete: ${failures.join('; ')}`);
@@ -56,7 +54,7 @@ export function backUp(cluster: Cluster, dir: string, options: BackupOptions): P
 /** @param failures gets a line for each group that is not backed up */
 async function backupTask(
   directory: BackupDirectory,
-  groups: readonly RemoteGroup[],
+  { groups, retired }: RemoteCluster,
   { keep, forget }: BackupOptions,
   failures: string[],
 ): Promise<Task> {
@@ -72,8 +70,9 @@ async function backupTask(
   const forgets = manifest.groups.length < known.groups.length;
   for (const { brokerName } of manifest.groups) {
     if (groups.some((group) => group.brokerName === brokerName)) continue;
+    if (retired.includes(brokerName) || retiredAt(manifest, brokerName) !== null) continue;
     failures.push(
-      `no replica of ${brokerName} responds (if it was removed, --forget ${brokerName} deletes its backup)`,
+      `no replica of ${brokerName} responds (if it is gone for good, --forget ${brokerName} deletes its backup)`,
     );
   }
   const attempt = async (work: () => Promise<unknown>): Promise<void> => {
@@ -95,12 +94,22 @@ async function backupTask(
       );
   }
   const copied: GroupBackupPlan[] = [];
+  // Only then does the backup have every message that a retiring group has given up.
+  const hasOthers = (): boolean =>
+    failures.length === 0 && plans.every(({ point }) => point.master || point.retiring);
+  const newlyRetired = retired.filter((name) => retiredAt(manifest, name) === null);
   const copy = (plan: GroupBackupPlan): Step => ({
     description: describe(plan),
     run: (progress) =>
       attempt(async () => {
         const onProgress = (bytes: number): void =>
           progress(`${bytesText(bytes)} of ${bytesText(plan.bytes)}`);
+        if (plan.point.retiring && !hasOthers()) {
+          failures.push(
+            `${plan.brokerName} is retiring, and is copied only after all other groups were copied up to their masters`,
+          );
+          return;
+        }
         await copyGroup(directory, plan, { onProgress });
         copied.push(plan);
       }),
@@ -112,6 +121,9 @@ async function backupTask(
       await directory.sweep();
     },
   });
+  const retire = change(`record the retirement of ${newlyRetired.join(', ')}`, () =>
+    withRetired(directory.manifest, hasOthers() ? newlyRetired : [], time),
+  );
   const prune = (from: number): Step =>
     change(`delete what only times before ${new Date(from).toISOString()} need`, () =>
       // What a failed group has is all that there is of it.
@@ -126,6 +138,7 @@ async function backupTask(
         ? []
         : [change(forgets ? `delete ${forget}` : 'record the nodes', () => manifest)]),
       ...plans.map(copy),
+      ...(newlyRetired.length === 0 || plans.length === 0 ? [] : [retire]),
       ...(keep === undefined || plans.length === 0 ? [] : [prune(Math.max(0, time - keep))]),
     ],
     result: () => {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { BackupError, hasReached, pointOf } from '@ledgermq/broker/internal';
+import { BackupError, clusterPoints, hasReached, pointOf } from '@ledgermq/broker/internal';
 import type { NodeOffer, RemoteReplica } from '@ledgermq/broker/internal';
 import type { AdminPorts } from '../../admin-ports/admin-ports.ts';
 import { poll } from '../../admin-ports/poll.ts';
@@ -20,39 +20,54 @@ export interface RemoteGroup {
   readonly replicas: readonly RemoteReplica[];
 }
 
-/** Asks all groups at once, so that their backups end at nearly the same moment. */
-export async function remoteGroups(ports: AdminPorts): Promise<RemoteGroup[]> {
+export interface RemoteCluster {
+  /** In the order in which they must be copied. */
+  readonly groups: readonly RemoteGroup[];
+  /** The groups that were removed before. */
+  readonly retired: readonly string[];
+}
+
+/**
+ * Asks all groups at once, so that their backups end at nearly the same moment.
+ *
+ * @param clusterName groups of other clusters are left out
+ */
+export async function remoteCluster(ports: AdminPorts, clusterName?: string): Promise<RemoteCluster> {
   const [running, views, nodes] = await Promise.all([ports.brokers(), ports.views(), ports.statuses()]);
   // A group whose replicas are all down must not be left out without a word.
   const known = views.flatMap(({ view }) => view.groups.map(({ brokerName }) => brokerName));
   const names = [...new Set([...running, ...known])].sort();
-  return Promise.all(
-    names.map((brokerName) => {
-      const hosts = nodes.filter(({ groups }) => groups.some((one) => one.brokerName === brokerName));
-      return remoteGroup(
-        ports,
-        brokerName,
-        hosts.map(({ address }) => address),
-      );
+  const replicasOf = async (brokerName: string): Promise<RemoteReplica[]> => {
+    const hosts = nodes.filter(({ groups }) => groups.some((one) => one.brokerName === brokerName));
+    const replicas = await Promise.all(hosts.map(({ address }) => replicaAt(ports, address, brokerName)));
+    return replicas.flat().filter(({ offer }) => offer.clusterName === (clusterName ?? offer.clusterName));
+  };
+  const { points, retired } = await clusterPoints(async () => {
+    const found = await Promise.all(
+      names.map(async (name) => {
+        const point = pointOf((await replicasOf(name)).map(({ offer }) => offer));
+        return point === undefined ? [] : [[name, point] as const];
+      }),
+    );
+    return new Map(found.flat());
+  });
+  const offering = await Promise.all(
+    [...points].map(async ([brokerName, point]) => {
+      const replicas = await poll(FOLLOWER_MS_MAX, async (last) => {
+        const all = await replicasOf(brokerName);
+        const isReady =
+          all.length === 1 || all.some(({ offer }) => !offer.master && hasReached(offer, point));
+        return (isReady || last) && all;
+      });
+      return { brokerName, point, replicas };
     }),
   );
-}
-
-async function remoteGroup(
-  ports: AdminPorts,
-  brokerName: string,
-  addresses: readonly string[],
-): Promise<RemoteGroup> {
-  const ask = async (): Promise<RemoteReplica[]> =>
-    (await Promise.all(addresses.map((address) => replicaAt(ports, address, brokerName)))).flat();
-  const point = pointOf((await ask()).map(({ offer }) => offer));
-  if (point === undefined) return { brokerName, point, replicas: [] };
-  const replicas = await poll(FOLLOWER_MS_MAX, async (last) => {
-    const all = await ask();
-    const isReady = all.length === 1 || all.some(({ offer }) => !offer.master && hasReached(offer, point));
-    return (isReady || last) && all;
-  });
-  return { brokerName, point, replicas };
+  const silent =
+    clusterName === undefined ? names.filter((name) => !points.has(name) && !retired.includes(name)) : [];
+  return {
+    groups: [...silent.map((brokerName) => ({ brokerName, point: undefined, replicas: [] })), ...offering],
+    retired,
+  };
 }
 
 /** None if the node does not respond, is starting, or runs a release without backups. */

@@ -12,7 +12,7 @@ const CONNECT_MS_MAX = 2_000;
 
 /**
  * A replica from a backup must not join a group that runs, because it would vote without what the group has acknowledged since.
- * And a name server cannot tell two clusters with the same broker names apart.
+ * And a name server keeps the routes of the cluster that it has.
  *
  * @throws CommandError
  */
@@ -28,8 +28,8 @@ export async function requireNothingRuns(config: BrokerConfig, original: Manifes
   const old = shared === undefined ? undefined : await firstRunning(original.nodes);
   if (old === undefined) return;
   throw new CommandError(
-    `${old.id} of the original cluster is running at ${old.peerAddress}, and uses the name server ${shared} too, so clients ` +
-      'would reach both clusters; stop it, or give the new cluster name servers of its own',
+    `${old.id} of the original cluster is running at ${old.peerAddress}, and uses the name server ${shared} too, which would ` +
+      'refuse the new cluster; stop it, or give the new cluster name servers of its own',
   );
 }
 

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { CredentialKeys, unreadableUsers } from '@ledgermq/access/internal';
 import type { BrokerConfig } from '@ledgermq/broker';
 import { BackupDirectory, lockDataDirectory, NodeDisk, nodeLevel } from '@ledgermq/broker/internal';
-import { planRestore, RestoreTarget, type GroupRestore } from '@ledgermq/broker/internal';
+import { planRestore, RestoreTarget, type GroupRestore, type RestorePlan } from '@ledgermq/broker/internal';
 import {
   describeFault,
   openConfigurationFile,
@@ -63,7 +63,10 @@ export function restore(dir: string, options: RestoreOptions): Promise<void> {
     const steps: Step[] = [
       { description: `reserve ${config.dataDir}`, run: begin },
       ...(pending ?? []).map(restoreGroup),
-      { description: `allow ${config.nodeId} to start`, run: () => target.finish() },
+      {
+        description: `allow ${config.nodeId} to start${withoutRetired(plan, config)}`,
+        run: () => target.finish(),
+      },
     ];
     try {
       await runTask(
@@ -93,9 +96,19 @@ export function restore(dir: string, options: RestoreOptions): Promise<void> {
   });
 }
 
-function describe({ group, point, bytes }: GroupRestore): string {
+function withoutRetired({ statements }: RestorePlan, { groups }: BrokerConfig): string {
+  const names = statements
+    .filter((one) => one.kind === 'state' && one.state === 'removed')
+    .map(({ name }) => name)
+    .filter((name) => groups.some(({ brokerName }) => brokerName === name));
+  return names.length === 0 ? '' : `, without the retired ${names.join(', ')}`;
+}
+
+function describe({ group, incarnation, point, bytes }: GroupRestore): string {
+  const members =
+    incarnation === 0 ? '' : ` with the members ${group.members.map(({ id }) => id).join(', ')}`;
   const name = point.brokerName === group.brokerName ? '' : ` under the name ${group.brokerName}`;
-  return `restore ${point.brokerName}${name} as of ${new Date(point.time).toISOString()} (up to ${bytesText(bytes)})`;
+  return `restore ${point.brokerName}${name}${members} as of ${new Date(point.time).toISOString()} (up to ${bytesText(bytes)})`;
 }
 
 function keyAdvice(users: readonly string[]): string {

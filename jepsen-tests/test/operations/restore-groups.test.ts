@@ -1,0 +1,70 @@
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DefaultMQProducer } from '@ledgermq/client';
+import { freeClientPorts } from '@ledgermq/protocol/internal';
+import test from 'ava';
+import { startTestCluster, waitUntil } from '../../src/test-cluster.ts';
+import { administer } from './administration.ts';
+import { environmentOf, ledgermq } from './command-line.ts';
+
+/** Several batches. */
+const TIMERS = 1_500;
+
+test('backups go on while groups are added and retired, and the old files restore the cluster as it was', async (t) => {
+  t.timeout(180_000);
+  const cluster = await startTestCluster({ nodes: 3, groups: 2 });
+  t.teardown(() => cluster.stop());
+  const backup = mkdtempSync(join(tmpdir(), 'ledgermq-backup-'));
+  t.teardown(() => rmSync(backup, { recursive: true, force: true }));
+  const admin = administer(cluster);
+  t.teardown(() => admin.cluster.close());
+  const run = async (...args: string[]) => {
+    const result = await ledgermq([...args, '--json'], environmentOf(cluster));
+    t.is(result.code, 0, result.stderr);
+    return result.json[0];
+  };
+  const restore = async (...args: string[]): Promise<void> => {
+    const { nodes } = cluster.layout;
+    await Promise.all(nodes.map(({ id }) => cluster.killNode(id)));
+    for (const [at, { id, dataDir }] of nodes.entries()) {
+      renameSync(dataDir, mkdtempSync(`${dataDir}.lost-`));
+      // The first node starts empty.
+      if (at > 0)
+        await run('restore', backup, '-c', join(dataDir, '..', 'config', `${id}.json`), '--yes', ...args);
+    }
+    await Promise.all(nodes.map(({ id }) => cluster.startNode(id)));
+  };
+  const has = (names: readonly string[]): Promise<void> =>
+    waitUntil(async () => {
+      admin.cluster.forgetInfo();
+      return (await admin.cluster.brokers()).join() === names.join();
+    }, `the cluster has ${names.join()}`);
+  const timers = async (): Promise<number> => (await admin.brokers.retirement('broker-c')).timers;
+
+  await run('topics', 'create', 'reminders', '--queues', '1', '--broker', 'broker-b');
+  await using producer = new DefaultMQProducer('calendar', { namesrvAddr: cluster.namesrvAddr });
+  const message = { topic: 'reminders', body: 'later', delayTimeMs: 3_600_000 };
+  await Promise.all(Array.from({ length: TIMERS }, () => producer.send(message)));
+  await run('backup', backup);
+  const [port] = await freeClientPorts('127.0.0.1', 1);
+  await run('brokers', 'add', 'broker-c', '--port', String(port), '--yes');
+  const retire = ['brokers', 'retire', 'broker-b', '--to', 'broker-c', '--grace', '1s', '--yes'];
+  await ledgermq(retire, environmentOf(cluster), /move delayed messages/);
+  const during = await run('backup', backup);
+  t.like(during, { brokers: ['a', 'c', 'b'].map((name) => ({ brokerName: `broker-${name}` })) });
+  await run(...retire);
+  await run('backup', backup);
+  await run('backup', backup);
+
+  await restore();
+  await has(['broker-a', 'broker-c']);
+  t.is(await timers(), TIMERS);
+  await run('backup', backup);
+
+  await restore('--to-time', String(during?.['time']));
+  await has(['broker-a', 'broker-b', 'broker-c']);
+  t.like(await admin.brokers.retirement('broker-b'), { retiring: true, closed: true });
+  await run(...retire);
+  t.is(await timers(), TIMERS);
+});
