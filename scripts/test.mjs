@@ -64,6 +64,7 @@ const LONG = Object.entries({
     'access/access-table',
     'backup/backup',
     'backup/restore',
+    'backup/retirement',
     'conformance/delivery-time',
     'conformance/lookup.property',
     'conformance/waiting-kept',
@@ -78,6 +79,7 @@ const LONG = Object.entries({
     'damage/table',
     'machine/limits',
     'model/model.property',
+    'model/restore.property',
   ],
   cli: [
     'commands/secure',

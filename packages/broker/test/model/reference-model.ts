@@ -77,6 +77,7 @@ export class ReferenceModel {
   /** By topic: the offsets of its deleted dead letters. */
   readonly #deletedLetters = new Map<string, Set<number>>();
   #abandonedExpired = 0;
+  #restoredAt = -Infinity;
 
   /** Must be called before the request that causes the delivery. The caller then records its outcome in the result. */
   announce(delivery: Omit<Delivery, 'copies' | 'copiesMax' | 'handedOver'>): Delivery {
@@ -161,7 +162,7 @@ export class ReferenceModel {
 
   /** Must hold if the group has had one master since this time, for long enough to look at every topic. */
   expiredSince(topic: string, queueId: number, minOffset: number, since: number): void {
-    const oldest = this.#agesOf(topic, queueId).storedAt[minOffset] ?? Infinity;
+    const oldest = Math.max(this.#restoredAt, this.#agesOf(topic, queueId).storedAt[minOffset] ?? Infinity);
     const keptFrom = since - (this.#retentions.get(topic)?.ms ?? Infinity);
     expect(oldest >= keptFrom, 'a message outlives its retention', `${topic}/${queueId}/${minOffset}`);
   }
@@ -184,6 +185,11 @@ export class ReferenceModel {
         expect(!isRead, 'a deleted letter returns', where);
       else expect(isRead || (retained && offset < (offsets[0] ?? end)), 'a dead letter is missing', where);
     }
+  }
+
+  /** A restore changes nothing, except that retention counts from it. */
+  restored(now: number): void {
+    this.#restoredAt = now;
   }
 
   timersHandedOver(): void {

@@ -52,6 +52,9 @@ export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'delete letter'; readonly group: string; readonly pick: number }
   | { readonly type: 'set'; readonly setting: string }
   | { readonly type: 'pass'; readonly ms: number }
+  | { readonly type: 'back up' }
+  /** All disks are lost. `mistake`: the topic T is deleted first, a later backup has that, and the time before it is restored. */
+  | { readonly type: 'restore'; readonly mistake: boolean }
   | { readonly type: 'kill master' | 'replace master' | 'restart all' | 'hand over' }
 );
 
@@ -168,4 +171,17 @@ export const stories: fc.Arbitrary<Story> = fc
   .map(({ retained, without, steps }) => ({
     retained,
     steps: steps.filter(({ type }) => !without.includes(type)),
+  }));
+
+const rescue: fc.Arbitrary<Step> = fc.oneof(
+  fc.record({ type: one('back up'), mishap: one({ type: 'none' }) }),
+  fc.record({ type: one('restore'), mishap: one({ type: 'none' }), mistake: fc.boolean() }),
+);
+
+/** With backups and restores between any steps. */
+export const storiesWithRestores: fc.Arbitrary<Story> = fc
+  .tuple(stories, fc.array(fc.tuple(fc.nat(80), rescue), { minLength: 3, maxLength: 6 }))
+  .map(([{ retained, steps }, rescues]) => ({
+    retained,
+    steps: rescues.reduce((all, [at, step]) => all.toSpliced(1 + (at % (all.length + 1)), 0, step), steps),
   }));

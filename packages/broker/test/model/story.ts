@@ -92,6 +92,10 @@ class Run {
         return this.#operator.set(step.setting, mishap);
       case 'pass':
         return this.#pass(step.ms);
+      case 'back up':
+        return this.#cluster.backUp();
+      case 'restore':
+        return this.#cluster.restore(step.mistake).then(() => this.#model.restored(this.#cluster.now));
       case 'kill master':
         return this.#cluster.killMaster();
       case 'replace master':

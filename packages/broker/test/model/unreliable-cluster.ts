@@ -1,6 +1,9 @@
 import { Buffer } from 'node:buffer';
 import type { RemotingCommand } from '@ledgermq/protocol';
+import { electedMaster } from '../../src/replica/membership-policy.ts';
+import { BackupWorld, GROUP } from '../backup/backup-world.ts';
 import { ServedCluster, type TestClient } from '../conformance/served-cluster.ts';
+import { clusterConfig } from '../replica-cluster.ts';
 import { expect, Violation } from './reference-model.ts';
 import type { Mishap } from './steps.ts';
 
@@ -37,6 +40,7 @@ const ATTEMPTS_MAX = 20;
 /** Three real replicas with their request servers, and the faults that clients meet when they use them. */
 export class UnreliableCluster {
   readonly #served: ServedCluster;
+  readonly #backups: BackupWorld;
   /** A master that was replaced and is cut off from the other members. */
   #former: string | null = null;
 
@@ -46,6 +50,7 @@ export class UnreliableCluster {
   private constructor(served: ServedCluster, retained: number) {
     this.retained = retained;
     this.#served = served;
+    this.#backups = new BackupWorld(served.cluster);
   }
 
   static async start(retained: number): Promise<UnreliableCluster> {
@@ -155,6 +160,39 @@ export class UnreliableCluster {
     for (const { id } of members) this.#served.kill(id);
     for (const { id } of members) await this.#served.open(id);
     await this.#served.cluster.leader();
+  }
+
+  async backUp(): Promise<void> {
+    await this.heal();
+    await this.#backups.backUp();
+  }
+
+  /** See the step. */
+  async restore(mistake: boolean): Promise<void> {
+    const { cluster } = this.#served;
+    await this.heal();
+    let { time } = (await this.#backups.backUp()).point;
+    if (mistake) {
+      await this.pass(10);
+      const now = this.now;
+      await this.pass(10);
+      (await cluster.leader()).live.proposer.propose({ type: 'deleteTopic', topicName: 'T' });
+      await this.pass(100);
+      if ((await this.#backups.backUp()).kind === 'incremental') time = now;
+    }
+    const ids = cluster.members.map(({ id }) => id);
+    const replica = {
+      brokerName: GROUP,
+      membership: electedMaster(ids),
+      log: clusterConfig({}, this.retained).log,
+    };
+    for (const id of ids) this.#served.kill(id);
+    for (const member of cluster.members) {
+      await member.disk.removeTree(member.directory);
+      await this.#backups.fill(member, time, replica);
+    }
+    for (const id of ids) await this.#served.open(id);
+    await cluster.leader();
   }
 
   /** The answer of a node that stays without a master; null if it gives none. */

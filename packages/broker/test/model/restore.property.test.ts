@@ -1,0 +1,15 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { storiesWithRestores } from './steps.ts';
+import { tell } from './story.ts';
+
+test('a group that is restored at any point of a story keeps to the reference model', async (t) => {
+  await t.notThrowsAsync(
+    fc.assert(fc.asyncProperty(storiesWithRestores, tell), {
+      seed: 1,
+      numRuns: 10,
+      interruptAfterTimeLimit: 100_000,
+      markInterruptAsFailure: true,
+    }),
+  );
+});
