@@ -13,6 +13,7 @@ export { planRestore, type GroupRestore, type RestorePlan } from './backup/resto
 export { RestoreTarget } from './backup/restore-target.ts';
 export { verifyBackup } from './backup/verify-backup.ts';
 export type { NodeOffer } from './node/admin/backup-routes.ts';
+export { requirePlainNames } from './node/node-identity.ts';
 export {
   exportReplica,
   replicaDirectories,

@@ -3,7 +3,13 @@ import process from 'node:process';
 import { CredentialKeys, unreadableUsers } from '@ledgermq/access/internal';
 import type { BrokerConfig } from '@ledgermq/broker';
 import { BackupDirectory, lockDataDirectory, NodeDisk, nodeLevel } from '@ledgermq/broker/internal';
-import { planRestore, RestoreTarget, type GroupRestore, type RestorePlan } from '@ledgermq/broker/internal';
+import {
+  planRestore,
+  requirePlainNames,
+  RestoreTarget,
+  type GroupRestore,
+  type RestorePlan,
+} from '@ledgermq/broker/internal';
 import {
   describeFault,
   openConfigurationFile,
@@ -30,6 +36,7 @@ export function restore(dir: string, options: RestoreOptions): Promise<void> {
   return plainly(async () => {
     const disk = new NodeDisk();
     const config = readConfig(options, disk);
+    requirePlainNames(config.dataDir, config.groups);
     const keys = keysOf(config);
     const backup = BackupDirectory.open(disk, resolve(dir));
     const wish = { time: options.toTime ?? null, renames: options.rename ?? new Map<string, string>() };
