@@ -32,7 +32,7 @@ export const REMOTE_LIVENESS_MS = 5_000;
 const TICKS_PER_TIMEOUT = 8;
 /** The peer is pinged after this many ticks of silence. Each further one checks its machine. */
 const PING_TICKS = 4;
-/** Until then, this many ticks pass at once, to wake the process less often. */
+/** Until the first ping, this many ticks pass at once, to wake the process less often. The first such step may be short. */
 const QUIET_TICKS = 2;
 /** Limit for silence although the machine is reachable: a proxy may accept connections for a peer that is gone. */
 const UNANSWERED_MS_MAX = 60_000;
@@ -75,7 +75,7 @@ export class Liveness {
   }
 
   #arm(): TimerHandle {
-    const ticks = this.#silentTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
+    const ticks = this.#unansweredTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
     const waitMs = untilBeat(this.#clock, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
     return this.#clock.setTimer(waitMs, () => this.#tick(ticks));
   }
@@ -84,11 +84,11 @@ export class Liveness {
     const { timeoutMs, responds } = this.#watched;
     if (this.#silentTicks === 0) this.#endChecks();
     this.#silentTicks += ticks;
-    if (responds) this.#unansweredTicks += ticks;
+    this.#unansweredTicks += ticks;
     this.#timer = this.#arm();
     if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
       this.#lose(`was unreachable for ${timeoutMs} ms`);
-    } else if ((this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
+    } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
       this.#lose(`did not respond for ${UNANSWERED_MS_MAX} ms`);
     } else if (this.#silentTicks === PING_TICKS) {
       if (!this.#watched.ping()) this.heard();
