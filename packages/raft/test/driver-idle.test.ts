@@ -36,6 +36,15 @@ test('the followers of an idle group learn of a commit within the usual heartbea
   }
 });
 
+test('an idle leader whose event loop was blocked sends a heartbeat before it rests again', async (t) => {
+  for (let seed = 0; seed < 500; seed += 100) {
+    const cluster = await idleGroup(seed);
+    cluster.clock.stall(1_050);
+    const ms = await cluster.until('a heartbeat', () => heartbeatsToN2(cluster) > 0);
+    t.true(ms <= 100, `${ms} ms`);
+  }
+});
+
 test('an idle leader that is cut off loses its lease before a follower campaigns, and is replaced in time', async (t) => {
   const property = fc.asyncProperty(fc.nat(10_000), fc.constantFrom(0, 30, 240), async (seed, delayMsMax) => {
     const cluster = await idleGroup(seed, delayMsMax);

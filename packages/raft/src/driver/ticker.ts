@@ -34,6 +34,8 @@ export class Ticker {
   /** When the timer should fire. */
   #dueAt = 0;
   #resting = false;
+  /** No rest begins before ticks are counted up to this time: after a stall, a heartbeat is overdue. */
+  #awakeUntil = -Infinity;
   /** 0 if a rest would save no heartbeat. */
   readonly #restMs: number;
   #stalls = 0;
@@ -82,7 +84,7 @@ export class Ticker {
   }
 
   #mayRest(): boolean {
-    return this.#restMs > 0 && this.#options.idle();
+    return this.#restMs > 0 && this.#countedAt >= this.#awakeUntil && this.#options.idle();
   }
 
   #disarm(): void {
@@ -107,6 +109,7 @@ export class Ticker {
     const lateMs = now - this.#dueAt;
     if (lateMs > (config.electionTimeoutTicks * config.tickMs) / 2) {
       this.#countedAt = now;
+      this.#awakeUntil = now + config.heartbeatTicks * config.tickMs;
       this.#stalls++;
       this.#longestStallMs = Math.max(this.#longestStallMs, lateMs);
       logger.warn('event loop stalled', { lateMs: Math.round(lateMs) });
