@@ -37,7 +37,13 @@ import { RequestContext } from './request/request-context.ts';
 import type { RequestIdentity } from './request/request-context.ts';
 import { answer, answerThrown } from './request/reply.ts';
 import { finalRefusal, NOT_REPEATED, refused } from '../service/common/refusal.ts';
-import { FORWARDED_FOR, FORWARDED_ONEWAY, STILL_WAITS, WAITED_MS } from './request/forwarded-fields.ts';
+import {
+  FORWARDED_FOR,
+  FORWARDED_ONEWAY,
+  LOST_FROM,
+  STILL_WAITS,
+  WAITED_MS,
+} from './request/forwarded-fields.ts';
 import type { AccessControl } from './access/access-control.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { CommitPath, type CommitPathGroup } from './commit-path.ts';
@@ -214,7 +220,8 @@ export class Dispatcher {
     const client = extFields[FORWARDED_FOR];
     const oneway = extFields[FORWARDED_ONEWAY] !== undefined;
     const stillWaits = extFields[STILL_WAITS] !== undefined;
-    const forwarded = client === undefined ? null : { client, oneway, stillWaits };
+    const lostFrom = /^\d{1,15}$/.test(extFields[LOST_FROM] ?? '') ? Number(extFields[LOST_FROM]) : null;
+    const forwarded = client === undefined ? null : { client, oneway, stillWaits, lostFrom };
     const waitedMs = forwarded === null ? 0 : Number(extFields[WAITED_MS]) || 0;
     const arrivedThereAt = arrivedAt - Math.min(Math.max(0, waitedMs), WAITED_MS_MAX);
     const clientId = extFields[CLIENT_ID] ?? null;

@@ -74,13 +74,9 @@ export class ForwardedRequests {
   /**
    * Aborts repeatable requests to all replicas but this one. A suspended or disconnected master keeps its connections open but does
    * not respond.
-   *
-   * @param proposals whether to abort the proposals, or all other requests
    */
-  abortElsewhere(master: string | null, proposals: boolean): void {
-    const wanted = ({ request, address }: Forwarded): boolean =>
-      address !== master && request.repeatable && (request.need === 'proposals') === proposals;
-    this.#abort(this.#find(wanted));
+  abortElsewhere(master: string | null): void {
+    this.#abort(this.#find(({ request, address }) => address !== master && request.repeatable));
   }
 
   /** Aborts the long polls of a client that has disconnected. Its other requests end soon. */

@@ -10,6 +10,7 @@ import {
   FORWARDED_FOR,
   FORWARDED_ONEWAY,
   FORWARDED_USER,
+  LOST_FROM,
   WAITED_MS,
   NOT_LEADER,
   LEADER_ADDRESS,
@@ -49,8 +50,6 @@ interface Parked {
 
 /** Waiting requests executed in one event-loop iteration. */
 const TRIED_PER_TURN = 1_000;
-/** Time for the answers of a former master to forwarded sends, ms. */
-const LAST_ANSWERS_MS = 100;
 const TOO_MANY_PULLS =
   '[LIMIT]too many pulls of this user or client address wait for messages over this replica; connect to the master';
 
@@ -123,20 +122,8 @@ export class MasterRouter {
   /** Tries all waiting requests again, in order of arrival. */
   leadershipChanged(): void {
     this.#leadershipNow = this.#leadership.current();
-    if (this.#leadershipNow.leader !== null) this.#leaveFormerMasters();
+    if (this.#leadershipNow.leader !== null) this.#forwarded.abortElsewhere(this.leaderAddress());
     this.#retry(() => true);
-  }
-
-  /**
-   * A master that hands over tells its successor that it has answered all sends. Those answers may arrive here after the news of
-   * the successor, which would store a repeated send again.
-   */
-  #leaveFormerMasters(): void {
-    this.#forwarded.abortElsewhere(this.leaderAddress(), false);
-    if (!this.#forwarded.hasProposals()) return;
-    this.#clock.setTimer(LAST_ANSWERS_MS, () => {
-      if (this.#leadershipNow.leader !== null) this.#forwarded.abortElsewhere(this.leaderAddress(), true);
-    });
   }
 
   /** "host:port" of the master; null if unknown. */
@@ -250,6 +237,9 @@ export class MasterRouter {
     else delete extFields[FORWARDED_ONEWAY];
     if (overtaken) extFields[STILL_WAITS] = 'true';
     else delete extFields[STILL_WAITS];
+    if (context.lostFrom === null) delete extFields[LOST_FROM];
+    else extFields[LOST_FROM] = String(context.lostFrom);
+    context.forwarding();
     if (context.admission !== null) extFields[FORWARDED_USER] = context.admission.forwardedUser;
     const marked: RemotingCommand = {
       ...command,

@@ -46,6 +46,24 @@ async function loseAnswer(served: ServedCluster, postRequest: () => number): Pro
   return opaque;
 }
 
+/** n3 forwards a request to n1, which hands over `afterMs` later. Resolves with the response that the client gets. */
+async function acrossTransfer(
+  served: ServedCluster,
+  client: TestClient,
+  request: Request,
+  { stalls, to = 'n2', afterMs = 20 }: Pick<ServedCluster, 'stalls'> & { to?: string; afterMs?: number },
+): Promise<RemotingCommand> {
+  const { cluster } = served;
+  await cluster.pass(200);
+  served.stalls = stalls;
+  const opaque = post(served, client, request);
+  await cluster.pass(afterMs);
+  served.stalls = null;
+  if (cluster.member('n1').live.administration.transferLeadership(to) !== null)
+    throw new Error('no transfer');
+  return served.answer(client, opaque);
+}
+
 async function withTwoCopies(): Promise<ServedCluster> {
   const served = await ServedCluster.start(CHECKS, 0, 'SYNC_MASTER');
   await done(served, setting('minInSyncReplicas=2'));
@@ -100,6 +118,22 @@ for (const { name, prepare, effects, once = false } of CHANGING_REQUESTS) {
   });
 
   if (once) continue;
+  test(`${name} takes effect once if a node repeats it after a transfer, however late the first response is`, async (t) => {
+    for (const transfer of [
+      { to: 'n2', afterMs: 20 },
+      { to: 'n3', afterMs: 1_000 },
+    ]) {
+      const served = await ServedCluster.start(CHECKS);
+      const request = await prepare(served);
+      const answer = await acrossTransfer(served, served.connect('n3'), request, {
+        stalls: 'responses',
+        ...transfer,
+      });
+      t.is(answer.code, 0, answer.remark ?? '');
+      t.is(effects(served.cluster.member(transfer.to).live), 1, transfer.to);
+    }
+  });
+
   test(`${name} takes effect once if its client repeats it`, async (t) => {
     const served = await ServedCluster.start(CHECKS);
     const request = await prepare(served);
@@ -111,6 +145,36 @@ for (const { name, prepare, effects, once = false } of CHANGING_REQUESTS) {
     t.is(effects(served.cluster.member('n1').live), 1);
   });
 }
+
+test('a send that a gateway repeats is stored once, even if a master has confirmed its response', async (t) => {
+  const served = await ServedCluster.start();
+  const client = served.connect('n2');
+  await served.answer(client, post(served, client, send()));
+  await served.cluster.pass(1_000);
+  await served.loseMaster();
+  t.is((await served.answer(client, post(served, client, send(), CommandFlag.repeated))).code, 0);
+  t.deepEqual(await served.stored(), ['hello']);
+});
+
+test('a repeated send whose first attempt never arrived is not taken for an equal one that was answered', async (t) => {
+  for (const sameConnection of [true, false]) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n3');
+    await served.answer(client, post(served, client, send({ bornTimestamp: 1 })));
+    const [sender, bornTimestamp] = sameConnection ? [client, 2] : [served.connect('n3'), 1];
+    t.is((await acrossTransfer(served, sender, send({ bornTimestamp }), { stalls: 'requests' })).code, 0);
+    t.deepEqual(await served.stored(), ['hello', 'hello']);
+  }
+});
+
+test('a repeated send-back whose first attempt never arrived is not taken for the one before a rewind', async (t) => {
+  const served = await ServedCluster.start();
+  const request = await sendBack(served, 5);
+  const client = served.connect('n3');
+  await served.answer(client, post(served, client, request));
+  t.is((await acrossTransfer(served, client, request, { stalls: 'requests' })).code, 0);
+  t.is(served.cluster.member('n2').live.timers.size, 2);
+});
 
 test('a send is not repeated if the group has deduplication switched off', async (t) => {
   const served = await ServedCluster.start({ enableSendDeduplication: false });

@@ -51,6 +51,8 @@ export class ServedCluster {
   readonly #clients = new Set<TestClient>();
   /** Delay of requests that one node forwards to another, ms. */
   forwardingMs = 0;
+  /** What is held up on the way between two nodes, until the forwarding one gives up. */
+  stalls: 'requests' | 'responses' | null = null;
   /** Number of requests that one node forwarded to another. */
   forwarded = 0;
   /** The audit logs of all nodes. */
@@ -265,7 +267,7 @@ export class ServedCluster {
   /** Uses the listen addresses of `brokerConfig`. */
   #forwarder(from: string, membership: ClusterMembership | null): MasterClient {
     return {
-      forward: async (address, command) => {
+      forward: async (address, command, _timeoutMs, signal) => {
         const to = NODES.find((_, i) => address === `127.0.0.1:${10_911 + 10 * i}`) ?? '';
         if (!this.#servers.has(to)) throw new ConnectionError('CONNECT_FAILED', 'refused', false);
         this.forwarded += 1;
@@ -279,7 +281,11 @@ export class ServedCluster {
           await this.#introductions.get(link);
         }
         if (this.forwardingMs > 0) await this.#pass(this.forwardingMs);
-        return this.#askOver(link, to, command);
+        const { stalls } = this;
+        if (stalls === null) return this.#askOver(link, to, command);
+        if (stalls === 'responses') await this.#askOver(link, to, command);
+        while (signal?.aborted !== true) await this.#pass(1);
+        throw new ConnectionError('CLOSED', 'aborted', true);
       },
     };
   }

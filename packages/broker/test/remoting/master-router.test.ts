@@ -277,7 +277,7 @@ test('a one-way request is executed even if its client disconnects', (t) => {
   t.is(fixture.group.proposals.length, 1);
 });
 
-test('requests to an unresponsive master are forwarded to the next one when it is known', async (t) => {
+test('requests to an unresponsive master are forwarded to the next one as soon as it is known', async (t) => {
   const fixture = follower('n2');
   const send = fixture.request(310, WITH_ID, Buffer.from('a'));
   const pull = fixture.request(11, pullFields({ sysFlag: '6', subscription: '*' }));
@@ -289,16 +289,12 @@ test('requests to an unresponsive master are forwarded to the next one when it i
   fixture.lead('n3');
   await settled();
   fixture.clock.advance(50);
-  t.is(fixture.master.forwarded.length, 4, 'the pull does not wait');
-  fixture.clock.advance(50);
-  await settled();
-  fixture.clock.advance(50);
   const again = fixture.master.forwarded.slice(3);
   t.deepEqual(
     again.map(({ address, command }) => [address, command.code]),
     [
-      ['127.0.0.1:10931', 11],
       ['127.0.0.1:10931', 310],
+      ['127.0.0.1:10931', 11],
     ],
   );
   for (const forwarded of again) forwarded.answer(createResponse(forwarded.command, 0));
@@ -306,19 +302,6 @@ test('requests to an unresponsive master are forwarded to the next one when it i
   t.is(fixture.connection.answer(send)?.code, 0);
   t.is(fixture.connection.answer(pull)?.code, 0);
   t.is(fixture.connection.answer(unrepeatable), undefined);
-});
-
-test('a send is not repeated if the answer of a master that handed over arrives after the news of its successor', async (t) => {
-  const fixture = follower('n2');
-  const send = fixture.request(310, WITH_ID, Buffer.from('a'));
-  fixture.lead('n3');
-  await settled();
-  fixture.clock.advance(60);
-  for (const forwarded of fixture.master.forwarded) forwarded.answer(createResponse(forwarded.command, 0));
-  await settled();
-  fixture.clock.advance(1_000);
-  t.is(fixture.connection.answer(send)?.code, 0);
-  t.is(fixture.master.forwarded.length, 1);
 });
 
 test('a replica that is no longer master is asked again after a pause, until the timeout', async (t) => {

@@ -4,6 +4,8 @@
 export const FORWARDED_FOR = 'forwardedFor';
 /** How long the request had waited before it was forwarded, ms. */
 export const WAITED_MS = 'waitedMs';
+/** In a repeated request: `Caller.lostFrom`. */
+export const LOST_FROM = 'lostFrom';
 /** Marks a forwarded request whose client expects no response. */
 export const FORWARDED_ONEWAY = 'forwardedOneway';
 /**

@@ -13,6 +13,8 @@ import type { Caller, CallerQuota, ClientConnection } from '../../service/common
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { Admission } from './admission.ts';
 
+type Group = Pick<GroupPort, 'faults' | 'proposalCount' | 'appliedEnd'>;
+
 /** The fields of a request that identify it and determine the format of its response. */
 export interface RequestIdentity {
   readonly code: number;
@@ -31,6 +33,7 @@ export interface ForwardedRequest {
   readonly oneway: boolean;
   /** Whether the client was still connected after an `overtaken` response. */
   readonly stillWaits: boolean;
+  readonly lostFrom: number | null;
 }
 
 /** Decides whether and when a response is sent. It may respond otherwise instead. */
@@ -55,9 +58,11 @@ export class RequestContext implements Caller {
   admission: Admission | null = null;
   /** Set by `UserQuotas`. */
   quota: CallerQuota | null = null;
-  readonly #group: Pick<GroupPort, 'faults' | 'proposalCount'>;
+  readonly #group: Group;
   #proposalsBefore: number;
   #answered = false;
+  /** The end of this replica's applied log when it first forwarded the request, or what the forwarding replica says. */
+  #forwardedFrom: number | null;
   #attemptLost = false;
   #revoked = false;
   #gate: ResponseGate | null = null;
@@ -66,7 +71,7 @@ export class RequestContext implements Caller {
   #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
-    group: Pick<GroupPort, 'faults' | 'proposalCount'>,
+    group: Group,
     connection: ClientConnection,
     identity: RequestIdentity,
     arrivedAt: number,
@@ -82,6 +87,7 @@ export class RequestContext implements Caller {
     this.clientId = clientId;
     this.clientWaits = !isOneway(identity) && (forwarded === null || !forwarded.oneway);
     this.mayBeGivenUp = forwarded !== null && !forwarded.stillWaits;
+    this.#forwardedFrom = forwarded === null ? null : forwarded.lostFrom;
   }
 
   get oneway(): boolean {
@@ -126,6 +132,11 @@ export class RequestContext implements Caller {
     this.#group.faults.report('request', 'a request failed', error, { code: this.identity.code, client });
   }
 
+  /** The request is about to be forwarded to the master. */
+  forwarding(): void {
+    this.#forwardedFrom ??= this.#group.appliedEnd;
+  }
+
   /**
    * An attempt to execute the request on another replica got no response and may have been executed. From now on a
    * rejection is reported as an unknown outcome, because it would wrongly claim that nothing was stored.
@@ -137,6 +148,10 @@ export class RequestContext implements Caller {
   /** Whether this replica, another one or a gateway has lost the response to an earlier attempt. */
   get repeated(): boolean {
     return this.#attemptLost || isRepeated(this.identity);
+  }
+
+  get lostFrom(): number | null {
+    return this.repeated ? this.#forwardedFrom : null;
   }
 
   /** The next response of `respond` passes this gate. */

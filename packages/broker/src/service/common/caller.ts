@@ -84,6 +84,10 @@ export interface Caller {
   readonly clientWaits: boolean;
   /** Whether the client may have stopped waiting after another replica forwarded the request. */
   readonly mayBeGivenUp: boolean;
+  /** Whether a node or gateway has lost the response to an earlier attempt of this very request. */
+  readonly repeated?: boolean;
+  /** If a node has lost it: a log address at or after which that attempt was stored, if at all. */
+  readonly lostFrom?: number | null;
   /** Whether the client disconnected without a response, or has lost its permission. */
   readonly abandoned: boolean;
 }

@@ -58,6 +58,8 @@ export class TrackedSend implements RecordWriter {
 
 type StoredSend = Extract<SendOutcome, { readonly type: 'stored' }>;
 
+/** A `storedFrom` that matches every stored record. */
+const ANYWHERE = 0;
 /** Limit of producer groups whose checksum is cached. */
 const GROUPS_MAX = 10_000;
 /** Limit of topics whose retries are counted. Above it the counter that was created first is dropped. */
@@ -116,7 +118,7 @@ export class RetriedSends {
     spec: RecordSpec,
     { uniqKey, generated, content }: MessageId,
     origin: ClientOrigin,
-    caller: Pick<Caller, 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp'>,
+    caller: Pick<Caller, 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp' | 'repeated'>,
     waitedMs: number,
     unansweredOnly = false,
   ): TrackedSend | Deferral {
@@ -142,7 +144,8 @@ export class RetriedSends {
       unansweredOnly,
     );
     if (typeof attempt === 'string') return attempt;
-    const storedFrom = this.#attempts.storedFrom(attempt);
+    // A master may have confirmed a response that the repeating node never read; see `#isOtherRequest`.
+    const storedFrom = caller.repeated === true ? ANYWHERE : this.#attempts.storedFrom(attempt);
     if (storedFrom !== null) sender = { ...sender, storedFrom };
     return new TrackedSend(producerGroup, spec, sender, attempt);
   }
@@ -150,7 +153,8 @@ export class RetriedSends {
   /**
    * Like `begin`, for the record that a send-back (36) stores. Only the group and the log address of the message that failed
    * identify the request, and they are the same when the message fails again after a rewind. So it is a retry only if
-   * a node or gateway has marked it as `repeated`, or this master knows that the earlier one was never acknowledged. It is
+   * a node or gateway has marked it as `repeated`, or this master knows that the earlier one was never acknowledged. A copy
+   * that was stored after a node first forwarded the request is its own, even if a master has confirmed the response. It is
    * never deferred, because a second copy only repeats a delivery.
    */
   beginSendBack(
@@ -166,7 +170,10 @@ export class RetriedSends {
     const waiting = { clientWaits: caller.clientWaits, arrivedAt: caller.arrivedAt, mayBeGivenUp: false };
     const sent = { producerGroup: group, sysFlag: 0 };
     const origin = this.origins.of(caller);
-    return this.begin(sent, spec, id, origin, waiting, Infinity, !repeated) as TrackedSend;
+    const send = this.begin(sent, spec, id, origin, waiting, Infinity, !repeated) as TrackedSend;
+    const { lostFrom = null } = caller;
+    if (lostFrom === null || send.attempt === null) return send;
+    return asNew(send, Math.min(lostFrom, send.sender.storedFrom ?? lostFrom));
   }
 
   /** @param messages stores the message in its topic */
@@ -260,6 +267,11 @@ export class RetriedSends {
     const address = outcome.physicalOffset;
     if (!isVouchedFor(spec) && !this.#isSame(spec, sender.contentKey !== undefined, address))
       return asNew(send, NEVER_STORED);
+    if (attempt !== null && sender.storedFrom === ANYWHERE && this.#isOtherRequest(spec, address)) {
+      // Then the copy counts only as it does for a retry of the client.
+      const storedFrom = this.#attempts.storedFrom(attempt);
+      if (storedFrom !== ANYWHERE) return asNew(send, storedFrom);
+    }
     const copy = judgeFirstCopy(this.#context.replica, spec, address);
     // Another attempt may have stored a later copy meanwhile. If the search for one finds this copy again, there is none.
     if (copy.type === 'void')
@@ -281,6 +293,14 @@ export class RetriedSends {
       first.body.equals(spec.body) &&
       haveEqualPairs(first.properties, spec.properties, generated)
     );
+  }
+
+  /** Clients stamp each request with the time, and nodes and gateways repeat it unchanged, for the same connection. */
+  #isOtherRequest({ bornTimestamp, bornHost }: RecordSpec, address: number): boolean {
+    const bytes = this.#context.replica.records.readStoredRecord(address);
+    if (bytes === null) return true;
+    const first = readRecord(bytes, 0);
+    return first.bornTimestamp !== bornTimestamp || first.bornHost.port !== bornHost.port;
   }
 
   #count(topic: string): void {
@@ -316,8 +336,11 @@ export class RetriedSends {
   }
 }
 
-/** The send as one that only a copy at or after `storedFrom` can stand for. */
-function asNew({ producerGroup, spec, sender, attempt }: TrackedSend, storedFrom: number): TrackedSend {
+/** The send with another `RecordSender.storedFrom`. */
+function asNew(
+  { producerGroup, spec, sender, attempt }: TrackedSend,
+  storedFrom: number | null,
+): TrackedSend {
   // With this flag the state machine would find the first copy by its key again.
   const sysFlag = spec.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND;
   return new TrackedSend(producerGroup, { ...spec, sysFlag }, { ...sender, storedFrom }, attempt);
