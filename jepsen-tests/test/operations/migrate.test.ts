@@ -1,4 +1,5 @@
 // A second LedgerMQ cluster stands in for RocketMQ here. `npm run interop:migrate` replaces the real one.
+import { DefaultMQProducer } from '@ledgermq/client';
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import { layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
 import { freeClientPorts } from '@ledgermq/protocol/internal';
@@ -7,7 +8,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { waitForMasters } from '../../src/test-cluster.ts';
+import { waitForMasters, waitUntil } from '../../src/test-cluster.ts';
 import { ROOT } from '../docs/pages.ts';
 import { CheckedLoad } from './checked-load.ts';
 import { environmentOf, ledgermq, type CommandResult } from './command-line.ts';
@@ -45,7 +46,23 @@ async function startCluster(
   return cluster;
 }
 
-test('traffic moves in and back again under load, with interruptions', async (t) => {
+interface Clusters {
+  readonly folder: string;
+  readonly state: string;
+  /** Of the cluster that is replaced. */
+  readonly namesrvAddr: string;
+  readonly old: LocalCluster;
+  readonly next: LocalCluster;
+  readonly routes: Cluster;
+  readonly load: CheckedLoad;
+  readonly migrate: (args: readonly string[]) => Promise<CommandResult>;
+  readonly change: (args: readonly string[], interruptAt?: RegExp) => Promise<CommandResult>;
+  readonly succeeds: (...args: string[]) => Promise<CommandResult['json'][number] | undefined>;
+  /** The brokers to which producers send. */
+  readonly writable: () => Promise<string[]>;
+}
+
+async function startClusters(t: ExecutionContext): Promise<Clusters> {
   t.timeout(180_000);
   const folder = mkdtempSync(join(tmpdir(), 'ledgermq-test-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
@@ -61,17 +78,24 @@ test('traffic moves in and back again under load, with interruptions', async (t)
     t.is(code, 0, stderr);
     return json[0];
   };
-  const interrupted = async (args: readonly string[]): Promise<void> => {
-    const { code, stderr } = await change(args, /open orders/);
-    t.is(code, null, stderr);
-  };
-  using routes = new Cluster([namesrvAddr]);
+  const routes = new Cluster([namesrvAddr]);
+  t.teardown(() => routes[Symbol.dispose]());
   const writable = async (): Promise<string[]> => [
     ...new Set((await routes.routes.refresh('orders'))?.publishQueues.map(({ brokerName }) => brokerName)),
   ];
   const intervals = { pollNameServerInterval: REFRESH_MS, heartbeatBrokerInterval: REFRESH_MS };
   const load = await CheckedLoad.start({ namesrvAddr, ...intervals });
   t.teardown(() => load.stop());
+  return { folder, state, namesrvAddr, old, next, routes, load, migrate, change, succeeds, writable };
+}
+
+test('traffic moves in and back again under load, with interruptions', async (t) => {
+  const { folder, state, namesrvAddr, old, next, routes, load, migrate, change, succeeds, writable } =
+    await startClusters(t);
+  const interrupted = async (args: readonly string[]): Promise<void> => {
+    const { code, stderr } = await change(args, /open orders/);
+    t.is(code, null, stderr);
+  };
   await ledgermq(['send', '%DLQ%billing', 'a dead letter'], environmentOf(old));
 
   const start = ['start', '--from', namesrvAddr, '--ordered', 'orders'];
@@ -92,4 +116,52 @@ test('traffic moves in and back again under load, with interruptions', async (t)
   t.is((await new Administration(routes).topics.stats('%DLQ%billing', ['old'])).messages, 1);
   await next.stop();
   t.like(await load.finish(), { failed: [], lost: [], skipped: [] });
+});
+
+test('a forced rollback needs nothing of LedgerMQ, and a later one fetches what it still has', async (t) => {
+  const { namesrvAddr, next, routes, load, succeeds, writable } = await startClusters(t);
+  await succeeds('start', '--from', namesrvAddr);
+  await succeeds('finish', '--wait');
+  await ledgermq(['send', '%DLQ%billing', 'a dead letter'], environmentOf(next));
+  const servers = [next.namesrv(0), ...next.layout.nodes.map(({ id }) => next.node(id))];
+  for (const server of servers) await server.kill();
+
+  t.like(await succeeds('rollback', '--force'), { forced: true });
+  t.deepEqual(await writable(), ['old']);
+  await using producer = new DefaultMQProducer('shop', { namesrvAddr });
+  t.like(await producer.send({ topic: 'orders', body: 'forced' }), { messageQueue: { brokerName: 'old' } });
+
+  for (const server of servers) await server.start();
+  await waitForMasters(next);
+  t.like(await succeeds('rollback'), { done: true, copiedLetters: 1 });
+  t.deepEqual(await writable(), ['old']);
+  t.is((await new Administration(routes).topics.stats('%DLQ%billing', ['old'])).messages, 1);
+  // Sends have failed while LedgerMQ was down.
+  t.like(await load.finish(), { lost: [], skipped: [] });
+});
+
+test('topics keep their retention, and LedgerMQ leaves the old name servers only after the finish', async (t) => {
+  const { namesrvAddr, old, next, routes, load, change, succeeds } = await startClusters(t);
+  await ledgermq(['topics', 'update', 'orders', '--retention', '6h', '--yes'], environmentOf(old));
+  await succeeds('start', '--from', namesrvAddr);
+  t.like(await new Administration(routes).topics.find('orders', ['new']), [
+    { config: { attributes: { 'reserve.time': '6' } } },
+  ]);
+  t.regex((await change(['finish', '--detach'])).stderr, /run `ledgermq migrate finish` first/);
+  await succeeds('finish', '--wait');
+  t.like(await load.finish(), { failed: [], lost: [], skipped: [] });
+  await old.stop();
+
+  const own = await CheckedLoad.start({ namesrvAddr: next.namesrvAddr });
+  t.teardown(() => own.stop());
+  const isListed = async (): Promise<boolean> => {
+    routes.forgetInfo();
+    return (await routes.info()).brokerAddrTable.has('new');
+  };
+  await succeeds('finish', '--detach', '--dry-run');
+  t.true(await isListed());
+  for (const again of [false, true])
+    t.like(await succeeds('finish', '--detach'), { detached: true }, `again: ${again}`);
+  await waitUntil(async () => !(await isListed()), 'LedgerMQ has left the old name server');
+  t.like(await own.finish(), { failed: [], lost: [], skipped: [] });
 });

@@ -8,7 +8,7 @@ export * from './admin/queue-follower.ts';
 export * from './admin/replica-states.ts';
 export * from './admin/stored-message.ts';
 export { FOUND_MAX } from './admin/messages.ts';
-export { readQueue } from './admin/queue-reader.ts';
+export { pull as pullQueue, readQueue } from './admin/queue-reader.ts';
 export { ResendLock } from './admin/resend-lock.ts';
 export type * from './admin/dead-letters.ts';
 export { failedAt, failureLine, failureOf, hasConditions, type LetterFilter } from './admin/letter-filter.ts';

@@ -1,9 +1,16 @@
-import { defaultSubscriptionGroup, plainTopic, type ClusterInfo, type TopicConfig } from '@ledgermq/protocol';
+import {
+  defaultSubscriptionGroup,
+  plainTopic,
+  type ClusterInfo,
+  type MessageRecord,
+  type TopicConfig,
+} from '@ledgermq/protocol';
 import test from 'ava';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lettersToCopy, remaindersOf, withCopy } from '../../src/tasks/migrate/account.ts';
+import { wholeRange } from '../../src/tasks/migrate/copy-letters.ts';
 import { findingsOf } from '../../src/tasks/migrate/findings.ts';
 import { brokerNames } from '../../src/tasks/migrate/migration.ts';
 import {
@@ -295,6 +302,50 @@ test('dead letters are copied once, and copies do not go back', (t) => {
     lettersToCopy(state, side).map(({ from, to }) => `${from}-${to}`);
   t.deepEqual(ranges(survey.rocketmq), ['3-4']);
   t.deepEqual(ranges(survey.ledgermq), ['1-2', '4-5', '6-8']);
+});
+
+test('a range of dead letters is read to its end despite deleted ones, and not taken for read at a slave that lags', async (t) => {
+  const range = { broker: 'new-a', topic: '%DLQ%billing', queueId: 0, from: 2, to: 7 };
+  const read = async (offsets: readonly number[], maxOffset: number): Promise<number[]> => {
+    const letters = wholeRange(range, (from) => {
+      const nextOffset = Math.min(from + 2, maxOffset);
+      const found = offsets.filter((offset) => offset >= from && offset < nextOffset);
+      return Promise.resolve({
+        nextOffset,
+        records: found.map((queueOffset) => ({ queueOffset }) as MessageRecord),
+      });
+    });
+    const copied: number[] = [];
+    for await (const { queueOffset } of letters) copied.push(queueOffset);
+    return copied;
+  };
+  t.deepEqual(await read([1, 2, 3, 6, 7], 8), [2, 3, 6]);
+  t.deepEqual(await read([2], 7), [2]);
+  for (const maxOffset of [0, 2, 5, 6])
+    await t.throwsAsync(read([1, 2, 3, 4, 5], maxOffset), { message: /new-a returned too few letters/ });
+});
+
+test('the longest reserve.time is copied to LedgerMQ if it keeps messages that long, and none to RocketMQ', (t) => {
+  const kept = (time: string): Pick<BrokerSurvey, 'topics'> =>
+    orders({ attributes: { 'reserve.time': time } });
+  const settings = new Map([['fileReservedTime', '72']]);
+  const plan = (times: readonly string[], next: Partial<BrokerSurvey> = {}, start = START): string[] => {
+    const old = times.map((time, at) => broker(`old-${at}`, time === '' ? {} : kept(time)));
+    const survey = surveyOf(old, [broker('new-a', { settings, ...next })]);
+    const state = remember(start, survey);
+    const { problems, warnings } = findingsOf(state, survey);
+    const time = moveIn(survey, state).to[0]?.config.attributes['reserve.time'] ?? 'none';
+    return [time, problems.join(), warnings.join()];
+  };
+  t.deepEqual(plan(['6', '72']).slice(0, 2), ['72', '']);
+  t.regex(plan(['6']).join('|'), /^6\|\|orders: .* expire/);
+  t.deepEqual(plan(['6', '-1']), ['none', '', '']);
+  t.regex(plan(['73'])[1] ?? '', /^orders: .*--retention 73h/);
+  t.regex(plan(['73'], kept('6')).join('|'), /^6\|\|orders: .* keeps their reserve.time/);
+  t.regex(
+    plan([''], kept('6'), turned(START, 'back')).join('|'),
+    /^none\|\|orders: .* not copied to RocketMQ/,
+  );
 });
 
 test('users are copied with their policies, also after an interruption between the two', (t) => {

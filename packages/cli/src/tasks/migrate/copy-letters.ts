@@ -1,10 +1,4 @@
-import {
-  ELECTION_MS,
-  isOwnProperty,
-  readQueue,
-  refusalBy,
-  type StoredMessage,
-} from '@ledgermq/client/internal';
+import { ELECTION_MS, isOwnProperty, pullQueue, refusalBy, type Pulled } from '@ledgermq/client/internal';
 import {
   decodeSendResponseHeader,
   encodeSendHeaderV2,
@@ -15,6 +9,7 @@ import {
   SysFlag,
   SystemTopic,
   TopicPerm,
+  type MessageRecord,
 } from '@ledgermq/protocol';
 import { DeadLetterFailure, PropertyPairs } from '@ledgermq/protocol/internal';
 import { CommandError } from '../../errors.ts';
@@ -61,7 +56,7 @@ export async function copyLetters(migration: Migration, progress: Progress): Pro
       const expected = copied + range.to - range.from;
       try {
         for await (const letter of lettersIn(sides.source, origin, range)) {
-          const offset = await store(sides.target, destination.name, letter);
+          const offset = await store(sides.target, destination.name, topic, letter);
           const copy = { broker: destination.name, topic, queueId: 0, offset };
           migration.state = withCopy(migration.state, { ...range, offset: letter.queueOffset }, copy);
           copied += 1;
@@ -69,10 +64,7 @@ export async function copyLetters(migration: Migration, progress: Progress): Pro
           progress(`${countText(copied)} of ${countText(total)}`);
         }
         // Only in LedgerMQ can single letters be deleted.
-        if (origin.clusterVersion === 0 && copied < expected)
-          throw new CommandError(
-            `${origin.name} returned too few letters of ${topic}; run the command again`,
-          );
+        if (origin.clusterVersion === 0 && copied < expected) throw tooFew(range);
         migration.state = withRangeRead(migration.state, range);
       } finally {
         migration.save();
@@ -87,23 +79,47 @@ async function* lettersIn(
   side: Side,
   broker: BrokerSurvey,
   range: LetterRange,
-): AsyncGenerator<StoredMessage> {
-  const { topic, queueId, from, to } = range;
+): AsyncGenerator<MessageRecord> {
+  const { topic, queueId } = range;
   const config = broker.topics.get(topic);
   const hidden = config === undefined || can(config.perm, TopicPerm.read) ? null : config;
   if (hidden !== null) await side.putTopic(broker, { ...hidden, perm: hidden.perm | TopicPerm.read });
   try {
-    yield* readQueue(side.cluster, { queue: { topic, brokerName: broker.name, queueId }, from, to });
+    const queue = { topic, brokerName: broker.name, queueId };
+    const options = { masterOnly: true, patienceMs: ELECTION_MS };
+    yield* wholeRange(range, (offset) => pullQueue(side.cluster, queue, offset, options));
   } finally {
     if (hidden !== null) await side.putTopic(broker, hidden);
   }
+}
+
+/**
+ * The letters of a range, which may have gaps where some were deleted.
+ *
+ * @throws CommandError if the queue ends before the range: a slave that lags answers in place of a master that is away.
+ */
+export async function* wholeRange(
+  range: LetterRange,
+  pull: (offset: number) => Promise<Pick<Pulled, 'records' | 'nextOffset'>>,
+): AsyncGenerator<MessageRecord> {
+  for (let offset = range.from; offset < range.to;) {
+    const { records, nextOffset } = await pull(offset);
+    if (nextOffset <= offset) throw tooFew(range);
+    yield* records.filter(({ queueOffset }) => queueOffset < range.to);
+    offset = nextOffset;
+  }
+}
+
+function tooFew({ broker, topic }: LetterRange): CommandError {
+  return new CommandError(`${broker} returned too few letters of ${topic}; run the command again`);
 }
 
 /** Returns the offset of the copy. */
 async function store(
   { cluster }: Side,
   brokerName: string,
-  { topic, record }: StoredMessage,
+  topic: string,
+  record: MessageRecord,
 ): Promise<number> {
   const properties = new PropertyPairs(record.properties).remove(
     (name) => !isOwnProperty(name) && !KEPT.has(name),

@@ -1,7 +1,18 @@
 import { isRetryTopic, TopicPerm, type SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import { listText, storedIn } from './account.ts';
-import { can, isRouted, isWritable, movesOf, phaseOf, usersIn, type Move } from './moves.ts';
+import {
+  can,
+  isRouted,
+  isWritable,
+  movesOf,
+  phaseOf,
+  retentionOf,
+  usersIn,
+  type Move,
+  type Place,
+} from './moves.ts';
 import type { MigrationState } from './state.ts';
 import { endsOf, namesIn, type BrokerSurvey, type Survey } from './survey.ts';
 
@@ -32,7 +43,10 @@ function about(names: readonly string[], text: string): string[] {
 
 export function findingsOf(state: MigrationState, survey: Survey): Findings {
   const moves = movesOf(state, survey);
-  const both = { problems: orderProblems(state, moves), warnings: orderWarnings(moves) };
+  const both = {
+    problems: orderProblems(state, moves),
+    warnings: [...orderWarnings(moves), ...retentionWarnings(state, moves)],
+  };
   if (state.direction === 'back') {
     const known = usersIn(survey.rocketmq);
     const users =
@@ -42,7 +56,12 @@ export function findingsOf(state: MigrationState, survey: Survey): Findings {
     return { ...both, warnings: [...both.warnings, ...about(users, text)] };
   }
   return {
-    problems: [...missingFeatures(survey), ...setUpProblems(state, survey, moves), ...both.problems],
+    problems: [
+      ...missingFeatures(survey),
+      ...setUpProblems(state, survey, moves),
+      ...retentionProblems(moves),
+      ...both.problems,
+    ],
     warnings: [...both.warnings, ...differences(state, survey), ...accessWarnings(survey)],
   };
 }
@@ -147,14 +166,50 @@ function orderWarnings(moves: readonly Move[]): string[] {
   );
 }
 
+/** LedgerMQ refuses to create a topic with a longer retention than that of its broker group. */
+function retentionProblems(moves: readonly Move[]): string[] {
+  const hoursOf = ({ config }: Place): number => reservedHours(reserveTimeMs(config.attributes) ?? 0);
+  const tooLong = moves
+    .flatMap(({ to }) => to)
+    .filter(
+      (place) =>
+        place.perm === null && hoursOf(place) > Number(place.broker.settings.get('fileReservedTime')),
+    );
+  const hours = tooLong.reduce((longest, place) => Math.max(longest, hoursOf(place)), 0);
+  return about(
+    [...new Set(tooLong.map(({ config }) => config.topicName))],
+    `reserve.time is longer than LedgerMQ keeps messages; run \`ledgermq brokers update --retention ${hours}h\`, ` +
+      'or create these topics in LedgerMQ first',
+  );
+}
+
+function retentionWarnings({ direction }: MigrationState, moves: readonly Move[]): string[] {
+  const msIn = (places: readonly Place[]): number | null => reserveTimeMs(retentionOf(places));
+  const topics = (holds: (move: Move) => boolean): string[] =>
+    moves.flatMap((move) =>
+      phaseOf(move) === 'waiting' && msIn(move.from) !== null && holds(move) ? move.topic : [],
+    );
+  const isCopied = ({ from, to }: Move): boolean => msIn(from) === msIn(to);
+  if (direction === 'back')
+    return about(
+      topics((move) => !isCopied(move)),
+      'reserve.time is not copied to RocketMQ',
+    );
+  return [
+    ...about(
+      topics(isCopied),
+      'in LedgerMQ their messages expire after reserve.time, even if they are not consumed',
+    ),
+    ...about(
+      topics((move) => !isCopied(move)),
+      'LedgerMQ has these topics already, and keeps their reserve.time',
+    ),
+  ];
+}
+
 function differences(state: MigrationState, survey: Survey): string[] {
   const { source, target } = endsOf(survey, 'in');
   const moving = new Set(state.topics.map(({ topic }) => topic));
-  const retained = namesIn(source, ({ topics }) =>
-    [...topics.values()].flatMap(({ topicName, attributes }) =>
-      (attributes['reserve.time'] ?? '-1') === '-1' ? [] : topicName,
-    ),
-  );
   const own = namesIn(target, ({ topics }) => topics.keys()).filter(
     (topic) => !moving.has(topic) && !isRetryTopic(topic),
   );
@@ -171,7 +226,6 @@ function differences(state: MigrationState, survey: Survey): string[] {
   });
   return [
     ...COMPARED.flatMap((name) => differing(survey, name)).map(({ text }) => text),
-    ...about(retained, 'reserve.time is not copied'),
     ...about(
       unequal,
       'these groups differ between brokers; LedgerMQ keeps what it has, or gets the settings of the first',

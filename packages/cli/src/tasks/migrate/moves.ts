@@ -1,5 +1,11 @@
 import { TopicPerm, type SubscriptionGroupConfig, type TopicConfig } from '@ledgermq/protocol';
-import { userSubject, type AclInfo, type UserInfo } from '@ledgermq/protocol/internal';
+import {
+  RESERVE_TIME,
+  reserveTimeMs,
+  userSubject,
+  type AclInfo,
+  type UserInfo,
+} from '@ledgermq/protocol/internal';
 import type { Direction, MigrationState, TopicRecord } from './state.ts';
 import { endsOf, isAbandoned, isApplicationTopic, isAttached, namesIn, readersIn } from './survey.ts';
 import type { BrokerSurvey, ClusterSurvey, Reader, Survey } from './survey.ts';
@@ -141,12 +147,22 @@ function placesOf(
     const config = broker.topics.get(topic);
     if (config !== undefined) return [{ broker, perm: config.perm, config: { ...config, perm, order } }];
     if (model === undefined) return [];
-    const attributes = Object.fromEntries(
-      Object.entries(model.attributes).filter(([name]) => COPIED_ATTRIBUTES.includes(name)),
-    );
+    const copied = Object.entries(model.attributes).filter(([name]) => COPIED_ATTRIBUTES.includes(name));
+    // RocketMQ rejects the attribute unless it has tiered storage.
+    const attributes = {
+      ...Object.fromEntries(copied),
+      ...(side.name === 'LedgerMQ' && retentionOf(models)),
+    };
     const sizes = { readQueueNums: queues, writeQueueNums: queues };
     return [{ broker, perm: null, config: { ...model, ...sizes, perm, order, attributes } }];
   });
+}
+
+/** The attribute for the longest retention that the topic has in these places; none if that is the broker's. */
+export function retentionOf(places: readonly Place[]): Readonly<Record<string, string>> {
+  const msOf = ({ config }: Place): number => reserveTimeMs(config.attributes) ?? Number.MAX_VALUE;
+  const attributes = places.toSorted((a, b) => msOf(b) - msOf(a))[0]?.config.attributes ?? {};
+  return reserveTimeMs(attributes) === null ? {} : { [RESERVE_TIME]: attributes[RESERVE_TIME] ?? '' };
 }
 
 export function phaseOf(move: Move): Phase {

@@ -134,7 +134,9 @@ export class Steps {
     const moves = this.#moves(this.#survey).filter((move) => phaseOf(move) !== 'moved');
     const description = `restore the permissions of ${countOf(moves.length, 'topic')}`;
     return stepIf(moves.length > 0, description, async () => {
-      for (const move of moves) await this.#migration.apply(switchStages(move), this.#survey);
+      // The permissions of the brokers, which routes show too, may have been restored since.
+      const survey = await this.#migration.surveyRocketMQ();
+      for (const move of this.#moves(survey, moves)) await this.#migration.apply(switchStages(move), survey);
     });
   }
 
