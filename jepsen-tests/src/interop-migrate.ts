@@ -13,8 +13,20 @@ import { fetchRocketMQ } from './migration/rocketmq-cluster.ts';
 import { runScenario, type Scenario } from './migration/scenario.ts';
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  classic: { layout: 'classic', accessControl: true, orderMessageEnable: false, ends: 'finish' },
-  dledger: { layout: 'dledger', accessControl: false, orderMessageEnable: true, ends: 'finish' },
+  classic: {
+    layout: 'classic',
+    accessControl: true,
+    orderMessageEnable: false,
+    ends: 'finish',
+    afterwards: 'detach',
+  },
+  dledger: {
+    layout: 'dledger',
+    accessControl: false,
+    orderMessageEnable: true,
+    ends: 'finish',
+    afterwards: 'force',
+  },
   rollback: { layout: 'classic', accessControl: false, orderMessageEnable: true, ends: 'rollback' },
 };
 const USAGE = `Usage: npm run interop:migrate -- [--only ${Object.keys(SCENARIOS).join('|')}]

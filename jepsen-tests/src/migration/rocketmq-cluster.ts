@@ -17,6 +17,7 @@ const JVM_OPTIONS = [
   ),
   ...['-cp', 'target/lib/*:target/classes'],
 ];
+const FILE = 'server.properties';
 const HOST = '127.0.0.1';
 /** The ports are fixed, because the run has a network of its own. */
 export const ROCKETMQ_NAMESRV: string = `${HOST}:9876`;
@@ -91,7 +92,7 @@ export function applications(home: string): ClientProgram {
 export class RocketMQCluster {
   readonly #folder: string;
   readonly #namesrv: ChildProcess;
-  readonly #brokers: readonly ChildProcess[];
+  #brokers: readonly ChildProcess[];
 
   constructor(folder: string, { layout, accessControl, orderMessageEnable }: RocketMQOptions) {
     this.#folder = folder;
@@ -113,21 +114,30 @@ export class RocketMQCluster {
     await Promise.all(this.#brokers.map(kill));
   }
 
+  /** With the settings that they had last, which RocketMQ writes to their files. */
+  restartBrokers(): void {
+    this.#brokers = this.#brokers.map((_, at) => this.#launch(`broker-${at}`, 'broker.BrokerStartup'));
+  }
+
   async stop(): Promise<void> {
     await Promise.all([this.#namesrv, ...this.#brokers].map(kill));
   }
 
   #start(name: string, mainClass: string, properties: Properties): ChildProcess {
     const home = join(this.#folder, name);
-    const file = join(home, 'server.properties');
     mkdirSync(home, { recursive: true });
     const lines = Object.entries({ bindAddress: HOST, ...properties }).map(
       ([key, value]) => `${key}=${value}\n`,
     );
-    writeFileSync(file, lines.join(''));
-    const output = openSync(join(home, 'output.log'), 'w');
+    writeFileSync(join(home, FILE), lines.join(''));
+    return this.#launch(name, mainClass);
+  }
+
+  #launch(name: string, mainClass: string): ChildProcess {
+    const home = join(this.#folder, name);
+    const output = openSync(join(home, 'output.log'), 'a');
     const homes = [`-Duser.home=${home}`, `-Drocketmq.home.dir=${home}`];
-    const args = [...JVM_OPTIONS, ...homes, `org.apache.rocketmq.${mainClass}`, '-c', file];
+    const args = [...JVM_OPTIONS, ...homes, `org.apache.rocketmq.${mainClass}`, '-c', join(home, FILE)];
     const child = spawn('java', args, { cwd: PROJECT, stdio: ['ignore', output, output] });
     closeSync(output);
     return child;

@@ -1,6 +1,13 @@
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
-import { dlqTopicOf, MASTER_ID, plainTopic, RequestCode, TopicPerm } from '@ledgermq/protocol';
+import {
+  dlqTopicOf,
+  MASTER_ID,
+  plainTopic,
+  RequestCode,
+  TopicPerm,
+  type BrokerData,
+} from '@ledgermq/protocol';
 import { encodeAclInfo, encodeUserInfo, userSubject } from '@ledgermq/protocol/internal';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -19,6 +26,8 @@ import { judge, type Verdict } from './verdict.ts';
 
 export interface Scenario extends RocketMQOptions {
   readonly ends: 'finish' | 'rollback';
+  /** After the applications have ended: `finish --detach`, or the loss of LedgerMQ and `rollback --force`. */
+  readonly afterwards?: 'detach' | 'force';
 }
 
 const COMMAND = fileURLToPath(new URL('../../../../packages/cli/bin/ledgermq.mjs', import.meta.url));
@@ -84,9 +93,21 @@ export async function runScenario(
     await delay(AFTERWARDS_MS);
     stop.abort();
     // The first sends of a Java process that is still loading its classes may time out.
-    const events = (await load).filter(({ event, atMs }) => event !== 'failed' || atMs >= beganAt);
+    const all = await load;
+    const events = all.filter(({ event, atMs }) => event !== 'failed' || atMs >= beganAt);
+    log(`${all.length - events.length} sends to RocketMQ had failed before the first command`);
     theirs.forgetInfo();
     const letters = await deadLettersIn(scenario.ends === 'finish' ? new Administration(ours) : old);
+    if (scenario.afterwards === 'detach') {
+      await migrate(['finish', '--yes', '--detach']);
+      await untilListed(theirs, (groups) => groups.length === 0, "LedgerMQ has left RocketMQ's name server");
+    } else if (scenario.afterwards === 'force') {
+      await ledgermq.stop();
+      rocketmq.restartBrokers();
+      await untilListed(theirs, isWhole, 'RocketMQ has started again');
+      await migrate(['rollback', '--yes', '--force']);
+      assert.deepEqual(await permissionsIn(old, brokers), permissions);
+    }
     return judge(events, letters, (broker) => !brokers.includes(broker));
   } finally {
     stop.abort();
@@ -94,22 +115,31 @@ export async function runScenario(
   }
 }
 
+function isWhole(groups: readonly BrokerData[]): boolean {
+  const replicas = groups.reduce((sum, { brokerAddrs }) => sum + brokerAddrs.size, 0);
+  return replicas === 3 && groups.every(({ brokerAddrs }) => brokerAddrs.has(MASTER_ID));
+}
+
+function untilListed(
+  cluster: Cluster,
+  holds: (groups: readonly BrokerData[]) => boolean,
+  what: string,
+): Promise<void> {
+  const listed = async (): Promise<boolean> => {
+    await delay(1_000);
+    cluster.forgetInfo();
+    const info = await cluster.info().catch(() => null);
+    return info !== null && holds([...info.brokerAddrTable.values()]);
+  };
+  return waitUntil(listed, what, START_MS);
+}
+
 /** Waits for RocketMQ, creates its topics and its user, and returns the names of its brokers. */
 async function setUp(
   { cluster, topics }: Administration,
   { layout, accessControl }: Scenario,
 ): Promise<string[]> {
-  await waitUntil(
-    async () => {
-      await delay(1_000);
-      cluster.forgetInfo();
-      const groups = [...((await cluster.info().catch(() => null))?.brokerAddrTable.values() ?? [])];
-      const replicas = groups.reduce((sum, { brokerAddrs }) => sum + brokerAddrs.size, 0);
-      return replicas === 3 && groups.every(({ brokerAddrs }) => brokerAddrs.has(MASTER_ID));
-    },
-    `RocketMQ (${layout}) has started`,
-    START_MS,
-  );
+  await untilListed(cluster, isWhole, `RocketMQ (${layout}) has started`);
   const brokers = await cluster.brokers();
   for (const topic of [...TOPICS, FROZEN]) {
     const config = plainTopic(topic, 2, TopicPerm.read | (topic === FROZEN ? 0 : TopicPerm.write));

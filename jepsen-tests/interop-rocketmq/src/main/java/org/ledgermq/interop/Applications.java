@@ -33,6 +33,7 @@ import org.apache.rocketmq.remoting.protocol.heartbeat.MessageModel;
  */
 public final class Applications {
   private static final int KEYS = 7;
+  private static final int WARM_UP_ATTEMPTS = 10;
   private static final long END_MS = 100_000;
   private static final Set<String> OUTSTANDING = ConcurrentHashMap.newKeySet();
   private static String namesrvAddr;
@@ -47,6 +48,7 @@ public final class Applications {
   public static void main(String[] args) throws Exception {
     namesrvAddr = args[0];
     hook = args.length > 1 ? new AclClientRPCHook(new SessionCredentials(args[1], args[2])) : null;
+    warmUp();
     startConsumers();
     var producer = new DefaultMQProducer("shop", hook);
     producer.setNamesrvAddr(namesrvAddr);
@@ -87,6 +89,23 @@ public final class Applications {
     // The last dead letter is sent back after its listener has returned.
     Thread.sleep(2_000);
     System.exit(0);
+  }
+
+  /** Loading the classes of a first request may take longer than the 3 s after which a consumer gives up its start. */
+  private static void warmUp() throws Exception {
+    var client = new DefaultMQProducer("warm", hook);
+    client.setNamesrvAddr(namesrvAddr);
+    client.start();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        client.maxOffset(client.fetchPublishMessageQueues("plain").get(0));
+        break;
+      } catch (Exception e) {
+        if (attempt == WARM_UP_ATTEMPTS) throw e;
+        Thread.sleep(1_000);
+      }
+    }
+    client.shutdown();
   }
 
   private static Runnable sender(String topic, String kind, Send send) {
