@@ -21,6 +21,7 @@ import { runOrderCase } from './interop/order-cases.ts';
 import { runNoMasterCase, runOffsetCases } from './interop/offset-cases.ts';
 import { runResetCase } from './interop/reset-cases.ts';
 import { runRoleCases } from './interop/role-cases.ts';
+import { withSecuredCluster } from './interop/secured-cluster.ts';
 import { runSecurityCases } from './interop/security-cases.ts';
 import { runDistinctSends, runRetries, runMode } from './interop/send-cases.ts';
 import { waitUntilSettled, withSettledCluster } from './interop/settled-cluster.ts';
@@ -54,7 +55,7 @@ parts, of which the last three run only with --only:
              beside --groups idle consumer groups
   security   runs all these clients and mqadmin with keys and TLS; with --sample only the refusals
              and the basic sends and consumers of the --versions, while a master is killed
-  tools      runs RocketMQ's dashboard and exporter from the given JAR files
+  tools      runs RocketMQ's dashboard and exporter from the given JAR files, the dashboard also with keys and TLS
 Succeeds with a message if Java or Maven is not installed.`;
 
 const { values } = optionsOrExit(USAGE, (args) =>
@@ -199,6 +200,8 @@ const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Pro
   tools: async (table) => {
     if ((values.dashboard ?? values.exporter) !== undefined)
       await withGatewayCluster((cluster) => runToolCases(table, cluster, values));
+    if (values.dashboard !== undefined)
+      await withSecuredCluster(2, (cluster) => runToolCases(table, cluster, { dashboard: values.dashboard }));
   },
   roles: (table) =>
     runRoleCases(

@@ -5,6 +5,7 @@ import {
   layoutOnFreePorts,
   LocalCluster,
   type GroupMode,
+  type LocalClusterOptions,
 } from '@ledgermq/cluster';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,6 +24,8 @@ export interface TestClusterOptions {
   readonly flushDiskType?: 'SYNC_FLUSH' | 'ASYNC_FLUSH';
   /** Whether TLS and access control are enforced. */
   readonly secured?: boolean;
+  /** Default: `secured`. */
+  readonly tls?: LocalClusterOptions['tls'];
   /** Default: `secured`. */
   readonly accessControl?: boolean;
   readonly broker?: Readonly<Record<string, unknown>>;
@@ -46,7 +49,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     ...{ layout, dataDir, flushDiskType },
     broker: options.preferredLeaders === false ? { ...unpreferred, ...broker } : broker,
     ephemeral: true,
-    tls: secured,
+    tls: options.tls ?? secured,
     accessControl: options.accessControl ?? secured,
     readyTimeoutMs: READY_TIMEOUT_MS,
   });

@@ -39,6 +39,7 @@ const FEATURES: readonly (readonly [feature: string, cases: RegExp])[] = [
 
 /** For cases with access control and TLS, before FEATURES. */
 const SECURED_FEATURES: typeof FEATURES = [
+  ['clients with and without TLS on one port (`permissive`, no keys)', /^permissive TLS/],
   ['wrong keys and missing permissions are refused', /refused/],
   ['mqadmin with tools.yml', /mqadmin|^requests of other tools/],
   ['sends, transactions and a push consumer, with default settings', /^defaults (?!runtime|the tables)/],
@@ -88,9 +89,7 @@ const TOOLS = `## Dashboard and exporter
 
 Built from the sources of their releases and run with the shipped configuration, except for addresses and directories:
 \`npm run interop:java -- --only tools --dashboard JAR --exporter JAR\`. CI does not run them.
-
-As of commit 9b364a04, the dashboard was also run with TLS and the keys of a Super user. 19 calls were tried and work: all eight of its pages for
-users and policies, and a sample of those for the cluster, topics, messages and consumers. Its \`authMode: acl\` was not tested.
+The dashboard runs a second time with TLS and the keys of a Super user. Its \`authMode: acl\` was not tested.
 `;
 
 interface Case extends StoredResult {

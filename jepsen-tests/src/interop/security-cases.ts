@@ -3,7 +3,7 @@ import type { LocalCluster } from '@ledgermq/cluster';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { clientOptions, waitForMasters } from '../test-cluster.ts';
+import { clientOptions, PATIENT_FOLLOWERS, startTestCluster, waitForMasters } from '../test-cluster.ts';
 import type { CaseTable } from './case-table.ts';
 import { CheckingProgram } from './checking-program.ts';
 import type { ClientProgram } from './client-program.ts';
@@ -33,12 +33,12 @@ const SPRING: Properties = Object.fromEntries(
  *
  * @param sample whether to run only the refusals and the basic sends and consumers
  */
-export function runSecurityCases(
+export async function runSecurityCases(
   table: CaseTable,
   versions: readonly string[],
   sample: boolean,
 ): Promise<void> {
-  return withSecuredCluster(2, async (cluster) => {
+  await withSecuredCluster(2, async (cluster) => {
     const cases = new SecurityCases(table.withPrefix(SECURED), cluster);
     await Promise.all(versions.map((version) => cases.refusals(version)));
     await cases.withKilledMaster(versions);
@@ -48,6 +48,24 @@ export function runSecurityCases(
     // Some commands change the whole cluster.
     for (const version of versions) await cases.withToolsFile('Commands', version, []);
   });
+  if (!sample) await runTlsModes(table.withPrefix(SECURED), versions);
+}
+
+/** Clients with and without TLS on the same ports, as in the package `tls` of RocketMQ's integration tests. */
+async function runTlsModes(table: CaseTable, versions: readonly string[]): Promise<void> {
+  const options = { groups: 1, tls: { mode: 'permissive' }, broker: PATIENT_FOLLOWERS } as const;
+  const cluster = await startTestCluster(options);
+  try {
+    await using admin = new DefaultMQAdmin(clientOptions(cluster));
+    for (const version of versions) {
+      const topic = `Modes_${version}`.replaceAll('.', '_');
+      await admin.ensureTopic(topic, { queues: 4 });
+      const program = new CheckingProgram(javaProgram('TlsModes', version), [cluster.namesrvAddr, topic]);
+      for (const result of await program.results) table.add(result);
+    }
+  } finally {
+    await cluster.stop();
+  }
 }
 
 class SecurityCases {

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { DefaultMQAdmin, DefaultMQProducer, DefaultMQPushConsumer } from '@ledgermq/client';
 import type { LocalCluster } from '@ledgermq/cluster';
 import { freePorts } from '@ledgermq/protocol/net';
-import { waitUntil } from '../test-cluster.ts';
+import { clientOptions, waitUntil } from '../test-cluster.ts';
 import type { CaseTable } from './case-table.ts';
 import { TOOL } from './compatibility-page.ts';
 
@@ -24,15 +24,16 @@ export interface ToolJars {
 
 type Check = (name: string, run: () => Promise<unknown>) => Promise<void>;
 
-/** Runs RocketMQ's dashboard and exporter. Only their addresses and directories differ from the shipped configuration. */
+/** Runs RocketMQ's dashboard and exporter. Only their addresses, directories, keys and TLS differ from the shipped configuration. */
 export async function runToolCases(table: CaseTable, cluster: LocalCluster, jars: ToolJars): Promise<void> {
-  const { namesrvAddr } = cluster;
-  await using admin = new DefaultMQAdmin({ namesrvAddr });
+  const { namesrvAddr, credentials } = cluster;
+  const client = clientOptions(cluster);
+  await using admin = new DefaultMQAdmin(client);
   await admin.ensureTopic(TOPIC, { queues: 4 });
-  await using producer = new DefaultMQProducer('watched', { namesrvAddr });
+  await using producer = new DefaultMQProducer('watched', client);
   await producer.send(Array.from({ length: 20 }, (_, at) => ({ topic: TOPIC, body: `message ${at}` })));
   await using consumer = new DefaultMQPushConsumer(GROUP, {
-    namesrvAddr,
+    ...client,
     consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
   });
   consumer.subscribe(TOPIC, '*', () => undefined);
@@ -43,12 +44,22 @@ export async function runToolCases(table: CaseTable, cluster: LocalCluster, jars
       const problem = await run().then(() => null, String);
       table.add({ name: TOOL + name, client, acknowledged: null, stored: null, problem });
     };
+  const keys =
+    credentials === undefined
+      ? []
+      : Object.entries({ ...credentials, useTLS: true }).map(
+          ([name, value]) => `--rocketmq.config.${name}=${value}`,
+        );
   await Promise.all([
     withTool(jars.exporter, [`--rocketmq.config.namesrvAddr=${namesrvAddr}`], (url) =>
       checkExporter(url, checkOf('Exporter 0.0.2')),
     ),
-    withTool(jars.dashboard, [`--rocketmq.config.namesrvAddrs=${namesrvAddr}`], (url) =>
-      checkDashboard(url, cluster, checkOf('Dashboard 2.1.0')),
+    withTool(jars.dashboard, [`--rocketmq.config.namesrvAddrs=${namesrvAddr}`, ...keys], (url) =>
+      checkDashboard(
+        url,
+        cluster,
+        checkOf(`Dashboard 2.1.0${keys.length === 0 ? '' : ' with keys and TLS'}`),
+      ),
     ),
   ]);
 }
@@ -113,11 +124,15 @@ async function checkExporter(url: string, check: Check): Promise<void> {
   console.log(`the exporter has ${new Set(page.match(/^rocketmq_brokeruntime_\w+/gm)).size} runtime metrics`);
 }
 
-async function checkDashboard(url: string, { layout }: LocalCluster, check: Check): Promise<void> {
+async function checkDashboard(
+  url: string,
+  { layout, credentials }: LocalCluster,
+  check: Check,
+): Promise<void> {
   /** Resolves with the data of the response as JSON text. */
   const call = async (path: string, body?: object): Promise<string> => {
     const post = {
-      method: 'POST',
+      method: path.startsWith('acl/delete') ? 'DELETE' : 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(body),
     };
@@ -174,6 +189,28 @@ async function checkDashboard(url: string, { layout }: LocalCluster, check: Chec
   await expect(`producer/producerConnection.query?${topic}&producerGroup=watched`, /clientId/);
   await expect('consumer/deleteSubGroup.do', /true/, { ...everywhere, groupName: 'made' });
   await expect('topic/deleteTopic.do?topic=Made', /true/, {});
+  if (credentials !== undefined) {
+    const [clusterName, subject] = ['DefaultCluster', 'User:made'];
+    const where = `clusterName=${clusterName}`;
+    const user = (userStatus: string): object => ({
+      clusterName,
+      userInfo: { username: 'made', password: 'a-secret', userType: 'Normal', userStatus },
+    });
+    const policy = (action: string): object => {
+      const entry = { resource: [`Topic:${TOPIC}`], actions: [action], sourceIps: [], decision: 'Allow' };
+      return { clusterName, subject, policies: [{ policyType: 'Custom', entries: [entry] }] };
+    };
+    await expect('acl/createUser.do', /true/, user('enable'));
+    await expect('acl/updateUser.do', /true/, user('disable'));
+    await expect(`acl/users.query?${where}`, /"made"[^}]*"disable"/);
+    await expect('acl/createAcl.do', /true/, policy('Pub'));
+    await expect('acl/updateAcl.do', /true/, policy('Sub'));
+    await expect(`acl/acls.query?${where}&searchParam=made`, /Topic:Watched[^}]*"Sub"/);
+    await expect(`acl/deleteAcl.do?${where}&subject=${subject}&resource=Topic:${TOPIC}`, /true/, {});
+    await expect(`acl/acls.query?${where}&searchParam=made`, /^\[\]$/);
+    await expect(`acl/deleteUser.do?${where}&username=made`, /true/, {});
+    await expect(`acl/users.query?${where}`, /^(?!.*"made").*"username"/);
+  }
   await check('dashboard: dashboard/broker.query', async () => {
     const collected = async (): Promise<boolean> => {
       const today = new Date().toLocaleDateString('sv');
