@@ -58,6 +58,7 @@ const LONG = Object.entries({
     'recovery-run',
     'regression-seeds',
     'run',
+    'secured-run',
     'topology/topology',
   ],
   broker: [

@@ -49,7 +49,7 @@ const program = programNamed('sim')
   .addOption(
     new Option(
       '--masters <kind>',
-      'elected masters; fixed ones that an operator replaces; recovered, after the loss of a majority; or any, with all features together',
+      'elected masters; fixed ones that an operator replaces; recovered, after the loss of a majority; any, with all features together; or secured, with changes of users',
     )
       .choices(mastersKinds)
       .default('elected'),

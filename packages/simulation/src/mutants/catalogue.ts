@@ -9,6 +9,7 @@ import { recoveryMutants } from './recovery-mutants.ts';
 import { retentionMutants } from './retention-mutants.ts';
 import { storeMutants } from './store-mutants.ts';
 import { transactionMutants } from './transaction-mutants.ts';
+import { userMutants } from './user-mutants.ts';
 
 /** All bugs that the simulation must find. */
 export const mutants: readonly Mutant[] = [
@@ -22,6 +23,7 @@ export const mutants: readonly Mutant[] = [
   ...clientMutants,
   ...fixedMasterMutants,
   ...recoveryMutants,
+  ...userMutants,
 ];
 
 /** The mutant with this name; throws if there is none. */

@@ -105,3 +105,18 @@ export function drawFeatureParameters(root: SeededRandom): RunParameters {
     snapshotIntervalBytes: 16_384,
   };
 }
+
+/** Two groups and two name servers with access control, and one client that changes users. */
+export function drawSecuredParameters(root: SeededRandom): RunParameters {
+  const features = drawFeatureParameters(root);
+  const waitsForNone = features.masters === 'sync' && root.stream('secured').chance(0.5);
+  return {
+    ...features,
+    ...(waitsForNone ? { masters: 'async', minInSyncReplicas: 1 } : {}),
+    hasClusterSecret: true,
+    secured: true,
+    groups: 2,
+    nameServers: 2,
+    transactionProducers: 0,
+  };
+}

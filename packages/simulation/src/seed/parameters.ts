@@ -24,6 +24,8 @@ export interface RunParameters {
   readonly keepsClusterVersion?: boolean;
   /** Nodes and name servers authenticate each other; default: false. */
   readonly hasClusterSecret?: boolean;
+  /** Nodes and name servers enforce access control, which needs the cluster secret; default: false. */
+  readonly secured?: boolean;
   readonly nameServers: number;
   readonly producers: number;
   /** Clients that pull, commit offsets, create topics and lock queues with raw commands. */

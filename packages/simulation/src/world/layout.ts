@@ -3,6 +3,7 @@ import type { RunParameters } from '../seed/parameters.ts';
 import { DELAY_LEVELS } from '../workload/delayed-operations.ts';
 import { LOCK_LIFE_MS } from '../workload/lock-operations.ts';
 import type { GroupPlace, Topology } from '../workload/topology.ts';
+import { ADMINISTRATOR } from '../workload/user-client.ts';
 
 const CLIENT_PORT = 10_911;
 const CLIENT_PORT_STEP = 10;
@@ -11,6 +12,11 @@ const ADMIN_PORT = 8_080;
 const NAMESRV_PORT = 9_876;
 
 const MASTER_ROLES = { sync: 'SYNC_MASTER', async: 'ASYNC_MASTER' } as const;
+const ACCESS_CONTROL = {
+  authenticationEnabled: true,
+  authorizationEnabled: true,
+} as const;
+const FIRST_USER = { username: ADMINISTRATOR.accessKey, password: ADMINISTRATOR.secretKey } as const;
 
 /** The names and addresses of all machines. */
 export class Layout {
@@ -59,6 +65,11 @@ export class Layout {
     return `${this.addressOf(id)}:${NAMESRV_PORT}`;
   }
 
+  /** Settings that nodes and name servers share. */
+  get accessControl(): Partial<typeof ACCESS_CONTROL> {
+    return this.#parameters.secured === true ? ACCESS_CONTROL : {};
+  }
+
   topology(): Topology {
     return {
       namesrvAddresses: this.nameServers.map((id) => this.namesrvAddress(id)),
@@ -100,6 +111,8 @@ export class Layout {
         preferredLeader: p.preferredLeader ? (this.nodes[index % this.nodes.length] ?? null) : null,
       })),
       ...(p.keepsClusterVersion === true ? { upgradeSettleMs: 0 } : {}),
+      ...this.accessControl,
+      ...(p.secured === true ? { initAuthenticationUser: FIRST_USER } : {}),
       flushDiskType: p.flushDiskType,
       slaveReadEnable: p.slaveReadEnable,
       defaultTopicQueueNums: p.queuesPerTopic,

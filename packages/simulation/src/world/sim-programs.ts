@@ -78,6 +78,7 @@ export class SimPrograms {
     const { layout, clients } = this.#ports;
     const config = {
       ...namesrvDefaults,
+      ...layout.accessControl,
       listen: layout.namesrvAddress(id),
       clusterSecret: layout.clusterSecret,
     };
