@@ -214,7 +214,8 @@ async function checkDashboard(
   await check('dashboard: dashboard/broker.query', async () => {
     const collected = async (): Promise<boolean> => {
       const today = new Date().toLocaleDateString('sv');
-      return (await call(`dashboard/broker.query?date=${today}`)).includes('broker-a:0');
+      // The call fails while the dashboard writes the file that it reads.
+      return (await call(`dashboard/broker.query?date=${today}`).catch(String)).includes('broker-a:0');
     };
     await waitUntil(collected, 'the dashboard has collected', COLLECTION_MS);
   });

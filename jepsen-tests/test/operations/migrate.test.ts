@@ -108,6 +108,12 @@ test('traffic moves in and back again under load, with interruptions', async (t)
   t.regex(forgetful.stderr, /a migration is under way/);
   await succeeds('start');
   t.like(await succeeds('finish', '--wait'), { done: true, copiedLetters: 1 });
+  const { messages } = new Administration(routes);
+  const letters = [];
+  for await (const letter of messages.read(await messages.ranges('%DLQ%billing'))) letters.push(letter);
+  const original = letters.find(({ brokerName }) => brokerName === 'old');
+  const copy = letters.find(({ brokerName }) => brokerName === 'new');
+  t.regex(String(copy?.record.properties), new RegExp(`_DLQ_SINCE.${original?.storeTimestamp}`));
   await load.progress();
 
   await interrupted(['rollback']);

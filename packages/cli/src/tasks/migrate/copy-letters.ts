@@ -23,6 +23,8 @@ import { endsOf, type BrokerSurvey } from './survey.ts';
 
 /** After a crash, at most this many letters are copied again. */
 const LETTERS_PER_SAVE = 100;
+/** Longer properties leave no room for the time of the failure. */
+const DATED_BYTES_MAX = 32_000;
 /** Of the protocol's properties, those that say what the message is and where it came from. Others would delay it, or open a transaction. */
 const KEPT: ReadonlySet<string> = new Set([
   MessageProperty.KEYS,
@@ -124,6 +126,10 @@ async function store(
   const properties = new PropertyPairs(record.properties).remove(
     (name) => !isOwnProperty(name) && !KEPT.has(name),
   );
+  // The copy gets a new store time.
+  const isDated = properties.sizes().some(([name]) => name === DeadLetterFailure.SINCE);
+  if (!isDated && properties.encode().length <= DATED_BYTES_MAX)
+    properties.change([[DeadLetterFailure.SINCE, String(record.storeTimestamp)]]);
   const header = encodeSendHeaderV2({
     producerGroup: 'ledgermq_migrate',
     topic,
