@@ -75,7 +75,8 @@ Only the packages \`client\`, \`delay\`, \`offset\`, \`recall\`, \`route\` and \
 that need batch queues, static topics or methods of the broker. The other packages mostly test gRPC, broker containers and controllers.
 The tests were adapted: they connect to a running cluster, ask the admin API instead of the broker object, and pull instead of POP in \`recall\`.
 
-The three tests of the package \`tls\` of 5.3.3, which the table counts as not run, passed as of commit 5e91f5f1, with the TLS mode \`permissive\`.
+The three tests of the package \`tls\` of 5.3.3, which the table counts as not run, passed as of commit 18aba17e, with the TLS mode \`permissive\`.
+\`--only security\` has cases of its own for the same three combinations.
 `;
 
 const SECURITY = `## Access control and TLS
