@@ -2,6 +2,8 @@ package org.ledgermq.interop;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -23,6 +25,7 @@ import org.apache.rocketmq.client.producer.TransactionMQProducer;
 import org.apache.rocketmq.client.producer.selector.SelectMessageQueueByHash;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.remoting.RPCHook;
 import org.apache.rocketmq.remoting.protocol.heartbeat.MessageModel;
 
@@ -36,6 +39,9 @@ public final class Applications {
   private static final int WARM_UP_ATTEMPTS = 10;
   private static final long END_MS = 100_000;
   private static final Set<String> OUTSTANDING = ConcurrentHashMap.newKeySet();
+  private static final String PROBE = "probe";
+  /** The queues from which a probe has arrived. */
+  private static final Set<MessageQueue> CONSUMED = ConcurrentHashMap.newKeySet();
   private static String namesrvAddr;
   private static RPCHook hook;
 
@@ -57,6 +63,7 @@ public final class Applications {
     transactions.setNamesrvAddr(namesrvAddr);
     transactions.setTransactionListener(new Decisions());
     transactions.start();
+    awaitConsumers(producer);
 
     Send plain = (message, number) -> producer.send(message);
     var senders = Executors.newScheduledThreadPool(3);
@@ -106,6 +113,17 @@ public final class Applications {
       }
     }
     client.shutdown();
+  }
+
+  /** A new group begins at the end of a queue, so RocketMQ lets it skip what is sent while it starts. */
+  private static void awaitConsumers(DefaultMQProducer producer) throws Exception {
+    Set<MessageQueue> waiting = new HashSet<>();
+    for (String topic : List.of("plain", "ordered", "delayed", "payments", "failing", "news"))
+      waiting.addAll(producer.fetchPublishMessageQueues(topic));
+    for (; !waiting.isEmpty(); waiting.removeAll(CONSUMED)) {
+      for (MessageQueue queue : waiting) producer.send(new Message(queue.getTopic(), PROBE.getBytes(UTF_8)), queue, END_MS);
+      Thread.sleep(500);
+    }
   }
 
   private static Runnable sender(String topic, String kind, Send send) {
@@ -158,6 +176,10 @@ public final class Applications {
   }
 
   private static void received(MessageExt message) {
+    if (payloadOf(message).equals(PROBE)) {
+      CONSUMED.add(new MessageQueue(message.getTopic(), message.getBrokerName(), message.getQueueId()));
+      return;
+    }
     print("received", message.getTopic(), payloadOf(message), message.getBrokerName());
     OUTSTANDING.remove(payloadOf(message));
   }
