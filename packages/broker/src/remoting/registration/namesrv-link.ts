@@ -60,6 +60,8 @@ export class NamesrvLink {
   #known: RegisteredState | null = null;
   #timer: TimerHandle | null = null;
   #stopped = false;
+  /** Whether this server has ever accepted a registration, also on an earlier connection. */
+  #wasAccepted = false;
   /** Whether the current failure was logged: an unreachable server causes one log line, not one per attempt. */
   #reported = false;
 
@@ -174,11 +176,12 @@ export class NamesrvLink {
         }
         if (response.code === ResponseCode.SUCCESS) {
           this.#confirmed = number;
+          this.#wasAccepted = true;
           this.#ports.onProgress();
           this.#send(connection);
         } else if (response.extFields[ALL_TOPICS_NEEDED] !== undefined) {
           this.#send(connection);
-        } else if (isOtherClusterRefusal(response.remark)) {
+        } else if (!this.#wasAccepted && isOtherClusterRefusal(response.remark)) {
           this.#standAside(response.remark);
         } else {
           // The next periodic registration repeats the request; a new connection would not help.
@@ -201,7 +204,10 @@ export class NamesrvLink {
     );
   }
 
-  /** For good: a later attempt would take the clients of the other cluster as soon as that or the name server restarts. */
+  /**
+   * For good: a later attempt would take the clients of the other cluster as soon as that or the name server restarts. A replica
+   * that was here first keeps trying instead.
+   */
   #standAside(reason: string | null): void {
     this.#ports.logger.error(
       'another cluster has this broker name; no longer registering at this name server',

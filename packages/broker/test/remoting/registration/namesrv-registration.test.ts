@@ -210,6 +210,20 @@ test('a replica that a name server refuses for another cluster does not take its
   t.deepEqual(made.fences, []);
 });
 
+test('a replica that was registered first gets its routes back when the other cluster has gone', async (t) => {
+  const made = fixture();
+  const [shared] = made.servers;
+  made.registration.start();
+  await made.turn();
+  for (const refusal of [otherClusterRefusal('broker-a', '10.0.0.1:10911', 'copy'), null]) {
+    const before = shared.received.length;
+    shared.refusal = refusal;
+    made.clock.advance(30_000);
+    await made.turn();
+    t.true(shared.received.length > before);
+  }
+});
+
 test('a slave that starts before its master registers every second until it has found it', async (t) => {
   const made = fixture();
   const registrationsAfter = async (seconds: number): Promise<number> => {
