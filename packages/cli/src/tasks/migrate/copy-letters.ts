@@ -24,7 +24,7 @@ import { endsOf, type BrokerSurvey } from './survey.ts';
 /** After a crash, at most this many letters are copied again. */
 const LETTERS_PER_SAVE = 100;
 /** Longer properties leave no room for the time of the failure. */
-const DATED_BYTES_MAX = 32_000;
+const DATED_BYTES_MAX = 31_500;
 /** Of the protocol's properties, those that say what the message is and where it came from. Others would delay it, or open a transaction. */
 const KEPT: ReadonlySet<string> = new Set([
   MessageProperty.KEYS,
