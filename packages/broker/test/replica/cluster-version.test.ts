@@ -78,8 +78,8 @@ test('the version rises when all members have supported it for the whole settlin
   old.clear();
   await cluster.pass(SETTLE_MS - 500);
   t.is(live.clusterVersion, ClusterVersion.LOWEST);
-  // An idle group hears of the release, and looks at the time, only every 250 ms.
-  await cluster.pass(1_500);
+  // An idle group hears of the release, and looks at the time, only every 500 ms.
+  await cluster.pass(2_000);
   t.deepEqual(
     cluster.members.map((member) => member.live.clusterVersion),
     [3, 3, 3],
