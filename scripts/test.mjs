@@ -4,7 +4,7 @@
 // the one that TEST_DAY selects; `--all` tests everything. The tests that install the packages need the npm registry, and run only
 // with `--all` or as `node scripts/test.mjs installation`; the longest others only with `--all` or as `node scripts/test.mjs long`
 // (in virtual time) and `node scripts/test.mjs clusters` (with real processes). Those of operators' tasks run as
-// `npm run test:operations`; with `--sample`, only the file that TEST_DAY selects.
+// `npm run test:operations`.
 // What tests print is shown only with a failure. At the end, one line names each failed test.
 // The last line is "N passed, N failed"; the exit code is 0 only if nothing failed.
 import { spawn } from 'node:child_process';
@@ -13,7 +13,6 @@ import { availableParallelism, constants, getPriority, setPriority } from 'node:
 import { basename, dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { casesOfDay } from '../packages/store/dist/testing/cases-of-day.js';
 // Tests start the bundled programs.
 import './bundle.mjs';
 import { failureLine } from './failure-line.mjs';
@@ -102,16 +101,16 @@ const REAL_TIME_RUNS = 3;
 const LONGEST = ['packages/simulation', 'packages/broker', 'packages/store'];
 
 if (process.argv.includes('--help')) {
-  console.log(`usage: npm test -- [--all] [WORKSPACE...] [long] [clusters] [operations [--sample]] [installation]
+  console.log(`usage: npm test -- [--all] [WORKSPACE...] [long] [clusters] [operations] [installation]
 WORKSPACE: the name of its folder, such as raft or store; default: all
 long, clusters: the longest tests in virtual time, and with real processes
-operations: the tasks of operators, under load; with --sample one file of them, which TEST_DAY selects
+operations: the tasks of operators, under load
 installation: the tests that install the packages
 --all: include all four, and test large tables whole; otherwise TEST_DAY=2026-12-17 selects a part of them`);
   process.exit(0);
 }
 
-const names = process.argv.slice(2).filter((argument) => argument !== '--all' && argument !== '--sample');
+const names = process.argv.slice(2).filter((argument) => argument !== '--all');
 const all = process.argv.includes('--all') || process.env.TEST_ALL === '1';
 const env = { ...process.env, FORCE_COLOR: '0', ...(all ? { TEST_ALL: '1' } : {}) };
 /** Node spends about 50 ms of each start on loading these certificates, and tests start hundreds of programs. Only npm needs them. */
@@ -232,10 +231,8 @@ if (selected('long').length > 0) {
   computing.push({ title: 'long tests', files: groups.flatMap(Object.values).flat() });
 }
 const alone = (file) => ({ title: basename(file, '.test.js'), files: [file] });
-if (names.includes('operations') || (all && tested.includes('jepsen-tests'))) {
-  const files = process.argv.includes('--sample') ? casesOfDay(OPERATIONS, 0, 0) : OPERATIONS;
-  inRealTime.push(...files.map(alone));
-}
+if (names.includes('operations') || (all && tested.includes('jepsen-tests')))
+  inRealTime.push(...OPERATIONS.map(alone));
 inRealTime.push(...selected('clusters').map(alone));
 if (names.includes('installation') || (all && tested.includes('jepsen-tests')))
   inRealTime.push({ title: 'installation', files: [INSTALLATION], usesRegistry: true });
