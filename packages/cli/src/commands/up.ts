@@ -47,7 +47,7 @@ const DATA_DIRECTORY = '.ledgermq';
 const LOG_FILE_BYTES_MAX = 4 * 1024 * 1024;
 const REFRESH_MS = 500;
 /** While neither the table nor the processes change. */
-const IDLE_REFRESH_MS = 3_000;
+const IDLE_REFRESH_MS = 5_000;
 const RESTART_AFTER_MS = 2000;
 /** A server that exits more often than this within a minute is not restarted. */
 const RESTARTS_PER_MINUTE_MAX = 5;
