@@ -19,13 +19,15 @@ const LEDGERMQ = fileURLToPath(new URL('../../../packages/cli/bin/ledgermq.mjs',
 const UP_PORT = '23876';
 /** After a start, V8 compiles and shrinks its heap for a while. */
 const SETTLE_MS = 30_000;
+/** Code that runs only twice per second is optimised minutes after the start. */
+const STEADY_AFTER_MS = 180_000;
 const MEASURED_MS = 30_000;
 const MANY_GROUPS = 30;
 
 /** The CPU time of all processes of a cluster without clients, as a share of one core. Linux only. */
 export async function benchIdle(directory: string): Promise<Verdict[]> {
   return [
-    judge('idle `ledgermq up`', await idleUp(directory), 5),
+    judge('idle `ledgermq up` after four minutes', await idleUp(directory), 5),
     judge(`idle cluster with ${MANY_GROUPS} broker groups`, await idleGroups(directory), 15),
   ];
 }
@@ -38,7 +40,10 @@ async function idleUp(directory: string): Promise<number> {
     await delay(SETTLE_MS);
     if (up.pid === undefined || up.exitCode !== null) throw new Error('`ledgermq up` has ended');
     const children = readFileSync(`/proc/${up.pid}/task/${up.pid}/children`, 'utf8').trim().split(' ');
-    return await percentOfCore([up.pid, ...children.map(Number)]);
+    const pids = [up.pid, ...children.map(Number)];
+    console.log(`idle \`ledgermq up\` in its first minute: ${(await percentOfCore(pids)).toFixed(1)} %`);
+    await delay(STEADY_AFTER_MS);
+    return await percentOfCore(pids);
   } finally {
     up.kill();
     await exited;
