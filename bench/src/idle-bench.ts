@@ -26,13 +26,15 @@ const MANY_GROUPS = 30;
 
 /** The CPU time of all processes of a cluster without clients, as a share of one core. Linux only. */
 export async function benchIdle(directory: string): Promise<Verdict[]> {
+  const { early, steady } = await idleUp(directory);
   return [
-    judge('idle `ledgermq up` after four minutes', await idleUp(directory), 5),
+    judge('idle `ledgermq up`', early, 5),
+    judge('idle `ledgermq up` after four minutes', steady, 5),
     judge(`idle cluster with ${MANY_GROUPS} broker groups`, await idleGroups(directory), 15),
   ];
 }
 
-async function idleUp(directory: string): Promise<number> {
+async function idleUp(directory: string): Promise<{ readonly early: number; readonly steady: number }> {
   const args = [LEDGERMQ, 'up', '--port', UP_PORT, '--data', mkdtempSync(join(directory, 'up-'))];
   const up = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(up, 'exit');
@@ -41,9 +43,9 @@ async function idleUp(directory: string): Promise<number> {
     if (up.pid === undefined || up.exitCode !== null) throw new Error('`ledgermq up` has ended');
     const children = readFileSync(`/proc/${up.pid}/task/${up.pid}/children`, 'utf8').trim().split(' ');
     const pids = [up.pid, ...children.map(Number)];
-    console.log(`idle \`ledgermq up\` in its first minute: ${(await percentOfCore(pids)).toFixed(1)} %`);
+    const early = await percentOfCore(pids);
     await delay(STEADY_AFTER_MS);
-    return await percentOfCore(pids);
+    return { early, steady: await percentOfCore(pids) };
   } finally {
     up.kill();
     await exited;
