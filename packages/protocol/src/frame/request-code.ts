@@ -198,6 +198,10 @@ export const RequestCode = {
   LEDGERMQ_RELEASE_MOVED: 32_125,
   /** LedgerMQ only: deletes single dead letters; see delete-letters.ts. */
   LEDGERMQ_DELETE_LETTERS: 32_150,
+  /** LedgerMQ only: takes messages on lease; see receive-messages.ts. */
+  LEDGERMQ_RECEIVE_MESSAGES: 32_170,
+  /** LedgerMQ only: ends or extends leases; see settle-leases.ts. */
+  LEDGERMQ_SETTLE_LEASES: 32_171,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

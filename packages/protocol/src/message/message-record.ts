@@ -294,6 +294,12 @@ export function patchOffsets(target: Buffer, at: number, queueOffset: number, ph
   writeInt64(target, at + PHYSICAL_OFFSET_AT, physicalOffset);
 }
 
+/** For a record that is handed out again from the same offset. No checksum covers the field. */
+export function addReconsumeTimes(target: Buffer, at: number, more: number): void {
+  const fieldAt = bodyLengthAt(target, at) - TRANSACTION_BYTES;
+  writeInt32(target, fieldAt, readInt32(target, fieldAt) + more);
+}
+
 /**
  * Finds the value of a property in encoded properties without creating strings; null if it is missing or empty.
  *
