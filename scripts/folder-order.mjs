@@ -18,6 +18,7 @@ const ORDER = {
   'broker/service': [
     'users',
     'sessions',
+    'leases',
     'locks',
     'retirement',
     'relocation',

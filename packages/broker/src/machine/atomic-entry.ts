@@ -4,6 +4,7 @@ import { ClusterVersion } from './cluster-version.ts';
 import type { Command, CommandBatch, CommandOf } from './command.ts';
 import { partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
+import type { LeaseTable } from './leases/lease-table.ts';
 import { machineLimits } from './machine-limits.ts';
 import { RecordFate } from './record-outcomes.ts';
 import type { RetirementTable } from './retirement.ts';
@@ -16,7 +17,7 @@ import type { TransactionTable } from './transactions.ts';
  * Commands that an atomic entry may contain. Their result must be known before they are applied: `judge` has to check every
  * reason for which the machine could reject the command.
  */
-export type AtomicCommand = CommandOf<'putTopic' | 'removeTimers' | 'acceptMoved'>;
+export type AtomicCommand = CommandOf<'putTopic' | 'removeTimers' | 'acceptMoved' | 'deadLetterLease'>;
 
 /** The result of every command and record of a rejected atomic entry. */
 export interface AtomicRefusal {
@@ -31,6 +32,7 @@ export interface JudgingTables {
   readonly transactions: Pick<TransactionTable, 'stepOf' | 'refusalOf'>;
   readonly waiting: Pick<WaitingRecords, 'has' | 'full' | 'size'>;
   readonly retirement: Pick<RetirementTable, 'hasAccepted'>;
+  readonly leases: Pick<LeaseTable, 'has'>;
 }
 
 /**
@@ -83,12 +85,16 @@ export function atomicRefusal(
 }
 
 function isAtomicCommand(command: Command): command is AtomicCommand {
-  return command.type === 'putTopic' || command.type === 'removeTimers' || command.type === 'acceptMoved';
+  const { type } = command;
+  return (
+    type === 'putTopic' || type === 'removeTimers' || type === 'acceptMoved' || type === 'deadLetterLease'
+  );
 }
 
 /** The expected result of a command. */
-function judge(command: AtomicCommand, { topics, waiting, retirement }: JudgingTables): CommandReply {
+function judge(command: AtomicCommand, { topics, waiting, retirement, leases }: JudgingTables): CommandReply {
   if (command.type === 'putTopic') return topics.judge(command.topic, command);
+  if (command.type === 'deadLetterLease') return leases.has(command) ? 'changed' : 'invalid';
   if (command.type === 'acceptMoved') {
     if (waiting.size + command.keys.length > machineLimits.timersMax) return 'limit-exceeded';
     return command.keys.some((key) => retirement.hasAccepted(key)) ? 'invalid' : 'changed';

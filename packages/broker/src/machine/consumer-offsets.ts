@@ -24,6 +24,9 @@ type Row = ledgermq.machine.OffsetRow;
 interface Needs {
   readonly topics: Incarnations;
   readonly groups: Incarnations;
+  readonly leases: {
+    offsetStored(commit: ConsumerOffset, force: boolean, offsets: ConsumerOffsetTable): void;
+  };
 }
 
 /** Rows of deleted topics that a checkpoint removes in one event-loop iteration. */
@@ -87,6 +90,7 @@ export class ConsumerOffsetTable extends RowTable<Row> {
         for (const commit of commits) {
           const change = isCurrent(commit, tables) ? this.commit(commit, force) : 'invalid';
           if (change !== 'unchanged') reply = change;
+          if (change === 'changed' || change === 'unchanged') tables.leases.offsetStored(commit, force, this);
         }
         return reply;
       },

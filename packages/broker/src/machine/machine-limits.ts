@@ -39,6 +39,16 @@ export const machineLimits = {
   lockedQueuesMax: 100_000,
   /** Queues with deleted dead letters, and their blocks of 1,024 offsets; see `DeletedLetterTable`. */
   deletedLetterRowsMax: 20_000,
+  /** Messages that were handed out or passed over and are not acknowledged: in all, of one consumer group, and of one in one queue. */
+  leasesMax: 2_000_000,
+  groupLeasesMax: 500_000,
+  queueLeasesMax: 100_000,
+  /** Queues with such messages, counted per group. */
+  leasedQueuesMax: 100_000,
+  /** Clients that hold messages, counted per group. */
+  leaseOwnersMax: 50_000,
+  /** Takes whose attempt id is remembered. */
+  leaseAttemptsMax: 50_000,
   clientIdBytesMax: 1_024,
   /** Length of a topic or group name in UTF-8 bytes. */
   nameBytesMax: 255,

@@ -52,6 +52,7 @@ type GroupCommand =
 interface Needs {
   readonly topics: TopicTable;
   readonly offsets: ConsumerOffsetTable;
+  readonly leases: { deleteGroup(name: string): void; deleteTopic(name: string): void };
 }
 
 /** For rows of releases that kept no history: created on first use, and not used since. */
@@ -224,10 +225,12 @@ export class SubscriptionGroupTable extends RowTable<Row> {
     name: string,
     cleanOffset: boolean,
     timestamp: number,
-    { topics, offsets }: Needs,
+    { topics, offsets, leases }: Needs,
   ): CommandReply {
     const hadOffsets = offsets.topicCount(name) > 0;
+    leases.deleteGroup(name);
     if (cleanOffset) {
+      leases.deleteTopic(retryTopicOf(name));
       offsets.deleteGroup(name);
       topics.delete(retryTopicOf(name), timestamp, offsets);
     }

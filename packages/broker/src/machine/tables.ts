@@ -3,6 +3,7 @@ import { ClusterVersion } from './cluster-version.ts';
 import { ConfigurationTable } from './configuration.ts';
 import { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { DeletedLetterTable } from './deleted-letters.ts';
+import { LeaseTable } from './leases/lease-table.ts';
 import { QueueLockTable } from './queue-lock-table.ts';
 import type { Receipts } from './receipts.ts';
 import { RetirementTable } from './retirement.ts';
@@ -36,6 +37,8 @@ export class Tables {
   readonly endedTransactions: Receipts = this.transactions.receipts;
   readonly queueLocks: QueueLockTable = new QueueLockTable();
   readonly deletedLetters: DeletedLetterTable = new DeletedLetterTable();
+  readonly leases: LeaseTable = new LeaseTable();
+  readonly leaseAttempts: Receipts = this.leases.attempts;
   readonly users: UserTable = new UserTable();
   readonly unanswered: UnansweredSends = new UnansweredSends();
   readonly retirement: RetirementTable = new RetirementTable();

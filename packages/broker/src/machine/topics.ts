@@ -68,7 +68,7 @@ export class TopicTable extends RowTable<Row> {
 
   readonly commands: Commands<
     'putTopic' | 'deleteTopic' | 'expireMessages',
-    { offsets: ConsumerOffsetTable }
+    { offsets: ConsumerOffsetTable; leases: { deleteTopic(name: string): void } }
   > = {
     putTopic: {
       since: ClusterVersion.LOWEST,
@@ -76,7 +76,10 @@ export class TopicTable extends RowTable<Row> {
     },
     deleteTopic: {
       since: ClusterVersion.LOWEST,
-      apply: ({ topicName, timestamp }, { offsets }) => changedIf(this.delete(topicName, timestamp, offsets)),
+      apply: ({ topicName, timestamp }, { offsets, leases }) => {
+        leases.deleteTopic(topicName);
+        return changedIf(this.delete(topicName, timestamp, offsets));
+      },
     },
     expireMessages: {
       since: ClusterVersion.V3,

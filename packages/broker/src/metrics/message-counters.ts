@@ -16,10 +16,12 @@ const SEND_MS: readonly number[] = [1, 3, 5, 7, 10, 25, 50, 100, 250, 500, 1_000
 export class MessageCounters {
   /** By topic and `MessageType`. */
   readonly sent: SeriesTable = new SeriesTable();
-  /** These three by topic and consumer group. */
+  /** These four by topic and consumer group. */
   readonly pulled: SeriesTable = new SeriesTable();
   readonly retries: SeriesTable = new SeriesTable();
   readonly deadLetters: SeriesTable = new SeriesTable();
+  /** Leased messages that were deleted before they were acknowledged. */
+  readonly lostLeases: SeriesTable = new SeriesTable();
   /** Duration of successful sends, by RocketMQ's label `request_code`. */
   readonly sendMs: Readonly<Record<'send_message' | 'send_message_v2' | 'send_batch_message', Buckets>> = {
     send_message: new Buckets(SEND_MS),
@@ -54,6 +56,7 @@ export class MessageCounters {
   /** See `SeriesTable.sweep`. */
   sweep(): void {
     const now = this.#clock.monotonic();
-    for (const table of [this.sent, this.pulled, this.retries, this.deadLetters]) table.sweep(now);
+    for (const table of [this.sent, this.pulled, this.retries, this.deadLetters, this.lostLeases])
+      table.sweep(now);
   }
 }

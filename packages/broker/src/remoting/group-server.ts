@@ -268,6 +268,7 @@ export class GroupServer {
   onArrival(topic: string, queueId: number, maxOffset: number, tagsCode: number): void {
     if (topic === SystemTopic.SCHEDULE || topic === SystemTopic.TIMER) this.#service.timerDelivery.arrived();
     this.#service.longPolls.arrived(topic, queueId, maxOffset, tagsCode);
+    this.#service.leases.arrived(topic);
   }
 
   /** The role of this replica or the known master changed. */

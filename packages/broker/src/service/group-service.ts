@@ -23,6 +23,7 @@ import { MessageFilters } from './filter/message-filters.ts';
 import { GroupCreation } from './groups/group-creation.ts';
 import { IdleGroups } from './groups/idle-groups.ts';
 import { SubscriptionGroupOperations } from './groups/subscription-group-operations.ts';
+import { LeaseService } from './leases/lease-service.ts';
 import { QueueLockOperations } from './locks/queue-lock-operations.ts';
 import { QueueLocks } from './locks/queue-locks.ts';
 import { MasterSurvey } from './master-survey.ts';
@@ -123,6 +124,7 @@ export class GroupService {
   readonly records: ColdRecords;
   readonly pulls: PullOperation;
   readonly slaveReads: SlaveReads;
+  readonly leases: LeaseService;
 
   readonly retried: RetriedSends;
   readonly sends: SendOperation;
@@ -181,9 +183,11 @@ export class GroupService {
     const locks = (this.#queueLocks = new QueueLocks(replica.queueLocks, limits.lockMaxLiveTimeMs));
     const idleGroups = new IdleGroups(context, clients, limits.idleGroupExpiryMs);
     const offsetAdmission = new OffsetAdmission(replica, { topics, groupCreation, quotas });
+    const isLeased = (group: string, topic: string): boolean => this.leases.isActive(group, topic);
     const commitRules = (this.commitRules = new OffsetCommitRules(context, {
       clients,
       offsetAdmission,
+      isLeased,
       lockHolder: (group, topic, queueId) => locks.holderOf(group, topic, queueId, clock.monotonic()),
     }));
     this.offsets = new OffsetOperations(context, { topics, commitRules, offsetAdmission }, idleGroups);
@@ -198,10 +202,23 @@ export class GroupService {
     const cold = (this.cold = new ColdPulls({ ...limits, memory, clock }));
     const records = (this.records = new ColdRecords(replica, cold));
     const pullParts = { topics, commitRules, groupCreation, filters, longPolls, cold, throttle, limits };
-    this.pulls = new PullOperation(context, pullParts);
+    this.pulls = new PullOperation(context, { ...pullParts, isLeased });
     this.slaveReads = new SlaveReads(context, filters, ports.brokerIds);
 
     this.#levels = new DelayLevels(config.messageDelayLevel);
+    this.leases = new LeaseService(context, {
+      ...pullParts,
+      offsets: this.offsets,
+      offsetAdmission,
+      idleGroups,
+      clients,
+      records,
+      levels: this.#levels,
+      announcer,
+      quotas,
+      counters,
+      memory,
+    });
     const delays = new MessageDelays(context, this.#levels);
     const retried = (this.retried = new RetriedSends(context));
     const consumesInOrder = (group: string): boolean => locks.holdsAny(group, clock.monotonic());
@@ -232,6 +249,7 @@ export class GroupService {
       lostMessages(context),
       relocation(replica, messages, waitingTimers(context, order)),
       relocation(replica, messages, waitingHalves(context)),
+      ...this.leases.duties,
       new UserTableWriter(replica, ports.users.store),
     ];
     this.#duties = duties.map((duty) => new DutyLoop(duty, { clock, faults: replica.faults }));
@@ -252,6 +270,7 @@ export class GroupService {
     this.survey.stop();
     this.#userTable.stop();
     this.#notices.stop();
+    this.leases.stop();
     this.longPolls.stop();
     this.cold.stop();
   }

@@ -153,6 +153,7 @@ test('an entry that exceeds a limit is rejected as a whole', (t) => {
     topics,
     transactions: new TransactionTable(),
     waiting: { has: () => false, full: false, size: 0 },
+    leases: { has: () => true },
     retirement: { hasAccepted: () => false },
   };
   const { queuesMax, topicsMax } = machineLimits;

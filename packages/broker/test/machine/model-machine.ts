@@ -98,6 +98,11 @@ export class ModelMachine {
       case 'lockQueues':
       case 'unlockQueues':
       case 'countTransactionChecks':
+      // So have leases.
+      case 'takeLeases':
+      case 'settleLeases':
+      case 'releaseOwners':
+      case 'deadLetterLease':
         return;
     }
   }

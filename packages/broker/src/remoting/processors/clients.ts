@@ -73,6 +73,7 @@ export function clientProcessors({ service, clock }: ProcessorParts): Processors
     UNREGISTER_CLIENT({ extFields }, { admission }) {
       const { clientID, producerGroup, consumerGroup } = decodeUnregisterClientHeader(extFields);
       sessions.leave(clientID, producerGroup, consumerGroup, admission ?? undefined);
+      if (consumerGroup !== null) service.leases.ownerLeft(consumerGroup, clientID);
       return DONE;
     },
     /** Consumers ask whether their filter expression is valid, and do not start otherwise. */

@@ -55,6 +55,7 @@ export function clusterProcessors({
       const ended = extFields[CLIENTS_ENDED] !== undefined;
       const addresses = new Set(body.toString().split('\n'));
       longPolls.forwardedClosed(connection, addresses);
+      service.leases.forwardedClosed(connection, addresses);
       for (const address of addresses) retried.origins.forwardedClosed(connection, address, ended, now);
       return DONE;
     },

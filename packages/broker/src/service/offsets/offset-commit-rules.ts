@@ -20,6 +20,8 @@ export interface OffsetCommitParts {
   /** The member of the group that has locked the queue; null if none has. */
   readonly lockHolder: (group: string, topic: string, queueId: number) => string | null;
   readonly offsetAdmission: OffsetAdmission;
+  /** Whether consumers of the group take leases in the topic. */
+  readonly isLeased: (group: string, topic: string) => boolean;
 }
 
 /** The consumer's position in a pull request. */
@@ -132,6 +134,11 @@ export class OffsetCommitRules {
     return members === undefined ? 0 : this.#stalls.unmovedMs(members, this.#keyOf(place));
   }
 
+  /** The group has acknowledged leased messages, which moves its offset without a commit. */
+  acknowledged(place: GroupQueue): void {
+    this.#stalls.moved(this.#keyOf(place));
+  }
+
   /** A client was told that the group has no offset in this queue, and will choose one. */
   queried(place: GroupQueue): void {
     const isKnown =
@@ -147,6 +154,9 @@ export class OffsetCommitRules {
     const stored = this.#replica.offsets.get(group, topic, queueId);
     if (stored === offset) return { type: 'unchanged' };
     if (this.#isLockedOut(group, topic, queueId, caller)) return { type: 'outdated' };
+    // A member that has pulled before would take back what was acknowledged since.
+    if (offset < (stored ?? 0) && this.#parts.isLeased(group, topic) && this.#isConsumer(group, caller))
+      return { type: 'outdated' };
     const queue = this.#keyOf(commit);
     const window = this.#windowOf(commit, queue, stored);
     const isOutside = window !== undefined && !allows(window, offset);

@@ -33,7 +33,7 @@ export class ColdRecords {
     return expired || isDeletedLetter(this.#replica, found.record) ? { type: 'none' } : found;
   }
 
-  *find(address: number, { connection }: Caller): Operation<RecordFound | Refusal> {
+  *find(address: number, { connection }: Pick<Caller, 'connection'>): Operation<RecordFound | Refusal> {
     const { records, queues } = this.#replica;
     for (let fetches = 0; ; fetches += 1) {
       const record = records.readRecord(address);

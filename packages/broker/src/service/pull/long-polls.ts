@@ -97,6 +97,16 @@ export class LongPolls {
     return true;
   }
 
+  /** False once the pull has been resumed or dropped. */
+  holds(pull: LongPoll): boolean {
+    return this.#byConnection.get(pull.connection)?.has(pull) === true;
+  }
+
+  /** Ends the wait of a pull without resuming it. */
+  drop(pull: LongPoll): void {
+    if (this.holds(pull)) this.#remove(pull);
+  }
+
   /** A message became readable in this queue; `maxOffset` is the offset after it. */
   arrived(topic: string, queueId: number, maxOffset: number, tagsCode: number): void {
     const held = this.#queues.get(topic)?.get(queueId);

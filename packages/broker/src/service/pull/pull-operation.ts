@@ -21,6 +21,7 @@ import {
   consumeDisabled,
   endUnknown,
   groupMissing,
+  leasedInstead,
   noPlace,
   nothing,
   outsideOf,
@@ -44,6 +45,8 @@ export interface PullParts {
   readonly cold: ColdPulls;
   readonly throttle: ColdReadThrottle;
   readonly limits: PullLimits;
+  /** Whether consumers of the group take leases in the topic. */
+  readonly isLeased: (group: string, topic: string) => boolean;
 }
 
 type ConsumePermissions = Pick<SubscriptionGroupView, 'consumeEnable' | 'consumeBroadcastEnable'>;
@@ -175,6 +178,7 @@ export class PullOperation {
     if ((topic.perm & TopicPerm.read) === 0) {
       return refused('forbidden', `the topic[${topicName}] pulling message is forbidden`);
     }
+    if (this.#parts.isLeased(request.group, topicName)) return leasedInstead(request);
     if (queueId >= 0 && queueId < topic.readQueueNums) return null;
     // Consumers keep pulling a removed queue until they learn the new route.
     if (this.#context.replica.queues.bounds(topicName, queueId) !== null) return null;

@@ -24,12 +24,19 @@ export function outsideOf(bounds: QueueBounds | null, offset: number): NothingPu
 }
 
 /** An administrator has paused the group. */
-export function consumeDisabled({ group }: PullRequest): Refusal {
+export function consumeDisabled({ group }: Pick<PullRequest, 'group'>): Refusal {
   return refused('forbidden', `subscription group no permission, ${group}`);
 }
 
-export function groupMissing({ group }: PullRequest): Refusal {
+export function groupMissing({ group }: Pick<PullRequest, 'group'>): Refusal {
   return refused('group-missing', `subscription group [${group}] does not exist`);
+}
+
+export function leasedInstead({ group, topic }: PullRequest): Refusal {
+  return refused(
+    'forbidden',
+    `group [${group}] receives topic [${topic}] by leases; it can pull again when those consumers have stopped`,
+  );
 }
 
 export function endUnknown(): Refusal {

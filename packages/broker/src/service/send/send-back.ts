@@ -75,7 +75,7 @@ const UNDELIVERED_TOPICS: ReadonlySet<string> = new Set([
 ]);
 
 /** Delay level of the first retry; each one after it has the next level. */
-const FIRST_RETRY_LEVEL = 3;
+export const FIRST_RETRY_LEVEL = 3;
 /** The field is an int32. */
 const RECONSUME_TIMES_MAX = 0x7fffffff;
 
@@ -176,11 +176,11 @@ export class SendBackOperation {
 }
 
 /** The record of the retry, with the content and origin of the original message. A delayed one is stored in another topic first. */
-function retryRecord(
+export function retryRecord(
   { storeHost, clock }: ServiceContext,
   original: MessageRecord,
-  { group, failure }: SentBack,
-  target: SendTarget,
+  { group, failure }: Pick<SentBack, 'group' | 'failure'>,
+  target: Pick<SendTarget, 'topic' | 'queueId'>,
   delay: Delay | null,
 ): RecordSpec {
   return {

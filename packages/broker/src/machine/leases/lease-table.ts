@@ -1,0 +1,382 @@
+import { ledgermq } from '#generated/command.js';
+import { ClusterVersion } from '../cluster-version.ts';
+import type { CommandOf, ConsumerOffset } from '../command.ts';
+import type { ConsumerOffsetTable } from '../consumer-offsets.ts';
+import type { Incarnations } from '../incarnation.ts';
+import { machineLimits } from '../machine-limits.ts';
+import type { Encodable, Plain } from '../proto-fields.ts';
+import { Ending, Receipts } from '../receipts.ts';
+import {
+  changedIf,
+  RowTable,
+  type CommandReply,
+  type Commands,
+  type DecodedRow,
+  type Pausing,
+} from '../table.ts';
+import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
+import { blockOf, HEAD, LeasedQueue, parseRowKey, rowKey, type GroupQueue } from './leased-queue.ts';
+
+type Row = ledgermq.machine.LeaseRow;
+type Take = CommandOf<'takeLeases'>;
+export type TakenQueue = Take['queues'][number];
+export type SettledQueue = CommandOf<'settleLeases'>['queues'][number];
+
+/** What `SettleLeases` does with a message. The numbers are stored in the log. */
+export const LeaseEnding = { ACKNOWLEDGE: 0, EXTEND: 1, RELEASE: 2, RELEASE_UNCOUNTED: 3 } as const;
+
+interface Needs {
+  readonly topics: Incarnations;
+  readonly groups: Incarnations;
+  readonly offsets: Pick<ConsumerOffsetTable, 'get' | 'commit'>;
+}
+
+/** The queues of one consumer group, by topic and queue id. */
+class GroupLeases extends Map<string, Map<number, LeasedQueue>> {
+  count = 0;
+}
+
+/** Blocks that a checkpoint encodes in one event-loop iteration. */
+const BLOCKS_PER_TURN = 128;
+
+/**
+ * The messages that consumer groups have taken and not acknowledged. The master chooses the messages, and the table accepts its
+ * choice if that is still possible. The first unacknowledged offset of a queue is stored as the group's consumer offset, so a queue
+ * without such messages has no state here. See docs/decisions/0045-leases.md.
+ */
+export class LeaseTable extends RowTable<Row> {
+  /** The lease ids of recent takes by their attempt keys, in `successor`. */
+  readonly attempts: Receipts = new Receipts('take/', machineLimits.leaseAttemptsMax);
+  #groups = new Map<string, GroupLeases>();
+  /** The groups with leases in each topic. */
+  #byTopic = new Map<string, Set<string>>();
+  #owners = new LeaseOwners();
+  #count = 0;
+  #queueCount = 0;
+  /** The block that `#willChange` announced last, which saves building its key for each message. */
+  #announced: { readonly queue: LeasedQueue; readonly block: number } | null = null;
+
+  readonly commands: Commands<'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease', Needs> = {
+    takeLeases: { since: ClusterVersion.V3, apply: (command, tables) => this.#take(command, tables) },
+    settleLeases: {
+      since: ClusterVersion.V3,
+      apply: ({ group, time, queues }, { offsets }) =>
+        changedIf(queues.filter((part) => this.#settle(group, part, time, offsets)).length > 0),
+    },
+    releaseOwners: { since: ClusterVersion.V3, apply: (command) => changedIf(this.#releaseOwners(command)) },
+    deadLetterLease: {
+      since: ClusterVersion.V3,
+      apply: ({ group, topic, queueId, offset, lease }, { offsets }) => {
+        const item = { offsets: [offset], leases: [lease], endings: [LeaseEnding.ACKNOWLEDGE], delays: [0] };
+        return changedIf(this.#settle(group, { topic, queueId, ...item }, 0, offsets));
+      },
+    },
+  };
+
+  constructor() {
+    super('lease/', ledgermq.machine.LeaseRow, BLOCKS_PER_TURN);
+  }
+
+  /** Unacknowledged messages of all groups. */
+  get count(): number {
+    return this.#count;
+  }
+
+  countOf(group: string): number {
+    return this.#groups.get(group)?.count ?? 0;
+  }
+
+  /** Undefined if the group has no unacknowledged message in the queue. */
+  of(group: string, topic: string, queueId: number): LeasedQueue | undefined {
+    return this.#groups.get(group)?.get(topic)?.get(queueId);
+  }
+
+  *queuesOf(group: string): IterableIterator<LeasedQueue> {
+    for (const queues of this.#groups.get(group)?.values() ?? []) yield* queues.values();
+  }
+
+  *all(): IterableIterator<LeasedQueue> {
+    for (const group of this.#groups.keys()) yield* this.queuesOf(group);
+  }
+
+  owners(): Iterable<LeaseOwner> {
+    return this.#owners.all();
+  }
+
+  isOwner(group: string, name: string): boolean {
+    return this.#owners.numberOf(group, name) !== 0;
+  }
+
+  /** Whether the message is unacknowledged and was last handed out with this lease id. */
+  has({ group, topic, queueId, offset, lease }: Omit<CommandOf<'deadLetterLease'>, 'type'>): boolean {
+    const rows = this.of(group, topic, queueId)?.rows;
+    const slot = rows?.find(offset) ?? -1;
+    return slot >= 0 && rows?.lease(slot) === lease;
+  }
+
+  /** The lease id of the last take with this key. */
+  leaseOfAttempt(attemptKey: string): number | undefined {
+    return this.attempts.get(attemptKey)?.successor;
+  }
+
+  /** A consumer offset was committed. A reset ends all leases of the queue, any other commit those before the offset. */
+  offsetStored(
+    { group, topic, queueId, offset }: ConsumerOffset,
+    force: boolean,
+    offsets: Needs['offsets'],
+  ): void {
+    const queue = this.of(group, topic, queueId);
+    if (queue === undefined) return;
+    if (force) this.#drop(queue);
+    else {
+      this.#removeBefore(queue, offset);
+      this.#storeFloor(queue, offsets);
+    }
+  }
+
+  deleteTopic(topic: string): void {
+    for (const group of this.#byTopic.get(topic) ?? []) {
+      for (const queue of this.#groups.get(group)?.get(topic)?.values() ?? []) this.#drop(queue);
+    }
+  }
+
+  deleteGroup(group: string): void {
+    for (const queue of this.queuesOf(group)) this.#drop(queue);
+  }
+
+  override takeChanges(): void {
+    super.takeChanges();
+    this.#announced = null;
+  }
+
+  override *prepareRestore(rows: readonly DecodedRow<Row>[]): Pausing<() => void> {
+    const next = yield* this.fill(new LeaseTable(), rows);
+    return () => {
+      this.reset();
+      this.#groups = next.#groups;
+      this.#byTopic = next.#byTopic;
+      this.#owners = next.#owners;
+      this.#count = next.#count;
+      this.#queueCount = next.#queueCount;
+    };
+  }
+
+  protected rowOf(key: string): Encodable<Row> | undefined {
+    const { group, topic, queueId, block } = parseRowKey(key);
+    return this.of(group, topic, queueId)?.toRow(block);
+  }
+
+  protected addRow(row: Plain<Row>): void {
+    const queue = this.of(row.group, row.topic, row.queueId) ?? this.#addQueue(row, 0);
+    queue.addRow(row);
+    this.#countRows(queue, row.places.length);
+  }
+
+  protected clear(): void {
+    this.#groups.clear();
+    this.#byTopic.clear();
+    this.#owners = new LeaseOwners();
+    this.#count = 0;
+    this.#queueCount = 0;
+    this.#announced = null;
+  }
+
+  #take(take: Take, { topics, groups, offsets }: Needs): CommandReply {
+    if (groups.incarnationOf(take.group) !== take.groupIncarnation) return 'unchanged';
+    const replies = take.queues.map((part) =>
+      topics.incarnationOf(part.topic) === part.topicIncarnation
+        ? this.#takeFrom(take, part, offsets)
+        : 'unchanged',
+    );
+    if (!replies.includes('changed')) return replies.find((reply) => reply !== 'unchanged') ?? 'unchanged';
+    if (take.attemptKey !== '')
+      this.attempts.add(take.attemptKey, { ending: Ending.CONTINUED, queueOffset: 0, successor: take.lease });
+    return 'changed';
+  }
+
+  #takeFrom(take: Take, part: TakenQueue, offsets: Needs['offsets']): CommandReply {
+    const { group, lease, time } = take;
+    const { topic, queueId, from, to, attempts } = part;
+    if (!isWellFormed(part)) return 'invalid';
+    const known = this.of(group, topic, queueId);
+    const stored = offsets.get(group, topic, queueId);
+    if (to > from && from !== (known?.next ?? stored ?? 0)) return 'unchanged';
+    const old = to > from ? part.offsets.filter((offset) => offset < from) : part.offsets;
+    if (!old.every((offset) => mayTakeAgain(known, offset, lease, time))) return 'unchanged';
+    if (known === undefined && to === from) return 'unchanged';
+    const added = part.offsets.length - old.length;
+    if (!this.#hasRoom(take, known, added)) return 'limit-exceeded';
+    const place = { group, topic, queueId };
+    const first = stored === undefined ? offsets.commit({ ...place, offset: from }, false) : 'unchanged';
+    if (first === 'invalid' || first === 'limit-exceeded') return first;
+
+    this.willChange(rowKey(place, HEAD));
+    const queue = known ?? this.#addQueue(place, from);
+    const { rows } = queue;
+    for (const offset of part.offsets) this.#willChange(queue, offset);
+    if (to > from) queue.next = to;
+    const opened = added === 0 ? 0 : rows.open(from, added);
+    for (let i = old.length; i < part.offsets.length; i += 1)
+      rows.put(opened + i - old.length, part.offsets[i] as number, part.keys[i] ?? 0);
+    this.#countRows(queue, added);
+    const owner = this.#owners.retain(group, take.owner, attempts.filter((attempt) => attempt > 0).length);
+    part.offsets.forEach((offset, i) => {
+      const slot = i < old.length ? rows.find(offset) : opened + i - old.length;
+      const attempt = attempts[i] as number;
+      rows.schedule(slot, attempt === 0 ? 0 : take.visibleAt);
+      if (attempt === 0) return;
+      rows.assign(slot, lease, attempt, true);
+      this.#changeOwner(queue, slot, owner);
+    });
+    this.#storeFloor(queue, offsets);
+    return 'changed';
+  }
+
+  #hasRoom({ group, owner }: Take, queue: LeasedQueue | undefined, added: number): boolean {
+    return (
+      this.#count + added <= machineLimits.leasesMax &&
+      this.countOf(group) + added <= machineLimits.groupLeasesMax &&
+      (queue?.count ?? 0) + added <= machineLimits.queueLeasesMax &&
+      (queue !== undefined || this.#queueCount < machineLimits.leasedQueuesMax) &&
+      (this.#owners.size < machineLimits.leaseOwnersMax || owner === '' || this.isOwner(group, owner))
+    );
+  }
+
+  /** Returns whether anything changed. */
+  #settle(group: string, part: SettledQueue, now: number, offsets: Needs['offsets']): boolean {
+    const queue = this.of(group, part.topic, part.queueId);
+    if (queue === undefined) return false;
+    const { rows } = queue;
+    let changed = false;
+    part.offsets.forEach((offset, i) => {
+      const slot = rows.find(offset);
+      const ending = part.endings[i];
+      if (slot < 0 || rows.lease(slot) !== part.leases[i]) return;
+      if (ending === LeaseEnding.EXTEND && !rows.isHeld(slot)) return;
+      changed = true;
+      this.#willChange(queue, offset);
+      const visibleAt = now + (part.delays[i] ?? 0);
+      if (ending === LeaseEnding.ACKNOWLEDGE) this.#remove(queue, slot);
+      else if (ending === LeaseEnding.EXTEND) rows.schedule(slot, visibleAt);
+      else this.#release(queue, slot, visibleAt, ending === LeaseEnding.RELEASE);
+    });
+    this.#storeFloor(queue, offsets);
+    return changed;
+  }
+
+  #releaseOwners({ group, owners, time }: CommandOf<'releaseOwners'>): boolean {
+    const gone = new Set(owners.map((name) => this.#owners.numberOf(group, name)));
+    gone.delete(0);
+    if (gone.size === 0) return false;
+    for (const queue of this.queuesOf(group)) {
+      const { rows } = queue;
+      for (let slot = rows.start; slot < rows.end; slot += 1) {
+        if (!rows.isUsed(slot) || !gone.has(rows.owner(slot))) continue;
+        this.#willChange(queue, rows.offset(slot));
+        this.#release(queue, slot, time, true);
+      }
+    }
+    return true;
+  }
+
+  #release(queue: LeasedQueue, slot: number, visibleAt: number, counted: boolean): void {
+    const { rows } = queue;
+    const refunded = !counted && rows.isHeld(slot) ? 1 : 0;
+    rows.assign(slot, rows.lease(slot), rows.attempts(slot) - refunded, false);
+    rows.schedule(slot, visibleAt);
+    this.#changeOwner(queue, slot, 0);
+  }
+
+  #remove(queue: LeasedQueue, slot: number): void {
+    this.#changeOwner(queue, slot, 0);
+    queue.rows.remove(slot);
+    this.#countRows(queue, -1);
+  }
+
+  #removeBefore(queue: LeasedQueue, offset: number): void {
+    const { rows } = queue;
+    while (rows.count > 0 && queue.floor < offset) {
+      this.#willChange(queue, queue.floor);
+      this.#remove(queue, rows.start);
+    }
+  }
+
+  #drop(queue: LeasedQueue): void {
+    this.#removeBefore(queue, Infinity);
+    this.#tidy(queue);
+  }
+
+  #changeOwner({ rows }: LeasedQueue, slot: number, owner: number): void {
+    this.#owners.release(rows.owner(slot));
+    rows.setOwner(slot, owner);
+  }
+
+  #storeFloor(queue: LeasedQueue, offsets: Needs['offsets']): void {
+    const { group, topic, queueId, floor } = queue;
+    offsets.commit({ group, topic, queueId, offset: floor }, false);
+    this.#tidy(queue);
+  }
+
+  #willChange(queue: LeasedQueue, offset: number): void {
+    const block = blockOf(offset);
+    if (this.#announced?.queue === queue && this.#announced.block === block) return;
+    this.#announced = { queue, block };
+    this.willChange(rowKey(queue, block));
+  }
+
+  #countRows({ group }: LeasedQueue, change: number): void {
+    (this.#groups.get(group) as GroupLeases).count += change;
+    this.#count += change;
+  }
+
+  #addQueue(place: GroupQueue, next: number): LeasedQueue {
+    const { group, topic, queueId } = place;
+    const queue = new LeasedQueue(place, next, this.#owners);
+    const topics = this.#groups.get(group) ?? new GroupLeases();
+    topics.set(topic, (topics.get(topic) ?? new Map<number, LeasedQueue>()).set(queueId, queue));
+    this.#groups.set(group, topics);
+    this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set<string>()).add(group));
+    this.#queueCount += 1;
+    return queue;
+  }
+
+  /** Removes a queue that has no rows left. */
+  #tidy(queue: LeasedQueue): void {
+    const { group, topic, queueId } = queue;
+    if (queue.count > 0) {
+      queue.rows.tidy();
+      return;
+    }
+    this.willChange(rowKey(queue, HEAD));
+    this.#announced = null;
+    this.#queueCount -= 1;
+    const topics = this.#groups.get(group) as GroupLeases;
+    const queues = topics.get(topic) as Map<number, LeasedQueue>;
+    queues.delete(queueId);
+    if (queues.size > 0) return;
+    topics.delete(topic);
+    if (topics.size === 0) this.#groups.delete(group);
+    const groups = this.#byTopic.get(topic) as Set<string>;
+    groups.delete(group);
+    if (groups.size === 0) this.#byTopic.delete(topic);
+  }
+}
+
+/** Anything else would break the order of the rows. */
+function isWellFormed({ from, to, offsets, attempts }: TakenQueue): boolean {
+  return (
+    to >= from &&
+    attempts.length === offsets.length &&
+    offsets.every(
+      (offset, i) => (i === 0 || offset > (offsets[i - 1] as number)) && (offset < to || to === from),
+    )
+  );
+}
+
+/** An extension or an acknowledgement may have been applied since the master chose the message. */
+function mayTakeAgain(queue: LeasedQueue | undefined, offset: number, lease: number, now: number): boolean {
+  const slot = queue?.rows.find(offset) ?? -1;
+  if (queue === undefined || slot < 0) return false;
+  const { rows } = queue;
+  return rows.visibleAt(slot) <= now || (rows.isHeld(slot) && rows.lease(slot) === lease);
+}

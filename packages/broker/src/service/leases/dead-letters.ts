@@ -1,0 +1,112 @@
+import { DLQ_TOPIC_PREFIX, plainTopic, readRecord, TopicPerm } from '@ledgermq/protocol';
+import type { GroupQueue } from '../../machine/leases/leased-queue.ts';
+import { pairKey } from '../../machine/table.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import { perform, proposed, waitFor, type Operation } from '../common/operation.ts';
+import { DONE, finalRefusal, notDone, type Done, type NotDone } from '../common/refusal.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+import { writerOf } from '../delay/rewrite.ts';
+import type { LetterFailure } from '../properties/retry-properties.ts';
+import { retryRecord } from '../send/send-back.ts';
+import { countFailure } from '../send/send-counting.ts';
+import { announcedChange } from '../topics/announced-change.ts';
+import { OWN_CONNECTION, type LeaseParts } from './lease-parts.ts';
+
+export interface Lease extends GroupQueue {
+  readonly offset: number;
+  readonly lease: number;
+}
+
+/** `unchanged`: the message does not have this lease, or has been deleted. */
+export type Buried = { readonly type: 'buried' | 'unchanged' };
+
+const UNCHANGED: Buried = { type: 'unchanged' };
+const EXPIRED: LetterFailure = { reason: 'exhausted', error: null };
+/** Messages whose last attempt has run out, and that are being moved at the same time. */
+const EXPIRING_MAX = 256;
+const RETRY_MS = 1_000;
+
+/** Moves leased messages to the dead letter topic of their group. One entry stores the letter and acknowledges the message. */
+export class LeasedLetters {
+  readonly #context: ServiceContext;
+  readonly #parts: LeaseParts;
+  /** Those who wait for the creation of each dead letter topic. */
+  readonly #creating = new Map<string, ((result: Done | NotDone) => void)[]>();
+  readonly #expiring = new Set<string>();
+
+  constructor(context: ServiceContext, parts: LeaseParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** @param creator to whom a new topic is charged; see `quotaOwnerOf` */
+  *bury(lease: Lease, failure: LetterFailure, creator: string): Operation<Buried | NotDone> {
+    const { replica } = this.#context;
+    const { group, topic, queueId, offset } = lease;
+    const target = { topic: DLQ_TOPIC_PREFIX + group, queueId: 0 };
+    if (!replica.tables.leases.has(lease)) return UNCHANGED;
+    const created = yield* waitFor<Done | NotDone>((done) => this.#ensureTopic(target.topic, creator, done));
+    if (created.type !== 'done') return created;
+    const [entry] = replica.queues.entries(topic, queueId, offset, 1);
+    if (entry === undefined || entry.address < replica.logRange().start) return UNCHANGED;
+    const found = yield* this.#parts.records.find(entry.address, { connection: OWN_CONNECTION });
+    if (found.type === 'refused') return found;
+    const [row] = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1) ?? [];
+    if (row === undefined || !replica.tables.leases.has(lease)) return UNCHANGED;
+    if (found.type === 'none') return finalRefusal('overloaded');
+    const original = { ...readRecord(found.record, 0), reconsumeTimes: row.attempts - 1 };
+    const letter = writerOf(retryRecord(this.#context, original, { group, failure }, target, null));
+    const outcome = yield* waitFor<CommandOutcome>((done) =>
+      replica.proposer.proposeWith({ type: 'deadLetterLease', ...lease }, [letter], done),
+    );
+    if (outcome.type === 'refused' && outcome.reason === 'invalid' && !replica.tables.leases.has(lease))
+      return UNCHANGED;
+    if (outcome.type !== 'applied') return notDone(outcome);
+    countFailure(this.#parts.counters, replica.topics, original, target.topic);
+    return { type: 'buried' };
+  }
+
+  /** Buries a message whose last attempt has run out, unless too many are under way. Calls `done` if it has succeeded. */
+  buryExpired(lease: Lease, creator: string, done: () => void): void {
+    const { clock, logger } = this.#context;
+    if (this.#expiring.size >= EXPIRING_MAX) return;
+    const key = `${lease.queueId}/${lease.offset}/${pairKey(lease.group, lease.topic)}`;
+    if (this.#expiring.has(key)) return;
+    this.#expiring.add(key);
+    // A round calls this while it goes through the rows, which the entry changes.
+    clock.immediate(() =>
+      perform<Buried | NotDone>(this.bury(lease, EXPIRED, creator), (result) => {
+        if (result.type === 'buried') {
+          this.#expiring.delete(key);
+          done();
+          return;
+        }
+        if (result.type === 'refused' && this.#expiring.values().next().value === key)
+          logger.warn('cannot store a dead letter, retrying later', { ...lease, reason: result.remark });
+        clock.setTimer(RETRY_MS, () => this.#expiring.delete(key));
+      }),
+    );
+  }
+
+  #ensureTopic(name: string, creator: string, done: (result: Done | NotDone) => void): void {
+    const waiting = this.#creating.get(name);
+    if (waiting !== undefined) waiting.push(done);
+    else if (this.#parts.topics.stored(name) !== undefined) done(DONE);
+    else {
+      const all = [done];
+      this.#creating.set(name, all);
+      perform<Done | NotDone>(this.#createTopic(name, creator), (result) => {
+        this.#creating.delete(name);
+        for (const next of all.splice(0)) next(result);
+      });
+    }
+  }
+
+  *#createTopic(name: string, creator: string): Operation<Done | NotDone> {
+    const refusal = this.#parts.quotas.admit('topics', creator);
+    if (refusal !== null) return refusal;
+    const topic = plainTopic(name, 1, TopicPerm.read | TopicPerm.write);
+    const command = { type: 'putTopic', topic, autoCreate: true, creator } as const;
+    return yield* announcedChange(this.#parts.announcer, yield* proposed(this.#context.replica, command));
+  }
+}

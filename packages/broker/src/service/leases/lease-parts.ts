@@ -1,0 +1,35 @@
+import type { MemoryBudget } from '@ledgermq/protocol/net';
+import type { MessageCounters } from '../../metrics/message-counters.ts';
+import type { ClientRegistry } from '../clients/client-registry.ts';
+import type { CallerConnection } from '../common/caller.ts';
+import type { DelayLevels } from '../delay/delay-levels.ts';
+import type { IdleGroups } from '../groups/idle-groups.ts';
+import type { OffsetAdmission } from '../offsets/offset-admission.ts';
+import type { OffsetOperations } from '../offsets/offset-operations.ts';
+import type { ColdRecords } from '../pull/cold-records.ts';
+import type { PullLimits, PullParts } from '../pull/pull-operation.ts';
+import type { TopicParts } from '../topics/topic-auto-creation.ts';
+
+export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'isLeased'>, TopicParts {
+  readonly offsets: OffsetOperations;
+  readonly offsetAdmission: OffsetAdmission;
+  readonly idleGroups: IdleGroups;
+  readonly clients: ClientRegistry;
+  readonly records: ColdRecords;
+  readonly levels: DelayLevels;
+  readonly counters: MessageCounters;
+  readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
+  readonly limits: PullLimits & { readonly channelExpiredTimeoutMs: number };
+}
+
+/** Stands for the broker in a read from disk that several clients wait for, and that must therefore outlast any of them. */
+export const OWN_CONNECTION: CallerConnection = {
+  id: -1,
+  remoteAddress: '',
+  remoteHost: '',
+  remotePort: 0,
+  closed: false,
+  mustWait: false,
+  later: (task) => task(),
+  spent: () => undefined,
+};

@@ -1,0 +1,271 @@
+import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
+import type { Duty } from '../../replica/duties/duty.ts';
+import type { Caller, CallerConnection } from '../common/caller.ts';
+import { perform, type Operation } from '../common/operation.ts';
+import { quotaOwnerOf } from '../common/quota-owner.ts';
+import { needsUpgrade, NOT_MASTER, refused, settling } from '../common/refusal.ts';
+import type { Done, NotDone, Refusal, Settle } from '../common/refusal.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+import { noPlace } from '../pull/pull-results.ts';
+import { LeasedLetters } from './dead-letters.ts';
+import type { LeaseParts } from './lease-parts.ts';
+import { LEASE_ID_MIN, leaseRequestLimits } from './lease-requests.ts';
+import type {
+  LeaseOperations,
+  Settled,
+  Settlement,
+  Taken,
+  TakeRequest,
+  Watched,
+  WatchRequest,
+} from './lease-requests.ts';
+import { Line, type LineParts } from './line.ts';
+import { lostLeases } from './lost-leases.ts';
+import { OwnerWatch } from './owner-watch.ts';
+import { settleLeases, settlementFault } from './settle-leases.ts';
+import { accessFault, takeFault } from './take-rules.ts';
+import { AVAILABLE, FIRST_ROUND_MS_MAX, type Waiter } from './waiter.ts';
+
+const LEASE_IDS = 2 ** 31 - LEASE_ID_MIN;
+/** Time for rounds in one event-loop iteration, ms. */
+const TURN_MS_MAX = 5;
+const NO_TAKE = {
+  expression: null,
+  countMax: 1,
+  bytesMax: null,
+  invisibleMs: 0,
+  owner: null,
+  attemptsMax: null,
+} as const;
+
+/** Consumption by leases: checks the requests, and puts each take into the `Line` of its group and topic. */
+export class LeaseService implements LeaseOperations {
+  readonly duties: readonly Duty[];
+  readonly #context: ServiceContext;
+  readonly #parts: LineParts;
+  /** By topic and group, and the other way round. */
+  readonly #byTopic = new Map<string, Map<string, Line>>();
+  readonly #byGroup = new Map<string, Map<string, Line>>();
+  readonly #due = new Set<Line>();
+  #scheduled = false;
+  #leaseIds = { term: -1, last: 0 };
+
+  constructor(context: ServiceContext, parts: LeaseParts) {
+    const wakeGroup = (group: string): void => this.#wakeGroup(group);
+    const owners = new OwnerWatch(context, parts, wakeGroup);
+    this.#context = context;
+    this.#parts = {
+      ...parts,
+      owners,
+      letters: new LeasedLetters(context, parts),
+      nextLeaseId: () => this.#nextLeaseId(),
+      due: (line) => this.#serveSoon(line),
+      ended: ({ group, topic }) => {
+        removeFrom(this.#byTopic, topic, group);
+        removeFrom(this.#byGroup, group, topic);
+      },
+    };
+    this.duties = [owners, lostLeases(context, parts.counters, wakeGroup)];
+  }
+
+  take(request: TakeRequest, caller: Caller, settle: Settle<Taken | NotDone>): void {
+    const { group, topic, attemptId, countMax } = request;
+    if (attemptId !== null) this.#lineOf(group, topic)?.cancelAttempt(attemptId);
+    const onlyStarts = countMax === 0;
+    settling(settle, () =>
+      this.#begin(onlyStarts ? { ...request, holdMs: 0 } : request, onlyStarts, caller, settle),
+    );
+  }
+
+  watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void {
+    const watched: Settle<Taken | NotDone> = (result) =>
+      settle(result.type === 'taken' ? { type: 'watched', available: result === AVAILABLE } : result);
+    settling(settle, () =>
+      this.#begin({ ...request, ...NO_TAKE, attemptId: request.attemptId ?? null }, true, caller, watched),
+    );
+  }
+
+  *settle(group: string, settlements: readonly Settlement[], caller: Caller): Operation<Settled | NotDone> {
+    const { replica } = this.#context;
+    const fault = this.#fault() ?? settlementFault(settlements);
+    if (fault !== null) return fault;
+    const config = replica.groups.get(group);
+    if (config === undefined) return { type: 'settled', results: settlements.map(() => 'stale') };
+    this.#heard(group, caller.clientId, caller);
+    const result = yield* settleLeases(replica, this.#parts, config, settlements, caller);
+    let woken: string | null = null;
+    for (const { topic } of settlements) if (topic !== woken) this.#lineOf(group, (woken = topic))?.wake();
+    return result;
+  }
+
+  waiting(group: string, topic: string): number {
+    return this.#lineOf(group, topic)?.waiting ?? 0;
+  }
+
+  ownerLeft(group: string, owner: string): void {
+    const { replica } = this.#context;
+    const lines = this.#byGroup.get(group);
+    for (const line of lines?.values() ?? []) line.cancelOwner(owner);
+    // The entry of its last take may be under way.
+    const mayHold = lines !== undefined || replica.tables.leases.isOwner(group, owner);
+    if (mayHold && this.#fault() === null) this.#parts.owners.release(group, [owner]);
+  }
+
+  /** Whether the group has asked this master for leases in the topic during the last seconds. */
+  isActive(group: string, topic: string): boolean {
+    return this.#byTopic.size > 0 && this.#lineOf(group, topic)?.hasTakes === true;
+  }
+
+  /** A message became readable. */
+  arrived(topic: string): void {
+    if (this.#byTopic.size === 0) return;
+    if (topic.startsWith(RETRY_TOPIC_PREFIX)) this.#wakeGroup(topic.slice(RETRY_TOPIC_PREFIX.length));
+    for (const line of this.#byTopic.get(topic)?.values() ?? []) line.wake();
+  }
+
+  /** See `OwnerWatch.forwardedClosed`. */
+  forwardedClosed(link: CallerConnection, addresses: ReadonlySet<string>): void {
+    this.#parts.owners.forwardedClosed(link, addresses);
+  }
+
+  /** Drops all waiting takes without a response. */
+  stop(): void {
+    for (const lines of this.#byTopic.values()) for (const line of lines.values()) line.stop();
+    this.#byTopic.clear();
+    this.#byGroup.clear();
+  }
+
+  #fault(): NotDone | null {
+    const { replica, leadership } = this.#context;
+    if (!leadership.current().leading) return NOT_MASTER;
+    return replica.clusterVersion < ClusterVersion.V3
+      ? needsUpgrade('consuming by leases', ClusterVersion.V3, replica)
+      : null;
+  }
+
+  #begin(request: TakeRequest, watches: boolean, caller: Caller, settle: Settle<Taken | NotDone>): void {
+    const { replica, config } = this.#context;
+    const { group } = request;
+    const fault = this.#fault() ?? takeFault(request);
+    const createsGroup = replica.groups.get(group) === undefined && config.autoCreateSubscriptionGroup;
+    if (fault !== null) settle(fault);
+    else if (!createsGroup) this.#enter(request, watches, caller, settle);
+    else {
+      perform<Done | NotDone>(this.#parts.groupCreation.created(group, quotaOwnerOf(caller)), (created) => {
+        if (created.type === 'done') this.#enter(request, watches, caller, settle);
+        else settle(created);
+      });
+    }
+  }
+
+  #enter(request: TakeRequest, watches: boolean, caller: Caller, settle: Settle<Taken | NotDone>): void {
+    const { group, topic, expression } = request;
+    const { filters, idleGroups, longPolls } = this.#parts;
+    const refusal = accessFault(this.#context, this.#parts, request) ?? this.#queueFault(request);
+    const wanted = { group, topic, expression: expression ?? { type: '', text: '*' }, subVersion: 0 };
+    const found = refusal ?? filters.find(wanted, { consumeBroadcastEnable: true });
+    if (found.type === 'refused') {
+      settle(found);
+      return;
+    }
+    const now = this.#context.clock.monotonic();
+    const until = caller.arrivedAt + Math.min(request.holdMs, leaseRequestLimits.holdMsMax);
+    const { filter } = found;
+    const waiter: Waiter = {
+      request,
+      watches,
+      filter,
+      caller,
+      settle,
+      until,
+      ended: false,
+      paused: false,
+      poll: {
+        connection: caller.connection,
+        caller,
+        forwardedFor: caller.forwardedFor,
+        owner: quotaOwnerOf(caller),
+        // No message arrives there: the line decides whom a message wakes.
+        topic: '',
+        queueId: 0,
+        fromOffset: 0,
+        deadline: Math.max(until, now + FIRST_ROUND_MS_MAX),
+        filter,
+        bytes: request.bytes,
+        resume: () => this.#lineOf(group, topic)?.expire(waiter),
+      },
+    };
+    if (!longPolls.hold(waiter.poll)) {
+      settle(noPlace());
+      return;
+    }
+    idleGroups.used(group);
+    this.#heard(group, request.owner, caller);
+    (this.#lineOf(group, topic) ?? this.#addLine(group, topic)).add(waiter);
+  }
+
+  #queueFault({ topic, queueId }: WatchRequest): Refusal | null {
+    const queueCount = this.#parts.topics.get(topic)?.readQueueNums ?? 0;
+    if (queueId === null || (queueId >= 0 && queueId < queueCount)) return null;
+    // Consumers keep asking for a removed queue until they learn the new route.
+    if (this.#context.replica.queues.bounds(topic, queueId) !== null) return null;
+    const remark = `queueId[${queueId}] is illegal, topic:[${topic}] topicConfig.readQueueNums:[${queueCount}]`;
+    return refused('parameter-illegal', remark);
+  }
+
+  #heard(group: string, client: string | null, caller: Caller): void {
+    if (client !== null && this.#context.replica.tables.leases.isOwner(group, client))
+      this.#parts.owners.heard(group, client, caller);
+  }
+
+  /** Starts anew in each term, at random, so that a handle from another master, or from entries that were lost, matches no later lease. */
+  #nextLeaseId(): number {
+    const { leadership, random } = this.#context;
+    const { term } = leadership.current();
+    if (this.#leaseIds.term !== term)
+      this.#leaseIds = { term, last: random.nextInt(LEASE_IDS) + (term % 2_000) * 1e6 };
+    this.#leaseIds.last = (this.#leaseIds.last + 1) % LEASE_IDS;
+    return LEASE_ID_MIN + this.#leaseIds.last;
+  }
+
+  #lineOf(group: string, topic: string): Line | undefined {
+    return this.#byTopic.get(topic)?.get(group);
+  }
+
+  #addLine(group: string, topic: string): Line {
+    const line = new Line(this.#context, this.#parts, group, topic);
+    this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Map<string, Line>()).set(group, line));
+    this.#byGroup.set(group, (this.#byGroup.get(group) ?? new Map<string, Line>()).set(topic, line));
+    return line;
+  }
+
+  #wakeGroup(group: string): void {
+    for (const line of this.#byGroup.get(group)?.values() ?? []) line.wake();
+  }
+
+  #serveSoon(line: Line): void {
+    this.#due.add(line);
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#context.clock.immediate(() => this.#serve());
+  }
+
+  #serve(): void {
+    const { clock } = this.#context;
+    const until = clock.monotonic() + TURN_MS_MAX;
+    // A line that is due again waits for the next iteration, behind the others.
+    for (const line of [...this.#due]) {
+      this.#due.delete(line);
+      line.serve();
+      if (clock.monotonic() >= until) break;
+    }
+    this.#scheduled = this.#due.size > 0;
+    if (this.#scheduled) clock.immediate(() => this.#serve());
+  }
+}
+
+function removeFrom(index: Map<string, Map<string, Line>>, key: string, innerKey: string): void {
+  const lines = index.get(key);
+  if (lines?.delete(innerKey) === true && lines.size === 0) index.delete(key);
+}

@@ -1,0 +1,66 @@
+import { LeaseEnding } from '../../machine/leases/lease-table.ts';
+import type { LeasedQueue } from '../../machine/leases/leased-queue.ts';
+import type { MessageCounters } from '../../metrics/message-counters.ts';
+import type { Duty } from '../../replica/duties/duty.ts';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+
+const ROUND_MS = 5_000;
+const ROWS_PER_COMMAND = 4_096;
+
+/**
+ * Removes the leases of messages that retention or an operator has deleted, so that they hold back neither the offset of their group
+ * nor later messages. A message that a consumer still works on stays until its time is over.
+ */
+export function lostLeases(
+  { replica, logger }: ServiceContext,
+  counters: MessageCounters,
+  removed: (group: string) => void,
+): Duty {
+  return {
+    name: 'lost-leases',
+    *work(run) {
+      for (;;) {
+        yield* run.sleep(ROUND_MS);
+        for (const queue of [...replica.tables.leases.all()]) {
+          const { group, topic, queueId } = queue;
+          for (let lost = lostIn(replica, queue); lost.offsets.length > 0; lost = lostIn(replica, queue)) {
+            const { offsets } = lost;
+            const endings = offsets.map(() => LeaseEnding.ACKNOWLEDGE);
+            const queues = [{ topic, queueId, ...lost, endings, delays: offsets.map(() => 0) }];
+            const outcome = yield* run.wait<CommandOutcome>((done) =>
+              replica.proposer.propose({ type: 'settleLeases', group, queues, time: 0 }, done),
+            );
+            if (outcome.type !== 'applied' || !outcome.changed) break;
+            counters.lostLeases.add(topic, group, offsets.length, 0);
+            const fields = { group, topic, queueId, count: offsets.length, firstOffset: offsets[0] ?? 0 };
+            logger.warn('messages were deleted before their consumer group acknowledged them', fields);
+            removed(group);
+          }
+          if (run.spend()) yield 0;
+        }
+      }
+    },
+  };
+}
+
+function lostIn(
+  { queues, tables, timers }: GroupPort,
+  { topic, queueId, rows }: LeasedQueue,
+): { offsets: number[]; leases: number[] } {
+  const lost = { offsets: [] as number[], leases: [] as number[] };
+  const number = tables.topics.topic(topic)?.queues.get(queueId)?.number;
+  const deleted = number === undefined ? undefined : tables.deletedLetters.of(number);
+  const minOffset = queues.bounds(topic, queueId)?.minOffset ?? 0;
+  const end = deleted === undefined ? rows.seek(minOffset) : rows.end;
+  const now = timers.now();
+  for (let slot = rows.start; slot < end && lost.offsets.length < ROWS_PER_COMMAND; slot += 1) {
+    const offset = rows.offset(slot);
+    if (!rows.isUsed(slot) || (rows.isHeld(slot) && rows.visibleAt(slot) > now)) continue;
+    if (offset >= minOffset && deleted?.has(offset) !== true) continue;
+    lost.offsets.push(offset);
+    lost.leases.push(rows.lease(slot));
+  }
+  return lost;
+}

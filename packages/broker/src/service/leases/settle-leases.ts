@@ -1,0 +1,190 @@
+import { retryDelayMs, retryTopicOf } from '@ledgermq/protocol';
+import { LeaseEnding, type SettledQueue } from '../../machine/leases/lease-table.ts';
+import type { GroupPort, SubscriptionGroupView } from '../../replica/group-port.ts';
+import type { Caller } from '../common/caller.ts';
+import { perform, proposed, resultOf, type Operation } from '../common/operation.ts';
+import { quotaOwnerOf } from '../common/quota-owner.ts';
+import { DONE, refused, type Done, type NotDone, type Refusal } from '../common/refusal.ts';
+import type { LetterFailure } from '../properties/retry-properties.ts';
+import { FIRST_RETRY_LEVEL } from '../send/send-back.ts';
+import type { Buried, LeasedLetters } from './dead-letters.ts';
+import type { LeaseParts } from './lease-parts.ts';
+import {
+  LEASE_ID_MIN,
+  leaseRequestLimits,
+  type LeaseAction,
+  type Settled,
+  type Settlement,
+  type SettlementResult,
+} from './lease-requests.ts';
+
+export interface SettleParts extends Pick<LeaseParts, 'levels' | 'counters' | 'commitRules'> {
+  readonly letters: LeasedLetters;
+}
+
+interface Part extends SettledQueue {
+  readonly offsets: number[];
+  readonly leases: number[];
+  readonly endings: number[];
+  readonly delays: number[];
+}
+
+/** Null if the request is valid. A handle that no take can have given out is only stale. */
+export function settlementFault(settlements: readonly Settlement[]): Refusal | null {
+  const { settlementsMax, durationMsMax } = leaseRequestLimits;
+  if (settlements.length > settlementsMax)
+    return refused('limit', `[LIMIT]a request settles at most ${settlementsMax} messages (settlementsMax)`);
+  for (const { action } of settlements) {
+    const ms =
+      action.type === 'extend' ? action.invisibleMs : action.type === 'release' ? action.delayMs : null;
+    if (ms !== null && !isDuration(ms))
+      return refused(
+        'parameter-illegal',
+        `an invisible time or delay must be 0 to ${durationMsMax} ms, not ${ms}`,
+      );
+  }
+  return null;
+}
+
+export function isDuration(ms: number): boolean {
+  return Number.isInteger(ms) && ms >= 0 && ms <= leaseRequestLimits.durationMsMax;
+}
+
+/** Proposes one command and the dead letters, and reads the results from the table once they are applied. */
+export function* settleLeases(
+  replica: GroupPort,
+  parts: SettleParts,
+  config: SubscriptionGroupView,
+  settlements: readonly Settlement[],
+  caller: Caller,
+): Operation<Settled | NotDone> {
+  const { groupName: group } = config;
+  const retryTopic = retryTopicOf(group);
+  const queues: Part[] = [];
+  const work: Operation<Done | NotDone>[] = [];
+  const results = settlements.map((): SettlementResult | null => null);
+  const judge = (settlement: Settlement): SettlementResult =>
+    resultIn(replica, group, settlement.retry ? retryTopic : settlement.topic, settlement);
+
+  function* bury(at: number, topic: string, failure: LetterFailure): Operation<Done | NotDone> {
+    const settlement = settlements[at] as Settlement;
+    const { queueId, offset, lease } = settlement;
+    const place = { group, topic, queueId, offset, lease };
+    const result: Buried | NotDone = yield* parts.letters.bury(place, failure, quotaOwnerOf(caller));
+    if (result.type === 'buried') results[at] = 'dead-letter';
+    else if (result.type === 'unchanged') results[at] = judge(settlement);
+    else return result as NotDone;
+    return DONE;
+  }
+
+  function* commit(): Operation<Done | NotDone> {
+    const time = replica.timers.stamp();
+    const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues }));
+    if (result.type !== 'done') return result;
+    for (const at of listed) results[at] = judge(settlements[at] as Settlement);
+    return DONE;
+  }
+
+  const listed: number[] = [];
+  const floors = new Map<Part, number | undefined>();
+  for (const [at, settlement] of settlements.entries()) {
+    const { queueId, offset, lease, action } = settlement;
+    const topic = settlement.retry ? retryTopic : settlement.topic;
+    const rows = replica.tables.leases.of(group, topic, queueId)?.rows;
+    const slot = lease >= LEASE_ID_MIN ? (rows?.find(offset) ?? -1) : -1;
+    // The answer to a take follows its entry, so no entry under way can make a handle valid.
+    if (rows === undefined || slot < 0 || rows.lease(slot) !== lease) {
+      results[at] = judge(settlement);
+      continue;
+    }
+    const failure = failureOf(action, rows.attempts(slot), config);
+    if (failure !== null) {
+      work.push(bury(at, topic, failure));
+      continue;
+    }
+    let part = queues.at(-1);
+    if (part?.queueId !== queueId || part.topic !== topic) {
+      part = { topic, queueId, offsets: [], leases: [], endings: [], delays: [] };
+      queues.push(part);
+      floors.set(part, replica.offsets.get(group, topic, queueId));
+    }
+    listed.push(at);
+    part.offsets.push(offset);
+    part.leases.push(lease);
+    part.endings.push(endingOf(action));
+    part.delays.push(delayOf(action, rows.attempts(slot), config, parts));
+    if (action.type === 'release' && action.counted && rows.isHeld(slot))
+      parts.counters.retries.add(settlement.topic, group, 1, 0);
+  }
+  if (queues.length > 0) work.unshift(commit());
+  const failure = yield* all(work);
+  for (const [{ topic, queueId }, floor] of floors) {
+    if (replica.offsets.get(group, topic, queueId) !== floor)
+      parts.commitRules.acknowledged({ group, topic, queueId });
+  }
+  return failure ?? { type: 'settled', results: results as SettlementResult[] };
+}
+
+/** Runs the operations at the same time. Returns the first failure, or null. */
+function* all(operations: readonly Operation<Done | NotDone>[]): Operation<NotDone | null> {
+  const results: (Done | NotDone)[] = [];
+  if (operations.length === 0) return null;
+  yield (resume) => {
+    for (const operation of operations) {
+      perform<Done | NotDone>(operation, (result) => {
+        if (results.push(result) === operations.length) resume();
+      });
+    }
+  };
+  return results.find((result) => result.type !== 'done') ?? null;
+}
+
+function resultIn(
+  { tables, offsets }: GroupPort,
+  group: string,
+  topic: string,
+  { queueId, offset, lease, action }: Settlement,
+): SettlementResult {
+  if (lease < LEASE_ID_MIN || !Number.isInteger(offset) || offset < 0) return 'stale';
+  const queue = tables.leases.of(group, topic, queueId);
+  const slot = queue?.rows.find(offset) ?? -1;
+  if (queue !== undefined && slot >= 0) {
+    const valid = queue.rows.lease(slot) === lease && (action.type !== 'extend' || queue.rows.isHeld(slot));
+    return valid ? 'done' : 'stale';
+  }
+  const acknowledged = offset < (queue?.next ?? offsets.get(group, topic, queueId) ?? 0);
+  return acknowledged && action.type !== 'extend' ? 'done' : 'stale';
+}
+
+/** Null unless the action makes the message a dead letter. */
+function failureOf(
+  action: LeaseAction,
+  attempts: number,
+  group: SubscriptionGroupView,
+): LetterFailure | null {
+  if (action.type === 'dead-letter') return action.failure;
+  if (action.type !== 'release' || !action.counted) return null;
+  const isLast = attempts >= (action.attemptsMax ?? group.retryMaxTimes + 1);
+  return isLast ? { reason: 'exhausted', error: action.error } : null;
+}
+
+function endingOf(action: LeaseAction): number {
+  if (action.type === 'release') return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
+  return action.type === 'extend' ? LeaseEnding.EXTEND : LeaseEnding.ACKNOWLEDGE;
+}
+
+function delayOf(
+  action: LeaseAction,
+  attempts: number,
+  { retryPolicy }: SubscriptionGroupView,
+  { levels }: SettleParts,
+): number {
+  if (action.type !== 'release') return action.type === 'extend' ? action.invisibleMs : 0;
+  if (action.delayMs !== null) return action.delayMs;
+  const retries = Math.max(0, attempts - 1);
+  const ms =
+    retryPolicy === null
+      ? levels.delayMs(levels.clamp(FIRST_RETRY_LEVEL + retries))
+      : retryDelayMs(retryPolicy, retries);
+  return Math.min(ms, leaseRequestLimits.durationMsMax);
+}

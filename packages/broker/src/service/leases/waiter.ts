@@ -1,0 +1,29 @@
+import type { MessageFilter } from '../../replica/group-port.ts';
+import type { Caller } from '../common/caller.ts';
+import type { NotDone, Settle } from '../common/refusal.ts';
+import type { LongPoll } from '../pull/long-polls.ts';
+import type { Taken, TakeRequest } from './lease-requests.ts';
+
+/** A take or a watch that has no answer yet. */
+export interface Waiter {
+  readonly request: TakeRequest;
+  /** A watch is answered with `AVAILABLE` instead of messages. */
+  readonly watches: boolean;
+  readonly filter: MessageFilter | null;
+  readonly caller: Caller;
+  readonly settle: Settle<Taken | NotDone>;
+  /** Monotonic time until which it waits for a message to arrive, ms. */
+  readonly until: number;
+  /** Its place among the long polls, which limit and end the wait. */
+  readonly poll: LongPoll;
+  /** Its time is over, or it was cancelled, while its entry was under way. */
+  ended: boolean;
+  /** It waits until its connection can take more. */
+  paused: boolean;
+}
+
+/** Time for which any take may wait for the disk or for its first round, ms. */
+export const FIRST_ROUND_MS_MAX = 2_000;
+
+export const NOTHING: Taken = Object.freeze({ type: 'taken', messages: [] });
+export const AVAILABLE: Taken = Object.freeze({ type: 'taken', messages: [] });
