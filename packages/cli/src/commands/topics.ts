@@ -30,6 +30,8 @@ interface ChangeOptions extends ConfirmOptions, BrokerSelection {
   readonly order?: boolean;
   /** A value of `reserve.time`. */
   readonly retention?: string;
+  /** A value of `message.type`. */
+  readonly type?: string;
 }
 
 /** A topic in the list. */
@@ -64,6 +66,8 @@ const QUEUES: readonly Column<TopicQueueStats>[] = [
 
 const QUEUES_PER_BROKER = 8;
 const TOPICS_AT_ONCE = 32;
+const MESSAGE_TYPE = 'message.type';
+const MESSAGE_TYPES = ['normal', 'fifo', 'delay', 'transaction', 'mixed', 'unspecified'];
 
 export function addTopics(program: ClusterCommand): void {
   const topics = program.command('topics').description('list, show, create, change and delete topics');
@@ -82,10 +86,10 @@ export function addTopics(program: ClusterCommand): void {
     .examples('ledgermq topics show orders')
     .administer(show);
   addChangeOptions(topics.command('create').description('create a topic'))
-    .examples('ledgermq topics create orders --queues 16')
+    .examples('ledgermq topics create orders --queues 16', 'ledgermq topics create payments --type fifo')
     .administer(create);
   addChangeOptions(
-    topics.command('update').description('change the queues, the permission or the retention of a topic'),
+    topics.command('update').description('change the queues, permission, retention or type of a topic'),
   )
     .confirms()
     .examples(
@@ -120,6 +124,11 @@ function addChangeOptions(command: ClusterCommand): ClusterCommand {
       '--retention <time>',
       'messages expire after 10m, 6h or 2d; "broker" for the time of the broker',
       parseRetention,
+    )
+    .option(
+      '--type <type>',
+      `the messages that gRPC clients may send: ${MESSAGE_TYPES.join(', ')}`,
+      parseType,
     )
     .selects('cluster', 'broker');
 }
@@ -249,23 +258,27 @@ async function remove(
   );
 }
 
-function changed(
-  config: TopicConfig,
-  { queues, readQueues, writeQueues, perm, order, retention }: ChangeOptions,
-): TopicConfig {
+function changed(config: TopicConfig, options: ChangeOptions): TopicConfig {
+  const { queues, readQueues, writeQueues, perm, order } = options;
   return {
     ...config,
     readQueueNums: readQueues ?? queues ?? config.readQueueNums,
     writeQueueNums: writeQueues ?? queues ?? config.writeQueueNums,
     perm: perm ?? config.perm,
     order: order ?? config.order,
-    attributes:
-      retention === undefined ? config.attributes : { ...config.attributes, [RESERVE_TIME]: retention },
+    attributes: { ...config.attributes, ...givenAttributes(options) },
   };
 }
 
-function changedAttributes({ retention }: ChangeOptions): string[] {
-  return retention === undefined ? [] : [RESERVE_TIME];
+function givenAttributes({ retention, type }: ChangeOptions): Record<string, string> {
+  return {
+    ...(retention === undefined ? {} : { [RESERVE_TIME]: retention }),
+    ...(type === undefined ? {} : { [MESSAGE_TYPE]: type }),
+  };
+}
+
+function changedAttributes(options: ChangeOptions): string[] {
+  return Object.keys(givenAttributes(options));
 }
 
 function placeJson({ brokerName, config }: TopicOnBroker): object {
@@ -284,7 +297,9 @@ function shapeOf({
     read === write ? countOf(read, 'queue') : `${countOf(read, 'queue')} to read, ${write} to write`;
   const keptMs = reserveTimeMs(attributes);
   const retention = keptMs === null ? '' : `, retention ${durationArgument(keptMs)}`;
-  return `${queues}, ${permText(perm)}${order ? ', ordered' : ''}${retention}`;
+  const type = attributes[MESSAGE_TYPE] ?? 'UNSPECIFIED';
+  const typed = type === 'UNSPECIFIED' ? '' : `, type ${type.toLowerCase()}`;
+  return `${queues}, ${permText(perm)}${order ? ', ordered' : ''}${retention}${typed}`;
 }
 
 function permText(perm: number): string {
@@ -296,6 +311,12 @@ function parsePerm(text: string): number {
   const perm = perms[text];
   if (perm === undefined) throw new InvalidArgumentError('expected r, w or rw.');
   return perm;
+}
+
+function parseType(text: string): string {
+  if (!MESSAGE_TYPES.includes(text.toLowerCase()))
+    throw new InvalidArgumentError(`expected one of ${MESSAGE_TYPES.join(', ')}.`);
+  return text.toUpperCase();
 }
 
 /** The unit is required: a bare number means hours to RocketMQ, and seconds to the other options. */
