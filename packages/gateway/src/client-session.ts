@@ -62,6 +62,8 @@ const FULL_MS = 20;
 /** Time for which a request waits for a master. Less than the timeout of sends, 3 s by default, and of pulls, 30 s. */
 const WAIT_MS_MAX = 2_500;
 const PULL_WAIT_MS_MAX = 20_000;
+/** Clients listen at least this much longer than they ask a broker to wait. */
+const LATE_MS = 300;
 /** Longer than the Go client waits for the requests whose errors it does not get. */
 const SUCCESS_ONLY_HOLD_MS = 5_000;
 /** Maximum number of unanswered requests from nodes to one client. */
@@ -265,7 +267,13 @@ export class ClientSession {
       this.#link?.write(bytes);
       this.#ports.memory.give(bytes.length);
     }
-    for (const request of this.#requests.of(null)) this.#send(request);
+    for (const request of this.#requests.of(null)) this.#sendDelayed(request);
+  }
+
+  #sendDelayed(request: HeldRequest): void {
+    if (BROKER_REQUESTS.get(request.code)?.place === 'leases')
+      request.late = this.#ports.net.clock.monotonic() - request.arrivedAt > LATE_MS;
+    this.#send(request);
   }
 
   #onNodeResponse(frame: Frame, link: NodeLink): void {
@@ -337,7 +345,7 @@ export class ClientSession {
       // Codes that this version does not know are not repeated.
       const { repeat = 'never', place } = BROKER_REQUESTS.get(request.code) ?? {};
       request.repeated = repeat !== 'never' && place === 'proposals';
-      if (repeat !== 'never') this.#send(request);
+      if (repeat !== 'never') this.#sendDelayed(request);
       else this.#refuse(request, ResponseCode.SYSTEM_ERROR, UNKNOWN_OUTCOME);
     }
   }

@@ -19,6 +19,8 @@ export interface HeldRequest {
   readonly successOnly?: boolean;
   /** It changes state, and an earlier attempt may have been executed. */
   repeated?: boolean;
+  /** It waits for leases, and its client may stop listening before a whole further wait has passed. */
+  late?: boolean;
   /** Ends the wait for a response that may never come. */
   expiry?: TimerHandle;
   /** The connection over which it was sent last; null while it waits for one. */
@@ -102,8 +104,8 @@ export class HeldRequests {
 const HEADER_LENGTH_BYTES = 3;
 
 /** The frame to send to a node. */
-export function frameOf({ bytes, serializeType, repeated }: HeldRequest): Buffer {
-  if (repeated !== true) return bytes;
+export function frameOf({ bytes, serializeType, repeated, late }: HeldRequest): Buffer {
+  if (repeated !== true && late !== true) return bytes;
   const bodyAt =
     FRAME_PREFIX_BYTES + bytes.readUIntBE(FRAME_PREFIX_BYTES - HEADER_LENGTH_BYTES, HEADER_LENGTH_BYTES);
   const [header, body] = [bytes.subarray(FRAME_PREFIX_BYTES, bodyAt), bytes.subarray(bodyAt)];

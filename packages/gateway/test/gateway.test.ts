@@ -211,6 +211,25 @@ test('the descriptor decides whether a request is repeated, and only a change is
   );
 });
 
+test('a long poll for leases that is repeated late is marked, and its empty response reaches the client', async (t) => {
+  const { clock, nodes, client } = await world(t);
+  const poll = (): Promise<RemotingCommand> =>
+    client.request(createRequest(RequestCode.POP_MESSAGE, {}), 10_000);
+  const responses = [poll()];
+  await nodes[0].until(() => nodes[0].received.length === 1);
+  clock.advance(1_000);
+  responses.push(poll());
+  await nodes[0].until(() => nodes[0].received.length === 2);
+  await nodes[0].kill();
+  nodes[1].onRequest = (received) => answer(received, ResponseCode.POLLING_TIMEOUT);
+  nodes[1].lead(2);
+  for (const { code } of await Promise.all(responses)) t.is(code, ResponseCode.POLLING_TIMEOUT);
+  t.deepEqual(
+    nodes[1].received.map(({ command }) => command.flag),
+    [CommandFlag.repeated, 0],
+  );
+});
+
 test('a send whose master died is not reported as rejected if no other is elected', async (t) => {
   const { clock, nodes, client } = await world(t);
   const sent = send(client, 'a');

@@ -2,10 +2,13 @@
 export interface ConsumerLag {
   readonly group: string;
   readonly topic: string;
-  /** Stored messages after its committed offsets. */
+  /** Stored messages after its committed offsets that it has not acknowledged. */
   readonly messages: number;
   /** Age of the oldest of them, ms. */
   readonly ms: number;
+  /** Those of them that are on lease; see `LeaseCounts`. */
+  readonly inFlight: number;
+  readonly waitingForRetry: number;
 }
 
 /** The members of a consumer group that are alike. */

@@ -1,6 +1,6 @@
 import type { Labels, SampledMetrics } from '@ledgermq/metrics/internal';
 import { isRetryTopic, isSystemGroup, isSystemTopic } from '@ledgermq/protocol';
-import type { MasterFigures } from './master-figures.ts';
+import type { ConsumerLag, MasterFigures } from './master-figures.ts';
 import { byGroup, type MeasuredGroup } from './measured-group.ts';
 import { PacedValue, type PacedClock } from './paced-value.ts';
 
@@ -19,6 +19,12 @@ const seriesCounters = [
     'messages',
     'ledgermq_consumer_retries_total',
     'Messages that consumers have returned for a retry.',
+  ],
+  [
+    'lostLeases',
+    'messages',
+    'ledgermq_lost_leases_total',
+    'Messages that retention has deleted while they were in flight or waited for a retry.',
   ],
   [
     'deadLetters',
@@ -117,12 +123,19 @@ function addMasterGauges(metrics: SampledMetrics, masters: () => readonly Survey
     metrics.add('gauge', name, help, byGroup(masters, of));
   for (const [field, perUnit, name, help] of masterGauges)
     gauge(name, help, (figures) => [[{}, figures[field] / perUnit]]);
-  const ofLags = (name: string, help: string, field: 'messages' | 'ms'): void =>
+  const ofLags = (
+    name: string,
+    help: string,
+    field: Exclude<keyof ConsumerLag, 'group' | 'topic'>,
+    has: (lag: ConsumerLag) => boolean = () => true,
+  ): void =>
     gauge(name, help, ({ lags }) =>
-      lags.map((lag) => [
-        { ...consumerLabels(lag.group, lag.topic), is_retry: String(isRetryTopic(lag.topic)) },
-        lag[field],
-      ]),
+      lags
+        .filter(has)
+        .map((lag) => [
+          { ...consumerLabels(lag.group, lag.topic), is_retry: String(isRetryTopic(lag.topic)) },
+          lag[field],
+        ]),
     );
   ofLags(
     'rocketmq_consumer_lag_messages',
@@ -133,6 +146,19 @@ function addMasterGauges(metrics: SampledMetrics, masters: () => readonly Survey
     'rocketmq_consumer_lag_latency',
     'Age of the oldest message that a group has not consumed, ms.',
     'ms',
+  );
+  const hasLeases = ({ inFlight, waitingForRetry }: ConsumerLag): boolean => inFlight + waitingForRetry > 0;
+  ofLags(
+    'rocketmq_consumer_inflight_messages',
+    'Messages that consumers hold on lease.',
+    'inFlight',
+    hasLeases,
+  );
+  ofLags(
+    'ledgermq_consumer_retry_waiting_messages',
+    'Messages whose lease has ended without an acknowledgement.',
+    'waitingForRetry',
+    hasLeases,
   );
   gauge('ledgermq_dead_letters', 'Dead letters that are stored.', ({ deadLetters }) =>
     deadLetters.map(({ group, count }) => [{ consumer_group: group }, count]),

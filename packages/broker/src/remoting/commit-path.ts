@@ -26,6 +26,7 @@ export class CommitPath {
 
   /** Whether the request may be executed. If not, it has been answered. */
   admits(request: BrokerRequest, command: RemotingCommand, context: RequestContext): boolean {
+    if (request.place === 'leases') return this.#admitsTake(context);
     const changes = request.place === 'proposals' || request.place === 'exclusive';
     // A one-way request is promised nothing, so it is better executed than dropped.
     if (!changes || !context.clientWaits) return true;
@@ -39,12 +40,7 @@ export class CommitPath {
     context.holdResponse((code, remark, send) => {
       const confirmed = (): void => {
         if (code !== ResponseCode.SUCCESS || copies === 'none') send();
-        else {
-          this.#group.replication.whenReplicated((status) => {
-            if (status === 'ok') guarded(context, send);
-            else answer(context, NOT_COPIED);
-          }, copies === 'minimum');
-        }
+        else this.#whenCopied(context, send, copies === 'minimum');
       };
       // An entry that was appended after the request arrived, and is committed, confirms the master as a quorum does.
       if (isUnknownOutcome(remark) || this.#group.appliedEnd > logEnd) confirmed();
@@ -54,6 +50,31 @@ export class CommitPath {
       else this.#group.leadership.confirm((isMaster) => (isMaster ? confirmed() : retry()));
     });
     return true;
+  }
+
+  /**
+   * A take that returns messages has committed an entry, and one without promises nothing. So only slaves have to be waited for.
+   * While they are missing nothing is handed out, because it could not be acknowledged and would use up its attempts.
+   */
+  #admitsTake(context: RequestContext): boolean {
+    const { replication } = this.#group;
+    if (!replication.enoughInSync) {
+      answer(context, SLAVES_MISSING);
+      return false;
+    }
+    if (!replication.required) return true;
+    context.holdResponse((code, _remark, send) => {
+      if (code !== ResponseCode.SUCCESS) send();
+      else this.#whenCopied(context, send, true);
+    });
+    return true;
+  }
+
+  #whenCopied(context: RequestContext, send: () => void, minimum: boolean): void {
+    this.#group.replication.whenReplicated((status) => {
+      if (status === 'ok') guarded(context, send);
+      else answer(context, NOT_COPIED);
+    }, minimum);
   }
 
   /** A fixed master is its own quorum. Only an entry that reaches its slaves shows that none of them was promoted. */

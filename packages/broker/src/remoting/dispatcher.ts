@@ -32,6 +32,7 @@ import type { MessageCounters } from '../metrics/message-counters.ts';
 import type { ClientRegistry } from '../service/clients/client-registry.ts';
 import type { ClientConnection } from '../service/common/caller.ts';
 import type { Requesters } from '../service/clients/requesters.ts';
+import { leaseRequestLimits } from '../service/leases/lease-requests.ts';
 import type { GroupPort } from '../replica/group-port.ts';
 import { RequestContext } from './request/request-context.ts';
 import type { RequestIdentity } from './request/request-context.ts';
@@ -44,6 +45,7 @@ import { CommitPath, type CommitPathGroup } from './commit-path.ts';
 import type { MasterRequest } from './master-request.ts';
 import type { PullMessageProcessor } from './processors/pull-message.ts';
 import type { AllProcessors } from './processors/all-processors.ts';
+import { withAttemptId } from './processors/pop.ts';
 import type { Processor } from './processors/processor.ts';
 import type { UserQuotas } from './quotas/user-quotas.ts';
 import { SendRequest } from './send-request.ts';
@@ -120,7 +122,7 @@ const PULL = brokerRequest('PULL_MESSAGE');
 
 /**
  * Passes the requests of one replica's clients to their processors. A fast path reads the fields of JSON sends (310,
- * 320) and pulls (11) without decoding the whole command. Forwarded requests have binary headers, so they always take
+ * 320) and pulls (11) without decoding the whole command. Forwarded ones have binary headers, so they always take
  * the general path, which checks the forwarding fields.
  *
  * Never throws because of a client's input. Invalid requests get an error response. If a header cannot be decoded, the
@@ -271,6 +273,11 @@ export class Dispatcher {
           this.#pull(header as PullHeader, source, bytes, context);
           return;
         }
+        case 'POP_MESSAGE':
+        case 'NOTIFICATION':
+        case 'LEDGERMQ_RECEIVE_MESSAGES':
+          this.#take(request, this.#ports.processors[request.name], source, bytes, context);
+          return;
         default:
           this.#process(request, this.#ports.processors[request.name], commandOf(source), bytes, context);
       }
@@ -315,6 +322,33 @@ export class Dispatcher {
         else if (this.#commitPath.admits(request, command, context)) run();
       },
     });
+  }
+
+  /** A long poll for leases. It keeps a copy of the request, and not all data that was received with it. */
+  #take(
+    request: BrokerRequest,
+    processor: Processor,
+    source: RequestSource,
+    bytes: number,
+    context: RequestContext,
+  ): void {
+    const command = withAttemptId(commandOf(copyOf(source)), context);
+    this.#submit({
+      context,
+      need: 'leases',
+      repeatable: true,
+      mayWait: true,
+      bytes,
+      answerMs: leaseRequestLimits.holdMsMax + PULL_ANSWER_MARGIN_MS,
+      command: () => this.#withClient(command, context),
+      run: () => {
+        const reply = this.#commitPath.admits(request, command, context)
+          ? processor(command, context)
+          : undefined;
+        if (reply !== undefined) answer(context, reply);
+      },
+    });
+    if (!context.answered) this.#ports.access?.pullWaits(context);
   }
 
   #isRepeatable({ name, repeat }: BrokerRequest): boolean {

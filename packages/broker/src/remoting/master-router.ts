@@ -51,6 +51,7 @@ interface Parked {
 const TRIED_PER_TURN = 1_000;
 /** Time for the answers of a former master to forwarded sends, ms. */
 const LAST_ANSWERS_MS = 100;
+const BINARY_CODE_MAX = 32_767;
 const TOO_MANY_PULLS =
   '[LIMIT]too many pulls of this user or client address wait for messages over this replica; connect to the master';
 
@@ -102,7 +103,7 @@ export class MasterRouter {
 
   /** Whether a request with this need can be executed here now, without a confirmation. Used on the fast path. */
   mayRunHere(need: MasterNeed): boolean {
-    if (need === 'proposals') return this.#leadershipNow.leading;
+    if (need === 'proposals' || need === 'leases') return this.#leadershipNow.leading;
     if (need === 'stored' && this.#leadershipNow.leading) return this.#leadership.readsAreCurrent();
     return need !== 'exclusive' && this.#leadership.masterAway();
   }
@@ -253,8 +254,9 @@ export class MasterRouter {
     if (context.admission !== null) extFields[FORWARDED_USER] = context.admission.forwardedUser;
     const marked: RemotingCommand = {
       ...command,
-      // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields.
-      serializeType: 1,
+      // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields. It reads none of
+      // the codes that a binary header cannot hold.
+      serializeType: command.code > BINARY_CODE_MAX ? 0 : 1,
       flag: command.flag | (context.repeated ? CommandFlag.repeated : 0),
       extFields,
     };

@@ -4,6 +4,7 @@ import { OTHER } from '../metrics/series-table.ts';
 import { WorstRows } from '../metrics/worst-rows.ts';
 import type { ClientEntry, ClientRegistry } from './clients/client-registry.ts';
 import type { ServiceContext } from './common/service-context.ts';
+import { leaseCounts } from './offsets/lease-counts.ts';
 import { deletedLettersIn } from './topics/deleted-letters.ts';
 
 type Steps<Result> = Generator<void, Result>;
@@ -64,6 +65,8 @@ export class MasterSurvey {
       topic: OTHER,
       messages: (others?.messages ?? 0) + row.messages,
       ms: Math.max(others?.ms ?? 0, row.ms),
+      inFlight: (others?.inFlight ?? 0) + row.inFlight,
+      waitingForRetry: (others?.waitingForRetry ?? 0) + row.waitingForRetry,
     }));
     for (const group of distinct(offsets.groups(), (name) => name)) {
       const subscribed = this.#clients.consumerGroup(group)?.subscriptions;
@@ -82,6 +85,8 @@ export class MasterSurvey {
     const { topics, queues, offsets } = replica;
     const count = topics.get(topic)?.readQueueNums ?? 0;
     let messages = 0;
+    let inFlight = 0;
+    let waitingForRetry = 0;
     let oldest = Infinity;
     for (let queueId = 0; queueId < count; queueId += 1) {
       if (this.#pauses()) yield;
@@ -89,13 +94,16 @@ export class MasterSurvey {
       if (bounds === null) continue;
       const next = Math.max(bounds.minOffset, offsets.get(group, topic, queueId) ?? 0);
       if (next < bounds.maxOffset) {
-        messages += bounds.maxOffset - next;
+        const leases = leaseCounts(replica, group, topic, queueId);
+        messages += Math.max(0, bounds.maxOffset - next - (leases?.acknowledgedAhead ?? 0));
+        inFlight += leases?.inFlight ?? 0;
+        waitingForRetry += leases?.waitingForRetry ?? 0;
         oldest = Math.min(oldest, queues.storeTimestampAt(topic, queueId, next) ?? Infinity);
       }
       // The bounds and the time may have been read from a file.
       yield;
     }
-    return { group, topic, messages, ms: Math.max(0, clock.now() - oldest) };
+    return { group, topic, messages, inFlight, waitingForRetry, ms: Math.max(0, clock.now() - oldest) };
   }
 
   *#deadLetters(): Steps<LetterCount[]> {

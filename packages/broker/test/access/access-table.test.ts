@@ -259,7 +259,8 @@ test('every request needs exactly its permissions, on every route and in both en
         const outcomes = lines.map(async (line) => {
           const outcome = await outcomeOn(connection, {
             ...line,
-            command: { ...line.command, serializeType },
+            // The codes of POP do not fit a binary header.
+            command: { ...line.command, serializeType: line.command.code > 32_767 ? 0 : serializeType },
           });
           const { command, credentials, expected } = line;
           const what = `${command.code} by ${credentials?.accessKey} at the ${route}, encoding ${serializeType}`;

@@ -11,6 +11,15 @@ import {
   tagSubscription,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import {
+  ack,
+  batchAck,
+  changeInvisibleTime,
+  pop,
+  receive,
+  requestMode,
+  settle,
+} from '../conformance/lease-samples.ts';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 
 /**
@@ -122,6 +131,20 @@ function reads({ message, delayed }: Stored): Sample[] {
     sample(321, [GET_T, GET_G], { ...QUEUE, index: '0', count: '1', consumerGroup: 'g' }),
     sample(321, [GET_T], { ...QUEUE, index: '0', count: '1' }),
     ...[29, 30, 31, 32].map((code) => sample(code, [READ_T], { ...QUEUE, timestamp: '0' })),
+  ];
+}
+
+/** They concern a topic that does not exist, because a group cannot both pull and lease one. */
+function leases(): Sample[] {
+  const polls = [200_050, 200_054, 200_055].map((code) => pop({}, code));
+  const { code, body } = batchAck({}, [1]);
+  return [
+    ...[receive(), settle([]), ...polls, ack({}, 0), changeInvisibleTime({}, 0, 1)].map((one) =>
+      sample(one.code, [SUB_G, 'Sub Topic:U'], { ...one.fields, topic: 'U' }),
+    ),
+    sample(code, [SUB_G, SUB_T], { topic: 'Other' }, body),
+    sample(401, ['Create,Update Group:g'], {}, requestMode('PULL').body),
+    sample(402, [GET_C]),
   ];
 }
 
@@ -240,6 +263,7 @@ export function samples(stored: Stored): readonly Sample[] {
     ...reads(stored),
     ...sends(stored),
     ...offsets(),
+    ...leases(),
     ...clients(stored),
     ...administration(),
     ...users(),

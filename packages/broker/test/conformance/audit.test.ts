@@ -19,6 +19,8 @@ const TRAFFIC: ReadonlySet<number> = new Set([
   ...[RequestCode.SEND_MESSAGE, RequestCode.SEND_MESSAGE_V2, RequestCode.SEND_BATCH_MESSAGE],
   ...[RequestCode.CONSUMER_SEND_MSG_BACK, RequestCode.RECALL_MESSAGE, RequestCode.END_TRANSACTION],
   ...[RequestCode.UPDATE_CONSUMER_OFFSET, RequestCode.LOCK_BATCH_MQ, RequestCode.UNLOCK_BATCH_MQ],
+  ...[RequestCode.ACK_MESSAGE, RequestCode.BATCH_ACK_MESSAGE, RequestCode.CHANGE_MESSAGE_INVISIBLETIME],
+  RequestCode.LEDGERMQ_SETTLE_LEASES,
   RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC,
 ]);
 
@@ -44,6 +46,7 @@ const RECORDED: Readonly<Record<string, object>> = {
     after: { minOffset: 1 },
   },
   'a new group': { resource: 'Group:g', before: null, after: { consumeEnable: true } },
+  'a request mode': { resource: 'Group:g', after: { attributes: { 'request.mode.T': 'POP' } } },
   'a deletion of a group': { resource: 'Group:g', before: { groupName: 'g' }, after: null },
   'a deletion of a user': { resource: 'User:alice', after: null },
   'a closing': { before: { closed: false }, after: { closed: true } },

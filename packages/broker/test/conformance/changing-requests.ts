@@ -12,6 +12,7 @@ import {
 import { MOVED_MESSAGES, RELEASED_MESSAGES, TAKEN_TIMERS } from '@ledgermq/protocol/internal';
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { sendHeader } from '../server-fixture.ts';
+import { ack, batchAck, changeInvisibleTime, pop, requestMode, settle } from './lease-samples.ts';
 import type { ServedCluster } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
 
@@ -121,6 +122,16 @@ async function commitOffset(served: ServedCluster): Promise<Request> {
   await done(served, putGroup('g'));
   const fields = { consumerGroup: 'g', topic: 'T', queueId: '0', commitOffset: '1' };
   return { code: RequestCode.UPDATE_CONSUMER_OFFSET, fields };
+}
+
+/** The fields of the response to a POP that has taken the only message. */
+async function popped(served: ServedCluster): Promise<RemotingCommand['extFields']> {
+  await done(served, send());
+  return (await done(served, pop())).extFields;
+}
+
+function acknowledged({ offsets }: GroupPort): number {
+  return offsets.get('g', 'T', 0) ?? 0;
 }
 
 function lock(code: number): Request {
@@ -257,6 +268,38 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
     },
     effects: ({ offsets }) => offsets.get('h', 'T', 0) ?? 0,
     once: true,
+  },
+  {
+    name: 'an acknowledgement',
+    prepare: async (served) => ack(await popped(served), 0),
+    effects: acknowledged,
+  },
+  {
+    name: 'a batch of acknowledgements',
+    prepare: async (served) => batchAck(await popped(served), [1]),
+    effects: acknowledged,
+  },
+  {
+    name: 'a change of an invisible time',
+    prepare: async (served) => changeInvisibleTime(await popped(served), 0, 600_000),
+    effects: ({ tables }) =>
+      tables.leases
+        .of('g', 'T', 0)
+        ?.list(0, 1)
+        .filter(({ held }) => !held).length ?? 0,
+  },
+  {
+    name: 'a dead letter from a lease',
+    prepare: async (served) => {
+      const lease = Number((await popped(served))['reviveQid']);
+      return settle([{ action: 'dead-letter', queueId: 0, queueOffset: 0, lease }]);
+    },
+    effects: stored('%DLQ%g'),
+  },
+  {
+    name: 'a request mode',
+    prepare: () => requestMode('POP'),
+    effects: ({ groups }) => Object.keys(groups.get('g')?.attributes ?? {}).length,
   },
   {
     name: 'a lock',

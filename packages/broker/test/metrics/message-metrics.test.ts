@@ -1,10 +1,12 @@
 import test from 'ava';
+import type { RemotingCommand } from '@ledgermq/protocol';
 import { SampledMetrics } from '@ledgermq/metrics/internal';
 import type { MeasuredGroup } from '../../src/metrics/measured-group.ts';
 import { addMessageMetrics } from '../../src/metrics/message-metrics.ts';
 import { PacedValue, WAIT_MS_MAX } from '../../src/metrics/paced-value.ts';
 import { OTHER, SERIES_IDLE_MS, SERIES_MAX, SeriesTable } from '../../src/metrics/series-table.ts';
 import { WORST_MAX } from '../../src/metrics/worst-rows.ts';
+import { batchAck, changeInvisibleTime, pop, type LeaseRequest } from '../conformance/lease-samples.ts';
 import { pullFields, ServerFixture } from '../server-fixture.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
@@ -104,6 +106,20 @@ test('the master alone reports lag: what is stored after the offsets, and its ag
   fixture.heartbeat('g', ['Other']);
   t.deepEqual(await lag(), []);
   t.is(fixture.server.counters.elections, 2);
+});
+
+test('with leases, lag is what is not acknowledged, and its parts are reported', async (t) => {
+  const fixture = withTopic();
+  for (const key of 'abcdefgh') fixture.send({ properties: properties(key) });
+  const ask = ({ code, fields, body }: LeaseRequest): RemotingCommand => fixture.ask(code, fields, body);
+  const { extFields } = ask(pop({ maxMsgNums: '6' }));
+  ask(batchAck(extFields, [0b11_1000]));
+  ask(changeInvisibleTime(extFields, 2, 60_000));
+  const page = await scrape(fixture);
+  t.deepEqual(page('rocketmq_messages_out_total'), [6]);
+  t.deepEqual(page('rocketmq_consumer_lag_messages'), [5]);
+  t.deepEqual(page('rocketmq_consumer_inflight_messages'), [2]);
+  t.deepEqual(page('ledgermq_consumer_retry_waiting_messages'), [1]);
 });
 
 test('50,000 groups have a limited number of series, which include the worst lags', async (t) => {

@@ -3,6 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { createRequest, encodeSendHeaderV2 } from '@ledgermq/protocol';
 import type { Frame } from '@ledgermq/protocol';
+import { changeInvisibleTime, receive } from '../conformance/lease-samples.ts';
 import { BROKER_REQUESTS } from '@ledgermq/protocol/internal';
 import { ServerFixture, pullFields, sendHeader } from '../server-fixture.ts';
 import { RecordingConnection, framesOf } from '../recording-connection.ts';
@@ -46,6 +47,8 @@ test('a request is rejected without a field that its descriptor names, unless th
     'delayLevel',
   ];
   const valid: Record<string, string> = {
+    ...receive().fields,
+    ...changeInvisibleTime({}, 0, 1).fields,
     ...encodeSendHeaderV2(sendHeader()),
     ...pullFields(),
     letters: '0@0',

@@ -1,9 +1,14 @@
-import { concurrently, type Administration, type BrokerSelection } from '@ledgermq/client/internal';
+import {
+  concurrently,
+  type Administration,
+  type BrokerSelection,
+  type GroupChanges,
+} from '@ledgermq/client/internal';
 import { dlqTopicOf, type RetryPolicy } from '@ledgermq/protocol';
 import { Option } from 'commander';
 import { CommandError } from '../errors.ts';
 import { retryDelays } from '../options/retry-delays.ts';
-import { wholeNumber } from '../options/values.ts';
+import { parseNames, wholeNumber } from '../options/values.ts';
 import { confirm } from '../screen/confirmation.ts';
 import { printOutcome, printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
@@ -21,6 +26,9 @@ interface ChangeOptions extends ConfirmOptions, BrokerSelection {
   readonly retries?: number;
   readonly retryDelays?: RetryPolicy | 'default';
   readonly consume?: boolean;
+  readonly fifo?: boolean;
+  readonly pop?: readonly string[];
+  readonly pull?: readonly string[];
   readonly deadLetters: boolean;
 }
 
@@ -76,6 +84,18 @@ export function addGroups(program: ClusterCommand): void {
       )
       .option('--consume', 'deliver messages to the group again')
       .option('--no-consume', 'deliver no messages to the group')
+      .option('--fifo', 'gRPC consumers get the messages of each message group in order')
+      .option('--no-fifo', 'gRPC consumers get messages in any order')
+      .option(
+        '--pop <topics>',
+        "Java's push consumers with setClientRebalance(false) share all queues of these topics",
+        parseNames,
+      )
+      .addOption(
+        new Option('--pull <topics>', 'they divide the queues of these topics again')
+          .argParser(parseNames)
+          .conflicts('pop'),
+      )
       .selects('cluster', 'broker')
       .examples(`ledgermq groups ${verb} billing --retries 5 --retry-delays 1s,10s,1m`)
       .administer((admin, group: string, options: ChangeOptions) => put(admin, verb, group, options));
@@ -126,11 +146,15 @@ async function put(
     throw new CommandError(`there is no consumer group "${group}"; \`ledgermq groups create\` creates it`);
   }
   const retryPolicy = options.retryDelays === 'default' ? null : options.retryDelays;
-  await groups.put(
-    group,
-    { retryMaxTimes: options.retries, retryPolicy, consumeEnable: options.consume },
-    brokers,
-  );
+  const mode = options.pop === undefined ? 'PULL' : 'POP';
+  const changes: GroupChanges = {
+    retryMaxTimes: options.retries,
+    retryPolicy,
+    consumeEnable: options.consume,
+    consumeMessageOrderly: options.fifo,
+    requestModes: new Map((options.pop ?? options.pull)?.map((topic) => [topic, mode])),
+  };
+  await groups.put(group, changes, brokers);
   printOutcome(
     options,
     { group, brokerNames: brokers },

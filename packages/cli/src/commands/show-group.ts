@@ -1,8 +1,10 @@
 import {
   brokersOf,
   checkGroup,
+  dividesQueues,
   groupActivity,
   groupBy,
+  hasConsumers,
   isStuck,
   mapConcurrently,
   MQError,
@@ -12,6 +14,7 @@ import {
 } from '@ledgermq/client/internal';
 import type { Administration, Cluster, GroupQueue } from '@ledgermq/client/internal';
 import type { ClientConnectionInfo, SubscriptionData } from '@ledgermq/protocol';
+import { poppedTopics } from '@ledgermq/protocol/internal';
 import process from 'node:process';
 import { retryDelaysText } from '../options/retry-delays.ts';
 import { printFindings } from '../screen/findings.ts';
@@ -56,11 +59,23 @@ const QUEUES: readonly Column<ShownQueue>[] = [
   { title: 'QUEUE', cell: ({ queueId }) => String(queueId), right: true },
   {
     title: 'HELD BY',
-    cell: ({ holder, ordered }) => `${holder ?? '-'}${ordered ? ' (in order)' : ''}`,
+    cell: holderText,
     long: true,
   },
   { title: 'OFFSET', cell: ({ nextOffset }) => String(nextOffset), right: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
+  {
+    title: 'IN FLIGHT',
+    cell: ({ leases }) => (leases === null ? '' : countText(leases.inFlight)),
+    right: true,
+    optional: true,
+  },
+  {
+    title: 'TO RETRY',
+    cell: ({ leases }) => (leases === null ? '' : countText(leases.waitingForRetry)),
+    right: true,
+    optional: true,
+  },
   {
     title: 'UNMOVED FOR',
     cell: ({ stalledMs }) => (stalledMs < BLOCKED_MS ? '' : durationText(stalledMs)),
@@ -83,10 +98,11 @@ export async function showGroup(
   const { connections, messageModel, subscriptions: subscribed } = await groups.members(group);
   const progress = await offsets.byTopic(group, undefined, brokers);
   const activity = await groupActivity(cluster, group, brokers).catch(unknown('who holds the queues'));
-  const { retryMaxTimes, retryPolicy, consumeEnable } = places[0].config;
+  const { retryMaxTimes, retryPolicy, consumeEnable, consumeMessageOrderly: fifo } = places[0].config;
+  const popTopics = poppedTopics(places[0].config);
   const subscriptions = subscribed.map(({ topic, subString }) => ({ topic, expression: subString }));
   const held =
-    activity?.broadcasting === false
+    activity !== null && dividesQueues(activity)
       ? groupBy(subscribedQueues(activity), ({ holder }) => holder ?? '')
       : null;
   const members = connections.map((one) => ({
@@ -96,7 +112,7 @@ export async function showGroup(
   const queues = activity && (await withBlockers(cluster, activity.queues, subscribed));
   const findings = activity === null ? [] : checkGroup({ ...activity, consumeEnable });
   if (json) {
-    const settings = { retryMaxTimes, retryPolicy, consumeEnable, messageModel };
+    const settings = { retryMaxTimes, retryPolicy, consumeEnable, fifo, popTopics, messageModel };
     printJson({
       group,
       brokerNames: brokers,
@@ -115,24 +131,37 @@ export async function showGroup(
     ['retries', `${retryMaxTimes}, then the message becomes a dead letter`],
     ['retry delays', retryDelaysText(retryPolicy)],
     ['consumes', consumeEnable ? null : 'no: it is switched off (`ledgermq groups update --consume`)'],
+    ['fifo', fifo ? 'yes, for gRPC consumers' : null],
+    ['POP mode', popTopics.join(', ') || null],
     ['model', messageModel?.toLowerCase() ?? null],
     ...subscriptions
       .filter(({ topic }) => isOwnTopic(topic))
       .map(({ topic, expression }) => ['subscribes to', `${topic} (${expression})`] as const),
   ]);
   print();
-  if (messageModel === null) print('no member is connected');
-  else await printTable(members, MEMBERS, process.stdout);
+  const isConsumed = messageModel !== null || (activity !== null && hasConsumers(activity));
+  if (messageModel !== null) await printTable(members, MEMBERS, process.stdout);
+  else
+    print(
+      isConsumed
+        ? 'its consumers take messages without heartbeats, as through a proxy'
+        : 'no member is connected',
+    );
   print();
   if (progress.length === 0) print('it has not consumed any message yet');
   else await printTable(progress, LAG_COLUMNS, process.stdout);
-  if (messageModel === null) return;
+  if (!isConsumed) return;
   const shown = queues?.filter(({ topic, lag }) => isOwnTopic(topic) || lag > 0) ?? [];
   if (shown.length > 0) print();
   await printTable(shown, QUEUES, process.stdout);
   if (findings.length > 0) print();
   // The command that shows more about a stuck queue is this one.
   printFindings(findings.map((one) => (one.check === 'stuck-queue' ? { ...one, command: null } : one)));
+}
+
+function holderText({ holder, ordered, leases }: GroupQueue): string {
+  if (leases !== null) return holder === null ? 'all' : `all (the oldest: ${holder})`;
+  return `${holder ?? '-'}${ordered ? ' (in order)' : ''}`;
 }
 
 /** False for the retry topic, which every group has. */

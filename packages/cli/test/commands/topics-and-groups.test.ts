@@ -96,6 +96,19 @@ test('the retry delays of a group are set, kept by other changes, and removed', 
   t.is(await policy(), null);
 });
 
+test('a topic gets a message type, and a group its ways to consume', async (t) => {
+  t.like(await cluster.run(['topics', 'create', 'ledger', '--type', 'lite']), { code: 2 });
+  t.regex((await cluster.run(['topics', 'create', 'ledger', '--type', 'fifo'])).stdout, /type fifo/);
+  await cluster.run(['topics', 'update', 'ledger', '--type', 'MIXED']);
+  t.regex((await cluster.run(['topics', 'show', 'ledger'])).stdout, /type mixed/);
+  t.like(await cluster.run(['groups', 'create', 'books', '--fifo', '--pop', 'ledger,other']), { code: 0 });
+  await cluster.run(['groups', 'update', 'books', '--pull', 'other']);
+  t.like((await cluster.run(['groups', 'show', 'books', '--json'])).json[0], {
+    fifo: true,
+    popTopics: ['ledger'],
+  });
+});
+
 test('a broker that is given as name server is recognised', async (t) => {
   const address = cluster.local.layout.groups[0]?.members[0]?.listenAddress ?? '';
   const { code, stderr } = await cluster.run(['topics', 'list', '-n', address]);

@@ -52,10 +52,23 @@ export function subscribedQueues({ queues }: GroupActivity): GroupQueue[] {
   return queues.filter(({ topic }) => !isRetryTopic(topic));
 }
 
+/** Whether the members divide all queues among themselves. With leases they share them, and in a broadcast each reads all. */
+export function dividesQueues({ broadcasting, queues }: GroupActivity): boolean {
+  return !broadcasting && queues.every(({ leases }) => leases === null);
+}
+
+/** Consumers behind Apache's proxy count, although brokers do not know them as members. */
+export function hasConsumers({ members, queues }: GroupActivity): boolean {
+  return (
+    members.length > 0 ||
+    queues.some(({ leases }) => leases !== null && (leases.active || leases.inFlight > 0))
+  );
+}
+
 /** The members that read no queue. Empty if that is not known, because a queue has no holder, or there is none. */
 export function idleMembers(activity: GroupActivity): string[] {
   const holders = new Set(subscribedQueues(activity).map(({ holder }) => holder));
-  if (activity.broadcasting || holders.size === 0 || holders.has(null)) return [];
+  if (!dividesQueues(activity) || holders.size === 0 || holders.has(null)) return [];
   return activity.members.filter((member) => !holders.has(member));
 }
 

@@ -13,7 +13,7 @@ import {
   type SubscriptionData,
   type SubscriptionGroupConfig,
 } from '@ledgermq/protocol';
-import { GROUP_TABLE } from '@ledgermq/protocol/internal';
+import { GROUP_TABLE, REQUEST_MODE_PREFIX, type RequestMode } from '@ledgermq/protocol/internal';
 import { groupBy } from '../network/group-by.ts';
 import type { Brokers, Cluster } from './cluster.ts';
 import { onEach } from './concurrently.ts';
@@ -37,6 +37,9 @@ export interface GroupChanges {
   readonly retryMaxTimes?: number | undefined;
   readonly retryPolicy?: RetryPolicy | null | undefined;
   readonly consumeEnable?: boolean | undefined;
+  readonly consumeMessageOrderly?: boolean | undefined;
+  /** By topic. */
+  readonly requestModes?: ReadonlyMap<string, RequestMode> | undefined;
 }
 
 /** Consumer groups. */
@@ -90,6 +93,8 @@ export class Groups {
     await onEach(brokers, async (brokerName) => {
       if ((changes.retryPolicy ?? null) !== null)
         await this.#cluster.requireNewer(brokerName, 'retry policies');
+      const modes = [...(changes.requestModes ?? [])];
+      if (modes.length > 0) await this.#cluster.requireNewer(brokerName, 'request modes');
       const [known] = await this.find(group, [brokerName]);
       const before = known?.config ?? defaultSubscriptionGroup(group);
       const body = encodeSubscriptionGroup({
@@ -97,6 +102,8 @@ export class Groups {
         retryMaxTimes: changes.retryMaxTimes ?? before.retryMaxTimes,
         retryPolicy: changes.retryPolicy === undefined ? before.retryPolicy : changes.retryPolicy,
         consumeEnable: changes.consumeEnable ?? before.consumeEnable,
+        consumeMessageOrderly: changes.consumeMessageOrderly ?? before.consumeMessageOrderly,
+        attributes: Object.fromEntries(modes.map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
       });
       await this.#cluster.call(brokerName, RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {}, { body });
     });

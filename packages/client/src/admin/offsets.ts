@@ -108,12 +108,15 @@ export class Offsets {
     const firsts = new Map(
       stats.flatMap((one) => one.queues).map((one) => [queueKey(one.queue), one.minOffset]),
     );
-    return queues.map(({ queue, brokerOffset, consumerOffset, lastTimestamp }) => ({
+    return queues.map(({ queue, brokerOffset, consumerOffset, acknowledgedAhead = 0, lastTimestamp }) => ({
       group,
       ...queue,
       consumerOffset,
       brokerOffset,
-      lag: Math.max(0, brokerOffset - Math.max(consumerOffset, firsts.get(queueKey(queue)) ?? 0)),
+      lag: Math.max(
+        0,
+        brokerOffset - Math.max(consumerOffset + acknowledgedAhead, firsts.get(queueKey(queue)) ?? 0),
+      ),
       lastConsumedTimestamp: lastTimestamp === 0 ? null : lastTimestamp,
     }));
   }

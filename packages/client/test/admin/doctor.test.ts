@@ -92,6 +92,7 @@ function group(
     lag: 0,
     oldestAgeMs: 0,
     stalledMs: 0,
+    leases: null,
   };
   const facts = {
     ...{ group: 'g', broadcasting: false, consumeEnable: true },
@@ -332,6 +333,16 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
   '20 members share 4 queues': [
     group(20, [{}, {}, {}, {}]),
     /^info idle-members g: 16 of 20 members have no queue, .* topics update T --queues 20$/,
+  ],
+  '20 members share a queue by leases': [
+    group(20, [{ leases: { active: true, inFlight: 20, waitingForRetry: 0 } }]),
+  ],
+  'consumers take leases through a proxy': [
+    group(0, [{ lag: 5, holder: null, leases: { active: true, inFlight: 0, waitingForRetry: 5 } }]),
+  ],
+  'nobody takes the retries of leases': [
+    group(0, [{ lag: 5, holder: null, leases: { active: false, inFlight: 0, waitingForRetry: 5 } }]),
+    /^info no-consumers g/,
   ],
   'the holder of a queue is unknown': [group(2, [{}, { holder: null }])],
   'a group broadcasts': [group(3, [{ lag: 1, stalledMs: DAY_MS }], { broadcasting: true })],

@@ -4,8 +4,10 @@ import { RequestCode } from '../frame/request-code.ts';
 import { decodeCheckClient } from '../headers/check-client.ts';
 import { decodeHeartbeat } from '../headers/heartbeat.ts';
 import { decodeLockQueues, HANDOVER_GROUP_SUFFIX } from '../headers/lock-queues.ts';
+import { decodeBatchAck } from '../headers/pop.ts';
 import { decodeAssignmentQuery } from '../headers/query-assignment.ts';
 import { decodeConsumeStatsHeader } from '../headers/queue-stats.ts';
+import { decodeRequestModeChange } from '../headers/request-mode.ts';
 import { decodeSubscriptionGroup, decodeSubscriptionGroupList } from '../topic/subscription-group.ts';
 import { decodeTopicConfigList } from '../topic/topic-config.ts';
 
@@ -46,6 +48,13 @@ const READERS: Partial<Record<BrokerRequestName, Reader>> = {
     const { consumerGroup, topic } = decodeAssignmentQuery(body);
     return { 'body.consumerGroup': [consumerGroup], 'body.topic': [topic] };
   },
+  BATCH_ACK_MESSAGE({ body }) {
+    const { consumerGroup, topic } = decodeBatchAck(body);
+    return { 'body.acks.c': [consumerGroup], 'body.acks.t': [topic] };
+  },
+  SET_MESSAGE_REQUEST_MODE: ({ body }) => ({
+    'body.consumerGroup': [decodeRequestModeChange(body).consumerGroup],
+  }),
   LOCK_BATCH_MQ: lockedQueues,
   UNLOCK_BATCH_MQ: lockedQueues,
   UPDATE_AND_CREATE_TOPIC_LIST: ({ body }) => ({

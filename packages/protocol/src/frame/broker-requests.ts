@@ -77,6 +77,81 @@ const RULES = {
   GET_MIN_OFFSET: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'topic', 'topic']] },
   GET_EARLIEST_MSG_STORETIME: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'topic', 'topic']] },
 
+  // Leases. An attempt id makes a repeated take return the same messages.
+  LEDGERMQ_RECEIVE_MESSAGES: {
+    place: 'leases',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+    longPoll: true,
+  },
+  LEDGERMQ_SETTLE_LEASES: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+  },
+  POP_MESSAGE: {
+    place: 'leases',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+    longPoll: true,
+  },
+  NOTIFICATION: {
+    place: 'leases',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+    longPoll: true,
+  },
+  POLLING_INFO: {
+    place: 'stored',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+  },
+  ACK_MESSAGE: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+  },
+  CHANGE_MESSAGE_INVISIBLETIME: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+    ],
+  },
+  BATCH_ACK_MESSAGE: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'body.acks.c'],
+      ['Sub', 'topic', 'body.acks.t'],
+    ],
+  },
+  SET_MESSAGE_REQUEST_MODE: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [['Create/Update', 'group', 'body.consumerGroup']],
+  },
+  GET_ALL_MESSAGE_REQUEST_MODE: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
+
   // Consumer offsets. A repeated change could undo later commits.
   QUERY_CONSUMER_OFFSET: {
     place: 'current',

@@ -17,7 +17,7 @@ export const PROTOCOL_VERSION = 479;
 
 /**
  * `repeated` is LedgerMQ's own: a node or gateway sends the request again because it lost the response, so it may have been
- * executed already.
+ * executed already. A long poll for leases also has it if it was held back.
  */
 export const CommandFlag = { response: 1, oneway: 2, repeated: 256 } as const;
 

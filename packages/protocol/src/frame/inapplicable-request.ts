@@ -9,7 +9,6 @@ const ACCESS =
   'The accounts of ACL 1.0 are only imported: change users with mqadmin 5.3 or later, or with "ledgermq users".';
 const COLD_DATA =
   'LedgerMQ limits reads of old messages by itself while clients send, so there is nothing to set by hand.';
-const POP = 'POP consumption is not supported: consumers pull their queues.';
 
 /** RocketMQ's administrative requests that do not apply here, with the reason, by request code. */
 const REASONS: ReadonlyMap<number, string> = new Map<number, string>([
@@ -57,16 +56,14 @@ const REASONS: ReadonlyMap<number, string> = new Map<number, string>([
     RequestCode.UPDATE_AND_GET_GROUP_FORBIDDEN,
     'A group cannot be excluded from single topics; "mqadmin updateSubGroup -s false" stops all its consumption.',
   ],
-  [RequestCode.SET_MESSAGE_REQUEST_MODE, POP],
-  [RequestCode.GET_ALL_MESSAGE_REQUEST_MODE, POP],
-  [RequestCode.POP_MESSAGE, POP],
-  [RequestCode.ACK_MESSAGE, POP],
-  [RequestCode.BATCH_ACK_MESSAGE, POP],
-  [RequestCode.CHANGE_MESSAGE_INVISIBLETIME, POP],
-  [RequestCode.PEEK_MESSAGE, POP],
-  [RequestCode.NOTIFICATION, POP],
-  [RequestCode.POLLING_INFO, POP],
-  [RequestCode.POP_ROLLBACK, POP],
+  [
+    RequestCode.PEEK_MESSAGE,
+    'Peeking is not supported: "ledgermq tail" reads messages without consuming them.',
+  ],
+  [
+    RequestCode.POP_ROLLBACK,
+    'Leases are kept in the replicated state, so there is no other store to roll back to.',
+  ],
 ]);
 
 /** The remark of the response REQUEST_CODE_NOT_SUPPORTED (3) to a request that no processor handles. */

@@ -4,6 +4,7 @@ import type { Needs, WrittenNeeds } from './request-needs.ts';
  * What a request needs from the replica that executes it:
  *
  * - `proposals`: a replica that can propose. A former master rejects the proposal.
+ * - `leases`: the same, for a long poll that proposes only when there are messages. It waits for a master like a read.
  * - `stored`: a replica that is master as far as it knows. Everything it reads is committed, but there may be more.
  * - `current`: a master that a quorum has confirmed after the request arrived, so that the response includes everything
  *   acknowledged before.
@@ -11,7 +12,7 @@ import type { Needs, WrittenNeeds } from './request-needs.ts';
  *
  * A slave whose fixed master is unreachable serves `stored` and `current` from its own copy.
  */
-export type MasterNeed = 'proposals' | 'stored' | 'current' | 'exclusive';
+export type MasterNeed = 'proposals' | 'leases' | 'stored' | 'current' | 'exclusive';
 
 /** How brokers and gateways treat a request. */
 export interface RequestRules {

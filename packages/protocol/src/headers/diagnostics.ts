@@ -41,7 +41,7 @@ export interface GroupQueues {
 export interface HeldQueue {
   readonly topic: string;
   readonly queueId: number;
-  /** The member that has locked the queue, or else pulled it last; null if the master knows of none. */
+  /** The member that has locked the queue, or else pulled it last, or has a lease on its first message; null if the master knows of none. */
   readonly holder: string | null;
   /** Whether the holder has locked the queue to consume it in order. */
   readonly ordered: boolean;
@@ -52,6 +52,15 @@ export interface HeldQueue {
   readonly oldestAgeMs: number;
   /** For how long, at least, the group has had members and that message, and has not got past it, ms. */
   readonly stalledMs: number;
+  /** Null unless the group takes the messages of this queue on lease, so that all its members share the queue. */
+  readonly leases: QueueLeases | null;
+}
+
+export interface QueueLeases {
+  /** Whether a consumer asks for messages. Those behind Apache's proxy are not among the members. */
+  readonly active: boolean;
+  readonly inFlight: number;
+  readonly waitingForRetry: number;
 }
 
 /** The response to LEDGERMQ_LIST_TRANSACTIONS. Abandoned transactions are only counted. */
@@ -105,6 +114,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = decoder('the que
     object({
       ...{ topic: text, queueId: natural, holder: orNull(text), ordered: flag },
       ...{ nextOffset: natural, lag: natural, oldestAgeMs: natural, stalledMs: natural },
+      leases: orNull(object({ active: flag, inFlight: natural, waitingForRetry: natural })),
     }),
   ),
 });

@@ -2,6 +2,7 @@ import { asJsonObject, jsonText, jsonTextOrNull } from '../json/json-field.ts';
 import { parseFastjson } from '../json/java-json.ts';
 import { encodeJavaJson } from '../json/java-json-writer.ts';
 import { messageQueueToJson, type MessageQueue } from '../message/message-queue.ts';
+import type { RequestMode } from './request-mode.ts';
 
 /** The body of QUERY_ASSIGNMENT (400), with which a consumer lets a broker select its queues. */
 export interface AssignmentQuery {
@@ -27,12 +28,9 @@ export function decodeAssignmentQuery(body: Buffer): AssignmentQuery {
 }
 
 /** @param queues null if they cannot be determined; the consumer then keeps those that it has */
-export function encodeAssignments(queues: readonly MessageQueue[] | null): Buffer {
+export function encodeAssignments(queues: readonly MessageQueue[] | null, mode: RequestMode): Buffer {
   if (queues === null) return encodeJavaJson({});
   return encodeJavaJson({
-    messageQueueAssignments: queues.map((queue) => ({
-      messageQueue: messageQueueToJson(queue),
-      mode: 'PULL',
-    })),
+    messageQueueAssignments: queues.map((queue) => ({ messageQueue: messageQueueToJson(queue), mode })),
   });
 }

@@ -109,8 +109,10 @@ export interface ConsumedQueueStats {
   readonly brokerOffset: number;
   /** Next offset to consume; 0 if the group never committed one. */
   readonly consumerOffset: number;
-  /** Next offset to pull. */
+  /** Next offset to pull. With leases, `consumerOffset` plus the number of messages that were handed out and not acknowledged. */
   readonly pullOffset: number;
+  /** LedgerMQ only: messages after `consumerOffset` that are done, because leases end in any order. Absent without leases. */
+  readonly acknowledgedAhead?: number | undefined;
   /** Store time of the message before `consumerOffset` in ms; 0 if there is none. */
   readonly lastTimestamp: number;
 }
@@ -127,8 +129,14 @@ export function encodeConsumeStats({ queues, consumeTps }: ConsumeStats): Buffer
 
 /** As `topicQueueStatsText`. */
 export function consumedQueueStatsText(stats: ConsumedQueueStats): string {
-  const { queue, brokerOffset, consumerOffset, lastTimestamp, pullOffset } = stats;
-  const figures = JSON.stringify({ brokerOffset, consumerOffset, lastTimestamp, pullOffset });
+  const { queue, brokerOffset, consumerOffset, lastTimestamp, pullOffset, acknowledgedAhead } = stats;
+  const figures = JSON.stringify({
+    brokerOffset,
+    consumerOffset,
+    lastTimestamp,
+    pullOffset,
+    acknowledgedAhead,
+  });
   return `${writeJavaJson(messageQueueToJson(queue))}:${figures}`;
 }
 
@@ -143,6 +151,7 @@ export function decodeConsumeStats(body: Buffer): ConsumeStats {
     const stats = asJsonObject(value, 'OffsetWrapper');
     return {
       queue: messageQueueFromJson(key),
+      ...('acknowledgedAhead' in stats && { acknowledgedAhead: jsonInteger(stats, 'acknowledgedAhead', 0) }),
       brokerOffset: jsonInteger(stats, 'brokerOffset', 0),
       consumerOffset: jsonInteger(stats, 'consumerOffset', 0),
       pullOffset: jsonInteger(stats, 'pullOffset', 0),

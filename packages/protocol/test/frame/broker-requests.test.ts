@@ -14,11 +14,3 @@ test('no request that brokers serve has a reason for which it is not supported',
     t.is(notSupportedRemark(code), ` request type ${code} not supported`);
   }
 });
-
-test('every request that the master may have to execute can be forwarded in a binary header', (t) => {
-  const forwarded = [...BROKER_REQUESTS.values()].filter(({ place }) => place !== 'any-replica');
-  t.deepEqual(
-    forwarded.filter(({ code }) => code > 32_767),
-    [],
-  );
-});

@@ -110,7 +110,7 @@ const UNUSED: readonly (readonly [string, string])[] = [
     'transactionOpMsgMaxSize transactionOpBatchInterval transactionMetricFlushInterval rejectTransactionMessage',
   ],
   [
-    'consumers pull; POP is not supported',
+    'POP uses leases, which need no tuning; "ledgermq groups update --pop" sets the mode of a group',
     `maxPopPollingSize reviveQueueNum reviveInterval popCkStayBufferTime popCkStayBufferTimeOut popPollingMapSize reviveScanTime
     reviveMaxSlow popPollingSize enablePopBufferMerge popCkMaxBufferSize popCkOffsetMaxQueueSize enablePopBatchAck
     enableSkipLongAwaitingAck reviveAckWaitMs enablePopLog popFromRetryProbability popConsumerFSServiceInit popConsumerKVServiceLog

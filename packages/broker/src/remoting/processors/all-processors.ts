@@ -3,8 +3,10 @@ import { brokerProcessors } from './broker.ts';
 import { clientProcessors } from './clients.ts';
 import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
+import { leaseProcessors } from './leases.ts';
 import { messageProcessors } from './messages.ts';
 import { offsetProcessors } from './offsets.ts';
+import { popProcessors } from './pop.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { queueProcessors } from './queues.ts';
 import { retirementProcessors } from './retirement.ts';
@@ -27,6 +29,8 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...messageProcessors(parts),
     ...queueProcessors(parts),
     ...offsetProcessors(parts),
+    ...leaseProcessors(parts),
+    ...popProcessors(parts),
     ...clientProcessors(parts),
     ...topicAndGroupProcessors(parts),
     ...userProcessors(parts),

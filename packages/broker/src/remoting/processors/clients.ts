@@ -28,6 +28,7 @@ import {
   joinProducerTable,
   knownLanguage,
   producerGroupText,
+  requestModeOf,
 } from '@ledgermq/protocol/internal';
 import { callableMember, callConsumer, memberOffsets } from '../../service/clients/consumer-calls.ts';
 import type { ClientEntry, ClientRegistry } from '../../service/clients/client-registry.ts';
@@ -58,7 +59,7 @@ type Name =
 const PRODUCERS_PER_TURN = 2_000;
 
 /** The sessions and queue locks of clients, and what administrators ask about clients. */
-export function clientProcessors({ service, clock }: ProcessorParts): Processors<Name> {
+export function clientProcessors({ service, group: { groups }, clock }: ProcessorParts): Processors<Name> {
   const { clients, sessions, filters, locks, records } = service;
   return {
     HEART_BEAT({ language, version, extFields, body }, context) {
@@ -88,9 +89,13 @@ export function clientProcessors({ service, clock }: ProcessorParts): Processors
       return { body: encodeConsumerList(ids) };
     },
     QUERY_ASSIGNMENT({ body }) {
+      const query = decodeAssignmentQuery(body);
+      const mode = query.broadcasting ? 'PULL' : requestModeOf(groups.get(query.consumerGroup), query.topic);
       return service.assignment
-        .of(decodeAssignmentQuery(body))
-        .then((result) => (result.type === 'assigned' ? { body: encodeAssignments(result.queues) } : result));
+        .of(query, mode)
+        .then((result) =>
+          result.type === 'assigned' ? { body: encodeAssignments(result.queues, mode) } : result,
+        );
     },
     LOCK_BATCH_MQ({ body }, context) {
       const { consumerGroup, clientId, mqSet } = decodeLockQueues(body);

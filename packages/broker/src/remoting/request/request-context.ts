@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { User } from '@ledgermq/access/internal';
 import {
   createResponse,
@@ -139,7 +139,7 @@ export class RequestContext implements Caller {
     return this.#attemptLost || isRepeated(this.identity);
   }
 
-  /** The next response of `respond` passes this gate. */
+  /** The next response of `respond` or `respondBody` passes this gate. */
   holdResponse(gate: ResponseGate): void {
     this.#gate = gate;
   }
@@ -197,6 +197,12 @@ export class RequestContext implements Caller {
     bodyBytes: number,
     writeBody: (frame: Buffer, at: number) => void,
   ): void {
+    if (this.#gate !== null) {
+      const body = Buffer.allocUnsafe(bodyBytes);
+      writeBody(body, 0);
+      this.respond(ResponseCode.SUCCESS, { ...parts, body });
+      return;
+    }
     this.respondFrame(() =>
       encodeCommandAround(createResponse(this.identity, ResponseCode.SUCCESS, parts), bodyBytes, writeBody),
     );

@@ -1,7 +1,17 @@
-import { isSystemGroup, retryPolicyFault, validateGroup } from '@ledgermq/protocol';
+import {
+  defaultSubscriptionGroup,
+  isRetryTopic,
+  isSystemGroup,
+  retryPolicyFault,
+  validateGroup,
+  validateTopic,
+} from '@ledgermq/protocol';
 import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { poppedTopics, REQUEST_MODE_PREFIX, type RequestModeChange } from '@ledgermq/protocol/internal';
+import { normalizeAttributes } from '../../machine/attributes.ts';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { Caller } from '../common/caller.ts';
-import { refused } from '../common/refusal.ts';
+import { needsUpgrade, refused } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { TopicParts } from '../topics/topic-auto-creation.ts';
@@ -14,18 +24,31 @@ export class SubscriptionGroupOperations {
   readonly #replica: GroupPort;
   /** Its announcer is needed because the retry topic appears and disappears with its group. */
   readonly #parts: TopicParts;
+  /** The last change of each group that is not applied yet. The next one builds on it. */
+  readonly #proposed = new Map<string, SubscriptionGroupConfig>();
 
   constructor(replica: GroupPort, parts: TopicParts) {
     this.#replica = replica;
     this.#parts = parts;
   }
 
-  *put(group: SubscriptionGroupConfig, caller: Caller): Operation<Done | NotDone> {
+  /** Replaces the settings of a group. Its request modes change only if the attributes name them. */
+  *put(wanted: SubscriptionGroupConfig, caller: Caller): Operation<Done | NotDone> {
     const { announcer, quotas } = this.#parts;
-    const known = this.#replica.groups.get(group.groupName) !== undefined;
-    if (!known) validateGroup(group.groupName);
-    const fault = faultOf(group);
+    const { groupName } = wanted;
+    const known = this.#replica.groups.get(groupName) !== undefined;
+    if (!known) validateGroup(groupName);
+    const fault = faultOf(wanted);
     if (fault !== null) return refused('parameter-illegal', fault);
+    const group = withRequestModes(wanted, this.#latest(groupName));
+    const popped = poppedTopics(group).length;
+    if (popped > 0 && this.#replica.clusterVersion < ClusterVersion.V3)
+      return needsUpgrade('POP consumption', ClusterVersion.V3, this.#replica);
+    if (popped > machineLimits.attributesMax)
+      return refused(
+        'limit',
+        `[LIMIT]a group can have the mode POP for ${machineLimits.attributesMax} topics`,
+      );
     const creator = quotas.requesterOf(caller);
     const refusal = known ? null : quotas.admit('groups', creator);
     if (refusal !== null) return refusal;
@@ -35,7 +58,25 @@ export class SubscriptionGroupOperations {
       autoCreate: false,
       creator: creator ?? '',
     } as const;
-    return yield* announcedChange(announcer, yield* proposed(this.#replica, command));
+    this.#proposed.set(groupName, group);
+    try {
+      return yield* announcedChange(announcer, yield* proposed(this.#replica, command));
+    } finally {
+      if (this.#proposed.get(groupName) === group) this.#proposed.delete(groupName);
+    }
+  }
+
+  /** Creates the group if necessary. */
+  setRequestMode(
+    { consumerGroup, topic, mode }: RequestModeChange,
+    caller: Caller,
+  ): Operation<Done | NotDone> {
+    const group = this.#latest(consumerGroup) ?? defaultSubscriptionGroup(consumerGroup);
+    return this.put({ ...group, attributes: { [REQUEST_MODE_PREFIX + topic]: mode } }, caller);
+  }
+
+  #latest(groupName: string): SubscriptionGroupConfig | undefined {
+    return this.#proposed.get(groupName) ?? this.#replica.groups.get(groupName);
   }
 
   /**
@@ -46,6 +87,7 @@ export class SubscriptionGroupOperations {
   *delete(groupName: string, cleanOffset: boolean): Operation<Done | NotDone> {
     if (groupName === '' || isSystemGroup(groupName))
       return refused('parameter-illegal', `group[${groupName}] is a system group and cannot be deleted`);
+    this.#proposed.delete(groupName);
     const outcome = yield* proposed(this.#replica, {
       type: 'deleteSubscriptionGroup',
       groupName,
@@ -74,6 +116,24 @@ function faultOf(group: SubscriptionGroupConfig): string | null {
   }
   const policyFault = group.retryPolicy === null ? null : retryPolicyFault(group.retryPolicy);
   if (policyFault !== null) return policyFault;
-  const [attribute] = Object.keys(group.attributes);
-  return attribute === undefined ? null : `unknown attribute ${attribute}: groups have no attributes`;
+  for (const [name, value] of Object.entries(group.attributes)) {
+    if (!name.startsWith(REQUEST_MODE_PREFIX))
+      return `unknown attribute ${name}: groups have only ${REQUEST_MODE_PREFIX}TOPIC`;
+    if (value !== 'POP' && value !== 'PULL') return `attribute ${name} must be POP or PULL, not "${value}"`;
+    const topic = name.slice(REQUEST_MODE_PREFIX.length);
+    validateTopic(topic);
+    if (value === 'POP' && isRetryTopic(topic))
+      return `${topic} is a retry topic, which consumers always pull`;
+  }
+  return null;
+}
+
+function withRequestModes(
+  group: SubscriptionGroupConfig,
+  before: SubscriptionGroupConfig | undefined,
+): SubscriptionGroupConfig {
+  const attributes = { ...before?.attributes, ...group.attributes };
+  const topics = poppedTopics({ ...group, attributes });
+  const modes = topics.map((topic) => [REQUEST_MODE_PREFIX + topic, 'POP'] as const);
+  return { ...group, attributes: normalizeAttributes(Object.fromEntries(modes)) };
 }

@@ -4,6 +4,7 @@ import { perSecond } from '../../metrics/traffic-history.ts';
 import type { TrafficStats, TrafficWithin } from '../../metrics/traffic-stats.ts';
 import type { GroupPort, QueueBounds } from '../../replica/group-port.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
+import { leaseCounts, type LeasingGroup } from './lease-counts.ts';
 import type { OffsetCommitRules } from './offset-commit-rules.ts';
 import type { ServedTopics } from '../topics/served-topics.ts';
 
@@ -13,7 +14,7 @@ export const QUEUES_MAX = 65_536;
 /** Queues that are visited in one event-loop iteration, wherever a generator below yields. */
 const QUEUES_PER_TURN = 8_192;
 
-type Group = Pick<GroupPort, 'brokerName' | 'queues' | 'offsets'>;
+type Group = Pick<GroupPort, 'brokerName' | 'queues' | 'offsets'> & LeasingGroup;
 
 export interface QueueStatisticsPorts {
   readonly topics: ServedTopics;
@@ -103,11 +104,16 @@ export class QueueStatistics {
     const { topic, queueId } = queue;
     const bounds = this.#boundsOf(queue);
     const consumerOffset = commitRules.get(group, topic, queueId) ?? 0;
+    const leases = leaseCounts(this.#group, group, topic, queueId);
     return {
       queue,
       brokerOffset: bounds.maxOffset,
       consumerOffset,
-      pullOffset: commitRules.pulledTo(group, topic, queueId, consumerOffset),
+      pullOffset:
+        leases === null
+          ? commitRules.pulledTo(group, topic, queueId, consumerOffset)
+          : consumerOffset + leases.inFlight + leases.waitingForRetry,
+      acknowledgedAhead: leases?.acknowledgedAhead,
       lastTimestamp: this.#timeBefore(queue, bounds, consumerOffset),
     };
   }
@@ -146,7 +152,7 @@ export class QueueStatistics {
  * query must not do.
  */
 export function* lowestOffsets(
-  { offsets, queues }: Group,
+  { offsets, queues }: Pick<Group, 'offsets' | 'queues'>,
   topic: string,
   excluded: ReadonlySet<string>,
 ): Generator<void, Map<number, number>> {

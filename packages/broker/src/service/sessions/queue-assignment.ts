@@ -1,6 +1,6 @@
 import { queuesOfRoute, type MessageQueue, type TopicRouteData } from '@ledgermq/protocol';
-import { allocateQueuesAveragely, allocateQueuesByCircle } from '@ledgermq/protocol/internal';
-import type { AssignmentQuery } from '@ledgermq/protocol/internal';
+import { allocateQueuesAveragely, allocateQueuesByCircle, ANY_QUEUE } from '@ledgermq/protocol/internal';
+import type { AssignmentQuery, RequestMode } from '@ledgermq/protocol/internal';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import { refused, type Refusal } from '../common/refusal.ts';
 
@@ -22,7 +22,7 @@ export interface Assigned {
 
 /**
  * Selects the queues, in all broker groups, of a consumer that does not do so itself. The computation is the same as in the
- * clients, so a group may have members of both kinds, and any replica may be asked.
+ * clients, so a group may have members of both kinds, and any replica may be asked. Members that use POP all get all queues.
  */
 export class QueueAssignment {
   readonly #clients: Pick<ClientRegistry, 'consumerIds'>;
@@ -36,7 +36,7 @@ export class QueueAssignment {
     this.#lookUp = lookUp;
   }
 
-  async of(query: AssignmentQuery): Promise<Assigned | Refusal> {
+  async of(query: AssignmentQuery, mode: RequestMode): Promise<Assigned | Refusal> {
     const { topic, consumerGroup, clientId, strategyName, broadcasting } = query;
     const strategy = STRATEGIES.get(strategyName);
     if (strategy === undefined) {
@@ -49,6 +49,11 @@ export class QueueAssignment {
     if (route === null) return { type: 'assigned', queues: null };
     const queues = queuesOfRoute(topic, route, 'read');
     if (broadcasting) return { type: 'assigned', queues };
+    if (mode === 'POP') {
+      const brokerNames = new Set(queues.map(({ brokerName }) => brokerName));
+      const anyQueues = Array.from(brokerNames, (brokerName) => ({ topic, brokerName, queueId: ANY_QUEUE }));
+      return { type: 'assigned', queues: anyQueues };
+    }
     const members = this.#clients.consumerIds(consumerGroup);
     return { type: 'assigned', queues: members.length === 0 ? null : strategy(queues, members, clientId) };
   }

@@ -3,6 +3,7 @@ import { HANDOVER_GROUP_SUFFIX, type GroupQueues, type HeldQueue } from '@ledger
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { QueueLockOperations } from '../locks/queue-lock-operations.ts';
+import { leaseCounts } from '../offsets/lease-counts.ts';
 import type { OffsetCommitRules } from '../offsets/offset-commit-rules.ts';
 
 export interface QueueHolderParts {
@@ -10,6 +11,7 @@ export interface QueueHolderParts {
   readonly clients: ClientRegistry;
   readonly commitRules: OffsetCommitRules;
   readonly locks: QueueLockOperations;
+  readonly leases: { isActive(group: string, topic: string): boolean };
 }
 
 /** Queues that are visited in one event-loop iteration. Their positions may have to be read from files. */
@@ -17,10 +19,10 @@ const QUEUES_PER_TURN = 256;
 
 /**
  * Which member of a group reads each queue, and whether it gets on. Consumers divide the queues among themselves, so the master
- * knows this only from their locks and pulls.
+ * knows this only from their locks, pulls and leases.
  */
 export function* queueHolders(
-  { context, clients, commitRules, locks }: QueueHolderParts,
+  { context, clients, commitRules, locks, leases }: QueueHolderParts,
   group: string,
   queues: readonly MessageQueue[],
 ): Generator<void, GroupQueues> {
@@ -42,7 +44,7 @@ export function* queueHolders(
     const orderedBy = locks.holderOf(group, topic, queueId);
     // This lock is only advice, and may outlast its member.
     const ownedBy = ids.get(locks.holderOf(group + HANDOVER_GROUP_SUFFIX, topic, queueId));
-    held.push({
+    const queue: HeldQueue = {
       topic,
       queueId,
       holder: orderedBy ?? ownedBy ?? ids.get(commitRules.pullerOf(place)) ?? null,
@@ -51,8 +53,32 @@ export function* queueHolders(
       lag: maxOffset - nextOffset,
       oldestAgeMs,
       stalledMs: Math.round(Math.min(oldestAgeMs, commitRules.unmovedMs(place))),
-    });
+      leases: null,
+    };
+    held.push(withLeases(queue, group, leases.isActive(group, topic), replica));
   }
   const broadcasting = members?.messageModel === 'BROADCASTING';
   return { members: clients.consumerIds(group), broadcasting, queues: held };
+}
+
+function withLeases(
+  queue: HeldQueue,
+  group: string,
+  active: boolean,
+  replica: ServiceContext['replica'],
+): HeldQueue {
+  const { topic, queueId, nextOffset } = queue;
+  const counts = leaseCounts(replica, group, topic, queueId);
+  if (counts === null && !active) return queue;
+  const { inFlight = 0, waitingForRetry = 0, acknowledgedAhead = 0 } = counts ?? {};
+  const leased = replica.tables.leases.of(group, topic, queueId);
+  // Messages that wait for their retry, or for one that does, are no sign that a consumer hangs.
+  const onlyWaits = inFlight === 0 && leased?.next === nextOffset + queue.lag;
+  return {
+    ...queue,
+    holder: leased?.list(nextOffset, 1)[0]?.owner ?? null,
+    lag: Math.max(0, queue.lag - acknowledgedAhead),
+    stalledMs: onlyWaits ? 0 : queue.stalledMs,
+    leases: { active, inFlight, waitingForRetry },
+  };
 }

@@ -78,3 +78,15 @@ test('another strategy and an invalid body are refused', async (t) => {
   );
   t.is(fixture.ask(400, {}, Buffer.from('{}')).code, 1);
 });
+
+test('members that use POP all get any queue of every broker group, unless they broadcast', async (t) => {
+  const fixture = twoMembers();
+  fixture.group.addGroup('g', { attributes: { 'request.mode.T': 'POP' } });
+  const messageQueueAssignments = ['a', 'b'].map((brokerName) => ({
+    messageQueue: { brokerName, queueId: -1, topic: 'T' },
+    mode: 'POP',
+  }));
+  for (const clientId of ['c1', 'c2'])
+    t.deepEqual(JSON.parse(String((await ask(fixture, { clientId }))?.body)), { messageQueueAssignments });
+  t.is(await assigned(fixture, { messageModel: 'BROADCASTING' }), 'a0 a1 a2 b0 b1');
+});

@@ -65,7 +65,10 @@ function missingFeatures({ rocketmq }: Survey): string[] {
       namesIn(rocketmq, ({ staticTopics }) => staticTopics),
       'LedgerMQ has no static topics',
     ),
-    ...about(popping, 'LedgerMQ has no POP consumption and serves no gRPC clients; let these groups pull'),
+    ...about(
+      popping,
+      'the retries and leases of POP and gRPC consumers cannot be moved; stop these groups or let them pull',
+    ),
     ...about(brokersWith(rocketmq.brokers, 'enableLmq'), 'LedgerMQ has no light message queues (enableLmq)'),
     ...about(
       groups.filter(({ length }) => length > GROUP_NAME_MAX),

@@ -1,6 +1,6 @@
 import { groupBy } from '../../network/group-by.ts';
 import type { GroupLetters } from '../dead-letters.ts';
-import { idleMembers, isStuck, subscribedQueues } from '../group-activity.ts';
+import { hasConsumers, idleMembers, isStuck, subscribedQueues } from '../group-activity.ts';
 import type { BrokerState } from '../replica-states.ts';
 import type { GroupFacts } from './facts.ts';
 import { ledgermq, type Finding } from './finding.ts';
@@ -12,7 +12,7 @@ const RECENT_LETTER_MS = 86_400_000;
 
 export function checkGroup(facts: GroupFacts): Finding[] {
   if (facts.broadcasting) return [];
-  if (!facts.consumeEnable || facts.members.length === 0) return [withoutConsumers(facts)];
+  if (!facts.consumeEnable || !hasConsumers(facts)) return [withoutConsumers(facts)];
   return [...checkStuckQueues(facts), ...checkIdleMembers(facts)];
 }
 
@@ -74,7 +74,8 @@ function checkIdleMembers(facts: GroupFacts): Finding[] {
       // Members that stand by do no harm while the others keep up.
       severity: queues.some(({ oldestAgeMs }) => oldestAgeMs >= UNATTENDED_MS) ? 'warning' : 'info',
       cause: `${what}, because ${topic} has only ${counted(queues.length, 'queue')}`,
-      remedy: 'run fewer members, or add queues, which moves the keys of ordered messages',
+      remedy:
+        'let them share the queues by leases, run fewer members, or add queues, which moves the keys of ordered messages',
       command: ledgermq('topics', 'update', topic, '--queues', perBroker),
     },
   ];

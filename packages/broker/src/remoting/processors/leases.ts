@@ -1,0 +1,91 @@
+import {
+  decodeReceiveHeader,
+  decodeSettleHeader,
+  decodeSettlements,
+  encodeSettleResults,
+  RECEIVED_LEASE_BYTES,
+  writeReceivedLease,
+  type Settlement,
+} from '@ledgermq/protocol/internal';
+import { perform } from '../../service/common/operation.ts';
+import { refused } from '../../service/common/refusal.ts';
+import type { LeaseAction, Settled } from '../../service/leases/lease-requests.ts';
+import { answering } from '../request/reply.ts';
+import type { ProcessorParts, Processors } from './processor.ts';
+import { take, writeRecords } from './take-messages.ts';
+
+type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES';
+
+/** The longest time for which an owner may hold a message without extending its lease. */
+const OWNED_MS = 3 * 3_600_000;
+/** Added to the lease of a message from the group's retry topic, so that clients need not know where it was. */
+const IN_RETRY_TOPIC = 2 ** 31;
+
+const ACKNOWLEDGE: LeaseAction = { type: 'acknowledge' };
+const NO_END = refused('parameter-illegal', 'a lease needs an invisible time or an owner');
+
+/** Leases for LedgerMQ's own client and for the gRPC endpoint. */
+export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
+  return {
+    LEDGERMQ_RECEIVE_MESSAGES({ extFields }, context) {
+      const header = decodeReceiveHeader(extFields);
+      if (header.invisibleMs === null && header.owner === null) return NO_END;
+      const request = {
+        group: header.consumerGroup,
+        topic: header.topic,
+        queueId: header.queueId,
+        order: header.order,
+        start: header.start,
+        withRetryTopic: header.withRetryTopic !== false,
+        holdMs: header.waitMs,
+        expression: { type: header.expressionType, text: header.expression },
+        countMax: header.count,
+        bytesMax: header.maxBytes,
+        invisibleMs: header.invisibleMs ?? OWNED_MS,
+        owner: header.owner,
+        attemptId: header.attemptId,
+        attemptsMax: attemptsOf(header.maxReconsumeTimes),
+      };
+      return take(service, request, extFields, context, (messages, recordBytes) => {
+        const bytes = messages.length * RECEIVED_LEASE_BYTES + recordBytes;
+        context.respondBody({ extFields: { count: String(messages.length) } }, bytes, (frame, from) => {
+          let at = from;
+          for (const { lease, retry, attempt } of messages)
+            at = writeReceivedLease(frame, at, retry ? lease + IN_RETRY_TOPIC : lease, attempt);
+          writeRecords(messages, frame, at);
+        });
+      });
+    },
+    LEDGERMQ_SETTLE_LEASES({ extFields, body }, context) {
+      const { consumerGroup, topic, maxReconsumeTimes } = decodeSettleHeader(extFields);
+      const attemptsMax = attemptsOf(maxReconsumeTimes);
+      const settlements = decodeSettlements(body).map((one) => {
+        const retry = one.lease >= IN_RETRY_TOPIC;
+        const lease = retry ? one.lease - IN_RETRY_TOPIC : one.lease;
+        const action = actionOf(one, attemptsMax);
+        return { topic, retry, queueId: one.queueId, offset: one.queueOffset, lease, action };
+      });
+      const settle = answering<Settled>(context, ({ results }) => ({ body: encodeSettleResults(results) }));
+      perform(service.leases.settle(consumerGroup, settlements, context), settle);
+    },
+  };
+}
+
+function attemptsOf(maxReconsumeTimes: number | null): number | null {
+  return maxReconsumeTimes === null || maxReconsumeTimes < 0 ? null : maxReconsumeTimes + 1;
+}
+
+function actionOf({ action, ms, error }: Settlement, attemptsMax: number | null): LeaseAction {
+  switch (action) {
+    case 'acknowledge':
+      return ACKNOWLEDGE;
+    case 'extend':
+      return { type: 'extend', invisibleMs: ms ?? 0 };
+    case 'retry':
+      return { type: 'release', delayMs: ms ?? null, counted: true, attemptsMax, error: error ?? null };
+    case 'release':
+      return { type: 'release', delayMs: ms ?? 0, counted: false, attemptsMax: Infinity, error: null };
+    case 'dead-letter':
+      return { type: 'dead-letter', failure: { reason: 'rejected', error: error ?? null } };
+  }
+}

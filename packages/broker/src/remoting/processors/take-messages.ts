@@ -1,0 +1,56 @@
+import type { Buffer } from 'node:buffer';
+import type { ExtFields } from '@ledgermq/protocol';
+import type { GroupService } from '../../service/group-service.ts';
+import type { LeasedMessage, TakeRequest, WatchRequest } from '../../service/leases/lease-requests.ts';
+import { answer } from '../request/reply.ts';
+import type { RequestContext } from '../request/request-context.ts';
+
+/** Memory of a waiting request, apart from the text of its fields. */
+const WAITING_BYTES = 1_024;
+
+/**
+ * How long a request waits, and what that costs. A gateway marks one that it sends late or again. It cannot say how long its client
+ * still listens, and messages taken after that would be hidden in vain.
+ */
+export function waitOf(
+  holdMs: number,
+  fields: ExtFields,
+  { repeated }: RequestContext,
+): Pick<WatchRequest, 'holdMs' | 'bytes'> {
+  let bytes = WAITING_BYTES;
+  for (const name in fields) bytes += name.length + (fields[name]?.length ?? 0);
+  return { holdMs: repeated ? 0 : Math.max(0, holdMs), bytes };
+}
+
+/** Takes messages for a request of either protocol, and counts them. `respond` gets them with the size of their records. */
+export function take(
+  { leases, traffic, counters }: GroupService,
+  request: Omit<TakeRequest, 'bytes'>,
+  fields: ExtFields,
+  context: RequestContext,
+  respond: (messages: readonly LeasedMessage[], recordBytes: number) => void,
+): void {
+  const { topic, group, holdMs } = request;
+  // Nobody would get the messages of a one-way request.
+  if (!context.clientWaits) return answer(context, {});
+  return leases.take({ ...request, ...waitOf(holdMs, fields, context) }, context, (result) => {
+    if (result.type !== 'taken') return answer(context, result);
+    const { messages } = result;
+    let bytes = 0;
+    for (const { record } of messages) bytes += record.length;
+    if (messages.length === 0) traffic.addMissed();
+    else {
+      traffic.addPulled(topic, group, messages.length, bytes);
+      counters.pulled.add(topic, group, messages.length, bytes);
+    }
+    return respond(messages, bytes);
+  });
+}
+
+export function writeRecords(messages: readonly LeasedMessage[], frame: Buffer, from: number): void {
+  let at = from;
+  for (const { record } of messages) {
+    frame.set(record, at);
+    at += record.length;
+  }
+}

@@ -1,0 +1,35 @@
+import type { GroupPort } from '../../replica/group-port.ts';
+
+/** What a group has between its offset in a queue and the next message to hand out. */
+export interface LeaseCounts {
+  /** Held by a consumer whose time is not over. */
+  readonly inFlight: number;
+  /** Given back, or not acknowledged in time. */
+  readonly waitingForRetry: number;
+  /** Acknowledged or filtered out, although the offset of the group is before them. They are no lag. */
+  readonly acknowledgedAhead: number;
+}
+
+export type LeasingGroup = Pick<GroupPort, 'tables' | 'timers'>;
+
+/** Null if the group has no unacknowledged lease in the queue. Visits each, which takes about a millisecond for a full queue. */
+export function leaseCounts(
+  replica: LeasingGroup,
+  group: string,
+  topic: string,
+  queueId: number,
+): LeaseCounts | null {
+  const queue = replica.tables.leases.of(group, topic, queueId);
+  if (queue === undefined) return null;
+  const { rows } = queue;
+  const now = replica.timers.now();
+  let inFlight = 0;
+  let waitingForRetry = 0;
+  for (let slot = rows.start; slot < rows.end; slot += 1) {
+    // A message without a lease only waits for an earlier one of its key.
+    if (!rows.isUsed(slot) || rows.lease(slot) === 0) continue;
+    if (rows.isHeld(slot) && rows.visibleAt(slot) > now) inFlight += 1;
+    else waitingForRetry += 1;
+  }
+  return { inFlight, waitingForRetry, acknowledgedAhead: queue.next - queue.floor - queue.count };
+}
