@@ -11,6 +11,7 @@
     <rocketmq.version>4.9.8</rocketmq.version>
     <!-- The programs to compile, with the classes that they use. Every version also runs Refusals. -->
     <programs>*</programs>
+    <only.5.x>none</only.5.x>
     <maven.compiler.source>11</maven.compiler.source>
     <maven.compiler.target>11</maven.compiler.target>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -45,6 +46,11 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <id>without-pop</id>
+      <activation><property><name>rocketmq.version</name><value>!5.3.3</value></property></activation>
+      <properties><only.5.x>**/Pop.java</only.5.x></properties>
+    </profile>
   </profiles>
   <build>
     <directory>target/${rocketmq.version}</directory>
@@ -55,7 +61,7 @@
         <version>3.1</version>
         <configuration>
           <includes><include>**/${programs}.java</include><include>**/Refusals.java</include></includes>
-          <excludes><exclude>${left.out}</exclude></excludes>
+          <excludes><exclude>${left.out}</exclude><exclude>${only.5.x}</exclude></excludes>
         </configuration>
       </plugin>
       <plugin>

@@ -19,6 +19,7 @@ import { IDLE_GROUPS, runDefaultCases, withGatewayCluster } from './interop/defa
 import { runDelayCases } from './interop/delay-cases.ts';
 import { runOrderCase } from './interop/order-cases.ts';
 import { runNoMasterCase, runOffsetCases } from './interop/offset-cases.ts';
+import { POP_VERSION, runPopCases, runProxyCases, runUpstreamTests } from './interop/pop-cases.ts';
 import { runResetCase } from './interop/reset-cases.ts';
 import { runRoleCases } from './interop/role-cases.ts';
 import { runSecurityCases } from './interop/security-cases.ts';
@@ -39,6 +40,7 @@ const TUNED = { 'flow.tuned': 'true' };
 
 const USAGE = `npm run interop:java -- [--only PART] [--versions ${JAVA_VERSIONS.join(',')}] [--save] [--compile]
   [--backlog ${BACKLOG_MIB}] [--backlog-mode raft] [--groups ${IDLE_GROUPS}] [--dashboard JAR] [--exporter JAR] [--sample]
+  [--rocketmq DIR]
 --save: store the results, and write docs/reference/compatibility.md
 --compile: only compile the Java programs, of all parts or of the one that --only names
 parts, of which the last three run only with --only:
@@ -50,6 +52,8 @@ parts, of which the last three run only with --only:
   backlog    reads --backlog MiB from a group of the --backlog-mode ${GROUP_MODES.join(', ')};
              two thirds must come from slaves, and a producer may lose 10 % of its rate
   roles      restarts fixed masters
+  pop        runs push consumers of ${POP_VERSION} in POP mode; with --only and without --sample also Apache's proxy,
+             and RocketMQ's tests for POP from the checkout --rocketmq
   defaults   runs Java 4.4.0, 5.5.0 and the Spring Boot starter, then ledgermq lag and groups list,
              beside --groups idle consumer groups
   security   runs all these clients and mqadmin with keys and TLS; with --sample only the refusals
@@ -68,6 +72,7 @@ const { values } = optionsOrExit(USAGE, (args) =>
       groups: { type: 'string', default: String(IDLE_GROUPS) },
       dashboard: { type: 'string' },
       exporter: { type: 'string' },
+      rocketmq: { type: 'string' },
       sample: { type: 'boolean', default: false },
       save: { type: 'boolean' },
       compile: { type: 'boolean' },
@@ -200,6 +205,14 @@ const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Pro
     if ((values.dashboard ?? values.exporter) !== undefined)
       await withGatewayCluster((cluster) => runToolCases(table, cluster, values));
   },
+  pop: async (table) => {
+    if (!VERSIONS.includes(POP_VERSION)) return;
+    await withGatewayCluster(async (cluster) => {
+      if (values.only === 'pop' && !values.sample) await runProxyCases(table, cluster);
+      if (values.rocketmq !== undefined) await runUpstreamTests(table, cluster, values.rocketmq);
+      await runPopCases(table, cluster);
+    });
+  },
   roles: (table) =>
     runRoleCases(
       table,
@@ -210,7 +223,7 @@ const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Pro
 
 /** The clients mostly wait, so two parts at a time use the machine better than one. */
 const LANES = [
-  ['counting', 'failovers', 'outage'],
+  ['counting', 'failovers', 'outage', 'pop'],
   ['clients', 'mqadmin', 'roles'],
 ];
 /** These run only with `--only`: the default timeouts of the clients need an idle machine. */

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CaseResult } from './case-table.ts';
-import { compatibilityPage, SECURED } from './compatibility-page.ts';
+import { compatibilityPage, SECURED, UPSTREAM } from './compatibility-page.ts';
 
 /** The stored result of a case. */
 export interface StoredResult {
@@ -23,7 +23,7 @@ const PAGE = join(ROOT, 'docs', 'reference', 'compatibility.md');
 /**
  * Stores the results in one file per client, and writes docs/reference/compatibility.md from the files of all clients. Results of
  * earlier runs remain for cases that were not run now, unless `complete` says that all cases of these clients were run. That
- * does not include the cases with access control, which run only on request.
+ * does not include the cases with access control and RocketMQ's own tests, which run only on request.
  */
 export function saveResults(
   results: readonly CaseResult[],
@@ -34,7 +34,9 @@ export function saveResults(
     const own = results.filter((result) => result.client === client);
     const cases = {
       ...Object.fromEntries(
-        Object.entries(stored.get(client) ?? {}).filter(([name]) => !complete || name.startsWith(SECURED)),
+        Object.entries(stored.get(client) ?? {}).filter(
+          ([name]) => !complete || name.startsWith(SECURED) || name.startsWith(UPSTREAM),
+        ),
       ),
       // If several results have the same name, a failure takes precedence.
       ...Object.fromEntries(

@@ -8,10 +8,13 @@ const DEFAULTS = 'defaults ';
 export const TOOL = 'tool ';
 /** Cases that ran with access control and TLS. Another prefix may follow. */
 export const SECURED = 'secured ';
-const PREFIXES = [MQADMIN, DEFAULTS, TOOL, SECURED];
+/** RocketMQ's own integration tests. */
+export const UPSTREAM = 'upstream ';
+const PREFIXES = [MQADMIN, DEFAULTS, TOOL, SECURED, UPSTREAM];
 
 /** A case belongs to the first feature that matches its name, or else is a feature of its own. */
 const FEATURES: readonly (readonly [feature: string, cases: RegExp])[] = [
+  ['[POP consumption](pop.md)', /^POP/],
   [
     'one-way, batch and compressed sends',
     /^concurrent consumption|^messages are sent and consumed|^one-way and batch/,
@@ -52,7 +55,7 @@ What was tested with RocketMQ's unmodified clients and tools. A dash, or a progr
 [Differences](differences.md) describes where the behaviour differs. \`npm run interop:java -- --save\` and
 \`npm run interop:go -- --save\` generate this page; \`jepsen-tests/results\` has each case.
 
-LedgerMQ speaks the remoting protocol. It does not support the gRPC protocol of the 5.x SDKs, POP consumption, static topics, batch queues or
+LedgerMQ speaks the remoting protocol. It does not support the gRPC protocol of the 5.x SDKs, static topics, batch queues or
 compacted topics.
 
 ## Clients
@@ -123,9 +126,18 @@ export function compatibilityPage(results: ReadonlyMap<string, ClientResults>): 
     '## Not supported\n',
     reasonTable(all),
     OTHER_TESTS,
+    popTests(withPrefix(UPSTREAM)),
     '## Request codes\n',
     `Codes that these tests sent and that were served: ${servedCodes(all).join(', ')}.\n`,
   ].join('\n');
+}
+
+function popTests(cases: readonly Case[]): string {
+  const count = (state: Case['state']): number => cases.filter((one) => one.state === state).length;
+  return `The tests of 5.3.3 for POP, which the table also counts as not run, run unchanged on base classes that connect to a cluster:
+\`npm run interop:java -- --only pop --rocketmq CHECKOUT\`. Of the ${cases.length} that RocketMQ does not skip, ${count('works')} pass and ${count('fails')} fail; any other is
+listed under [Not supported](#not-supported).
+`;
 }
 
 function featureOf({ title }: Case, features: typeof FEATURES): string {

@@ -7,7 +7,7 @@ import type { ClientProgram } from './client-program.ts';
 const PROJECT = fileURLToPath(new URL('../../../interop-java', import.meta.url));
 
 const MQADMIN_CLASS = 'org.apache.rocketmq.tools.command.MQAdminStartup';
-const JVM_OPTIONS = [
+export const JVM_OPTIONS: readonly string[] = [
   // The programs are short-lived and share the processors with a cluster.
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',

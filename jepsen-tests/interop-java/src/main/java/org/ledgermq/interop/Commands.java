@@ -132,6 +132,7 @@ public final class Commands {
       String policy = "{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[1000,5000]}}";
       works("updateSubGroup", "create subscription group to \\S+ success", "-c", CLUSTER, "-g", group + "_3", "-p", policy);
       works("getConsumerConfig", "next=\\[1000, 5000\\]", "-g", group + "_3");
+      works("setConsumeMode", "set consume mode to \\S+ success", "-c", CLUSTER, "-t", topic, "-g", group + "_3", "-m", "POP");
     }
   }
 

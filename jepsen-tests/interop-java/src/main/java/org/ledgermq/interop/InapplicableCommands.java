@@ -27,7 +27,6 @@ final class InapplicableCommands {
     runner.answered("getSyncStateSet", "-a", namesrvAddr, "-c", cluster);
     runner.answered("electMaster", "-a", namesrvAddr, "-b", "1", "-bn", "broker-a", "-c", cluster);
     runner.answered("cleanBrokerMetadata", "-a", namesrvAddr, "-bn", "broker-a", "-c", cluster, "-l");
-    runner.answered("setConsumeMode", "-c", cluster, "-t", topic, "-g", group, "-m", "POP");
     runner.answered("updateStaticTopic", "-t", topic + "_static", "-qn", "4", "-c", cluster);
     runner.answered("getColdDataFlowCtrInfo", "-c", cluster);
     runner.answered("updateColdDataFlowCtrGroupConfig", "-c", cluster, "-g", group, "-v", "1");

@@ -1,0 +1,135 @@
+import type { LocalCluster } from '@ledgermq/cluster';
+import { freePorts } from '@ledgermq/protocol/net';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { masterOf, waitForMasters } from '../test-cluster.ts';
+import type { CaseTable } from './case-table.ts';
+import { CheckingProgram } from './checking-program.ts';
+import type { ClientProgram } from './client-program.ts';
+import { UPSTREAM } from './compatibility-page.ts';
+import { javaProgram, JVM_OPTIONS } from './java-programs.ts';
+
+/** Of the client, the proxy and the tests. */
+export const POP_VERSION = '5.3.3';
+
+const PROJECT = fileURLToPath(new URL('../../../interop-pop', import.meta.url));
+const JAVA_PROJECT = fileURLToPath(new URL('../../../interop-java', import.meta.url));
+const LEDGERMQ = fileURLToPath(new URL('../../../../packages/cli/bin/ledgermq.mjs', import.meta.url));
+const TARGET = join(PROJECT, 'target');
+const LIBRARIES = join(TARGET, 'lib/*');
+/** `Checks` and the other helpers of the Java programs. */
+const HELPERS = join(JAVA_PROJECT, 'target', POP_VERSION, 'classes');
+
+/** Each list runs in a process of its own. The tests mostly wait. */
+const UPSTREAM_TESTS = [
+  ['client.consumer.pop.PopOrderlyIT', 'client.consumer.pop.NotificationIT'],
+  ['client.consumer.pop.BatchAckIT', 'client.consumer.pop.PopBigMessageIT'],
+  ['retry.PopConsumerRetryIT', 'client.consumer.pop.PopMessageAndForwardingIT'],
+  ['offset.OffsetResetForPopIT'],
+].map((names) => names.map((name) => `org.apache.rocketmq.test.${name}`));
+
+const run = promisify(execFile);
+
+/** Java's push consumers in POP mode. At the end a master is killed. */
+export async function runPopCases(table: CaseTable, cluster: LocalCluster): Promise<void> {
+  const program = new CheckingProgram(javaProgram('Pop', POP_VERSION), [cluster.namesrvAddr]);
+  await program.ready;
+  await cluster.killNode(await masterOf(cluster, cluster.layout.groups[0]?.brokerName ?? ''));
+  await waitForMasters(cluster);
+  program.go();
+  for (const result of await program.results) table.add(result);
+}
+
+/** The gRPC SDK for Java through Apache's proxy, which listens on all interfaces meanwhile and has no setting against that. */
+export async function runProxyCases(table: CaseTable, { namesrvAddr }: LocalCluster): Promise<void> {
+  await downloadLibraries();
+  const classpath = [join(TARGET, 'sdk/*'), join(JAVA_PROJECT, 'target', POP_VERSION, 'lib/*'), HELPERS];
+  const program = await compiled('proxy', classpath, [], 'BehindProxy');
+  const ledgermq = (words: string): Promise<unknown> =>
+    run(process.execPath, [LEDGERMQ, ...words.split(' '), '-n', namesrvAddr]);
+  for (const [name, type, options] of [
+    ['simple', 'normal', ''],
+    ['push', 'normal', ''],
+    ['retried', 'normal', ' --retries 2 --retry-delays 1s'],
+    ['fifo', 'fifo', ' --fifo'],
+  ]) {
+    await ledgermq(`topics create ${name} --queues 2 --type ${type}`);
+    await ledgermq(`groups create ${name}${options}`);
+  }
+  await using proxy = await startProxy(namesrvAddr);
+  const { results } = new CheckingProgram({ ...program, client: `Proxy ${POP_VERSION}` }, [
+    namesrvAddr,
+    proxy.address,
+  ]);
+  for (const result of await results) table.add(result);
+}
+
+/**
+ * RocketMQ's integration tests for POP, unchanged. Only their base classes, which start RocketMQ's brokers, are replaced.
+ *
+ * @param source a checkout of RocketMQ
+ */
+export async function runUpstreamTests(
+  table: CaseTable,
+  cluster: LocalCluster,
+  source: string,
+): Promise<void> {
+  await downloadLibraries();
+  const [tests, helpers] = [resolve(source, 'test/src/test/java'), resolve(source, 'test/src/main/java')];
+  const files = UPSTREAM_TESTS.flat().map((name) => join(tests, `${name.replaceAll('.', '/')}.java`));
+  const program = await compiled('upstream', [LIBRARIES, HELPERS], [tests, helpers], 'UpstreamTests', files);
+  const args = [`-Dinterop.namesrv=${cluster.namesrvAddr}`, ...program.args];
+  const runs = UPSTREAM_TESTS.map((classes) => new CheckingProgram({ ...program, args }, classes).results);
+  for (const result of (await Promise.all(runs)).flat()) table.withPrefix(UPSTREAM).add(result);
+}
+
+async function downloadLibraries(): Promise<void> {
+  await run('mvn', ['-q', '-B', 'process-classes'], { cwd: PROJECT });
+}
+
+/** Compiles a program in a folder of interop-pop/src, whose classes take precedence over those of the same name in `sources`. */
+async function compiled(
+  folder: string,
+  libraries: readonly string[],
+  sources: readonly string[],
+  name: string,
+  files: readonly string[] = [],
+): Promise<ClientProgram> {
+  const own = join(PROJECT, 'src', folder);
+  const classes = join(TARGET, folder);
+  const paths = ['-d', classes, '-cp', libraries.join(':'), '-sourcepath', [own, ...sources].join(':')];
+  const main = join(own, 'org/ledgermq/interop', `${name}.java`);
+  await run('javac', ['-nowarn', '-proc:none', '-encoding', 'UTF-8', ...paths, main, ...files]);
+  const options = [...JVM_OPTIONS, `-Duser.home=${TARGET}`, '-cp', [classes, ...libraries].join(':')];
+  const args = [...options, `org.ledgermq.interop.${name}`];
+  return { client: `Java ${POP_VERSION}`, command: 'java', args, cwd: JAVA_PROJECT };
+}
+
+async function startProxy(namesrvAddr: string): Promise<AsyncDisposable & { readonly address: string }> {
+  const [grpcServerPort, remotingListenPort] = await freePorts('127.0.0.1', 2);
+  const config = join(TARGET, 'proxy-home/conf/rmq-proxy.json');
+  mkdirSync(join(config, '..'), { recursive: true });
+  const settings = { rocketMQClusterName: 'DefaultCluster', namesrvAddr, grpcServerPort, remotingListenPort };
+  writeFileSync(config, JSON.stringify({ ...settings, useEndpointPortFromRequest: true }));
+  const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', `-Duser.home=${TARGET}`, '-cp', LIBRARIES];
+  const child = spawn('java', [...options, 'org.apache.rocketmq.proxy.ProxyStartup', '-pm', 'cluster'], {
+    env: { ...process.env, RMQ_PROXY_HOME: join(config, '../..') },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const closed = once(child, 'close');
+  const stop = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await closed;
+  };
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (!line.includes('startup successfully')) continue;
+    child.stdout.resume();
+    return { address: `127.0.0.1:${grpcServerPort}`, [Symbol.asyncDispose]: stop };
+  }
+  throw new Error(`the proxy did not start; see the logs in ${TARGET}`);
+}
