@@ -47,6 +47,8 @@ export interface LogRetentionPorts {
    * end of the applied log if there is none.
    */
   readonly neededFrom: () => number;
+  /** See `firstWaitingRetry`. Default: none waits. */
+  readonly retriesFrom?: () => Promise<number>;
   /** Resolves when the entries applied so far are on disk. */
   readonly appliedDurable: () => Promise<void>;
   /** Measures the waiting messages between these addresses of snapshots; null if the state was replaced meanwhile. */
@@ -221,10 +223,21 @@ export class LogRetention {
     const input = { snapshots: within, endAddress: log.endAddress(), mode, expiredAddress };
     // Waiting messages only make the rules keep more, and measuring them takes time.
     if (dropPoints(this.#config, input).length === 0) return null;
+    const heldFrom = await this.#heldForRetries(mode);
     const census = await this.#ports.census(within.map(({ position }) => position.address));
     if (census === null || this.#stopped) return null;
-    const measured = within.filter(({ position }) => census.addresses.includes(position.address));
+    const measured = within.filter(
+      ({ position: { address } }) => address <= heldFrom && census.addresses.includes(address),
+    );
     return { ...input, snapshots: measured, endAddress: census.endAddress, waiting: census };
+  }
+
+  /** The retry of a leased message is not a copy, so it keeps the log: up to twice `logBytesMax`, and while the disk has room. */
+  async #heldForRetries(mode: CleaningMode): Promise<number> {
+    const { log, refusesSends, retriesFrom } = this.#ports;
+    if (mode === 'forced' || refusesSends() || retriesFrom === undefined) return Infinity;
+    const { logBytesMax } = this.#config;
+    return Math.max(await retriesFrom(), logBytesMax > 0 ? log.endAddress() - 2 * logBytesMax : 0);
   }
 
   #usedPercent(): number {

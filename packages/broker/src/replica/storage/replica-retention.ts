@@ -9,6 +9,7 @@ import { hourInUtc, reservedMs } from './retention-policy.ts';
 import { SlowestWallClock } from './slowest-wall-clock.ts';
 import { WaitingCensus } from './waiting-census.ts';
 import { WaitingLog } from './waiting-log.ts';
+import { firstWaitingRetry } from './waiting-retries.ts';
 import type { Faults } from '../../metrics/faults.ts';
 
 export interface ReplicaRetentionParts
@@ -84,6 +85,7 @@ export function replicaRetention(
     consumeQueues: () => state.consumeQueues,
     checkpointIndex: () => state.derived.appliedIndex,
     neededFrom: () => group.neededFrom(),
+    retriesFrom: () => firstWaitingRetry(machine, () => state.consumeQueues, clock),
     appliedDurable: () => log.syncedUpTo(applied().appliedIndex),
     census: (addresses) => census.take(addresses),
     onDropped: () => {
