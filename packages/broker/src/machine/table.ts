@@ -92,6 +92,8 @@ export abstract class RowTable<Row extends object> {
   #changed = new Set<string>();
   /** Rows claimed by the current checkpoint and not encoded yet. */
   #taken = new Set<string>();
+  /** The content of claimed rows that were deleted since; see `willDelete`. */
+  readonly #deleted = new Map<string, () => Encodable<Row> | undefined>();
   #encoded: StateChanges = { puts: [], deletes: [] };
 
   /** @param rowsPerTurn rows encoded for a checkpoint in one event-loop iteration */
@@ -114,6 +116,12 @@ export abstract class RowTable<Row extends object> {
     this.#changed.add(key);
   }
 
+  /** Like `willChange`, for deleting many rows at once: if a checkpoint has claimed the row, it calls `content` in its own time. */
+  protected willDelete(key: string, content: () => Encodable<Row> | undefined): void {
+    if (this.#taken.has(key) && !this.#deleted.has(key)) this.#deleted.set(key, content);
+    this.#changed.add(key);
+  }
+
   /** Adds a row that has just been brought to its state as of the last `takeChanges` to the changes that it claimed. */
   protected claim(key: string): void {
     this.#taken.add(key);
@@ -125,6 +133,7 @@ export abstract class RowTable<Row extends object> {
     for (const key of this.#taken) this.#changed.add(key);
     this.#taken = this.#changed;
     this.#changed = new Set();
+    this.#deleted.clear();
     this.#encoded = { puts: [], deletes: [] };
   }
 
@@ -147,6 +156,7 @@ export abstract class RowTable<Row extends object> {
     this.clear();
     this.#changed.clear();
     this.#taken.clear();
+    this.#deleted.clear();
     this.#encoded = { puts: [], deletes: [] };
   }
 
@@ -188,7 +198,9 @@ export abstract class RowTable<Row extends object> {
   }
 
   #encode(key: string): void {
-    const row = this.rowOf(key);
+    const content = this.#deleted.get(key);
+    const row = content === undefined ? this.rowOf(key) : content();
+    this.#deleted.delete(key);
     if (row === undefined) this.#encoded.deletes.push(this.prefix + key);
     else this.#encoded.puts.push(stateRow(this.prefix + key, encode(this.#type, row)));
   }

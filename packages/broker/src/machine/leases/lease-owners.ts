@@ -50,10 +50,10 @@ export class LeaseOwners {
     return owner.number;
   }
 
-  release(number: number): void {
+  release(number: number, rows: number = 1): void {
     const owner = this.#byNumber[number];
     if (owner === undefined) return;
-    owner.rows -= 1;
+    owner.rows -= rows;
     if (owner.rows > 0) return;
     this.#byKey.delete(owner.key);
     this.#byNumber[number] = undefined;

@@ -106,6 +106,29 @@ export class LeaseRows {
     return low;
   }
 
+  /** The first slot from `from` on whose owner is marked; `end` if there is none. An unused slot has no owner. */
+  nextOwned(from: number, marks: Uint8Array): number {
+    const words = this.#words;
+    const end = this.#end;
+    for (let slot = from; slot < end; slot += 1) {
+      const owner = words[slot * WORDS + OWNER] as number;
+      if (owner < marks.length && marks[owner] === 1) return slot;
+    }
+    return end;
+  }
+
+  /** Rows by owner, without those that have none. */
+  countByOwner(): Map<number, number> {
+    const counts = new Map<number, number>();
+    for (let slot = this.#start; slot < this.#end;) {
+      const owner = this.owner(slot);
+      const first = slot;
+      while (slot < this.#end && this.owner(slot) === owner) slot += 1;
+      if (owner !== 0) counts.set(owner, (counts.get(owner) ?? 0) + slot - first);
+    }
+    return counts;
+  }
+
   /** A time before which no row is visible. If it is not after `now`, some row is visible. */
   visibleFrom(now: number): number {
     if (this.#visibleFrom > now) return this.#visibleFrom;

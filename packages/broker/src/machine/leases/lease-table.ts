@@ -37,7 +37,9 @@ class GroupLeases extends Map<string, Map<number, LeasedQueue>> {
 }
 
 /** Blocks that a checkpoint encodes in one event-loop iteration. */
-const BLOCKS_PER_TURN = 128;
+const BLOCKS_PER_TURN = 32;
+/** Blocks that one `ReleaseOwners` changes, each of which a running checkpoint may have to encode first. A rule of the log. */
+const RELEASED_BLOCKS_MAX = 64;
 
 /**
  * The messages that consumer groups have taken and not acknowledged. The master chooses the messages, and the table accepts its
@@ -223,7 +225,9 @@ export class LeaseTable extends RowTable<Row> {
     part.offsets.forEach((offset, i) => {
       const slot = i < old.length ? rows.find(offset) : opened + i - old.length;
       const attempt = attempts[i] as number;
-      rows.schedule(slot, attempt === 0 ? 0 : take.visibleAt);
+      // The late repetition of a take must not undo an extension.
+      const earliest = i < old.length ? rows.visibleAt(slot) : 0;
+      rows.schedule(slot, attempt === 0 ? earliest : Math.max(earliest, take.visibleAt));
       if (attempt === 0) return;
       rows.assign(slot, lease, attempt, true);
       this.#changeOwner(queue, slot, owner);
@@ -265,14 +269,27 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   #releaseOwners({ group, owners, time }: CommandOf<'releaseOwners'>): boolean {
-    const gone = new Set(owners.map((name) => this.#owners.numberOf(group, name)));
-    gone.delete(0);
-    if (gone.size === 0) return false;
-    for (const queue of this.queuesOf(group)) {
+    const gone = owners.map((name) => this.#owners.numberOf(group, name)).filter((owner) => owner !== 0);
+    if (gone.length === 0) return false;
+    const marks = new Uint8Array(gone.reduce((most, owner) => Math.max(most, owner)) + 1);
+    for (const owner of gone) marks[owner] = 1;
+    // The order of the maps depends on when the replica was restored.
+    const queues = [...this.queuesOf(group)].filter(
+      ({ rows }) => rows.nextOwned(rows.start, marks) < rows.end,
+    );
+    queues.sort((a, b) => (a.topic === b.topic ? a.queueId - b.queueId : a.topic < b.topic ? -1 : 1));
+    let blocks = 0;
+    for (const queue of queues) {
       const { rows } = queue;
-      for (let slot = rows.start; slot < rows.end; slot += 1) {
-        if (!rows.isUsed(slot) || !gone.has(rows.owner(slot))) continue;
-        this.#willChange(queue, rows.offset(slot));
+      let block = HEAD;
+      for (
+        let slot = rows.nextOwned(rows.start, marks);
+        slot < rows.end;
+        slot = rows.nextOwned(slot, marks)
+      ) {
+        if (blockOf(rows.offset(slot)) !== block && (blocks += 1) > RELEASED_BLOCKS_MAX) return true;
+        block = blockOf(rows.offset(slot));
+        this.#willChange(queue, block);
         this.#release(queue, slot, time, true);
       }
     }
@@ -302,8 +319,11 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   #drop(queue: LeasedQueue): void {
-    this.#removeBefore(queue, Infinity);
-    this.#tidy(queue);
+    for (const block of [HEAD, ...queue.blocks()])
+      this.willDelete(rowKey(queue, block), () => queue.toRow(block));
+    queue.abandon();
+    this.#countRows(queue, -queue.count);
+    this.#forget(queue);
   }
 
   #changeOwner({ rows }: LeasedQueue, slot: number, owner: number): void {
@@ -342,12 +362,15 @@ export class LeaseTable extends RowTable<Row> {
 
   /** Removes a queue that has no rows left. */
   #tidy(queue: LeasedQueue): void {
-    const { group, topic, queueId } = queue;
     if (queue.count > 0) {
       queue.rows.tidy();
       return;
     }
     this.willChange(rowKey(queue, HEAD));
+    this.#forget(queue);
+  }
+
+  #forget({ group, topic, queueId }: LeasedQueue): void {
     this.#announced = null;
     this.#queueCount -= 1;
     const topics = this.#groups.get(group) as GroupLeases;

@@ -54,6 +54,8 @@ export class LeasedQueue implements GroupQueue {
   /** The next offset to hand out. Earlier messages without a row are acknowledged. */
   next: number;
   readonly #owners: LeaseOwners;
+  /** The names of its owners once it is abandoned, because their numbers are then used again. */
+  #formerOwners: Map<number, string | null> | null = null;
 
   constructor({ group, topic, queueId }: GroupQueue, next: number, owners: LeaseOwners) {
     this.group = group;
@@ -94,6 +96,23 @@ export class LeasedQueue implements GroupQueue {
     return found;
   }
 
+  /** The blocks that have messages, and perhaps some others. */
+  *blocks(): IterableIterator<number> {
+    const { rows } = this;
+    for (let slot = rows.start; slot < rows.end;) {
+      const block = blockOf(rows.offset(slot));
+      yield block;
+      slot = rows.seek(block + BLOCK_OFFSETS);
+    }
+  }
+
+  /** The table no longer has this queue. It never changes again, and `toRow` still works. */
+  abandon(): void {
+    const counts = this.rows.countByOwner();
+    this.#formerOwners = new Map([...counts.keys()].map((owner) => [owner, this.#owners.nameOf(owner)]));
+    for (const [owner, count] of counts) this.#owners.release(owner, count);
+  }
+
   /** Undefined for a block without messages. */
   toRow(block: number): Encodable<Row> | undefined {
     const { group, topic, queueId, rows } = this;
@@ -115,7 +134,7 @@ export class LeasedQueue implements GroupQueue {
       held: slots.map((slot) => rows.isHeld(slot)),
       keys: slots.map((slot) => rows.key(slot)),
       owners: slots.map((slot) => owners.indexOf(rows.owner(slot)) + 1),
-      ownerNames: owners.map((owner) => this.#owners.nameOf(owner) ?? ''),
+      ownerNames: owners.map((owner) => this.#formerOwners?.get(owner) ?? this.#owners.nameOf(owner) ?? ''),
     };
   }
 

@@ -27,8 +27,11 @@ export class DealRound implements Round {
   nextVisibleAt: number = Infinity;
   room: number;
   limit: string | null = null;
+  keysBlock = false;
   cold = false;
   readonly #all: QueueOffer[] = [];
+  /** What trials have found, by what they asked for. */
+  readonly trials: Map<string, boolean> = new Map();
   /** Those that may have messages left. */
   #open: QueueOffer[];
   #turn: number;
@@ -70,6 +73,12 @@ export class DealRound implements Round {
   spend(messages: number, bytes: number): void {
     this.#messages += messages;
     this.#bytes += bytes;
+  }
+
+  /** Waits for what a trial waits for. */
+  include(trial: DealRound): void {
+    this.cold ||= trial.cold;
+    this.nextVisibleAt = Math.min(this.nextVisibleAt, trial.nextVisibleAt);
   }
 
   mayHaveMessages(request: WatchRequest): boolean {

@@ -9,9 +9,11 @@ import type { LetterFailure } from '../properties/retry-properties.ts';
 export const leaseRequestLimits = {
   /** Messages of a take; a larger count is lowered. */
   takenMax: 1_024,
+  /** Size of its messages; a larger `bytesMax` is lowered. */
+  takenBytesMax: 4_194_304,
   settlementsMax: 4_096,
   /** Invisible times and delays. */
-  durationMsMax: 604_800_000,
+  durationMsMax: 2_147_483_647,
   /** A longer wait is shortened. */
   holdMsMax: 25_000,
   /** Characters of an owner or an attempt id. */
@@ -55,7 +57,7 @@ export interface TakeRequest extends WatchRequest {
   readonly expression: FilterExpression | null;
   /** 0 takes nothing. It ends a waiting take with the same attempt id, and stores where the group starts. */
   readonly countMax: number;
-  /** Null for the broker's limit. */
+  /** Null for the size of the response to a pull. */
   readonly bytesMax: number | null;
   /** For "while the owner lives", name an owner and the longest time for which it may hold a message. */
   readonly invisibleMs: number;

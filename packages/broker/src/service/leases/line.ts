@@ -12,6 +12,7 @@ import type { LeaseParts } from './lease-parts.ts';
 import { leaseRequestLimits, type Taken } from './lease-requests.ts';
 import { LineReader } from './line-reader.ts';
 import type { OwnerWatch } from './owner-watch.ts';
+import { KEYED_LEASES_MAX } from './queue-offer.ts';
 import { TakePlan } from './take-plan.ts';
 import { accessFault, startOffsets } from './take-rules.ts';
 import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
@@ -61,6 +62,7 @@ export class Line {
   #usedAt = 0;
   #turn = 0;
   #hasTakes = false;
+  #toldOfKeys = false;
   #limit: string | null = null;
 
   constructor(context: ServiceContext, parts: LineParts, group: string, topic: string) {
@@ -150,20 +152,23 @@ export class Line {
     return true;
   }
 
-  #deal(): void {
-    const { replica, clock } = this.#context;
-    const { letters } = this.#parts;
+  #newRound(): DealRound {
     const { group, topic } = this;
     const creator = quotaOwnerOf((this.#waiters.values().next().value as Waiter).caller);
-    const round = new DealRound({
-      replica,
+    return new DealRound({
+      replica: this.#context.replica,
       reader: this.#reader,
       group,
       topic,
       turn: (this.#turn += 1),
       exhausted: (place, offset, lease) =>
-        letters.buryExpired({ ...place, offset, lease }, creator, () => this.wake()),
+        this.#parts.letters.buryExpired({ ...place, offset, lease }, creator, () => this.wake()),
     });
+  }
+
+  #deal(): void {
+    const { clock } = this.#context;
+    const round = this.#newRound();
     const plans = new Map<Waiter, TakePlan>();
     const undecided = new Set<Waiter>();
     for (const waiter of this.#fresh) {
@@ -179,10 +184,19 @@ export class Line {
       else if (!waiter.watches) {
         const plan = this.#newPlan(waiter, this.#parts.nextLeaseId());
         round.deal(plan, waiter.request);
+        if (plan.count > 0) waiter.caller.quota?.pulled(plan.count, plan.bytes);
         if (plan.queues.length > 0) plans.set(waiter, plan);
-      } else if (round.mayHaveMessages(waiter.request)) this.#answer(waiter, AVAILABLE);
+      } else if (this.#wouldGet(waiter, round)) this.#answer(waiter, AVAILABLE);
     }
     this.#limit = round.limit;
+    if (round.keysBlock && !this.#toldOfKeys) {
+      this.#toldOfKeys = true;
+      const fields = { group: this.group, topic: this.topic, keyedLeasesMax: KEYED_LEASES_MAX };
+      this.#context.logger.warn(
+        'so many messages wait for their keys that later keys have to wait too',
+        fields,
+      );
+    }
     for (const waiter of this.#fresh) {
       if (plans.has(waiter) || undecided.has(waiter)) continue;
       const leftMs = waiter.until - clock.monotonic();
@@ -193,6 +207,22 @@ export class Line {
     this.#propose(plans);
     if (round.spent && plans.size === 0) this.wake();
     this.#wakeIn(Math.max(1, round.nextVisibleAt - round.now));
+  }
+
+  /** Tries a take in a round of its own, which is not proposed. */
+  #wouldGet(watch: Waiter, round: DealRound): boolean {
+    if (!round.mayHaveMessages(watch.request)) return false;
+    const { queueId, order, withRetryTopic } = watch.request;
+    const key = `${queueId} ${order} ${withRetryTopic}`;
+    const known = round.trials.get(key);
+    if (known !== undefined) return known;
+    const trial = this.#newRound();
+    const plan = this.#newPlan(watch, 0);
+    trial.deal(plan, watch.request);
+    round.include(trial);
+    const available = plan.count > 0 || trial.spent;
+    round.trials.set(key, available);
+    return available;
   }
 
   /** The plan of a repeated take whose first attempt has taken messages; otherwise null. */
@@ -212,7 +242,11 @@ export class Line {
   #newPlan({ request, filter, caller }: Waiter, lease: number): TakePlan {
     const share = caller.quota?.pullShare ?? { messages: Infinity, bytes: Infinity };
     const retriesMax = this.#context.replica.groups.get(this.group)?.retryMaxTimes ?? 0;
-    const bytesMax = Math.min(request.bytesMax ?? Infinity, this.#parts.limits.maxTransferBytes, share.bytes);
+    const bytesMax = Math.min(
+      request.bytesMax ?? this.#parts.limits.maxTransferBytes,
+      leaseRequestLimits.takenBytesMax,
+      share.bytes,
+    );
     return new TakePlan({
       lease,
       countMax: Math.max(1, Math.min(request.countMax, leaseRequestLimits.takenMax, share.messages)),
@@ -261,7 +295,6 @@ export class Line {
       const { owner, invisibleMs } = waiter.request;
       const { rules, queues } = plan;
       if (owner !== null) owners.heard(group, owner, waiter.caller);
-      waiter.caller.quota?.pulled(plan.count, plan.bytes);
       const attemptKey = plan.count > 0 ? this.#attemptKeyOf(waiter) : '';
       const holder = { group, groupIncarnation, lease: rules.lease, owner: owner ?? '', attemptKey };
       proposer.propose(

@@ -47,9 +47,12 @@ export function lostLeases(
 
 function lostIn(
   { queues, tables, timers }: GroupPort,
-  { topic, queueId, rows }: LeasedQueue,
+  queue: LeasedQueue,
 ): { offsets: number[]; leases: number[] } {
   const lost = { offsets: [] as number[], leases: [] as number[] };
+  const { group, topic, queueId, rows } = queue;
+  // It may have been reset or deleted while the duty paused.
+  if (tables.leases.of(group, topic, queueId) !== queue) return lost;
   const number = tables.topics.topic(topic)?.queues.get(queueId)?.number;
   const deleted = number === undefined ? undefined : tables.deletedLetters.of(number);
   const minOffset = queues.bounds(topic, queueId)?.minOffset ?? 0;

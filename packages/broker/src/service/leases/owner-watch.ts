@@ -23,7 +23,9 @@ interface Presence {
   routes: Route[];
   /** When it was last known to be connected, or when this master first heard of it. */
   seenAt: number;
-  /** Whether it was a member of its group at that time. */
+  /** When its last request arrived. */
+  heardAt: number;
+  /** Whether it was a member of its group in the last round. */
   member: boolean;
   /** When its last known connection was found closed; null if it is connected, or nothing is known. */
   closedAt: number | null;
@@ -85,7 +87,7 @@ export class OwnerWatch implements Duty {
     if (this.#owners.size === 0) this.#run.wakeIn(ROUND_MS);
     const presence = this.#presenceOf(pairKey(group, owner));
     const { routes } = presence;
-    presence.seenAt = this.#context.clock.monotonic();
+    presence.seenAt = presence.heardAt = this.#context.clock.monotonic();
     presence.closedAt = null;
     if (routes.some((route) => route.connection === connection && route.forwardedFor === forwardedFor))
       return;
@@ -103,18 +105,33 @@ export class OwnerWatch implements Duty {
     }
   }
 
+  /** One command may release only a part. The rest follows, unless its owner has come back. */
   release(group: string, owners: readonly string[]): void {
-    const { proposer, timers } = this.#context.replica;
+    const { replica, clock } = this.#context;
     if (owners.length === 0) return;
-    proposer.propose({ type: 'releaseOwners', group, owners, time: timers.stamp() }, () =>
-      this.#released(group),
+    const proposedAt = clock.monotonic();
+    const isLeft = (name: string): boolean =>
+      replica.tables.leases.isOwner(group, name) &&
+      (this.#owners.get(pairKey(group, name))?.heardAt ?? -Infinity) < proposedAt;
+    replica.proposer.propose(
+      { type: 'releaseOwners', group, owners, time: replica.timers.stamp() },
+      (outcome) => {
+        this.#released(group);
+        if (outcome.type === 'applied' && outcome.changed) this.release(group, owners.filter(isLeft));
+      },
     );
   }
 
   #presenceOf(key: string): Presence {
     let presence = this.#owners.get(key);
     if (presence === undefined) {
-      presence = { routes: [], seenAt: this.#context.clock.monotonic(), member: false, closedAt: null };
+      presence = {
+        routes: [],
+        seenAt: this.#context.clock.monotonic(),
+        heardAt: -Infinity,
+        member: false,
+        closedAt: null,
+      };
       this.#owners.set(key, presence);
     }
     return presence;

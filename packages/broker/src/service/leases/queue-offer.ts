@@ -21,8 +21,9 @@ import type { PlannedQueue, TakePlan } from './take-plan.ts';
 export const KEYED_LEASES_MAX = 10_000;
 /** Messages that are read at least when the last ones were all passed over. */
 const LOOKAHEAD = 64;
-/** What a read without a result costs, in messages. */
-const EMPTY_READ = 64;
+/** Dealing out a message takes about as long as this work of a filter, or as scanning this many entries of the index. */
+const MESSAGE_NS = 1_000;
+const SCANNED_PER_MESSAGE = 8;
 const SHARDING_KEY: Buffer = Buffer.from(MessageProperty.SHARDING_KEY);
 const RETRY_TOPIC: Buffer = Buffer.from(MessageProperty.RETRY_TOPIC);
 const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
@@ -41,6 +42,8 @@ export interface Round {
   room: number;
   /** A limit that has held back messages, as a clause. */
   limit: string | null;
+  /** Whether `KEYED_LEASES_MAX` has held back messages. That is usual in a backlog with few keys, so no take is refused. */
+  keysBlock: boolean;
   /** Whether some messages have to be read from disk first. */
   cold: boolean;
   /** Whether the round has read enough for one event-loop iteration. */
@@ -58,6 +61,7 @@ export class QueueOffer {
   readonly place: GroupQueue;
   readonly #round: Round;
   readonly #rows: LeaseRows | undefined;
+  readonly #visibleFrom: number;
   readonly #incarnation: number;
   readonly #minOffset: number;
   readonly #maxOffset: number;
@@ -80,6 +84,7 @@ export class QueueOffer {
     this.place = place;
     this.#round = round;
     this.#rows = leased?.rows;
+    this.#visibleFrom = leased?.rows.visibleFrom(round.now) ?? Infinity;
     this.#incarnation = topics.incarnationOf(topic) ?? 0;
     this.#minOffset = bounds?.minOffset ?? 0;
     this.#maxOffset = onlyOld ? 0 : (bounds?.maxOffset ?? 0);
@@ -102,9 +107,8 @@ export class QueueOffer {
   /** Whether `deal` may find a message. */
   mayHaveMessages(order: LeaseOrder): boolean {
     if (order === 'queue' && !this.retry && this.#hasInvisible()) return false;
-    const visibleFrom = this.#rows?.visibleFrom(this.#round.now) ?? Infinity;
-    this.#noteVisibleAt(visibleFrom);
-    return visibleFrom <= this.#round.now || this.#next < this.#maxOffset;
+    this.#noteVisibleAt(this.#visibleFrom);
+    return this.#visibleFrom <= this.#round.now || this.#next < this.#maxOffset;
   }
 
   deal(plan: TakePlan): void {
@@ -142,7 +146,7 @@ export class QueueOffer {
   #dealOld(plan: TakePlan, part: PlannedQueue, order: LeaseOrder): boolean {
     const round = this.#round;
     const rows = this.#rows;
-    if (rows === undefined || (order === 'none' && rows.visibleFrom(round.now) > round.now)) return true;
+    if (rows === undefined || (order === 'none' && this.#visibleFrom > round.now)) return true;
     for (; this.#slot < rows.end; this.#slot += 1) {
       if (plan.full || round.spent) return false;
       const slot = this.#slot;
@@ -236,18 +240,19 @@ export class QueueOffer {
       round.limit =
         `group [${group}] has ${machineLimits.groupLeasesMax} unacknowledged messages (groupLeasesMax), ` +
         `or all groups have ${machineLimits.leasesMax} (leasesMax)`;
-    } else if (ofQueue <= 0) {
-      const name = keyed ? 'keyedLeasesMax' : 'queueLeasesMax';
-      round.limit = `group [${group}] has ${this.#count} unacknowledged messages in queue ${queueId} of [${topic}] (${name})`;
-    }
+    } else if (ofQueue <= 0 && keyed) round.keysBlock = true;
+    else if (ofQueue <= 0)
+      round.limit = `group [${group}] has ${this.#count} unacknowledged messages in queue ${queueId} of [${topic}] (queueLeasesMax)`;
     return Math.min(round.room, ofQueue);
   }
 
   #read(topic: string, queueId: number, offset: number, limits: ReadLimits): ReturnType<LineReader['read']> {
+    const workBefore = limits.filter?.work ?? 0;
     const read = this.#round.reader.read(topic, queueId, offset, limits);
+    const filterWork = ((limits.filter?.work ?? 0) - workBefore) / MESSAGE_NS;
     if (read === null) this.#round.cold = true;
     else
-      this.#round.spend(limits.filter === null && read.bytes.length > 0 ? 1 : EMPTY_READ, read.bytes.length);
+      this.#round.spend(1 + filterWork + (read.nextOffset - offset) / SCANNED_PER_MESSAGE, read.bytes.length);
     return read;
   }
 

@@ -155,7 +155,7 @@ export class OffsetCommitRules {
     if (stored === offset) return { type: 'unchanged' };
     if (this.#isLockedOut(group, topic, queueId, caller)) return { type: 'outdated' };
     // A member that has pulled before would take back what was acknowledged since.
-    if (offset < (stored ?? 0) && this.#parts.isLeased(group, topic) && this.#isConsumer(group, caller))
+    if (offset < (stored ?? 0) && this.#isLeased(commit) && this.#isConsumer(group, caller))
       return { type: 'outdated' };
     const queue = this.#keyOf(commit);
     const window = this.#windowOf(commit, queue, stored);
@@ -374,6 +374,14 @@ export class OffsetCommitRules {
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {
     return this.#parts.offsetAdmission.admit(group, topic, [queueId], caller).type === 'stored';
+  }
+
+  /** The table tells a new master before the first take does. */
+  #isLeased({ group, topic, queueId }: GroupQueue): boolean {
+    return (
+      this.#parts.isLeased(group, topic) ||
+      this.#replica.tables.leases.of(group, topic, queueId) !== undefined
+    );
   }
 
   #endOf(topic: string, queueId: number): number {

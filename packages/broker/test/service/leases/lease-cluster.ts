@@ -1,0 +1,216 @@
+import { silentLogger } from '@ledgermq/platform';
+import { defaultSubscriptionGroup, encodeHostAddress, readRecord } from '@ledgermq/protocol';
+import type { MessageRecord, SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { MemoryBudget } from '@ledgermq/protocol/net';
+import { serverLimits } from '../../../src/remoting/server-limits.ts';
+import type { Proposal } from '../../../src/replica/group-port.ts';
+import type { CommandOutcome } from '../../../src/replica/outcome.ts';
+import type { Caller } from '../../../src/service/common/caller.ts';
+import { perform } from '../../../src/service/common/operation.ts';
+import type { NotDone } from '../../../src/service/common/refusal.ts';
+import { GroupService } from '../../../src/service/group-service.ts';
+import type {
+  LeaseAction,
+  LeasedMessage,
+  Settled,
+  SettlementResult,
+  Taken,
+  TakeRequest,
+} from '../../../src/service/leases/lease-requests.ts';
+import { ColdReadThrottle } from '../../../src/service/pull/cold-read-throttle.ts';
+import { NodeUsers } from '../../../src/service/users/node-users.ts';
+import { brokerConfig } from '../../broker-config.ts';
+import type { TestMessage } from '../../machine/entry-chain.ts';
+import { RecordingConnection } from '../../recording-connection.ts';
+import { ReplicaCluster, type ClusterShape, type Member } from '../../replica-cluster.ts';
+
+export const TAKE: TakeRequest = {
+  group: 'g',
+  topic: 'T',
+  queueId: null,
+  order: 'none',
+  start: 'first',
+  withRetryTopic: true,
+  holdMs: 0,
+  bytes: 0,
+  expression: null,
+  countMax: 32,
+  bytesMax: null,
+  invisibleMs: 30_000,
+  owner: null,
+  attemptId: null,
+  attemptsMax: null,
+};
+export const ACK: LeaseAction = { type: 'acknowledge' };
+
+export function release(delayMs: number | null, counted = true): LeaseAction {
+  return { type: 'release', delayMs, counted, attemptsMax: null, error: 'failed' };
+}
+
+export function bodiesOf(messages: readonly LeasedMessage[]): string[] {
+  return messages.map(({ record }) => readRecord(record, 0).body.toString().trimEnd());
+}
+
+/** Three real replicas with their services, in virtual time. Topic T has four queues. */
+export class LeaseCluster {
+  readonly cluster: ReplicaCluster;
+  readonly warnings: string[] = [];
+  readonly #services = new Map<string, GroupService>();
+  #sent = 0;
+
+  private constructor(cluster: ReplicaCluster) {
+    this.cluster = cluster;
+  }
+
+  static async start(retained = 0, shape: ClusterShape = {}): Promise<LeaseCluster> {
+    const leases = new LeaseCluster(await ReplicaCluster.start({}, retained, shape));
+    for (const member of leases.cluster.members) leases.#serve(member);
+    await leases.cluster.createTopic('T');
+    return leases;
+  }
+
+  async master(): Promise<GroupService> {
+    return this.#services.get((await this.cluster.leader()).id) as GroupService;
+  }
+
+  caller(
+    connection: RecordingConnection = new RecordingConnection(),
+    forwardedFor: string | null = null,
+  ): Caller {
+    return {
+      connection,
+      arrivedAt: this.cluster.clock.monotonic(),
+      forwardedFor,
+      user: null,
+      quota: null,
+      clientId: null,
+      clientWaits: true,
+      mayBeGivenUp: false,
+      get abandoned() {
+        return connection.closed;
+      },
+    };
+  }
+
+  /** Stores a message for each body in queue 0. Text before a colon is its sharding key. */
+  async send(bodies: readonly string[], change: Partial<TestMessage> = {}): Promise<void> {
+    const master = await this.cluster.leader();
+    const told = bodies.map((body) => {
+      const properties = body.includes(':') ? { __SHARDINGKEY: body.slice(0, body.indexOf(':')) } : {};
+      const message = { topic: 'T', uniqKey: `id-${(this.#sent += 1)}`, body, properties };
+      return this.cluster.post(master, { ...message, ...change });
+    });
+    await this.cluster.until('all are stored', () => told.every(([outcome]) => outcome?.type === 'stored'));
+  }
+
+  /** The result is added to the list. */
+  async begin(change: Partial<TakeRequest> = {}, caller?: Caller): Promise<(Taken | NotDone)[]> {
+    const results: (Taken | NotDone)[] = [];
+    const { leases } = await this.master();
+    leases.take({ ...TAKE, ...change }, caller ?? this.caller(), (result) => results.push(result));
+    return results;
+  }
+
+  async result<Result>(results: readonly Result[]): Promise<Result> {
+    await this.cluster.until('a request has a result', () => results.length > 0);
+    return results[0] as Result;
+  }
+
+  async take(change: Partial<TakeRequest> = {}, caller?: Caller): Promise<readonly LeasedMessage[]> {
+    const result = await this.result(await this.begin(change, caller));
+    if (result.type !== 'taken') throw new Error(result.type === 'refused' ? result.remark : result.type);
+    return result.messages;
+  }
+
+  async bodies(change: Partial<TakeRequest> = {}): Promise<string[]> {
+    return bodiesOf(await this.take(change));
+  }
+
+  async settle(
+    messages: readonly LeasedMessage[],
+    action: LeaseAction,
+  ): Promise<readonly SettlementResult[]> {
+    const results: (Settled | NotDone)[] = [];
+    const settlements = messages.map((message) => ({ ...message, topic: 'T', action }));
+    const { leases } = await this.master();
+    perform<Settled | NotDone>(leases.settle('g', settlements, this.caller()), (one) => results.push(one));
+    const result = await this.result(results);
+    if (result.type !== 'settled') throw new Error(result.type === 'refused' ? result.remark : result.type);
+    return result.results;
+  }
+
+  async change(command: Proposal): Promise<void> {
+    const outcomes: CommandOutcome[] = [];
+    (await this.cluster.leader()).live.proposer.propose(command, (outcome) => outcomes.push(outcome));
+    if ((await this.result(outcomes)).type !== 'applied') throw new Error(`${command.type} was not applied`);
+  }
+
+  putGroup(change: Partial<SubscriptionGroupConfig>): Promise<void> {
+    const group = { ...defaultSubscriptionGroup('g'), ...change };
+    return this.change({ type: 'putSubscriptionGroup', group, autoCreate: false });
+  }
+
+  /** The consumer offset of the group in queue 0. */
+  async floor(topic = 'T'): Promise<number | undefined> {
+    return (await this.cluster.leader()).live.offsets.get('g', topic, 0);
+  }
+
+  async letters(): Promise<MessageRecord[]> {
+    const { queues, records } = (await this.cluster.leader()).live;
+    const entries = queues.entries('%DLQ%g', 0, 0, 10_000);
+    return entries.map(({ address }) => readRecord(records.readStoredRecord(address) as Buffer, 0));
+  }
+
+  async killMaster(): Promise<void> {
+    const member = await this.cluster.leader();
+    this.#kill(member);
+    await this.cluster.leader();
+    await this.#open(member);
+  }
+
+  async restartAll(): Promise<void> {
+    for (const member of this.cluster.members) this.#kill(member);
+    for (const member of this.cluster.members) await this.#open(member);
+  }
+
+  #kill(member: Member): void {
+    this.#services.get(member.id)?.stop();
+    member.server = null;
+    this.cluster.kill(member.id, 'kill');
+  }
+
+  async #open(member: Member): Promise<void> {
+    await this.cluster.open(member.id);
+    this.#serve(member);
+  }
+
+  #serve(member: Member): void {
+    const { clock } = this.cluster;
+    const context = {
+      replica: member.live,
+      leadership: member.live.leadership,
+      config: brokerConfig({}),
+      retiring: () => false,
+      storeHost: encodeHostAddress('10.0.0.1', 10_911),
+      clock: member.clock ?? clock,
+      random: { nextInt: () => 0 },
+      logger: { ...silentLogger, warn: (text: string) => void this.warnings.push(text) },
+    };
+    const service = new GroupService(context, {
+      brokerIds: new Map(),
+      announcer: { announce: (done) => done() },
+      replicas: { addresses: [], ask: () => Promise.reject(new Error()) },
+      coldReadThrottle: new ColdReadThrottle(clock, () => 0, serverLimits),
+      memory: new MemoryBudget(2 ** 30),
+      users: new NodeUsers({ ...context, keys: null, initialUsers: [] }),
+      limits: serverLimits,
+    });
+    this.#services.set(member.id, service);
+    member.server = {
+      onLeadership: () => service.leadershipChanged(),
+      onTopics: () => undefined,
+      onArrival: (topic) => service.leases.arrived(topic),
+    };
+    service.leadershipChanged();
+  }
+}

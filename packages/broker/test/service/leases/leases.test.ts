@@ -1,0 +1,385 @@
+import test from 'ava';
+import { decodeProperties } from '@ledgermq/protocol';
+import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
+import type { NotDone } from '../../../src/service/common/refusal.ts';
+import type { LeaseAction, Watched } from '../../../src/service/leases/lease-requests.ts';
+import { KEYED_LEASES_MAX } from '../../../src/service/leases/queue-offer.ts';
+import type { PullResult } from '../../../src/service/pull/pull-request.ts';
+import { topicConfig } from '../../machine/machine-world.ts';
+import { RecordingConnection } from '../../recording-connection.ts';
+import { ACK, bodiesOf, LeaseCluster, release, TAKE } from './lease-cluster.ts';
+
+const extend = (invisibleMs: number): LeaseAction => ({ type: 'extend', invisibleMs });
+const numbered = (count: number, prefix = '', bytes = 0): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}${i}`.padEnd(bytes));
+
+test('the consumer offset is the first unacknowledged message, and the others do not come back', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a', 'b', 'c']);
+  const taken = await leases.take({ invisibleMs: 1_000 });
+  t.deepEqual(bodiesOf(taken), ['a', 'b', 'c']);
+  t.deepEqual(await leases.settle([...taken.slice(0, 1), ...taken.slice(2)], ACK), ['done', 'done']);
+  t.is(await leases.floor(), 1);
+  t.deepEqual(await leases.take(), []);
+  const again = await leases.take({ holdMs: 5_000 });
+  t.like(again, [{ offset: 1, attempt: 2 }]);
+  t.deepEqual(await leases.settle(taken, ACK), ['done', 'stale', 'done']);
+  t.deepEqual(await leases.settle(taken, extend(1)), ['stale', 'stale', 'stale']);
+  await leases.settle(again, ACK);
+  t.is(await leases.floor(), 3);
+  t.is((await leases.cluster.leader()).live.tables.leases.count, 0);
+});
+
+for (const fault of ['killMaster', 'restartAll'] as const) {
+  test(`handles, times and attempt ids outlast ${fault}`, async (t) => {
+    const leases = await LeaseCluster.start();
+    await leases.send(['a', 'b', 'c']);
+    const request = { invisibleMs: 12_000, owner: 'c1', attemptId: 'x' };
+    const connection = new RecordingConnection();
+    const taken = await leases.take(request, leases.caller(connection));
+    await leases.settle(taken.slice(0, 1), ACK);
+    await leases.cluster.pass(1_000);
+    await leases[fault]();
+    connection.close();
+    await leases.master();
+    await leases.cluster.pass(2_000);
+    t.deepEqual(await leases.take(), []);
+    const repeatedAt = leases.cluster.clock.monotonic();
+    t.deepEqual(await leases.take(request), taken.slice(1));
+    t.deepEqual(await leases.settle(taken.slice(1, 2), ACK), ['done']);
+    t.deepEqual(await leases.bodies({ holdMs: 20_000 }), ['c']);
+    t.true(leases.cluster.clock.monotonic() - repeatedAt >= 12_000);
+  });
+}
+
+test('a take that is repeated while its entry is under way gets the same messages', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take();
+  await leases.send(['a', 'b']);
+  const { live } = await leases.cluster.leader();
+  const before = live.proposalCount;
+  const first = await leases.begin({ attemptId: 'x', countMax: 1 });
+  await leases.cluster.until('it is proposed', () => live.proposalCount > before);
+  t.deepEqual(await leases.bodies({ attemptId: 'x', countMax: 1 }), ['a']);
+  t.is(first.length, 1);
+  t.deepEqual(await leases.bodies(), ['b']);
+});
+
+test('a take is not answered before a majority has its entry', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take();
+  await leases.send(['a']);
+  const { id } = await leases.cluster.leader();
+  const results = await leases.begin();
+  leases.cluster.cut(id);
+  t.not((await leases.result(results)).type, 'taken');
+  t.like(await leases.take(), [{ offset: 0, attempt: 1 }]);
+});
+
+test('an extension that is applied before the take of an expired message wins', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a']);
+  const taken = await leases.take({ invisibleMs: 0 });
+  const extended = leases.settle(taken, extend(10_000));
+  t.deepEqual(await leases.take(), []);
+  t.deepEqual(await extended, ['done']);
+});
+
+test('retries follow the policy of the group, copy nothing, and end in a dead letter with its reason', async (t) => {
+  const leases = await LeaseCluster.start();
+  const { clock } = leases.cluster;
+  await leases.putGroup({ retryMaxTimes: 2, retryPolicy: { type: 'CUSTOMIZED', next: [500, 1_500] } });
+  await leases.send(['a']);
+  let taken = await leases.take();
+  for (let repeated = 0; repeated < 2; repeated += 1) await leases.settle(taken, release(0, false));
+  t.deepEqual(await leases.settle(taken, extend(5_000)), ['stale']);
+  taken = await leases.take();
+  for (const [attempt, delayMs] of [
+    [1, 500],
+    [2, 1_500],
+  ] as const) {
+    t.like(taken, [{ offset: 0, attempt }]);
+    const from = clock.monotonic();
+    await leases.settle(taken, release(null));
+    taken = await leases.take({ holdMs: 5_000 });
+    t.true(clock.monotonic() - from >= delayMs && clock.monotonic() - from < delayMs + 200);
+  }
+  t.deepEqual(await leases.settle(taken, release(null)), ['dead-letter']);
+  t.deepEqual(await leases.settle(taken, release(null)), ['done']);
+  const letters = await leases.letters();
+  t.is(letters.length, 1);
+  t.is(letters[0]?.reconsumeTimes, 3);
+  t.like(Object.fromEntries(decodeProperties(letters[0]?.properties ?? Buffer.alloc(0))), {
+    LEDGERMQ_DLQ_REASON: 'exhausted',
+    LEDGERMQ_DLQ_ERROR: 'failed',
+    DLQ_ORIGIN_TOPIC: 'T',
+  });
+  t.is(await leases.floor(), 1);
+  t.is((await leases.cluster.leader()).live.topics.get('%RETRY%g'), undefined);
+});
+
+test('a message whose last attempt runs out becomes a dead letter, and its key goes on', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['k:1', 'k:2']);
+  const request = { order: 'key', attemptsMax: 1, invisibleMs: 500, holdMs: 5_000 } as const;
+  t.deepEqual(await leases.bodies(request), ['k:1']);
+  t.deepEqual(await leases.bodies(request), ['k:2']);
+  t.deepEqual(
+    (await leases.letters()).map(({ body }) => body.toString()),
+    ['k:1'],
+  );
+});
+
+test('a backlog on disk is handed out whole, and can be rejected in one request', async (t) => {
+  const leases = await LeaseCluster.start();
+  const bodies = numbered(300, '', 1_000);
+  await leases.send(bodies);
+  await leases.cluster.pass(1_000);
+  await leases.restartAll();
+  const taken = [];
+  while (taken.length < bodies.length) taken.push(...(await leases.take({ countMax: 100 })));
+  t.deepEqual(bodiesOf(taken), numbered(300));
+  await leases.restartAll();
+  const results = await leases.settle(taken, {
+    type: 'dead-letter',
+    failure: { reason: 'rejected', error: null },
+  });
+  t.deepEqual(new Set(results), new Set(['dead-letter']));
+  t.is((await leases.letters()).length, 300);
+});
+
+test('a key waits for its message in flight and for its retry, and other keys go on', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a:1', 'a:2', 'b:1', 'free', 'free', 'b:2', 'a:3']);
+  const first = await leases.take({ order: 'key' });
+  t.deepEqual(bodiesOf(first), ['a:1', 'b:1', 'free', 'free']);
+  await leases.settle(first.slice(0, 1), release(8_000));
+  await leases.settle(first.slice(1), ACK);
+  await leases.killMaster();
+  await leases.send(['a:4', 'c:1']);
+  t.deepEqual(await leases.bodies({ order: 'key' }), ['b:2', 'c:1']);
+  const watched: (Watched | NotDone)[] = [];
+  (await leases.master()).leases.watch({ ...TAKE, order: 'key' }, leases.caller(), (one) =>
+    watched.push(one),
+  );
+  t.deepEqual(await leases.result(watched), { type: 'watched', available: false });
+  for (const body of ['a:1', 'a:2', 'a:3', 'a:4']) {
+    const taken = await leases.take({ order: 'key', holdMs: 10_000 });
+    t.deepEqual(bodiesOf(taken), [body]);
+    await leases.settle(taken, ACK);
+  }
+});
+
+test('a blocked key stops other keys only beyond keyedLeasesMax', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send([...numbered(KEYED_LEASES_MAX - 1, 'a:'), 'b:0', 'c:0']);
+  const request = { order: 'key', countMax: 1 } as const;
+  t.deepEqual(await leases.bodies(request), ['a:0']);
+  const taken = await leases.take({ ...request, holdMs: 5_000 });
+  t.deepEqual(bodiesOf(taken), ['b:0']);
+  t.deepEqual(await leases.take(request), []);
+  t.regex(leases.warnings.join(), /wait for their keys/);
+  await leases.settle(taken, ACK);
+  t.deepEqual(await leases.bodies(request), ['c:0']);
+});
+
+test('with order by queue, nothing follows a batch until all of it is acknowledged or visible', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a', 'b', 'c', 'd']);
+  const request = { order: 'queue', countMax: 2 } as const;
+  const [taken, other] = await Promise.all([leases.take(request), leases.take(request)]);
+  t.deepEqual([bodiesOf(taken), other], [['a', 'b'], []]);
+  await leases.settle(taken.slice(0, 1), release(0));
+  t.deepEqual(await leases.take(request), []);
+  await leases.settle(taken.slice(1), ACK);
+  t.deepEqual(await leases.bodies(request), ['a', 'c']);
+});
+
+test('200 consumers of one queue get work in the order in which they asked, and share an entry', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take();
+  const waiting = [];
+  for (let i = 0; i < 200; i += 1) waiting.push(await leases.begin({ countMax: 1, holdMs: 20_000 }));
+  await leases.send(['first']);
+  await leases.result(waiting[0] ?? []);
+  t.is((await leases.master()).leases.waiting('g', 'T'), 199);
+  const { live } = await leases.cluster.leader();
+  const before = live.status().lastIndex;
+  await leases.send(numbered(199));
+  await leases.result(waiting[199] ?? []);
+  t.deepEqual(
+    waiting.slice(1).flatMap(([one]) => (one?.type === 'taken' ? bodiesOf(one.messages) : [])),
+    numbered(199),
+  );
+  t.true(live.status().lastIndex - before <= 3);
+});
+
+test('the messages of a client return within a second after its last connection has closed', async (t) => {
+  const leases = await LeaseCluster.start();
+  const { clock } = leases.cluster;
+  await leases.send(['direct', 'forwarded', 'moved', 'behind a lost replica', 'ownerless', 'retry']);
+  const [direct, link, lostLink] = [
+    new RecordingConnection(),
+    new RecordingConnection(),
+    new RecordingConnection(),
+  ];
+  const takeOne = (owner: string | null, connection: RecordingConnection, address: string | null = null) =>
+    leases.take({ countMax: 1, owner }, leases.caller(connection, address));
+  await takeOne('c1', direct);
+  await takeOne('c2', link, '10.0.0.2:1');
+  await takeOne('c3', link, '10.0.0.3:1');
+  await takeOne('c4', lostLink, '10.0.0.4:1');
+  await takeOne(null, direct);
+  await leases.settle(await takeOne('c1', direct), release(20_000));
+  const closedAt = clock.monotonic();
+  direct.close();
+  lostLink.close();
+  (await leases.master()).leases.forwardedClosed(link, new Set(['10.0.0.2:1', '10.0.0.3:1']));
+  await leases.cluster.pass(300);
+  await takeOne('c3', new RecordingConnection());
+  await leases.cluster.pass(closedAt + 900 - clock.monotonic());
+  t.deepEqual(await leases.bodies(), ['direct', 'forwarded']);
+  t.deepEqual(await leases.take({ holdMs: 3_000 }), []);
+  (await leases.master()).leases.ownerLeft('g', 'c4');
+  t.deepEqual(await leases.bodies({ holdMs: 100 }), ['behind a lost replica']);
+});
+
+test('an owner that leaves gives back all its messages, also if that takes several commands', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.change({ type: 'putTopic', topic: topicConfig('T', 70), autoCreate: false });
+  for (let queueId = 0; queueId < 70; queueId += 1) await leases.send(['a'], { queueId });
+  t.is((await leases.take({ owner: 'c1', countMax: 100 })).length, 70);
+  (await leases.master()).leases.ownerLeft('g', 'c1');
+  await leases.cluster.pass(200);
+  t.is((await leases.take({ countMax: 100 })).length, 70);
+});
+
+test('a waiting take whose client is gone gets no message', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take();
+  const link = new RecordingConnection();
+  const gone = await leases.begin({ holdMs: 20_000 }, leases.caller(link, '10.0.0.2:1'));
+  (await leases.master()).longPolls.forwardedClosed(link, new Set(['10.0.0.2:1']));
+  await leases.send(['a']);
+  t.like(await leases.take(), [{ attempt: 1 }]);
+  t.deepEqual(gone, []);
+});
+
+const ENDINGS: Readonly<Record<string, (leases: LeaseCluster) => Promise<void>>> = {
+  'a reset': (leases) =>
+    leases.change({
+      type: 'commitOffsets',
+      commits: [{ group: 'g', topic: 'T', queueId: 0, offset: 0 }],
+      force: true,
+    }),
+  'the deletion of the group': (leases) =>
+    leases.change({ type: 'deleteSubscriptionGroup', groupName: 'g', cleanOffset: false }),
+  'the deletion of the topic': async (leases) => {
+    await leases.change({ type: 'deleteTopic', topicName: 'T' });
+    await leases.cluster.createTopic('T');
+    await leases.send(['a']);
+  },
+};
+for (const [what, end] of Object.entries(ENDINGS)) {
+  test(`${what} makes handles stale`, async (t) => {
+    const leases = await LeaseCluster.start();
+    await leases.send(['a']);
+    const old = await leases.take({ attemptId: 'x' });
+    await end(leases);
+    t.deepEqual(await leases.settle(old, ACK), ['stale']);
+    t.like(await leases.take({ attemptId: 'x' }), [{ offset: 0, attempt: 1 }]);
+    t.deepEqual(await leases.settle(old, ACK), ['stale']);
+    t.is(await leases.floor(), 0);
+  });
+}
+
+test('filters skip messages for the group, and a start at the end is stored by a take of nothing', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['old'], { tags: 'Aa' });
+  await leases.take({ countMax: 0, start: 'last' });
+  // The two tags have the same hash code.
+  await leases.send(['other'], { tags: 'BB' });
+  await leases.send(['wanted'], { tags: 'Aa' });
+  const taken = await leases.take({ start: 'last', expression: { type: 'TAG', text: 'Aa' } });
+  t.deepEqual(bodiesOf(taken), ['wanted']);
+  await leases.settle(taken, ACK);
+  for (const n of ['1', '7', '2']) await leases.send([n], { properties: { n } });
+  t.deepEqual(await leases.bodies({ expression: { type: 'SQL92', text: 'n > 5' } }), ['7']);
+  t.is(await leases.floor(), 4);
+  await t.throwsAsync(leases.take({ expression: { type: 'SQL92', text: 'n >' } }), {
+    message: /Invalid SQL92/,
+  });
+});
+
+test('what waits in the retry topic goes to the takes of its own topic', async (t) => {
+  const leases = await LeaseCluster.start();
+  for (const topic of ['U', '%RETRY%g']) await leases.cluster.createTopic(topic);
+  const waiting = await leases.begin({ holdMs: 10_000 });
+  for (const topic of ['U', 'T'])
+    await leases.send([topic], { topic: '%RETRY%g', properties: { RETRY_TOPIC: topic } });
+  const result = await leases.result(waiting);
+  const taken = result.type === 'taken' ? result.messages : [];
+  t.like(taken, [{ retry: true, offset: 1 }]);
+  t.deepEqual(await leases.settle(taken, ACK), ['done']);
+  t.is(await leases.floor('%RETRY%g'), 0);
+  t.deepEqual(await leases.take({ topic: 'U', withRetryTopic: false }), []);
+  t.deepEqual(await leases.bodies({ topic: 'U' }), ['U']);
+});
+
+test('a group cannot pull while it takes leases, and continues at its offset afterwards', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a', 'b', 'c']);
+  const taken = await leases.take();
+  await leases.settle([...taken.slice(0, 1), ...taken.slice(2)], ACK);
+  const pull = async (commitOffset: number): Promise<PullResult> => {
+    const results: PullResult[] = [];
+    const wanted = { group: 'g', topic: 'T', expression: { type: 'TAG', text: '*' }, subVersion: 0 };
+    const request = { ...wanted, queueId: 0, offset: 1, countMax: 8, bytesMax: null, holdMs: null, bytes: 0 };
+    (await leases.master()).pulls.pull({ ...request, commitOffset }, leases.caller(), (one) =>
+      results.push(one),
+    );
+    return leases.result(results);
+  };
+  t.like(await pull(1), { type: 'refused', reason: 'forbidden' });
+  await leases.cluster.pass(11_500);
+  t.like(await pull(2), { type: 'found' });
+  await leases.cluster.pass(200);
+  t.is(await leases.floor(), 3);
+});
+
+test('a paused group, bad numbers and an old cluster version are refused with a sentence', async (t) => {
+  const leases = await LeaseCluster.start(0, { clusterVersion: ClusterVersion.LOWEST });
+  await t.throwsAsync(leases.take(), { message: /leases needs cluster version 3/ });
+  await leases.cluster.finalizeUpgrade();
+  await leases.send(['a']);
+  const taken = await leases.take();
+  await t.throwsAsync(leases.take({ invisibleMs: -1 }), { message: /invisible time must be/ });
+  await t.throwsAsync(leases.take({ queueId: 4 }), { message: /queueId\[4\] is illegal/ });
+  await t.throwsAsync(leases.take({ topic: 'none' }), { message: /not exist/ });
+  await t.throwsAsync(leases.settle(taken, extend(0.5)), { message: /must be 0 to/ });
+  const waiting = await leases.begin({ holdMs: 20_000 });
+  await leases.putGroup({ consumeEnable: false });
+  t.like(await leases.result(waiting), { reason: 'forbidden' });
+  t.deepEqual(await leases.settle(taken, ACK), ['done']);
+});
+
+test('a waiting retry keeps the log up to twice its size; beyond that its loss is reported and its key goes on', async (t) => {
+  const leases = await LeaseCluster.start(65_536);
+  await leases.cluster.createTopic('U');
+  await leases.send(['k:1']);
+  await leases.settle(await leases.take({ order: 'key' }), release(3_600_000));
+  const { live } = await leases.cluster.leader();
+  const grow = async (bytes: number): Promise<void> => {
+    while (live.logRange().end < bytes) await leases.send(numbered(4, '', 1_000), { topic: 'U' });
+    await leases.cluster.pass(1_500);
+    await leases.cluster.finish(live.deleteExpiredLog());
+  };
+  await grow(120_000);
+  t.is(live.queues.bounds('T', 0)?.minOffset, 0);
+  await grow(180_000);
+  await leases.send(['k:2']);
+  t.deepEqual(await leases.bodies({ order: 'key', holdMs: 10_000 }), ['k:2']);
+  await leases.cluster.pass(200);
+  t.is(await leases.floor(), 1);
+  t.regex(leases.warnings.join(), /deleted before their consumer group acknowledged them/);
+});
