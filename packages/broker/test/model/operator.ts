@@ -64,7 +64,7 @@ export class Operator {
       const queues = await this.queuesOf(topic);
       await this.#watch(topic, queues);
       for (let queueId = 0; queueId < queues; queueId += 1)
-        this.#model.expiredSince(topic, queueId, await this.#minOffset(topic, queueId), since);
+        this.#model.expiredSince(topic, queueId, await this.minOffset(topic, queueId), since);
     }
   }
 
@@ -140,7 +140,7 @@ export class Operator {
       this.#model.expired(topic, queueId, from);
       for (const record of records) this.#model.appeared(record);
       if (this.#cluster.retained === 0 && this.#model.expires(topic))
-        this.#model.begins(topic, queueId, await this.#minOffset(topic, queueId), this.#cluster.now);
+        this.#model.begins(topic, queueId, await this.minOffset(topic, queueId), this.#cluster.now);
     }
   }
 
@@ -162,7 +162,7 @@ export class Operator {
     }
   }
 
-  async #minOffset(topic: string, queueId: number): Promise<number> {
+  async minOffset(topic: string, queueId: number): Promise<number> {
     const request = { code: 31, fields: { topic, queueId: String(queueId) } };
     return Number((await this.#cluster.ask(this.#session, request)).answer.extFields['offset']);
   }

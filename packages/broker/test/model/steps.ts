@@ -43,6 +43,13 @@ export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'begin again'; readonly pick: number }
   /** `fails`: how many of the messages are sent back, to be retried or as dead letters. */
   | { readonly type: 'consume'; readonly group: string; readonly fails: number; readonly level: -1 | 0 | 1 }
+  | { readonly type: 'take'; readonly topic: string; readonly count: number; readonly ms: number }
+  | {
+      readonly type: 'settle';
+      readonly pick: number;
+      readonly action: 'acknowledge' | 'extend' | 'retry';
+      readonly ms: number;
+    }
   | { readonly type: 'restart consumer'; readonly group: string; readonly outage: boolean }
   | { readonly type: 'resubscribe' | 'delete group'; readonly group: string }
   | { readonly type: 'rewind' | 'skip'; readonly group: string; readonly topic: string }
@@ -125,6 +132,17 @@ const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
   [4, fc.record({ type: one('end'), mishap, pick, commit: fc.boolean(), silent: one(false, false, true) })],
   [2, fc.record({ type: one('begin again'), mishap, pick })],
   [6, fc.record({ type: one('consume'), mishap, group, fails: one(0, 1, 5), level: one(1, 1, 0, -1) })],
+  [5, fc.record({ type: one('take'), mishap, topic, count: one(1, 4), ms: one(0, 1_000, 10_000) })],
+  [
+    5,
+    fc.record({
+      type: one('settle'),
+      mishap,
+      pick,
+      action: one('acknowledge', 'extend', 'retry'),
+      ms: one(0, 3_000),
+    }),
+  ],
   [1, fc.record({ type: one('restart consumer'), mishap, group, outage: one(false, false, true) })],
   [1, fc.record({ type: one('resubscribe'), mishap, group })],
   [1, fc.record({ type: one('delete group'), mishap, group })],
@@ -156,6 +174,7 @@ const OPTIONAL: readonly Step['type'][] = [
   'retain',
   'delete letter',
   'hand over',
+  'take',
 ];
 
 /** Each story leaves out some kinds of steps, so that the others meet more often. */

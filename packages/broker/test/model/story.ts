@@ -1,4 +1,5 @@
 import { Consumer } from './consumer.ts';
+import { Leaser } from './leaser.ts';
 import { Operator } from './operator.ts';
 import { Producer } from './producer.ts';
 import { ReferenceModel } from './reference-model.ts';
@@ -23,12 +24,14 @@ class Run {
   readonly #model = new ReferenceModel();
   readonly #operator: Operator;
   readonly #producer: Producer;
+  readonly #leaser: Leaser;
   readonly #consumers = new Map<string, Consumer>();
 
   constructor(cluster: UnreliableCluster) {
     this.#cluster = cluster;
     this.#operator = new Operator(cluster, this.#model);
     this.#producer = new Producer(cluster, this.#model, this.#operator);
+    this.#leaser = new Leaser(cluster, this.#model, this.#operator);
     const ports = { cluster, model: this.#model, operator: this.#operator, producer: this.#producer };
     for (const group of GROUPS) this.#consumers.set(group, new Consumer(group, ports));
   }
@@ -50,6 +53,7 @@ class Run {
     await this.#operator.checkLetters();
     for (const consumer of this.#consumers.values())
       await consumer.consume({ fails: 0, level: 1, mishap: NO_MISHAP });
+    await this.#leaser.finish();
   }
 
   #take(step: Step): Promise<void> {
@@ -68,6 +72,10 @@ class Run {
         return this.#producer.beginAgain(step.pick, mishap);
       case 'consume':
         return consumer.consume({ fails: step.fails, level: step.level, mishap });
+      case 'take':
+        return this.#leaser.take(step.topic, step.count, step.ms, mishap).then(() => undefined);
+      case 'settle':
+        return this.#leaser.settle(step.pick, step.action, step.ms, mishap);
       case 'restart consumer':
         return consumer.restart(step.outage);
       case 'resubscribe':

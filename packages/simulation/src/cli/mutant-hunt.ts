@@ -43,6 +43,7 @@ export async function huntMutants(huntOptions: MutantHuntOptions): Promise<Mutan
     fixed: new Baseline('fixed', options),
     recovered: new Baseline('recovered', options),
     any: new Baseline('any', options),
+    leases: new Baseline('leases', options),
   };
   const hunts = options.mutants.map(
     (mutant) => new Hunt(mutant, options, baselines[mutant.masters ?? 'elected']),

@@ -5,6 +5,7 @@ const MODULES: Readonly<Record<Masters, string>> = {
   fixed: '../run/fixed-master-run.js',
   recovered: '../run/recovery-run.js',
   any: '../run/feature-run.js',
+  leases: '../run/lease-run.js',
 };
 
 /** The module with `runSeed` for runs of this kind. */

@@ -1,6 +1,7 @@
 import { brokerMutants } from './broker-mutants.ts';
 import { clientMutants } from './client-mutants.ts';
 import { delayMutants } from './delay-mutants.ts';
+import { leaseMutants } from './lease-mutants.ts';
 import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -22,6 +23,7 @@ export const mutants: readonly Mutant[] = [
   ...clientMutants,
   ...fixedMasterMutants,
   ...recoveryMutants,
+  ...leaseMutants,
 ];
 
 /** The mutant with this name; throws if there is none. */

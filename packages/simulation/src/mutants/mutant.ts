@@ -2,9 +2,9 @@ import type { RareStory } from '../seed/parameters.ts';
 
 /**
  * Runs with elected masters and many faults, with fixed masters that an operator replaces, with a group that is recovered
- * without its majority, or with either kind of master and all features together.
+ * without its majority, or with either kind of master and all features together, without or with leases.
  */
-export const mastersKinds = ['elected', 'fixed', 'recovered', 'any'] as const;
+export const mastersKinds = ['elected', 'fixed', 'recovered', 'any', 'leases'] as const;
 
 export type Masters = (typeof mastersKinds)[number];
 

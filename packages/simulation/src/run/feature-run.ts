@@ -1,5 +1,6 @@
 import process from 'node:process';
 import type { GroupReplica } from '@ledgermq/broker';
+import { LeaseCheck } from '../checks/lease-check.ts';
 import { PromiseCheck, unreadableCount } from '../checks/promise-check.ts';
 import { ViolationList } from '../checks/reporter.ts';
 import { episodesFor, type Stage } from '../faults/episodes.ts';
@@ -8,6 +9,7 @@ import type { WorldNode } from '../machines/world-node.ts';
 import { drawFeatureParameters } from '../seed/parameter-drawing.ts';
 import { SeededRandom } from '../seed/seeded-random.ts';
 import { FeatureClient, type Order } from '../workload/feature-client.ts';
+import { LeaseLedger } from '../workload/lease-ledger.ts';
 import { BEYOND_RUN_MS, Promises } from '../workload/promises.ts';
 import { SimWorld } from '../world/sim-world.ts';
 import { summaryOf, type RunOptions, type RunResult } from './run-result.ts';
@@ -38,7 +40,12 @@ const turns = new Turns();
  * other: promotions or elections, damaged snapshots, wrong clocks. The interface is that of the other runs.
  */
 export function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
-  return turns.take(() => new FeatureRun(seed, options).run());
+  return runFeatures(seed, options, false);
+}
+
+/** @param leasing whether consumers take the messages by leases */
+export function runFeatures(seed: number, options: RunOptions, leasing: boolean): Promise<RunResult> {
+  return turns.take(() => new FeatureRun(seed, options, leasing).run());
 }
 
 class FeatureRun {
@@ -48,19 +55,21 @@ class FeatureRun {
   readonly #orders: Order[] = [];
   readonly #violations: ViolationList;
   readonly #check: PromiseCheck;
+  readonly #leases: { readonly ledger: LeaseLedger; readonly check: LeaseCheck } | null;
   /** The node that the operator has made the master; null in a group that elects it. */
   #fixedMaster: string | null;
   #episodes = 0;
 
-  constructor(seed: number, { parameters, onEvent }: RunOptions) {
+  constructor(seed: number, { parameters, onEvent }: RunOptions, leasing: boolean) {
     const root = new SeededRandom(seed);
     this.#random = root.stream('episodes');
     this.#promises = new Promises(() => this.#world.now);
+    const ledger = leasing ? new LeaseLedger(() => this.#world.now) : null;
     const world = new SimWorld(
       seed,
       { ...drawFeatureParameters(root), ...parameters },
       onEvent ?? null,
-      (ports) => new FeatureClient(ports, this.#promises, this.#orders),
+      (ports) => new FeatureClient(ports, this.#promises, this.#orders, ledger),
     );
     this.#world = world;
     this.#fixedMaster = world.parameters.masters === 'elected' ? null : (world.nodes[0]?.id ?? null);
@@ -69,9 +78,12 @@ class FeatureRun {
       ({ checker, message }) => world.note({ node: null, kind: 'violation', text: `${checker}: ${message}` }),
     );
     this.#check = new PromiseCheck(this.#promises, OTHER_TOPICS, this.#violations);
+    this.#leases = ledger === null ? null : { ledger, check: new LeaseCheck(ledger, this.#violations) };
     world.onStep(({ id, state }) => {
       const replica = this.#replicaOf(id);
-      if (replica !== null && state === 'up') this.#check.saw(replica, (this.#fixedMaster ?? id) === id);
+      if (replica === null || state !== 'up') return;
+      this.#check.saw(replica, (this.#fixedMaster ?? id) === id);
+      this.#leases?.check.saw(replica);
     });
   }
 
@@ -88,6 +100,7 @@ class FeatureRun {
       if (error instanceof EventLimitError) world.report('liveness', error.message);
       else if (!(error instanceof Stuck)) throw error;
     } finally {
+      this.#leases?.check.finish();
       world.end();
       await rejections.end();
     }
@@ -114,8 +127,9 @@ class FeatureRun {
     world.heal();
     await this.#settle(name);
     // Such a master may act alone, and only the response to a send can say that no slave has it (decision 19).
-    if (world.parameters.minInSyncReplicas === 1 && this.#fixedMaster !== master.id)
-      this.#promises.doubtChanges(beganAt);
+    if (world.parameters.minInSyncReplicas !== 1 || this.#fixedMaster === master.id) return;
+    this.#promises.doubtChanges(beganAt);
+    if (this.#fixedMaster !== null) this.#leases?.ledger.doubtChanges(beganAt);
   }
 
   #stage(master: WorldNode): Stage {
@@ -201,10 +215,22 @@ class FeatureRun {
     await this.#until('delay-forgotten', 'all that is due has come', () =>
       this.#replicas().every(({ timers }) => timers.nextDue > timers.now() + BEYOND_RUN_MS / 2),
     );
+    await this.#drainLeases();
     await this.#rest();
     await this.#settle('the end');
     this.#check.finish(this.#replicaOf((await this.#master()).id) as GroupReplica);
     world.transactions.checkStored(this.#check.idsIn(OTHER_TOPICS), true, 'the group');
+  }
+
+  /** lease-forgotten: consumers that acknowledge everything reach the end of every queue. */
+  async #drainLeases(): Promise<void> {
+    if (this.#leases === null) return;
+    const { ledger, check } = this.#leases;
+    ledger.phase = 'draining';
+    await this.#until('lease-forgotten', 'all messages are acknowledged', () =>
+      this.#replicas().every((replica) => check.isDrained(replica)),
+    );
+    ledger.phase = 'over';
   }
 
   /** idle-writes: without requests, the group soon writes no more than the time. */

@@ -2,6 +2,8 @@ import type { Program } from '../machines/program-host.ts';
 import { AnyNodeRequests } from './any-node-requests.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { FeatureOperations } from './feature-operations.ts';
+import { LeaseConsumers } from './lease-consumers.ts';
+import type { LeaseLedger } from './lease-ledger.ts';
 import { sleep } from './pace.ts';
 import type { Promises } from './promises.ts';
 
@@ -27,19 +29,25 @@ export class FeatureClient implements Program {
   readonly #orders: Order[];
   readonly #requests: AnyNodeRequests;
   readonly #operations: FeatureOperations;
+  readonly #consumers: LeaseConsumers | null;
 
-  /** @param orders the client removes each one when it begins with it */
-  constructor(ports: ClientPorts, promises: Promises, orders: Order[]) {
+  /**
+   * @param orders the client removes each one when it begins with it
+   * @param leases null if nobody consumes by leases
+   */
+  constructor(ports: ClientPorts, promises: Promises, orders: Order[], leases: LeaseLedger | null = null) {
     this.#ports = ports;
     this.#promises = promises;
     this.#orders = orders;
     this.#requests = new AnyNodeRequests(ports);
-    this.#operations = new FeatureOperations(ports, this.#requests, promises);
+    this.#operations = new FeatureOperations(ports, this.#requests, promises, leases !== null);
+    this.#consumers = leases === null ? null : new LeaseConsumers(ports, this.#requests, leases);
   }
 
   start(): Promise<void> {
     void this.#work();
     void this.#obey();
+    this.#consumers?.start();
     return Promise.resolve();
   }
 

@@ -4,6 +4,7 @@ import {
   encodeEndTransactionHeader,
   encodeProperties,
   encodeSendHeaderV2,
+  MessageProperty,
   RequestCode,
   ResponseCode,
   SysFlag,
@@ -44,6 +45,7 @@ const TIMER_MS_MAX = 35_000;
 /** Mean time between a send and its recall, or the decision about its transaction, ms. */
 const HESITATION_MS = 4_000;
 const BULK_BYTES = 2_048;
+const KEYS = 5;
 const READ_AND_WRITE = 6;
 /** Legal values of a property. */
 const NOTES: readonly string[] = [
@@ -66,10 +68,13 @@ export class FeatureOperations {
   readonly #promises: Promises;
   /** The decisions about all acknowledged half messages. */
   readonly #decisions: RemotingCommand[] = [];
+  readonly #keyed: boolean;
   #queues = 1;
   #sent = 0;
 
-  constructor(ports: ClientPorts, requests: AnyNodeRequests, promises: Promises) {
+  /** @param keyed whether most messages get a sharding key */
+  constructor(ports: ClientPorts, requests: AnyNodeRequests, promises: Promises, keyed: boolean = false) {
+    this.#keyed = keyed;
     this.#ports = ports;
     this.#requests = requests;
     this.#promises = promises;
@@ -214,6 +219,8 @@ export class FeatureOperations {
     sysFlag: number = SysFlag.UNIQ_KEY_PER_SEND,
   ): RemotingCommand {
     const { random, clock } = this.#ports;
+    const hasKey = this.#keyed && note !== LONGEST_NOTE && bytes !== BULK_BYTES;
+    const key: Pair[] = hasKey ? [[MessageProperty.SHARDING_KEY, `key-${random.nextInt(KEYS)}`]] : [];
     const header = encodeSendHeaderV2({
       producerGroup: PRODUCER_GROUP,
       topic,
@@ -223,7 +230,7 @@ export class FeatureOperations {
       sysFlag,
       bornTimestamp: clock.now(),
       flag: 0,
-      properties: encodeProperties(new Map([['UNIQ_KEY', id], ['note', note], ...asked])),
+      properties: encodeProperties(new Map([['UNIQ_KEY', id], ['note', note], ...key, ...asked])),
       reconsumeTimes: 0,
       unitMode: false,
       maxReconsumeTimes: null,

@@ -1,0 +1,154 @@
+import { RequestCode } from '@ledgermq/protocol';
+import {
+  decodeReceivedMessages,
+  decodeSettleResults,
+  encodeReceiveHeader,
+  encodeSettleHeader,
+  encodeSettlements,
+  type ReceivedMessage,
+  type Settlement,
+} from '@ledgermq/protocol/internal';
+import type { Operator } from './operator.ts';
+import { expect, type ReferenceModel } from './reference-model.ts';
+import { TOPICS, type Mishap } from './steps.ts';
+import { NO_MISHAP, textOf, type Session, type UnreliableCluster } from './unreliable-cluster.ts';
+
+interface Held extends ReceivedMessage {
+  readonly topic: string;
+  readonly incarnation: number;
+  /** The same for all deliveries of a message. */
+  readonly place: string;
+  hiddenUntil: number;
+  released: boolean;
+}
+
+const GROUP = 'leasing';
+/** The longest time for which a step hides a message. */
+const HIDDEN_MS_MAX = 10_000;
+
+/**
+ * A consumer group that takes messages by leases:
+ *
+ * - It gets every message, and none that is acknowledged or invisible.
+ * - A handle works while its message is invisible, and never after the next delivery or the deletion of its topic.
+ * - A take whose answer was lost loses no message.
+ */
+export class Leaser {
+  readonly #cluster: UnreliableCluster;
+  readonly #model: ReferenceModel;
+  readonly #operator: Operator;
+  readonly #session: Session = { breaks: 0, client: null, unread: [], heartbeat: () => null };
+  readonly #held: Held[] = [];
+  readonly #acknowledged = new Set<string>();
+  #takes = 0;
+
+  constructor(cluster: UnreliableCluster, model: ReferenceModel, operator: Operator) {
+    this.#cluster = cluster;
+    this.#model = model;
+    this.#operator = operator;
+  }
+
+  async take(topic: string, count: number, invisibleMs: number, mishap: Mishap): Promise<Held[]> {
+    if ((await this.#operator.queuesOf(topic)) === 0) return [];
+    const askedAt = this.#cluster.now;
+    const wanted = { consumerGroup: GROUP, topic, queueId: null, expressionType: 'TAG', expression: '*' };
+    const fields = encodeReceiveHeader({
+      ...wanted,
+      count,
+      maxBytes: null,
+      invisibleMs,
+      owner: null,
+      waitMs: 0,
+      order: 'none',
+      attemptId: String((this.#takes += 1)),
+      start: 'first',
+      maxReconsumeTimes: 1_000,
+    });
+    const code = RequestCode.LEDGERMQ_RECEIVE_MESSAGES;
+    const { answer, lost } = await this.#cluster.ask(this.#session, { code, fields }, mishap);
+    expect(answer.code === 0, 'a legal take is refused', textOf(answer));
+    const messages = decodeReceivedMessages(answer);
+    const [missed] = lost === null || this.#mayDelete(topic) ? [] : decodeReceivedMessages(lost);
+    const isRepeated = missed === undefined || messages.some(({ lease }) => lease === missed.lease);
+    expect(isRepeated, 'a repeated take gets other messages', topic);
+    return messages.map((message) => this.#received(topic, message, askedAt + invisibleMs));
+  }
+
+  async settle(pick: number, action: Settlement['action'], ms: number, mishap: Mishap): Promise<void> {
+    const held = this.#held.at(-1 - (pick % this.#held.length));
+    if (held !== undefined) await this.#settle(held, action, ms, mishap);
+  }
+
+  /** Takes and acknowledges all that is left. */
+  async finish(): Promise<void> {
+    if (this.#takes === 0) return;
+    await this.#cluster.pass(HIDDEN_MS_MAX + 1_000);
+    for (const topic of TOPICS) {
+      for (let idle = 0; idle < 2;) {
+        const taken = await this.take(topic, 32, HIDDEN_MS_MAX, NO_MISHAP);
+        for (const held of taken) await this.#settle(held, 'acknowledge', 0, NO_MISHAP);
+        idle += taken.length === 0 ? 1 : 0;
+      }
+      const queues = await this.#operator.queuesOf(topic);
+      for (let queueId = 0; queueId < queues; queueId += 1) {
+        const from = await this.#operator.minOffset(topic, queueId);
+        for (let offset = from; offset < this.#model.endOf(topic, queueId); offset += 1) {
+          const place = this.#placeOf(topic, queueId, offset);
+          expect(this.#acknowledged.has(place), 'a consumer by leases skips a message', place);
+        }
+      }
+    }
+  }
+
+  #received(topic: string, message: ReceivedMessage, hiddenUntil: number): Held {
+    const place = this.#placeOf(topic, message.queueId, message.queueOffset);
+    const last = this.#held.findLast((one) => one.place === place);
+    expect(!this.#acknowledged.has(place), 'an acknowledged message returns', place);
+    expect((last?.hiddenUntil ?? 0) <= this.#cluster.now, 'an invisible message is handed out', place);
+    expect(message.attempt > (last?.attempt ?? 0), 'a delivery is not counted', place);
+    const held = {
+      ...message,
+      topic,
+      incarnation: this.#model.incarnationOf(topic),
+      place,
+      hiddenUntil,
+      released: false,
+    };
+    this.#held.push(held);
+    return held;
+  }
+
+  async #settle(held: Held, action: Settlement['action'], ms: number, mishap: Mishap): Promise<void> {
+    const { topic, place } = held;
+    const askedAt = this.#cluster.now;
+    const fields = encodeSettleHeader({ consumerGroup: GROUP, topic, maxReconsumeTimes: 1_000 });
+    const request = {
+      code: RequestCode.LEDGERMQ_SETTLE_LEASES,
+      fields,
+      body: encodeSettlements([{ ...held, action, ms }]),
+    };
+    const { answer } = await this.#cluster.ask(this.#session, request, mishap);
+    expect(answer.code === 0, 'a legal settlement is refused', textOf(answer));
+    const isDone = decodeSettleResults(answer.body, 1)[0] === 'done';
+    const isDeleted = held.incarnation !== this.#model.incarnationOf(topic);
+    const isLast = this.#held.findLast((one) => one.place === place) === held;
+    const isOpen = !isDeleted && !this.#acknowledged.has(place);
+    const mayHold = isOpen && isLast && !(action === 'extend' && held.released);
+    // What is acknowledged or deleted counts as done, except for an extension.
+    const mayBeGone = action !== 'extend' && (!isOpen || this.#mayDelete(topic));
+    expect(!isDone || mayHold || mayBeGone, 'a stale handle is accepted', `${action} ${place}`);
+    expect(isDone || !mayHold || this.#mayDelete(topic), 'a valid handle is refused', `${action} ${place}`);
+    if (!isDone || !mayHold) return;
+    if (action === 'acknowledge') this.#acknowledged.add(place);
+    held.hiddenUntil = askedAt + ms;
+    held.released ||= action === 'retry';
+  }
+
+  #mayDelete(topic: string): boolean {
+    return this.#cluster.retained > 0 || this.#model.expires(topic);
+  }
+
+  #placeOf(topic: string, queueId: number, offset: number): string {
+    return `${topic}#${this.#model.incarnationOf(topic)}/${queueId}/${offset}`;
+  }
+}

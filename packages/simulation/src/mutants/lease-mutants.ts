@@ -1,0 +1,119 @@
+import type { Mutant } from './mutant.ts';
+
+const broker = (file: string): string => `packages/broker/dist/src/${file}.js`;
+const table = broker('machine/leases/lease-table');
+const offer = broker('service/leases/queue-offer');
+const settle = broker('service/leases/settle-leases');
+
+const bugs: readonly Omit<Mutant, 'masters'>[] = [
+  {
+    name: 'leases-not-restored',
+    breaks: 'a restarted replica has forgotten which messages are in flight',
+    module: table,
+    find: 'addRow(row) {',
+    replace: 'addRow(row) { return;',
+    expectedCheckers: ['equal-state', 'lease-early', 'lease-returned'],
+  },
+  {
+    name: 'settled-leases-not-checkpointed',
+    breaks: 'a checkpoint misses acknowledgements and extensions',
+    module: table,
+    find: 'changed = true;\n            this.#willChange(queue, offset);',
+    replace: 'changed = true;',
+    expectedCheckers: ['equal-state', 'lease-returned'],
+  },
+  {
+    name: 'offset-passes-leases',
+    breaks: 'the offset of a group moves past messages that are in flight',
+    module: table,
+    find: 'const { group, topic, queueId, floor } = queue;',
+    replace: 'const { group, topic, queueId, next: floor } = queue;',
+    expectedCheckers: ['lease-lost'],
+  },
+  {
+    name: 'extension-has-no-effect',
+    breaks: 'an extended message becomes visible at its first time',
+    module: table,
+    find: 'rows.schedule(slot, visibleAt);\n            else',
+    replace: ';\n            else',
+    expectedCheckers: ['lease-early'],
+  },
+  {
+    name: 'retry-does-not-wait',
+    breaks: 'a released message is visible at once',
+    module: table,
+    find: 'this.#release(queue, slot, visibleAt, ending',
+    replace: 'this.#release(queue, slot, now, ending',
+    expectedCheckers: ['lease-early'],
+  },
+  {
+    name: 'attempt-ids-forgotten',
+    breaks: 'a repeated take gets other messages',
+    module: table,
+    find: "if (take.attemptKey !== '')",
+    replace: 'if (false)',
+    expectedCheckers: ['lease-repeated'],
+  },
+  {
+    name: 'leases-outlive-their-topic',
+    breaks: 'a topic that is created again inherits the leases of the deleted one',
+    module: broker('machine/topics'),
+    find: 'leases.deleteTopic(topicName);',
+    replace: '',
+    expectedCheckers: ['lease-forgotten'],
+  },
+  {
+    name: 'keys-do-not-wait',
+    breaks: 'a message is handed out while an earlier one of its key waits for its retry',
+    module: offer,
+    find: 'if (rows.visibleAt(slot) > round.now)\n',
+    replace:
+      'if (!rows.isHeld(slot) && rows.visibleAt(slot) > round.now) continue;\nif (rows.visibleAt(slot) > round.now)\n',
+    expectedCheckers: ['lease-order'],
+  },
+  {
+    name: 'redelivery-not-counted',
+    breaks: 'every delivery is called the first',
+    module: offer,
+    find: '(attempts || this.#earlierAttempts(record)) + 1',
+    replace: '1',
+    expectedCheckers: ['lease-attempts'],
+  },
+  {
+    name: 'last-attempt-is-not-the-last',
+    breaks: 'a message whose last attempt has run out is handed out again',
+    module: offer,
+    find: 'attempts >= plan.rules.attemptsMax',
+    replace: 'false',
+    expectedCheckers: ['lease-attempts'],
+  },
+  {
+    name: 'full-take-skips-messages',
+    breaks: 'messages that were read and did not fit into a take are never handed out',
+    module: offer,
+    find: 'stoppedAt ?? read.nextOffset',
+    replace: 'read.nextOffset',
+    expectedCheckers: ['lease-lost'],
+  },
+  {
+    name: 'stale-handles-succeed',
+    breaks: 'a consumer is told that it still holds a message that another one has',
+    module: settle,
+    find: 'queue.rows.lease(slot) === lease && ',
+    replace: '',
+    expectedCheckers: ['lease-stale'],
+  },
+  {
+    name: 'leases-by-the-wall-clock',
+    breaks: 'a master whose wall clock is ahead hands out invisible messages',
+    module: broker('service/leases/line'),
+    find: 'replica: this.#context.replica,',
+    replace:
+      'replica: new Proxy(this.#context.replica, { get: (replica, name) => name === "timers" ? { now: () => this.#context.clock.now() } : replica[name] }),',
+    also: [{ module: table, find: 'rows.visibleAt(slot) <= now || ', replace: 'true || ' }],
+    expectedCheckers: ['lease-early'],
+  },
+];
+
+/** Bugs of leases. */
+export const leaseMutants: readonly Mutant[] = bugs.map((bug) => ({ ...bug, masters: 'leases' }));

@@ -1,0 +1,186 @@
+import { createRequest, decodeProperties, MessageProperty, RequestCode } from '@ledgermq/protocol';
+import {
+  decodeReceivedMessages,
+  decodeSettleResults,
+  encodeReceiveHeader,
+  encodeSettleHeader,
+  encodeSettlements,
+  type ReceivedMessage,
+  type Settlement,
+} from '@ledgermq/protocol/internal';
+import type { AnyNodeRequests } from './any-node-requests.ts';
+import type { ClientPorts } from './client-ports.ts';
+import { placeOf, type LeasedDelivery, type LeaseLedger } from './lease-ledger.ts';
+import { idOfText } from './message-text.ts';
+import { sleep } from './pace.ts';
+import { FLEETING_TOPIC, GROWING_TOPIC } from './promises.ts';
+
+interface Subscription {
+  readonly group: string;
+  readonly topic: string;
+  readonly order: 'none' | 'key';
+  readonly retriesMax: number;
+}
+
+/** Only their consumers end the messages of the first two. */
+export const SUBSCRIPTIONS: readonly Subscription[] = [
+  { group: 'leasing', topic: GROWING_TOPIC, order: 'none', retriesMax: 1_000 },
+  { group: 'leasing-keys', topic: GROWING_TOPIC, order: 'key', retriesMax: 1_000 },
+  { group: 'leasing', topic: FLEETING_TOPIC, order: 'none', retriesMax: 1 },
+];
+
+/** Weights of what a consumer does with a message. */
+const MIX = { acknowledge: 60, retry: 12, release: 4, 'dead-letter': 4, hang: 10 } as const;
+const CONSUMERS = 2;
+const ATTEMPTS = 3;
+const PAUSE_MS = 400;
+
+/**
+ * Consumers that take messages by leases, fail in every way, and test their handles:
+ *
+ * - `lease-refused`: a handle was called stale while its message was invisible.
+ * - `lease-stale`: a handle was accepted after its message was handed out again.
+ * - `lease-repeated`: a repeated take did not get the messages of its first attempt.
+ */
+export class LeaseConsumers {
+  readonly #ports: ClientPorts;
+  readonly #requests: AnyNodeRequests;
+  readonly #ledger: LeaseLedger;
+  #takes = 0;
+
+  constructor(ports: ClientPorts, requests: AnyNodeRequests, ledger: LeaseLedger) {
+    this.#ports = ports;
+    this.#requests = requests;
+    this.#ledger = ledger;
+  }
+
+  start(): void {
+    for (const subscription of SUBSCRIPTIONS)
+      for (let i = 0; i < CONSUMERS; i += 1) void this.#consume(subscription);
+  }
+
+  async #consume(subscription: Subscription): Promise<void> {
+    const { clock, random } = this.#ports;
+    while (this.#ledger.phase !== 'over') {
+      for (const delivery of await this.#take(subscription)) void this.#handle(subscription, delivery);
+      await sleep(clock, random.exponential(this.#ledger.phase === 'faulty' ? PAUSE_MS : 20));
+    }
+  }
+
+  async #take({ group, topic, order, retriesMax }: Subscription): Promise<LeasedDelivery[]> {
+    const { random, count } = this.#ports;
+    const ledger = this.#ledger;
+    const invisibleMs = random.pick([1_000, 4_000, 15_000]);
+    const header = encodeReceiveHeader({
+      consumerGroup: group,
+      topic,
+      queueId: null,
+      expressionType: 'TAG',
+      expression: '*',
+      count: random.pick([1, 8, 32]),
+      maxBytes: null,
+      invisibleMs,
+      owner: null,
+      waitMs: 1_000,
+      order,
+      attemptId: `${this.#ports.id}-${(this.#takes += 1)}`,
+      start: 'first',
+      maxReconsumeTimes: retriesMax,
+    });
+    const ask = async (): Promise<ReceivedMessage[] | null> => {
+      const response = await this.#requests.insist(
+        createRequest(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header),
+        ATTEMPTS,
+      );
+      return response === null ? null : decodeReceivedMessages(response);
+    };
+    const askedAt = ledger.now;
+    const deliveries = ((await ask()) ?? []).map(({ record, ...lease }): LeasedDelivery => {
+      const place = { group, topic, ...lease };
+      return {
+        ...place,
+        message: `${idOfText(record.body)} (${placeOf(place)} at ${record.physicalOffset})`,
+        key: decodeProperties(record.properties).get(MessageProperty.SHARDING_KEY) ?? null,
+        askedAt,
+        receivedAt: ledger.now,
+        hiddenUntil: askedAt + invisibleMs,
+        refunded: false,
+      };
+    });
+    for (const one of deliveries) ledger.received(one, retriesMax + 1, order === 'key' && one.key !== null);
+    const [first] = deliveries;
+    if (first === undefined) return deliveries;
+    count(first.attempt > 1 ? 'client: leased again' : 'client: leased');
+    if (topic === GROWING_TOPIC && random.chance(0.2)) await this.#repeat(deliveries, ask);
+    return deliveries;
+  }
+
+  async #repeat(
+    deliveries: readonly LeasedDelivery[],
+    ask: () => Promise<ReceivedMessage[] | null>,
+  ): Promise<void> {
+    const [first] = deliveries as [LeasedDelivery];
+    const again = await ask();
+    // Retention may have deleted the messages, and a master that finds none takes others.
+    const foreign = again?.some(({ lease }) => lease !== first.lease) === true;
+    const isRecent = this.#ledger.isInLog(first);
+    if (foreign && isRecent && this.#ledger.now < first.hiddenUntil)
+      this.#ledger.report('lease-repeated', first, 'was not in the answer to the repeated take');
+  }
+
+  async #handle(subscription: Subscription, delivery: LeasedDelivery): Promise<void> {
+    const { clock, random } = this.#ports;
+    const ledger = this.#ledger;
+    const isFaulty = ledger.phase === 'faulty';
+    if (isFaulty && random.chance(0.25)) await this.#extend(subscription, delivery);
+    if (isFaulty && random.chance(0.3)) await sleep(clock, random.exponential(2_000));
+    const action = isFaulty ? random.weighted(MIX) : 'acknowledge';
+    if (action === 'hang') {
+      await sleep(clock, Math.max(0, delivery.hiddenUntil - ledger.now) + random.between(500, 3_000));
+      if (ledger.phase !== 'over' && ledger.isSuperseded(delivery)) {
+        if ((await this.#settle(subscription, delivery, 'extend', 20_000)) === 'done')
+          ledger.report('lease-stale', delivery, 'was extended after the next one');
+      }
+    } else if (action === 'acknowledge' || action === 'dead-letter') {
+      ledger.finishing(delivery);
+      const result = await this.#settle(subscription, delivery, action);
+      if (result === 'done' || result === 'dead-letter') ledger.acknowledged(delivery);
+    } else {
+      const ms = random.pick([0, 2_000, 10_000]);
+      const until = ledger.now + ms;
+      delivery.refunded = action === 'release';
+      delivery.hiddenUntil = Math.min(delivery.hiddenUntil, until);
+      if ((await this.#settle(subscription, delivery, action, ms)) === 'done') delivery.hiddenUntil = until;
+    }
+  }
+
+  async #extend(subscription: Subscription, delivery: LeasedDelivery): Promise<void> {
+    // Longer than any take asks for.
+    const ms = 16_000;
+    const until = this.#ledger.now + ms;
+    const isDone = (await this.#settle(subscription, delivery, 'extend', ms)) === 'done';
+    if (isDone) delivery.hiddenUntil = until;
+  }
+
+  async #settle(
+    { group, topic, retriesMax }: Subscription,
+    delivery: LeasedDelivery,
+    action: Settlement['action'],
+    ms?: number,
+  ): Promise<string | null> {
+    const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: retriesMax });
+    const body = encodeSettlements([{ ...delivery, action, ms }]);
+    const response = await this.#requests.insist(
+      createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, body),
+      ATTEMPTS,
+    );
+    const [result = null] = response === null ? [] : decodeSettleResults(response.body, 1);
+    const mustHold =
+      topic === GROWING_TOPIC &&
+      this.#ledger.now < delivery.hiddenUntil - 2 &&
+      this.#ledger.isInLog(delivery);
+    if (result === 'stale' && mustHold)
+      this.#ledger.report('lease-refused', delivery, `was stale for ${action}`);
+    return result;
+  }
+}
