@@ -112,6 +112,20 @@ function without(
   return changeLogs(run, queue, (entries) => entries.filter((entry) => !removed(entry)), nodes);
 }
 
+/** Adds what a group with leases did with two consecutive messages of one key. */
+function leased(
+  run: SimulatedRun,
+  pick: number,
+  story: (messages: readonly [Fields, Fields]) => readonly Added[],
+): SimulatedRun | null {
+  const entries = entriesOf(run, PUSH);
+  const at = pick % Math.max(1, entries.length - 1);
+  const [first, second] = entries.slice(at, at + 2).map(([offset, id]) => {
+    return { group: 'leasing', client: 'c1', queue: PUSH, offset, id, times: 0, key: 'k' };
+  });
+  return first === undefined || second === undefined ? null : insert(run, operations(story([first, second])));
+}
+
 /** Removes all deliveries of a message, or changes their results. */
 function changeDeliveries(run: SimulatedRun, id: string, type: 'fail' | null): SimulatedRun {
   const processes = new Map<unknown, boolean>();
@@ -322,6 +336,24 @@ export const plants: Readonly<Record<AnomalyType, Plant>> = {
       operations([['deliver', { group: GROUP, client: 'c1', queue: PUSH, offset, id, times: 0 }, null]]),
     );
   },
+  'acknowledged-redelivered': (run, pick) =>
+    leased(run, pick, ([message]) => [
+      ['deliver', message, null],
+      ['settle', { ...message, action: 'ack' }, null],
+      ['deliver', message, null],
+    ]),
+  'leased-early': (run, pick) =>
+    leased(run, pick, ([message]) => [
+      ['deliver', message, null, 'fail'],
+      ['settle', { ...message, action: pick % 2 === 0 ? 'retry' : 'extend', ms: 1000 }, null],
+      ['deliver', { ...message, times: 1 }, null],
+    ]),
+  'key-overtaken': (run, pick) =>
+    leased(run, pick, ([first, second]) => [
+      ['deliver', first, null, 'fail'],
+      ['deliver', second, null],
+      ['deliver', { ...first, times: 1 }, null],
+    ]),
   'precommitted-read'(run, pick) {
     const message = pickOf(entriesOf(run, TRANSACTIONS), pick);
     const isDecision = ({ f, value }: HistoryRecord): boolean =>

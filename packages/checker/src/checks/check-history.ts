@@ -1,6 +1,7 @@
 import { checkTimers, type TimerStatistics } from '../deferred/check-timers.ts';
 import { checkTransactions } from '../deferred/check-transactions.ts';
 import { checkDeliveries, type DeliveryVerdict } from '../delivery/check-deliveries.ts';
+import { checkLeases } from '../delivery/check-leases.ts';
 import { collectHistory, type History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
 import type { HistoryRecord } from '../history/record.ts';
@@ -41,6 +42,8 @@ export interface HistoryVerdict {
   readonly order: OrderCheckResult;
   /** Consumer groups. */
   readonly deliveries: readonly DeliveryVerdict[];
+  /** `messages` counts acknowledgements, retries and extensions. */
+  readonly leases: DeferredVerdict;
   readonly transactions: DeferredVerdict;
   readonly timers: DeferredVerdict & TimerStatistics;
   /** One result for each model with operations in the history. */
@@ -72,6 +75,7 @@ export function checkHistory(
     [...workloads].flatMap(([topic, workload]) => (done.has(workload) ? [topic] : [])),
   );
   const deliveries = checkDeliveries(collected, { caughtUp, allowed });
+  const leases = deferred('leases', allowed, (anomalies) => checkLeases(collected, anomalies));
   const transactions = deferred('transactions', allowed, (anomalies) =>
     checkTransactions(collected, caughtUp, anomalies),
   );
@@ -95,6 +99,7 @@ export function checkHistory(
       decided &&
       log.valid &&
       order.valid &&
+      leases.valid &&
       transactions.valid &&
       timers.valid &&
       deliveries.every(({ valid }) => valid),
@@ -103,6 +108,7 @@ export function checkHistory(
     log,
     order,
     deliveries,
+    leases,
     transactions,
     timers: { ...timers, timers: timers.messages, lateMs },
     models,

@@ -52,14 +52,19 @@ export function findingsOf(verdict: HistoryVerdict): Finding[] {
     const summary = `${messages} messages, ${deliveries} deliveries to ${members} members`;
     add(workloads.get(topic) ?? 'push', `${topic}, ${group}`, summary, result);
   }
-  const { transactions, timers } = verdict;
+  const { leases, transactions, timers } = verdict;
+  if (leases.messages > 0 || leases.counts.size > 0)
+    add('leases', 'leases', `${leases.messages} acknowledgements, retries and extensions`, leases);
+  // The workload `leases` has transactions and delays too.
+  const used = new Set(workloads.values());
+  const orLeases = (own: Workload): Workload => (used.has('leases') && !used.has(own) ? 'leases' : own);
   if (transactions.messages > 0)
-    add('transactions', 'transactions', `${transactions.messages} transactions`, transactions);
+    add(orLeases('transactions'), 'transactions', `${transactions.messages} transactions`, transactions);
   if (timers.messages > 0) {
     const { lateMs } = timers;
     const late = (share: number): number => Math.round(lateMs[Math.floor((lateMs.length - 1) * share)] ?? 0);
     const summary = `${timers.messages} delayed messages, late by ${late(0.5)} ms (median) to ${late(1)} ms`;
-    add('delay', 'delivery times', summary, timers);
+    add(orLeases('delay'), 'delivery times', summary, timers);
   }
   for (const { model, result } of verdict.models) findings.push(modelFinding(model, result));
   return findings;

@@ -11,6 +11,10 @@ export interface Delivery {
   readonly queue: string;
   readonly offset: number;
   readonly id: string;
+  /** Number of earlier deliveries that the broker has counted. */
+  readonly times: number;
+  /** Null unless the group consumes it in the order of this key. */
+  readonly key: string | null;
 }
 
 /**
@@ -20,11 +24,12 @@ export interface Delivery {
  */
 export function parseDelivery(operation: Operation): Delivery | null {
   if (operation.f !== 'deliver') return null;
-  const { group, client, queue, offset, id } = (operation.input ?? {}) as Record<string, unknown>;
+  const { group, client, queue, offset, id, times, key } = (operation.input ?? {}) as Record<string, unknown>;
   const named = typeof group === 'string' && typeof queue === 'string' && typeof id === 'string';
   if (!named || typeof client !== 'string' || !isCount(offset))
     throw invalid(operation.invoked, 'deliver must have the value {group, client, queue, offset, id, times}');
-  return { operation, group, client, queue, offset, id };
+  const counted = { times: isCount(times) ? times : 0, key: typeof key === 'string' ? key : null };
+  return { operation, group, client, queue, offset, id, ...counted };
 }
 
 /** The consumer offset of a group in a queue, as read by a client outside the group. */
@@ -39,13 +44,14 @@ export interface CommittedOffset {
 }
 
 /**
- * Offsets from `query-offset` operations and from `final-offset` marks: `{group, queue, offset}`.
+ * Offsets from `query-offset` operations and from the marks with this name: `{group, queue, offset}`.
  *
  * @throws CheckerError OPERATION_INVALID
  */
 export function committedOffsets(
   operations: readonly Operation[],
   marks: readonly HistoryRecord[],
+  mark: 'final-offset' | 'changeover' = 'final-offset',
 ): CommittedOffset[] {
   const found: CommittedOffset[] = [];
   for (const operation of operations) {
@@ -56,10 +62,10 @@ export function committedOffsets(
       found.push({ group, queue, offset, knownAt: operation.returned, operation });
   }
   for (const { f, value, index } of marks) {
-    if (f !== 'final-offset') continue;
+    if (f !== mark) continue;
     const { group, queue, offset } = (value ?? {}) as Record<string, unknown>;
     if (typeof group !== 'string' || typeof queue !== 'string' || !isCount(offset))
-      throw invalid(index, 'final-offset must have the value {group, queue, offset}');
+      throw invalid(index, `${mark} must have the value {group, queue, offset}`);
     found.push({ group, queue, offset, knownAt: index, operation: null });
   }
   return found;

@@ -3,7 +3,7 @@ import { isFilledByBrokers, topicOf } from './queue-name.ts';
 import type { HistoryRecord } from './record.ts';
 
 /** What clients do in a history, as groups of operations that are judged together. */
-export const WORKLOADS = ['log', 'push', 'ordered', 'transactions', 'delay', 'registers'] as const;
+export const WORKLOADS = ['log', 'push', 'ordered', 'transactions', 'delay', 'leases', 'registers'] as const;
 
 export type Workload = (typeof WORKLOADS)[number];
 
@@ -19,6 +19,7 @@ const BY_FUNCTION: ReadonlyMap<string, Workload> = new Map([
   ['unlock-queue', 'ordered'],
   ['transaction', 'transactions'],
   ['send-delayed', 'delay'],
+  ['settle', 'leases'],
   ['commit-offset', 'registers'],
   ['query-offset', 'registers'],
   ['put-topic', 'registers'],

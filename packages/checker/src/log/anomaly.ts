@@ -38,6 +38,10 @@ const OTHER_ANOMALY_TYPES = [
   'retry-lost',
   'committed-gap',
   'redelivered',
+  // Leases: checkLeases.
+  'acknowledged-redelivered',
+  'leased-early',
+  'key-overtaken',
   // Transactions and delivery times: checkTransactions, checkTimers.
   'precommitted-read',
   'lost-transaction',

@@ -78,6 +78,17 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
   redelivered: rule('a message was delivered again after it had been consumed', 'consume-counts', [
     AT_LEAST_ONCE,
   ]),
+  'acknowledged-redelivered': rule(
+    'a leased message was delivered again after its acknowledgement had succeeded',
+    null,
+    LOSS,
+  ),
+  'leased-early': rule(
+    'a message was handed out before its retry was due or its lease had ended',
+    null,
+    LOSS,
+  ),
+  'key-overtaken': rule('a message was handed out before an earlier one of its key was consumed', null, LOSS),
   'precommitted-read': rule(
     'a transactional message was visible before it was committed',
     'precommitted-read',

@@ -101,7 +101,7 @@ function caseOf(name: string, verdict: Verdict, detail: string): Case {
 const UNDECIDED: AnomalyType = 'final-log-missing';
 
 /** Workloads that end with a mark `caught-up`. */
-const CONSUMING: readonly Workload[] = ['push', 'ordered', 'transactions', 'delay'];
+const CONSUMING: readonly Workload[] = ['push', 'ordered', 'transactions', 'delay', 'leases'];
 
 function workloadCases(
   { operations, marks }: History,

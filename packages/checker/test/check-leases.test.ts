@@ -1,0 +1,69 @@
+import test from 'ava';
+import { checkHistory, HistoryRecorder } from '../src/index.ts';
+
+const QUEUE = 'broker-a/T/0';
+
+/** The deliveries and settlements of one group, in virtual time. Message `mN` has the offset N. */
+class Story {
+  #now = 0;
+  readonly #recorder = new HistoryRecorder({ clock: () => this.#now * 1e6 });
+
+  wait(ms: number): this {
+    this.#now += ms;
+    return this;
+  }
+
+  deliver(offset: number, times: number, outcome: 'ok' | 'fail' = 'ok', key: string | null = null): this {
+    const message = { group: 'g', client: 'c', queue: QUEUE, offset, id: `m${offset}`, times, key };
+    this.#recorder.invoke('deliver', message)[outcome]([]);
+    return this;
+  }
+
+  settle(times: number, action: string, ms = 0, outcome: 'ok' | 'fail' | 'info' = 'ok'): this {
+    this.#recorder.invoke('settle', { group: 'g', topic: 'T', id: 'm0', times, action, ms })[outcome]([]);
+    return this;
+  }
+
+  changeOver(offset: number): this {
+    this.#recorder.mark('checker', 'changeover', { group: 'g', queue: QUEUE, offset });
+    return this;
+  }
+
+  anomalies(): string[] {
+    return [...checkHistory(this.#recorder.records).leases.counts.keys()];
+  }
+}
+
+test('only an acknowledgement that succeeded forbids later deliveries', (t) => {
+  const after = (outcome: 'ok' | 'fail' | 'info'): string[] =>
+    new Story().deliver(0, 0).settle(0, 'ack', 0, outcome).deliver(0, 1).anomalies();
+  t.deepEqual([after('ok'), after('fail'), after('info')], [['acknowledged-redelivered'], [], []]);
+});
+
+test('an earlier delivery may reach its client after the acknowledgement of a later one', (t) => {
+  t.deepEqual(new Story().deliver(0, 1).settle(1, 'ack').deliver(0, 0).anomalies(), []);
+});
+
+test('a retry may be late, but not early', (t) => {
+  const after = (ms: number): string[] =>
+    new Story().deliver(0, 0, 'fail').settle(0, 'retry', 1000).wait(ms).deliver(0, 1).anomalies();
+  t.deepEqual([after(900), after(1000), after(60_000)], [['leased-early'], [], []]);
+});
+
+test('a lease must not be extended when the message has its next one', (t) => {
+  const story = (outcome: 'ok' | 'fail'): string[] =>
+    new Story().deliver(0, 0).deliver(0, 1).wait(5000).settle(0, 'extend', 1000, outcome).anomalies();
+  t.deepEqual([story('ok'), story('fail')], [['leased-early'], []]);
+});
+
+test('after a changeover only messages from the offset on are delivered', (t) => {
+  const next = (offset: number): string[] =>
+    new Story().deliver(0, 0).deliver(1, 0).changeOver(1).deliver(offset, 0).anomalies();
+  t.deepEqual([next(0), next(1)], [['acknowledged-redelivered'], []]);
+});
+
+test('a failed message holds back those of its key only', (t) => {
+  const next = (key: string): string[] =>
+    new Story().deliver(0, 0, 'fail', 'a').deliver(1, 0, 'ok', key).deliver(0, 1, 'ok', 'a').anomalies();
+  t.deepEqual([next('a'), next('b')], [['key-overtaken'], []]);
+});
