@@ -136,7 +136,12 @@ export class OffsetCommitRules {
 
   /** The group has acknowledged leased messages, which moves its offset without a commit. */
   acknowledged(place: GroupQueue): void {
-    this.#stalls.moved(this.#keyOf(place));
+    const queue = this.#keyOf(place);
+    this.#stalls.moved(queue);
+    // A member that pulls later would otherwise be sent back to the end of the window.
+    const window = this.#windows.get(queue);
+    const offset = this.get(place.group, place.topic, place.queueId);
+    if (window !== undefined && window.state !== 'proposed' && offset !== undefined) widen(window, offset);
   }
 
   /** A client was told that the group has no offset in this queue, and will choose one. */
