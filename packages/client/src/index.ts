@@ -30,10 +30,10 @@ export type { BatchLimits } from './producer/turn-batcher.ts';
 export {
   DefaultMQPushConsumer,
   DefaultMQPushConsumer as Consumer,
-  type SubscribeOptions,
 } from './consumer/push-consumer.ts';
 export type { ConsumeFromWhere, ConsumerOptions, PushConsumerOptions } from './consumer/consumer-options.ts';
 export type { ConsumeOrder } from './consumer/consume-work.ts';
+export type { SubscribeOptions } from './consumer/subscribe-arguments.ts';
 export type { ConsumerEvents } from './consumer/consumer-events.ts';
 export { DefaultLitePullConsumer, type SeekPosition } from './consumer/lite-pull-consumer.ts';
 export type { LitePullConsumerOptions } from './consumer/lite-pull-options.ts';

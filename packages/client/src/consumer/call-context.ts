@@ -1,6 +1,6 @@
 import type { MessageQueue } from '@ledgermq/protocol';
 import { onAbort } from '../network/abort-signal.ts';
-import type { MessageSource } from './delivery.ts';
+import type { CallSource } from './delivery.ts';
 import type { ConsumeContext } from './message-listener.ts';
 
 /**
@@ -8,13 +8,13 @@ import type { ConsumeContext } from './message-listener.ts';
  * because Node warns of a leak when many listeners wait for the same one.
  */
 export class CallContext implements ConsumeContext {
-  readonly #source: MessageSource;
+  readonly #source: CallSource;
   readonly #consumerStopping: AbortSignal;
   #signal: Follower | null = null;
   #stopping: Follower | null = null;
   #aborted: { readonly reason: unknown } | null = null;
 
-  constructor(source: MessageSource, consumerStopping: AbortSignal) {
+  constructor(source: CallSource, consumerStopping: AbortSignal) {
     this.#source = source;
     this.#consumerStopping = consumerStopping;
   }

@@ -1,7 +1,9 @@
-import type { MessageQueue } from '@ledgermq/protocol';
+import { dlqTopicOf, type MessageQueue } from '@ledgermq/protocol';
 import type { EventEmitter } from 'node:events';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { Logger } from '../network/config.ts';
+import { textOfFailure, type Failure } from './failure.ts';
+import { messageDetails } from './listener-calls.ts';
 
 /** Events of consumers, with the arguments of their listeners. */
 export interface ConsumerEvents {
@@ -15,7 +17,7 @@ export interface ConsumerEvents {
 
 /** An exception thrown by a listener is logged, because it must not affect the consumer. */
 export function emitSafely<Name extends keyof ConsumerEvents>(
-  emitter: EventEmitter<ConsumerEvents>,
+  emitter: EventEmitter<ConsumerEvents> | EventEmitter<Pick<ConsumerEvents, Name>>,
   logger: Logger,
   name: Name,
   ...args: ConsumerEvents[Name]
@@ -26,4 +28,17 @@ export function emitSafely<Name extends keyof ConsumerEvents>(
     const text = error instanceof Error ? error.stack : String(error);
     logger.error({ event: name, error: text }, 'an event listener threw an exception');
   }
+}
+
+/** Logs and emits that a message was moved to the dead letters. */
+export function reportDeadLetter(
+  emitter: EventEmitter<ConsumerEvents> | EventEmitter<Pick<ConsumerEvents, 'dead-letter'>>,
+  { consumerGroup, logger }: { readonly consumerGroup: string; readonly logger: Logger },
+  message: MessageExt,
+  failure: Failure,
+): void {
+  const deadLetterTopic = dlqTopicOf(consumerGroup);
+  const details = { ...messageDetails(message), deadLetterTopic, error: textOfFailure(failure) };
+  logger.error(details, 'a message was moved to the dead letters');
+  emitSafely(emitter, logger, 'dead-letter', message, failure.error);
 }

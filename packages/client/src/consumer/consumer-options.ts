@@ -171,7 +171,7 @@ export function parseConsumerOptions(
   return Object.freeze(config);
 }
 
-type SharedConfig = Omit<
+export type SharedConfig = Omit<
   ConsumerConfig,
   'pullBatchSize' | 'consumeConcurrentlyMaxSpan' | 'persistConsumerOffsetInterval'
 >;

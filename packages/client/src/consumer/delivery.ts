@@ -2,11 +2,15 @@ import type { MessageQueue } from '@ledgermq/protocol';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { ProcessQueue } from './process-queue.ts';
 
-/** The queue that messages were pulled from. */
-export interface MessageSource {
+/** Where the messages of a listener call come from. */
+export interface CallSource {
   readonly queue: MessageQueue;
-  /** Aborted when this member no longer owns the queue. */
+  /** Aborted when this member no longer owns the queue or the lease. */
   readonly signal: AbortSignal;
+}
+
+/** The queue that messages were pulled from. */
+export interface MessageSource extends CallSource {
   /** False if the queue was revoked or restarted at another offset: results for `processQueue` are then ignored. */
   holds(processQueue: ProcessQueue): boolean;
   finish(processQueue: ProcessQueue, slot: number): void;

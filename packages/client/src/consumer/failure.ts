@@ -17,6 +17,8 @@ export interface Failure {
   readonly final: boolean;
   /** It is final because the consumer has counted the attempts itself. */
   readonly exhausted?: boolean;
+  /** The handler has exceeded `handlerTimeout`, and may still be running. */
+  readonly timedOut?: boolean;
 }
 
 const RETRIES: readonly unknown[] = ['RECONSUME_LATER', 'SUSPEND_CURRENT_QUEUE_A_MOMENT'];

@@ -1,14 +1,10 @@
 import type { Clock } from '@ledgermq/platform';
 import {
-  createResponse,
   decodeCommand,
   decodeConsumerGroupHeader,
   decodeResetOffsetBody,
-  encodeCommand,
-  isOneway,
   isRetryTopic,
   RequestCode,
-  ResponseCode,
   type Frame,
   type MessageQueue,
   type RemotingCommand,
@@ -19,6 +15,7 @@ import { ClientCore, type ClientGroups, type CoreEvents } from '../network/clien
 import type { ClientPorts } from '../network/client-ports.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { QuietMasters } from '../network/quiet-masters.ts';
+import { refuseRequest } from '../network/refuse-request.ts';
 import { sharedCall } from '../network/shared-call.ts';
 import { atMost } from '../network/silence.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
@@ -37,9 +34,9 @@ export const TICK_MS = 1000;
 /** Number of ticks between unconditional rebalances (RocketMQ: 20 s). */
 const TICKS_PER_REBALANCE = 20;
 /** Number of ticks between route refreshes: the master may change while its predecessor still responds. */
-const TICKS_PER_ROUTE_LOOK = 5;
+export const TICKS_PER_ROUTE_LOOK = 5;
 /** Interval for checking brokers that hold pulls. */
-const QUIET_LOOK_MS = 250;
+export const QUIET_LOOK_MS = 250;
 /** Time for which a start waits until other members have handed over their queues. */
 const START_HANDOVER_MS = 1000;
 
@@ -62,6 +59,14 @@ export interface MemberRole {
   readonly onChange: RebalancePorts['onChange'];
   /** Called every second. */
   readonly onTick: () => void;
+}
+
+/** What the owner of a member does during a shutdown. */
+export interface ShutdownSteps {
+  /** Ends the processing of messages. False if some of them are still being processed. */
+  readonly finish: () => Promise<boolean>;
+  /** Releases the queues for other members, after all were revoked. `ended` is the result of `finish`. */
+  readonly release: (ended: boolean) => Promise<void>;
 }
 
 /** A member of a consumer group: its heartbeats, queues, pulls and offsets. Its owner processes the messages. */
@@ -206,8 +211,19 @@ export class GroupMember {
     await this.rebalance.trigger();
   }
 
+  /** Commits offsets, leaves the group and closes all connections. Never rejects. */
+  async shutdown({ finish, release }: ShutdownSteps): Promise<void> {
+    this.#stopPulling();
+    const ended = await finish();
+    await this.commitAll();
+    this.#revokeAll();
+    await release(ended);
+    await this.#handover.stop();
+    await this.#core.stop({ producerGroup: null, consumerGroup: this.#config.consumerGroup });
+  }
+
   /** Stops pulling and assigning queues. Messages in progress can still be finished. */
-  stopPulling(): void {
+  #stopPulling(): void {
     this.#stopped = true;
     for (const timer of this.#timers) timer.stop();
     this.rebalance.stop();
@@ -215,7 +231,7 @@ export class GroupMember {
   }
 
   /** All further results are ignored. */
-  revokeAll(): void {
+  #revokeAll(): void {
     const loops = this.rebalance.loops();
     for (const loop of loops) loop.revoke();
     if (loops.length > 0) {
@@ -233,12 +249,6 @@ export class GroupMember {
         if (offset !== null) await tryCommit(this.offsets, loop.queue, offset, this.#config.logger);
       }),
     );
-  }
-
-  /** Leaves the group and closes all connections. Never rejects. */
-  async leave(): Promise<void> {
-    await this.#handover.stop();
-    await this.#core.stop({ producerGroup: null, consumerGroup: this.#config.consumerGroup });
   }
 
   /** Ticks may overlap if a server does not respond, so that it does not delay others; concurrent requests are shared. */
@@ -287,10 +297,8 @@ export class GroupMember {
       if (consumerGroup === this.#config.consumerGroup) void this.rebalance.refreshAndTrigger();
     } else if (command.code === RequestCode.RESET_CONSUMER_CLIENT_OFFSET) {
       this.#moveOffsets(command);
-    } else if (!isOneway(command)) {
-      const remark = `unsupported request code ${command.code}`;
-      const code = ResponseCode.REQUEST_CODE_NOT_SUPPORTED;
-      connection.write(encodeCommand(createResponse(command, code, { remark })));
+    } else {
+      refuseRequest(command, connection);
     }
   }
 

@@ -1,20 +1,22 @@
+import type { Clock } from '@ledgermq/platform';
 import { onAbort } from '../network/abort-signal.ts';
 import { SHUTDOWN_GRACE_MS, START_OPTIONS, START_TIMEOUT_MS } from '../network/config.ts';
 import type { ShutdownOptions, StartOptions } from '../network/config.ts';
 import { shutDownError } from '../network/errors.ts';
 import { requireNames } from '../network/option-names.ts';
-import type { GroupMember } from './group-member.ts';
 
 export interface LifecyclePorts {
-  readonly member: GroupMember;
+  readonly member: {
+    readonly clock: Clock;
+    /** Looks for the cluster until the deadline, which is monotonic time. */
+    start(deadline: number): Promise<void>;
+  };
   /** Aborting it shuts the consumer down. */
   readonly signal: AbortSignal | null;
   /** Throws if the consumer cannot be used. */
   readonly prepare: () => void;
-  /** Ends the processing of messages. False if some of them are still being processed after this time. */
-  readonly finish: (graceMs: number) => Promise<boolean>;
-  /** Releases the queues for other members, after all were revoked. `ended` is the result of `finish`. */
-  readonly release: (ended: boolean) => Promise<void>;
+  /** Called once. Never rejects. */
+  readonly stop: (graceMs: number) => Promise<void>;
 }
 
 /** Start and shutdown of a consumer. */
@@ -74,14 +76,8 @@ export class Lifecycle {
     if (this.stopped) throw shutDownError();
   }
 
-  async #shutdown(graceMs: number): Promise<void> {
-    const { member, finish, release } = this.#ports;
+  #shutdown(graceMs: number): Promise<void> {
     this.#stopListening?.();
-    member.stopPulling();
-    const ended = await finish(graceMs);
-    await member.commitAll();
-    member.revokeAll();
-    await release(ended);
-    await member.leave();
+    return this.#ports.stop(graceMs);
   }
 }

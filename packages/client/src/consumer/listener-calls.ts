@@ -5,13 +5,13 @@ import { atDeadline } from '../network/deadline.ts';
 import { inTraceOf, isObserved, observe, type OpenTelemetry } from '../network/telemetry.ts';
 import type { ConsumeCode, MessageTrace } from '../trace/message-trace.ts';
 import { CallContext } from './call-context.ts';
-import type { MessageSource } from './delivery.ts';
+import type { CallSource } from './delivery.ts';
 import { failureOfError, failureOfResult, textOfFailure, type Failure } from './failure.ts';
 import type { MessageListener } from './message-listener.ts';
 
 /** Messages that are passed to a listener together. */
 export interface Call {
-  readonly source: MessageSource;
+  readonly source: CallSource;
   /** At least one, all of one topic. */
   readonly messages: readonly MessageExt[];
   /** Other messages must wait until the listener has really ended, even after a timeout. */
@@ -26,7 +26,7 @@ export interface ListenerCallsOptions {
   /** Time after which a call counts as failed, ms; `Infinity`: never. */
   readonly handlerTimeout: number;
   /** Null if there is none. */
-  readonly listenerFor: (source: MessageSource, message: MessageExt) => MessageListener | null;
+  readonly listenerFor: (source: CallSource, message: MessageExt) => MessageListener | null;
   readonly consumerGroup: string;
   readonly openTelemetry: OpenTelemetry | null;
   /** Null if calls are not recorded. */
@@ -40,6 +40,8 @@ interface RunningCall {
   readonly startedAt: number;
   /** Running time at which the next warning is logged. */
   warnMs: number;
+  /** Cancels its `handlerTimeout`. */
+  stopTimer: (() => void) | null;
 }
 
 type Ending = (failure: Failure | null) => void;
@@ -106,6 +108,12 @@ export class ListenerCalls {
     if (this.#running.size === 0) this.#stopLooking();
   }
 
+  /** No longer watches the calls that are still running, so that its timers do not keep the process alive. */
+  abandon(): void {
+    for (const { stopTimer } of this.#running) stopTimer?.();
+    this.#stopLooking();
+  }
+
   /** Resolves to true when no slot is occupied, or to false after `timeoutMs`. */
   idle(timeoutMs: number): Promise<boolean> {
     if (this.#places === 0) return Promise.resolve(true);
@@ -134,7 +142,12 @@ export class ListenerCalls {
 
   #await(call: Call, context: CallContext, result: PromiseLike<unknown>, end: Ending): void {
     const { clock, handlerTimeout } = this.#options;
-    const running = { call, startedAt: clock.monotonic(), warnMs: LONG_CALL_MS };
+    const running: RunningCall = {
+      call,
+      startedAt: clock.monotonic(),
+      warnMs: LONG_CALL_MS,
+      stopTimer: null,
+    };
     this.#running.add(running);
     this.#places += 1;
     this.#timer ??= clock.setTimer(LOOK_MS, () => this.#look());
@@ -146,15 +159,15 @@ export class ListenerCalls {
       end(failure);
       this.#release();
     };
-    const stopTimer = atDeadline(clock, running.startedAt + handlerTimeout, () => {
+    running.stopTimer = atDeadline(clock, running.startedAt + handlerTimeout, () => {
       const text = `the handler did not end within ${handlerTimeout} ms (handlerTimeout)`;
       const error = new DOMException(text, TIMEOUT);
-      timedOut = failureOfError(error);
+      timedOut = { ...failureOfError(error), timedOut: true };
       context.abort(error);
       if (!call.ordered) endOnce(timedOut);
     });
     const settle: Ending = (failure) => {
-      stopTimer();
+      running.stopTimer?.();
       context.end();
       this.#running.delete(running);
       if (this.#running.size === 0 && this.#stopping.signal.aborted) this.#stopLooking();

@@ -84,16 +84,19 @@ export class DefaultLitePullConsumer<T = unknown>
       member: this.#member,
       signal: config.signal,
       prepare: () => undefined,
-      finish: async () => {
-        this.#pulled.wake();
-        if (this.#iterating) await atMost(ports.clock, config.handoverTimeout, this.#currentEnded());
-        await this.#committing;
-        return true;
-      },
-      release: () => {
-        this.#member.rebalance.revokeClosing();
-        return this.#member.rebalance.closed();
-      },
+      stop: () =>
+        this.#member.shutdown({
+          finish: async () => {
+            this.#pulled.wake();
+            if (this.#iterating) await atMost(ports.clock, config.handoverTimeout, this.#currentEnded());
+            await this.#committing;
+            return true;
+          },
+          release: () => {
+            this.#member.rebalance.revokeClosing();
+            return this.#member.rebalance.closed();
+          },
+        }),
     });
   }
 

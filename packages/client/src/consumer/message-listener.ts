@@ -28,8 +28,8 @@ export interface ConsumeContext {
   /** The queue that the messages were pulled from; a retry queue for redelivered ones. */
   readonly messageQueue: MessageQueue;
   /**
-   * Aborted when the result will be ignored: after `handlerTimeout`, when the queue was assigned to another member, or when
-   * the grace period of a shutdown is over. The message will be delivered again. Pass it to `fetch` and similar calls.
+   * Aborted when the result will be ignored: after `handlerTimeout`, when the queue was assigned to another member or the
+   * lease was lost, or when the grace period of a shutdown is over. The message will be delivered again. Pass it to `fetch` and similar calls.
    */
   readonly signal: AbortSignal;
   /**

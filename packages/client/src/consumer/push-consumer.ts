@@ -1,55 +1,32 @@
 import { RepeatingTimer } from '@ledgermq/protocol/net';
-import { createRequest, dlqTopicOf, isRetryTopic, RequestCode, retryTopicOf } from '@ledgermq/protocol';
+import { createRequest, isRetryTopic, RequestCode, retryTopicOf } from '@ledgermq/protocol';
 import { EventEmitter } from 'node:events';
 import type { MessageExt } from '../message/message-ext.ts';
-import { nameOf, type Topic } from '../message/topic.ts';
+import type { Topic } from '../message/topic.ts';
 import { requireSuccess } from '../network/broker-requests.ts';
 import type { ShutdownOptions, StartOptions } from '../network/config.ts';
 import { badOptions } from '../network/errors.ts';
-import { unknownText } from '../network/unknown-name.ts';
-import { requireNames, type Names } from '../network/option-names.ts';
 import { portsOf } from '../network/ports-option.ts';
 import { atMost } from '../network/silence.ts';
 import type { MessageTrace } from '../trace/message-trace.ts';
 import { ConsumeService } from './consume-service.ts';
-import type { ConsumeOrder } from './consume-work.ts';
-import { emitSafely, type ConsumerEvents } from './consumer-events.ts';
+import { emitSafely, reportDeadLetter, type ConsumerEvents } from './consumer-events.ts';
 import {
   parseConsumerOptions,
   type PushConsumerConfig,
   type PushConsumerOptions,
 } from './consumer-options.ts';
-import { textOfFailure, type Failure } from './failure.ts';
+import type { Failure } from './failure.ts';
 import { GroupMember, TICK_MS } from './group-member.ts';
 import { Lifecycle } from './lifecycle.ts';
-import { messageDetails } from './listener-calls.ts';
 import type { MessageHandler, MessageListener, MessageListenerConcurrently } from './message-listener.ts';
-import { MessageSelector } from './message-selector.ts';
+import type { MessageSelector } from './message-selector.ts';
 import type { PullLoop } from './pull-loop.ts';
 import { QueueLocks } from './queue-locks.ts';
 import type { QueueOwnership } from './rebalance.ts';
 import { encodeSendBackHeader } from './send-back-header.ts';
+import { requireSameOrder, subscriptionOf, type SubscribeOptions } from './subscribe-arguments.ts';
 
-/** Options of a subscription. */
-export interface SubscribeOptions {
-  /** `*`, tags separated by `||`, or `MessageSelector.bySql`. Default `*`. */
-  readonly selector?: string | MessageSelector | undefined;
-  /**
-   * Which messages wait while one is processed, and until a failed one has been processed or has become a dead letter:
-   *
-   * - `'none'`: no others. Failed messages are delivered again later by the broker.
-   * - `'key'`: those with the same sharding key.
-   * - `'queue'`: all those of its queue.
-   *
-   * With `'key'` and `'queue'` a failed message is passed to the handler again after `suspendCurrentQueueTimeMillis`, and the
-   * member locks its queues at the broker, so that no other member consumes them at the same time. Default `'none'`, or
-   * `'queue'` for consumers with the option `orderly`.
-   */
-  readonly order?: ConsumeOrder | undefined;
-}
-
-const SUBSCRIBE_OPTIONS: Names<SubscribeOptions> = { selector: true, order: true };
-const ORDERS: readonly ConsumeOrder[] = ['none', 'key', 'queue'];
 const SEND_BACK_TIMEOUT_MS = 5000;
 const REDELIVERY_MS = 5000;
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
@@ -133,8 +110,11 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
         this.#prepare();
         if (config.enableMsgTrace) this.#trace ??= this.#member.createTrace(ports);
       },
-      finish: (graceMs) => this.#finish(graceMs),
-      release: (ended) => this.#release(ended),
+      stop: (graceMs) =>
+        this.#member.shutdown({
+          finish: () => this.#finish(graceMs),
+          release: (ended) => this.#release(ended),
+        }),
     });
   }
 
@@ -169,25 +149,10 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
     second?: string | MessageSelector | SubscribeOptions | MessageHandler<T>,
     third?: MessageHandler<T>,
   ): this {
-    const handler = typeof second === 'function' ? second : third;
-    const isSelector = typeof second === 'string' || second instanceof MessageSelector;
-    const asked: SubscribeOptions = isSelector
-      ? { selector: second }
-      : typeof second === 'object'
-        ? { ...second }
-        : {};
-    requireNames(asked, SUBSCRIBE_OPTIONS);
-    const { selector, order = this.#config.orderly ? 'queue' : 'none' } = asked;
-    if (!ORDERS.includes(order)) throw badOptions(`order: ${unknownText(order, ORDERS)}`);
-    const listener: MessageListener | null =
-      handler === undefined ? null : { type: 'one', handle: handler as MessageHandler };
     const { subscriptions, clock } = this.#member;
-    const before = subscriptions.get(nameOf(topic));
-    if (this.#life.started && before !== undefined && before.order !== order) {
-      const why = `the order of ${before.topic} cannot change while the consumer is running`;
-      throw badOptions(why);
-    }
-    subscriptions.set({ topic, selector, listener, order }, clock.now());
+    const asked = subscriptionOf(topic, second, third, this.#config.orderly ? 'queue' : 'none');
+    if (this.#life.started) requireSameOrder(subscriptions, asked);
+    subscriptions.set(asked, clock.now());
     void this.#life.whenRunning(() => this.#member.changed());
     return this;
   }
@@ -300,17 +265,9 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
     const isExhausted = maxReconsumeTimes >= 0 && message.reconsumeTimes >= maxReconsumeTimes;
     // RocketMQ brokers do not report that their own limit was reached.
     if (failure.final || isExhausted || response.extFields['deadLetter'] === 'true') {
-      this.#reportDeadLetter(message, failure);
+      reportDeadLetter(this, this.#config, message, failure);
     } else {
       this.#member.rebalance.expectQueueOf(retryTopicOf(consumerGroup), message.brokerName);
     }
-  }
-
-  #reportDeadLetter(message: MessageExt, failure: Failure): void {
-    const { consumerGroup, logger } = this.#config;
-    const deadLetterTopic = dlqTopicOf(consumerGroup);
-    const details = { ...messageDetails(message), deadLetterTopic, error: textOfFailure(failure) };
-    logger.error(details, 'a message was moved to the dead letters');
-    emitSafely(this, logger, 'dead-letter', message, failure.error);
   }
 }

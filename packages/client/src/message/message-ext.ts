@@ -33,8 +33,8 @@ const RECONSUME_TIMES_BEFORE_BODY = 16;
 /** Finds the codec of the subscription through which a message arrived; null if it has none. */
 export type CodecFinder = (message: MessageExt<unknown>) => Codec<unknown> | null;
 
-/** Called when a message will be passed to an ordered listener again. */
-export let countRetry: (message: MessageExt<unknown>) => void;
+/** Counts deliveries that the stored record does not show: to an ordered listener, or under earlier leases. */
+export let countRetry: (message: MessageExt<unknown>, count?: number) => void;
 
 /**
  * A received message. It is a view on the pull response: fields are decoded on access, and keeping `body` keeps the whole
@@ -42,8 +42,8 @@ export let countRetry: (message: MessageExt<unknown>) => void;
  */
 export class MessageExt<T = Buffer> {
   static {
-    countRetry = (message) => {
-      message.#retries += 1;
+    countRetry = (message, count = 1) => {
+      message.#retries += count;
     };
   }
 
@@ -189,7 +189,7 @@ export class MessageExt<T = Buffer> {
     return joinHostPort(readRecord(this.#source, this.#at).storeHost);
   }
 
-  /** Number of failed deliveries: sent back to the broker, or passed to an orderly listener again. */
+  /** Number of failed deliveries: sent back to the broker, passed to an orderly listener again, or with a lease that ran out. */
   get reconsumeTimes(): number {
     return this.#source.readInt32BE(this.#parts.bodyAt - RECONSUME_TIMES_BEFORE_BODY) + this.#retries;
   }
