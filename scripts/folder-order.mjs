@@ -35,7 +35,7 @@ const ORDER = {
     'common',
   ],
   'broker/replica': ['duties', 'apply', 'read', 'propose', 'storage', 'peers'],
-  client: ['admin', 'producer', 'consumer', 'trace', 'message', 'network'],
+  client: ['admin', 'producer', 'leases', 'consumer', 'trace', 'message', 'network'],
   settings: ['program', 'rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
   cli: ['commands', 'failover-demo', 'tasks', 'admin-ports', 'options', 'input', 'screen'],

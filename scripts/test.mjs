@@ -47,6 +47,7 @@ const LONG = Object.entries({
     'checks/vote-checks',
     'cli/run-set',
     'consumers/handover',
+    'consumers/worker',
     'convergence',
     'determinism',
     'faults/injector',
@@ -75,7 +76,7 @@ const LONG = Object.entries({
     'model/model.property',
   ],
   cli: ['commands/secure', 'secrets', 'tls-rollout', 'users-in-groups'],
-  testing: ['credentials', 'tls'],
+  testing: ['credentials', 'tls', 'worker'],
 }).flatMap(([workspace, names]) =>
   names.map((name) => join(root, 'packages', workspace, 'dist', 'test', `${name}.test.js`)),
 );

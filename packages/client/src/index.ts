@@ -27,13 +27,15 @@ export type {
 } from './producer/transaction-producer.ts';
 export type { BatchLimits } from './producer/turn-batcher.ts';
 
-export {
-  DefaultMQPushConsumer,
-  DefaultMQPushConsumer as Consumer,
-} from './consumer/push-consumer.ts';
+export { Worker } from './leases/worker.ts';
+export { SimpleConsumer, type ReceiveOptions } from './leases/simple-consumer.ts';
+export type { LeasedMessage } from './leases/leased-message.ts';
+export type { LeaseEvents, LeaseOptions, WorkerOptions } from './leases/lease-options.ts';
+
+export { DefaultMQPushConsumer, DefaultMQPushConsumer as Consumer } from './consumer/push-consumer.ts';
+export type { SubscribeOptions } from './consumer/subscribe-arguments.ts';
 export type { ConsumeFromWhere, ConsumerOptions, PushConsumerOptions } from './consumer/consumer-options.ts';
 export type { ConsumeOrder } from './consumer/consume-work.ts';
-export type { SubscribeOptions } from './consumer/subscribe-arguments.ts';
 export type { ConsumerEvents } from './consumer/consumer-events.ts';
 export { DefaultLitePullConsumer, type SeekPosition } from './consumer/lite-pull-consumer.ts';
 export type { LitePullConsumerOptions } from './consumer/lite-pull-options.ts';

@@ -4,6 +4,9 @@ import type { PushConsumerOptions } from './consumer/consumer-options.ts';
 import { DefaultLitePullConsumer } from './consumer/lite-pull-consumer.ts';
 import type { LitePullConsumerOptions } from './consumer/lite-pull-options.ts';
 import { DefaultMQPushConsumer } from './consumer/push-consumer.ts';
+import type { LeaseOptions, WorkerOptions } from './leases/lease-options.ts';
+import { SimpleConsumer } from './leases/simple-consumer.ts';
+import { Worker } from './leases/worker.ts';
 import type { ClientPorts } from './network/client-ports.ts';
 import { withPorts } from './network/ports-option.ts';
 import type { ProducerOptions } from './producer/producer-options.ts';
@@ -49,6 +52,20 @@ export function createLitePullConsumer(
   ports: ClientPorts,
 ): DefaultLitePullConsumer {
   return new DefaultLitePullConsumer(consumerGroup, withPorts(options, ports));
+}
+
+/** Like `new Worker(consumerGroup, options)`. */
+export function createWorker(consumerGroup: string, options: WorkerOptions, ports: ClientPorts): Worker {
+  return new Worker(consumerGroup, withPorts(options, ports));
+}
+
+/** Like `new SimpleConsumer(consumerGroup, options)`. */
+export function createSimpleConsumer(
+  consumerGroup: string,
+  options: LeaseOptions,
+  ports: ClientPorts,
+): SimpleConsumer {
+  return new SimpleConsumer(consumerGroup, withPorts(options, ports));
 }
 
 /** Like `new DefaultMQAdmin(options)`. */

@@ -1,9 +1,9 @@
-import { RequestCode } from '@ledgermq/protocol';
+import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { Cluster } from '../src/admin/cluster.ts';
 import { Offsets } from '../src/admin/offsets.ts';
 import { Topics } from '../src/admin/topics.ts';
-import { DefaultMQAdmin, DefaultMQProducer } from '../src/index.ts';
+import { DefaultMQAdmin, DefaultMQProducer, SimpleConsumer, Worker } from '../src/index.ts';
 import { onlyGroup, startFakeCluster } from './fake-cluster.ts';
 
 /** What RocketMQ 4.9.8 puts into the header of each response. */
@@ -70,3 +70,19 @@ test('a RocketMQ 4.x broker gets neither a retry policy nor the reset of a singl
   await t.throwsAsync(resetting, { message: /does not support resetting single queues/ });
   t.is(group.count(RequestCode.INVOKE_BROKER_TO_RESET_OFFSET), 0);
 });
+
+for (const name of ['REQUEST_CODE_NOT_SUPPORTED', 'VERSION_NOT_SUPPORTED'] as const) {
+  test(`after ${name} a client with leases says what to do, and has not joined its group`, async (t) => {
+    const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
+    const group = onlyGroup(cluster);
+    group.intervene = ({ code }) =>
+      code === RequestCode.LEDGERMQ_RECEIVE_MESSAGES ? { type: 'answer', code: ResponseCode[name] } : null;
+    const options = { namesrvAddr: cluster.namesrvAddr };
+    const refusal = { code: 'ERR_MQ_NOT_SUPPORTED', message: /ledgermq upgrade finalize.*use Consumer/ };
+    await using worker = new Worker('billing', options).subscribe('Orders', () => undefined);
+    await t.throwsAsync(worker.start({ timeout: Infinity }), refusal);
+    await using consumer = new SimpleConsumer('billing', options).subscribe('NotYetCreated');
+    await t.throwsAsync(consumer.receive(), refusal);
+    t.is(group.count(RequestCode.HEART_BEAT), 0);
+  });
+}

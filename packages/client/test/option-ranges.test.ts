@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
-import { Consumer, Producer, type MQError } from '../src/index.ts';
+import { Consumer, Producer, SimpleConsumer, Worker, type MQError } from '../src/index.ts';
 import { onlyGroup, startFakeCluster } from './fake-cluster.ts';
 
 const MIB = 2 ** 20;
@@ -69,4 +69,17 @@ test('after a rejection for overload, no attempt starts that the deadline would 
     producer.send({ topic: 'Orders', body: 'x' }, { timeout: 2_000 }),
   );
   t.is(error.outcome, 'unavailable');
+});
+
+test('clients with leases refuse what they cannot do', async (t) => {
+  const refused = (message: RegExp) => ({ code: 'ERR_MQ_BAD_OPTIONS', message });
+  t.throws(() => new Worker('billing', { leaseTime: 30, concurrency: 0 }), refused(/leaseTime.*concurrency/));
+  const shared = { leaseTime: 1_000, orderly: true, messageModel: 'BROADCASTING' };
+  t.throws(() => new SimpleConsumer('billing', shared), refused(/broadcast.*orderly/));
+  await using worker = new Worker('billing');
+  t.throws(() => worker.subscribe('Orders', 'paid', undefined as never), refused(/no handler/));
+  await t.throwsAsync(worker.start(), refused(/no subscription/));
+  await using consumer = new SimpleConsumer('billing');
+  t.throws(() => consumer.subscribe('Orders', (() => undefined) as never), refused(/use a Worker/));
+  await t.throwsAsync(consumer.receive({ max: 0 }), refused(/max must be/));
 });

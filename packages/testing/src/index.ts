@@ -1,2 +1,7 @@
 /// <reference types="node" preserve="true" />
-export { startTestCluster, type TestCluster, type TestClusterOptions } from './test-cluster.ts';
+export {
+  startTestCluster,
+  type DrainOptions,
+  type TestCluster,
+  type TestClusterOptions,
+} from './test-cluster.ts';

@@ -2,11 +2,13 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Administration, Cluster, portsWithTls } from '@ledgermq/client/internal';
 import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
 import type { CertificateFiles, LocalTls } from '@ledgermq/cluster';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import type { TlsOptions } from '@ledgermq/protocol/net';
 import { Cleaner } from './cleaner.ts';
+import { lagByTopic } from './group-lag.ts';
 import { publishedGroups } from './published-groups.ts';
 
 /** Options of `startTestCluster`. */
@@ -23,7 +25,14 @@ export interface TestClusterOptions {
   readonly broker?: Readonly<Record<string, unknown>> | undefined;
 }
 
+/** Options of `drained`. */
+export interface DrainOptions {
+  /** How long to wait, ms. Default 30000. */
+  readonly timeout?: number | undefined;
+}
+
 const MASTER_MS_MAX = 30_000;
+const DRAIN_MS = 30_000;
 const STATUS_MS_MAX = 1_000;
 const POLL_MS = 20;
 
@@ -137,6 +146,37 @@ export class TestCluster implements AsyncDisposable {
     this.#cluster.node(node).signal('SIGCONT');
   }
 
+  /**
+   * Resolves when a consumer group has acknowledged every message in its topics, or made it a dead letter. Messages that are delayed by
+   * their producer count only when they are due. A `Consumer` reports its progress every `persistConsumerOffsetInterval`, and its retries
+   * count only when they are due.
+   *
+   * @throws Error after the timeout, or if the group does not exist.
+   */
+  async drained(consumerGroup: string, { timeout = DRAIN_MS }: DrainOptions = {}): Promise<void> {
+    const deadline = performance.now() + timeout;
+    await this.#administer(async (admin) => {
+      for (; ; await delay(POLL_MS)) {
+        const lags = [...(await lagByTopic(admin, consumerGroup))];
+        if (lags.length === 0) return;
+        if (performance.now() < deadline) continue;
+        const text = lags.map(([topic, lag]) => `${lag} in ${topic}`).join(', ');
+        throw new Error(`after ${timeout} ms ${consumerGroup} has a lag of ${text}`);
+      }
+    });
+  }
+
+  /**
+   * From now on the failed messages of a consumer group are delivered again at once, instead of after 10 s and more. Delays that
+   * the application asks for, as with `retryAfter`, still apply. Creates the group if it does not exist.
+   */
+  async skipRetryDelays(consumerGroup: string): Promise<void> {
+    const retryPolicy = { type: 'CUSTOMIZED', next: [1] } as const;
+    await this.#administer(async ({ groups, cluster }) =>
+      groups.put(consumerGroup, { retryPolicy }, await cluster.brokers()),
+    );
+  }
+
   /** Ends all processes and deletes their data. Shut producers and consumers down first. */
   stop(): Promise<void> {
     this.#stopping ??= this.#cleaner.clean();
@@ -145,6 +185,19 @@ export class TestCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
+  }
+
+  async #administer(task: (admin: Administration) => Promise<void>): Promise<void> {
+    const cluster = new Cluster(
+      this.#cluster.layout.namesrvAddresses,
+      portsWithTls(this.tls),
+      this.credentials,
+    );
+    try {
+      await task(new Administration(cluster));
+    } finally {
+      cluster.close();
+    }
   }
 
   /** Resolves when clients can find the master of every broker group. */

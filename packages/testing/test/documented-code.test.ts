@@ -37,6 +37,7 @@ import type * as testing from '@ledgermq/testing';
 declare global {
   const Admin: typeof client.Admin;
   const DefaultLitePullConsumer: typeof client.DefaultLitePullConsumer;
+  const SimpleConsumer: typeof client.SimpleConsumer;
   const TransactionMQProducer: typeof client.TransactionMQProducer;
   const MessageSelector: typeof client.MessageSelector;
   const UnrecoverableError: typeof client.UnrecoverableError;
@@ -44,6 +45,7 @@ declare global {
   const options: { readonly namesrvAddr: string };
   const producer: client.Producer;
   const consumer: client.Consumer;
+  const worker: client.Worker;
   const handler: client.MessageHandler;
   const orders: client.Topic<{ readonly id: number }>;
   const accounts: client.Topic<{ readonly id: number }>;

@@ -19,6 +19,8 @@ export type MQErrorCode =
   | 'ERR_MQ_TLS' // A certificate is not trusted or missing, or the server has no TLS in common with the client.
   | 'ERR_MQ_TIMEOUT' // No answer within the deadline.
   | 'ERR_MQ_TOO_MANY' // A limit of this client is reached.
+  | 'ERR_MQ_NOT_SUPPORTED' // The brokers are too old for this kind of client.
+  | 'ERR_MQ_LEASE_LOST' // The lease of a message has ended, and another consumer may have it.
   | 'ERR_MQ_ABORTED' // The caller's signal fired.
   | 'ERR_MQ_SHUT_DOWN'; // The producer or consumer was shut down.
 

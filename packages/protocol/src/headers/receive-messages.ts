@@ -123,6 +123,15 @@ export function writeReceivedLease(body: Buffer, at: number, lease: number, atte
   return at + RECEIVED_LEASE_BYTES;
 }
 
+/** For readers that decode the records themselves: what `writeReceivedLease` has written at `at`. */
+export function receivedLeaseAt(body: Buffer, at: number): number {
+  return readInt64(body, at);
+}
+
+export function receivedAttemptAt(body: Buffer, at: number): number {
+  return readInt32(body, at + 8);
+}
+
 /** Reads a response with code 0. @throws ProtocolError */
 export function decodeReceivedMessages(
   { extFields, body }: Pick<RemotingCommand, 'extFields' | 'body'>,

@@ -22,10 +22,10 @@ export class Applications {
   readonly #world: SimWorld;
   #machines = 0;
 
-  private constructor() {
+  private constructor(nodes: number) {
     this.#world = new SimWorld(1, {
       ...drawParameters(new SeededRandom(1)),
-      ...{ nodes: 1, spareNodes: 0, groups: 2, masters: 'elected', nameServers: 1, rareStory: null },
+      ...{ nodes, spareNodes: 0, groups: 2, masters: 'elected', nameServers: 1, rareStory: null },
       ...{ producers: 0, consumers: 0, pushConsumers: 0, orderlyConsumers: 0, transactionProducers: 0 },
       ...{
         logBytesMax: 0,
@@ -38,8 +38,12 @@ export class Applications {
   }
 
   /** Runs a scenario, and ends all its processes. Rejects if one of them threw an exception. */
-  static async run(queues: number, scenario: (applications: Applications) => Promise<void>): Promise<void> {
-    const applications = new Applications();
+  static async run(
+    queues: number,
+    scenario: (applications: Applications) => Promise<void>,
+    nodes = 1,
+  ): Promise<void> {
+    const applications = new Applications(nodes);
     const world = applications.#world;
     try {
       world.start();
@@ -54,6 +58,16 @@ export class Applications {
 
   get now(): number {
     return this.#world.now;
+  }
+
+  /** The node that is master of the first broker group. */
+  master(): ProgramHost {
+    const [group] = this.#world.groups;
+    const leader = this.#world
+      .members()
+      .find((one) => one.group === group && one.replica?.status().role === 'leader');
+    if (leader === undefined) throw new Error(`${group} has no master`);
+    return this.#world.node(leader.id);
   }
 
   async pass(ms: number): Promise<void> {

@@ -1,0 +1,61 @@
+import type { Clock, TimerHandle } from '@ledgermq/platform';
+import type { Lease } from './lease.ts';
+
+/** Time after which a message that could not be started is better off with another member. */
+const WAIT_MS_MAX = 200;
+
+/** Leased messages that the application has not seen yet, oldest first. One that waits too long is given back. */
+export class Backlog {
+  readonly #clock: Clock;
+  readonly #onGivenBack: () => void;
+  #leases: Lease[] = [];
+  #next = 0;
+  #timer: TimerHandle | null = null;
+
+  constructor(clock: Clock, onGivenBack: () => void) {
+    this.#clock = clock;
+    this.#onGivenBack = onGivenBack;
+  }
+
+  get size(): number {
+    return this.#leases.length - this.#next;
+  }
+
+  add(leases: readonly Lease[]): void {
+    this.#leases = this.#leases.slice(this.#next).concat(leases);
+    this.#next = 0;
+    this.#timer ??= this.#clock.setTimer(WAIT_MS_MAX, this.#look);
+  }
+
+  /** Null if there is none. Also gives messages back, because handlers that block the event loop delay the timer. */
+  take(now: number): Lease | null {
+    this.#giveBackUntil(now - WAIT_MS_MAX);
+    return this.size === 0 ? null : (this.#leases[this.#next++] as Lease);
+  }
+
+  giveBackAll(): void {
+    this.#giveBackUntil(Infinity);
+    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+    this.#timer = null;
+  }
+
+  #giveBackUntil(receivedAt: number): void {
+    const before = this.#next;
+    for (; this.size > 0; this.#next += 1) {
+      const lease = this.#leases[this.#next] as Lease;
+      if (lease.receivedAt > receivedAt) break;
+      lease.giveBack();
+    }
+    if (this.#next > before) this.#onGivenBack();
+  }
+
+  readonly #look = (): void => {
+    const since = this.#clock.monotonic() - WAIT_MS_MAX;
+    this.#giveBackUntil(since);
+    this.#leases = this.#leases.slice(this.#next);
+    this.#next = 0;
+    const [oldest] = this.#leases;
+    this.#timer =
+      oldest === undefined ? null : this.#clock.setTimer(Math.ceil(oldest.receivedAt - since), this.#look);
+  };
+}

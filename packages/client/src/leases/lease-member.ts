@@ -1,0 +1,263 @@
+import type { Clock } from '@ledgermq/platform';
+import { decodeCommand } from '@ledgermq/protocol';
+import { RepeatingTimer } from '@ledgermq/protocol/net';
+import { QUIET_LOOK_MS, TICK_MS, TICKS_PER_ROUTE_LOOK } from '../consumer/group-member.ts';
+import { findGroupStart } from '../consumer/start-offset.ts';
+import { Subscriptions } from '../consumer/subscriptions.ts';
+import { ClientCore, type ClientGroups, type CoreEvents } from '../network/client-core.ts';
+import type { ClientPorts } from '../network/client-ports.ts';
+import { uniqueName } from '../network/config.ts';
+import { badOptions } from '../network/errors.ts';
+import { groupBy } from '../network/group-by.ts';
+import { QuietMasters } from '../network/quiet-masters.ts';
+import { refuseRequest } from '../network/refuse-request.ts';
+import { atMost } from '../network/silence.ts';
+import { MessageTrace } from '../trace/message-trace.ts';
+import { Intake, type IntakePorts } from './intake.ts';
+import type { LeaseConfig } from './lease-options.ts';
+import { LeaseSource, type SourcePorts, type Start } from './lease-source.ts';
+
+/** What distinguishes `Worker` and `SimpleConsumer`. */
+export interface LeaseRole extends Pick<IntakePorts, 'room' | 'deliver'>, Pick<SourcePorts, 'createMessage'> {
+  /** Whether the application is working on messages. */
+  readonly isBusy: () => boolean;
+}
+
+/** Time for which a shutdown waits until the brokers have its last settlements. */
+const LAST_REQUESTS_MS = 3_000;
+
+/** A member of a consumer group that leases its messages: its heartbeats, routes and sources. Its owner processes the messages. */
+export class LeaseMember {
+  readonly subscriptions: Subscriptions;
+  readonly intake: Intake;
+  readonly clock: Clock;
+  readonly #config: LeaseConfig;
+  readonly #role: LeaseRole;
+  readonly #core: ClientCore;
+  readonly #sourcePorts: SourcePorts;
+  readonly #quietMasters: QuietMasters;
+  /** By topic and broker group. Those that have left their route may still have leases. */
+  readonly #sources: Map<string, LeaseSource> = new Map();
+  readonly #starts: Map<string, Promise<Start>> = new Map();
+  /** When each topic was first looked at, ms since 1970. */
+  readonly #since: Map<string, number> = new Map();
+  /** The last tick at which a topic did not exist. */
+  readonly #missingAt: Map<string, number> = new Map();
+  readonly #timers: RepeatingTimer[] = [];
+  #ticks = 0;
+  #stopped = false;
+  #onIdle: (() => void) | null = null;
+
+  constructor(config: LeaseConfig, role: LeaseRole, ports: ClientPorts) {
+    const { clock, random } = ports;
+    this.subscriptions = new Subscriptions(config.logger);
+    this.clock = clock;
+    this.#config = config;
+    this.#role = role;
+    const events: CoreEvents = {
+      onServerRequest: (frame, connection) => refuseRequest(decodeCommand(frame), connection),
+      onBrokerSilent: (address) => {
+        for (const source of this.#sources.values()) source.brokerSilent(address);
+      },
+    };
+    const core = new ClientCore(config, () => this.#heartbeat(), events, ports);
+    // Every replica must know this client, so that its leases outlast the connection to a master.
+    core.expectRequests();
+    this.#core = core;
+    this.intake = new Intake({ ...role, clock, onAnswer: () => this.#checkIdle() });
+    const prefix = uniqueName(ports.process);
+    let attempts = 0;
+    this.#sourcePorts = {
+      ...{
+        config,
+        core,
+        clock,
+        random,
+        subscriptions: this.subscriptions,
+        createMessage: role.createMessage,
+      },
+      newAttemptId: () => `${prefix}.${(attempts += 1)}`,
+      startOf: (topic) => this.#startOf(topic),
+      onSettled: () => {
+        this.intake.refill();
+        this.#checkIdle();
+      },
+    };
+    this.#quietMasters = new QuietMasters({
+      connections: core.connections,
+      clock,
+      isAlive: (address, timeoutMs) => core.isAlive(address, timeoutMs),
+    });
+  }
+
+  /**
+   * Resolves when the brokers have accepted the subscriptions, or the member was stopped meanwhile. Can be called again if it rejects.
+   *
+   * @param deadline monotonic time until which it looks for the cluster.
+   */
+  async start(deadline: number): Promise<void> {
+    const core = this.#core;
+    const topics = this.#noteTopics();
+    if (topics.length === 0) throw badOptions('no subscription');
+    const search = core.search(async () => {
+      const brokers = await core.requireBrokers();
+      await Promise.all(topics.map((topic) => core.routes.refresh(topic)));
+      return brokers;
+    });
+    const brokers = await search.find(deadline);
+    const missing = topics.filter((topic) => core.routes.peek(topic) === null);
+    // Any broker can say whether it has leases.
+    const anyBroker = missing.length === 0 ? [] : brokers.slice(0, 1);
+    core.routes.learnAddresses(anyBroker);
+    // Before the first heartbeat, so that a member that is refused does not take queues from members that pull.
+    await Promise.all(topics.map((topic) => this.#check(topic, anyBroker[0]?.brokerName)));
+    await core.heartbeat();
+    if (core.refusal !== null) throw core.refusal;
+    if (this.#stopped) return;
+    if (missing.length > 0)
+      this.#config.logger.warn({ topics: missing }, 'topics do not exist yet, waiting for them');
+    core.start();
+    this.#timers.push(
+      new RepeatingTimer(this.clock, TICK_MS, () => this.#tick()),
+      new RepeatingTimer(this.clock, QUIET_LOOK_MS, () => this.#checkConnections()),
+    );
+    this.#followRoutes();
+  }
+
+  createTrace(ports: ClientPorts): MessageTrace {
+    return new MessageTrace(this.#core, ports, this.#config.consumerGroup);
+  }
+
+  /** The subscriptions have changed. Never rejects. */
+  async changed(): Promise<void> {
+    this.intake.cancelAll();
+    await Promise.all(this.#noteTopics().map((topic) => this.#lookAt(topic)));
+    await this.#core.heartbeat();
+  }
+
+  /** Takes no further messages. Leases can still be settled. */
+  stopReceiving(): void {
+    this.#stopped = true;
+    this.intake.stop();
+  }
+
+  /** Waits briefly for pending requests, leaves the group and closes all connections. Never rejects. */
+  async leave(): Promise<void> {
+    const idle = new Promise<void>((resolve) => (this.#onIdle = resolve));
+    this.#checkIdle();
+    await atMost(this.clock, LAST_REQUESTS_MS, idle);
+    for (const timer of this.#timers) timer.stop();
+    await this.#core.stop({ producerGroup: null, consumerGroup: this.#config.consumerGroup });
+  }
+
+  #checkIdle(): void {
+    if (this.#onIdle === null || !this.intake.isIdle) return;
+    if ([...this.#sources.values()].every(({ settler }) => settler.isIdle)) this.#onIdle();
+  }
+
+  #topics(): string[] {
+    return this.subscriptions.all().map(({ topic }) => topic);
+  }
+
+  /** Returns the subscribed topics. */
+  #noteTopics(): string[] {
+    const topics = this.#topics();
+    for (const topic of topics) if (!this.#since.has(topic)) this.#since.set(topic, this.clock.now());
+    return topics;
+  }
+
+  async #check(topic: string, anyBroker: string | undefined): Promise<void> {
+    const brokerNames = this.#brokersOf(topic);
+    const start = await this.#startOf(topic);
+    // The end of a queue needs no clock of this machine. The time is for queues that appear later.
+    const isFromNow = brokerNames.length > 0 && start === this.#since.get(topic);
+    const asked = brokerNames.length > 0 || anyBroker === undefined ? brokerNames : [anyBroker];
+    await Promise.all(
+      asked.map((name) => new LeaseSource(this.#sourcePorts, topic, name).check(isFromNow ? 'last' : start)),
+    );
+  }
+
+  #startOf(topic: string): Promise<Start> {
+    const start = this.#starts.get(topic) ?? this.#findStart(topic);
+    this.#starts.set(topic, start);
+    return start;
+  }
+
+  /** A broker group that is new to a consumer group starts where the others did. */
+  async #findStart(topic: string): Promise<Start> {
+    const { consumerGroup, consumeFromWhere, consumeTimestamp } = this.#config;
+    if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET') return 'first';
+    const { requests, routes } = this.#core;
+    const byBroker = groupBy(routes.peek(topic)?.subscribeQueues ?? [], ({ brokerName }) => brokerName);
+    const starts = [...byBroker.values()].map((queues) =>
+      findGroupStart(requests, consumerGroup, queues).catch(() => Infinity),
+    );
+    const since = this.#since.get(topic) ?? this.clock.now();
+    const asked = consumeFromWhere === 'CONSUME_FROM_TIMESTAMP' ? consumeTimestamp : since;
+    return Math.min(asked, ...(await Promise.all(starts)));
+  }
+
+  #brokersOf(topic: string): string[] {
+    const queues = this.#core.routes.peek(topic)?.subscribeQueues ?? [];
+    return [...new Set(queues.map(({ brokerName }) => brokerName))];
+  }
+
+  #tick(): void {
+    this.#ticks += 1;
+    void this.#core.heartbeatNew();
+    const isDue = this.#ticks % TICKS_PER_ROUTE_LOOK === 0;
+    for (const topic of this.#topics()) {
+      if (this.#brokersOf(topic).length === 0) this.#missingAt.set(topic, this.#ticks);
+      // A topic that its first messages create appears on one broker group after the other.
+      const mayGrow = this.#ticks - (this.#missingAt.get(topic) ?? 0) < TICKS_PER_ROUTE_LOOK;
+      if (isDue || mayGrow) void this.#lookAt(topic);
+    }
+  }
+
+  async #lookAt(topic: string): Promise<void> {
+    await this.#core.routes.refresh(topic).catch((error: unknown) => {
+      this.#config.logger.debug({ topic, error: String(error) }, 'route refresh failed');
+    });
+    this.#followRoutes();
+  }
+
+  #followRoutes(): void {
+    if (this.#stopped) return;
+    const routed = new Set<LeaseSource>();
+    for (const topic of this.#topics()) {
+      for (const brokerName of this.#brokersOf(topic)) {
+        const key = `${topic} ${brokerName}`;
+        const source = this.#sources.get(key) ?? new LeaseSource(this.#sourcePorts, topic, brokerName);
+        this.#sources.set(key, source);
+        routed.add(source);
+        source.routesChanged();
+      }
+    }
+    this.intake.use(routed);
+  }
+
+  #checkConnections(): void {
+    const addresses = [...this.#sources.values()].map((source) => source.waitsAt);
+    this.#quietMasters.check(new Set(addresses.filter((address) => address !== null)));
+    // A broker ends the leases of a client that has no connection for more than half a second.
+    if (this.#role.isBusy()) void this.#core.heartbeatNew();
+  }
+
+  #heartbeat(): ClientGroups {
+    const { consumerGroup: groupName, messageModel, consumeFromWhere } = this.#config;
+    const subscriptionDataSet = this.subscriptions.all().map(({ data }) => data);
+    return {
+      producerDataSet: [],
+      consumerDataSet: [
+        {
+          groupName,
+          consumeType: 'CONSUME_POP',
+          messageModel,
+          consumeFromWhere,
+          subscriptionDataSet,
+          unitMode: false,
+        },
+      ],
+    };
+  }
+}

@@ -1,0 +1,267 @@
+import type { Random } from '@ledgermq/platform';
+import {
+  createRequest,
+  DLQ_TOPIC_PREFIX,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import {
+  RECEIVED_LEASE_BYTES,
+  receivedAttemptAt,
+  receivedLeaseAt,
+  encodeReceiveHeader,
+  RECEIVED_AT_ONCE_MAX,
+  type ReceiveHeader,
+} from '@ledgermq/protocol/internal';
+import type { Subscription, Subscriptions } from '../consumer/subscriptions.ts';
+import { countRetry, type CodecFinder, type MessageExt } from '../message/message-ext.ts';
+import { onAbort } from '../network/abort-signal.ts';
+import { atDeadline } from '../network/deadline.ts';
+import { RemotingConnectException } from '../network/errors.ts';
+import { ReplicaChoice } from '../network/replica-choice.ts';
+import { isPassing, mustRepeat, refusalOf } from './lease-answers.ts';
+import { Lease } from './lease.ts';
+import { Settler, type SettlerPorts } from './settler.ts';
+
+export type Start = ReceiveHeader['start'];
+
+export interface SourcePorts extends SettlerPorts {
+  readonly random: Random;
+  readonly subscriptions: Subscriptions;
+  readonly createMessage: (...args: ConstructorParameters<typeof MessageExt>) => MessageExt;
+  /** Differs from all others of the group. */
+  readonly newAttemptId: () => string;
+  /** Where the group starts in a topic if it has no offsets. Never rejects. */
+  readonly startOf: (topic: string) => Promise<Start>;
+}
+
+/** Time for which a broker may hold a request without messages, and the request timeout. */
+const WAIT_MS = 15_000;
+const TIMEOUT_MS = 30_000;
+const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
+const CHECK_LIMITS = { timeoutMs: 3_000, repeatable: true };
+const PAUSE_MS_MIN = 20;
+const PAUSE_MS_MAX = 500;
+/** Pause after a refusal that an operator has to resolve. */
+const REFUSED_PAUSE_MS = 2_000;
+
+/**
+ * One topic in one broker group. Takes messages from any of its queues, with one request at a time. The broker adds those of the topic
+ * that wait in the group's retry topic.
+ */
+export class LeaseSource {
+  readonly topic: string;
+  readonly brokerName: string;
+  readonly settler: Settler;
+  readonly #ports: SourcePorts;
+  readonly #replicas: ReplicaChoice;
+  readonly #codecOf: CodecFinder;
+  /** Aborting it ends the pending attempt, or the pause before the next one. */
+  #step: AbortController | null = null;
+  #address: string | null = null;
+  #cancelled = false;
+  /** Why the last request was refused; empty after a success. */
+  #refusal = '';
+
+  constructor(ports: SourcePorts, topic: string, brokerName: string) {
+    this.#ports = ports;
+    this.topic = topic;
+    this.brokerName = brokerName;
+    this.settler = new Settler(ports, topic, brokerName);
+    this.#replicas = new ReplicaChoice(ports.core.routes, ports.core.connections, brokerName);
+    this.#codecOf = () => this.#subscription.codec;
+  }
+
+  /** Messages of one queue must not be processed together if they are in order. */
+  get countMax(): number {
+    return this.#subscription.order === 'queue' ? 1 : RECEIVED_AT_ONCE_MAX;
+  }
+
+  /** Whether the last `receive` was cancelled. */
+  get wasCancelled(): boolean {
+    return this.#cancelled;
+  }
+
+  /** Address of the replica that has the pending request. */
+  get waitsAt(): string | null {
+    return this.#address;
+  }
+
+  /**
+   * Takes nothing, but fixes the position of a new group. A broker group that is unavailable or lacks the topic passes.
+   *
+   * @throws MQError if the broker would refuse every request.
+   */
+  async check(start: Start): Promise<void> {
+    const command = this.#command({ count: 0, waitMs: 0, attemptId: this.#ports.newAttemptId(), start });
+    try {
+      const response = await this.#ports.core.requests.request(this.brokerName, command, CHECK_LIMITS);
+      const isFine = response.code === ResponseCode.SUCCESS || response.code === ResponseCode.TOPIC_NOT_EXIST;
+      if (!isFine && !isPassing(response)) throw refusalOf(this.brokerName, response);
+    } catch (error) {
+      if (!(error instanceof RemotingConnectException)) throw error;
+    }
+  }
+
+  /**
+   * Takes up to `count` messages. A request without a response is repeated with the same attempt id, so that it gets the messages that
+   * were already leased for it. Never rejects.
+   */
+  async receive(count: number, waits: boolean): Promise<Lease[]> {
+    const { core, newAttemptId, startOf } = this.#ports;
+    this.#cancelled = false;
+    const attemptId = newAttemptId();
+    const start = await startOf(this.topic);
+    for (let tries = 0; !core.stopped.aborted; tries += 1) {
+      if (tries === 0 && this.#cancelled) break;
+      // A repetition replaces the request that waits, and gets all its messages whatever the count.
+      const wanted = this.#cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
+      const response = await this.#ask(this.#command({ ...wanted, attemptId, start }), tries);
+      if (response === null) continue;
+      // The broker is at one of its limits for leases, which a request that waits will outlast or report.
+      if (response.code === ResponseCode.SYSTEM_BUSY && !waits) break;
+      try {
+        if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
+        this.#refusal = '';
+        return this.#leasesIn(response, tries > 0);
+      } catch (error) {
+        await this.#refused(
+          String(error),
+          response.code === ResponseCode.SYSTEM_BUSY ? PAUSE_MS_MAX : REFUSED_PAUSE_MS,
+        );
+        break;
+      }
+    }
+    return [];
+  }
+
+  /** Ends `receive` soon, with the messages that the broker has leased for it already. */
+  cancel(): void {
+    if (this.#cancelled) return;
+    this.#cancelled = true;
+    this.#step?.abort();
+  }
+
+  /** A request that is held by a replica that is no longer master may never get messages, so it is repeated. */
+  routesChanged(): void {
+    const { connections, routes } = this.#ports.core;
+    const master = routes.masterOf(this.brokerName);
+    if (master === null || connections.isSilent(master)) return;
+    if (this.#address !== null && this.#address !== master) this.#step?.abort();
+  }
+
+  /** The request is repeated at another replica, which forwards it to the master as soon as there is one. */
+  brokerSilent(address: string): void {
+    if (this.#address !== address) return;
+    this.#step?.abort();
+    void this.#refreshRoute();
+  }
+
+  get #subscription(): Subscription {
+    return this.#ports.subscriptions.get(this.topic) as Subscription;
+  }
+
+  #command(request: Pick<ReceiveHeader, 'count' | 'waitMs' | 'attemptId' | 'start'>): RemotingCommand {
+    const { consumerGroup, clientId, leaseTime, releaseOnDisconnect, maxReconsumeTimes } = this.#ports.config;
+    const { data, order } = this.#subscription;
+    const header = encodeReceiveHeader({
+      ...request,
+      consumerGroup,
+      topic: this.topic,
+      queueId: null,
+      expressionType: data.expressionType,
+      expression: data.subString,
+      maxBytes: RESPONSE_BYTES_MAX,
+      invisibleMs: leaseTime,
+      owner: releaseOnDisconnect ? clientId : null,
+      order,
+      maxReconsumeTimes,
+    });
+    return createRequest(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header);
+  }
+
+  /** Null if the request is to be repeated. */
+  async #ask(command: RemotingCommand, tries: number): Promise<RemotingCommand | null> {
+    const address = this.#replicas.next();
+    const response = address === null ? null : await this.#askAt(address, command);
+    if (address !== null && (response === null || !mustRepeat(response))) return response;
+    this.#replicas.forgive();
+    await this.#refreshRoute();
+    const half = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** tries) / 2;
+    await this.#pause(half + this.#ports.random.nextInt(half));
+    return null;
+  }
+
+  /** Null if there was no response; another replica is then tried immediately. */
+  async #askAt(address: string, command: RemotingCommand): Promise<RemotingCommand | null> {
+    const { core, config } = this.#ports;
+    const { signal } = (this.#step = new AbortController());
+    this.#address = address;
+    try {
+      const connection = core.connections.peek(address) ?? (await core.connections.get(address));
+      return await connection.request(command, TIMEOUT_MS, signal);
+    } catch (error) {
+      if (signal.aborted) return null;
+      config.logger.debug({ topic: this.topic, address, error: String(error) }, 'replica does not respond');
+      this.#replicas.failed(address);
+      if (this.#replicas.next() !== null) void this.#refreshRoute();
+      return null;
+    } finally {
+      this.#address = null;
+    }
+  }
+
+  /** @throws ProtocolError */
+  #leasesIn(response: RemotingCommand, wasRepeated: boolean): Lease[] {
+    const { config, clock, createMessage } = this.#ports;
+    const { topic, brokerName, settler } = this;
+    const ownTopic = topic.startsWith(DLQ_TOPIC_PREFIX) ? null : topic;
+    const now = clock.monotonic();
+    const count = Number(response.extFields['count']);
+    const { body } = response;
+    const leases: Lease[] = [];
+    let recordAt = count * RECEIVED_LEASE_BYTES;
+    for (let at = 0; leases.length < count; at += RECEIVED_LEASE_BYTES) {
+      const message = createMessage(body, recordAt, brokerName, ownTopic, this.#codecOf);
+      recordAt += message.storeSize;
+      countRetry(message, receivedAttemptAt(body, at) - 1 - message.reconsumeTimes);
+      const lease = new Lease(settler, message, receivedLeaseAt(body, at), now, config.leaseTime);
+      lease.mayBeOlder = wasRepeated;
+      leases.push(lease);
+    }
+    return leases;
+  }
+
+  /** A refusal that is repeated is a warning only once. */
+  async #refused(error: string, pauseMs: number): Promise<void> {
+    const { topic, brokerName } = this;
+    const level = error === this.#refusal ? 'debug' : 'warn';
+    this.#ports.config.logger[level]({ topic, brokerName, error }, 'cannot receive messages');
+    this.#refusal = error;
+    await this.#refreshRoute();
+    if (!this.#cancelled) await this.#pause(pauseMs);
+  }
+
+  /** Never rejects: the cached route may still work. */
+  async #refreshRoute(): Promise<void> {
+    await this.#ports.core.routes.refresh(this.topic).catch(() => null);
+  }
+
+  #pause(ms: number): Promise<void> {
+    const { clock, core } = this.#ports;
+    if (core.stopped.aborted) return Promise.resolve();
+    const { signal } = (this.#step = new AbortController());
+    return new Promise((resolve) => {
+      const end = (): void => {
+        for (const cancel of endings) cancel();
+        resolve();
+      };
+      const endings = [
+        atDeadline(clock, clock.monotonic() + ms, end),
+        onAbort(signal, end),
+        onAbort(core.stopped, end),
+      ];
+    });
+  }
+}

@@ -1,0 +1,123 @@
+import type { Clock } from '@ledgermq/platform';
+import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  decodeSettleResults,
+  encodeSettleHeader,
+  encodeSettlements,
+  SETTLED_AT_ONCE_MAX,
+  type Settlement,
+  type SettleResult,
+} from '@ledgermq/protocol/internal';
+import type { MessageExt } from '../message/message-ext.ts';
+import type { ClientCore } from '../network/client-core.ts';
+import { sleep } from '../network/deadline.ts';
+import { asError, RemotingConnectException, shutDownError } from '../network/errors.ts';
+import { isPassing, refusalOf } from './lease-answers.ts';
+import type { LeaseConfig } from './lease-options.ts';
+
+/** Gets the broker's result, or the error because of which there is none. */
+export type Settled = (result: SettleResult | Error, message: MessageExt) => void;
+
+interface Entry extends Settlement {
+  readonly message: MessageExt;
+  readonly settled: Settled | null;
+}
+
+export interface SettlerPorts {
+  readonly config: LeaseConfig;
+  readonly core: ClientCore;
+  readonly clock: Clock;
+  /** Called when a request has ended. */
+  readonly onSettled: () => void;
+}
+
+const REQUESTS_MAX = 4;
+const LIMITS = { timeoutMs: 5_000, repeatable: true };
+/** A request is repeated for this long. The broker accepts it even after the end of a lease, unless another member has the message. */
+const PERSISTENCE_MS = 30_000;
+const PAUSE_MS_MIN = 20;
+const PAUSE_MS_MAX = 500;
+
+/** Sends the settlements for one topic to one broker group: those of an event-loop iteration together, and again after a failure. */
+export class Settler {
+  readonly topic: string;
+  readonly brokerName: string;
+  readonly #ports: SettlerPorts;
+  #waiting: Entry[] = [];
+  #requests = 0;
+  #scheduled = false;
+
+  constructor(ports: SettlerPorts, topic: string, brokerName: string) {
+    this.#ports = ports;
+    this.topic = topic;
+    this.brokerName = brokerName;
+  }
+
+  get isIdle(): boolean {
+    return this.#requests === 0 && this.#waiting.length === 0;
+  }
+
+  /** The broker does not keep up, so no further messages should be taken from it. */
+  get isBehind(): boolean {
+    return this.#requests === REQUESTS_MAX && this.#waiting.length >= SETTLED_AT_ONCE_MAX;
+  }
+
+  add(entry: Entry): void {
+    this.#waiting.push(entry);
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#ports.clock.immediate(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#scheduled = false;
+    while (this.#waiting.length > 0 && this.#requests < REQUESTS_MAX)
+      void this.#send(this.#waiting.splice(0, SETTLED_AT_ONCE_MAX));
+  };
+
+  async #send(entries: readonly Entry[]): Promise<void> {
+    this.#requests += 1;
+    const results = await this.#settle(entries).catch(asError);
+    this.#requests -= 1;
+    if (results instanceof Error) {
+      const details = { topic: this.topic, brokerName: this.brokerName, messages: entries.length };
+      this.#ports.config.logger.warn(
+        { ...details, error: String(results) },
+        'leases could not be settled, so their messages may be delivered again',
+      );
+    }
+    for (const [at, { settled, message }] of entries.entries())
+      settled?.(results instanceof Error ? results : (results[at] as SettleResult), message);
+    this.#flush();
+    this.#ports.onSettled();
+  }
+
+  async #settle(entries: readonly Entry[]): Promise<SettleResult[]> {
+    const { config, core, clock } = this.#ports;
+    const { consumerGroup, maxReconsumeTimes } = config;
+    const header = encodeSettleHeader({ consumerGroup, topic: this.topic, maxReconsumeTimes });
+    const command = createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, encodeSettlements(entries));
+    const deadline = clock.monotonic() + PERSISTENCE_MS;
+    for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
+      if (core.stopped.aborted) throw shutDownError('unknown');
+      const response = await this.#ask(command, clock.monotonic() >= deadline);
+      if (response !== null) return decodeSettleResults(response.body, entries.length);
+      void core.routes.refresh(this.topic).catch(() => null);
+      await sleep(clock, pauseMs);
+    }
+  }
+
+  /** Null if the request is to be repeated. */
+  async #ask(command: RemotingCommand, isLast: boolean): Promise<RemotingCommand | null> {
+    let response: RemotingCommand;
+    try {
+      response = await this.#ports.core.requests.request(this.brokerName, command, LIMITS);
+    } catch (error) {
+      if (error instanceof RemotingConnectException && !isLast) return null;
+      throw error;
+    }
+    if (response.code === ResponseCode.SUCCESS) return response;
+    if (isPassing(response) && !isLast) return null;
+    throw refusalOf(this.brokerName, response);
+  }
+}

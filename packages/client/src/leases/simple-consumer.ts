@@ -1,0 +1,213 @@
+import { RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol/internal';
+import { EventEmitter } from 'node:events';
+import { reportDeadLetter } from '../consumer/consumer-events.ts';
+import { requireWithin } from '../consumer/consumer-options.ts';
+import { Lifecycle } from '../consumer/lifecycle.ts';
+import type { MessageSelector } from '../consumer/message-selector.ts';
+import { requireSameOrder, subscriptionOf, type SubscribeOptions } from '../consumer/subscribe-arguments.ts';
+import type { Topic } from '../message/topic.ts';
+import { onAbort } from '../network/abort-signal.ts';
+import { requireNoFaults, type ShutdownOptions, type StartOptions } from '../network/config.ts';
+import { atDeadline, requireTimeout } from '../network/deadline.ts';
+import { badOptions, MQClientException, shutDownError } from '../network/errors.ts';
+import { requireNames, type Names } from '../network/option-names.ts';
+import { portsOf } from '../network/ports-option.ts';
+import { Backlog } from './backlog.ts';
+import { LeaseMember, type LeaseRole } from './lease-member.ts';
+import { parseLeaseOptions, type LeaseEvents, type LeaseOptions } from './lease-options.ts';
+import type { Lease } from './lease.ts';
+import { SettlingMessage, type LeasedMessage } from './leased-message.ts';
+import { OpenLeases } from './open-leases.ts';
+
+/** Options of `receive`. */
+export interface ReceiveOptions {
+  /** Maximum number of messages, up to 1024. Default 32. */
+  readonly max?: number | undefined;
+  /** How long to wait for the first message, ms. Default: until there is one. */
+  readonly timeout?: number | undefined;
+  /** Aborting it ends the wait with the error ERR_MQ_ABORTED. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A pending call of `receive`. */
+interface Receiver {
+  readonly max: number;
+  readonly end: (result: LeasedMessage[] | Error) => void;
+}
+
+const RECEIVE_OPTIONS: Names<ReceiveOptions> = { max: true, timeout: true, signal: true };
+
+/**
+ * Returns leased messages when the application asks for them, which settles each one itself: `ack`, `retryIn` and so on. `T` is the type
+ * of their values, as determined by the subscriptions. As with a `Worker`, a group can have any number of members.
+ */
+export class SimpleConsumer<T = unknown>
+  extends EventEmitter<LeaseEvents>
+  implements AsyncDisposable, AsyncIterable<LeasedMessage<T>>
+{
+  readonly #member: LeaseMember;
+  readonly #backlog: Backlog;
+  readonly #open: OpenLeases;
+  readonly #life: Lifecycle;
+  /** In the order of their calls. */
+  readonly #receivers: Set<Receiver> = new Set();
+
+  /**
+   * @param consumerGroup a name that all members of the group share.
+   * @throws MQClientException with all errors in the options.
+   */
+  constructor(consumerGroup: string, options: LeaseOptions = {}) {
+    super();
+    const ports = portsOf(options);
+    const { clock } = ports;
+    const config = parseLeaseOptions(consumerGroup, options, ports);
+    const role: LeaseRole = {
+      room: () => [...this.#receivers].reduce((sum, { max }) => sum + max, -this.#backlog.size),
+      deliver: (leases) => this.#deliver(leases),
+      isBusy: () => this.#open.size > 0,
+      createMessage: (body, at, brokerName, topic, codecOf) =>
+        new SettlingMessage(body, at, brokerName, topic, codecOf),
+    };
+    this.#member = new LeaseMember(config, role, ports);
+    this.#backlog = new Backlog(clock, () => this.#member.intake.refill());
+    this.#open = new OpenLeases({
+      clock,
+      leaseTime: config.leaseTime,
+      onDeadLetter: (message, failure) => reportDeadLetter(this, config, message, failure),
+    });
+    this.#life = new Lifecycle({
+      member: this.#member,
+      signal: config.signal,
+      prepare: () => undefined,
+      stop: (graceMs) => this.#stop(graceMs),
+    });
+  }
+
+  /**
+   * Subscribes to a topic, or replaces its subscription. All members of a group must have the same subscriptions.
+   *
+   * @param selector `*` (default), tags separated by `||`, `MessageSelector.bySql`, or options.
+   * @throws MQClientException for an invalid topic or selector.
+   */
+  subscribe<U = Buffer>(
+    topic: string | Topic<U>,
+    selector?: string | MessageSelector | SubscribeOptions,
+  ): SimpleConsumer<unknown extends T ? U : T | U> {
+    const { subscriptions, clock } = this.#member;
+    const asked = subscriptionOf(topic, selector, undefined, 'none');
+    if (asked.listener !== null) throw badOptions('a SimpleConsumer has no handlers: use a Worker');
+    if (this.#life.started) requireSameOrder(subscriptions, asked);
+    subscriptions.set(asked, clock.now());
+    void this.#life.whenRunning(() => this.#member.changed());
+    return this as SimpleConsumer<unknown extends T ? U : T | U>;
+  }
+
+  /**
+   * Looks for the cluster until the timeout, and resolves when the brokers have accepted the subscriptions. The first `receive` or
+   * `for await` does this too. Can be called again after an error.
+   *
+   * @throws MQClientException without a subscription, or ERR_MQ_NOT_SUPPORTED if the brokers have no leases; RemotingConnectException if
+   *   no name server responds; AccessDeniedException; MQBrokerException if a broker rejects an SQL92 expression.
+   */
+  async start(options: StartOptions = {}): Promise<this> {
+    await this.#life.start(options);
+    return this;
+  }
+
+  /**
+   * Resolves as soon as there are messages, or with none after `timeout` or at a shutdown. Several calls may be pending.
+   *
+   * @throws MQClientException after a shutdown, and what `start` throws.
+   */
+  async receive(options: ReceiveOptions = {}): Promise<LeasedMessage<T>[]> {
+    requireNames(options, RECEIVE_OPTIONS);
+    const { max = 32, timeout = Infinity, signal } = options;
+    const faults: string[] = [];
+    requireWithin(faults, 'max', max, 1, RECEIVED_AT_ONCE_MAX);
+    requireNoFaults(faults);
+    requireTimeout(timeout);
+    if (this.#life.stopped) throw shutDownError();
+    await this.#life.start({});
+    const messages = this.#life.stopped ? [] : await this.#wait(max, timeout, signal);
+    return messages as LeasedMessage<unknown>[] as LeasedMessage<T>[];
+  }
+
+  /** The messages of all subscriptions, leased one at a time, until the consumer is shut down. Several loops may run at once. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<LeasedMessage<T>, void> {
+    while (!this.#life.stopped) {
+      for (const message of await this.receive({ max: 1 })) {
+        let isLeft = true;
+        try {
+          yield message;
+          isLeft = false;
+        } finally {
+          if (isLeft) this.#open.leave(message);
+        }
+      }
+    }
+  }
+
+  /**
+   * Ends pending calls of `receive` and all loops, waits until the messages that the application has are settled, and closes all
+   * connections. Those that are not settled in time are delivered again at once. Never rejects.
+   */
+  shutdown(options: ShutdownOptions = {}): Promise<void> {
+    return this.#life.shutdown(options);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.shutdown();
+  }
+
+  #wait(max: number, timeoutMs: number, signal: AbortSignal | undefined): Promise<LeasedMessage[]> {
+    const { clock, intake } = this.#member;
+    return new Promise((resolve, reject) => {
+      const end: Receiver['end'] = (result) => {
+        for (const cancel of endings) cancel();
+        this.#receivers.delete(receiver);
+        intake.refill();
+        if (result instanceof Error) reject(result);
+        else resolve(result);
+      };
+      const abort = (): void => {
+        const details = { outcome: 'unavailable', cause: signal?.reason as unknown } as const;
+        end(new MQClientException('ERR_MQ_ABORTED', 'the wait for messages was aborted', details));
+      };
+      const receiver = { max, end };
+      const endings = [atDeadline(clock, clock.monotonic() + timeoutMs, () => end([]))];
+      if (signal !== undefined) endings.push(onAbort(signal, abort));
+      this.#receivers.add(receiver);
+      if (signal?.aborted === true) abort();
+      this.#serve();
+      intake.refill();
+    });
+  }
+
+  #deliver(leases: readonly Lease[]): void {
+    this.#backlog.add(leases);
+    if (this.#life.stopped) this.#backlog.giveBackAll();
+    else this.#serve();
+  }
+
+  #serve(): void {
+    const now = this.#member.clock.monotonic();
+    for (const { max, end } of this.#receivers) {
+      const messages: LeasedMessage[] = [];
+      while (messages.length < max) {
+        const lease = this.#backlog.take(now);
+        if (lease === null) break;
+        messages.push(this.#open.open(lease));
+      }
+      if (messages.length === 0) return;
+      end(messages);
+    }
+  }
+
+  async #stop(graceMs: number): Promise<void> {
+    this.#member.stopReceiving();
+    this.#backlog.giveBackAll();
+    for (const { end } of this.#receivers) end([]);
+    await this.#open.close(graceMs);
+    await this.#member.leave();
+  }
+}

@@ -1,0 +1,244 @@
+import { EventEmitter } from 'node:events';
+import { reportDeadLetter } from '../consumer/consumer-events.ts';
+import type { Failure } from '../consumer/failure.ts';
+import { Lifecycle } from '../consumer/lifecycle.ts';
+import { ListenerCalls, messageDetails } from '../consumer/listener-calls.ts';
+import type { MessageHandler } from '../consumer/message-listener.ts';
+import type { MessageSelector } from '../consumer/message-selector.ts';
+import { requireSameOrder, subscriptionOf, type SubscribeOptions } from '../consumer/subscribe-arguments.ts';
+import { MessageExt } from '../message/message-ext.ts';
+import { nameOf, type Topic } from '../message/topic.ts';
+import type { ShutdownOptions, StartOptions } from '../network/config.ts';
+import { badOptions, shutDownError } from '../network/errors.ts';
+import { portsOf } from '../network/ports-option.ts';
+import { atMost } from '../network/silence.ts';
+import type { MessageTrace } from '../trace/message-trace.ts';
+import { Backlog } from './backlog.ts';
+import { LeaseMember, type LeaseRole } from './lease-member.ts';
+import {
+  parseWorkerOptions,
+  type LeaseEvents,
+  type WorkerConfig,
+  type WorkerOptions,
+} from './lease-options.ts';
+import { LeaseRenewal } from './lease-renewal.ts';
+import type { Lease } from './lease.ts';
+import { ReadAhead } from './read-ahead.ts';
+import type { Settled } from './settler.ts';
+
+/** Time for which a shutdown waits until the last records of the message trace are stored. */
+const TRACE_GRACE_MS = 1000;
+
+/**
+ * Calls handlers for the messages of topics, as a member of a consumer group. The broker leases single messages to whichever member has
+ * room, so a group can have any number of workers, whatever the number of queues, and a slow handler delays no other message. Messages
+ * are delivered at least once.
+ */
+export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable {
+  readonly #config: WorkerConfig;
+  readonly #member: LeaseMember;
+  readonly #calls: ListenerCalls;
+  readonly #backlog: Backlog;
+  readonly #renewal: LeaseRenewal;
+  readonly #readAhead: ReadAhead = new ReadAhead();
+  readonly #life: Lifecycle;
+  /** Null unless it is enabled and the worker was started. */
+  #trace: MessageTrace | null = null;
+  #running = 0;
+  #pumping = false;
+  #suspended = false;
+  #stopping = false;
+
+  /**
+   * @param consumerGroup a name that all members of the group share.
+   * @throws MQClientException with all errors in the options.
+   */
+  constructor(consumerGroup: string, options: WorkerOptions = {}) {
+    super();
+    const ports = portsOf(options);
+    const { clock } = ports;
+    const config = parseWorkerOptions(consumerGroup, options, ports);
+    this.#config = config;
+    const role: LeaseRole = {
+      room: () => this.#room(),
+      deliver: (leases) => this.#deliver(leases),
+      isBusy: () => this.#running > 0,
+      createMessage: (body, at, brokerName, topic, codecOf) =>
+        new MessageExt(body, at, brokerName, topic, codecOf),
+    };
+    this.#member = new LeaseMember(config, role, ports);
+    this.#calls = new ListenerCalls(
+      {
+        ...config,
+        clock,
+        trace: () => this.#trace,
+        listenerFor: ({ queue }) => this.#member.subscriptions.get(queue.topic)?.listener ?? null,
+      },
+      () => this.#pump(),
+    );
+    this.#backlog = new Backlog(clock, () => this.#member.intake.refill());
+    this.#renewal = new LeaseRenewal(config, clock);
+    this.#life = new Lifecycle({
+      member: this.#member,
+      signal: config.signal,
+      prepare: () => {
+        if (config.enableMsgTrace) this.#trace ??= this.#member.createTrace(ports);
+      },
+      stop: (graceMs) => this.#stop(graceMs),
+    });
+  }
+
+  /**
+   * Subscribes to all messages of a topic, or replaces its subscription. The handler gets one message per call; up to `concurrency`
+   * calls run at the same time. All members of a group must have the same subscriptions.
+   *
+   * @throws MQClientException for an invalid topic.
+   */
+  subscribe<T = Buffer>(topic: string | Topic<T>, handler: MessageHandler<T>): this;
+  /**
+   * Like `subscribe(topic, handler)`, for some messages of the topic or in order.
+   *
+   * @param selector tags separated by `||`, `MessageSelector.bySql`, or options.
+   * @throws MQClientException for an invalid topic or selector.
+   */
+  subscribe<T = Buffer>(
+    topic: string | Topic<T>,
+    selector: string | MessageSelector | SubscribeOptions,
+    handler: MessageHandler<T>,
+  ): this;
+  subscribe<T>(
+    topic: string | Topic<T>,
+    second: string | MessageSelector | SubscribeOptions | MessageHandler<T>,
+    third?: MessageHandler<T>,
+  ): this {
+    const { subscriptions, clock } = this.#member;
+    const asked = subscriptionOf(topic, second, third, 'none');
+    if (typeof asked.listener?.handle !== 'function')
+      throw badOptions(`no handler for the topic ${nameOf(topic)}`);
+    if (this.#life.started) requireSameOrder(subscriptions, asked);
+    subscriptions.set(asked, clock.now());
+    void this.#life.whenRunning(() => this.#member.changed());
+    return this;
+  }
+
+  /**
+   * Looks for the cluster until the timeout, and resolves when the brokers have accepted the subscriptions. Topics that do not exist
+   * yet are consumed as soon as they do. Can be called again after an error.
+   *
+   * @throws MQClientException without a subscription, or ERR_MQ_NOT_SUPPORTED if the brokers have no leases; RemotingConnectException if
+   *   no name server responds; AccessDeniedException; MQBrokerException if a broker rejects an SQL92 expression.
+   */
+  async start(options: StartOptions = {}): Promise<this> {
+    await this.#life.start(options);
+    return this;
+  }
+
+  /** Takes no further messages until `resume`; other members get them. Running handlers continue. */
+  suspend(): void {
+    this.#suspended = true;
+    this.#backlog.giveBackAll();
+    this.#member.intake.cancelAll();
+  }
+
+  /** Ends `suspend`. */
+  resume(): void {
+    this.#suspended = false;
+    this.#member.intake.refill();
+  }
+
+  /**
+   * Gives back the messages that no handler has started, aborts the `stopping` signal of running handlers, waits for them, and closes
+   * all connections. Never rejects.
+   */
+  shutdown(options: ShutdownOptions = {}): Promise<void> {
+    return this.#life.shutdown(options);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.shutdown();
+  }
+
+  #room(): number {
+    if (this.#suspended) return 0;
+    const ahead = this.#readAhead.count(this.#member.clock.monotonic(), this.#backlog.size === 0);
+    return this.#config.concurrency + ahead - this.#running - this.#backlog.size;
+  }
+
+  #deliver(leases: readonly Lease[]): void {
+    this.#backlog.add(leases);
+    if (this.#suspended || this.#stopping) this.#backlog.giveBackAll();
+    else this.#pump();
+  }
+
+  #pump(): void {
+    if (this.#pumping) return;
+    this.#pumping = true;
+    while (this.#calls.hasRoom && this.#backlog.size > 0) {
+      const now = this.#member.clock.monotonic();
+      const lease = this.#backlog.take(now);
+      if (lease !== null) this.#run(lease, now);
+    }
+    this.#pumping = false;
+  }
+
+  #run(lease: Lease, startedAt: number): void {
+    let hasEnded = false;
+    this.#running += 1;
+    const ended = (failure: Failure | null): void => {
+      hasEnded = true;
+      this.#running -= 1;
+      this.#renewal.delete(lease);
+      this.#readAhead.finished(startedAt, this.#member.clock.monotonic());
+      this.#member.intake.refill();
+      // A handler may return without having done its work when its signal is aborted.
+      if (lease.isLost) return;
+      if (failure === null) lease.settle('acknowledge', this.#acknowledged);
+      else this.#failed(lease, failure);
+    };
+    this.#calls.run({ source: lease, messages: [lease.message], ordered: false, ended });
+    if (!hasEnded) this.#renewal.add(lease);
+  }
+
+  readonly #acknowledged: Settled = (result, message) => {
+    if (result !== 'stale') return;
+    const text = 'a message was processed after its lease had ended, so it is processed twice';
+    this.#config.logger.warn(messageDetails(message), text);
+  };
+
+  #failed(lease: Lease, failure: Failure): void {
+    const { error, timedOut = false } = failure;
+    if (this.#stopping && error instanceof Error && error.name === 'AbortError') {
+      lease.giveBack();
+      return;
+    }
+    const retryAfterMs = (timedOut ? this.#timeToEnd(lease) : null) ?? failure.retryAfterMs;
+    lease.fail({ ...failure, retryAfterMs }, (result) => {
+      if (result === 'dead-letter') reportDeadLetter(this, this.#config, lease.message, failure);
+    });
+  }
+
+  /** How long an aborted handler has to end before its message goes to the next one; null unless that could break their order. */
+  #timeToEnd(lease: Lease): number | null {
+    const order = this.#member.subscriptions.get(lease.queue.topic)?.order ?? 'none';
+    return order === 'none' ? null : this.#config.leaseTime;
+  }
+
+  async #stop(graceMs: number): Promise<void> {
+    const { clock } = this.#member;
+    this.#stopping = true;
+    this.#member.stopReceiving();
+    this.#backlog.giveBackAll();
+    // A handler that has called `shutdown` itself counts as running only when it has returned its promise.
+    await Promise.resolve();
+    this.#calls.stop();
+    if (!(await this.#calls.idle(graceMs)))
+      this.#config.logger.warn({ ms: graceMs }, 'message handlers are still running at shutdown');
+    this.#calls.abandon();
+    for (const lease of this.#renewal.stop()) {
+      lease.lose(shutDownError());
+      lease.giveBack(this.#timeToEnd(lease) ?? 0);
+    }
+    if (this.#trace !== null) await atMost(clock, TRACE_GRACE_MS, this.#trace.stop());
+    await this.#member.leave();
+  }
+}
