@@ -7,6 +7,8 @@ export interface OutgoingMessage {
   /** Default: the client chooses one. */
   readonly messageQueue?: MessageQueue;
   readonly delayTimeMs?: number;
+  /** Only our client sends it. */
+  readonly shardingKey?: string;
 }
 
 export interface Stored {
@@ -46,6 +48,8 @@ export interface Delivery {
   readonly reconsumeTimes: number;
   readonly queueOffset: number;
   readonly messageQueue: MessageQueue;
+  /** Only if the group consumes it in the order of this key. */
+  readonly key?: string | undefined;
 }
 
 /** Returns whether the message was consumed; otherwise it must be delivered again. */

@@ -57,6 +57,15 @@ const timersFireTwice: Mutant = {
   expectedCheckers: [],
 };
 
+const keysIgnored: Mutant = {
+  name: 'leases-pass-their-key',
+  breaks: 'a message is leased while an earlier one of its key waits for its retry',
+  module: 'packages/broker/dist/src/service/leases/queue-offer.js',
+  find: '!this.#busyKeys.has(key)',
+  replace: 'true',
+  expectedCheckers: [],
+};
+
 /** A leader that has lost its quorum steps down, which hides most stale reads. */
 const staleReads: Mutant = {
   ...known('reads-without-quorum'),
@@ -99,6 +108,13 @@ export const plantedBugs: readonly PlantedBug[] = [
     faults: ['kill-follower'],
     seconds: 10,
     shows: { name: 'delay', oneOf: ['duplicate'] },
+  },
+  {
+    bug: keysIgnored,
+    workload: 'leases',
+    faults: ['kill-follower'],
+    seconds: 10,
+    shows: { name: 'leases', oneOf: ['key-overtaken'] },
   },
   {
     bug: staleReads,

@@ -53,15 +53,23 @@ export class DelayWorkload implements Workload {
 
   async #send(producer: Producer): Promise<void> {
     const id = `delay-${++this.#ids}`;
-    const delayTimeMs = this.#ports.random.between(DELAY_MS_MIN, DELAY_MS_MAX);
-    const due = Date.now() + delayTimeMs;
-    const open = this.#ports.recorder.invoke('send-delayed', { topic: TOPIC, id, due });
-    const isStored = await settle(open, async () => {
-      await producer.send({ topic: TOPIC, body: id, delayTimeMs });
-      return { value: null };
-    });
-    if (!isStored) return;
+    if (!(await recordDelayedSend(this.#ports, producer, TOPIC, id))) return;
     this.#acknowledged += 1;
     this.#members.expect(id);
   }
+}
+
+/** Sends a message with a random delay. Returns whether it was acknowledged. */
+export function recordDelayedSend(
+  { random, recorder }: WorkloadPorts,
+  producer: Producer,
+  topic: string,
+  id: string,
+): Promise<boolean> {
+  const delayTimeMs = random.between(DELAY_MS_MIN, DELAY_MS_MAX);
+  const due = Date.now() + delayTimeMs;
+  return settle(recorder.invoke('send-delayed', { topic, id, due }), async () => {
+    await producer.send({ topic, body: id, delayTimeMs });
+    return { value: null };
+  });
 }

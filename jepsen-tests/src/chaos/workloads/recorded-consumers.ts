@@ -6,7 +6,7 @@ import type { ClientLibrary, Consumer, Delivery } from '../clients/client-librar
 
 export interface RecordedConsumersOptions {
   readonly recorder: HistoryRecorder;
-  readonly clients: ClientLibrary;
+  readonly clients: Pick<ClientLibrary, 'consumer' | 'lockWaitMs'>;
   readonly group: string;
   readonly topic: string;
   readonly members: number;
@@ -48,6 +48,17 @@ export class RecordedConsumers {
   /** A member leaves, and a new one takes its place. */
   async replaceMember(): Promise<void> {
     await this.#members.shift()?.shutdown();
+    await this.#join();
+  }
+
+  /** All members leave, and new ones join when `meanwhile` has ended. */
+  async replaceAll(meanwhile: () => Promise<void>): Promise<void> {
+    await Promise.all(this.#members.splice(0).map((member) => member.shutdown()));
+    await meanwhile();
+    for (let i = 0; i < this.#options.members; i++) await this.#join();
+  }
+
+  async #join(): Promise<void> {
     const deadline = performance.now() + JOIN_MS_MAX;
     for (;;) {
       try {
@@ -86,9 +97,9 @@ export class RecordedConsumers {
 
   async #receive(client: string, delivery: Delivery): Promise<boolean> {
     const { recorder, group, orderly = false, fails } = this.#options;
-    const { id, reconsumeTimes: times, queueOffset: offset } = delivery;
+    const { id, reconsumeTimes: times, queueOffset: offset, key } = delivery;
     const queue = queueName(delivery.messageQueue);
-    const deliver = recorder.invoke('deliver', { group, client, queue, offset, id, times });
+    const deliver = recorder.invoke('deliver', { group, client, queue, offset, id, times, key });
     const consume = orderly
       ? recorder.invoke('consume', { group, queue, client, first: offset, last: offset })
       : null;

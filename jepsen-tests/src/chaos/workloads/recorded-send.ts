@@ -6,7 +6,7 @@ import type { Producer } from '../clients/client-library.ts';
 /** Sends a message whose body is its id to a fixed queue. Returns whether it was acknowledged. */
 export async function recordSend(
   recorder: HistoryRecorder,
-  producer: Producer,
+  producer: Pick<Producer, 'send'>,
   queue: MessageQueue,
   id: string,
   detail?: object,

@@ -1,4 +1,5 @@
 import { DelayWorkload } from './delay-workload.ts';
+import { LeaseWorkload } from './lease-workload.ts';
 import { LogWorkload } from './log-workload.ts';
 import { OrderedWorkload } from './ordered-workload.ts';
 import { PushWorkload } from './push-workload.ts';
@@ -6,7 +7,7 @@ import { RegisterWorkload } from './register-workload.ts';
 import { TransactionWorkload } from './transaction-workload.ts';
 import type { Workload, WorkloadPorts } from './workload.ts';
 
-export type WorkloadName = 'log' | 'push' | 'ordered' | 'transactions' | 'delay' | 'registers';
+export type WorkloadName = 'log' | 'push' | 'ordered' | 'transactions' | 'delay' | 'leases' | 'registers';
 
 const WORKLOADS: Readonly<Record<WorkloadName, new (ports: WorkloadPorts) => Workload>> = {
   log: LogWorkload,
@@ -14,6 +15,7 @@ const WORKLOADS: Readonly<Record<WorkloadName, new (ports: WorkloadPorts) => Wor
   ordered: OrderedWorkload,
   transactions: TransactionWorkload,
   delay: DelayWorkload,
+  leases: LeaseWorkload,
   registers: RegisterWorkload,
 };
 
@@ -34,5 +36,6 @@ export const FUNCTIONS: Readonly<Record<WorkloadName, readonly string[]>> = {
   ordered: ['send', 'consume'],
   transactions: ['transaction', 'deliver'],
   delay: ['send-delayed', 'deliver'],
+  leases: ['send', 'send-delayed', 'transaction', 'deliver', 'changeover', 'settle', 'final-offset'],
   registers: ['commit-offset', 'query-offset', 'put-topic', 'get-topic', 'put-group', 'get-group'],
 };
