@@ -18,6 +18,7 @@ import { DEFAULT_GROUPS, measureKills, startDefaultCluster } from './default-clu
 import { FloorCluster } from './floor/floor-cluster.ts';
 import { watchHeap } from './heap-watch.ts';
 import { benchIdle } from './idle-bench.ts';
+import { benchLeases } from './lease-bench.ts';
 import type { LoadResult } from './load.ts';
 import { notNegative, positive } from './options.ts';
 import { machine, median, printTable, printVerdicts, type Report, type Row, writeReport } from './report.ts';
@@ -41,6 +42,7 @@ const PARTS = {
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',
+  leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
   latency: 'time from a send to its listener',
   idle: 'CPU time of `ledgermq up`, and of 30 broker groups, without clients; takes two minutes',
   timers: 'lateness, memory and cost of delayed messages; takes eight minutes',
@@ -291,6 +293,12 @@ async function benchTailRead(dir: string): Promise<void> {
   });
 }
 
+async function benchLeased(directory: string): Promise<void> {
+  const { verdicts, rates } = await benchLeases({ directory, rounds, durationMs, bodyBytes: BODY_BYTES });
+  report.extra['leaseMessagesPerSecond'] = rates;
+  report.verdicts.push(...verdicts);
+}
+
 async function benchLatency(dir: string): Promise<void> {
   await withCluster(dir, 'SYNC_FLUSH', 1, async ({ namesrvAddr }) => {
     const summaries = [];
@@ -342,6 +350,7 @@ async function benchAll(): Promise<void> {
     if (wanted('modes')) await benchModes(dir);
     if (wanted('security')) await benchSecured(dir);
     if (wanted('read')) await benchTailRead(dir);
+    if (wanted('leases')) await benchLeased(dir);
     if (wanted('latency')) await benchLatency(dir);
     if (wanted('idle')) report.verdicts.push(...(await benchIdle(dir)));
     if (wanted('timers')) await benchDelayed(dir);
