@@ -5,27 +5,27 @@ import { orders, type Order } from '../src/orders.ts';
 import { billing } from '../src/worker/billing.ts';
 
 test('an invoice that could not be written is written later', async (t) => {
-  // The first retry uses the third of these delays.
-  await using mq = await startTestCluster({ broker: { messageDelayLevel: '1s 1s 1s' } });
+  await using mq = await startTestCluster();
+  await mq.skipRetryDelays('billing');
   const { namesrvAddr } = mq;
   await using producer = new Producer('shop', { namesrvAddr });
   const order: Order = { id: 'order 7', item: 'tea', cents: 450 };
   await producer.send(orders, { value: order });
 
   let attempts = 0;
-  let written = (_order: Order): void => undefined;
-  const invoice = new Promise<Order>((resolve) => (written = resolve));
+  const invoices: Order[] = [];
   await using worker = billing(
     {
       async create(received) {
         attempts += 1;
         if (attempts === 1) throw new Error('the database is not available');
-        written(received);
+        invoices.push(received);
       },
     },
     { namesrvAddr, logger: false },
   );
   await worker.start();
-  t.deepEqual(await invoice, order);
+  await mq.drained('billing');
+  t.deepEqual(invoices, [order]);
   t.is(attempts, 2);
 });

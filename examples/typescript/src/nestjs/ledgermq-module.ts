@@ -6,7 +6,7 @@ import {
   type OnApplicationShutdown,
 } from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
-import { Consumer, Producer, type ClientOptions, type MessageHandler, type Topic } from '@ledgermq/client';
+import { Producer, Worker, type ClientOptions, type MessageHandler, type Topic } from '@ledgermq/client';
 
 export interface Subscription {
   readonly topic: Topic<unknown>;
@@ -18,10 +18,10 @@ export const Subscribe = DiscoveryService.createDecorator<Subscription>();
 
 const OPTIONS = Symbol('LedgerMQ options');
 
-/** Provides a `Producer`, and runs a consumer for each method that is marked with `@Subscribe`. */
+/** Provides a `Producer`, and runs a worker for each method that is marked with `@Subscribe`. */
 @Module({ imports: [DiscoveryModule] })
 export class LedgerMQModule implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly #consumers: Consumer[] = [];
+  readonly #workers: Worker[] = [];
 
   static forRoot(producerGroup: string, options: ClientOptions = {}): DynamicModule {
     return {
@@ -49,19 +49,16 @@ export class LedgerMQModule implements OnApplicationBootstrap, OnApplicationShut
       for (const name of this.scanner.getAllMethodNames(Object.getPrototypeOf(provider) as object)) {
         const subscription = this.discovery.getMetadataByDecorator(Subscribe, wrapper, name);
         if (subscription === undefined) continue;
-        const consumer = new Consumer(subscription.group, {
-          consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
-          ...this.options,
-        });
-        consumer.subscribe(subscription.topic, (message, context) => provider[name]?.(message, context));
-        this.#consumers.push(consumer);
+        const worker = new Worker(subscription.group, this.options);
+        worker.subscribe(subscription.topic, (message, context) => provider[name]?.(message, context));
+        this.#workers.push(worker);
       }
     }
-    await Promise.all(this.#consumers.map((consumer) => consumer.start({ timeout: Infinity })));
+    await Promise.all(this.#workers.map((worker) => worker.start({ timeout: Infinity })));
   }
 
   async onApplicationShutdown(): Promise<void> {
-    await Promise.all(this.#consumers.map((consumer) => consumer.shutdown()));
+    await Promise.all(this.#workers.map((worker) => worker.shutdown()));
     await this.producer.shutdown();
   }
 }

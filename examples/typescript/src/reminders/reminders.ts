@@ -1,4 +1,4 @@
-import { Consumer, json, topic, type ClientOptions, type Producer } from '@ledgermq/client';
+import { json, topic, Worker, type ClientOptions, type Producer } from '@ledgermq/client';
 
 interface Reminder {
   readonly orderId: string;
@@ -17,11 +17,8 @@ export interface Shop {
 }
 
 /** Sends the reminders that are due. Reminders are never cancelled: those that are no longer needed are ignored. */
-export function reminderWorker(shop: Shop, options: ClientOptions = {}): Consumer {
-  return new Consumer('reminders', { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET', ...options }).subscribe(
-    reminders,
-    async ({ value: { orderId } }) => {
-      if (!(await shop.isPaid(orderId))) await shop.remind(orderId);
-    },
-  );
+export function reminderWorker(shop: Shop, options: ClientOptions = {}): Worker {
+  return new Worker('reminders', options).subscribe(reminders, async ({ value: { orderId } }) => {
+    if (!(await shop.isPaid(orderId))) await shop.remind(orderId);
+  });
 }

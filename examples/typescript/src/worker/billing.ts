@@ -1,4 +1,4 @@
-import { Consumer, UnrecoverableError, type ClientOptions } from '@ledgermq/client';
+import { UnrecoverableError, Worker, type ClientOptions } from '@ledgermq/client';
 import { orders, type Order } from '../orders.ts';
 
 export interface Invoices {
@@ -10,12 +10,9 @@ export interface Invoices {
  * Writes an invoice for each order. A message can be delivered more than once, so the order's id decides whether there is an
  * invoice already. If `create` fails, the message is delivered again later.
  */
-export function billing(invoices: Invoices, options: ClientOptions = {}): Consumer {
-  return new Consumer('billing', { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET', ...options }).subscribe(
-    orders,
-    async ({ value: order }) => {
-      if (!(order.cents > 0)) throw new UnrecoverableError(`order ${order.id} has no price`);
-      await invoices.create(order);
-    },
-  );
+export function billing(invoices: Invoices, options: ClientOptions = {}): Worker {
+  return new Worker('billing', options).subscribe(orders, async ({ value: order }) => {
+    if (!(order.cents > 0)) throw new UnrecoverableError(`order ${order.id} has no price`);
+    await invoices.create(order);
+  });
 }
