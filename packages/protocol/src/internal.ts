@@ -11,6 +11,9 @@ export {
   TERMS_OF_RESTORE,
 } from './headers/master-term.ts';
 export { countBatch } from './message/message-batch.ts';
+export { splitFrame } from './frame/frame.ts';
+export * from './headers/client-configuration.ts';
+export { grpcClaimOf, grpcSignatureFields } from './access/grpc-signature.ts';
 export { PropertyPairs, type PropertyChanges } from './message/property-pairs.ts';
 export { GROUP_LIVENESS_MS, Liveness, REMOTE_LIVENESS_MS } from './net/liveness.ts';
 export {
@@ -48,6 +51,9 @@ export { freeClientPorts } from './net/free-ports.ts';
 export { joinProducerTable, producerGroupText } from './headers/client-connections.ts';
 export { subscriptionGroupToJson } from './topic/subscription-group.ts';
 export { gatewayGreeting, signAddresses } from './security/gateway-proof.ts';
+export { acceptProxied } from './net/proxied-socket.ts';
+export { plainHost } from './net/peer-address.ts';
+export type { PlacedClient } from './net/client-places.ts';
 export { writeSignedProxyHeader } from './net/proxy-header.ts';
 export * from './access/user-bodies.ts';
 export { decodeAccessRefusal, encodeAccessRefusal, type AccessRefusal } from './access/access-refusal.ts';

@@ -103,7 +103,7 @@ export class GroupService {
 
   readonly topics: ServedTopics;
   readonly topicChanges: TopicOperations;
-  readonly topicCreation: Pick<TopicAutoCreation, 'createEmpty'>;
+  readonly topicCreation: Pick<TopicAutoCreation, 'createEmpty' | 'mayCreate'>;
   readonly groupChanges: SubscriptionGroupOperations;
   readonly users: UserOperations;
 

@@ -210,6 +210,8 @@ function administration(): Sample[] {
     sample(225, ['Create,Update Group:a', 'Create,Update Group:b'], {}, groups),
     sample(207, ['Delete Group:doomed'], { groupName: 'doomed' }),
     ...[351, 202, 300].map((code) => sample(code, [GET_T], { topic: 'T' })),
+    sample(32_180, ['Pub,Sub Topic:T'], { topic: 'T' }),
+    sample(32_181, [SUB_G], { consumerGroup: 'g' }),
     ...[352, 343].map((code) => sample(code, [GET_G], { group: 'g' })),
     ...[303, 345].map((code) => sample(code, [GET_G, GET_T], { group: 'g', topic: 'T' })),
     sample(208, [GET_G, GET_T], { consumerGroup: 'g' }),

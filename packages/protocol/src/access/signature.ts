@@ -143,7 +143,7 @@ function joinValues(extFields: ExtFields, names: readonly string[]): string {
 }
 
 /** The time depends only on the length of `expected`. */
-function isSame(expected: string, given: string): boolean {
+export function isSame(expected: string, given: string): boolean {
   let difference = expected.length ^ given.length;
   for (let i = 0; i < expected.length; i += 1) difference |= expected.charCodeAt(i) ^ given.charCodeAt(i);
   return difference === 0;

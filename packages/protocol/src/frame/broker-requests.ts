@@ -306,6 +306,14 @@ const RULES = {
   GET_SUBSCRIPTIONGROUP_CONFIG: { place: 'current', repeat: 'safe', needs: [['Get', 'group', 'group']] },
   GET_ALL_SUBSCRIPTIONGROUP_CONFIG: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
 
+  // What gRPC clients must know of the configuration. They need no `Get` for it.
+  LEDGERMQ_GET_TOPIC_QUEUES: { place: 'current', repeat: 'safe', needs: [['Pub/Sub', 'topic', 'topic']] },
+  LEDGERMQ_GET_DELIVERY_POLICY: {
+    place: 'current',
+    repeat: 'safe',
+    needs: [['Sub', 'group', 'consumerGroup']],
+  },
+
   // Statistics
   GET_TOPIC_STATS_INFO: { place: 'current', repeat: 'safe', needs: [['Get', 'topic', 'topic']] },
   GET_CONSUME_STATS: {

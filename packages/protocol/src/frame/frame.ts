@@ -208,6 +208,11 @@ export function frameBytes({ header, body }: Frame): Buffer {
   return Buffer.from(header.buffer, header.byteOffset - FRAME_PREFIX_BYTES, bytes);
 }
 
+/** The reverse of `frameBytes`, for one whole frame that this process has encoded or decoded. */
+export function splitFrame(bytes: Buffer): Frame {
+  return cutFrame(bytes, 0, bytes.length);
+}
+
 /** The caller has checked the lengths of the frame. */
 function cutFrame(source: Buffer, at: number, bytes: number): Frame {
   const mark = source.readInt32BE(at + 4);

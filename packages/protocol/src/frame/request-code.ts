@@ -180,6 +180,10 @@ export const RequestCode = {
   LEDGERMQ_GET_GROUP_QUEUES: 32_161,
   /** LedgerMQ only: a summary of the open transactions, and up to `count` of them from the log address `from`. */
   LEDGERMQ_LIST_TRANSACTIONS: 32_162,
+  /** The queues and the message type of a topic in one broker group, for the routes of gRPC clients. */
+  LEDGERMQ_GET_TOPIC_QUEUES: 32_180,
+  /** The order and the retries of a consumer group, for the settings of gRPC clients. */
+  LEDGERMQ_GET_DELIVERY_POLICY: 32_181,
   /** A program asks a VIP channel on the same machine for its port. */
   LEDGERMQ_RELEASE_PORT: 32_010,
   /** LedgerMQ only, to any replica: the nodes and broker groups of the cluster; see cluster-view.ts. */

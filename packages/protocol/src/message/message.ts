@@ -93,6 +93,11 @@ export const SysFlag = {
    * that the key alone identifies the send. A client that forwards a received message must not copy this flag.
    */
   UNIQ_KEY_PER_SEND: 0x10000,
+  /**
+   * LedgerMQ only: like `UNIQ_KEY_PER_SEND`, but another client may create the same key. A send is a retry whenever an equal
+   * message of the same address is in the deduplication window. The gateway sets it for gRPC clients.
+   */
+  UNIQ_KEY_PER_CLIENT: 0x20000,
 } as const;
 
 /** Maximum size of encoded properties, whose length is an int16. */

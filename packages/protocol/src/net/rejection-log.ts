@@ -57,6 +57,11 @@ export class RejectionLog {
     this.#note(why, address, reason ?? null);
   }
 
+  /** For a port whose clients have no `Connection`. */
+  rejected(why: Rejection, address: string, reason: string): void {
+    this.#note(why, address, reason);
+  }
+
   /** Ignores connections that ended for other reasons. */
   closed({ remoteAddress }: Pick<Connection, 'remoteAddress'>, error: Error | null): void {
     const why = rejectionIn(error);

@@ -4,6 +4,7 @@ import { createHmac } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
 import { decodeAccessRefusal, encodeAccessRefusal } from '../../src/access/access-refusal.ts';
+import { grpcClaimOf, grpcSignatureFields } from '../../src/access/grpc-signature.ts';
 import { claimOf, scannedClaimOf, signCommand, Signer, type Claim } from '../../src/access/signature.ts';
 import { SigningKey } from '../../src/access/signing-key.ts';
 import {
@@ -217,4 +218,33 @@ test('a change of any signed value, of the signature or of the body is noticed',
       t.not(outcome(changed), 'valid', name);
     }
   }
+});
+
+const GRPC_NOW = Date.UTC(2026, 4, 3, 12);
+
+function isGrpcSigned(code: number, time: string, secret = 'secret', signed = time): boolean | undefined {
+  const hex = createHmac('sha1', 'secret').update(signed).digest('hex').toUpperCase();
+  const authorization = `MQv2-HMAC-SHA1 Credential=shop/region/RocketMQ, SignedHeaders=x-mq-date-time, Signature=${hex}`;
+  const claim = grpcClaimOf(createRequest(code, grpcSignatureFields(authorization, time)), GRPC_NOW);
+  return claim?.accessKey === 'shop' ? claim.isSignedWith(new SigningKey(secret)) : undefined;
+}
+
+test('the signature of a gRPC call is valid for a time of any zone, in the forms of all SDKs', (t) => {
+  for (const time of [
+    '20260503T120000Z',
+    '20260504T020000Z',
+    '20260503T000000Z',
+    '2026-05-03T14:00:00.123456789+02:00',
+  ])
+    t.true(isGrpcSigned(310, time), time);
+  t.false(isGrpcSigned(310, '20260503T120000Z', 'another secret'));
+  t.false(isGrpcSigned(310, '20260503T120000Z', 'secret', '20260503T120001Z'));
+  t.false(isGrpcSigned(310, '20260502T120000Z'));
+  t.deepEqual(grpcSignatureFields('MQv2-HMAC-SHA1 Credential=, Signature=00', '20260503T120000Z'), {});
+});
+
+test('the signature of a gRPC call is no key to administration, and a remoting signature is none of a call', (t) => {
+  for (const code of [17, 25, 215, 3001]) t.is(isGrpcSigned(code, '20260503T120000Z'), undefined);
+  // The signed text of a request with the fields AccessKey and topic, which `Date.parse` would read as a day.
+  t.false(isGrpcSigned(310, 'shop 3 May 2026'));
 });

@@ -15,7 +15,7 @@ import {
 } from '@ledgermq/access/internal';
 import type { Clock } from '@ledgermq/platform';
 import type { ClusterProofs, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
-import { claimOf, namedResources, scannedClaimOf } from '@ledgermq/protocol/internal';
+import { claimOf, grpcClaimOf, namedResources, scannedClaimOf } from '@ledgermq/protocol/internal';
 import type { BrokerRequest, NamedResources, Need } from '@ledgermq/protocol/internal';
 import type { BrokerConfig } from '../../config/config.ts';
 import { BrokerError } from '../../errors.ts';
@@ -37,7 +37,7 @@ export interface AccessControlPorts {
   readonly directory: UserDirectory;
   readonly proofs: Pick<ClusterProofs, 'trusts' | 'checksUsers'>;
   readonly refusals: Refusals;
-  readonly clock: Pick<Clock, 'immediate'>;
+  readonly clock: Pick<Clock, 'immediate' | 'now'>;
 }
 
 const NO_DEMANDS: readonly Demand[] = [];
@@ -168,7 +168,9 @@ export class AccessControl {
     const { guard } = this.#rules;
     if (forwardedFor === null) {
       const scanned = 'extFields' in source ? null : scannedClaimOf(source);
-      return guard.authenticate(scanned ?? claimOf(commandOf(source)));
+      if (scanned !== null) return guard.authenticate(scanned);
+      const command = commandOf(source);
+      return guard.authenticate(claimOf(command) ?? grpcClaimOf(command, this.#ports.clock.now()));
     }
     // Any other node passes the field on as its client has set it.
     if (!this.#ports.proofs.checksUsers(connection)) return UNCHECKED;

@@ -1,5 +1,6 @@
 import type { BrokerRequestName } from '@ledgermq/protocol/internal';
 import { brokerProcessors } from './broker.ts';
+import { clientConfigurationProcessors } from './client-configuration.ts';
 import { clientProcessors } from './clients.ts';
 import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
@@ -33,6 +34,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...popProcessors(parts),
     ...clientProcessors(parts),
     ...topicAndGroupProcessors(parts),
+    ...clientConfigurationProcessors(parts),
     ...userProcessors(parts),
     ...statisticsProcessors(parts),
     ...diagnosticProcessors(parts),

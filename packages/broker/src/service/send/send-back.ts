@@ -188,7 +188,7 @@ export function retryRecord(
     queueId: delay?.queueId ?? target.queueId,
     flag: original.flag,
     // The UNIQ_KEY is that of the first message.
-    sysFlag: original.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND,
+    sysFlag: original.sysFlag & ~(SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT),
     bornTimestamp: original.bornTimestamp,
     bornHost: original.bornHost,
     storeTimestamp: clock.now(),

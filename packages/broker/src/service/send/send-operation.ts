@@ -446,7 +446,10 @@ function storedProperties({ config, clock, random }: ServiceContext): StoredProp
 
 /** A retry or a forwarded message has the UNIQ_KEY of the original message, so the key does not identify the send. */
 function withUsedKey(message: SentMessage): SentMessage {
-  return { ...message, sysFlag: message.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND };
+  return {
+    ...message,
+    sysFlag: message.sysFlag & ~(SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT),
+  };
 }
 
 function redirectedProperties(properties: string, target: SendTarget, delay: Delay | null): Buffer {

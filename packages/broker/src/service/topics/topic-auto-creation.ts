@@ -108,6 +108,11 @@ export class TopicAutoCreation {
     return yield* announcedChange(announcer, outcome);
   }
 
+  /** Whether `createEmpty` would create this topic if it were missing, quotas aside. */
+  mayCreate(wanted: WantedTopic): boolean {
+    return !isSystemTopic(wanted.topic) && this.#fromTemplate(wanted) !== null;
+  }
+
   /** Whether responses about the topic have to wait for `whenAnnounced`. */
   isCreating(topicName: string): boolean {
     return this.#creating.size > 0 && this.#creating.has(topicName);

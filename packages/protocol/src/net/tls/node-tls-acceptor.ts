@@ -14,6 +14,8 @@ export interface AcceptorOptions {
   identity(): SecureContextOptions;
   readonly enforcing: boolean;
   readonly clientAuth: ClientAuth;
+  /** The protocols to offer with ALPN. Default: none. */
+  readonly protocols?: readonly string[] | undefined;
   /** Called for each connection without TLS that is let in. */
   onPlain?(): void;
 }
@@ -118,9 +120,10 @@ export class NodeTlsAcceptor implements TlsAcceptor {
 
   /** It never listens. */
   #createServer(identity: SecureContextOptions): Server {
-    const { clientAuth } = this.#options;
+    const { clientAuth, protocols } = this.#options;
     const server = createServer({
       ...identity,
+      ALPNProtocols: protocols && [...protocols],
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
       requestCert: clientAuth !== 'none',
       rejectUnauthorized: clientAuth === 'required',

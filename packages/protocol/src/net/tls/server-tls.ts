@@ -1,7 +1,7 @@
 import { createSecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
 import type { Clock, Logger } from '@ledgermq/platform';
 import type { NetPorts, TlsAcceptor, TlsConnector } from '../ports.ts';
-import { NodeTlsAcceptor, type ClientAuth } from './node-tls-acceptor.ts';
+import { NodeTlsAcceptor, type AcceptorOptions, type ClientAuth } from './node-tls-acceptor.ts';
 import { nodeTlsConnector } from './node-tls-connector.ts';
 import type { TlsError } from './tls-error.ts';
 
@@ -40,6 +40,7 @@ export class ServerTls<Options extends ServerTlsOptions = ServerTlsOptions> {
   readonly tlsConnector: TlsConnector;
   /** Connections without TLS since the start. While they grow, `enforcing` would lock somebody out. */
   readonly plainConnections: { incoming: number; outgoing: number } = { incoming: 0, outgoing: 0 };
+  readonly #accepting: AcceptorOptions;
   readonly #fallsBack: boolean;
   readonly #ports: ServerTlsPorts;
   #loggedAt = -Infinity;
@@ -58,10 +59,8 @@ export class ServerTls<Options extends ServerTlsOptions = ServerTlsOptions> {
     const onPlain = (): void => {
       this.plainConnections.incoming += 1;
     };
-    this.tlsAcceptor = new NodeTlsAcceptor(
-      { identity, enforcing: !this.#fallsBack, clientAuth, onPlain },
-      ports.clock,
-    );
+    this.#accepting = { identity, enforcing: !this.#fallsBack, clientAuth, onPlain };
+    this.tlsAcceptor = new NodeTlsAcceptor(this.#accepting, ports.clock);
     this.tlsConnector = nodeTlsConnector({
       context: derived(identity, createSecureContext),
       fallsBack: this.#fallsBack,
@@ -72,6 +71,11 @@ export class ServerTls<Options extends ServerTlsOptions = ServerTlsOptions> {
   /** Ports whose listeners and outgoing connections use this TLS. */
   secure(net: NetPorts): NetPorts {
     return { ...net, tlsAcceptor: this.tlsAcceptor, tlsConnector: this.tlsConnector };
+  }
+
+  /** Like `tlsAcceptor`, for a port whose clients negotiate this protocol with ALPN, such as `h2`. */
+  acceptorFor(protocol: string): TlsAcceptor {
+    return new NodeTlsAcceptor({ ...this.#accepting, protocols: [protocol] }, this.#ports.clock);
   }
 
   #failed(address: string, { message }: TlsError): void {

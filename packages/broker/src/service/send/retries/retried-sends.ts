@@ -126,6 +126,13 @@ export class RetriedSends {
     }
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0)
       return new TrackedSend(producerGroup, spec, VOUCHED_SENDER, null);
+    if ((sysFlag & SysFlag.UNIQ_KEY_PER_CLIENT) !== 0)
+      return new TrackedSend(
+        producerGroup,
+        spec,
+        { producerGroup: sender.producerGroup, storedFrom: 0 },
+        null,
+      );
     const contentKey = generated ? hash('md5', content ?? spec.body, 'binary') : null;
     if (contentKey !== null) sender = { ...sender, contentKey: Buffer.from(contentKey, 'latin1') };
     const attempt = this.#attempts.begin(
