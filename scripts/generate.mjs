@@ -10,6 +10,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const SOURCES = {
   'packages/raft/src/wire/raft.proto': generateEncoders,
   'packages/broker/src/machine/command.proto': generateEncoders,
+  'packages/gateway/src/grpc/messaging.proto': generateEncoders,
   'packages/broker/src/service/filter/sql/sql92.peggy': generateParser,
   'packages/settings/src/schema/typebox.js': generateTypeBox,
 };

@@ -30,6 +30,12 @@ import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
 
+/** The connection of a client, or a `LocalClient`. */
+export type SessionClient = Pick<
+  Connection,
+  'remoteHost' | 'remotePort' | 'localAddress' | 'write' | 'postponeFor' | 'close'
+>;
+
 export interface SessionPorts {
   readonly net: NetPorts;
   /** The memory budget for the pending requests of all clients. */
@@ -75,7 +81,7 @@ const ASKED_MAX = 1_000;
  * Requests wait while there is no master.
  */
 export class ClientSession {
-  readonly #client: Connection;
+  readonly #client: SessionClient;
   readonly #ports: SessionPorts;
   readonly #requests = new HeldRequests();
   readonly #offsetQueries = new OffsetQueries();
@@ -91,7 +97,7 @@ export class ClientSession {
   #recovering = false;
   #ended = false;
 
-  constructor(client: Connection, ports: SessionPorts) {
+  constructor(client: SessionClient, ports: SessionPorts) {
     this.#client = client;
     this.#ports = ports;
   }
@@ -428,7 +434,7 @@ function commandOf(frame: Frame): RemotingCommand | undefined {
   }
 }
 
-function endsOf({ remoteHost, remotePort, localAddress }: Connection): ProxiedConnection {
+function endsOf({ remoteHost, remotePort, localAddress }: SessionClient): ProxiedConnection {
   const local = parseHostPort(localAddress) ?? { host: remoteHost, port: 0 };
   return { remoteAddress: remoteHost, remotePort, localAddress: local.host, localPort: local.port };
 }

@@ -15,7 +15,9 @@ import {
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import { messageOf } from '@ledgermq/settings/internal';
-import { ClientSession, type SessionPorts } from './client-session.ts';
+import { ClientSession, type SessionClient, type SessionPorts } from './client-session.ts';
+import { GrpcPort, type GrpcOptions } from './grpc-port.ts';
+import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './local-client.ts';
 import { MasterFinder } from './master-finder.ts';
 import { RELAYED_FRAME_BYTES_MAX } from './node-link.ts';
 import { RelayBacklog } from './relay-backlog.ts';
@@ -44,12 +46,16 @@ export interface GatewayOptions {
   readonly memoryBudgetBytes?: number;
   /** Also accepts clients on each port minus 2, unless it is taken or one of `reservedPorts`. Default: only on the ports. */
   readonly vipChannel?: { readonly reservedPorts: ReadonlySet<number> } | null;
+  /** Also serves RocketMQ's gRPC clients, for all groups at one address. Default: only the remoting protocol. */
+  readonly grpc?: GrpcOptions | null;
 }
 
 /** What a gateway has refused, and the memory that its clients use. */
 export interface GatewayFigures {
   readonly memory: Pick<MemoryBudget, 'used' | 'bytesMax'>;
   readonly groups: readonly GroupFigures[];
+  /** Null without a gRPC endpoint. */
+  readonly grpc: Pick<GrpcPort, 'port' | 'connections' | 'rejections' | 'calls'> | null;
 }
 
 export interface GroupFigures {
@@ -83,6 +89,7 @@ export class Gateway {
   /** Groups whose address could not be used at the last attempt, by `keyOf`. */
   #blocked: ReadonlySet<string> = new Set();
   readonly #memory: MemoryBudget;
+  readonly #grpc: GrpcPort | null;
 
   constructor(groups: readonly GatewayGroup[], options: GatewayOptions) {
     const { logger, descriptorsMax = Infinity, connectionsMax = CONNECTIONS_MAX } = options;
@@ -98,16 +105,21 @@ export class Gateway {
     this.#logger = logger;
     this.#entranceOf = (group) => new Entrance(group, this.#memory, places, limited);
     this.#entrances = groups.map(this.#entranceOf);
+    const { grpc = null, net = nodeNet, isProxy } = options;
+    const shared = { relay: this.#relay(), memory: this.#memory, places, net, logger, isProxy };
+    this.#grpc = grpc && new GrpcPort(grpc, { ...shared, connectionsMax: limited.connectionsMax });
   }
 
   get figures(): GatewayFigures {
-    return { memory: this.#memory, groups: this.#entrances };
+    return { memory: this.#memory, groups: this.#entrances, grpc: this.#grpc };
   }
 
-  /** Resolves with the port of each group. Rejects with the system error if a port cannot be used. */
+  /** Resolves with the port of each group. Rejects with the system error if one of them cannot be used. */
   async start(): Promise<ReadonlyMap<string, number>> {
     try {
-      return new Map(await Promise.all(this.#entrances.map((entrance) => entrance.start())));
+      const ports = new Map(await Promise.all(this.#entrances.map((entrance) => entrance.start())));
+      await this.#grpc?.start();
+      return ports;
     } catch (error) {
       await this.stop();
       throw error;
@@ -145,7 +157,19 @@ export class Gateway {
 
   /** Closes all connections after sending the responses that have arrived. */
   async stop(): Promise<void> {
+    await this.#grpc?.stop();
     await Promise.all(this.#entrances.map((entrance) => entrance.stop()));
+  }
+
+  #relay(): Relay {
+    const find = (name: string): Entrance | undefined =>
+      this.#entrances.find(({ brokerName }) => brokerName === name);
+    return {
+      brokerNames: () => [...new Set(this.#entrances.map(({ brokerName }) => brokerName))],
+      masterlessMs: (name) => find(name)?.masterlessMs ?? Infinity,
+      masterChanges: (name) => find(name)?.masterChanges ?? 0,
+      connect: (name, ends, events) => find(name)?.connect(ends, events) ?? 'unknown',
+    };
   }
 
   async #open(group: GatewayGroup): Promise<boolean> {
@@ -177,12 +201,18 @@ class Entrance implements GroupFigures {
   readonly brokerName: string;
   readonly key: string;
   readonly rejections = new Map<Rejection, number>();
+  masterChanges = 0;
   readonly #initialMembers: readonly HostPort[];
   readonly #logger: Logger;
   readonly #finder: MasterFinder;
   readonly #listener: Listener;
   /** Clients that have sent a request. */
-  readonly #sessions = new Map<Connection, ClientSession>();
+  readonly #sessions = new Map<SessionClient, ClientSession>();
+  readonly #ports: SessionPorts;
+  readonly #sharedPlaces: ClientPlaces;
+  /** When the group last lost its master. */
+  #masterlessSince: number;
+  #hadMaster = false;
 
   constructor(
     group: GatewayGroup,
@@ -197,7 +227,12 @@ class Entrance implements GroupFigures {
     this.key = keyOf(group);
     this.#initialMembers = members;
     this.#logger = logger;
+    this.#sharedPlaces = sharedPlaces;
+    this.#masterlessSince = net.clock.monotonic();
     const onMaster = (target: HostPort | null): void => {
+      this.masterChanges += 1;
+      if (this.#hadMaster) this.#masterlessSince = net.clock.monotonic();
+      this.#hadMaster = this.hasMaster;
       const master = target === null ? null : joinHostPort(target);
       logger.info('master changed', { group: brokerName, master, clients: this.#sessions.size });
       if (target !== null && this.#finder.headerWriter(target) === null) {
@@ -218,7 +253,7 @@ class Entrance implements GroupFigures {
       for (const session of this.#sessions.values()) tasks.add(() => session.cutLinksTo(member));
     });
     const backlog = new RelayBacklog(memory.bytesMax / 4);
-    const ports: SessionPorts = {
+    this.#ports = {
       net,
       memory,
       backlog,
@@ -246,7 +281,7 @@ class Entrance implements GroupFigures {
       {
         onOpen: (client) =>
           client.rejectLargeSends((_, unreadBytes) => backlog.isFull(net.clock.monotonic(), unreadBytes)),
-        onFrames: (frames, client) => this.#sessionOf(client, ports).onFrames(frames),
+        onFrames: (frames, client) => this.#sessionOf(client).onFrames(frames),
         onUnknownResponse: (frame, client) => this.#sessions.get(client)?.onResponse(frame),
         onRefused: (why, address, reason) => rejections.refused(why, address, reason),
         onClose: (client, error) => {
@@ -266,6 +301,23 @@ class Entrance implements GroupFigures {
   get hasMaster(): boolean {
     const { target } = this.#finder;
     return target !== null && this.#finder.isUp(target) && !this.#finder.isFollower(target);
+  }
+
+  get masterlessMs(): number {
+    return this.hasMaster ? 0 : this.#ports.net.clock.monotonic() - this.#masterlessSince;
+  }
+
+  connect(ends: ClientEnds, events: LocalClientEvents): LocalClient | 'full' {
+    // A settled client is never asked to give way.
+    const place = { address: ends.remoteHost, giveWay: () => undefined };
+    if (this.#sharedPlaces.settle(place) !== null) return 'full';
+    const onClose = (): void => {
+      this.#sharedPlaces.leave(place);
+      this.#sessions.delete(client);
+      events.onClose();
+    };
+    const client: LocalClient = new LocalClient(ends, { ...events, onClose }, (one) => this.#sessionOf(one));
+    return client;
   }
 
   async start(): Promise<readonly [string, number]> {
@@ -288,13 +340,14 @@ class Entrance implements GroupFigures {
 
   async stop(): Promise<void> {
     this.#finder.stop();
+    for (const client of this.#sessions.keys()) if (client instanceof LocalClient) client.close();
     await this.#listener.stop();
   }
 
-  #sessionOf(client: Connection, ports: SessionPorts): ClientSession {
+  #sessionOf(client: SessionClient): ClientSession {
     let session = this.#sessions.get(client);
     if (session === undefined) {
-      session = new ClientSession(client, ports);
+      session = new ClientSession(client, this.#ports);
       this.#sessions.set(client, session);
     }
     return session;

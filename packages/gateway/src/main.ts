@@ -40,6 +40,8 @@ interface Configuration {
   readonly bind: string | null;
   /** Address at which metrics are served; null to disable them. */
   readonly metrics: HostPort | null;
+  /** Address at which gRPC clients are served; null for none. */
+  readonly grpc: HostPort | null;
   /** The value of `--proxy-protocol-from`. */
   readonly proxies: string | undefined;
 }
@@ -53,6 +55,7 @@ function readConfiguration(): Configuration {
       'cluster-secret-file': { type: 'string' },
       bind: { type: 'string' },
       metrics: { type: 'string' },
+      grpc: { type: 'string' },
       'proxy-protocol-from': { type: 'string' },
       ...GATEWAY_TLS_OPTIONS,
     },
@@ -82,6 +85,7 @@ function readConfiguration(): Configuration {
     join,
     bind,
     metrics,
+    grpc: values.grpc === undefined ? null : hostPortOf(values.grpc),
     proxies: values['proxy-protocol-from'],
   };
 }
@@ -97,7 +101,7 @@ function ownAddresses(): string[] {
 }
 
 function create(): Server {
-  const { settings, join, bind, metrics, proxies } = readConfiguration();
+  const { settings, join, bind, metrics, grpc, proxies } = readConfiguration();
   const logger = adaptedLogger(
     pino({ level: settings.logLevel, base: { component: 'gateway' } }, standardLog()),
   );
@@ -117,6 +121,7 @@ function create(): Server {
     // Without a limit it is 0, undefined or huge, depending on the system.
     memoryBudgetBytes: process.constrainedMemory() || Infinity,
     vipChannel: settings.vipChannel ? { reservedPorts: configuredPorts(settings) } : null,
+    grpc: grpc && { listen: grpc, tls: tls?.acceptorFor('h2'), bodyBytesMax: settings.maxMessageSize },
   });
   const nameServers = groups.length === 0 ? [] : hostPortsOf(addressesIn(settings.namesrvAddr));
   const follower = new ClusterFollower(gateway, { groups, join, nameServers, bind, net, logger });

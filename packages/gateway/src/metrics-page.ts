@@ -6,7 +6,7 @@ import {
 } from '@ledgermq/metrics/internal';
 import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import { REJECTIONS } from '@ledgermq/protocol/net';
-import type { GatewayFigures } from './gateway.ts';
+import type { GatewayFigures, GroupFigures } from './gateway.ts';
 
 /** The metrics of a gateway. */
 export function metricsPage(
@@ -23,12 +23,27 @@ export function metricsPage(
     () =>
       figures().groups.map(({ brokerName, hasMaster }) => [{ broker_name: brokerName }, Number(hasMaster)]),
   );
+  metrics.add(
+    'counter',
+    'ledgermq_grpc_calls_total',
+    'gRPC calls that the gateway has answered, by the code of their status.',
+    () =>
+      [...(figures().grpc?.calls ?? [])].flatMap(([call, codes]) =>
+        Array.from(codes, ([code, count]) => [{ call, code: String(code) }, count] as const),
+      ),
+  );
+  // The gRPC endpoint serves all groups.
+  const ports = (): Pick<GroupFigures, 'brokerName' | 'connections' | 'rejections'>[] => {
+    const { groups, grpc } = figures();
+    if (grpc === null) return [...groups];
+    return [...groups, { brokerName: 'grpc', connections: grpc.connections, rejections: grpc.rejections }];
+  };
   addClientMetrics(metrics, {
     memory: figures().memory,
     connections: () =>
-      figures().groups.map(({ brokerName, connections }) => [{ broker_name: brokerName }, connections]),
+      ports().map(({ brokerName, connections }) => [{ broker_name: brokerName }, connections]),
     cutOff: () =>
-      figures().groups.flatMap(({ brokerName, rejections }) =>
+      ports().flatMap(({ brokerName, rejections }) =>
         REJECTIONS.map(
           (reason) => [{ broker_name: brokerName, reason }, rejections.get(reason) ?? 0] as const,
         ),

@@ -45,6 +45,7 @@ export function addServers(program: Command): void {
     )
     .option('--cluster-secret-file <file>', 'the cluster secret, in place of that in the file')
     .option('--bind <address>', 'listen on this address instead of the advertised ones')
+    .option('--grpc <host:port>', "serve RocketMQ's gRPC clients on this address, such as 0.0.0.0:8081")
     .option('--metrics <host:port>', 'serve Prometheus metrics on this address')
     .option(
       '--proxy-protocol-from <addresses>',

@@ -1,0 +1,138 @@
+import {
+  decodeCheckTransactionHeader,
+  DEFAULT_DELAY_LEVELS_MS,
+  readRecord,
+  RequestCode,
+  ResponseCode,
+  retryDelayMs,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import { decodeDeliveryPolicy, type DeliveryPolicy } from '@ledgermq/protocol/internal';
+import type { Call } from './call.ts';
+import { deliveredMessageOf } from './delivered-message.ts';
+import { groupOf, timeOf, topicOf, type messaging } from './fields.ts';
+import { transactionIdOf } from './producer-calls.ts';
+import { subscriptionOf, WAIT_MS } from './receive-call.ts';
+import { OK, statusOf } from './status.ts';
+
+/** A broker group that elects its master gets the request later. The client need not wait for that. */
+const ANSWER_MS_MAX = 1_000;
+const RECEIVE_BATCH_SIZE = 32;
+const PRODUCER_BACKOFF = {
+  maxAttempts: 3,
+  exponentialBackoff: { initial: timeOf(10), max: timeOf(1_000), multiplier: 2 },
+};
+/** If no broker group tells. The brokers apply the real one. */
+const DEFAULT_POLICY: DeliveryPolicy = {
+  ordered: false,
+  retries: 16,
+  retryPolicy: { type: 'CUSTOMIZED', next: DEFAULT_DELAY_LEVELS_MS.slice(2) },
+};
+
+export async function heartbeat(
+  call: Call,
+  { group }: messaging.ClientRequest,
+): Promise<messaging.StatusResponse.$Properties> {
+  if (group?.name) call.client.joins(groupOf(group));
+  return commonResponse(call, call.client.announce(call.signature));
+}
+
+export function notifyClientTermination(call: Call): Promise<messaging.StatusResponse.$Properties> {
+  return commonResponse(call, call.client.leave(call.signature));
+}
+
+async function commonResponse(
+  call: Call,
+  responses: readonly Promise<RemotingCommand>[],
+): Promise<messaging.StatusResponse.$Properties> {
+  const refusal = (await call.gather(responses, ANSWER_MS_MAX)).find(
+    ({ code }) => code !== ResponseCode.SUCCESS,
+  );
+  return { status: refusal === undefined ? OK : statusOf(refusal) };
+}
+
+/**
+ * Learns a client's settings, and returns those that it must use. It gets them even if a broker refuses its group: the Go and Python
+ * SDKs would wait for ever, whereas all report the refusal of a receive.
+ *
+ * @throws CallError for an invalid name or filter
+ */
+export async function exchangeSettings(
+  call: Call,
+  { clientType = null, publishing, subscription, userAgent }: messaging.Settings.$Properties,
+): Promise<messaging.Settings.$Properties> {
+  const { client, context } = call;
+  client.setLanguage(userAgent?.language ?? 0);
+  const common = { clientType, metric: { on: false } };
+  if (!subscription) {
+    const topics = publishing?.topics ?? [];
+    for (const topic of topics.map(topicOf)) client.publishes(topic);
+    void client.announce(call.signature);
+    const limits = { maxBodySize: context.bodyBytesMax, validateMessageType: true };
+    return { ...common, backoffPolicy: PRODUCER_BACKOFF, publishing: { topics, ...limits } };
+  }
+  const consumerGroup = groupOf(subscription.group);
+  const entries = subscription.subscriptions ?? [];
+  const all = entries.map(({ topic, expression }) =>
+    subscriptionOf(topicOf(topic), expression, context.clock.now()),
+  );
+  client.joins(consumerGroup);
+  client.keepSubscriptions(new Set(all.map(({ topic }) => topic)));
+  for (const one of all) client.subscribes(one);
+  void client.announce(call.signature);
+  const policy = await policyOf(call, consumerGroup);
+  return {
+    ...common,
+    backoffPolicy: backoffOf(policy, client.language),
+    subscription: {
+      group: { name: consumerGroup },
+      subscriptions: entries,
+      fifo: policy.ordered,
+      receiveBatchSize: RECEIVE_BATCH_SIZE,
+      longPollingTimeout: timeOf(WAIT_MS),
+      // With 0, the SDK itself would refuse a lite subscription, and name the wrong reason.
+      liteSubscriptionQuota: 1,
+    },
+  };
+}
+
+async function policyOf(call: Call, consumerGroup: string): Promise<DeliveryPolicy> {
+  const asked = call.context.relay
+    .brokerNames()
+    .map((name) => call.request(name, RequestCode.LEDGERMQ_GET_DELIVERY_POLICY, { consumerGroup }));
+  const policies = (await call.gather(asked, ANSWER_MS_MAX)).flatMap(({ code, body }) =>
+    code === ResponseCode.SUCCESS ? decodeDeliveryPolicy(body) : [],
+  );
+  return policies.find(({ ordered }) => ordered) ?? policies[0] ?? DEFAULT_POLICY;
+}
+
+/** Consumers of an ordered group retry by themselves, with this policy. */
+function backoffOf(
+  { retries, retryPolicy }: DeliveryPolicy,
+  language: string,
+): messaging.RetryPolicy.$Properties {
+  const maxAttempts = Math.min(retries + 1, 0x7fffffff);
+  // The Node SDK ignores a list of delays, and then makes one attempt only.
+  if (retryPolicy.type === 'CUSTOMIZED' && language !== 'NODE_JS')
+    return { maxAttempts, customizedBackoff: { next: retryPolicy.next.map(timeOf) } };
+  const initial = retryDelayMs(retryPolicy, 0);
+  const { max, multiplier } =
+    retryPolicy.type === 'EXPONENTIAL' ? retryPolicy : { max: Math.max(...retryPolicy.next), multiplier: 2 };
+  return { maxAttempts, exponentialBackoff: { initial: timeOf(initial), max: timeOf(max), multiplier } };
+}
+
+/** A CHECK_TRANSACTION_STATE as a command for the Telemetry stream. @throws Error if the message cannot be read */
+export function transactionCheckOf(
+  brokerName: string,
+  { extFields, body }: RemotingCommand,
+): messaging.TelemetryCommand.$Properties {
+  const { commitLogOffset, tranStateTableOffset } = decodeCheckTransactionHeader(extFields);
+  const record = readRecord(body, 0);
+  return {
+    status: OK,
+    recoverOrphanedTransactionCommand: {
+      message: deliveredMessageOf(record, record.topic),
+      transactionId: transactionIdOf(brokerName, commitLogOffset, tranStateTableOffset),
+    },
+  };
+}

@@ -1,0 +1,176 @@
+import { Server, ServerCredentials, type Metadata } from '@grpc/grpc-js';
+import { grpcSignatureFields } from '@ledgermq/protocol/internal';
+import type { MemoryHolder, Rejection, SocketPort } from '@ledgermq/protocol/net';
+import type { ClientEnds } from '../local-client.ts';
+import { Call } from './call.ts';
+import { GrpcClient } from './client.ts';
+import type { EndpointContext } from './context.ts';
+import { cancelDeadline } from './deadline.ts';
+import { MeteredCall } from './metered-call.ts';
+import { RequestMeter } from './request-meter.ts';
+import { FIELD_BYTES_MAX } from './request-size.ts';
+import { handlersOf, SERVICE } from './service.ts';
+import { SocketStream } from './socket-stream.ts';
+import { CallError, Code } from './status.ts';
+
+export interface ConnectionEvents {
+  /** Returns false if the connection has no place, and was closed. */
+  readonly onFirstCall: () => boolean;
+  /** The connection is closed because of its client. */
+  readonly onRejected: (why: Rejection, reason: string) => void;
+}
+
+/** The SDKs for Node and Python use one connection for all clients of a process. */
+const CLIENTS_MAX = 1_024;
+const CALLS_MAX = 8_192;
+const CLIENT_ID_CHARS_MAX = 255;
+/** Time from the first byte of a message to its last. */
+const MESSAGE_MS_MAX = 60_000;
+/** Smaller changes are not reported to the memory budget. */
+const UNCOUNTED_BYTES_MAX = 16_384;
+
+const HTTP2_OPTIONS = {
+  'grpc.enable_channelz': 0,
+  'grpc.max_concurrent_streams': CALLS_MAX,
+  // Finds a client whose machine is gone.
+  'grpc.keepalive_time_ms': 20_000,
+  'grpc.keepalive_timeout_ms': 40_000,
+  // Applies only without any open call. Every SDK keeps its Telemetry open, and some could not open it again.
+  'grpc.max_connection_idle_ms': 150_000,
+};
+
+/** One HTTP/2 connection and the clients that use it. It has a server of its own, so that no call is taken for another connection's. */
+export class GrpcConnection implements MemoryHolder {
+  /** Resolves when the connection is closed. */
+  readonly closed: Promise<void>;
+  readonly #context: EndpointContext;
+  readonly #ends: ClientEnds;
+  readonly #events: ConnectionEvents;
+  readonly #server: Server;
+  readonly #stream: SocketStream;
+  readonly #meter = new RequestMeter();
+  readonly #clients = new Map<string, GrpcClient>();
+  #hasCalled = false;
+  /** Of the open calls, and of the clients. */
+  #objectBytes = 0;
+  #countedBytes = 0;
+  #progressMs: number;
+
+  constructor(context: EndpointContext, socket: SocketPort, ends: ClientEnds, events: ConnectionEvents) {
+    this.#context = context;
+    this.#ends = ends;
+    this.#events = events;
+    this.#progressMs = context.clock.monotonic();
+    this.#server = new Server({
+      ...HTTP2_OPTIONS,
+      'grpc.max_receive_message_length': context.bodyBytesMax + FIELD_BYTES_MAX,
+      interceptors: [
+        ({ requestStream }, call) => {
+          if (requestStream) cancelDeadline(call);
+          return new MeteredCall(call, this.#hold);
+        },
+      ],
+    });
+    this.#server.addService(
+      SERVICE,
+      handlersOf(context, (metadata, deadline) => this.#callOf(metadata, deadline)),
+    );
+    this.#stream = new SocketStream(socket, (chunk) => this.#inspect(chunk));
+    this.closed = new Promise((resolve) => {
+      this.#stream.once('close', () => {
+        this.#release();
+        resolve();
+      });
+    });
+    this.#server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection(this.#stream);
+  }
+
+  get heldBytes(): number {
+    return this.#meter.heldBytes + this.#objectBytes;
+  }
+
+  get progressMs(): number {
+    return this.#progressMs;
+  }
+
+  evict(heldBytes: number): void {
+    this.#reject('overflow', `it uses ${heldBytes} bytes, and the memory budget for all peers is exhausted`);
+  }
+
+  /** Closes what has been silent for too long. */
+  sweep(nowMs: number): void {
+    if (nowMs - this.#meter.oldestMs > MESSAGE_MS_MAX)
+      this.#reject('stalled', `it did not complete a message within ${MESSAGE_MS_MAX} ms`);
+    for (const [id, client] of this.#clients) if (client.expire(nowMs)) this.#clients.delete(id);
+  }
+
+  /** Tells the client to make further calls over a new connection, ends those that only wait, and closes after the others. */
+  drain(): void {
+    this.#server.tryShutdown(() => undefined);
+    for (const client of this.#clients.values()) client.endWaits();
+  }
+
+  close(): void {
+    this.#stream.destroy();
+  }
+
+  readonly #hold = (bytes: number): void => {
+    this.#objectBytes += bytes;
+    if (bytes < 0) this.#progressMs = this.#context.clock.monotonic();
+    this.#countHeld();
+  };
+
+  #inspect(chunk: Buffer): void {
+    this.#meter.read(chunk, this.#context.clock.monotonic());
+    if (this.#meter.sawCompressed) this.#reject('frame', 'compressed gRPC calls are not supported');
+    else this.#countHeld();
+  }
+
+  #countHeld(): void {
+    const held = this.heldBytes;
+    if (this.#stream.destroyed || Math.abs(held - this.#countedBytes) < UNCOUNTED_BYTES_MAX) return;
+    this.#countedBytes = held;
+    this.#context.memory.update(this);
+  }
+
+  /** @throws CallError */
+  #callOf(metadata: Metadata, deadline: Date | number): Call {
+    const id = firstOf(metadata, 'x-mq-client-id');
+    if (id === '' || id.length > CLIENT_ID_CHARS_MAX)
+      throw new CallError(
+        Code.CLIENT_ID_REQUIRED,
+        `x-mq-client-id must have 1 to ${CLIENT_ID_CHARS_MAX} characters`,
+      );
+    if (this.#stream.destroyed || (!this.#hasCalled && !this.#events.onFirstCall()))
+      throw new CallError(Code.TOO_MANY_REQUESTS, 'the connection is closed');
+    this.#hasCalled = true;
+    let client = this.#clients.get(id);
+    if (client === undefined) {
+      if (this.#clients.size >= CLIENTS_MAX)
+        throw new CallError(Code.TOO_MANY_REQUESTS, `${CLIENTS_MAX} clients use this connection already`);
+      client = new GrpcClient(this.#context, id, firstOf(metadata, 'x-mq-language'), this.#ends, this.#hold);
+      this.#clients.set(id, client);
+    }
+    const [authorization] = metadata.get('authorization');
+    const signature = grpcSignatureFields(String(authorization ?? ''), firstOf(metadata, 'x-mq-date-time'));
+    client.heard();
+    return new Call(this.#context, client, signature, Number(deadline) - this.#context.clock.now());
+  }
+
+  #reject(why: Rejection, reason: string): void {
+    if (!this.#stream.destroyed) this.#events.onRejected(why, reason);
+    this.close();
+  }
+
+  #release(): void {
+    this.#context.memory.leave(this);
+    this.#server.forceShutdown();
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
+  }
+}
+
+/** The Go SDK repeats all metadata for each retry, and Node joins repeated values with commas. */
+function firstOf(metadata: Metadata, name: string): string {
+  return String(metadata.get(name)[0] ?? '').split(',', 1)[0] ?? '';
+}

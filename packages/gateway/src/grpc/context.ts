@@ -1,0 +1,18 @@
+import type { Clock, Logger } from '@ledgermq/platform';
+import type { MemoryBudget } from '@ledgermq/protocol/net';
+import type { Relay } from '../local-client.ts';
+import type { Placement } from './placement.ts';
+import type { Routes } from './routes.ts';
+
+/** What all connections of the endpoint share. */
+export interface EndpointContext {
+  readonly relay: Relay;
+  readonly routes: Routes;
+  readonly placement: Placement;
+  readonly memory: MemoryBudget;
+  readonly bodyBytesMax: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Counts a finished call. */
+  readonly count: (call: string, code: number) => void;
+}

@@ -1,0 +1,84 @@
+import { hash } from 'node:crypto';
+import {
+  createOffsetMsgId,
+  decodeProperties,
+  decompressBody,
+  MessageProperty,
+  SysFlag,
+  type MessageRecord,
+} from '@ledgermq/protocol';
+import { joinHostPort } from '@ledgermq/protocol/internal';
+import { messaging, timeOf } from './fields.ts';
+import { isSystemProperty } from './sent-message.ts';
+
+const { DigestType, Encoding, MessageType } = messaging;
+
+export interface DeliveredMessage extends messaging.Message.$Properties {
+  readonly systemProperties: messaging.SystemProperties.$Properties;
+  readonly body: Buffer;
+}
+
+export function isCompressed({ sysFlag }: MessageRecord): boolean {
+  return (sysFlag & SysFlag.COMPRESSED) !== 0;
+}
+
+/**
+ * A stored message as gRPC clients take it. Its body is decompressed, because they know none of the formats of remoting clients.
+ *
+ * @param topic the one that the client knows; the record may be in a retry topic
+ * @throws Error if the body cannot be decompressed
+ */
+export function deliveredMessageOf(record: MessageRecord, topic: string): DeliveredMessage {
+  const { storeHost, physicalOffset } = record;
+  const properties = decodeProperties(record.properties);
+  const body = isCompressed(record) ? decompressBody(record.body, record.sysFlag) : record.body;
+  const userProperties: messaging.Property.$Properties[] = [];
+  for (const [name, value] of properties) if (!isSystemProperty(name)) userProperties.push({ name, value });
+  const messageGroup = properties.get(MessageProperty.SHARDING_KEY) ?? null;
+  const dueMs = Number(properties.get(MessageProperty.TIMER_DELIVER_MS));
+  const originTopic = properties.get(MessageProperty.DLQ_ORIGIN_TOPIC);
+  return {
+    topic: { name: topic },
+    userProperties,
+    systemProperties: {
+      tag: properties.get(MessageProperty.TAGS) ?? null,
+      keys: (properties.get(MessageProperty.KEYS) ?? '').split(' ').filter((key) => key !== ''),
+      messageId:
+        properties.get(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX) ??
+        createOffsetMsgId(storeHost.host, storeHost.port, physicalOffset),
+      // The SDKs do not agree on how to write a CRC-32.
+      bodyDigest: { type: DigestType.MD5, checksum: hash('md5', body, 'hex').toUpperCase() },
+      bodyEncoding: Encoding.IDENTITY,
+      messageType: typeOf(properties),
+      bornTimestamp: timestampOf(record.bornTimestamp) ?? timeOf(record.storeTimestamp),
+      bornHost: properties.get(MessageProperty.BORN_HOST) ?? record.bornHost.host,
+      storeTimestamp: timeOf(record.storeTimestamp),
+      storeHost: joinHostPort(storeHost),
+      deliveryTimestamp: timestampOf(dueMs),
+      queueId: record.queueId,
+      queueOffset: record.queueOffset,
+      messageGroup,
+      traceContext: properties.get(MessageProperty.TRACE_CONTEXT) ?? null,
+      deadLetterQueue:
+        originTopic === undefined
+          ? null
+          : { topic: originTopic, messageId: properties.get(MessageProperty.DLQ_ORIGIN_MESSAGE_ID) ?? '' },
+    },
+    body,
+  };
+}
+
+/** The end of the year 9999. The Java SDK drops a whole response that has a later time. */
+const TIMESTAMP_MS_MAX = 253_402_300_799_999;
+
+/** Remoting clients may have written any number. */
+function timestampOf(ms: number): messaging.Time.$Properties | null {
+  return ms >= 0 && ms <= TIMESTAMP_MS_MAX ? timeOf(ms) : null;
+}
+
+function typeOf(properties: ReadonlyMap<string, string>): messaging.MessageType {
+  if (properties.get(MessageProperty.TRANSACTION_PREPARED) === 'true') return MessageType.TRANSACTION;
+  if (properties.has(MessageProperty.TIMER_DELIVER_MS) || properties.has(MessageProperty.DELAY_TIME_LEVEL))
+    return MessageType.DELAY;
+  return properties.has(MessageProperty.SHARDING_KEY) ? MessageType.FIFO : MessageType.NORMAL;
+}

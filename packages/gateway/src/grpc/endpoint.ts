@@ -1,0 +1,57 @@
+import { RepeatingTimer, type SocketPort, type TlsAcceptor } from '@ledgermq/protocol/net';
+import type { ClientEnds } from '../local-client.ts';
+import { GrpcConnection, type ConnectionEvents } from './connection.ts';
+import type { EndpointContext } from './context.ts';
+import { Placement } from './placement.ts';
+import { Routes } from './routes.ts';
+import { within } from './waiting.ts';
+
+export interface EndpointPorts extends Pick<
+  EndpointContext,
+  'relay' | 'memory' | 'clock' | 'logger' | 'bodyBytesMax'
+> {
+  /** Receives the number of finished calls, by name and code. */
+  readonly calls: Map<string, Map<number, number>>;
+}
+
+const SWEEP_MS = 5_000;
+/** Time for the calls that run when the gateway stops. */
+const DRAIN_MS_MAX = 1_000;
+
+/** Serves RocketMQ's gRPC protocol by translating each call into remoting requests; see docs/decisions/0047. */
+export class GrpcEndpoint {
+  readonly tls: TlsAcceptor;
+  readonly #context: EndpointContext;
+  readonly #connections = new Set<GrpcConnection>();
+  readonly #sweeps: RepeatingTimer;
+
+  constructor(tls: TlsAcceptor, { relay, memory, clock, logger, bodyBytesMax, calls }: EndpointPorts) {
+    const count = (call: string, code: number): void => {
+      const codes = calls.get(call) ?? new Map<number, number>();
+      calls.set(call, codes.set(code, (codes.get(code) ?? 0) + 1));
+    };
+    const [routes, placement] = [new Routes(relay, clock), new Placement(relay, clock)];
+    this.tls = tls;
+    this.#context = { relay, routes, placement, memory, bodyBytesMax, clock, logger, count };
+    this.#sweeps = new RepeatingTimer(clock, SWEEP_MS, () => {
+      placement.forgetOld();
+      for (const connection of this.#connections) connection.sweep(clock.monotonic());
+    });
+  }
+
+  /** Takes over a socket whose next bytes are HTTP/2. */
+  serve(socket: SocketPort, ends: ClientEnds, events: ConnectionEvents): void {
+    const connection = new GrpcConnection(this.#context, socket, ends, events);
+    this.#connections.add(connection);
+    void connection.closed.then(() => this.#connections.delete(connection));
+  }
+
+  async stop(): Promise<void> {
+    this.#sweeps.stop();
+    const closed = Promise.all(Array.from(this.#connections, (connection) => connection.closed));
+    for (const connection of this.#connections) connection.drain();
+    await within(this.#context.clock, DRAIN_MS_MAX, closed);
+    for (const connection of this.#connections) connection.close();
+    await closed;
+  }
+}

@@ -1,0 +1,145 @@
+import {
+  decodeRecallHandle,
+  decodeSendResponseHeader,
+  encodeEndTransactionHeader,
+  encodeSendHeaderV2,
+  parseOffsetMsgId,
+  ProtocolError,
+  RequestCode,
+  ResponseCode,
+  type RecallHandle,
+} from '@ledgermq/protocol';
+import { isExecuted, isUnknownOutcome } from '@ledgermq/protocol/internal';
+import type { Call } from './call.ts';
+import { producerGroupOf } from './client.ts';
+import { messaging, topicOf } from './fields.ts';
+import { acceptedTypes } from './route-calls.ts';
+import type { Route } from './routes.ts';
+import { sentMessageOf, type SentMessage } from './sent-message.ts';
+import { CallError, Code, commonStatus, OK, statusOf, type Status } from './status.ts';
+
+const { MessageType, Resolution, ResolutionSource } = messaging;
+const MESSAGES_MAX = 1_024;
+const TRANSACTION_ID = /^T1\.(\d{1,15})\.(\d{1,15})\.(.{1,255})$/s;
+
+/** Names a half message completely, so that any gateway can end its transaction at any time. */
+export function transactionIdOf(brokerName: string, address: number, queueOffset: number): string {
+  return `T1.${address}.${queueOffset}.${brokerName}`;
+}
+
+/** All messages are checked before the first is sent. Then each has its own result. */
+export async function sendMessage(
+  call: Call,
+  request: messaging.SendMessageRequest,
+): Promise<messaging.SendMessageResponse.$Properties> {
+  const { routes, bodyBytesMax, clock } = call.context;
+  if (request.messages.length > MESSAGES_MAX)
+    throw new CallError(Code.PAYLOAD_TOO_LARGE, `a request may have ${MESSAGES_MAX} messages`);
+  let room = bodyBytesMax;
+  const messages = request.messages.map((one) => {
+    const message = sentMessageOf(one, room, clock.now());
+    room -= message.body.length;
+    return message;
+  });
+  const topic = messages[0]?.topic;
+  if (topic === undefined || messages.some((message) => message.topic !== topic))
+    throw new CallError(Code.BAD_REQUEST, 'a request must have messages, all of one topic');
+  const isOrdered = messages.some(({ messageGroup }) => messageGroup !== null);
+  const route = await routes.forSending(call, topic, isOrdered);
+  for (const { type } of messages) checkType(route, type);
+  if (call.client.publishes(topic)) void call.client.announce(call.signature);
+  const entries = await Promise.all(messages.map((message) => send(call, route, message)));
+  return { status: commonStatus(entries), entries };
+}
+
+function checkType({ topic, stored }: Route, type: messaging.MessageType): void {
+  const other = stored.find((part) => !acceptedTypes(part).includes(type));
+  if (other === undefined) return;
+  const text = `topic ${topic} has the message type ${other.messageType}, and this message is ${MessageType[type]}`;
+  throw new CallError(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, text);
+}
+
+async function send(
+  call: Call,
+  route: Route,
+  { topic, messageId, messageGroup, type, sysFlag, bornTimestamp, properties, body }: SentMessage,
+): Promise<messaging.SendResult.$Properties & { readonly status: Status }> {
+  const { placement } = call.context;
+  const place = placement.place(route, messageId, messageGroup);
+  const header = encodeSendHeaderV2({
+    producerGroup: producerGroupOf(topic),
+    topic,
+    // No template: a send with an old route must not bring a deleted topic back in one broker group.
+    defaultTopic: topic,
+    defaultTopicQueueNums: 0,
+    queueId: place.queueId,
+    sysFlag,
+    bornTimestamp,
+    flag: 0,
+    properties,
+    reconsumeTimes: 0,
+    unitMode: false,
+    maxReconsumeTimes: null,
+    batch: false,
+    brokerName: null,
+  });
+  const response = await call.request(place.brokerName, RequestCode.SEND_MESSAGE_V2, header, body);
+  if (response.code !== ResponseCode.SUCCESS) {
+    if (!isExecuted(response.code) && !isUnknownOutcome(response.remark))
+      placement.refused(topic, messageId, place);
+    if (response.code === ResponseCode.TOPIC_NOT_EXIST) call.context.routes.doubt(topic);
+    const status = statusOf(response);
+    const isLate = type === MessageType.DELAY && response.code === ResponseCode.MESSAGE_ILLEGAL;
+    return { status: isLate ? { ...status, code: Code.ILLEGAL_DELIVERY_TIME } : status, messageId };
+  }
+  const { msgId, queueOffset, recallHandle } = decodeSendResponseHeader(response.extFields);
+  const transactionId =
+    type === MessageType.TRANSACTION
+      ? transactionIdOf(place.brokerName, parseOffsetMsgId(msgId).offset, queueOffset)
+      : null;
+  return { status: OK, messageId, offset: queueOffset, transactionId, recallHandle };
+}
+
+export async function endTransaction(
+  call: Call,
+  { topic, messageId, transactionId, resolution, source }: messaging.EndTransactionRequest,
+): Promise<messaging.StatusResponse.$Properties> {
+  const [, address, queueOffset, brokerName] = TRANSACTION_ID.exec(transactionId) ?? [];
+  if (brokerName === undefined)
+    throw new CallError(Code.INVALID_TRANSACTION_ID, 'the transaction id is not one of this cluster');
+  const header = encodeEndTransactionHeader({
+    producerGroup: producerGroupOf(topicOf(topic)),
+    tranStateTableOffset: Number(queueOffset),
+    commitLogOffset: Number(address),
+    decision:
+      resolution === Resolution.COMMIT
+        ? 'commit'
+        : resolution === Resolution.ROLLBACK
+          ? 'rollback'
+          : 'unknown',
+    fromTransactionCheck: source === ResolutionSource.SOURCE_SERVER_CHECK,
+    msgId: messageId.slice(0, 128),
+  });
+  await call.require(brokerName, RequestCode.END_TRANSACTION, header);
+  return { status: OK };
+}
+
+export async function recallMessage(
+  call: Call,
+  { topic, recallHandle }: messaging.RecallMessageRequest,
+): Promise<messaging.RecallMessageResponse.$Properties> {
+  const { brokerName, messageId } = readRecallHandle(recallHandle);
+  await call.require(brokerName, RequestCode.RECALL_MESSAGE, { topic: topicOf(topic), recallHandle });
+  return { status: OK, messageId };
+}
+
+const RECALL_HANDLE_CHARS_MAX = 1_024;
+
+function readRecallHandle(text: string): RecallHandle {
+  try {
+    if (text.length <= RECALL_HANDLE_CHARS_MAX) return decodeRecallHandle(text);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+  }
+  throw new CallError(Code.BAD_REQUEST, 'the recall handle is invalid');
+}

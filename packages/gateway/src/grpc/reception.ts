@@ -1,0 +1,226 @@
+import { randomUUID } from 'node:crypto';
+import { RequestCode, ResponseCode, type RemotingCommand, type SubscriptionData } from '@ledgermq/protocol';
+import {
+  decodeDeliveryPolicy,
+  decodeReceivedMessages,
+  encodeReceiveHeader,
+  encodeSettleHeader,
+  encodeSettlements,
+  type Lease,
+  type ReceivedMessage,
+  type ReceiveHeader,
+  type Settlement,
+} from '@ledgermq/protocol/internal';
+import type { Call } from './call.ts';
+import { errorOf, isUnavailable } from './status.ts';
+import { sleep, within, type Signal } from './waiting.ts';
+
+/** What a receive asks for. */
+export interface Wanted {
+  readonly group: string;
+  readonly subscription: SubscriptionData;
+  readonly count: number;
+  readonly invisibleMs: number;
+  /** The messages also become visible when the client is gone. */
+  readonly isRenewed: boolean;
+}
+
+export interface Taken {
+  /** The name of the broker group. */
+  readonly source: string;
+  readonly messages: readonly ReceivedMessage[];
+}
+
+/** A source that takes longer to say whether it has messages, as in an election, does not hold up the next one. */
+const PROBE_MS_MAX = 200;
+const TAKEN_BYTES_MAX = 4 * 1024 * 1024;
+const POLICY_FRESH_MS = 10_000;
+/** A request whose outcome matters is repeated after a pause that grows by this much each time, for about five minutes. */
+const PAUSE_MS = 100;
+const REPETITIONS_MAX = 75;
+
+/**
+ * One receive, which gets the messages of the first broker group, or source, that has some. The sources are asked in turn, and then all of them wait.
+ * Whatever a source hands out after the receive has ended is given back, and does not count as an attempt.
+ */
+export class Reception {
+  readonly #call: Call;
+  readonly #wanted: Wanted;
+  /** Raised by the first messages, or by the caller. */
+  readonly #ended: Signal;
+  /** The requests that may still take messages. */
+  readonly #open = new Map<ReceiveHeader, string>();
+  /** The sources whose latest response says that they cannot serve, with that response. */
+  readonly #unavailable = new Map<string, RemotingCommand>();
+  #taken: Taken | null = null;
+  #refusal: RemotingCommand | null = null;
+
+  constructor(call: Call, wanted: Wanted, ended: Signal) {
+    this.#call = call;
+    this.#wanted = wanted;
+    this.#ended = ended;
+  }
+
+  /**
+   * Null if no message has arrived in time.
+   *
+   * @param graceMs added to `waitMs` for brokers that are late, such as a new master that has begun to wait anew
+   * @throws CallError if a source has refused, and no other one had messages
+   */
+  async run(sources: readonly string[], waitMs: number, graceMs: number): Promise<Taken | null> {
+    const { clock } = this.#call.context;
+    try {
+      await within(
+        clock,
+        waitMs + graceMs,
+        Promise.race([this.#search(sources, waitMs), this.#ended.raised]),
+      );
+    } finally {
+      this.#ended.raise();
+      // The cancelled request is answered, perhaps with messages.
+      for (const [header, source] of this.#open)
+        void this.#request(source, { ...header, count: 0, waitMs: 0 });
+    }
+    const taken = this.#taken;
+    // This object may outlive the response.
+    this.#taken = null;
+    const [unavailable = null] = this.#unavailable.size === sources.length ? this.#unavailable.values() : [];
+    const refusal = this.#refusal ?? unavailable;
+    if (taken === null && refusal !== null) throw errorOf(refusal);
+    return taken;
+  }
+
+  /** Never rejects. If the broker cannot be told, the messages become visible after their time. */
+  async giveBack(
+    { source, messages }: { readonly source: string; readonly messages: readonly Lease[] },
+    change: Pick<Settlement, 'action' | 'error'> = { action: 'release' },
+  ): Promise<void> {
+    if (messages.length === 0) return;
+    const { group, subscription } = this.#wanted;
+    const settlements = messages.map((message) => ({ ...message, ...change }));
+    const header = encodeSettleHeader({
+      consumerGroup: group,
+      topic: subscription.topic,
+      maxReconsumeTimes: null,
+    });
+    const body = encodeSettlements(settlements);
+    await this.#insist(source, () =>
+      this.#call.request(source, RequestCode.LEDGERMQ_SETTLE_LEASES, header, body),
+    );
+  }
+
+  async #search(sources: readonly string[], waitMs: number): Promise<void> {
+    const { clock } = this.#call.context;
+    const endMs = clock.monotonic() + waitMs;
+    const takes: Promise<unknown>[] = [];
+    // If all were asked at once, all would hand out messages.
+    for (const source of sources.length > 1 ? sources : []) {
+      const probe = this.#take(source, 0);
+      takes.push(probe);
+      await within(clock, PROBE_MS_MAX, probe);
+      if (this.#ended.isRaised) return;
+    }
+    await Promise.all([...takes, ...sources.map((source) => this.#wait(source, endMs))]);
+  }
+
+  /** A source may end a wait early, as it does after a change of its master. */
+  async #wait(source: string, endMs: number): Promise<void> {
+    const { clock } = this.#call.context;
+    const leftMs = (): number => Math.max(0, Math.round(endMs - clock.monotonic()));
+    while ((await this.#take(source, leftMs())) && leftMs() > 2 * PAUSE_MS) await sleep(clock, PAUSE_MS);
+  }
+
+  /** Returns whether the source has said that it has nothing, while the receive goes on. */
+  async #take(source: string, waitMs: number): Promise<boolean> {
+    const { group, subscription, count, invisibleMs, isRenewed } = this.#wanted;
+    const ordered = await this.#isOrdered(source);
+    if (ordered === null || this.#ended.isRaised) return false;
+    const header: ReceiveHeader = {
+      consumerGroup: group,
+      topic: subscription.topic,
+      queueId: null,
+      expressionType: subscription.expressionType,
+      expression: subscription.subString,
+      count,
+      maxBytes: TAKEN_BYTES_MAX,
+      invisibleMs,
+      owner: isRenewed ? this.#call.client.id : null,
+      waitMs,
+      order: ordered ? 'key' : 'none',
+      attemptId: randomUUID(),
+      start: 'auto',
+      maxReconsumeTimes: null,
+    };
+    const response = await this.#definiteResponse(source, header);
+    if (response.code !== ResponseCode.SUCCESS) {
+      if (response.code === ResponseCode.TOPIC_NOT_EXIST) this.#call.context.routes.doubt(header.topic);
+      else if (!isUnavailable(response)) this.#refusal ??= response;
+      return false;
+    }
+    const taken = { source, messages: decodeReceivedMessages(response) };
+    if (this.#ended.isRaised) {
+      void this.giveBack(taken);
+    } else if (taken.messages.length > 0) {
+      this.#taken = taken;
+      this.#ended.raise();
+    }
+    return !this.#ended.isRaised;
+  }
+
+  async #definiteResponse(source: string, header: ReceiveHeader): Promise<RemotingCommand> {
+    const { relay } = this.#call.context;
+    const masterChanges = relay.masterChanges(source);
+    let requests = 0;
+    const request = (): Promise<RemotingCommand> => {
+      requests += 1;
+      return this.#request(source, this.#ended.isRaised ? { ...header, waitMs: 0 } : header);
+    };
+    this.#open.set(header, source);
+    const response = await this.#insist(source, request);
+    this.#open.delete(header);
+    // A repetition that is cancelled is answered without the messages that an earlier attempt has taken.
+    const mayBeRepeated = requests > 1 || relay.masterChanges(source) !== masterChanges;
+    const isEmpty = response.code === ResponseCode.SUCCESS && response.body.length === 0;
+    return mayBeRepeated && isEmpty && this.#ended.isRaised ? this.#insist(source, request) : response;
+  }
+
+  /** Repeats a request until it has a definite response. Otherwise messages could stay hidden for as long as the client lives. */
+  async #insist(source: string, request: () => Promise<RemotingCommand>): Promise<RemotingCommand> {
+    const { client, context } = this.#call;
+    for (let repetitions = 0; ; repetitions += 1) {
+      const response = await request();
+      this.#unavailable.delete(source);
+      if (!isUnavailable(response)) return response;
+      this.#unavailable.set(source, response);
+      if (repetitions === REPETITIONS_MAX || client.closed || context.relay.masterlessMs(source) === Infinity)
+        return response;
+      await sleep(context.clock, repetitions * PAUSE_MS);
+    }
+  }
+
+  #request(brokerName: string, header: ReceiveHeader): Promise<RemotingCommand> {
+    return this.#call.request(brokerName, RequestCode.LEDGERMQ_RECEIVE_MESSAGES, encodeReceiveHeader(header));
+  }
+
+  /** Null if the broker group does not tell. */
+  async #isOrdered(brokerName: string): Promise<boolean | null> {
+    const { client, context } = this.#call;
+    const now = context.clock.monotonic();
+    const known = client.policies.get(brokerName);
+    if (known !== undefined && now - known.askedAt < POLICY_FRESH_MS) return known.policy.ordered;
+    if (known !== undefined) known.askedAt = now;
+    const fields = { consumerGroup: this.#wanted.group };
+    const response = await this.#call.request(brokerName, RequestCode.LEDGERMQ_GET_DELIVERY_POLICY, fields);
+    if (isUnavailable(response)) {
+      if (known === undefined) this.#unavailable.set(brokerName, response);
+      return known?.policy.ordered ?? null;
+    }
+    if (response.code !== ResponseCode.SUCCESS) {
+      this.#refusal ??= response;
+      return null;
+    }
+    const policy = decodeDeliveryPolicy(response.body);
+    client.policies.set(brokerName, { policy, askedAt: now });
+    return policy.ordered;
+  }
+}
