@@ -56,10 +56,22 @@ services:
     # Programs on the host use 127.0.0.1:9876, which leads to the listener that gives them the published ports of the brokers.
     ports: ['127.0.0.1:9876:19876']
     volumes: ['./namesrv.json:/config/namesrv.json:ro', 'secrets:/secrets:ro', 'namesrv:/data']
-  # For clients in the network.
+  # For clients in the network, and for all gRPC clients.
   gateway:
     <<: *ledgermq
-    command: [gateway, --config, /config/raft.json, --bind, 0.0.0.0, --metrics, '0.0.0.0:18080']
+    command:
+      [
+        gateway,
+        --config,
+        /config/raft.json,
+        --bind,
+        0.0.0.0,
+        --grpc,
+        '0.0.0.0:8081',
+        --metrics,
+        '0.0.0.0:18080',
+      ]
+    ports: ['127.0.0.1:8081:8081']
     depends_on: [namesrv]
     volumes: ['./raft.json:/config/raft.json:ro', 'secrets:/secrets:ro']
   n1:

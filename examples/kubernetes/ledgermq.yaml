@@ -71,6 +71,7 @@ spec:
     - { name: broker-a, port: 10911 }
     # The VIP channel, which RocketMQ's dashboard and old Java clients use: the port minus 2.
     - { name: broker-a-vip, port: 10909 }
+    - { name: grpc, port: 8081 }
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -98,8 +99,8 @@ spec:
       containers:
         - name: gateway
           image: ledgermq:local
-          args: [gateway, --config, /config/node.json, --bind, 0.0.0.0]
-          ports: [{ containerPort: 10911 }, { containerPort: 10909 }]
+          args: [gateway, --config, /config/node.json, --bind, 0.0.0.0, --grpc, '0.0.0.0:8081']
+          ports: [{ containerPort: 10911 }, { containerPort: 10909 }, { containerPort: 8081 }]
           readinessProbe:
             tcpSocket: { port: 10911 }
             periodSeconds: 2

@@ -38,6 +38,8 @@ export interface ClusterLayout {
   readonly namesrvMetricsAddresses?: readonly string[];
   /** Where the gateway serves its metrics; null without a gateway. */
   readonly gatewayMetricsAddress: string | null;
+  /** Where the gateway serves gRPC clients; missing if it serves none. Unlike all others, this port may be taken. */
+  readonly grpcAddress?: string;
   readonly nodes: readonly NodeLayout[];
   readonly groups: readonly GroupLayout[];
 }
@@ -88,6 +90,17 @@ export function portsFrom(namesrvPort: number): PortPicker {
   return (role) => PORT_MIN + ((fixedPorts(role) + offset - PORT_MIN) % count);
 }
 
+/**
+ * The port for gRPC clients that belongs to `portsFrom`: 8081, moved like the others. For 19876, 29876 and so on that would be the first
+ * admin port of the cluster 10,000 below, so it is 10 higher there.
+ */
+export function grpcPortFrom(namesrvPort: number): number {
+  const offset = namesrvPort - fixedPorts({ type: 'namesrv', ordinal: 0 });
+  const port = GRPC_PORT + offset + (offset > 0 && offset % 10_000 === 0 ? 10 : 0);
+  return port < PORT_MIN ? port + PORT_MAX - PORT_MIN + 1 : port;
+}
+
+const GRPC_PORT = 8_081;
 const PORT_MIN = 1_024;
 const PORT_MAX = 65_535;
 
@@ -102,6 +115,8 @@ export interface LayoutOptions {
   readonly clusterName?: string;
   /** Whether clients reach each group through a gateway; default false. */
   readonly gateway?: boolean;
+  /** The port on which the gateway serves gRPC clients; default: none. */
+  readonly grpcPort?: number | undefined;
   /** Whether name servers serve metrics; default false. */
   readonly namesrvMetrics?: boolean;
   /** At the first start; default raft. */
@@ -148,6 +163,8 @@ export function layoutCluster(options: LayoutOptions): ClusterLayout {
     clusterName,
     host,
     gatewayMetricsAddress: options.gateway === true ? address(host, { type: 'gateway-metrics' }) : null,
+    ...(options.gateway === true &&
+      options.grpcPort !== undefined && { grpcAddress: joinHostPort({ host, port: options.grpcPort }) }),
     namesrvAddresses: range(namesrvs).map((ordinal) =>
       address(hostOf(namesrvName(ordinal)), { type: 'namesrv', ordinal }),
     ),
@@ -170,7 +187,7 @@ export function layoutCluster(options: LayoutOptions): ClusterLayout {
   };
 }
 
-/** Every "host:port" of the layout with its purpose, to check that all are free. */
+/** Every "host:port" of the layout that must be free, with its purpose. */
 export function addressesOf(layout: ClusterLayout): { readonly address: string; readonly role: string }[] {
   return [
     ...layout.namesrvAddresses.map((address, i) => ({ address, role: `name server ${i + 1}` })),

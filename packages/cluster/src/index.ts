@@ -2,6 +2,7 @@ export {
   addressesOf,
   fixedPorts,
   portsFrom,
+  grpcPortFrom,
   layoutCluster,
   namesrvName,
   nodeName,

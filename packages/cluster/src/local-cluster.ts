@@ -289,6 +289,7 @@ export class LocalCluster {
     const {
       nodes: [anyNode],
       gatewayMetricsAddress,
+      grpcAddress,
     } = this.layout;
     return new ServerProcess({
       name: 'gateway',
@@ -296,6 +297,7 @@ export class LocalCluster {
       args: [
         ...(anyNode === undefined ? [] : ['--config', this.#configFile(anyNode)]),
         ...(gatewayMetricsAddress === null ? [] : ['--metrics', gatewayMetricsAddress]),
+        ...(grpcAddress === undefined ? [] : ['--grpc', grpcAddress]),
       ],
       ...this.#logOf('gateway'),
       readyTimeoutMs: this.#options.readyTimeoutMs ?? 15_000,
@@ -388,6 +390,8 @@ export async function layoutOnFreePorts(options: {
   readonly namesrvs?: number;
   readonly namesrvMetrics?: boolean;
   readonly gateway?: boolean;
+  /** Whether the gateway also serves gRPC clients. */
+  readonly grpc?: boolean;
   readonly mode?: GroupMode;
   /** Default: 127.0.0.1. */
   readonly host?: string;
@@ -396,10 +400,14 @@ export async function layoutOnFreePorts(options: {
   const gateways = options.gateway === true ? 1 : 0;
   const clientPorts = await freeClientPorts(host, (gateways + options.nodes) * options.groups);
   const ofNamesrvs = (options.namesrvs ?? 1) * (options.namesrvMetrics === true ? 2 : 1);
-  const others = await freePorts(host, ofNamesrvs + gateways + 2 * options.nodes);
+  const others = await freePorts(
+    host,
+    ofNamesrvs + gateways + 2 * options.nodes + Number(options.grpc ?? false),
+  );
   return layoutCluster({
     ...options,
     host,
+    grpcPort: options.grpc === true ? others.pop() : undefined,
     pickPort: ({ type }) => {
       const port = (type === 'group' || type === 'broker' ? clientPorts : others).pop();
       if (port === undefined) throw new RangeError('the layout asked for more ports than were counted');

@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import {
   addressesOf,
   findPortOwner,
+  grpcPortFrom,
   layoutCluster,
   layoutOnFreePorts,
   portsFrom,
@@ -24,6 +25,20 @@ test('all ports move with that of the name server', (t) => {
     [19876, 28080, 50911, 28081, 20911, 20921].map((port) => `127.0.0.1:${port}`),
   );
   t.throws(() => portsFrom(1_023), { instanceOf: RangeError, message: /from 1024 to 65535/ });
+});
+
+test('the gRPC port moves with the others, and takes no port of the usual neighbours', (t) => {
+  t.deepEqual(
+    [9_876, 9_900, 19_876, 29_876, 1_024, 65_535].map(grpcPortFrom),
+    [8_081, 8_105, 18_091, 28_091, 63_741, 63_740],
+  );
+  const taken = [9_876, 19_876, 29_876].flatMap((port) =>
+    addressesOf(
+      layoutCluster({ nodes: 9, groups: 26, dataDir: '', gateway: true, pickPort: portsFrom(port) }),
+    ),
+  );
+  for (const port of [9_876, 19_876, 29_876])
+    t.false(taken.some(({ address }) => address.endsWith(`:${grpcPortFrom(port)}`)));
 });
 
 test('the name server can have any unprivileged port', (t) => {

@@ -1,5 +1,5 @@
 {{- $labels := include "ledgermq.labels" (list . "gateway") }}
-# The addresses of the broker groups.
+# The addresses of the broker groups, and that for gRPC clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,6 +8,7 @@ spec:
   selector: {{ $labels }}
   ports:
     {{- include "ledgermq.clientPorts" . | indent 4 }}
+    - { name: grpc, port: 8081 }
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -36,8 +37,8 @@ spec:
       containers:
         - name: gateway
           {{- include "ledgermq.container" . | nindent 10 }}
-          args: [gateway, --config, /config/{{ .Release.Name }}-0.json, --bind, 0.0.0.0, --metrics, '0.0.0.0:18080']
-          ports: [{ name: metrics, containerPort: 18080 }]
+          args: [gateway, --config, /config/{{ .Release.Name }}-0.json, --bind, 0.0.0.0, --grpc, '0.0.0.0:8081', --metrics, '0.0.0.0:18080']
+          ports: [{ name: metrics, containerPort: 18080 }, { name: grpc, containerPort: 8081 }]
           readinessProbe:
             tcpSocket: { port: {{ (first .Values.brokers).port }} }
             periodSeconds: 2

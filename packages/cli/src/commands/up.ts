@@ -3,6 +3,7 @@ import {
   fetchClusterStatus,
   firstModeOf,
   GROUP_MODES,
+  grpcPortFrom,
   hadAccessControl,
   layoutCluster,
   LocalCluster,
@@ -10,6 +11,7 @@ import {
   portsFrom,
   type GroupMode,
 } from '@ledgermq/cluster';
+import { isPortFree } from '@ledgermq/protocol/net';
 import { shellWord } from '@ledgermq/settings/internal';
 import { Option, type Command } from 'commander';
 import { mkdtempSync } from 'node:fs';
@@ -115,6 +117,8 @@ async function up(options: UpOptions): Promise<void> {
     gateway: true,
     namesrvMetrics: true,
     pickPort: portsFrom(port),
+    // Many programs use 8081, and most clients do without it.
+    grpcPort: (await isPortFree('127.0.0.1', grpcPortFrom(port))) ? grpcPortFrom(port) : undefined,
   });
   const secure = options.secure || hadAccessControl(dataDir);
   const cluster = new LocalCluster({
@@ -231,6 +235,7 @@ function welcome(
   return [
     `LedgerMQ is ready after ${seconds} s: ${options.nodes} nodes, ${options.groups} broker groups, ${modesText(modes)}, ${options.flush}`,
     `name server  ${cluster.namesrvAddr}`,
+    `gRPC         ${cluster.layout.grpcAddress ?? `off, because port ${grpcPortFrom(options.port)} is taken; --port moves it`}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,
     ...securityLines(cluster),
     '',

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { DefaultMQProducer } from '@ledgermq/client';
-import { findPortOwner } from '@ledgermq/cluster';
+import { findPortOwner, grpcPortFrom } from '@ledgermq/cluster';
 import { casesOfDay } from '@ledgermq/store/testing';
 import test from 'ava';
 import { freePortsOfUp } from '../ports-of-up.ts';
@@ -65,6 +65,7 @@ test('up restarts a name server that was killed, and leaves no server behind whe
   await printed(/^LedgerMQ is ready .*: 2 nodes, 1 broker groups, classic-async/);
   const [, namesrvAddr = ''] = await printed(/^name server +(\S+)/);
   t.is(namesrvAddr, `127.0.0.1:${base}`);
+  await printed(new RegExp(`^gRPC +.*\\b${grpcPortFrom(base)}\\b`));
 
   process.kill(ownerOf(base), 'SIGKILL');
   const [, restarted] = await printed(/^restarted namesrv\S* \(pid (\d+)\)/);

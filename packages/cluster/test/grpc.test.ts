@@ -1,0 +1,172 @@
+import test, { type ExecutionContext } from 'ava';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { messaging as m } from '@ledgermq/gateway/internal/messaging';
+import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '../src/index.ts';
+import { GrpcClient, type Keys, type Received } from './grpc-client.ts';
+
+const [OK, STALE, UNAUTHORIZED, NO_MESSAGE, UNSUPPORTED] = [20_000, 40_013, 40_100, 40_401, 50_500];
+const AT_ONCE = { longPollingTimeout: { seconds: 0 } };
+
+let cluster: LocalCluster;
+
+test.before(async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'ledgermq-grpc-'));
+  const layout = await layoutOnFreePorts({ nodes: 3, groups: 2, dataDir, gateway: true, grpc: true });
+  const broker = { transactionTimeOut: 300, transactionCheckInterval: 100 };
+  const options = { layout, dataDir, broker, ephemeral: true, accessControl: true };
+  cluster = new LocalCluster({ ...options, flushDiskType: 'ASYNC_FLUSH' });
+  await cluster.start();
+  const client = new GrpcClient(layout.grpcAddress ?? '', cluster.credentials);
+  while ((await client.route('ready')).messageQueues.length < 2) await delay(50);
+  client.close();
+});
+
+test.after.always(() => cluster.stop());
+
+function connect(t: ExecutionContext, keys: Keys | null = cluster.credentials ?? null): GrpcClient {
+  const client = new GrpcClient(cluster.layout.grpcAddress ?? '', keys ?? undefined);
+  t.teardown(() => client.close());
+  return client;
+}
+
+const bodiesOf = ({ messages }: Received): string[] =>
+  messages.map(({ body }) => Buffer.from(body ?? []).toString());
+const handleOf = ({ messages }: Received): string => messages[0]?.systemProperties?.receiptHandle ?? '';
+
+/** Waits for this number of messages, and adds those that are there besides. */
+async function drain(client: GrpcClient, name: string, count: number): Promise<string[]> {
+  const bodies = bodiesOf(await client.receive(name, count > 0 ? {} : AT_ONCE));
+  return bodies.length === 0 ? [] : [...bodies, ...(await drain(client, name, count - bodies.length))].sort();
+}
+
+test.serial('a route names every broker group, at the address that the client has used', async (t) => {
+  const { messageQueues } = await connect(t).route('routed');
+  t.deepEqual(
+    messageQueues.map(({ broker }) => `${broker?.name} ${broker?.endpoints?.addresses?.[0]?.host}`),
+    ['broker-a mq.example', 'broker-b mq.example'],
+  );
+  t.is((await connect(t).route('%DLQ%nobody')).status?.code, 40_402);
+});
+
+test.serial(
+  'a retry is stored once, also over another connection, and another message with its id is stored',
+  async (t) => {
+    const ids = Array.from({ length: 12 }, (_, i) => `ID${10 + i}`);
+    for (const client of [connect(t), connect(t)])
+      for (const messageId of ids)
+        t.is((await client.send('once', messageId, { messageId })).status?.code, OK);
+    const client = connect(t);
+    await client.send('once', 'other body', { messageId: 'ID10' });
+    await client.send('once', 'ID11', {
+      messageId: 'ID11',
+      bornHost: 'a container with the same MAC address',
+    });
+    t.deepEqual(await drain(client, 'once', 14), [...ids, 'ID11', 'other body'].sort());
+  },
+);
+
+test.serial(
+  'a waiting receive gets a message of any broker group, and no other group keeps one hidden',
+  async (t) => {
+    const client = connect(t);
+    await client.send('any', 'first');
+    await drain(client, 'any', 1);
+    for (let i = 0; i < 8; i += 1) {
+      const waiting = client.receive('any');
+      await client.send('any', `m${i}`, { messageId: `ID${i}` });
+      const received = await waiting;
+      t.deepEqual(bodiesOf(received), [`m${i}`]);
+      t.is(received.messages[0]?.systemProperties?.deliveryAttempt, 1);
+    }
+    t.is((await client.receive('any', AT_ONCE)).code, NO_MESSAGE);
+  },
+);
+
+test.serial('a handle works until its message is handed out again', async (t) => {
+  const client = connect(t);
+  await client.send('handles', 'body');
+  const first = handleOf(await client.receive('handles'));
+  t.is(await client.change('handles', first, 0), OK);
+  const second = await client.receive('handles');
+  t.is(second.messages[0]?.systemProperties?.deliveryAttempt, 2);
+  t.deepEqual([await client.ack('handles', first), await client.ack('handles', 'nonsense')], [STALE, STALE]);
+  t.is(await connect(t).ack('handles', handleOf(second)), OK);
+});
+
+test.serial(
+  'a push consumer gets a lost response again, and loses its messages with its connection',
+  async (t) => {
+    const [client, other] = [connect(t), connect(t)];
+    // The hash of this message group names the first queue of broker-a.
+    await client.send('pushed', 'body', { messageGroup: 'h' });
+    const renewed = { autoRenew: true, attemptId: 'attempt' };
+    for (let i = 0; i < 2; i += 1) {
+      const again = await client.receive('pushed', renewed);
+      t.is(again.messages[0]?.systemProperties?.deliveryAttempt, 1);
+    }
+    t.deepEqual(await drain(other, 'pushed', 0), []);
+    client.close();
+    t.deepEqual(bodiesOf(await other.receive('pushed')), ['body']);
+  },
+);
+
+test.serial('an open transaction is checked with another producer of its topic', async (t) => {
+  const [sender, survivor] = [connect(t), connect(t)];
+  const { entries } = await sender.send('paid', 'half', { messageType: m.MessageType.TRANSACTION });
+  const next = survivor.telemetry({ publishing: { topics: [{ name: 'paid' }] } });
+  t.is((await next()).settings?.publishing?.maxBodySize, 4 * 1024 * 1024);
+  const check = (await next()).recoverOrphanedTransactionCommand;
+  t.is(check?.transactionId, entries[0]?.transactionId);
+  t.deepEqual(await drain(survivor, 'paid', 0), []);
+  t.is(await survivor.commit('paid', check?.transactionId ?? ''), OK);
+  t.deepEqual(bodiesOf(await survivor.receive('paid')), ['half']);
+});
+
+test.serial(
+  'calls without valid keys are refused, also with a route that another client has asked for',
+  async (t) => {
+    await connect(t).send('guarded', 'body');
+    const { accessKey = '' } = cluster.credentials ?? {};
+    for (const client of [connect(t, null), connect(t, { accessKey, secretKey: 'wrong' })]) {
+      t.is((await client.route('guarded')).status?.code, UNAUTHORIZED);
+      t.is((await client.send('guarded', 'forged')).status?.code, UNAUTHORIZED);
+      t.deepEqual(await client.receive('guarded', AT_ONCE), { code: UNAUTHORIZED, messages: [] });
+    }
+  },
+);
+
+test.serial('priorities and lite topics are refused', async (t) => {
+  const client = connect(t);
+  t.is((await client.send('plain', 'body', { priority: 1 })).status?.code, UNSUPPORTED);
+  t.is((await client.send('plain', 'body', { liteTopic: 'session' })).status?.code, UNSUPPORTED);
+  t.is(
+    m.StatusResponse.decode(await client.call('SyncLiteSubscription', Buffer.alloc(0))).status?.code,
+    UNSUPPORTED,
+  );
+});
+
+test.serial('sends and handles survive the loss of a master', async (t) => {
+  const client = connect(t);
+  await client.send('failover', 'held');
+  const held = await client.receive('failover');
+  const brokerName = /broker-.$/.exec(handleOf(held))?.[0] ?? '';
+  const master = findLeader(await fetchClusterStatus(cluster.layout), brokerName) ?? '';
+  const bodies = Array.from({ length: 40 }, (_, i) => `m${10 + i}`);
+  const send = async (body: string): Promise<void> => {
+    const messageId = `ID-${body}`;
+    let code: number | null | undefined;
+    // As the SDKs do. On a busy machine an election can outlast the time for which a call is held.
+    for (let attempt = 0; attempt < 3 && code !== OK; attempt += 1)
+      code = (await client.send('failover', body, { messageId })).status?.code;
+    t.is(code, OK);
+  };
+  const sends = bodies.map(send);
+  await sends[0];
+  await Promise.all([cluster.killNode(master), ...sends]);
+  await Promise.all(bodies.map(send));
+  t.is(await client.ack('failover', handleOf(held)), OK);
+  t.deepEqual(await drain(client, 'failover', 40), bodies);
+});
