@@ -17,6 +17,8 @@ export interface TestClusterOptions {
   readonly namesrvs?: number;
   readonly namesrvMetrics?: boolean;
   readonly gateway?: boolean;
+  /** Whether the gateway also serves gRPC clients. */
+  readonly grpc?: boolean;
   readonly mode?: GroupMode;
   /** Whether a restarted node gets its master role back after some seconds; default: true. Fixed masters need it. */
   readonly preferredLeaders?: boolean;
@@ -37,10 +39,19 @@ const READY_TIMEOUT_MS = 120_000;
 
 /** Starts a cluster of real processes on free ports in a temporary folder, and waits until every group has a master. */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<LocalCluster> {
-  const { nodes = 3, groups = 3, namesrvs = 1, gateway = false, mode = 'raft' } = options;
+  const { nodes = 3, groups = 3, namesrvs = 1, gateway = false, grpc = false, mode = 'raft' } = options;
   const { flushDiskType = 'SYNC_FLUSH', broker = {}, secured = false, namesrvMetrics = false } = options;
   const dataDir = mkdtempSync(join(tmpdir(), 'ledgermq-test-'));
-  const layout = await layoutOnFreePorts({ nodes, groups, namesrvs, namesrvMetrics, gateway, mode, dataDir });
+  const layout = await layoutOnFreePorts({
+    nodes,
+    groups,
+    namesrvs,
+    namesrvMetrics,
+    gateway,
+    grpc,
+    mode,
+    dataDir,
+  });
   const unpreferred = { groups: layout.groups.map((group) => ({ ...group, preferredLeader: null })) };
   const cluster = new LocalCluster({
     ...{ layout, dataDir, flushDiskType },

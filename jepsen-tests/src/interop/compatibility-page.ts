@@ -55,7 +55,7 @@ What was tested with RocketMQ's unmodified clients and tools. A dash, or a progr
 [Differences](differences.md) describes where the behaviour differs. \`npm run interop:java -- --save\` and
 \`npm run interop:go -- --save\` generate this page; \`jepsen-tests/results\` has each case.
 
-LedgerMQ speaks the remoting protocol. It does not support the gRPC protocol of the 5.x SDKs, static topics, batch queues or
+This page is about the remoting protocol; [gRPC clients](grpc.md) has the 5.x SDKs. LedgerMQ does not support static topics, batch queues or
 compacted topics.
 
 ## Clients

@@ -1,0 +1,110 @@
+// Runs the commands of src/grpc/application.ts with the default settings of the SDK. Arguments: address, and perhaps two keys.
+const { createInterface } = require('node:readline');
+const {
+  ConsumeResult,
+  FilterExpression,
+  Producer,
+  PushConsumer,
+  SimpleConsumer,
+} = require('rocketmq-client-nodejs');
+
+// The SDK does not export these constants of the protocol.
+const COMMIT = 1;
+const FilterType = { TAG: 1, SQL: 2 };
+
+const [endpoints, accessKey, accessSecret] = process.argv.slice(2);
+const options = {
+  endpoints,
+  namespace: '',
+  ...(accessKey && { sessionCredentials: { accessKey, accessSecret } }),
+};
+const clients = [];
+const held = new Map();
+let producer;
+let consumer;
+
+async function start(client) {
+  await client.startup();
+  clients.push(client);
+  return client;
+}
+
+function message(topic, body) {
+  return { topic, body: Buffer.from(body), keys: ['key'], properties: new Map([['colour', 'grün']]) };
+}
+
+function consumerOptions(consumerGroup, topic, type, expression) {
+  const subscriptions = new Map([[topic, new FilterExpression(expression, FilterType[type])]]);
+  return { ...options, consumerGroup, subscriptions };
+}
+
+/** Returns the body. */
+function print(event, { topic, body, messageId, deliveryAttempt, tag, keys, properties }) {
+  console.log(
+    [event, topic, body, messageId, deliveryAttempt, tag, keys.join(' '), properties.get('colour')].join(
+      '\t',
+    ),
+  );
+  return body.toString();
+}
+
+const commands = {
+  async producer(...topics) {
+    const check = async (view) => (print('checked', view), COMMIT);
+    producer = await start(new Producer({ ...options, topics, checker: { check } }));
+  },
+  async send(topic, body, tag, group, dueMs) {
+    const { messageId, recallHandle } = await producer.send({
+      ...message(topic, body),
+      tag,
+      ...(group && { messageGroup: group }),
+      ...(dueMs && { deliveryTimestamp: new Date(Number(dueMs)) }),
+    });
+    return `${messageId}\t${recallHandle}`;
+  },
+  async priority(topic) {
+    await producer.send({ ...message(topic, 'priority'), priority: 1 });
+  },
+  async transaction(topic, body, end) {
+    const transaction = producer.beginTransaction();
+    await producer.send(message(topic, body), transaction);
+    if (end !== 'open') await transaction[end]();
+  },
+  async recall(topic, handle) {
+    await producer.recallMessage(topic, handle);
+  },
+  async push(...words) {
+    const consume = (view) =>
+      print('pushed', view).startsWith('fail') ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
+    await start(new PushConsumer({ ...consumerOptions(...words), messageListener: { consume } }));
+  },
+  async simple(...words) {
+    consumer = await start(new SimpleConsumer({ ...consumerOptions(...words), awaitDuration: 5_000 }));
+  },
+  async receive(seconds) {
+    for (const view of await consumer.receive(16, seconds * 1_000)) held.set(print('received', view), view);
+  },
+  async ack(body) {
+    await consumer.ack(held.get(body));
+    held.delete(body);
+  },
+  async change(body, seconds) {
+    await consumer.changeInvisibleDuration(held.get(body), seconds * 1_000);
+  },
+  async close() {
+    for (const client of clients) await client.shutdown();
+  },
+};
+
+async function main() {
+  for await (const line of createInterface({ input: process.stdin })) {
+    const [name, ...words] = line.split('\t');
+    await commands[name](...words).then(
+      (result = '') => console.log(`ok\t${result}`),
+      (error) => console.log(`error\t${String(error).replaceAll('\n', ' ')}`),
+    );
+  }
+  process.exit(0);
+}
+
+void main();

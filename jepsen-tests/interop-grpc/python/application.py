@@ -1,0 +1,116 @@
+"""Runs the commands of src/grpc/application.ts with the default settings of the SDK. Arguments: address, and perhaps two keys."""
+import os
+import sys
+import threading
+
+from rocketmq import (ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener,
+                      Producer, PushConsumer, SimpleConsumer, TransactionChecker, TransactionResolution)
+from rocketmq.grpc_protocol import FilterType
+
+output = threading.Lock()
+
+
+def say(*words):
+    with output:
+        print("\t".join(str(word) for word in words), flush=True)
+
+
+def show(event, message):
+    """Returns the body."""
+    body = message.body.decode()
+    say(event, message.topic, body, message.message_id, message.delivery_attempt, message.tag or "",
+        " ".join(message.keys), message.properties.get("colour", ""))
+    return body
+
+
+def message_of(topic, body):
+    message = Message()
+    message.topic = topic
+    message.body = body.encode()
+    message.keys = "key"
+    message.add_property("colour", "grün")
+    return message
+
+
+def subscription(topic, kind, expression):
+    return {topic: FilterExpression(expression, FilterType.SQL if kind == "SQL" else FilterType.TAG)}
+
+
+class Checker(TransactionChecker):
+    def check(self, message):
+        show("checked", message)
+        return TransactionResolution.COMMIT
+
+
+class Listener(MessageListener):
+    def consume(self, message):
+        return ConsumeResult.FAILURE if show("pushed", message).startswith("fail") else ConsumeResult.SUCCESS
+
+
+class Commands:
+    def __init__(self, address, *keys):
+        self.configuration = ClientConfiguration(address, Credentials(*keys))
+        self.clients = []
+        self.held = {}
+
+    def start(self, client):
+        client.startup()
+        self.clients.append(client)
+        return client
+
+    def producer(self, *topics):
+        self.sender = self.start(Producer(self.configuration, topics, checker=Checker()))
+
+    def send(self, topic, body, tag, group, due_ms):
+        message = message_of(topic, body)
+        message.tag = tag
+        if group:
+            message.message_group = group
+        if due_ms:
+            message.delivery_timestamp = int(due_ms) // 1000
+        receipt = self.sender.send(message)
+        return f"{receipt.message_id}\t{receipt.recall_handle}"
+
+    def priority(self, topic):
+        message = message_of(topic, "priority")
+        message.priority = 1
+        self.sender.send(message)
+
+    def transaction(self, topic, body, end):
+        transaction = self.sender.begin_transaction()
+        self.sender.send(message_of(topic, body), transaction)
+        if end != "open":
+            getattr(transaction, end)()
+
+    def recall(self, topic, handle):
+        self.sender.recall_message(topic, handle)
+
+    def push(self, group, *words):
+        self.start(PushConsumer(self.configuration, group, Listener(), subscription(*words)))
+
+    def simple(self, group, *words):
+        self.consumer = self.start(SimpleConsumer(self.configuration, group, subscription(*words), await_duration=5))
+
+    def receive(self, seconds):
+        for message in self.consumer.receive(16, int(seconds)) or []:
+            self.held[show("received", message)] = message
+
+    def ack(self, body):
+        self.consumer.ack(self.held.pop(body))
+
+    def change(self, body, seconds):
+        self.consumer.change_invisible_duration(self.held[body], int(seconds))
+
+    def close(self):
+        for client in self.clients:
+            client.shutdown()
+
+
+commands = Commands(*sys.argv[1:])
+for line in sys.stdin:
+    name, *arguments = line.rstrip("\n").split("\t")
+    try:
+        say("ok", getattr(commands, name)(*arguments) or "")
+    except Exception as error:
+        say("error", repr(error).replace("\n", " "))
+os._exit(0)

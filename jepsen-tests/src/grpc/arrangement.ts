@@ -1,0 +1,54 @@
+import { Administration, Cluster } from '@ledgermq/client/internal';
+import type { LocalCluster } from '@ledgermq/cluster';
+import { defaultSubscriptionGroup, plainTopic, TopicPerm } from '@ledgermq/protocol';
+import type { Credentials } from '@ledgermq/protocol/internal';
+import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { Application } from './application.ts';
+import type { Sdk } from './sdks.ts';
+
+/** A cluster with a gRPC endpoint, and what an operator does to it. */
+export class Arrangement implements AsyncDisposable {
+  readonly cluster: LocalCluster;
+  readonly admin: Administration;
+  readonly #brokerNames: readonly string[];
+
+  constructor(cluster: LocalCluster) {
+    this.cluster = cluster;
+    this.admin = new Administration(
+      new Cluster(cluster.namesrvAddr.split(';'), undefined, cluster.credentials),
+    );
+    this.#brokerNames = cluster.layout.groups.map(({ brokerName }) => brokerName);
+  }
+
+  /** @param credentials default: those of the first user, if there are users */
+  start(sdk: Sdk, credentials: Credentials | undefined = this.cluster.credentials): Application {
+    return new Application(sdk, this.cluster.layout.grpcAddress ?? '', credentials);
+  }
+
+  /** Creates a topic in all broker groups, and returns its name. */
+  async topic(name: string, messageType: string): Promise<string> {
+    const config = {
+      ...plainTopic(name, 4, TopicPerm.read | TopicPerm.write),
+      attributes: { 'message.type': messageType },
+    };
+    await this.admin.topics.put(
+      this.#brokerNames.map((brokerName) => ({ brokerName, config })),
+      ['message.type'],
+    );
+    return name;
+  }
+
+  /** Creates a consumer group in all broker groups, and returns its name. */
+  async group(name: string, settings: Partial<SubscriptionGroupConfig> = {}): Promise<string> {
+    const config = { ...defaultSubscriptionGroup(name), ...settings };
+    await Promise.all(
+      this.#brokerNames.map((brokerName) => this.admin.groups.replace({ brokerName, config })),
+    );
+    return name;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.admin.cluster.close();
+    await this.cluster.stop();
+  }
+}

@@ -1,0 +1,150 @@
+import { randomInt } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { storedPayloads } from '../interop/stored-payloads.ts';
+import { masterOf, waitForCatchUp, waitForMasters, waitUntil } from '../test-cluster.ts';
+import type { Application } from './application.ts';
+import type { Arrangement } from './arrangement.ts';
+import type { Sdk } from './sdks.ts';
+
+/** What one SDK has seen while masters were killed. Each list is empty in a good run. */
+export interface KillResult {
+  readonly sdk: Sdk;
+  readonly sent: number;
+  readonly longestCallMs: number;
+  readonly problems: Readonly<Record<string, readonly string[]>>;
+}
+
+/** Longer than any failover, so that a message that comes twice was handed out wrongly. */
+const INVISIBLE_SECONDS = 30;
+const SENDS_PER_ROUND = 4;
+const PAUSE_MS = 20;
+
+/** One program that sends, receives and acknowledges in turn, and has a push consumer in another group. */
+class Load {
+  readonly #application: Application;
+  readonly #topic: string;
+  readonly #sent: string[] = [];
+  readonly #failures: string[] = [];
+  readonly #stalls: string[] = [];
+  #received = 0;
+  #longestCallMs = 0;
+
+  constructor(application: Application, topic: string) {
+    this.#application = application;
+    this.#topic = topic;
+  }
+
+  async start(): Promise<void> {
+    const [application, topic] = [this.#application, this.#topic];
+    await application.run('producer', topic);
+    await application.run('simple', `${topic}-simple`, topic, 'TAG', '*');
+    await application.run('push', `${topic}-push`, topic, 'TAG', '*');
+  }
+
+  async run(stop: AbortSignal): Promise<void> {
+    for (let number = 0; !stop.aborted; await delay(PAUSE_MS)) {
+      for (let i = 0; i < SENDS_PER_ROUND; i += 1) {
+        const body = `m${(number += 1)}`;
+        const messageGroup = i === 0 ? `key-${number % 7}` : '';
+        const send = this.#application.run('send', this.#topic, body, 'tag', messageGroup, '');
+        if ((await this.#call(send)) !== null) this.#sent.push(body);
+      }
+      await this.#drain();
+    }
+    await this.#drain();
+    // What has come back wrongly would be there by now.
+    await this.#application.receive(INVISIBLE_SECONDS);
+    const isPushed = (): boolean => this.#application.of('pushed', this.#topic).length >= this.#sent.length;
+    // What is missing is reported.
+    await waitUntil(isPushed, 'all messages are pushed').catch(() => undefined);
+  }
+
+  async result(sdk: Sdk, { cluster }: Arrangement): Promise<KillResult> {
+    const stored = await storedPayloads(cluster, this.#topic);
+    const [received, pushed] = (['received', 'pushed'] as const).map((by) =>
+      this.#application.of(by, this.#topic).map(({ body }) => body),
+    ) as [string[], string[]];
+    const problems = {
+      'failed calls': this.#failures,
+      'empty receives while a message was due': this.#stalls,
+      lost: missingIn(stored, this.#sent),
+      'stored twice': repeatedIn(stored),
+      'not received': missingIn(received, this.#sent),
+      'received again': repeatedIn(received),
+      'not pushed': missingIn(pushed, this.#sent),
+      'pushed again': repeatedIn(pushed),
+    };
+    return { sdk, sent: this.#sent.length, longestCallMs: this.#longestCallMs, problems };
+  }
+
+  async #drain(): Promise<void> {
+    while (this.#received < this.#sent.length) {
+      const arrivals = (await this.#call(this.#application.receive(INVISIBLE_SECONDS))) ?? [];
+      if (arrivals.length === 0) {
+        this.#stalls.push(`after ${this.#received} of ${this.#sent.length} messages`);
+        return;
+      }
+      this.#received += arrivals.length;
+      for (const { body } of arrivals) await this.#call(this.#application.run('ack', body));
+    }
+  }
+
+  /** Null if it fails. */
+  async #call<Result>(call: Promise<Result>): Promise<Result | null> {
+    const startedAt = performance.now();
+    try {
+      return await call;
+    } catch (error) {
+      this.#failures.push((error as Error).message);
+      return null;
+    } finally {
+      this.#longestCallMs = Math.max(this.#longestCallMs, performance.now() - startedAt);
+    }
+  }
+}
+
+/** Kills the master of one broker group after the other with SIGKILL, and starts it again, while all SDKs work. */
+export async function killMasters(
+  arrangement: Arrangement,
+  sdks: readonly Sdk[],
+  kills: number,
+): Promise<KillResult[]> {
+  const { cluster } = arrangement;
+  const applications = sdks.map((sdk) => arrangement.start(sdk));
+  const stop = new AbortController();
+  try {
+    const loads: Load[] = [];
+    for (const [i, application] of applications.entries()) {
+      const load = new Load(application, await arrangement.topic(`kills-${sdks[i]?.name ?? ''}`, 'MIXED'));
+      await load.start();
+      loads.push(load);
+    }
+    const killing = async (): Promise<void> => {
+      for (let kill = 0; kill < kills; kill += 1) {
+        await delay(randomInt(300, 1_000));
+        const { groups } = cluster.layout;
+        const victim = await masterOf(cluster, groups[kill % groups.length]?.brokerName ?? '');
+        await cluster.killNode(victim);
+        await waitForMasters(cluster);
+        await cluster.startNode(victim);
+        await waitForCatchUp(cluster);
+        if ((kill + 1) % 10 === 0) console.log(`${kill + 1} of ${kills} masters killed`);
+      }
+    };
+    await Promise.all([killing().finally(() => stop.abort()), ...loads.map((load) => load.run(stop.signal))]);
+    return await Promise.all(loads.map((load, i) => load.result(sdks[i] as Sdk, arrangement)));
+  } finally {
+    stop.abort();
+    await Promise.all(applications.map((application) => application[Symbol.asyncDispose]()));
+  }
+}
+
+function missingIn(found: readonly string[], expected: readonly string[]): string[] {
+  const known = new Set(found);
+  return expected.filter((body) => !known.has(body));
+}
+
+function repeatedIn(bodies: readonly string[]): string[] {
+  const seen = new Set<string>();
+  return bodies.filter((body) => seen.has(body) || !seen.add(body));
+}
