@@ -11,13 +11,14 @@ import { retryRecord } from '../send/send-back.ts';
 import { countFailure } from '../send/send-counting.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import { OWN_CONNECTION, type LeaseParts } from './lease-parts.ts';
+import { removeLost } from './lost-leases.ts';
 
 export interface Lease extends GroupQueue {
   readonly offset: number;
   readonly lease: number;
 }
 
-/** `unchanged`: the message does not have this lease, or has been deleted. */
+/** `unchanged`: there is no letter, because the message does not have this lease or has been deleted. */
 export type Buried = { readonly type: 'buried' | 'unchanged' };
 
 const UNCHANGED: Buried = { type: 'unchanged' };
@@ -48,7 +49,13 @@ export class LeasedLetters {
     const created = yield* waitFor<Done | NotDone>((done) => this.#ensureTopic(target.topic, creator, done));
     if (created.type !== 'done') return created;
     const [entry] = replica.queues.entries(topic, queueId, offset, 1);
-    if (entry === undefined || entry.address < replica.logRange().start) return UNCHANGED;
+    if (entry === undefined || entry.address < replica.logRange().start) {
+      const lost = { offsets: [offset], leases: [lease.lease] };
+      const removal = yield* waitFor<CommandOutcome>((done) =>
+        removeLost(this.#context, this.#parts.counters, lease, lost, done),
+      );
+      return removal.type === 'applied' ? UNCHANGED : notDone(removal);
+    }
     const found = yield* this.#parts.records.find(entry.address, { connection: OWN_CONNECTION });
     if (found.type === 'refused') return found;
     const [row] = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1) ?? [];

@@ -1,9 +1,9 @@
-import { LeaseEnding } from '../../machine/leases/lease-table.ts';
-import type { LeasedQueue } from '../../machine/leases/leased-queue.ts';
+import { LeaseEnding, type SettledQueue } from '../../machine/leases/lease-table.ts';
+import type { GroupQueue, LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
-import type { CommandOutcome } from '../../replica/outcome.ts';
+import type { CommandOutcome, CommandSettled } from '../../replica/outcome.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 
 const ROUND_MS = 5_000;
@@ -14,35 +14,49 @@ const ROWS_PER_COMMAND = 4_096;
  * nor later messages. A message that a consumer still works on stays until its time is over.
  */
 export function lostLeases(
-  { replica, logger }: ServiceContext,
+  context: ServiceContext,
   counters: MessageCounters,
   removed: (group: string) => void,
 ): Duty {
+  const { replica } = context;
   return {
     name: 'lost-leases',
     *work(run) {
       for (;;) {
         yield* run.sleep(ROUND_MS);
         for (const queue of [...replica.tables.leases.all()]) {
-          const { group, topic, queueId } = queue;
           for (let lost = lostIn(replica, queue); lost.offsets.length > 0; lost = lostIn(replica, queue)) {
-            const { offsets } = lost;
-            const endings = offsets.map(() => LeaseEnding.ACKNOWLEDGE);
-            const queues = [{ topic, queueId, ...lost, endings, delays: offsets.map(() => 0) }];
             const outcome = yield* run.wait<CommandOutcome>((done) =>
-              replica.proposer.propose({ type: 'settleLeases', group, queues, time: 0 }, done),
+              removeLost(context, counters, queue, lost, done),
             );
             if (outcome.type !== 'applied' || !outcome.changed) break;
-            counters.lostLeases.add(topic, group, offsets.length, 0);
-            const fields = { group, topic, queueId, count: offsets.length, firstOffset: offsets[0] ?? 0 };
-            logger.warn('messages were deleted before their consumer group acknowledged them', fields);
-            removed(group);
+            removed(queue.group);
           }
           if (run.spend()) yield 0;
         }
       }
     },
   };
+}
+
+/** Acknowledges messages that no longer exist, and reports their loss. */
+export function removeLost(
+  { replica, logger }: ServiceContext,
+  counters: MessageCounters,
+  { group, topic, queueId }: GroupQueue,
+  { offsets, leases }: Pick<SettledQueue, 'offsets' | 'leases'>,
+  settle: CommandSettled,
+): void {
+  const endings = offsets.map(() => LeaseEnding.ACKNOWLEDGE);
+  const queues = [{ topic, queueId, offsets, leases, endings, delays: offsets.map(() => 0) }];
+  replica.proposer.propose({ type: 'settleLeases', group, queues, time: 0 }, (outcome) => {
+    if (outcome.type === 'applied' && outcome.changed) {
+      counters.lostLeases.add(topic, group, offsets.length, 0);
+      const fields = { group, topic, queueId, count: offsets.length, firstOffset: offsets[0] ?? 0 };
+      logger.warn('messages were deleted before their consumer group acknowledged them', fields);
+    }
+    settle(outcome);
+  });
 }
 
 function lostIn(
