@@ -322,6 +322,8 @@ export class OffsetCommitRules {
     // Retention may overtake a window. Java and Go clients then pull again only after they have committed the start of the queue.
     if (window !== undefined) window.to = Math.max(window.to, this.#startOf(topic, queueId));
     if (stored !== undefined) {
+      // Leases move the offset without a commit.
+      if (window !== undefined && window.state !== 'proposed') window.to = Math.max(window.to, stored);
       if (window !== undefined || !this.#replica.offsets.wasForced(group, topic, queueId)) return window;
       return this.#windows.set(queue, { cause: 'reset', from: stored, to: Infinity, state: 'followed' });
     }

@@ -329,6 +329,20 @@ test('what waits in the retry topic goes to the takes of its own topic', async (
 test('a group cannot pull while it takes leases, and continues at its offset afterwards', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b', 'c']);
+  // The window of a reset must follow the acknowledgements.
+  await leases.putGroup({});
+  const { commitRules, sessions } = await leases.master();
+  const consumer = { groupName: 'g', consumeType: 'CONSUME_PASSIVELY', messageModel: 'CLUSTERING' };
+  const consumerDataSet = [{ ...consumer, consumeFromWhere: '', unitMode: false, subscriptionDataSet: [] }];
+  const beat = { clientID: 'c1', producerDataSet: [], consumerDataSet, withoutSub: false } as never;
+  sessions.heartbeat(
+    beat,
+    { connection: new RecordingConnection(), language: 'JAVA', version: 0 },
+    leases.caller(),
+  );
+  const reset = { group: 'g', topic: 'T', queueId: 0, offset: 0 };
+  commitRules.expectReset(reset);
+  commitRules.resetApplied(reset);
   const taken = await leases.take();
   await leases.settle([...taken.slice(0, 1), ...taken.slice(2)], ACK);
   const pull = async (commitOffset: number): Promise<PullResult> => {
@@ -342,7 +356,8 @@ test('a group cannot pull while it takes leases, and continues at its offset aft
   };
   t.like(await pull(1), { type: 'refused', reason: 'forbidden' });
   await leases.cluster.pass(11_500);
-  t.like(await pull(2), { type: 'found' });
+  t.like(await pull(1), { type: 'found' });
+  await pull(2);
   await leases.cluster.pass(200);
   t.is(await leases.floor(), 3);
 });
