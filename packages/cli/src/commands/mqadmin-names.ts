@@ -10,6 +10,7 @@ const EQUIVALENTS: Readonly<Record<string, string>> = {
   consumerProgress: 'lag',
   consumerConnection: 'groups show NAME',
   updateSubGroup: 'groups create NAME, or groups update NAME',
+  setConsumeMode: 'groups update NAME --pop TOPIC',
   deleteSubGroup: 'groups delete NAME',
   resetOffsetByTime: 'groups reset NAME -t TOPIC --to-time TIME',
   skipAccumulatedMessage: 'groups reset NAME -t TOPIC --to-end',

@@ -1,4 +1,6 @@
 import test from 'ava';
+import { createRequest, RequestCode } from '@ledgermq/protocol';
+import { connect, CONNECTION_DEFAULTS } from '@ledgermq/protocol/net';
 import { TestCluster } from '../test-cluster.ts';
 
 let cluster: TestCluster;
@@ -107,6 +109,24 @@ test('a topic gets a message type, and a group its ways to consume', async (t) =
     fifo: true,
     popTopics: ['ledger'],
   });
+});
+
+test('what a group has acknowledged behind a lease is no lag, and its consumers need not be members', async (t) => {
+  await cluster.run(['topics', 'create', 'jobs', '--queues', '1']);
+  await cluster.run(['send', 'jobs'], { input: 'a\nb\nc\nd\n' });
+  const [host = '', port] = cluster.local.layout.groups[0]?.members[0]?.listenAddress.split(':') ?? [];
+  const ignored = { onFrames: () => undefined, onClose: () => undefined };
+  const broker = await connect(host, Number(port), CONNECTION_DEFAULTS, ignored, 10_000);
+  t.teardown(() => broker.close());
+  const queue = { consumerGroup: 'crew', topic: 'jobs', queueId: '0' };
+  const pop = createRequest(RequestCode.POP_MESSAGE, { ...queue, maxMsgNums: '3', invisibleTime: '600000' });
+  const extraInfo = `0 0 0 ${(await broker.request(pop, 10_000)).extFields['reviveQid']}`;
+  await broker.request(createRequest(RequestCode.ACK_MESSAGE, { ...queue, offset: '1', extraInfo }), 10_000);
+
+  t.like((await cluster.run(['lag', 'crew', '--json'])).json[0], { topic: 'jobs', lag: 3 });
+  const { stdout } = await cluster.run(['groups', 'show', 'crew']);
+  t.regex(stdout, /LAG +IN FLIGHT +TO RETRY\njobs +broker-a +0 +all +0 +3 +2 +0\n/);
+  t.notRegex(stdout, /no member/);
 });
 
 test('a broker that is given as name server is recognised', async (t) => {
