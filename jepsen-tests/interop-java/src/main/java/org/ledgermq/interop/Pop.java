@@ -193,7 +193,6 @@ public final class Pop {
       consumer.setInstanceName(group + "_" + consumers.size());
       consumer.setClientRebalance(false);
       consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-      consumer.setPersistConsumerOffsetInterval(100);
       consumer.subscribe(topic, tags);
       // Seconds before a retry; by default 10, 30, 60 and so on.
       var delays = consumer.getDefaultMQPushConsumerImpl().getClass().getDeclaredField("popDelayLevel");
@@ -215,7 +214,13 @@ public final class Pop {
     }
 
     void awaitAcknowledged() throws Exception {
-      Await.until(() -> sent + " messages are acknowledged; received " + numbers(), () -> Clients.committed(admin, group, topic) == sent);
+      Await.until(
+          () -> sent + " messages are acknowledged; received " + numbers(),
+          () -> {
+            // A member that pulls would first commit after 10 s.
+            for (DefaultMQPushConsumer consumer : consumers) consumer.getDefaultMQPushConsumerImpl().persistConsumerOffset();
+            return Clients.committed(admin, group, topic) == sent;
+          });
     }
 
     void expectEachOnce() throws Exception {
