@@ -122,7 +122,8 @@ for (const [name, request] of [
 ] as const) {
   test(`${name} whose response is lost with the master gets the same messages from the next`, async (t) => {
     const served = await withMessages(2);
-    await done(served, { code: 200, body: json({ groupName: 'g' }) });
+    // Creates the group and its offsets, so that the next entry is the take.
+    await done(served, receive({ count: 0 }));
     const { cluster } = served;
     await cluster.pass(500);
     const { lastIndex } = cluster.member('n1').live.status();

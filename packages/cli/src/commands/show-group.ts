@@ -53,6 +53,15 @@ const MEMBERS: readonly Column<Member>[] = [
   { title: 'QUEUES', cell: ({ queues }) => (queues === null ? '-' : countText(queues)), right: true },
 ];
 
+const LEASES: readonly Column<ShownQueue>[] = [
+  { title: 'IN FLIGHT', cell: ({ leases }) => (leases ? countText(leases.inFlight) : '-'), right: true },
+  {
+    title: 'TO RETRY',
+    cell: ({ leases }) => (leases ? countText(leases.waitingForRetry) : '-'),
+    right: true,
+  },
+];
+
 const QUEUES: readonly Column<ShownQueue>[] = [
   { title: 'TOPIC', cell: ({ topic }) => topic, long: true },
   { title: 'BROKER', cell: ({ brokerName }) => brokerName, long: true },
@@ -64,18 +73,7 @@ const QUEUES: readonly Column<ShownQueue>[] = [
   },
   { title: 'OFFSET', cell: ({ nextOffset }) => String(nextOffset), right: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
-  {
-    title: 'IN FLIGHT',
-    cell: ({ leases }) => (leases === null ? '' : countText(leases.inFlight)),
-    right: true,
-    optional: true,
-  },
-  {
-    title: 'TO RETRY',
-    cell: ({ leases }) => (leases === null ? '' : countText(leases.waitingForRetry)),
-    right: true,
-    optional: true,
-  },
+  ...LEASES,
   {
     title: 'UNMOVED FOR',
     cell: ({ stalledMs }) => (stalledMs < BLOCKED_MS ? '' : durationText(stalledMs)),
@@ -153,7 +151,9 @@ export async function showGroup(
   if (!isConsumed) return;
   const shown = queues?.filter(({ topic, lag }) => isOwnTopic(topic) || lag > 0) ?? [];
   if (shown.length > 0) print();
-  await printTable(shown, QUEUES, process.stdout);
+  const hasLeases = shown.some(({ leases }) => leases !== null);
+  const columns = QUEUES.filter((column) => hasLeases || !LEASES.includes(column));
+  await printTable(shown, columns, process.stdout);
   if (findings.length > 0) print();
   // The command that shows more about a stuck queue is this one.
   printFindings(findings.map((one) => (one.check === 'stuck-queue' ? { ...one, command: null } : one)));

@@ -125,7 +125,7 @@ test('what a group has acknowledged behind a lease is no lag, and its consumers 
 
   t.like((await cluster.run(['lag', 'crew', '--json'])).json[0], { topic: 'jobs', lag: 3 });
   const { stdout } = await cluster.run(['groups', 'show', 'crew']);
-  t.regex(stdout, /LAG +IN FLIGHT +TO RETRY\njobs +broker-a +0 +all +0 +3 +2 +0\n/);
+  t.regex(stdout, /LAG +IN FLIGHT +TO RETRY .*\njobs +broker-a +0 +all +0 +3 +2 +0\n/);
   t.notRegex(stdout, /no member/);
 });
 
