@@ -122,7 +122,7 @@ export class LeaseLedger {
     if (latest === undefined || delivery.queueOffset >= latest.queueOffset)
       this.#latestOfKey.set(series, delivery);
     if (latest === undefined) return;
-    const overtakes = delivery.queueOffset > latest.queueOffset && latest.askedAt === delivery.askedAt;
+    const overtakes = delivery.queueOffset > latest.queueOffset && latest.lease === delivery.lease;
     if (overtakes) this.report('lease-order', latest, `was joined by ${delivery.message}`);
     if (delivery.queueOffset < latest.queueOffset && latest.receivedAt < delivery.askedAt)
       this.report('lease-order', latest, `was followed by ${delivery.message}`);
