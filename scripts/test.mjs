@@ -48,6 +48,7 @@ const LONG = Object.entries({
     'checks/vote-checks',
     'cli/run-set',
     'consumers/handover',
+    'consumers/worker',
     'convergence',
     'determinism',
     'faults/injector',
@@ -91,7 +92,7 @@ const LONG = Object.entries({
     'tls-rollout',
     'users-in-groups',
   ],
-  testing: ['credentials', 'tls'],
+  testing: ['credentials', 'tls', 'worker'],
 }).flatMap(([workspace, names]) =>
   names.map((name) => join(root, 'packages', workspace, 'dist', 'test', `${name}.test.js`)),
 );

@@ -30,6 +30,12 @@ import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
 
+/** The connection of a client, or a `LocalClient`. */
+export type SessionClient = Pick<
+  Connection,
+  'remoteHost' | 'remotePort' | 'localAddress' | 'write' | 'postponeFor' | 'close'
+>;
+
 export interface SessionPorts {
   readonly net: NetPorts;
   /** The memory budget for the pending requests of all clients. */
@@ -62,6 +68,8 @@ const FULL_MS = 20;
 /** Time for which a request waits for a master. Less than the timeout of sends, 3 s by default, and of pulls, 30 s. */
 const WAIT_MS_MAX = 2_500;
 const PULL_WAIT_MS_MAX = 20_000;
+/** Clients listen at least this much longer than they ask a broker to wait. */
+const LATE_MS = 300;
 /** Longer than the Go client waits for the requests whose errors it does not get. */
 const SUCCESS_ONLY_HOLD_MS = 5_000;
 /** Maximum number of unanswered requests from nodes to one client. */
@@ -73,7 +81,7 @@ const ASKED_MAX = 1_000;
  * Requests wait while there is no master.
  */
 export class ClientSession {
-  readonly #client: Connection;
+  readonly #client: SessionClient;
   readonly #ports: SessionPorts;
   readonly #requests = new HeldRequests();
   readonly #offsetQueries = new OffsetQueries();
@@ -89,7 +97,7 @@ export class ClientSession {
   #recovering = false;
   #ended = false;
 
-  constructor(client: Connection, ports: SessionPorts) {
+  constructor(client: SessionClient, ports: SessionPorts) {
     this.#client = client;
     this.#ports = ports;
   }
@@ -265,7 +273,13 @@ export class ClientSession {
       this.#link?.write(bytes);
       this.#ports.memory.give(bytes.length);
     }
-    for (const request of this.#requests.of(null)) this.#send(request);
+    for (const request of this.#requests.of(null)) this.#sendDelayed(request);
+  }
+
+  #sendDelayed(request: HeldRequest): void {
+    if (BROKER_REQUESTS.get(request.code)?.place === 'leases')
+      request.late = this.#ports.net.clock.monotonic() - request.arrivedAt > LATE_MS;
+    this.#send(request);
   }
 
   #onNodeResponse(frame: Frame, link: NodeLink): void {
@@ -337,7 +351,7 @@ export class ClientSession {
       // Codes that this version does not know are not repeated.
       const { repeat = 'never', place } = BROKER_REQUESTS.get(request.code) ?? {};
       request.repeated = repeat !== 'never' && place === 'proposals';
-      if (repeat !== 'never') this.#send(request);
+      if (repeat !== 'never') this.#sendDelayed(request);
       else this.#refuse(request, ResponseCode.SYSTEM_ERROR, UNKNOWN_OUTCOME);
     }
   }
@@ -420,7 +434,7 @@ function commandOf(frame: Frame): RemotingCommand | undefined {
   }
 }
 
-function endsOf({ remoteHost, remotePort, localAddress }: Connection): ProxiedConnection {
+function endsOf({ remoteHost, remotePort, localAddress }: SessionClient): ProxiedConnection {
   const local = parseHostPort(localAddress) ?? { host: remoteHost, port: 0 };
   return { remoteAddress: remoteHost, remotePort, localAddress: local.host, localPort: local.port };
 }

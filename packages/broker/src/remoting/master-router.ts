@@ -50,6 +50,7 @@ interface Parked {
 
 /** Waiting requests executed in one event-loop iteration. */
 const TRIED_PER_TURN = 1_000;
+const BINARY_CODE_MAX = 32_767;
 const TOO_MANY_PULLS =
   '[LIMIT]too many pulls of this user or client address wait for messages over this replica; connect to the master';
 
@@ -101,7 +102,7 @@ export class MasterRouter {
 
   /** Whether a request with this need can be executed here now, without a confirmation. Used on the fast path. */
   mayRunHere(need: MasterNeed): boolean {
-    if (need === 'proposals') return this.#leadershipNow.leading;
+    if (need === 'proposals' || need === 'leases') return this.#leadershipNow.leading;
     if (need === 'stored' && this.#leadershipNow.leading) return this.#leadership.readsAreCurrent();
     return need !== 'exclusive' && this.#leadership.masterAway();
   }
@@ -243,8 +244,9 @@ export class MasterRouter {
     if (context.admission !== null) extFields[FORWARDED_USER] = context.admission.forwardedUser;
     const marked: RemotingCommand = {
       ...command,
-      // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields.
-      serializeType: 1,
+      // Binary, because the receiver's fast path for JSON headers would ignore the forwarding fields. It reads none of
+      // the codes that a binary header cannot hold.
+      serializeType: command.code > BINARY_CODE_MAX ? 0 : 1,
       flag: command.flag | (context.repeated ? CommandFlag.repeated : 0),
       extFields,
     };

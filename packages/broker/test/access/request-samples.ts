@@ -11,6 +11,15 @@ import {
   tagSubscription,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import {
+  ack,
+  batchAck,
+  changeInvisibleTime,
+  pop,
+  receive,
+  requestMode,
+  settle,
+} from '../conformance/lease-samples.ts';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 
 /**
@@ -125,6 +134,20 @@ function reads({ message, delayed }: Stored): Sample[] {
   ];
 }
 
+/** They concern a topic that does not exist, because a group cannot both pull and lease one. */
+function leases(): Sample[] {
+  const polls = [200_050, 200_054, 200_055].map((code) => pop({}, code));
+  const { code, body } = batchAck({}, [1]);
+  return [
+    ...[receive(), settle([]), ...polls, ack({}, 0), changeInvisibleTime({}, 0, 1)].map((one) =>
+      sample(one.code, [SUB_G, 'Sub Topic:U'], { ...one.fields, topic: 'U' }),
+    ),
+    sample(code, [SUB_G, SUB_T], { topic: 'Other' }, body),
+    sample(401, ['Create,Update Group:g'], {}, requestMode('PULL').body),
+    sample(402, [GET_C]),
+  ];
+}
+
 function offsets(): Sample[] {
   const clone = ['Get Group:g', 'Update Group:copy', 'Update Topic:T'];
   return [
@@ -187,6 +210,8 @@ function administration(): Sample[] {
     sample(225, ['Create,Update Group:a', 'Create,Update Group:b'], {}, groups),
     sample(207, ['Delete Group:doomed'], { groupName: 'doomed' }),
     ...[351, 202, 300].map((code) => sample(code, [GET_T], { topic: 'T' })),
+    sample(32_180, ['Pub,Sub Topic:T'], { topic: 'T' }),
+    sample(32_181, [SUB_G], { consumerGroup: 'g' }),
     ...[352, 343].map((code) => sample(code, [GET_G], { group: 'g' })),
     ...[303, 345].map((code) => sample(code, [GET_G, GET_T], { group: 'g', topic: 'T' })),
     sample(208, [GET_G, GET_T], { consumerGroup: 'g' }),
@@ -240,6 +265,7 @@ export function samples(stored: Stored): readonly Sample[] {
     ...reads(stored),
     ...sends(stored),
     ...offsets(),
+    ...leases(),
     ...clients(stored),
     ...administration(),
     ...users(),

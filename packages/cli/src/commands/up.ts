@@ -2,6 +2,7 @@ import {
   ClusterError,
   firstModeOf,
   GROUP_MODES,
+  grpcPortFrom,
   hadAccessControl,
   layoutCluster,
   LocalCluster,
@@ -11,6 +12,7 @@ import {
   type GroupMode,
 } from '@ledgermq/cluster';
 import { splitHostPort } from '@ledgermq/protocol/internal';
+import { isPortFree } from '@ledgermq/protocol/net';
 import { shellWord } from '@ledgermq/settings/internal';
 import { Option, type Command } from 'commander';
 import { once } from 'node:events';
@@ -124,6 +126,8 @@ async function up(options: UpOptions): Promise<void> {
     gateway: true,
     namesrvMetrics: true,
     pickPort: portsFrom(port),
+    // Many programs use 8081, and most clients do without it.
+    grpcPort: (await isPortFree('127.0.0.1', grpcPortFrom(port))) ? grpcPortFrom(port) : undefined,
   });
   const secure = options.secure || hadAccessControl(dataDir);
   const cluster = new LocalCluster({
@@ -271,6 +275,7 @@ function welcome(
   return [
     `LedgerMQ is ready after ${seconds} s: ${nodes.length} nodes, ${local.length} broker groups, ${modesText(modesOf(state))}, ${options.flush}`,
     `name server  ${cluster.namesrvAddr}`,
+    `gRPC         ${cluster.layout.grpcAddress ?? `off, because port ${grpcPortFrom(options.port)} is taken; --port moves it`}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,
     ...securityLines(cluster),
     ...notRunLines(state),

@@ -44,6 +44,7 @@ export async function huntMutants(huntOptions: MutantHuntOptions): Promise<Mutan
     recovered: new Baseline('recovered', options),
     any: new Baseline('any', options),
     secured: new Baseline('secured', options),
+    leases: new Baseline('leases', options),
   };
   const hunts = options.mutants.map(
     (mutant) => new Hunt(mutant, options, baselines[mutant.masters ?? 'elected']),

@@ -6,6 +6,7 @@ const MODULES: Readonly<Record<Masters, string>> = {
   recovered: '../run/recovery-run.js',
   any: '../run/feature-run.js',
   secured: '../run/secured-run.js',
+  leases: '../run/lease-run.js',
 };
 
 /** The module with `runSeed` for runs of this kind. */

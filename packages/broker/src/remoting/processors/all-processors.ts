@@ -1,10 +1,13 @@
 import type { BrokerRequestName } from '@ledgermq/protocol/internal';
 import { brokerProcessors } from './broker.ts';
+import { clientConfigurationProcessors } from './client-configuration.ts';
 import { clientProcessors } from './clients.ts';
 import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
+import { leaseProcessors } from './leases.ts';
 import { messageProcessors } from './messages.ts';
 import { offsetProcessors } from './offsets.ts';
+import { popProcessors } from './pop.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { queueProcessors } from './queues.ts';
 import { retirementProcessors } from './retirement.ts';
@@ -27,8 +30,11 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...messageProcessors(parts),
     ...queueProcessors(parts),
     ...offsetProcessors(parts),
+    ...leaseProcessors(parts),
+    ...popProcessors(parts),
     ...clientProcessors(parts),
     ...topicAndGroupProcessors(parts),
+    ...clientConfigurationProcessors(parts),
     ...userProcessors(parts),
     ...statisticsProcessors(parts),
     ...diagnosticProcessors(parts),

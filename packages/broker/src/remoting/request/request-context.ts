@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { User } from '@ledgermq/access/internal';
 import {
   createResponse,
@@ -154,7 +154,7 @@ export class RequestContext implements Caller {
     return this.repeated ? this.#forwardedFrom : null;
   }
 
-  /** The next response of `respond` passes this gate. */
+  /** The next response of `respond` or `respondBody` passes this gate. */
   holdResponse(gate: ResponseGate): void {
     this.#gate = gate;
   }
@@ -212,6 +212,12 @@ export class RequestContext implements Caller {
     bodyBytes: number,
     writeBody: (frame: Buffer, at: number) => void,
   ): void {
+    if (this.#gate !== null) {
+      const body = Buffer.allocUnsafe(bodyBytes);
+      writeBody(body, 0);
+      this.respond(ResponseCode.SUCCESS, { ...parts, body });
+      return;
+    }
     this.respondFrame(() =>
       encodeCommandAround(createResponse(this.identity, ResponseCode.SUCCESS, parts), bodyBytes, writeBody),
     );

@@ -20,6 +20,8 @@ export interface OffsetCommitParts {
   /** The member of the group that has locked the queue; null if none has. */
   readonly lockHolder: (group: string, topic: string, queueId: number) => string | null;
   readonly offsetAdmission: OffsetAdmission;
+  /** Whether consumers of the group take leases in the topic. */
+  readonly isLeased: (group: string, topic: string) => boolean;
 }
 
 /** The consumer's position in a pull request. */
@@ -132,6 +134,16 @@ export class OffsetCommitRules {
     return members === undefined ? 0 : this.#stalls.unmovedMs(members, this.#keyOf(place));
   }
 
+  /** The group has acknowledged leased messages, which moves its offset without a commit. */
+  acknowledged(place: GroupQueue): void {
+    const queue = this.#keyOf(place);
+    this.#stalls.moved(queue);
+    // A member that pulls later would otherwise be sent back to the end of the window.
+    const window = this.#windows.get(queue);
+    const offset = this.get(place.group, place.topic, place.queueId);
+    if (window !== undefined && window.state !== 'proposed' && offset !== undefined) widen(window, offset);
+  }
+
   /** A client was told that the group has no offset in this queue, and will choose one. */
   queried(place: GroupQueue): void {
     const isKnown =
@@ -147,6 +159,9 @@ export class OffsetCommitRules {
     const stored = this.#replica.offsets.get(group, topic, queueId);
     if (stored === offset) return { type: 'unchanged' };
     if (this.#isLockedOut(group, topic, queueId, caller)) return { type: 'outdated' };
+    // A member that has pulled before would take back what was acknowledged since.
+    if (offset < (stored ?? 0) && this.#isLeased(commit) && this.#isConsumer(group, caller))
+      return { type: 'outdated' };
     const queue = this.#keyOf(commit);
     const window = this.#windowOf(commit, queue, stored);
     const isOutside = window !== undefined && !allows(window, offset);
@@ -307,6 +322,8 @@ export class OffsetCommitRules {
     // Retention may overtake a window. Java and Go clients then pull again only after they have committed the start of the queue.
     if (window !== undefined) window.to = Math.max(window.to, this.#startOf(topic, queueId));
     if (stored !== undefined) {
+      // Leases move the offset without a commit.
+      if (window !== undefined && window.state !== 'proposed') window.to = Math.max(window.to, stored);
       if (window !== undefined || !this.#replica.offsets.wasForced(group, topic, queueId)) return window;
       return this.#windows.set(queue, { cause: 'reset', from: stored, to: Infinity, state: 'followed' });
     }
@@ -364,6 +381,14 @@ export class OffsetCommitRules {
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {
     return this.#parts.offsetAdmission.admit(group, topic, [queueId], caller).type === 'stored';
+  }
+
+  /** The table tells a new master before the first take does. */
+  #isLeased({ group, topic, queueId }: GroupQueue): boolean {
+    return (
+      this.#parts.isLeased(group, topic) ||
+      this.#replica.tables.leases.of(group, topic, queueId) !== undefined
+    );
   }
 
   #endOf(topic: string, queueId: number): number {
