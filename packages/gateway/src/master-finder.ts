@@ -16,6 +16,7 @@ export class MasterFinder {
   readonly #clock: NetPorts['clock'];
   readonly #onChange: (target: HostPort | null) => void;
   #target: HostPort | null = null;
+  #hasMaster = false;
   #detour: TimerHandle | null = null;
 
   /**
@@ -35,6 +36,7 @@ export class MasterFinder {
       new MemberWatch(brokerName, member, net, secret, {
         onChange: () => this.#look(),
         onSilent: () => onSilent(member),
+        isStandby: () => this.#hasMaster && this.isFollower(member),
       });
   }
 
@@ -86,6 +88,7 @@ export class MasterFinder {
 
   #look(): void {
     const master = this.#master();
+    this.#hasMaster = master !== null;
     if (master !== null) {
       this.#stopDetour();
       this.#use(master);

@@ -24,13 +24,17 @@ const RECONNECT_MS = 100;
 /** `Liveness` alone decides when a replica is lost: a stalled one keeps its connections. */
 const ANSWER_TIMEOUT_MS = Number.POSITIVE_INFINITY;
 /** Without fields, the request for the role is answered at once. */
-const liveness = { timeoutMs: GROUP_LIVENESS_MS, ping: createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, {}) };
+const PING = createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, {});
+/** A standby gets one of this many pings. Pings are much of what an idle cluster does. */
+const STANDBY_PING_PERIOD = 5;
 
 export interface MemberEvents {
   /** `role` has changed. */
   onChange(): void;
   /** The replica has gone without closing the connection, so other connections to it are dead too. */
   onSilent(): void;
+  /** Whether another replica is master, so that no client depends on this one. */
+  isStandby(): boolean;
 }
 
 /** Watches one replica of a broker group over a connection of its own: whether it is running, and whether it is master. */
@@ -44,6 +48,7 @@ export class MemberWatch {
   #role: MemberRole | null = null;
   #connection: Connection | null = null;
   #lastTerm = 0;
+  #pingsDue = 0;
   #timer: TimerHandle | null = null;
 
   constructor(
@@ -93,6 +98,8 @@ export class MemberWatch {
 
   #connect(): Promise<Connection> {
     const { host, port } = this.#target;
+    const skips = (): boolean => ++this.#pingsDue % STANDBY_PING_PERIOD !== 0 && this.#events.isStandby();
+    const liveness = { timeoutMs: GROUP_LIVENESS_MS, ping: PING, skips };
     const options = { ...CONNECTION_DEFAULTS, idleTimeoutMs: 0, liveness };
     const handler = { onFrames: () => undefined, onClose: () => undefined };
     return connect(host, port, options, handler, CONNECT_TIMEOUT_MS, this.#stopping.signal, this.#net);

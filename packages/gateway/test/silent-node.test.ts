@@ -1,10 +1,12 @@
 import { EventEmitter, once } from 'node:events';
 import { createConnection, createServer, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, freePorts } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
+import { MasterFinder } from '../src/master-finder.ts';
 import { answer, FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 
@@ -70,3 +72,42 @@ test('a stalled master keeps its connections for 60 s', async (t) => {
   await clock.advanceUntil(once(log, 'connection to a node lost'));
   t.is(Math.round(clock.monotonic() / 1_000), 60);
 });
+
+for (const [hasMaster, msMin, msMax] of [
+  [true, 2_500, 6_100],
+  [false, 0, 2_100],
+] as const) {
+  test(`a silent follower of a group with${hasMaster ? '' : 'out'} a master is given up within ${msMax} ms`, async (t) => {
+    const [other, follower] = [await new FakeNode().start(), await new FakeNode().start()];
+    if (hasMaster) other.lead(1);
+    const sockets: Socket[] = [];
+    const relay = createServer((accepted) => {
+      const opened = createConnection(follower.port, host);
+      for (const socket of [accepted, opened]) sockets.push(socket.on('error', () => undefined));
+      accepted.pipe(opened).pipe(accepted);
+    });
+    const [port = 0] = await freePorts(host, 1);
+    await once(relay.listen(port, host), 'listening');
+    const clock = new TestClock();
+    const events = new EventEmitter();
+    const finder = new MasterFinder(
+      'broker-a',
+      clock.net,
+      null,
+      () => undefined,
+      (member) => events.emit('silent', member.port),
+    );
+    t.teardown(async () => {
+      finder.stop();
+      for (const socket of sockets) socket.destroy();
+      await Promise.all([other.stop(), follower.stop()]);
+    });
+    finder.watch([other.port, port].map((one) => ({ host, port: one })));
+    while (finder.connections().length < 2) await setImmediate();
+
+    relay.close();
+    for (const socket of sockets) socket.unpipe();
+    t.deepEqual(await clock.advanceUntil(once(events, 'silent')), [port]);
+    t.true(clock.monotonic() >= msMin && clock.monotonic() <= msMax, `${clock.monotonic()} ms`);
+  });
+}

@@ -22,7 +22,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { readLocalState } from '../admin-ports/read-local-state.ts';
+import { readLocalState, readLocalStatuses } from '../admin-ports/read-local-state.ts';
 import { examples } from '../options/common-options.ts';
 import { wholeNumber } from '../options/values.ts';
 import { stopWithNpm } from './npm-wrapper.ts';
@@ -172,14 +172,17 @@ async function up(options: UpOptions): Promise<void> {
   const pids = (): Map<string, number | null> =>
     new Map(layout.nodes.map(({ id }) => [id, cluster.node(id).pid]));
   let shown: readonly string[] = [];
+  let isIdle = false;
   while (!stopping.signal.aborted) {
-    state = await readLocalState(layout, tls, state.view);
+    const glance: LocalState | null = isIdle ? await readLocalStatuses(layout, tls, state.view) : null;
+    const isSame: boolean = glance !== null && isDeepStrictEqual(renderCluster(glance, pids()), shown);
+    if (!isSame) state = await readLocalState(layout, tls, state.view);
     modes = new Map([...modes, ...modesOf(state)]);
     await stopRemovedNodes(cluster, state, screen);
     const shownPids = pids();
     const table = renderCluster(state, shownPids);
     screen.update(table);
-    const isIdle = isSettled(state) && isDeepStrictEqual(table, shown);
+    isIdle = isSettled(state) && isDeepStrictEqual(table, shown);
     shown = table;
     for (let left = isIdle ? IDLE_REFRESH_MS : REFRESH_MS; left > 0; left -= REFRESH_MS) {
       await pause(REFRESH_MS, stopping.signal);

@@ -31,6 +31,8 @@ export interface ConnectionOptions {
     readonly timeoutMs: number;
     /** A request that the peer answers at once. Without one, only silence after other requests counts. */
     readonly ping?: RemotingCommand;
+    /** Called when a ping is due. If it returns true, the ping is left out, and the silence so far does not count. */
+    readonly skips?: () => boolean;
   };
 }
 

@@ -314,13 +314,14 @@ export class Connection implements MemoryHolder, IntakeOwner {
     return this.#options.signer?.signCommand(command) ?? command;
   }
 
-  #watch({ timeoutMs, ping }: NonNullable<ConnectionOptions['liveness']>): Liveness {
+  #watch({ timeoutMs, ping, skips }: NonNullable<ConnectionOptions['liveness']>): Liveness {
     const watched = {
       host: this.remoteHost,
       port: this.remotePort,
       timeoutMs,
       responds: true,
       ping: () => {
+        if (skips?.() === true) return false;
         if (ping !== undefined) this.request(ping, timeoutMs).catch(() => null);
         return this.#asked;
       },

@@ -54,6 +54,7 @@ export class Liveness {
   #silentTicks = 0;
   /** Ticks since the last sign of the peer itself. */
   #unansweredTicks = 0;
+  #stopped = false;
 
   constructor(watched: Watched, { clock, network }: LivenessPorts) {
     this.#watched = watched;
@@ -64,12 +65,18 @@ export class Liveness {
 
   /** Must be called when data arrives. */
   heard(): void {
+    const wasPinged = this.#unansweredTicks >= PING_TICKS;
     this.#silentTicks = 0;
     this.#unansweredTicks = 0;
+    if (!wasPinged || this.#stopped) return;
+    // A single tick would move all further pings off the beat, and wake both processes for them alone.
+    this.#clock.clearTimer(this.#timer);
+    this.#timer = this.#arm();
   }
 
   /** Idempotent. */
   stop(): void {
+    this.#stopped = true;
     this.#clock.clearTimer(this.#timer);
     this.#endChecks();
   }
