@@ -104,7 +104,8 @@ async function compiled(
   const classes = join(TARGET, folder);
   const paths = ['-d', classes, '-cp', libraries.join(':'), '-sourcepath', [own, ...sources].join(':')];
   const main = join(own, 'org/ledgermq/interop', `${name}.java`);
-  await run('javac', ['-nowarn', '-proc:none', '-encoding', 'UTF-8', ...paths, main, ...files]);
+  const flags = ['-J-XX:TieredStopAtLevel=1', '-nowarn', '-proc:none', '-encoding', 'UTF-8'];
+  await run('javac', [...flags, ...paths, main, ...files]);
   const options = [...JVM_OPTIONS, `-Duser.home=${TARGET}`, '-cp', [classes, ...libraries].join(':')];
   const args = [...options, `org.ledgermq.interop.${name}`];
   return { client: `Java ${POP_VERSION}`, command: 'java', args, cwd: JAVA_PROJECT };
