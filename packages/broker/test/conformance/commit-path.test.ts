@@ -1,5 +1,5 @@
 import test from 'ava';
-import { CommandFlag, RequestCode, type RemotingCommand } from '@ledgermq/protocol';
+import { CommandFlag, RequestCode, SysFlag, type RemotingCommand } from '@ledgermq/protocol';
 import {
   ask,
   CHANGING_REQUESTS,
@@ -165,6 +165,39 @@ test('a repeated send whose first attempt never arrived is not taken for an equa
     t.is((await acrossTransfer(served, sender, send({ bornTimestamp }), { stalls: 'requests' })).code, 0);
     t.deepEqual(await served.stored(), ['hello', 'hello']);
   }
+});
+
+/** An attempt of a gRPC client, whose SDK stamps each with the time. */
+function grpcSend(bornTimestamp: number, hostName = 'one'): Request {
+  return send({ sysFlag: SysFlag.UNIQ_KEY_PER_CLIENT, bornTimestamp }, `__BORNHOST\u0001${hostName}\u0002`);
+}
+
+test('the retry of a gRPC client is stored once, with any timestamp and port, and also if the gateway repeats it', async (t) => {
+  const served = await ServedCluster.start();
+  const first = served.connect('n2');
+  await served.answer(first, await loseAnswer(served, () => post(served, first, grpcSend(1))));
+  for (const [i, flag] of [0, CommandFlag.repeated].entries()) {
+    await served.cluster.pass(1_000);
+    t.is((await askAt(served, 'n2', grpcSend(2 + i), flag)).code, 0);
+  }
+  t.deepEqual(await served.stored(), ['hello']);
+});
+
+test('equal messages of gRPC clients with equal ids are all stored, and the retry of each finds its own', async (t) => {
+  const served = await ServedCluster.start();
+  const clients = [
+    ['192.168.1.20', 'one'],
+    ['192.168.1.20', 'behind the same NAT'],
+    ['192.168.1.21', 'one'],
+  ];
+  for (const flag of [CommandFlag.repeated, 0]) {
+    for (const [offset, [address, hostName]] of clients.entries()) {
+      const client = served.connect('n1', address);
+      const answer = await served.answer(client, post(served, client, grpcSend(1, hostName), flag));
+      t.is(answer.extFields['queueOffset'], String(offset));
+    }
+  }
+  t.is((await served.stored()).length, clients.length);
 });
 
 test('a repeated send-back whose first attempt never arrived is not taken for the one before a rewind', async (t) => {

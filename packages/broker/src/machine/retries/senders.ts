@@ -8,7 +8,7 @@ export const NEVER_STORED: number = Number.MAX_SAFE_INTEGER;
 
 /** What the master knows about a record: its client, earlier attempts, and whether it is delivered later. */
 export interface RecordSender {
-  /** CRC-32 of the producer group; 0 for records that the broker creates. */
+  /** CRC-32 of the producer group, and for a gRPC client of its host; 0 for records that the broker creates. */
   readonly producerGroup: number;
   /**
    * An equal record at or after this log address is an earlier attempt of this send. Null if the master has seen no

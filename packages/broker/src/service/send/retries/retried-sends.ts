@@ -1,7 +1,14 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { SysFlag, isSystemTopic, measureRecord, readRecord, writeRecord } from '@ledgermq/protocol';
+import {
+  MessageProperty,
+  SysFlag,
+  isSystemTopic,
+  measureRecord,
+  readRecord,
+  writeRecord,
+} from '@ledgermq/protocol';
 import type { RecordMeasure, RecordSpec } from '@ledgermq/protocol';
 import { DeadLetterFailure } from '@ledgermq/protocol/internal';
 import { AnswerConfirmations } from './answer-confirmations.ts';
@@ -15,7 +22,7 @@ import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../../machin
 import type { SendOutcome, SendSettled, SendsSettled } from '../../../replica/outcome.ts';
 import { isVouchedFor, judgeFirstCopy, waits } from './first-copy.ts';
 import type { SentMessage } from '../sent-message.ts';
-import type { CompletedProperties } from '../../properties/stored-properties.ts';
+import { valueOf, type CompletedProperties } from '../../properties/stored-properties.ts';
 import { FETCHES_MAX } from '../../../replica/read-ports.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
 
@@ -114,7 +121,7 @@ export class RetriedSends {
    * try again later, with the time the message has been deferred.
    */
   begin(
-    { producerGroup, sysFlag }: Pick<SentMessage, 'producerGroup' | 'sysFlag'>,
+    { producerGroup, sysFlag, properties }: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>,
     spec: RecordSpec,
     { uniqKey, generated, content }: MessageId,
     origin: ClientOrigin,
@@ -129,12 +136,7 @@ export class RetriedSends {
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0)
       return new TrackedSend(producerGroup, spec, VOUCHED_SENDER, null);
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_CLIENT) !== 0)
-      return new TrackedSend(
-        producerGroup,
-        spec,
-        { producerGroup: sender.producerGroup, storedFrom: 0 },
-        null,
-      );
+      return new TrackedSend(producerGroup, spec, senderOfClient(sender, spec, properties), null);
     const contentKey = generated ? hash('md5', content ?? spec.body, 'binary') : null;
     if (contentKey !== null) sender = { ...sender, contentKey: Buffer.from(contentKey, 'latin1') };
     const attempt = this.#attempts.begin(
@@ -175,7 +177,7 @@ export class RetriedSends {
   ): TrackedSend {
     const id = { uniqKey: '', generated: true, content: `${offset} ${group}` };
     const waiting = { clientWaits: caller.clientWaits, arrivedAt: caller.arrivedAt, mayBeGivenUp: false };
-    const sent = { producerGroup: group, sysFlag: 0 };
+    const sent = { producerGroup: group, sysFlag: 0, properties: '' };
     const origin = this.origins.of(caller);
     const send = this.begin(sent, spec, id, origin, waiting, Infinity, !repeated) as TrackedSend;
     const { lostFrom = null } = caller;
@@ -341,6 +343,15 @@ export class RetriedSends {
     }
     return sender;
   }
+}
+
+/**
+ * The sender of a message whose key is unique only for its client. The window finds the latest record with equal checksums, so they
+ * include the client: otherwise the equal message of another one would hide the first attempt from its retry.
+ */
+function senderOfClient(group: RecordSender, { bornHost }: RecordSpec, properties: string): RecordSender {
+  const client = `${bornHost.host} ${valueOf(properties, MessageProperty.BORN_HOST) ?? ''}`;
+  return { producerGroup: crc32(client, group.producerGroup), storedFrom: ANYWHERE };
 }
 
 /** The send with another `RecordSender.storedFrom`. */
