@@ -28,13 +28,14 @@ const bytesOf = (writer: { finish(): Uint8Array }): Buffer => Buffer.from(writer
 /** Makes the calls of RocketMQ's SDKs, over a connection of its own. */
 export class GrpcClient {
   readonly id: string = randomUUID();
+  /** For the next calls. */
+  keys: Keys | undefined;
   readonly #client: Client;
-  readonly #keys: Keys | undefined;
   readonly #streams: ClientDuplexStream<Buffer, Buffer>[] = [];
 
   constructor(address: string, keys: Keys | undefined) {
     this.#client = new Client(address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
-    this.#keys = keys;
+    this.keys = keys;
   }
 
   close(): void {
@@ -128,9 +129,9 @@ export class GrpcClient {
     const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
     metadata.set('x-mq-client-id', this.id);
     metadata.set('x-mq-date-time', time);
-    if (this.#keys === undefined) return metadata;
-    const signature = createHmac('sha1', this.#keys.secretKey).update(time).digest('hex');
-    const credential = `Credential=${this.#keys.accessKey}//Rocketmq`;
+    if (this.keys === undefined) return metadata;
+    const signature = createHmac('sha1', this.keys.secretKey).update(time).digest('hex');
+    const credential = `Credential=${this.keys.accessKey}//Rocketmq`;
     metadata.set(
       'authorization',
       `MQv2-HMAC-SHA1 ${credential}, SignedHeaders=x-mq-date-time, Signature=${signature}`,

@@ -96,6 +96,18 @@ test.serial('a handle works until its message is handed out again', async (t) =>
   t.is(await connect(t).ack('handles', handleOf(second)), OK);
 });
 
+test.serial('acknowledgements that arrive together keep their own results and signatures', async (t) => {
+  const client = connect(t);
+  for (const body of ['a', 'b', 'c', 'd']) await client.send('joint', body, { messageGroup: 'one' });
+  const { messages } = await client.receive('joint');
+  const [a = '', b = '', c = '', d = ''] = messages.map((one) => one.systemProperties?.receiptHandle ?? '');
+  await client.change('joint', b, 0);
+  await client.receive('joint');
+  const codes = [a, b, c].map((handle) => client.ack('joint', handle));
+  client.keys = { accessKey: cluster.credentials?.accessKey ?? '', secretKey: 'wrong' };
+  t.deepEqual(await Promise.all([...codes, client.ack('joint', d)]), [OK, STALE, OK, UNAUTHORIZED]);
+});
+
 test.serial(
   'a push consumer gets a lost response again, and loses its messages with its connection',
   async (t) => {

@@ -1,4 +1,5 @@
 import { INVISIBLE_MS_MAX, SETTLED_AT_ONCE_MAX, type Settlement } from '@ledgermq/protocol/internal';
+import { acknowledge } from './acknowledgements.ts';
 import type { Call } from './call.ts';
 import { groupOf, msOf, topicOf, type messaging } from './fields.ts';
 import { receiptOf, settle, type Receipt } from './receipt.ts';
@@ -35,9 +36,9 @@ export async function ackMessage(
   }
   await Promise.all(
     Array.from(byBroker, async ([brokerName, some]) => {
-      const settlements = some.map(({ receipt }) => ({ ...receipt, action: 'acknowledge' }) as const);
+      const receipts = some.map(({ receipt }) => receipt);
       try {
-        const results = await settle(call, names, brokerName, settlements);
+        const results = await acknowledge(call, names, brokerName, receipts);
         for (const [i, { entry }] of some.entries()) entry.status = results[i] === 'stale' ? STALE : OK;
       } catch (error) {
         if (!(error instanceof CallError)) throw error;
