@@ -1,0 +1,169 @@
+/** `npm run bench:grpc`: RocketMQ's gRPC SDK for Java through the gateway, and through Apache's proxy in front of RocketMQ 5.3.3. */
+import { cpuSeconds } from '@ledgermq/cluster';
+import { Command } from 'commander';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { networkInterfaces, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { TOPIC } from '../bench-cluster.ts';
+import { positive } from '../options.ts';
+import { machine, median, printCells, printVerdicts, sum, writeReport, type Verdict } from '../report.ts';
+import { rotated } from '../turns.ts';
+import { downloadLibraries, JavaClient, type Load, type Turn } from './java.ts';
+import { startLedgerMQ, startRocketMQ, type System } from './systems.ts';
+
+const HELP = `
+Needs Java, Maven, and Linux with unshare and ip. Takes five minutes. Both systems run all the time,
+with one broker group of three replicas that sync their disks, and take turns. Figures are medians
+over the rounds; a ratio compares the turns of one round.`;
+
+const args = new Command('bench:grpc')
+  .description("compare the gRPC endpoint with Apache's proxy in front of RocketMQ")
+  .option('--warmup <seconds>', 'time for rounds that do not count', positive, 150)
+  .option('--rounds <n>', 'rounds that count', positive, 7)
+  .option('--seconds <n>', 'duration of a turn', positive, 2)
+  .option('--json <file>', 'also write the report to this file')
+  .addHelpText('after', HELP)
+  .showHelpAfterError()
+  .parse()
+  .opts<{ warmup: number; rounds: number; seconds: number; json?: string }>();
+
+const BODY_BYTES = 1024;
+/** In this order, so that there is something to receive. */
+const LOADS: Readonly<Record<string, Load>> = {
+  'sends, 256 in flight': { action: 'send', inFlight: 256 },
+  'sends, one at a time': { action: 'send', inFlight: 1 },
+  'receives of 32 with acknowledgements, 8 in flight': { action: 'receive', inFlight: 8 },
+};
+/** A turn begins when the servers use less than this share of a core, or after the longer time. */
+const QUIET = { share: 0.3, lookMs: 100, waitMsMax: 1_000 };
+
+interface Measurement extends Turn {
+  readonly load: string;
+  readonly system: string;
+  readonly messagesPerSecond: number;
+  /** CPU time per message. */
+  readonly endpointMicros: number;
+  readonly serversMicros: number;
+}
+
+function cpuOf(pids: readonly number[]): number {
+  return sum(pids.map((pid) => cpuSeconds(pid) ?? Number.NaN));
+}
+
+/** Compilers and background work of one turn must not slow the next one down. */
+async function quiet(systems: readonly System[]): Promise<void> {
+  const pids = systems.flatMap((system) => system.pids);
+  for (let waitedMs = 0; waitedMs < QUIET.waitMsMax; waitedMs += QUIET.lookMs) {
+    const before = cpuOf(pids);
+    await delay(QUIET.lookMs);
+    if ((cpuOf(pids) - before) * 1000 < QUIET.share * QUIET.lookMs) return;
+  }
+}
+
+async function runRound(client: JavaClient, systems: readonly System[]): Promise<Measurement[]> {
+  const measurements: Measurement[] = [];
+  for (const [name, load] of Object.entries(LOADS)) {
+    for (const system of systems) {
+      await quiet(systems);
+      const [endpoint, servers] = [cpuOf([system.endpointPid]), cpuOf(system.pids)];
+      const turn = await client.turn(system.address, load, args.seconds * 1000);
+      measurements.push({
+        ...{ load: name, system: system.name, ...turn },
+        messagesPerSecond: turn.messages / turn.seconds,
+        endpointMicros: ((cpuOf([system.endpointPid]) - endpoint) * 1e6) / turn.messages,
+        serversMicros: ((cpuOf(system.pids) - servers) * 1e6) / turn.messages,
+      });
+    }
+  }
+  return measurements;
+}
+
+async function measure(directory: string): Promise<Measurement[]> {
+  await using theirs = await startRocketMQ(directory);
+  await using ours = await startLedgerMQ(directory);
+  await using client = new JavaClient(directory, TOPIC, BODY_BYTES);
+  const systems = [ours, theirs];
+  const round = async (title: string, number: number): Promise<Measurement[]> => {
+    const all = await runRound(client, rotated(systems, number));
+    const ratesOf = ({ name }: System): string[] =>
+      all.flatMap(({ system, messagesPerSecond }) => (system === name ? messagesPerSecond.toFixed(0) : []));
+    console.log(
+      `${title}, msg/s: ${systems.map((one) => `${one.name} ${ratesOf(one).join(' ')}`).join(', ')}`,
+    );
+    return all;
+  };
+  for (const end = performance.now() + args.warmup * 1000; performance.now() < end;)
+    await round('warm-up', 0);
+  const measurements: Measurement[] = [];
+  for (let number = 1; number <= args.rounds; number++)
+    measurements.push(...(await round(`round ${number}`, number)));
+  return measurements;
+}
+
+function report(measurements: readonly Measurement[]): void {
+  const rows = [['load', 'system', 'msg/s', 'p50 ms', 'endpoint us', 'all servers us', 'failed']];
+  const verdicts: Verdict[] = [];
+  for (const load of Object.keys(LOADS)) {
+    const [ours = [], theirs = []] = ['LedgerMQ', 'RocketMQ'].map((system) => {
+      const turns = measurements.filter((one) => one.load === load && one.system === system);
+      const cell = (name: keyof Omit<Measurement, 'load' | 'system'>, digits = 0): string =>
+        median(turns.map((turn) => turn[name])).toFixed(digits);
+      const figures = [
+        cell('messagesPerSecond'),
+        cell('p50Ms', 2),
+        cell('endpointMicros'),
+        cell('serversMicros'),
+      ];
+      rows.push([load, system, ...figures, String(sum(turns.map(({ failed }) => failed)))]);
+      return turns;
+    });
+    const ratios = ours.map(
+      (turn, i) => turn.messagesPerSecond / (theirs[i]?.messagesPerSecond ?? Number.NaN),
+    );
+    const [ratio, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)];
+    verdicts.push({
+      figure: `${load}, relative to RocketMQ`,
+      asked: '>= 1.00x',
+      reached: `${ratio.toFixed(2)}x (${least.toFixed(2)} to ${most.toFixed(2)})`,
+      met: ratio >= 1 && Number.isFinite(ratio) && ours.every(({ failed }) => failed === 0),
+    });
+  }
+  printCells(rows, 2);
+  printVerdicts(verdicts);
+  writeReport(args.json, { machine: machine(), measurements, verdicts });
+}
+
+/** RocketMQ listens on all addresses, so the program runs again in a network that has only the loopback interface. No process outlives it. */
+function runIsolated(directory: string): number {
+  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+  const namespaces = ['--net', '--pid', '--kill-child', '--mount-proc'];
+  const enter = ['sh', '-c', 'ip link set lo up && "$@"', 'sh', process.execPath, ...process.argv.slice(1)];
+  const env = { ...process.env, [INSIDE]: directory };
+  const { status, error } = spawnSync('unshare', [...user, ...namespaces, ...enter], {
+    env,
+    stdio: 'inherit',
+  });
+  if (error !== undefined) throw error;
+  return status ?? 1;
+}
+
+/** Names the data directory for the process that has a network of its own. */
+const INSIDE = 'LEDGERMQ_BENCH_DIRECTORY';
+const inside = process.env[INSIDE];
+if (inside === undefined) {
+  downloadLibraries();
+  // The signal ends the other process, and this one then deletes the data.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined);
+  const directory = mkdtempSync(join(tmpdir(), 'ledgermq-bench-'));
+  try {
+    process.exitCode = runIsolated(directory);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+} else {
+  if (Object.keys(networkInterfaces()).some((device) => device !== 'lo'))
+    throw new Error(`${INSIDE} must not be set`);
+  report(await measure(inside));
+}
