@@ -5,7 +5,7 @@ import { ask, CHANGING_REQUESTS, CHECKS } from './changing-requests.ts';
 import { ServedCluster } from './served-cluster.ts';
 
 const { diskReserveBytes, diskCheckMs } = diskGuardDefaults;
-const STORES_NEW_MESSAGE = /send|batch|half message/;
+const STORES_NEW_MESSAGE = /send|batch(?! of acknowledgements)|half message|dead letter from/;
 
 async function leaveRoom({ cluster }: ServedCluster, bytes: number): Promise<void> {
   for (const { disk } of cluster.members) disk.setCapacity(bytes);

@@ -38,6 +38,8 @@ test('Prometheus gets every documented metric of each group over HTTP', async (t
     if (name === 'ledgermq_repeated_sends_total' || name === 'ledgermq_subscription_conflict') continue;
     // Need consumers or other members; see message-metrics.test.ts.
     if (/_lag_(messages|latency)|retries|dlq|dead_letters|er_connections|_follower_/.test(name)) continue;
+    // Need leases; see message-metrics.test.ts and leases.test.ts.
+    if (/_leases_|_inflight_|_retry_waiting_/.test(name)) continue;
     // Has samples only with access control.
     if (name === 'ledgermq_access_refusals_total') continue;
     // All clients of the process share one budget.
