@@ -302,6 +302,7 @@ export class Broker {
       forwards,
       coldReadThrottle: new ColdReadThrottle(clock, messagesPut, limits),
       memory,
+      leaseCount: () => this.#groups.reduce((sum, { replica }) => sum + replica.tables.leases.count, 0),
       descriptors,
       clientPlaces: new ClientPlaces(descriptors.clients),
       backlog: new SendBacklog(limits, groupsOf(config).length, backlogBytes),

@@ -23,6 +23,7 @@ export const HOLDING_TOPICS: ReadonlySet<string> = new Set([
   SystemTopic.TIMER,
   SystemTopic.HALF,
   SystemTopic.CHECK_MAX_TIME,
+  SystemTopic.LEASED,
 ]);
 
 const NO_NAME: readonly string[] = [''];

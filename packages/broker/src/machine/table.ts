@@ -92,8 +92,8 @@ export abstract class RowTable<Row extends object> {
   #changed = new Set<string>();
   /** Rows claimed by the current checkpoint and not encoded yet. */
   #taken = new Set<string>();
-  /** The content of claimed rows that were deleted since; see `willDelete`. */
-  readonly #deleted = new Map<string, () => Encodable<Row> | undefined>();
+  /** The content of claimed rows that were changed since; see `willChangeLazily`. */
+  readonly #preserved = new Map<string, () => Encodable<Row> | undefined>();
   #encoded: StateChanges = { puts: [], deletes: [] };
 
   /** @param rowsPerTurn rows encoded for a checkpoint in one event-loop iteration */
@@ -116,9 +116,9 @@ export abstract class RowTable<Row extends object> {
     this.#changed.add(key);
   }
 
-  /** Like `willChange`, for deleting many rows at once: if a checkpoint has claimed the row, it calls `content` in its own time. */
-  protected willDelete(key: string, content: () => Encodable<Row> | undefined): void {
-    if (this.#taken.has(key) && !this.#deleted.has(key)) this.#deleted.set(key, content);
+  /** Like `willChange`, for rows that take long to encode: if a checkpoint has claimed the row, `preserve` sets its content aside. */
+  protected willChangeLazily(key: string, preserve: () => () => Encodable<Row> | undefined): void {
+    if (this.#taken.has(key) && !this.#preserved.has(key)) this.#preserved.set(key, preserve());
     this.#changed.add(key);
   }
 
@@ -133,7 +133,7 @@ export abstract class RowTable<Row extends object> {
     for (const key of this.#taken) this.#changed.add(key);
     this.#taken = this.#changed;
     this.#changed = new Set();
-    this.#deleted.clear();
+    this.#preserved.clear();
     this.#encoded = { puts: [], deletes: [] };
   }
 
@@ -156,7 +156,7 @@ export abstract class RowTable<Row extends object> {
     this.clear();
     this.#changed.clear();
     this.#taken.clear();
-    this.#deleted.clear();
+    this.#preserved.clear();
     this.#encoded = { puts: [], deletes: [] };
   }
 
@@ -198,9 +198,9 @@ export abstract class RowTable<Row extends object> {
   }
 
   #encode(key: string): void {
-    const content = this.#deleted.get(key);
+    const content = this.#preserved.get(key);
     const row = content === undefined ? this.rowOf(key) : content();
-    this.#deleted.delete(key);
+    this.#preserved.delete(key);
     if (row === undefined) this.#encoded.deletes.push(this.prefix + key);
     else this.#encoded.puts.push(stateRow(this.prefix + key, encode(this.#type, row)));
   }

@@ -103,6 +103,7 @@ export class GroupOpener {
       quotaEvents: node.clients.overQuota,
       announcer: registration,
       coldReadThrottle: node.coldReadThrottle,
+      nodeLeases: node.leaseCount,
       memory: node.memory,
       backlog: node.backlog,
       users: node.users,

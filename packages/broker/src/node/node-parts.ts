@@ -37,6 +37,8 @@ export interface NodeParts {
   readonly forwards: ForwardConnections;
   readonly coldReadThrottle: ColdReadThrottle;
   readonly memory: MemoryBudget;
+  /** Unacknowledged leased messages in all replicas. */
+  readonly leaseCount: () => number;
   readonly backlog: SendBacklog;
   readonly clients: ClientCounters;
   readonly refusals: Refusals;

@@ -66,6 +66,8 @@ export interface GroupServerPorts {
   readonly coldReadThrottle: ColdReadThrottle;
   /** Shared by all groups of this process. */
   readonly memory: MemoryBudget;
+  /** Leased messages in all groups of this process. Default: those of this group. */
+  readonly nodeLeases?: () => number;
   /** Shared by all groups of this process. Default: one for this group alone. */
   readonly backlog?: SendBacklog;
   /** Shared by all groups of this process. Default: those of this replica alone. */
@@ -133,6 +135,7 @@ export class GroupServer {
       announcer,
       coldReadThrottle,
       memory,
+      nodeLeases: ports.nodeLeases,
       limits,
       localHour,
       users: ports.users ?? new NodeUsers({ ...userConfigOf(config), clock, random, logger }),

@@ -19,6 +19,8 @@ export interface ServerLimits extends ColdReadThrottleOptions, SendBacklogOption
   /** Long polls forwarded to the master. They must leave a part of `requestsInFlightMax` to sends. */
   readonly forwardedPullsMax: number;
   readonly longPollsMax: number;
+  /** Unacknowledged leased messages in all replicas of this process, from which on its masters hand out no new ones. */
+  readonly nodeLeasesMax: number;
   /** Total size of the responses for pulls of one group that wait for the disk. */
   readonly coldPullBytesMax: number;
   /** Size of the delayed messages of one group that are read in advance. */
@@ -54,6 +56,7 @@ export const serverLimits: ServerLimits = Object.freeze({
   backlogBytesMax: 134_217_728,
   forwardedPullsMax: 49_152,
   longPollsMax: 100_000,
+  nodeLeasesMax: 4_000_000,
   coldPullsMax: 10_000,
   coldPullBytesMax: 67_108_864,
   coldReadBytesPerSecond: 33_554_432,

@@ -126,6 +126,10 @@ export class GroupReplica implements HostedReplica {
     this.#retention = replicaRetention(options, {
       store,
       machine,
+      queues: {
+        bounds: (topic, queueId) => this.queues.bounds(topic, queueId),
+        entries: (topic, queueId, from, count) => this.queues.entries(topic, queueId, from, count),
+      },
       applied: () => this.#applier,
       others: otherIds,
       logRefuses: () => refusesEntries(this.#diskGuard.room),

@@ -39,6 +39,7 @@ import { SlaveReads } from './pull/slave-reads.ts';
 import { lostMessages } from './relocation/lost-messages.ts';
 import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
+import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
 import { RetriedSends } from './send/retries/retried-sends.ts';
 import { windowSizing } from './send/retries/window-sizing.ts';
@@ -68,6 +69,7 @@ interface ServiceLimits extends SessionLimits, PullLimits {
   readonly lockMaxLiveTimeMs: number;
   readonly idleGroupExpiryMs: number;
   readonly longPollsMax: number;
+  readonly nodeLeasesMax: number;
   readonly parkedRequestsMax: number;
   readonly coldPullsMax: number;
   readonly coldPullBytesMax: number;
@@ -81,6 +83,8 @@ export interface GroupServicePorts {
   readonly coldReadThrottle: ColdReadThrottle;
   readonly replicas: OtherReplicas;
   readonly memory: MemoryBudget;
+  /** See `LeaseParts`. Default: those of this replica. */
+  readonly nodeLeases?: (() => number) | undefined;
   readonly users: NodeUsers;
   readonly limits: ServiceLimits;
   readonly localHour?: ((now: number) => number) | undefined;
@@ -218,6 +222,7 @@ export class GroupService {
       quotas,
       counters,
       memory,
+      nodeLeases: ports.nodeLeases ?? (() => replica.tables.leases.count),
     });
     const delays = new MessageDelays(context, this.#levels);
     const retried = (this.retried = new RetriedSends(context));
@@ -249,6 +254,7 @@ export class GroupService {
       lostMessages(context),
       relocation(replica, messages, waitingTimers(context, order)),
       relocation(replica, messages, waitingHalves(context)),
+      relocation(replica, messages, waitingLeases(context)),
       ...this.leases.duties,
       new UserTableWriter(replica, ports.users.store),
     ];

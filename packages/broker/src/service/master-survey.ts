@@ -92,10 +92,14 @@ export class MasterSurvey {
       if (this.#pauses()) yield;
       const bounds = queues.bounds(topic, queueId);
       if (bounds === null) continue;
-      const next = Math.max(bounds.minOffset, offsets.get(group, topic, queueId) ?? 0);
-      if (next < bounds.maxOffset) {
+      const stored = offsets.get(group, topic, queueId) ?? 0;
+      const next = Math.max(bounds.minOffset, stored);
+      if (stored < bounds.maxOffset) {
         const leases = leaseCounts(replica, group, topic, queueId);
-        messages += Math.max(0, bounds.maxOffset - next - (leases?.acknowledgedAhead ?? 0));
+        messages += Math.max(
+          0,
+          bounds.maxOffset - (leases === null ? next : stored + leases.acknowledgedAhead),
+        );
         inFlight += leases?.inFlight ?? 0;
         waitingForRetry += leases?.waitingForRetry ?? 0;
         oldest = Math.min(oldest, queues.storeTimestampAt(topic, queueId, next) ?? Infinity);

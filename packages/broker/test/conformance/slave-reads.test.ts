@@ -1,7 +1,9 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import { encodeHeartbeat, readRecords } from '@ledgermq/protocol';
+import { encodeHeartbeat, readRecords, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { decodeReceivedMessages, type ReceivedMessage } from '@ledgermq/protocol/internal';
 import { pullFields } from '../server-fixture.ts';
+import { receive, settle, type LeaseRequest } from './lease-samples.ts';
 import { testRoles, type Start } from './master-roles.ts';
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 
@@ -95,6 +97,40 @@ testRoles('a pull that commits an offset goes to the master', async (t, start) =
   const { forwarded } = served;
   t.is((await pull(served, slave, 1, { sysFlag: '5', commitOffset: '0' })).code, 0);
   t.is(served.forwarded, forwarded + 1);
+});
+
+test('a slave refuses the pulls of a group that takes leases, and a promoted one keeps its leases', async (t) => {
+  const served = await filled((settings) => ServedCluster.start(settings, 0, 'SYNC_MASTER'), {
+    slaveReadEnable: true,
+  });
+  const [master, slave] = [served.connect('n1'), served.connect('n2')];
+  const ask = async (client: TestClient, { code, fields, body }: LeaseRequest): Promise<RemotingCommand> => {
+    const answer = await served.answer(client, served.request(client, code, fields, body));
+    await served.cluster.pass(500);
+    return answer;
+  };
+  const take = async (client: TestClient): Promise<ReceivedMessage[]> =>
+    decodeReceivedMessages(await ask(client, receive({ count: 2 })));
+  const acknowledge = (messages: readonly ReceivedMessage[]): LeaseRequest =>
+    settle(messages.map((one) => ({ ...one, action: 'acknowledge' })));
+  const first = await take(master);
+  t.is((await pull(served, slave, 1)).code, ResponseCode.NO_PERMISSION, 'while it has leases');
+  await ask(master, acknowledge(first));
+  t.is((await pull(served, slave, 1)).code, ResponseCode.NO_PERMISSION, 'between two takes');
+  const second = await take(master);
+  served.kill('n1');
+  await served.cluster.until('the master is missed', () =>
+    served.cluster.member('n2').live.leadership.masterAway(),
+  );
+  t.is((await pull(served, slave, 3)).code, ResponseCode.NO_PERMISSION, 'while the master is away');
+  await served.cluster.until(
+    'it is promoted',
+    () => served.cluster.member('n2').live.administration.promote() === null,
+  );
+  await served.cluster.leader();
+  t.like(await take(slave), [{ queueOffset: 4 }, { queueOffset: 5 }]);
+  await ask(slave, acknowledge(second));
+  t.is(served.cluster.member('n2').live.offsets.get('g', 'T', 0), 4);
 });
 
 testRoles('without slaveReadEnable the master serves everybody', async (t, start) => {

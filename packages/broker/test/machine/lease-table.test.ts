@@ -1,4 +1,5 @@
 import { deepStrictEqual, strictEqual } from 'node:assert';
+import { randomUUID } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
@@ -87,12 +88,14 @@ function contentOf(table: LeaseTable): unknown {
     next: queue?.next,
     owners,
     rows: queue?.list(0, Infinity) ?? [],
+    copies: new Map(queue?.copies),
   };
 }
 
 /** The rules of the table on a Map. */
 class Model {
   readonly rows = new Map<number, LeaseView>();
+  readonly copies = new Map<number, number>();
   next = 0;
 
   get floor(): number {
@@ -103,7 +106,14 @@ class Model {
     const rows = [...this.rows.values()];
     const owners = [...new Set(rows.flatMap(({ owner }) => owner ?? []))].sort();
     const next = rows.length === 0 ? undefined : this.next;
-    return { count: rows.length, held: rows.filter(({ held }) => held).length, next, owners, rows };
+    return {
+      count: rows.length,
+      held: rows.filter(({ held }) => held).length,
+      next,
+      owners,
+      rows,
+      copies: new Map(this.copies),
+    };
   }
 
   pick(from: number, count: number): LeaseView[] {
@@ -124,6 +134,7 @@ const step = fc.oneof(
   fc.record({ type: fc.constant('take again'), ...some, owner }),
   fc.record({ type: fc.constant('settle'), ...some, ending: fc.constantFrom(0, 0, 1, 2, 3) }),
   fc.record({ type: fc.constant('settle'), ...some, ending: fc.constant(0) }),
+  fc.record({ type: fc.constant('copy'), ...some }),
   fc.record({ type: fc.constant('release owner'), owner }),
   fc.record({ type: fc.constant('commit'), offset: fc.nat(600), force: fc.boolean() }),
   fc.record({ type: fc.constant('checkpoint') }),
@@ -169,6 +180,15 @@ function play(one: Step, time: number, subject: Subject, model: Model): void {
         model.rows.set(row.offset, { ...row, held: false, owner: null, attempts, visibleAt: time + 5 });
       else if (row.held) model.rows.set(row.offset, { ...row, visibleAt: time + 5 });
     }
+  } else if (one.type === 'copy') {
+    const offsets = [...model.pick(one.from, one.count).map(({ offset }) => offset), model.next];
+    const place = { group: 'g', topic: 'T', topicIncarnation: 0, queueId: 0 };
+    table.commands.copyLeases.apply(
+      { type: 'copyLeases', ...place, offsets, copies: offsets.map((_, i) => i * time) },
+      needs,
+      ENTRY,
+    );
+    offsets.forEach((offset, i) => model.copies.set(offset, i * time));
   } else if (one.type === 'release owner') {
     const command = { type: 'releaseOwners', group: 'g', owners: [one.owner], time } as const;
     while (table.commands.releaseOwners.apply(command, needs, ENTRY) === 'changed');
@@ -182,6 +202,7 @@ function play(one: Step, time: number, subject: Subject, model: Model): void {
     for (const offset of model.rows.keys()) if (one.force || offset < one.offset) model.rows.delete(offset);
     model.next = one.force ? one.offset : Math.max(model.next, one.offset);
   }
+  for (const offset of model.copies.keys()) if (!model.rows.has(offset)) model.copies.delete(offset);
 }
 
 test('the table follows its model, and a checkpoint holds the moment at which it began', (t) => {
@@ -205,7 +226,10 @@ test('the table follows its model, and a checkpoint holds the moment at which it
     }
   };
   t.notThrows(() =>
-    fc.assert(fc.property(fc.array(step, { maxLength: 30, size: 'max' }), follows), { seed: 1, numRuns: 60 }),
+    fc.assert(fc.property(fc.array(step, { maxLength: 30, size: 'max' }), follows), {
+      seed: 1,
+      numRuns: 150,
+    }),
   );
 });
 
@@ -234,6 +258,13 @@ test('a take for an earlier topic or group, a malformed one and one beyond a lim
   t.is(subject.take([0], 0, 1, { group: 'other' }), 'changed');
 });
 
+/** CPU time, ms. */
+function timed(work: () => unknown): number {
+  const from = process.cpuUsage();
+  work();
+  return process.cpuUsage(from).user / 1_000;
+}
+
 test.serial(
   'a million messages in flight take less than 100 bytes each, and no step with them is long',
   (t) => {
@@ -245,18 +276,18 @@ test.serial(
       const { heapUsed, arrayBuffers } = process.memoryUsage();
       return heapUsed + arrayBuffers;
     };
-    const timed = (work: () => unknown): number => {
-      const from = process.cpuUsage();
-      work();
-      return process.cpuUsage(from).user / 1_000;
-    };
     const subject = new Subject();
     const { table, needs } = subject;
     const before = used();
     for (const group of ['g', 'h']) {
       for (let taken = 0; taken < 500_000; taken += 100) {
         const from = taken % 100_000;
-        const change = { group, lease: 1_000, owner: `client-${(taken / 100) % 200}` };
+        const change = {
+          group,
+          lease: 1_000,
+          owner: `client-${(taken / 100) % 200}`,
+          attemptKey: `${group}/T/${randomUUID()}`,
+        };
         subject.take(range(from, from + 100), from, from + 100, change, Math.floor(taken / 100_000));
       }
     }
@@ -271,6 +302,22 @@ test.serial(
       checkpoint: leastOf(() => subject.write()),
       owner: leastOf(() =>
         table.commands.releaseOwners.apply({ ...command, owners: clients.splice(-1) }, needs, ENTRY),
+      ),
+      // A message in every block of a group, while the checkpoint has yet to write them.
+      scattered: Math.min(
+        ...['g', 'h'].map((group) =>
+          timed(() => {
+            for (const queueId of range(0, 5))
+              subject.settle(
+                range(0, 390).map((i) => i * 256),
+                1_000,
+                LeaseEnding.EXTEND,
+                1,
+                group,
+                queueId,
+              );
+          }),
+        ),
       ),
     };
     while (subject.write());
@@ -288,3 +335,17 @@ test.serial(
     for (const [name, ms] of Object.entries({ ...steps, deletion })) t.true(isShortTurn(ms), name);
   },
 );
+
+test.serial('no step is long when a queue with a row in each of 100,000 blocks is deleted', (t) => {
+  const subject = new Subject();
+  const { queueLeasesMax } = machineLimits;
+  subject.take(
+    range(0, queueLeasesMax).map((i) => i * 256),
+    0,
+    queueLeasesMax * 256,
+  );
+  const deletion = timed(() => subject.table.deleteGroup('g'));
+  const claim = timed(() => subject.table.takeChanges());
+  const write = Math.min(...range(0, 3).map(() => timed(() => subject.write())));
+  for (const [name, ms] of Object.entries({ deletion, claim, write })) t.true(isShortTurn(ms), name);
+});

@@ -103,6 +103,7 @@ export class ModelMachine {
       case 'settleLeases':
       case 'releaseOwners':
       case 'deadLetterLease':
+      case 'copyLeases':
         return;
     }
   }

@@ -29,7 +29,7 @@ const HIDDEN_MS_MAX = 10_000;
 /**
  * A consumer group that takes messages by leases:
  *
- * - It gets every message, and none that is acknowledged or invisible.
+ * - It gets every message, and none that is acknowledged or invisible. One that it has got outlasts the log.
  * - A handle works while its message is invisible, and never after the next delivery or the deletion of its topic.
  * - A take whose answer was lost loses no message.
  */
@@ -89,6 +89,11 @@ export class Leaser {
         for (const held of taken) await this.#settle(held, 'acknowledge', 0, NO_MISHAP);
         idle += taken.length === 0 ? 1 : 0;
       }
+      const incarnation = this.#model.incarnationOf(topic);
+      for (const { place } of this.#held.filter(
+        (one) => one.topic === topic && one.incarnation === incarnation,
+      ))
+        expect(this.#acknowledged.has(place) || this.#mayDelete(topic), 'a leased message is lost', place);
       const queues = await this.#operator.queuesOf(topic);
       for (let queueId = 0; queueId < queues; queueId += 1) {
         const from = await this.#operator.minOffset(topic, queueId);
@@ -145,7 +150,7 @@ export class Leaser {
   }
 
   #mayDelete(topic: string): boolean {
-    return this.#cluster.retained > 0 || this.#model.expires(topic);
+    return this.#model.expires(topic);
   }
 
   #placeOf(topic: string, queueId: number, offset: number): string {

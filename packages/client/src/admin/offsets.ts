@@ -108,14 +108,18 @@ export class Offsets {
     const firsts = new Map(
       stats.flatMap((one) => one.queues).map((one) => [queueKey(one.queue), one.minOffset]),
     );
-    return queues.map(({ queue, brokerOffset, consumerOffset, acknowledgedAhead = 0, lastTimestamp }) => ({
+    return queues.map(({ queue, brokerOffset, consumerOffset, acknowledgedAhead, lastTimestamp }) => ({
       group,
       ...queue,
       consumerOffset,
       brokerOffset,
       lag: Math.max(
         0,
-        brokerOffset - Math.max(consumerOffset + acknowledgedAhead, firsts.get(queueKey(queue)) ?? 0),
+        // With leases, the broker has allowed for them.
+        brokerOffset -
+          (acknowledgedAhead === undefined
+            ? Math.max(consumerOffset, firsts.get(queueKey(queue)) ?? 0)
+            : consumerOffset + acknowledgedAhead),
       ),
       lastConsumedTimestamp: lastTimestamp === 0 ? null : lastTimestamp,
     }));

@@ -10,6 +10,8 @@ export const SystemTopic = {
   OP_HALF: 'RMQ_SYS_TRANS_OP_HALF_TOPIC',
   CHECK_MAX_TIME: 'TRANS_CHECK_MAX_TIME_TOPIC',
   TRACE: 'RMQ_SYS_TRACE_TOPIC',
+  /** LedgerMQ only: copies of leased messages that have outlasted their part of the log. */
+  LEASED: 'rmq_sys_ledgermq_leased',
 } as const;
 
 const SYSTEM_TOPIC_PREFIX = 'rmq_sys_';

@@ -22,14 +22,19 @@ const SLOTS_MIN = 8;
  * which is valid until `open` or `tidy` is called. Removed rows leave unused slots.
  */
 export class LeaseRows {
-  #doubles = new Float64Array(SLOTS_MIN * DOUBLES);
-  #words = new Uint32Array(this.#doubles.buffer);
+  #doubles: Float64Array;
+  #words: Uint32Array;
   #start = 0;
   #end = 0;
   #count = 0;
   #heldCount = 0;
   /** No row is visible earlier. */
   #visibleFrom = Infinity;
+
+  constructor(doubles: Float64Array = new Float64Array(SLOTS_MIN * DOUBLES)) {
+    this.#doubles = doubles;
+    this.#words = new Uint32Array(doubles.buffer);
+  }
 
   get count(): number {
     return this.#count;
@@ -178,6 +183,13 @@ export class LeaseRows {
     this.#words[slot * WORDS + STATE] = 0;
     this.#count -= 1;
     while (this.#start < this.#end && !this.isUsed(this.#start)) this.#start += 1;
+  }
+
+  /** A copy of the slots from `start` to before `end`, only for reading them. */
+  slice(start: number, end: number): LeaseRows {
+    const rows = new LeaseRows(this.#doubles.slice(start * DOUBLES, end * DOUBLES));
+    rows.#end = end - start;
+    return rows;
   }
 
   /** Releases the memory of removed rows, if that is worth it. */

@@ -13,7 +13,9 @@ import {
   type Commands,
   type DecodedRow,
   type Pausing,
+  type StateChanges,
 } from '../table.ts';
+import { DroppedQueues } from './dropped-queues.ts';
 import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
 import { blockOf, HEAD, LeasedQueue, parseRowKey, rowKey, type GroupQueue } from './leased-queue.ts';
 
@@ -38,7 +40,7 @@ class GroupLeases extends Map<string, Map<number, LeasedQueue>> {
 
 /** Blocks that a checkpoint encodes in one event-loop iteration. */
 const BLOCKS_PER_TURN = 32;
-/** Blocks that one `ReleaseOwners` changes, each of which a running checkpoint may have to encode first. A rule of the log. */
+/** Blocks that one `ReleaseOwners` changes, each of which a running checkpoint may have to copy first. A rule of the log. */
 const RELEASED_BLOCKS_MAX = 64;
 
 /**
@@ -53,12 +55,16 @@ export class LeaseTable extends RowTable<Row> {
   /** The groups with leases in each topic. */
   #byTopic = new Map<string, Set<string>>();
   #owners = new LeaseOwners();
+  #dropped = new DroppedQueues();
   #count = 0;
   #queueCount = 0;
   /** The block that `#willChange` announced last, which saves building its key for each message. */
   #announced: { readonly queue: LeasedQueue; readonly block: number } | null = null;
 
-  readonly commands: Commands<'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease', Needs> = {
+  readonly commands: Commands<
+    'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease' | 'copyLeases',
+    Needs
+  > = {
     takeLeases: { since: ClusterVersion.V3, apply: (command, tables) => this.#take(command, tables) },
     settleLeases: {
       since: ClusterVersion.V3,
@@ -73,6 +79,11 @@ export class LeaseTable extends RowTable<Row> {
         return changedIf(this.#settle(group, { topic, queueId, ...item }, 0, offsets));
       },
     },
+    copyLeases: {
+      since: ClusterVersion.V3,
+      apply: (command, { topics }) =>
+        changedIf(topics.incarnationOf(command.topic) === command.topicIncarnation && this.#copy(command)),
+    },
   };
 
   constructor() {
@@ -86,6 +97,11 @@ export class LeaseTable extends RowTable<Row> {
 
   countOf(group: string): number {
     return this.#groups.get(group)?.count ?? 0;
+  }
+
+  /** Whether the group has an unacknowledged message in the topic. */
+  hasAny(group: string, topic: string): boolean {
+    return this.#count > 0 && this.#groups.get(group)?.has(topic) === true;
   }
 
   /** Undefined if the group has no unacknowledged message in the queue. */
@@ -148,7 +164,13 @@ export class LeaseTable extends RowTable<Row> {
 
   override takeChanges(): void {
     super.takeChanges();
+    this.#dropped.claim();
     this.#announced = null;
+  }
+
+  override nextChanges(): StateChanges | null {
+    const deletes = this.#dropped.nextKeys().map((key) => this.prefix + key);
+    return deletes.length > 0 ? { puts: [], deletes } : super.nextChanges();
   }
 
   override *prepareRestore(rows: readonly DecodedRow<Row>[]): Pausing<() => void> {
@@ -164,8 +186,9 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   protected rowOf(key: string): Encodable<Row> | undefined {
-    const { group, topic, queueId, block } = parseRowKey(key);
-    return this.of(group, topic, queueId)?.toRow(block);
+    const place = parseRowKey(key);
+    const queue = this.#dropped.former(place) ?? this.of(place.group, place.topic, place.queueId);
+    return queue?.toRow(place.block);
   }
 
   protected addRow(row: Plain<Row>): void {
@@ -178,6 +201,7 @@ export class LeaseTable extends RowTable<Row> {
     this.#groups.clear();
     this.#byTopic.clear();
     this.#owners = new LeaseOwners();
+    this.#dropped = new DroppedQueues();
     this.#count = 0;
     this.#queueCount = 0;
     this.#announced = null;
@@ -268,6 +292,20 @@ export class LeaseTable extends RowTable<Row> {
     return changed;
   }
 
+  /** A copy is one of the message, so it also serves a later lease. */
+  #copy({ group, topic, queueId, offsets, copies }: CommandOf<'copyLeases'>): boolean {
+    const queue = this.of(group, topic, queueId);
+    let changed = false;
+    offsets.forEach((offset, i) => {
+      const copy = copies[i];
+      if (queue === undefined || copy === undefined || queue.rows.find(offset) < 0) return;
+      this.#willChange(queue, offset);
+      queue.setCopy(offset, copy);
+      changed = true;
+    });
+    return changed;
+  }
+
   #releaseOwners({ group, owners, time }: CommandOf<'releaseOwners'>): boolean {
     const gone = owners.map((name) => this.#owners.numberOf(group, name)).filter((owner) => owner !== 0);
     if (gone.length === 0) return false;
@@ -306,6 +344,7 @@ export class LeaseTable extends RowTable<Row> {
 
   #remove(queue: LeasedQueue, slot: number): void {
     this.#changeOwner(queue, slot, 0);
+    queue.copies?.delete(queue.rows.offset(slot));
     queue.rows.remove(slot);
     this.#countRows(queue, -1);
   }
@@ -319,8 +358,7 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   #drop(queue: LeasedQueue): void {
-    for (const block of [HEAD, ...queue.blocks()])
-      this.willDelete(rowKey(queue, block), () => queue.toRow(block));
+    this.#dropped.add(queue);
     queue.abandon();
     this.#countRows(queue, -queue.count);
     this.#forget(queue);
@@ -341,7 +379,10 @@ export class LeaseTable extends RowTable<Row> {
     const block = blockOf(offset);
     if (this.#announced?.queue === queue && this.#announced.block === block) return;
     this.#announced = { queue, block };
-    this.willChange(rowKey(queue, block));
+    this.willChangeLazily(rowKey(queue, block), () => {
+      const preserved = (this.#dropped.former(queue) ?? queue).preserve(block);
+      return () => preserved.toRow(block);
+    });
   }
 
   #countRows({ group }: LeasedQueue, change: number): void {

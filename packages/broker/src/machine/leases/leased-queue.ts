@@ -50,14 +50,22 @@ export class LeasedQueue implements GroupQueue {
   readonly group: string;
   readonly topic: string;
   readonly queueId: number;
-  readonly rows: LeaseRows = new LeaseRows();
+  readonly rows: LeaseRows;
   /** The next offset to hand out. Earlier messages without a row are acknowledged. */
   next: number;
+  /** By offset, for messages that retention would have deleted; see `CopyLeases`. Null until there is one. */
+  copies: Map<number, number> | null = null;
   readonly #owners: LeaseOwners;
-  /** The names of its owners once it is abandoned, because their numbers are then used again. */
+  /** The names of its owners once it is abandoned or preserved, because their numbers are then used again. */
   #formerOwners: Map<number, string | null> | null = null;
 
-  constructor({ group, topic, queueId }: GroupQueue, next: number, owners: LeaseOwners) {
+  constructor(
+    { group, topic, queueId }: GroupQueue,
+    next: number,
+    owners: LeaseOwners,
+    rows: LeaseRows = new LeaseRows(),
+  ) {
+    this.rows = rows;
     this.group = group;
     this.topic = topic;
     this.queueId = queueId;
@@ -108,9 +116,24 @@ export class LeasedQueue implements GroupQueue {
 
   /** The table no longer has this queue. It never changes again, and `toRow` still works. */
   abandon(): void {
-    const counts = this.rows.countByOwner();
-    this.#formerOwners = new Map([...counts.keys()].map((owner) => [owner, this.#owners.nameOf(owner)]));
-    for (const [owner, count] of counts) this.#owners.release(owner, count);
+    for (const [owner, count] of this.#keepOwnerNames()) this.#owners.release(owner, count);
+  }
+
+  /** A queue whose `toRow` returns the present content of this block, whatever changes later. Much faster than `toRow`. */
+  preserve(block: number): LeasedQueue {
+    if (this.#formerOwners !== null) return this;
+    const rows = this.rows.slice(this.rows.seek(block), this.rows.seek(block + BLOCK_OFFSETS));
+    const queue = new LeasedQueue(this, this.next, this.#owners, rows);
+    queue.#keepOwnerNames();
+    for (let slot = 0; this.copies !== null && slot < rows.end; slot += 1) {
+      const copy = this.copies.get(rows.offset(slot));
+      if (copy !== undefined) queue.setCopy(rows.offset(slot), copy);
+    }
+    return queue;
+  }
+
+  setCopy(offset: number, copy: number): void {
+    (this.copies ??= new Map()).set(offset, copy);
   }
 
   /** Undefined for a block without messages. */
@@ -122,6 +145,8 @@ export class LeasedQueue implements GroupQueue {
     for (let slot = rows.seek(block); slot < end; slot += 1) if (rows.isUsed(slot)) slots.push(slot);
     if (slots.length === 0) return undefined;
     const owners = [...new Set(slots.map((slot) => rows.owner(slot)))].filter((owner) => owner !== 0);
+    const copies =
+      this.copies === null ? [] : slots.map((slot) => (this.copies?.get(rows.offset(slot)) ?? -1) + 1);
     return {
       group,
       topic,
@@ -135,6 +160,7 @@ export class LeasedQueue implements GroupQueue {
       keys: slots.map((slot) => rows.key(slot)),
       owners: slots.map((slot) => owners.indexOf(rows.owner(slot)) + 1),
       ownerNames: owners.map((owner) => this.#formerOwners?.get(owner) ?? this.#owners.nameOf(owner) ?? ''),
+      copies: copies.some((copy) => copy > 0) ? copies : [],
     };
   }
 
@@ -153,6 +179,16 @@ export class LeasedQueue implements GroupQueue {
       rows.assign(first + i, row.leases[i] ?? 0, row.attempts[i] ?? 0, row.held[i] === true);
       rows.schedule(first + i, row.visibleAt[i] ?? 0);
       rows.setOwner(first + i, owners[(row.owners[i] ?? 0) - 1] ?? 0);
+      const copy = row.copies[i] ?? 0;
+      if (copy > 0) this.setCopy(row.start + place, copy - 1);
     });
+  }
+
+  /** Returns the rows by owner. */
+  #keepOwnerNames(): Map<number, number> {
+    const counts = this.rows.countByOwner();
+    this.#formerOwners = new Map();
+    for (const owner of counts.keys()) this.#formerOwners.set(owner, this.#owners.nameOf(owner));
+    return counts;
   }
 }

@@ -47,8 +47,8 @@ export interface LogRetentionPorts {
    * end of the applied log if there is none.
    */
   readonly neededFrom: () => number;
-  /** See `firstWaitingRetry`. Default: none waits. */
-  readonly retriesFrom?: () => Promise<number>;
+  /** The same for leased messages; see `LeasedLog.first`. Default: there are none. */
+  readonly leasedFrom?: (overdueTo: number) => Promise<number>;
   /** Resolves when the entries applied so far are on disk. */
   readonly appliedDurable: () => Promise<void>;
   /** Measures the waiting messages between these addresses of snapshots; null if the state was replaced meanwhile. */
@@ -82,7 +82,7 @@ const QUEUES_PER_TURN = 256;
  * only up to a snapshot. So the state can always be rebuilt from that snapshot and the log, and a follower that needs
  * deleted entries gets the snapshot instead. As in RocketMQ, unconsumed messages are deleted too.
  *
- * Delayed messages and open half messages are kept: the part of the log that contains one is deleted only after the
+ * Delayed, leased and open half messages are kept: the part of the log that contains one is deleted only after the
  * master has stored it again at the end of the log. A member that gets the oldest snapshot has only the log after it,
  * so no such message may precede that snapshot either. Each run asks the state anew where they are: an address that was
  * remembered may belong to entries that a promotion has discarded since.
@@ -178,7 +178,10 @@ export class LogRetention {
     const last = points.at(-1);
     if (last === undefined) return 0;
     const before = log.firstIndex();
-    const neededFrom = this.#ports.neededFrom();
+    const leasedFrom = (await this.#ports.leasedFrom?.(this.#heldUpTo)) ?? Infinity;
+    // A snapshot may have been installed meanwhile.
+    if (this.#stopped || log.firstIndex() !== before) return 0;
+    const neededFrom = Math.min(this.#ports.neededFrom(), leasedFrom);
     const isFree = ({ position }: SnapshotMeta): boolean => position.address <= neededFrom;
     const lastFree = snapshots.findLast(isFree);
     const free = points.filter(isFree);
@@ -223,21 +226,10 @@ export class LogRetention {
     const input = { snapshots: within, endAddress: log.endAddress(), mode, expiredAddress };
     // Waiting messages only make the rules keep more, and measuring them takes time.
     if (dropPoints(this.#config, input).length === 0) return null;
-    const heldFrom = await this.#heldForRetries(mode);
     const census = await this.#ports.census(within.map(({ position }) => position.address));
     if (census === null || this.#stopped) return null;
-    const measured = within.filter(
-      ({ position: { address } }) => address <= heldFrom && census.addresses.includes(address),
-    );
+    const measured = within.filter(({ position }) => census.addresses.includes(position.address));
     return { ...input, snapshots: measured, endAddress: census.endAddress, waiting: census };
-  }
-
-  /** The retry of a leased message is not a copy, so it keeps the log: up to twice `logBytesMax`, and while the disk has room. */
-  async #heldForRetries(mode: CleaningMode): Promise<number> {
-    const { log, refusesSends, retriesFrom } = this.#ports;
-    if (mode === 'forced' || refusesSends() || retriesFrom === undefined) return Infinity;
-    const { logBytesMax } = this.#config;
-    return Math.max(await retriesFrom(), logBytesMax > 0 ? log.endAddress() - 2 * logBytesMax : 0);
   }
 
   #usedPercent(): number {

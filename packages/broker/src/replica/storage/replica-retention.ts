@@ -3,13 +3,14 @@ import type { BrokerMachine } from '../../machine/machine.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 import { changedRetention } from './changed-retention.ts';
 import { GroupRetention, type GroupRetentionPorts } from './group-retention.ts';
+import { LeasedLog } from './leased-log.ts';
+import type { LeasedMessagesPorts } from './leased-messages.ts';
 import { LogRetention, logRetentionDefaults, type LogRetentionPorts } from './log-retention.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { hourInUtc, reservedMs } from './retention-policy.ts';
 import { SlowestWallClock } from './slowest-wall-clock.ts';
 import { WaitingCensus } from './waiting-census.ts';
 import { WaitingLog } from './waiting-log.ts';
-import { firstWaitingRetry } from './waiting-retries.ts';
 import type { Faults } from '../../metrics/faults.ts';
 
 export interface ReplicaRetentionParts
@@ -19,6 +20,7 @@ export interface ReplicaRetentionParts
   readonly store: ReplicaStore;
   readonly faults: Faults;
   readonly machine: BrokerMachine;
+  readonly queues: LeasedMessagesPorts['queues'];
   /** The last applied entry, and the log address after it. */
   readonly applied: () => { readonly appliedIndex: number; readonly appliedEnd: number };
   /** See `LogRetentionPorts`. */
@@ -38,12 +40,13 @@ export interface ReplicaRetention {
 /** How long the wall clock of another member counts for `expiryTime`, at least. */
 const MEMBER_CLOCK_MS = 60_000;
 
-/** The log retention of one replica. It keeps delayed messages and half messages of open transactions. */
+/** The log retention of one replica. It keeps delayed messages, leased ones, and half messages of open transactions. */
 export function replicaRetention(
   { config, disk, directory, localHour = hourInUtc, clock, logger }: ReplicaOptions,
   {
     store,
     machine,
+    queues,
     faults,
     applied,
     others,
@@ -57,8 +60,10 @@ export function replicaRetention(
   const { log, snapshots, state } = store;
   const appliedEnd = (): number => applied().appliedEnd;
   const waiting = new WaitingLog({ log, state, machine, appliedEnd });
+  const leased = new LeasedLog({ tables: machine, queues }, clock);
   const census = new WaitingCensus({
     state,
+    leased,
     timerQueues: () => waiting.timerQueues(),
     halves: () => machine.transactions.open(),
     keptFrom: () => waiting.keptFrom(),
@@ -85,7 +90,11 @@ export function replicaRetention(
     consumeQueues: () => state.consumeQueues,
     checkpointIndex: () => state.derived.appliedIndex,
     neededFrom: () => group.neededFrom(),
-    retriesFrom: () => firstWaitingRetry(machine, () => state.consumeQueues, clock),
+    // A follower that accepts no entries would never learn of the copies that let it make room.
+    leasedFrom: (overdueTo) =>
+      logRefuses() && consensus().role !== 'leader' && consensus().leader !== null
+        ? Promise.resolve(Infinity)
+        : leased.first(overdueTo),
     appliedDurable: () => log.syncedUpTo(applied().appliedIndex),
     census: (addresses) => census.take(addresses),
     onDropped: () => {

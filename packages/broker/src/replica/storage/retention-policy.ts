@@ -74,7 +74,7 @@ export function expiredBefore(rules: RetentionRules, now: number): number {
   return now - reservedMs(rules);
 }
 
-/** How much of the log is taken by messages that wait: delayed ones and open half messages. */
+/** How much of the log is taken by messages that wait: delayed, leased and open half messages. */
 export interface WaitingBytes {
   /** Their bytes between two addresses, each that of a snapshot or an end of the log. */
   between(from: number, to: number): number;

@@ -2,6 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import { QueueUnits, type ConsumeQueueStore, type TimerIndex } from '@ledgermq/store';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Transaction } from '../../machine/transactions.ts';
+import type { LeasedLog } from './leased-log.ts';
 import type { WaitingBytes } from './retention-policy.ts';
 
 /** The bytes of the waiting messages in each part of the log, as of one moment. */
@@ -45,6 +46,8 @@ export interface WaitingCensusPorts {
   /** Numbers of the queues in which delayed messages wait. */
   readonly timerQueues: () => readonly number[];
   readonly halves: () => Iterable<Transaction>;
+  /** Default: there are no leased messages. */
+  readonly leased?: Pick<LeasedLog, 'measure'>;
   /** Messages that wait before this address are not in this member's log. */
   readonly keptFrom: () => number;
   readonly appliedEnd: () => number;
@@ -53,6 +56,10 @@ export interface WaitingCensusPorts {
 
 /** What the entry that relocates a record writes in addition to it, at most. */
 const MOVE_BYTES = 64;
+/** The same for the copy of a leased message, which is a record within another. */
+const COPY_BYTES = 192;
+/** A leased message takes as long to measure as this many units. */
+const UNITS_PER_LEASE = 20;
 /** No two records start within this many bytes. */
 const BYTES_PER_MARK = 64;
 /** 16 MiB. In a log above 8 GiB marks are shared, so a few records that no longer wait are counted too. */
@@ -77,7 +84,7 @@ export class WaitingCensus {
 
   /** Null if a snapshot was installed meanwhile. After an expensive census it returns that one for some time. */
   async take(addresses: readonly number[]): Promise<Census | null> {
-    const { state, halves, keptFrom, appliedEnd } = this.#ports;
+    const { state, halves, leased, keptFrom, appliedEnd } = this.#ports;
     const { timers } = state;
     if (this.#last?.timers === timers && this.#last.runsLeft > 0) {
       this.#last.runsLeft -= 1;
@@ -87,7 +94,9 @@ export class WaitingCensus {
     const from = keptFrom();
     for (const { storedAt, bytes } of halves())
       if (storedAt >= from) census.add(storedAt, bytes + MOVE_BYTES);
-    const units = await this.#addTimers(census, timers.lowestAddress(from));
+    let units = await this.#addTimers(census, timers.lowestAddress(from));
+    units +=
+      UNITS_PER_LEASE * ((await leased?.measure((at, bytes) => census.add(at, bytes + COPY_BYTES))) ?? 0);
     if (state.timers !== timers) return null;
     this.#last = { census, timers, runsLeft: Math.floor(units / UNITS_PER_RUN) };
     return census;

@@ -1,4 +1,4 @@
-import { DLQ_TOPIC_PREFIX, plainTopic, readRecord, TopicPerm } from '@ledgermq/protocol';
+import { DLQ_TOPIC_PREFIX, plainTopic, readRecord, SystemTopic, TopicPerm } from '@ledgermq/protocol';
 import type { GroupQueue } from '../../machine/leases/leased-queue.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
@@ -48,7 +48,11 @@ export class LeasedLetters {
     if (!replica.tables.leases.has(lease)) return UNCHANGED;
     const created = yield* waitFor<Done | NotDone>((done) => this.#ensureTopic(target.topic, creator, done));
     if (created.type !== 'done') return created;
-    const [entry] = replica.queues.entries(topic, queueId, offset, 1);
+    const copy = replica.tables.leases.of(group, topic, queueId)?.copies?.get(offset);
+    const [entry] =
+      copy === undefined
+        ? replica.queues.entries(topic, queueId, offset, 1)
+        : replica.queues.entries(SystemTopic.LEASED, 0, copy, 1);
     if (entry === undefined || entry.address < replica.logRange().start) {
       const lost = { offsets: [offset], leases: [lease.lease] };
       const removal = yield* waitFor<CommandOutcome>((done) =>
@@ -61,7 +65,8 @@ export class LeasedLetters {
     const [row] = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1) ?? [];
     if (row === undefined || !replica.tables.leases.has(lease)) return UNCHANGED;
     if (found.type === 'none') return finalRefusal('overloaded');
-    const original = { ...readRecord(found.record, 0), reconsumeTimes: row.attempts - 1 };
+    const record = copy === undefined ? found.record : readRecord(found.record, 0).body;
+    const original = { ...readRecord(record, 0), reconsumeTimes: row.attempts - 1 };
     const letter = writerOf(retryRecord(this.#context, original, { group, failure }, target, null));
     const outcome = yield* waitFor<CommandOutcome>((done) =>
       replica.proposer.proposeWith({ type: 'deadLetterLease', ...lease }, [letter], done),

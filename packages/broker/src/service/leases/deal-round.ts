@@ -10,11 +10,14 @@ import type { TakePlan } from './take-plan.ts';
 /** What one round reads at most, which takes a few milliseconds. */
 const MESSAGES_MAX = 4_096;
 const BYTES_MAX = 4 * 1024 * 1024;
+const FULL = 'has too many unacknowledged messages';
 
 export interface RoundPorts extends Pick<Round, 'replica' | 'reader' | 'topic' | 'exhausted'> {
   readonly group: string;
   /** Rises with each round, so that the queues take turns at being first. */
   readonly turn: number;
+  /** Messages that `nodeLeasesMax` still allows. */
+  readonly nodeRoom: number;
 }
 
 /** Chooses the messages for the waiting takes of one group in one topic. It lasts for one event-loop iteration. */
@@ -26,6 +29,7 @@ export class DealRound implements Round {
   readonly exhausted: (place: GroupQueue, offset: number, lease: number) => void;
   nextVisibleAt: number = Infinity;
   room: number;
+  readonly roomLimit: string;
   limit: string | null = null;
   keysBlock = false;
   cold = false;
@@ -38,17 +42,18 @@ export class DealRound implements Round {
   #messages = 0;
   #bytes = 0;
 
-  constructor({ replica, reader, group, topic, turn, exhausted }: RoundPorts) {
+  constructor({ replica, reader, group, topic, turn, nodeRoom, exhausted }: RoundPorts) {
     const { leases } = replica.tables;
     this.replica = replica;
     this.reader = reader;
     this.topic = topic;
     this.exhausted = exhausted;
     this.now = replica.timers.now();
-    this.room = Math.min(
-      machineLimits.leasesMax - leases.count,
-      machineLimits.groupLeasesMax - leases.countOf(group),
-    );
+    const groupRoom = machineLimits.groupLeasesMax - leases.countOf(group);
+    this.room = Math.min(groupRoom, machineLimits.leasesMax - leases.count, nodeRoom);
+    if (this.room === groupRoom) this.roomLimit = `group [${group}] ${FULL} (groupLeasesMax)`;
+    else if (this.room === nodeRoom) this.roomLimit = `this node ${FULL} (nodeLeasesMax)`;
+    else this.roomLimit = `this broker group ${FULL} (leasesMax)`;
     this.#turn = turn;
     for (const name of new Set([topic, retryTopicOf(group)])) {
       const stored = replica.topics.topic(name);

@@ -19,7 +19,9 @@ export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'isLea
   readonly levels: DelayLevels;
   readonly counters: MessageCounters;
   readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
-  readonly limits: PullLimits & { readonly channelExpiredTimeoutMs: number };
+  /** Unacknowledged messages in all replicas of this process. */
+  readonly nodeLeases: () => number;
+  readonly limits: PullLimits & { readonly channelExpiredTimeoutMs: number; readonly nodeLeasesMax: number };
 }
 
 /** Stands for the broker in a read from disk that several clients wait for, and that must therefore outlast any of them. */

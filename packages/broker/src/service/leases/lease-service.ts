@@ -112,8 +112,13 @@ export class LeaseService implements LeaseOperations {
     if (mayHold && this.#fault() === null) this.#parts.owners.release(group, [owner]);
   }
 
-  /** Whether the group has asked this master for leases in the topic during the last seconds. */
+  /**
+   * Whether the group has asked this master for leases in the topic during the last seconds. A slave that stands in for its master
+   * knows only whether the group has any.
+   */
   isActive(group: string, topic: string): boolean {
+    const { replica, leadership } = this.#context;
+    if (replica.tables.leases.hasAny(group, topic) && leadership.masterAway()) return true;
     return this.#byTopic.size > 0 && this.#lineOf(group, topic)?.hasTakes === true;
   }
 

@@ -98,13 +98,17 @@ export class Line {
 
   /** The time of a take is over, or this replica is no longer the master. */
   expire(waiter: Waiter): void {
-    if (this.#proposed.has(waiter)) waiter.ended = true;
+    const roundFollows = this.#proposed.size > 0 && this.#context.leadership.current().leading;
+    if (this.#proposed.has(waiter) || (roundFollows && this.#mayRepeat(waiter))) waiter.ended = true;
     else this.#end(waiter);
   }
 
+  /** The take gets no further messages, but still those that an earlier attempt has taken. */
   cancelAttempt(attemptId: string): void {
     const waiter = this.#byAttempt.get(attemptId);
-    if (waiter !== undefined) this.#cancel(waiter);
+    if (waiter === undefined) return;
+    if (this.#mayRepeat(waiter)) waiter.ended = true;
+    else this.#cancel(waiter);
   }
 
   cancelOwner(owner: string): void {
@@ -161,6 +165,7 @@ export class Line {
       group,
       topic,
       turn: (this.#turn += 1),
+      nodeRoom: this.#parts.limits.nodeLeasesMax - this.#parts.nodeLeases(),
       exhausted: (place, offset, lease) =>
         this.#parts.letters.buryExpired({ ...place, offset, lease }, creator, () => this.wake()),
     });
@@ -176,6 +181,7 @@ export class Line {
       if (plan === 'cold') undecided.add(waiter);
       else if (plan !== null && waiter.watches) this.#answer(waiter, AVAILABLE);
       else if (plan !== null) plans.set(waiter, plan);
+      else if (waiter.ended) this.#answer(waiter, NOTHING);
     }
     for (const waiter of this.#waiters) {
       if (round.empty || round.spent) break;
@@ -354,6 +360,11 @@ export class Line {
 
   #attemptKeyOf({ request: { attemptId } }: Waiter): string {
     return attemptId === null ? '' : pairKey(pairKey(this.group, this.topic), attemptId);
+  }
+
+  /** Whether it may be the repetition of a take that has messages. Only a round can tell. */
+  #mayRepeat(waiter: Waiter): boolean {
+    return waiter.request.attemptId !== null && this.#fresh.has(waiter);
   }
 
   #cancel(waiter: Waiter): void {

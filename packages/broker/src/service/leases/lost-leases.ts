@@ -4,13 +4,14 @@ import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { CommandOutcome, CommandSettled } from '../../replica/outcome.ts';
+import { LeasedMessages } from '../../replica/storage/leased-messages.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 
 const ROUND_MS = 5_000;
 const ROWS_PER_COMMAND = 4_096;
 
 /**
- * Removes the leases of messages that retention or an operator has deleted, so that they hold back neither the offset of their group
+ * Removes the leases of messages that have expired or were deleted, so that they hold back neither the offset of their group
  * nor later messages. A message that a consumer still works on stays until its time is over.
  */
 export function lostLeases(
@@ -59,23 +60,18 @@ export function removeLost(
   });
 }
 
-function lostIn(
-  { queues, tables, timers }: GroupPort,
-  queue: LeasedQueue,
-): { offsets: number[]; leases: number[] } {
+function lostIn(replica: GroupPort, queue: LeasedQueue): { offsets: number[]; leases: number[] } {
   const lost = { offsets: [] as number[], leases: [] as number[] };
   const { group, topic, queueId, rows } = queue;
   // It may have been reset or deleted while the duty paused.
-  if (tables.leases.of(group, topic, queueId) !== queue) return lost;
-  const number = tables.topics.topic(topic)?.queues.get(queueId)?.number;
-  const deleted = number === undefined ? undefined : tables.deletedLetters.of(number);
-  const minOffset = queues.bounds(topic, queueId)?.minOffset ?? 0;
-  const end = deleted === undefined ? rows.seek(minOffset) : rows.end;
-  const now = timers.now();
+  if (replica.tables.leases.of(group, topic, queueId) !== queue) return lost;
+  const messages = new LeasedMessages(replica, queue);
+  const end = messages.hasDeleted ? rows.end : rows.seek(messages.minOffset);
+  const now = replica.timers.now();
   for (let slot = rows.start; slot < end && lost.offsets.length < ROWS_PER_COMMAND; slot += 1) {
     const offset = rows.offset(slot);
     if (!rows.isUsed(slot) || (rows.isHeld(slot) && rows.visibleAt(slot) > now)) continue;
-    if (offset >= minOffset && deleted?.has(offset) !== true) continue;
+    if (messages.placeOf(offset) !== null) continue;
     lost.offsets.push(offset);
     lost.leases.push(rows.lease(slot));
   }

@@ -8,11 +8,13 @@ import {
   recordQueueOffset,
   recordTotalSize,
   retryTopicOf,
+  SystemTopic,
 } from '@ledgermq/protocol';
 import type { LeaseRows } from '../../machine/leases/lease-rows.ts';
-import type { GroupQueue } from '../../machine/leases/leased-queue.ts';
+import type { GroupQueue, LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, ReadLimits } from '../../replica/group-port.ts';
+import { LeasedMessages, type RecordPlace } from '../../replica/storage/leased-messages.ts';
 import type { LeaseOrder } from './lease-requests.ts';
 import type { LineReader } from './line-reader.ts';
 import type { PlannedQueue, TakePlan } from './take-plan.ts';
@@ -40,6 +42,8 @@ export interface Round {
   nextVisibleAt: number;
   /** Messages that the table still accepts from this group. */
   room: number;
+  /** The limit from which `room` follows, as a clause. */
+  readonly roomLimit: string;
   /** A limit that has held back messages, as a clause. */
   limit: string | null;
   /** Whether `KEYED_LEASES_MAX` has held back messages. That is usual in a backlog with few keys, so no take is refused. */
@@ -60,6 +64,7 @@ export interface Round {
 export class QueueOffer {
   readonly place: GroupQueue;
   readonly #round: Round;
+  readonly #leased: LeasedQueue | undefined;
   readonly #rows: LeaseRows | undefined;
   readonly #visibleFrom: number;
   readonly #incarnation: number;
@@ -70,6 +75,7 @@ export class QueueOffer {
   readonly #countsRetries: boolean;
   /** The keys of all unacknowledged messages before `#slot`, and of those dealt out or passed over. */
   readonly #busyKeys = new Set<number>();
+  #messages: LeasedMessages | null = null;
   #slot: number;
   #next: number;
   #count: number;
@@ -83,6 +89,7 @@ export class QueueOffer {
     const bounds = queues.bounds(topic, queueId);
     this.place = place;
     this.#round = round;
+    this.#leased = leased;
     this.#rows = leased?.rows;
     this.#visibleFrom = leased?.rows.visibleFrom(round.now) ?? Infinity;
     this.#incarnation = topics.incarnationOf(topic) ?? 0;
@@ -163,7 +170,7 @@ export class QueueOffer {
   #dealRow(plan: TakePlan, part: PlannedQueue, rows: LeaseRows, slot: number, order: LeaseOrder): boolean {
     const offset = rows.offset(slot);
     const attempts = rows.attempts(slot);
-    if (attempts >= plan.rules.attemptsMax && offset >= this.#minOffset) {
+    if (attempts >= plan.rules.attemptsMax && this.#placeOf(offset) !== null) {
       this.#round.exhausted(this.place, offset, rows.lease(slot));
       this.#closed = order === 'queue';
       return !this.#closed;
@@ -236,11 +243,8 @@ export class QueueOffer {
     const round = this.#round;
     const { group, topic, queueId } = this.place;
     const ofQueue = (keyed ? KEYED_LEASES_MAX : machineLimits.queueLeasesMax) - this.#count;
-    if (round.room <= 0) {
-      round.limit =
-        `group [${group}] has ${machineLimits.groupLeasesMax} unacknowledged messages (groupLeasesMax), ` +
-        `or all groups have ${machineLimits.leasesMax} (leasesMax)`;
-    } else if (ofQueue <= 0 && keyed) round.keysBlock = true;
+    if (round.room <= 0) round.limit = round.roomLimit;
+    else if (ofQueue <= 0 && keyed) round.keysBlock = true;
     else if (ofQueue <= 0)
       round.limit = `group [${group}] has ${this.#count} unacknowledged messages in queue ${queueId} of [${topic}] (queueLeasesMax)`;
     return Math.min(round.room, ofQueue);
@@ -257,12 +261,21 @@ export class QueueOffer {
   }
 
   #readOne(offset: number): Buffer | 'cold' | 'gone' {
-    if (offset < this.#minOffset) return 'gone';
-    const read = this.#read(this.place.topic, this.place.queueId, offset, ONE_MESSAGE);
-    if (read !== null)
-      return read.bytes.length > 0 && recordQueueOffset(read.bytes, 0) === offset ? read.bytes : 'gone';
-    this.#closed = true;
-    return 'cold';
+    const place = this.#placeOf(offset);
+    if (place === null) return 'gone';
+    const read = this.#read(place.topic, place.queueId, place.offset, ONE_MESSAGE);
+    if (read === null) {
+      this.#closed = true;
+      return 'cold';
+    }
+    if (read.bytes.length === 0 || recordQueueOffset(read.bytes, 0) !== place.offset) return 'gone';
+    return place.topic === SystemTopic.LEASED ? readRecord(read.bytes, 0).body : read.bytes;
+  }
+
+  /** Only for a message that has a row. */
+  #placeOf(offset: number): RecordPlace | null {
+    this.#messages ??= new LeasedMessages(this.#round.replica, this.#leased as LeasedQueue);
+    return this.#messages.placeOf(offset);
   }
 
   /** Deliveries by pulling. Its sender may have set any count. */

@@ -16,7 +16,7 @@ export interface Waiter {
   readonly until: number;
   /** Its place among the long polls, which limit and end the wait. */
   readonly poll: LongPoll;
-  /** Its time is over, or it was cancelled, while its entry was under way. */
+  /** Its time is over, or it was cancelled, while its entry was under way or before its first round. */
   ended: boolean;
   /** It waits until its connection can take more. */
   paused: boolean;

@@ -6,11 +6,11 @@ export interface LeaseCounts {
   readonly inFlight: number;
   /** Given back, or not acknowledged in time. */
   readonly waitingForRetry: number;
-  /** Acknowledged or filtered out, although the offset of the group is before them. They are no lag. */
+  /** Acknowledged, filtered out or deleted, although the offset of the group is before them. They are no lag. */
   readonly acknowledgedAhead: number;
 }
 
-export type LeasingGroup = Pick<GroupPort, 'tables' | 'timers'>;
+export type LeasingGroup = Pick<GroupPort, 'tables' | 'timers' | 'queues'>;
 
 /** Null if the group has no unacknowledged lease in the queue. Visits each, which takes about a millisecond for a full queue. */
 export function leaseCounts(
@@ -31,5 +31,7 @@ export function leaseCounts(
     if (rows.isHeld(slot) && rows.visibleAt(slot) > now) inFlight += 1;
     else waitingForRetry += 1;
   }
-  return { inFlight, waitingForRetry, acknowledgedAhead: queue.next - queue.floor - queue.count };
+  // Leased messages outlast the log, and those after them may not.
+  const next = Math.max(queue.next, replica.queues.bounds(topic, queueId)?.minOffset ?? 0);
+  return { inFlight, waitingForRetry, acknowledgedAhead: next - queue.floor - queue.count };
 }

@@ -61,7 +61,7 @@ export const COMMITS_PER_COMMAND = 1_024;
  * one is therefore accepted only from the consumer that last pulled the queue, from the only member of the group, or from a
  * client that is not a member, such as an administration tool. Only the master knows who pulled last, in memory.
  *
- * A reset, a promotion and a topic that is created again leave consumers with positions that mean nothing any more. Each sets an
+ * A reset, a promotion, leases and a topic that is created again leave consumers with positions that mean nothing any more. Each sets an
  * `OffsetWindow`, outside which pulls are redirected and commits are ignored. See docs/decisions/0020-never-skip-a-message.md.
  */
 export class OffsetCommitRules {
@@ -136,12 +136,15 @@ export class OffsetCommitRules {
 
   /** The group has acknowledged leased messages, which moves its offset without a commit. */
   acknowledged(place: GroupQueue): void {
+    this.#stalls.moved(this.#keyOf(place));
+  }
+
+  /** A pull was refused because the group takes leases. When they end, its consumer has to continue where they have got to. */
+  heldBack(place: GroupQueue): void {
     const queue = this.#keyOf(place);
-    this.#stalls.moved(queue);
-    // A member that pulls later would otherwise be sent back to the end of the window.
-    const window = this.#windows.get(queue);
-    const offset = this.get(place.group, place.topic, place.queueId);
-    if (window !== undefined && window.state !== 'proposed' && offset !== undefined) widen(window, offset);
+    const stored = this.get(place.group, place.topic, place.queueId);
+    if (stored !== undefined && this.#windows.get(queue)?.state !== 'proposed')
+      this.#windows.set(queue, { cause: 'leases', from: stored, to: stored, state: 'set' });
   }
 
   /** A client was told that the group has no offset in this queue, and will choose one. */
@@ -196,7 +199,7 @@ export class OffsetCommitRules {
     }
     if (commitOffset !== null) this.#store({ group, topic, queueId, offset: commitOffset }, caller);
     // Slaves may serve the next pulls, so this window could not grow with them.
-    if (window?.cause === 'promotion') this.#windows.delete(queue);
+    if (window?.cause === 'promotion' || window?.cause === 'leases') this.#windows.delete(queue);
     const puller = caller.clientId ?? caller.connection.id;
     this.#pullers.pulled(queue, puller, offset, stored !== undefined && offset < stored);
     return null;
@@ -324,6 +327,7 @@ export class OffsetCommitRules {
     if (stored !== undefined) {
       // Leases move the offset without a commit.
       if (window !== undefined && window.state !== 'proposed') window.to = Math.max(window.to, stored);
+      if (window?.cause === 'leases') window.from = stored;
       if (window !== undefined || !this.#replica.offsets.wasForced(group, topic, queueId)) return window;
       return this.#windows.set(queue, { cause: 'reset', from: stored, to: Infinity, state: 'followed' });
     }

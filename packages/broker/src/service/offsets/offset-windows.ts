@@ -1,5 +1,5 @@
 /** Why the positions that consumers remember in a queue may be wrong. */
-export type WindowCause = 'reset' | 'promotion' | 'new-topic';
+export type WindowCause = 'reset' | 'promotion' | 'new-topic' | 'leases';
 
 /** The offsets of one queue that the consumers of a group may use; both ends are included. */
 export interface OffsetWindow {

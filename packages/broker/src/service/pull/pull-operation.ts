@@ -178,7 +178,10 @@ export class PullOperation {
     if ((topic.perm & TopicPerm.read) === 0) {
       return refused('forbidden', `the topic[${topicName}] pulling message is forbidden`);
     }
-    if (this.#parts.isLeased(request.group, topicName)) return leasedInstead(request);
+    if (this.#parts.isLeased(request.group, topicName)) {
+      this.#parts.commitRules.heldBack(request);
+      return leasedInstead(request);
+    }
     if (queueId >= 0 && queueId < topic.readQueueNums) return null;
     // Consumers keep pulling a removed queue until they learn the new route.
     if (this.#context.replica.queues.bounds(topicName, queueId) !== null) return null;

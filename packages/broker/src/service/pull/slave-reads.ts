@@ -37,6 +37,8 @@ export class SlaveReads {
     // A redirected consumer continues at the stored offset. The master keeps redirecting it until it has seen that pull.
     const stored = offsets.get(request.group, request.topic, request.queueId);
     if (stored === undefined || request.offset === stored) return false;
+    // Only the master knows whether the group takes leases. If so, it has some, or they have moved its offset past this consumer.
+    if (request.offset < stored || replica.tables.leases.hasAny(request.group, request.topic)) return false;
     // The master ignores the commits of members until a pull has reached it, so the next commit shows that they follow the reset.
     if (offsets.wasForced(request.group, request.topic, request.queueId)) return false;
     const group = groups.get(request.group);

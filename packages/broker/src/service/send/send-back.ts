@@ -64,7 +64,7 @@ export interface SendBackParts {
 }
 
 /**
- * Messages in these topics wait for a commit or for their due time. No consumer has received them, so none can send them
+ * Messages in these topics wait for a commit or for their due time, or wrap others. No consumer has received them, so none can send them
  * back: that would deliver them now.
  */
 const UNDELIVERED_TOPICS: ReadonlySet<string> = new Set([
@@ -72,6 +72,7 @@ const UNDELIVERED_TOPICS: ReadonlySet<string> = new Set([
   SystemTopic.OP_HALF,
   SystemTopic.SCHEDULE,
   SystemTopic.TIMER,
+  SystemTopic.LEASED,
 ]);
 
 /** Delay level of the first retry; each one after it has the next level. */

@@ -45,6 +45,7 @@ export const FORBIDDEN_TOPICS: ReadonlySet<string> = new Set([
   SystemTopic.HALF,
   SystemTopic.OP_HALF,
   SystemTopic.CHECK_MAX_TIME,
+  SystemTopic.LEASED,
   SystemTopic.SELF_TEST,
   SystemTopic.OFFSET_MOVED_EVENT,
 ]);

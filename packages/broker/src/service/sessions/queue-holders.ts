@@ -73,11 +73,12 @@ function withLeases(
   const { inFlight = 0, waitingForRetry = 0, acknowledgedAhead = 0 } = counts ?? {};
   const leased = replica.tables.leases.of(group, topic, queueId);
   // Messages that wait for their retry, or for one that does, are no sign that a consumer hangs.
-  const onlyWaits = inFlight === 0 && leased?.next === nextOffset + queue.lag;
+  const end = nextOffset + queue.lag;
+  const onlyWaits = inFlight === 0 && leased?.next === end;
   return {
     ...queue,
-    holder: leased?.list(nextOffset, 1)[0]?.owner ?? null,
-    lag: Math.max(0, queue.lag - acknowledgedAhead),
+    holder: leased?.list(0, 1)[0]?.owner ?? null,
+    lag: Math.max(0, end - (leased?.floor ?? nextOffset) - acknowledgedAhead),
     stalledMs: onlyWaits ? 0 : queue.stalledMs,
     leases: { active, inFlight, waitingForRetry },
   };

@@ -5,6 +5,7 @@ import type { StateLevel } from '@ledgermq/store';
 import { MemoryLevel, type MemoryDisk } from '@ledgermq/store/testing';
 import { verifyReplica, type VerifyReport } from '../../../src/node/verification/verify-replica.ts';
 import { DIRECTORY, ReplicaCluster, type Member } from '../../replica-cluster.ts';
+import { ACK, LeaseCluster, release } from '../../service/leases/lease-cluster.ts';
 
 const STATE_DB = join(DIRECTORY, 'derived', '1', 'state-db');
 const ENCODING = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
@@ -103,6 +104,23 @@ test('a valid replica is reported as valid and not changed', async (t) => {
   t.true(report.lastIndex > 200);
   t.is(report.comparedTo, report.lastIndex);
   t.deepEqual(filesOf(member.disk), before);
+});
+
+test('the leases of a replica are compared with those of its log', async (t) => {
+  const leases = await LeaseCluster.start(32_768);
+  await leases.send(['k:1', 'k:2', 'retried', 'done']);
+  const taken = await leases.take({ order: 'key', owner: 'c1', attemptId: 'x', invisibleMs: 3_600_000 });
+  await leases.outgrow(60_000);
+  await leases.settle(taken.slice(1, 2), release(60_000));
+  await leases.settle(taken.slice(2), ACK);
+  await leases.cluster.pass(1_000);
+  const member = leases.cluster.member('n1');
+  t.is(member.live.tables.leases.of('g', 'T', 0)?.copies?.size, 3);
+  await leases.cluster.stop('n1');
+  member.disk.mkdir(STATE_DB);
+  const report = await verify(member);
+  t.deepEqual(report.findings, []);
+  t.is(report.comparedTo, report.lastIndex);
 });
 
 test('a directory in use is rejected', async (t) => {

@@ -18,6 +18,7 @@ import type {
   TakeRequest,
 } from '../../../src/service/leases/lease-requests.ts';
 import { ColdReadThrottle } from '../../../src/service/pull/cold-read-throttle.ts';
+import type { PullResult } from '../../../src/service/pull/pull-request.ts';
 import { NodeUsers } from '../../../src/service/users/node-users.ts';
 import { brokerConfig } from '../../broker-config.ts';
 import type { TestMessage } from '../../machine/entry-chain.ts';
@@ -56,6 +57,8 @@ export class LeaseCluster {
   readonly cluster: ReplicaCluster;
   readonly warnings: string[] = [];
   readonly #services = new Map<string, GroupService>();
+  /** Leased messages of the other broker groups in each node. */
+  otherLeases = 0;
   #sent = 0;
 
   private constructor(cluster: ReplicaCluster) {
@@ -63,9 +66,14 @@ export class LeaseCluster {
   }
 
   static async start(retained = 0, shape: ClusterShape = {}): Promise<LeaseCluster> {
-    const leases = new LeaseCluster(await ReplicaCluster.start({}, retained, shape));
-    for (const member of leases.cluster.members) leases.#serve(member);
+    const leases = LeaseCluster.serve(await ReplicaCluster.start({}, retained, shape));
     await leases.cluster.createTopic('T');
+    return leases;
+  }
+
+  static serve(cluster: ReplicaCluster): LeaseCluster {
+    const leases = new LeaseCluster(cluster);
+    for (const member of cluster.members) leases.#serve(member);
     return leases;
   }
 
@@ -161,11 +169,46 @@ export class LeaseCluster {
     return entries.map(({ address }) => readRecord(records.readStoredRecord(address) as Buffer, 0));
   }
 
+  /** Writes this many bytes to another topic, and lets all members delete what they may. */
+  async outgrow(bytes: number): Promise<void> {
+    const { cluster } = this;
+    const { live } = await cluster.leader();
+    if (live.topics.get('other') === undefined) await cluster.createTopic('other');
+    const bodies = Array.from({ length: 4 }, () => 'x'.repeat(1_000));
+    for (const end = live.logRange().end + bytes; live.logRange().end < end;)
+      await this.send(bodies, { topic: 'other' });
+    await this.cleanUp();
+    await this.cleanUp();
+  }
+
+  /** One run of the retention on all members, after time for a checkpoint or a relocation. */
+  async cleanUp(): Promise<void> {
+    await this.cluster.pass(2_000);
+    for (const { live } of this.cluster.members) await this.cluster.finish(live.deleteExpiredLog());
+  }
+
+  /** A pull in queue 0. */
+  async pull(offset: number, commitOffset: number | null = null): Promise<PullResult> {
+    const results: PullResult[] = [];
+    const wanted = { group: 'g', topic: 'T', expression: { type: 'TAG', text: '*' }, subVersion: 0 };
+    const request = { ...wanted, queueId: 0, offset, countMax: 8, bytesMax: null, holdMs: null, bytes: 0 };
+    (await this.master()).pulls.pull({ ...request, commitOffset }, this.caller(), (one) => results.push(one));
+    return this.result(results);
+  }
+
   async killMaster(): Promise<void> {
     const member = await this.cluster.leader();
     this.#kill(member);
     await this.cluster.leader();
     await this.#open(member);
+  }
+
+  /** Only a follower survives, and becomes the whole group. */
+  async recover(): Promise<void> {
+    const master = await this.cluster.leader();
+    const survivor = this.cluster.members.find((member) => member !== master) as Member;
+    for (const member of this.cluster.members) if (member !== survivor) this.#kill(member);
+    await this.cluster.until('it may recover', () => survivor.live.administration.recover() === null);
   }
 
   async restartAll(): Promise<void> {
@@ -202,6 +245,7 @@ export class LeaseCluster {
       replicas: { addresses: [], ask: () => Promise.reject(new Error()) },
       coldReadThrottle: new ColdReadThrottle(clock, () => 0, serverLimits),
       memory: new MemoryBudget(2 ** 30),
+      nodeLeases: () => this.otherLeases + member.live.tables.leases.count,
       users: new NodeUsers({ ...context, keys: null, initialUsers: [] }),
       limits: serverLimits,
     });

@@ -1,15 +1,18 @@
 import test from 'ava';
-import { decodeProperties } from '@ledgermq/protocol';
+import { decodeProperties, SystemTopic } from '@ledgermq/protocol';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
+import { serverLimits } from '../../../src/remoting/server-limits.ts';
 import type { NotDone } from '../../../src/service/common/refusal.ts';
-import type { LeaseAction, Watched } from '../../../src/service/leases/lease-requests.ts';
+import type { LeaseAction, LeasedMessage, Watched } from '../../../src/service/leases/lease-requests.ts';
+import { leaseCounts } from '../../../src/service/offsets/lease-counts.ts';
 import { KEYED_LEASES_MAX } from '../../../src/service/leases/queue-offer.ts';
-import type { PullResult } from '../../../src/service/pull/pull-request.ts';
+import { BackupWorld } from '../../backup/backup-world.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
 import { ACK, bodiesOf, LeaseCluster, release, TAKE } from './lease-cluster.ts';
 
 const extend = (invisibleMs: number): LeaseAction => ({ type: 'extend', invisibleMs });
+const REJECT: LeaseAction = { type: 'dead-letter', failure: { reason: 'rejected', error: null } };
 const numbered = (count: number, prefix = '', bytes = 0): string[] =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`.padEnd(bytes));
 
@@ -62,6 +65,23 @@ test('a take that is repeated while its entry is under way gets the same message
   await leases.cluster.until('it is proposed', () => live.proposalCount > before);
   t.deepEqual(await leases.bodies({ attemptId: 'x', countMax: 1 }), ['a']);
   t.is(first.length, 1);
+  t.deepEqual(await leases.bodies(), ['b']);
+});
+
+test('a cancellation right behind a repeated take leaves it its messages, and gives it no others', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a', 'b']);
+  const taken = await leases.take({ attemptId: 'x', countMax: 1 });
+  const { leases: service } = await leases.master();
+  for (const [attemptId, messages] of [
+    ['x', taken],
+    ['y', []],
+  ] as const) {
+    const results: unknown[] = [];
+    service.take({ ...TAKE, attemptId, holdMs: 20_000 }, leases.caller(), (one) => results.push(one));
+    service.take({ ...TAKE, attemptId, countMax: 0 }, leases.caller(), () => undefined);
+    t.deepEqual(await leases.result(results), { type: 'taken', messages });
+  }
   t.deepEqual(await leases.bodies(), ['b']);
 });
 
@@ -326,41 +346,47 @@ test('what waits in the retry topic goes to the takes of its own topic', async (
   t.deepEqual(await leases.bodies({ topic: 'U' }), ['U']);
 });
 
-test('a group cannot pull while it takes leases, and continues at its offset afterwards', async (t) => {
-  const leases = await LeaseCluster.start();
-  await leases.send(['a', 'b', 'c']);
-  // The window of a reset must follow the acknowledgements.
-  await leases.putGroup({});
-  const { commitRules, sessions } = await leases.master();
-  const consumer = { groupName: 'g', consumeType: 'CONSUME_PASSIVELY', messageModel: 'CLUSTERING' };
-  const consumerDataSet = [{ ...consumer, consumeFromWhere: '', unitMode: false, subscriptionDataSet: [] }];
-  const beat = { clientID: 'c1', producerDataSet: [], consumerDataSet, withoutSub: false } as never;
-  sessions.heartbeat(
-    beat,
-    { connection: new RecordingConnection(), language: 'JAVA', version: 0 },
-    leases.caller(),
-  );
-  const reset = { group: 'g', topic: 'T', queueId: 0, offset: 0 };
-  commitRules.expectReset(reset);
-  commitRules.resetApplied(reset);
-  const taken = await leases.take();
-  await leases.settle([...taken.slice(0, 1), ...taken.slice(2)], ACK);
-  const pull = async (commitOffset: number): Promise<PullResult> => {
-    const results: PullResult[] = [];
-    const wanted = { group: 'g', topic: 'T', expression: { type: 'TAG', text: '*' }, subVersion: 0 };
-    const request = { ...wanted, queueId: 0, offset: 1, countMax: 8, bytesMax: null, holdMs: null, bytes: 0 };
-    (await leases.master()).pulls.pull({ ...request, commitOffset }, leases.caller(), (one) =>
-      results.push(one),
-    );
-    return leases.result(results);
-  };
-  t.like(await pull(1), { type: 'refused', reason: 'forbidden' });
-  await leases.cluster.pass(11_500);
-  t.like(await pull(1), { type: 'found' });
-  await pull(2);
-  await leases.cluster.pass(200);
-  t.is(await leases.floor(), 3);
-});
+/** Each moves the offset of the group past the messages a and b. */
+const MOVES: Readonly<Record<string, (leases: LeaseCluster) => Promise<unknown>>> = {
+  acknowledgements: async (leases) => leases.settle(await leases.take({ countMax: 2 }), ACK),
+  'dead letters': async (leases) => leases.settle(await leases.take({ countMax: 2 }), REJECT),
+  'a filter': (leases) => leases.take({ expression: { type: 'TAG', text: 'none' } }),
+  'lost leases': async (leases) => {
+    await leases.take({ countMax: 2, invisibleMs: 0 });
+    const before = (await leases.cluster.leader()).live.appliedEnd;
+    await leases.change({ type: 'expireMessages', topicName: 'T', before });
+  },
+};
+for (const [what, move] of Object.entries(MOVES))
+  for (const stays of [true, false]) {
+    test(`a ${stays ? 'refused' : 'new'} pulling consumer continues at the offset that ${what} left`, async (t) => {
+      const leases = await LeaseCluster.start();
+      await leases.send(['a', 'b']);
+      await leases.putGroup({});
+      const { commitRules, sessions } = await leases.master();
+      const consumer = { groupName: 'g', consumeType: 'CONSUME_PASSIVELY', messageModel: 'CLUSTERING' };
+      const consumerDataSet = [
+        { ...consumer, consumeFromWhere: '', unitMode: false, subscriptionDataSet: [] },
+      ];
+      const beat = { clientID: 'c1', producerDataSet: [], consumerDataSet, withoutSub: false } as never;
+      const client = { connection: new RecordingConnection(), language: 'JAVA', version: 0 };
+      sessions.heartbeat(beat, client, leases.caller());
+      // The window of a reset must follow too.
+      const reset = { group: 'g', topic: 'T', queueId: 0, offset: 0 };
+      commitRules.expectReset(reset);
+      commitRules.resetApplied(reset);
+      await leases.take({ queueId: 1 });
+      if (stays) t.like(await leases.pull(0, 0), { type: 'refused', reason: 'forbidden' });
+      await move(leases);
+      await leases.send(['c']);
+      await leases.cluster.pass(11_500);
+      if (stays) t.like(await leases.pull(0, 0), { type: 'offset-moved', nextOffset: 2 });
+      t.like(await leases.pull(2, 2), { type: 'found' });
+      await leases.pull(3, 3);
+      await leases.cluster.pass(200);
+      t.is(await leases.floor(), 3);
+    });
+  }
 
 test('a paused group, bad numbers and an old cluster version are refused with a sentence', async (t) => {
   const leases = await LeaseCluster.start(0, { clusterVersion: ClusterVersion.LOWEST });
@@ -378,23 +404,132 @@ test('a paused group, bad numbers and an old cluster version are refused with a 
   t.deepEqual(await leases.settle(taken, ACK), ['done']);
 });
 
-test('a waiting retry keeps the log up to twice its size; beyond that its loss is reported and its key goes on', async (t) => {
-  const leases = await LeaseCluster.start(65_536);
-  await leases.cluster.createTopic('U');
+test('at the limit of the node, takes get only messages that are in flight already', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a', 'b', 'c']);
+  leases.otherLeases = serverLimits.nodeLeasesMax - 2;
+  const taken = await leases.take();
+  t.deepEqual(bodiesOf(taken), ['a', 'b']);
+  await t.throwsAsync(leases.take(), { message: /^\[LIMIT\]this node .*nodeLeasesMax/ });
+  await leases.settle(taken.slice(0, 1), release(0));
+  t.deepEqual(await leases.bodies(), ['a']);
+  await leases.settle(taken.slice(1), ACK);
+  t.deepEqual(await leases.bodies(), ['c']);
+});
+
+test('messages in flight, their retries and those behind them outlast the log, with their handles and order', async (t) => {
+  const leases = await LeaseCluster.start(32_768);
+  await leases.send(['k:1', 'k:2', 'slow', 'poison', 'hung']);
+  const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
+  const [first, slow, poison, hung] = (await leases.take(hour)).map((one) => [one]);
+  await leases.settle(first ?? [], release(3_600_000));
+  await leases.send(['never taken']);
+  for (const fault of ['killMaster', 'restartAll'] as const) {
+    await leases.outgrow(100_000);
+    await leases[fault]();
+  }
+  await leases.cluster.pass(6_000);
+  await leases.cluster.level();
+  for (const { live } of leases.cluster.members) {
+    t.true(live.logRange().end - live.logRange().start < 65_536);
+    t.like(live.queues.bounds(SystemTopic.LEASED, 0), { minOffset: 5, maxOffset: 10 });
+    t.deepEqual(leaseCounts(live, 'g', 'T', 0), { inFlight: 3, waitingForRetry: 1, acknowledgedAhead: 1 });
+  }
+  await leases.send(['k:3']);
+  t.deepEqual(await leases.take(hour), []);
+  t.deepEqual(await leases.settle(slow ?? [], ACK), ['done']);
+  t.deepEqual(await leases.settle(poison ?? [], REJECT), ['dead-letter']);
+  t.deepEqual(
+    (await leases.letters()).map(({ body }) => body.toString()),
+    ['poison'],
+  );
+  await leases.settle([...(first ?? []), ...(hung ?? [])], release(0));
+  const again = await leases.take(hour);
+  t.deepEqual(
+    again.map(({ record, attempt }) => [record, attempt]),
+    [first, hung].map((one) => [one?.[0]?.record, 2]),
+  );
+  await leases.settle(again, ACK);
+  for (const body of ['k:2', 'k:3']) {
+    const taken = await leases.take(hour);
+    t.deepEqual(bodiesOf(taken), [body]);
+    await leases.settle(taken, ACK);
+  }
+  t.deepEqual(leases.warnings, []);
+  await leases.outgrow(100_000);
+  t.like((await leases.cluster.leader()).live.queues.bounds(SystemTopic.LEASED, 0), {
+    minOffset: 10,
+    maxOffset: 10,
+  });
+});
+
+test('a group that is slower than its producers does not keep the log', async (t) => {
+  const leases = await LeaseCluster.start(32_768);
+  const { live } = await leases.cluster.leader();
+  let held: readonly LeasedMessage[] = [];
+  for (let i = 0; i < 60; i += 1) {
+    await leases.settle(held, ACK);
+    held = await leases.take({ countMax: 1 });
+    await leases.send(numbered(4, '', 1_000));
+    await leases.cluster.pass(300);
+  }
+  t.true(live.logRange().end - live.logRange().start < 100_000);
+});
+
+test('leased messages that exceed the size of the log are all kept, and not copied again and again', async (t) => {
+  const leases = await LeaseCluster.start(32_768);
+  const { live } = await leases.cluster.leader();
+  for (let i = 0; i < 15; i += 1) {
+    await leases.send(numbered(4, '', 1_000));
+    await leases.take({ invisibleMs: 3_600_000, owner: 'c1' });
+  }
+  await leases.outgrow(150_000);
+  const copies = live.queues.bounds(SystemTopic.LEASED, 0);
+  for (let run = 0; run < 3; run += 1) await leases.cleanUp();
+  t.is(live.queues.bounds('T', 0)?.minOffset, 60);
+  t.is(live.queues.bounds(SystemTopic.LEASED, 0)?.maxOffset, copies?.maxOffset);
+  (await leases.master()).leases.ownerLeft('g', 'c1');
+  let count = 0;
+  while (count < 60) count += (await leases.take({ holdMs: 1_000 })).length || Infinity;
+  t.is(count, 60);
+});
+
+const RESCUES: Readonly<Record<string, (leases: LeaseCluster) => Promise<LeaseCluster>>> = {
+  'a restore from a backup': async ({ cluster }) => {
+    const world = new BackupWorld(cluster);
+    await world.backUp();
+    return LeaseCluster.serve(await world.restore());
+  },
+  'the recovery from the loss of a majority': async (leases) => {
+    await leases.recover();
+    return leases;
+  },
+};
+for (const [what, rescue] of Object.entries(RESCUES)) {
+  test(`handles, times, keys and copies outlast ${what}`, async (t) => {
+    const before = await LeaseCluster.start(32_768);
+    await before.send(['k:1', 'k:2', 'held', 'done']);
+    const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
+    const taken = await before.take(hour);
+    await before.settle(taken.slice(2), ACK);
+    await before.outgrow(100_000);
+    const leases = await rescue(before);
+    t.is((await leases.cluster.leader()).live.queues.bounds('T', 0)?.minOffset, 4);
+    t.deepEqual(await leases.take(hour), []);
+    t.deepEqual(await leases.settle(taken.slice(0, 2), extend(0)), ['done', 'done']);
+    await leases.settle(taken.slice(0, 1), ACK);
+    t.deepEqual(await leases.bodies(hour), ['k:2', 'held']);
+  });
+}
+
+test('the loss of an expired message is reported, and its key goes on', async (t) => {
+  const leases = await LeaseCluster.start();
   await leases.send(['k:1']);
   await leases.settle(await leases.take({ order: 'key' }), release(3_600_000));
-  const { live } = await leases.cluster.leader();
-  const grow = async (bytes: number): Promise<void> => {
-    while (live.logRange().end < bytes) await leases.send(numbered(4, '', 1_000), { topic: 'U' });
-    await leases.cluster.pass(1_500);
-    await leases.cluster.finish(live.deleteExpiredLog());
-  };
-  await grow(120_000);
-  t.is(live.queues.bounds('T', 0)?.minOffset, 0);
-  await grow(180_000);
+  const before = (await leases.cluster.leader()).live.appliedEnd;
+  await leases.change({ type: 'expireMessages', topicName: 'T', before });
   await leases.send(['k:2']);
   t.deepEqual(await leases.bodies({ order: 'key', holdMs: 10_000 }), ['k:2']);
-  await leases.cluster.pass(200);
   t.is(await leases.floor(), 1);
   t.regex(leases.warnings.join(), /deleted before their consumer group acknowledged them/);
 });

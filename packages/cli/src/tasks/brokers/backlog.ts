@@ -35,13 +35,15 @@ export async function backlogOf(
   const broadcasting = new Set<string>();
   await mapConcurrently(names, AT_ONCE, async (topic) => {
     const { queues, messages } = await admin.topics.stats(topic, [source]);
-    backlog.received += queues.reduce((sum, { maxOffset }) => sum + maxOffset, 0);
-    if (messages === 0) return;
+    const received = queues.reduce((sum, { maxOffset }) => sum + maxOffset, 0);
+    backlog.received += received;
+    // Leased messages outlast the others of their topic.
+    if (received === 0) return;
     const groups = isRetryTopic(topic)
       ? [topic.slice(RETRY_TOPIC_PREFIX.length)]
       : await admin.topics.consumers(topic, all);
     if (topic.startsWith(DLQ_TOPIC_PREFIX)) backlog.deadLetters += messages;
-    else if (groups.length === 0) backlog.unconsumed.push(topic);
+    else if (groups.length === 0 && messages > 0) backlog.unconsumed.push(topic);
     for (const group of groups) {
       const lag = (await admin.offsets.byQueue(group, topic, [source])).reduce(
         (sum, queue) => sum + queue.lag,

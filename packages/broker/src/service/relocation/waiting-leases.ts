@@ -1,0 +1,136 @@
+import { Buffer } from 'node:buffer';
+import { plainTopic, recordSize, SystemTopic, writeRecord, type MessageRecord } from '@ledgermq/protocol';
+import type { CommandOf } from '../../machine/command.ts';
+import { HEAD, rowKey, type LeasedQueue } from '../../machine/leases/leased-queue.ts';
+import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import { LeasedMessages } from '../../replica/storage/leased-messages.ts';
+import { groupBy } from '../common/group-by.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+import { outcomeOfAll, proposeIn, writerOf } from '../delay/rewrite.ts';
+import type { WaitingKind } from './relocation.ts';
+
+interface Leased {
+  readonly queue: LeasedQueue;
+  readonly topicIncarnation: number;
+  readonly offset: number;
+  readonly address: number;
+}
+
+/** Maximum number of messages per search. */
+const FOUND_MAX = 5_000;
+/** Rows that count as one item of a duty's work. */
+const ROWS_PER_ITEM = 8;
+const NO_PROPERTIES: Buffer = Buffer.alloc(0);
+
+/**
+ * Messages that a consumer group has taken and not acknowledged. Each is stored whole as the body of a record in a topic of its own, and
+ * then its lease learns of that copy. So it keeps its offset, its handle and its place among the messages of its key.
+ */
+export function waitingLeases({ replica, storeHost, clock }: ServiceContext): WaitingKind<Leased> {
+  const { tables, proposer } = replica;
+  return {
+    name: 'lease-relocation',
+    *find(run, before) {
+      const found: Leased[] = [];
+      for (const queue of [...tables.leases.all()])
+        if (found.length < FOUND_MAX) yield* findIn(run, replica, queue, before, found);
+      if (found.length > 0 && tables.topics.get(SystemTopic.LEASED) === undefined) {
+        const topic = plainTopic(SystemTopic.LEASED, 1, 0);
+        if (!(yield* proposeIn(run, replica, { type: 'putTopic', topic, autoCreate: false }))) return [];
+      }
+      return found.sort((one, other) => one.address - other.address);
+    },
+    addressOf({ queue, offset, address }) {
+      const waits = exists(replica, queue) && queue.rows.find(offset) >= 0;
+      return waits && new LeasedMessages(replica, queue).entryOf(offset)?.address === address
+        ? address
+        : null;
+    },
+    recordOf(_leased, message) {
+      const now = clock.now();
+      const writer = writerOf({
+        topic: SystemTopic.LEASED,
+        queueId: 0,
+        flag: 0,
+        sysFlag: 0,
+        bornTimestamp: now,
+        bornHost: storeHost,
+        storeTimestamp: now,
+        storeHost,
+        reconsumeTimes: 0,
+        preparedTransactionOffset: 0,
+        queueOffset: 0,
+        physicalOffset: 0,
+        body: message.topic === SystemTopic.LEASED ? message.body : bytesOf(message),
+        properties: NO_PROPERTIES,
+      });
+      return { ...writer, makesRoom: true };
+    },
+    /** If the master fails between the two entries, the originals still keep the log, and are copied again. */
+    propose(leased, records, settle) {
+      proposer.appendMessages(records, (stored) => {
+        const copies = stored.flatMap((one) => (one.type === 'stored' ? one.queueOffset : []));
+        if (copies.length < leased.length) {
+          settle(outcomeOfAll(stored));
+          return;
+        }
+        const commands = commandsOf(leased, copies);
+        const outcomes: CommandOutcome[] = [];
+        for (const command of commands) {
+          proposer.propose(command, (outcome) => {
+            if (outcomes.push(outcome) === commands.length)
+              settle(outcomes.find(({ type }) => type !== 'applied') ?? outcome);
+          });
+        }
+      });
+    },
+  };
+}
+
+function* findIn(
+  run: DutyRun,
+  replica: GroupPort,
+  queue: LeasedQueue,
+  before: number,
+  found: Leased[],
+): Steps {
+  if (run.spend()) yield 0;
+  if (!exists(replica, queue)) return;
+  const topicIncarnation = replica.topics.incarnationOf(queue.topic) ?? 0;
+  const messages = new LeasedMessages(replica, queue);
+  if (Math.min(messages.firstCopy(), messages.firstOriginal()?.address ?? Infinity) >= before) return;
+  for (let from: number | null = 0; from !== null && found.length < FOUND_MAX && exists(replica, queue);) {
+    const { kept, next } = new LeasedMessages(replica, queue).list(from, ROWS_PER_ITEM);
+    for (const { offset, address } of kept)
+      if (address < before && !run.aside.has(address))
+        found.push({ queue, topicIncarnation, offset, address });
+    from = next;
+    if (run.spend()) yield 0;
+  }
+}
+
+/** It may have been reset or deleted while the duty paused. */
+function exists({ tables }: GroupPort, queue: LeasedQueue): boolean {
+  return tables.leases.of(queue.group, queue.topic, queue.queueId) === queue;
+}
+
+function commandsOf(leased: readonly Leased[], copies: readonly number[]): CommandOf<'copyLeases'>[] {
+  const copied = leased.map((one, at) => ({ ...one, copy: copies[at] as number }));
+  return [...groupBy(copied, ({ queue }) => rowKey(queue, HEAD)).values()].map((ofQueue) => {
+    const [
+      {
+        queue: { group, topic, queueId },
+        topicIncarnation,
+      },
+    ] = ofQueue;
+    const lists = { offsets: ofQueue.map(({ offset }) => offset), copies: ofQueue.map(({ copy }) => copy) };
+    return { type: 'copyLeases', group, topic, topicIncarnation, queueId, ...lists };
+  });
+}
+
+function bytesOf(message: MessageRecord): Buffer {
+  const bytes = Buffer.allocUnsafe(recordSize(message));
+  return bytes.subarray(0, writeRecord(bytes, 0, message));
+}
