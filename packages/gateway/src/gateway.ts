@@ -167,7 +167,6 @@ export class Gateway {
     return {
       brokerNames: () => [...new Set(this.#entrances.map(({ brokerName }) => brokerName))],
       masterlessMs: (name) => find(name)?.masterlessMs ?? Infinity,
-      masterChanges: (name) => find(name)?.masterChanges ?? 0,
       connect: (name, ends, events) => find(name)?.connect(ends, events) ?? 'unknown',
     };
   }
@@ -201,7 +200,6 @@ class Entrance implements GroupFigures {
   readonly brokerName: string;
   readonly key: string;
   readonly rejections = new Map<Rejection, number>();
-  masterChanges = 0;
   readonly #initialMembers: readonly HostPort[];
   readonly #logger: Logger;
   readonly #finder: MasterFinder;
@@ -230,7 +228,6 @@ class Entrance implements GroupFigures {
     this.#sharedPlaces = sharedPlaces;
     this.#masterlessSince = net.clock.monotonic();
     const onMaster = (target: HostPort | null): void => {
-      this.masterChanges += 1;
       if (this.#hadMaster) this.#masterlessSince = net.clock.monotonic();
       this.#hadMaster = this.hasMaster;
       const master = target === null ? null : joinHostPort(target);

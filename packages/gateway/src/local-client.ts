@@ -25,8 +25,6 @@ export interface Relay {
   brokerNames(): readonly string[];
   /** For how long the group has had no master; 0 while it has one, and infinite if it is not served. */
   masterlessMs(brokerName: string): number;
-  /** Grows whenever requests to the group go to another node, and so may be repeated. */
-  masterChanges(brokerName: string): number;
   /** `full`: the process has no file descriptor for a further connection to a node. */
   connect(brokerName: string, ends: ClientEnds, events: LocalClientEvents): LocalClient | 'unknown' | 'full';
 }

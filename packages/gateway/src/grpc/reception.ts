@@ -168,20 +168,12 @@ export class Reception {
   }
 
   async #definiteResponse(source: string, header: ReceiveHeader): Promise<RemotingCommand> {
-    const { relay } = this.#call.context;
-    const masterChanges = relay.masterChanges(source);
-    let requests = 0;
-    const request = (): Promise<RemotingCommand> => {
-      requests += 1;
-      return this.#request(source, this.#ended.isRaised ? { ...header, waitMs: 0 } : header);
-    };
     this.#open.set(header, source);
-    const response = await this.#insist(source, request);
+    const response = await this.#insist(source, () =>
+      this.#request(source, this.#ended.isRaised ? { ...header, waitMs: 0 } : header),
+    );
     this.#open.delete(header);
-    // A repetition that is cancelled is answered without the messages that an earlier attempt has taken.
-    const mayBeRepeated = requests > 1 || relay.masterChanges(source) !== masterChanges;
-    const isEmpty = response.code === ResponseCode.SUCCESS && response.body.length === 0;
-    return mayBeRepeated && isEmpty && this.#ended.isRaised ? this.#insist(source, request) : response;
+    return response;
   }
 
   /** Repeats a request until it has a definite response. Otherwise messages could stay hidden for as long as the client lives. */
