@@ -6,7 +6,13 @@ import type { Reporter } from './reporter.ts';
 
 const QUEUE_IDS = Array.from({ length: QUEUES_MAX }, (_, queueId) => queueId);
 
-/** `lease-lost`: the offset of a group has passed a message that no consumer has finished, and that is still in the log. */
+/** The second in which a master releases them, and time for slow links and disks. */
+const RELEASED_MS = 3_000;
+
+/**
+ * - `lease-lost`: the offset of a group has passed a message that no consumer has finished, and that is still in the log.
+ * - `lease-owner-kept`: a client that has closed its connection still holds messages.
+ */
 export class LeaseCheck {
   readonly #ledger: LeaseLedger;
   readonly #reporter: Reporter;
@@ -19,7 +25,15 @@ export class LeaseCheck {
   }
 
   saw(replica: GroupReplica): void {
-    const { firstOffsets } = this.#ledger;
+    const { firstOffsets, gone, now } = this.#ledger;
+    if (gone !== null && now > gone.at + RELEASED_MS && replica.leadership.current().leading) {
+      if (replica.tables.leases.isOwner(gone.group, gone.owner))
+        this.#reporter.report(
+          'lease-owner-kept',
+          `${gone.owner} has closed its connection, and holds messages`,
+        );
+      this.#ledger.gone = null;
+    }
     for (const queueId of QUEUE_IDS) {
       const minOffset = replica.queues.bounds(GROWING_TOPIC, queueId)?.minOffset ?? 0;
       firstOffsets[queueId] = Math.max(firstOffsets[queueId] ?? 0, minOffset);
@@ -34,6 +48,7 @@ export class LeaseCheck {
     const isRead = (group: string, topic: string, queueId: number): boolean =>
       (offsets.get(group, topic, queueId) ?? 0) === (queues.bounds(topic, queueId)?.maxOffset ?? 0);
     return (
+      this.#ledger.gone === null &&
       tables.leases.count === 0 &&
       SUBSCRIPTIONS.every(({ group, topic }) => QUEUE_IDS.every((queueId) => isRead(group, topic, queueId)))
     );

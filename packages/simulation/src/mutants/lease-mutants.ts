@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts';
 const broker = (file: string): string => `packages/broker/dist/src/${file}.js`;
 const table = broker('machine/leases/lease-table');
 const offer = broker('service/leases/queue-offer');
+const owners = broker('service/leases/owner-watch');
 const settle = broker('service/leases/settle-leases');
 
 const bugs: readonly Omit<Mutant, 'masters'>[] = [
@@ -112,6 +113,30 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
       'replica: new Proxy(this.#context.replica, { get: (replica, name) => name === "timers" ? { now: () => this.#context.clock.now() } : replica[name] }),',
     also: [{ module: table, find: 'rows.visibleAt(slot) <= now || ', replace: 'true || ' }],
     expectedCheckers: ['lease-early'],
+  },
+  {
+    name: 'owner-never-gone',
+    breaks: 'a client that has closed its connection keeps its messages',
+    module: owners,
+    find: 'now - presence.closedAt >= GRACE_MS',
+    replace: 'false',
+    expectedCheckers: ['lease-owner-kept'],
+  },
+  {
+    name: 'connected-owner-gone',
+    breaks: 'a client loses its messages although it is connected',
+    module: owners,
+    find: 'now - presence.seenAt >= limits.channelExpiredTimeoutMs',
+    replace: 'true',
+    expectedCheckers: ['lease-early'],
+  },
+  {
+    name: 'lease-copies-not-restored',
+    breaks: 'a restarted replica has forgotten where the messages are that have outlasted the log',
+    module: broker('machine/leases/leased-queue'),
+    find: 'this.setCopy(row.start + place, copy - 1);',
+    replace: ';',
+    expectedCheckers: ['equal-state'],
   },
 ];
 

@@ -1,4 +1,11 @@
-import { createRequest, decodeProperties, MessageProperty, RequestCode } from '@ledgermq/protocol';
+import {
+  createRequest,
+  decodeProperties,
+  MessageProperty,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
   decodeSettleResults,
@@ -8,12 +15,14 @@ import {
   type ReceivedMessage,
   type Settlement,
 } from '@ledgermq/protocol/internal';
+import { ConnectionError } from '@ledgermq/protocol/net';
 import type { AnyNodeRequests } from './any-node-requests.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { placeOf, type LeasedDelivery, type LeaseLedger } from './lease-ledger.ts';
 import { idOfText } from './message-text.ts';
 import { sleep } from './pace.ts';
 import { FLEETING_TOPIC, GROWING_TOPIC } from './promises.ts';
+import { RawConnections } from './raw-connections.ts';
 
 interface Subscription {
   readonly group: string;
@@ -22,11 +31,20 @@ interface Subscription {
   readonly retriesMax: number;
 }
 
-/** Only their consumers end the messages of the first two. */
+/** It falls behind, because only owners that come and go take its messages until the faults have ended. */
+const OWNED: Subscription = {
+  group: 'leasing-owners',
+  topic: GROWING_TOPIC,
+  order: 'none',
+  retriesMax: 1_000,
+};
+
+/** Only their consumers end the messages of the growing topic. */
 export const SUBSCRIPTIONS: readonly Subscription[] = [
   { group: 'leasing', topic: GROWING_TOPIC, order: 'none', retriesMax: 1_000 },
   { group: 'leasing-keys', topic: GROWING_TOPIC, order: 'key', retriesMax: 1_000 },
   { group: 'leasing', topic: FLEETING_TOPIC, order: 'none', retriesMax: 1 },
+  OWNED,
 ];
 
 /** Weights of what a consumer does with a message. */
@@ -34,6 +52,8 @@ const MIX = { acknowledge: 60, retry: 12, release: 4, 'dead-letter': 4, hang: 10
 const CONSUMERS = 2;
 const ATTEMPTS = 3;
 const PAUSE_MS = 400;
+const OWNED_MS = 20_000;
+const TIMEOUT_MS = 8_000;
 
 /**
  * Consumers that take messages by leases, fail in every way, and test their handles:
@@ -55,8 +75,48 @@ export class LeaseConsumers {
   }
 
   start(): void {
-    for (const subscription of SUBSCRIPTIONS)
+    for (const subscription of SUBSCRIPTIONS.filter((one) => one !== OWNED))
       for (let i = 0; i < CONSUMERS; i += 1) void this.#consume(subscription);
+    void this.#comeAndGo();
+  }
+
+  async #comeAndGo(): Promise<void> {
+    const { clock, random } = this.#ports;
+    while (this.#ledger.phase === 'faulty') {
+      await this.#visit();
+      await sleep(clock, random.exponential(2 * PAUSE_MS));
+    }
+    await this.#visit();
+    await this.#consume(OWNED);
+  }
+
+  /** An owner connects to any node, takes messages, holds them for a while, and closes its connection without a word. */
+  async #visit(): Promise<void> {
+    const { clock, random, net, topology, id, count } = this.#ports;
+    const ledger = this.#ledger;
+    const isCalm = ledger.phase !== 'faulty';
+    const owner = `${id}-owner-${(this.#takes += 1)}`;
+    const address = random.pick(topology.groups[0]?.addresses ?? []);
+    const connections = new RawConnections(net);
+    try {
+      const connection = await connections.to(address);
+      const askedAt = ledger.now;
+      const response = await connection.request(this.#takeRequest(OWNED, 4, OWNED_MS, owner), TIMEOUT_MS);
+      if (response.code !== ResponseCode.SUCCESS) return;
+      // The master may see the connection close before its client does.
+      const deliveries = this.#received(OWNED, decodeReceivedMessages(response), askedAt, 0);
+      await sleep(clock, random.exponential(2_000));
+      const until = Math.min(ledger.now, askedAt + OWNED_MS);
+      await connection.request(this.#takeRequest(OWNED, 0, 0, null), TIMEOUT_MS);
+      for (const delivery of deliveries) ledger.heldUntil(delivery, until);
+      if (deliveries.length > 0) count('client: owner left with leases');
+      if (isCalm) ledger.gone = { group: OWNED.group, owner, at: ledger.now };
+      else for (const delivery of deliveries.slice(2)) void this.#finish(OWNED, delivery, 'acknowledge');
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) throw error;
+    } finally {
+      connections.stop();
+    }
   }
 
   async #consume(subscription: Subscription): Promise<void> {
@@ -67,35 +127,54 @@ export class LeaseConsumers {
     }
   }
 
-  async #take({ group, topic, order, retriesMax }: Subscription): Promise<LeasedDelivery[]> {
-    const { random, count } = this.#ports;
-    const ledger = this.#ledger;
+  async #take(subscription: Subscription): Promise<LeasedDelivery[]> {
+    const { random } = this.#ports;
     const invisibleMs = random.pick([1_000, 4_000, 15_000]);
+    const { code, extFields } = this.#takeRequest(subscription, random.pick([1, 8, 32]), invisibleMs, null);
+    const ask = async (): Promise<ReceivedMessage[] | null> => {
+      const response = await this.#requests.insist(createRequest(code, extFields), ATTEMPTS);
+      return response === null ? null : decodeReceivedMessages(response);
+    };
+    const askedAt = this.#ledger.now;
+    const deliveries = this.#received(subscription, (await ask()) ?? [], askedAt, invisibleMs);
+    if (deliveries.length > 0 && subscription.topic === GROWING_TOPIC && random.chance(0.2))
+      await this.#repeat(deliveries, ask);
+    return deliveries;
+  }
+
+  #takeRequest(
+    { group, topic, order, retriesMax }: Subscription,
+    count: number,
+    invisibleMs: number,
+    owner: string | null,
+  ): RemotingCommand {
     const header = encodeReceiveHeader({
       consumerGroup: group,
       topic,
       queueId: null,
       expressionType: 'TAG',
       expression: '*',
-      count: random.pick([1, 8, 32]),
+      count,
       maxBytes: null,
       invisibleMs,
-      owner: null,
+      owner,
       waitMs: 1_000,
       order,
       attemptId: `${this.#ports.id}-${(this.#takes += 1)}`,
       start: 'first',
       maxReconsumeTimes: retriesMax,
     });
-    const ask = async (): Promise<ReceivedMessage[] | null> => {
-      const response = await this.#requests.insist(
-        createRequest(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header),
-        ATTEMPTS,
-      );
-      return response === null ? null : decodeReceivedMessages(response);
-    };
-    const askedAt = ledger.now;
-    const deliveries = ((await ask()) ?? []).map(({ record, ...lease }): LeasedDelivery => {
+    return createRequest(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header);
+  }
+
+  #received(
+    { group, topic, order, retriesMax }: Subscription,
+    messages: readonly ReceivedMessage[],
+    askedAt: number,
+    hiddenMs: number,
+  ): LeasedDelivery[] {
+    const ledger = this.#ledger;
+    const deliveries = messages.map(({ record, ...lease }): LeasedDelivery => {
       const place = { group, topic, ...lease };
       return {
         ...place,
@@ -103,15 +182,15 @@ export class LeaseConsumers {
         key: decodeProperties(record.properties).get(MessageProperty.SHARDING_KEY) ?? null,
         askedAt,
         receivedAt: ledger.now,
-        hiddenUntil: askedAt + invisibleMs,
+        hiddenUntil: askedAt + hiddenMs,
         refunded: false,
       };
     });
     for (const one of deliveries) ledger.received(one, retriesMax + 1, order === 'key' && one.key !== null);
     const [first] = deliveries;
     if (first === undefined) return deliveries;
-    count(first.attempt > 1 ? 'client: leased again' : 'client: leased');
-    if (topic === GROWING_TOPIC && random.chance(0.2)) await this.#repeat(deliveries, ask);
+    this.#ports.count(first.attempt > 1 ? 'client: leased again' : 'client: leased');
+    if (topic === GROWING_TOPIC && !ledger.isInLog(first)) this.#ports.count('client: leased beyond the log');
     return deliveries;
   }
 
@@ -142,9 +221,7 @@ export class LeaseConsumers {
           ledger.report('lease-stale', delivery, 'was extended after the next one');
       }
     } else if (action === 'acknowledge' || action === 'dead-letter') {
-      ledger.finishing(delivery);
-      const result = await this.#settle(subscription, delivery, action);
-      if (result === 'done' || result === 'dead-letter') ledger.acknowledged(delivery);
+      await this.#finish(subscription, delivery, action);
     } else {
       const ms = random.pick([0, 2_000, 10_000]);
       const until = ledger.now + ms;
@@ -152,6 +229,16 @@ export class LeaseConsumers {
       delivery.hiddenUntil = Math.min(delivery.hiddenUntil, until);
       if ((await this.#settle(subscription, delivery, action, ms)) === 'done') delivery.hiddenUntil = until;
     }
+  }
+
+  async #finish(
+    subscription: Subscription,
+    delivery: LeasedDelivery,
+    action: 'acknowledge' | 'dead-letter',
+  ): Promise<void> {
+    this.#ledger.finishing(delivery);
+    const result = await this.#settle(subscription, delivery, action);
+    if (result === 'done' || result === 'dead-letter') this.#ledger.acknowledged(delivery);
   }
 
   async #extend(subscription: Subscription, delivery: LeasedDelivery): Promise<void> {

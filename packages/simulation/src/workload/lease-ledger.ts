@@ -42,6 +42,8 @@ export class LeaseLedger {
   readonly finished: Set<string> = new Set();
   /** By queue of the growing topic: the offset before which some replica has deleted the messages. */
   readonly firstOffsets: number[] = [];
+  /** An owner that has closed its connection while no fault could hide that from the master, and when. */
+  gone: { readonly group: string; readonly owner: string; readonly at: number } | null = null;
   readonly #now: () => number;
   readonly #deliveries = new Map<string, LeasedDelivery[]>();
   readonly #acknowledgedAt = new Map<string, number>();
@@ -97,6 +99,14 @@ export class LeaseLedger {
     if (attempt > attemptsMax) this.report('lease-attempts', delivery, 'was one too many');
     this.#deliveries.set(message, [...earlier, delivery]);
     if (ordered) this.#checkOrder(delivery);
+  }
+
+  /** Its owner has turned out to have been connected until this time. */
+  heldUntil(delivery: LeasedDelivery, until: number): void {
+    const isEarly = (one: LeasedDelivery): boolean =>
+      one.attempt > delivery.attempt && one.receivedAt < until - ROUNDING_MS;
+    if (this.#deliveries.get(delivery.message)?.some(isEarly) === true)
+      this.report('lease-early', delivery, 'was taken from an owner that was connected');
   }
 
   /** Whether another consumer is known to have got the message since. */

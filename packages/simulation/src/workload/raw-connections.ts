@@ -21,6 +21,11 @@ export class RawConnections {
     return connection.request(command, timeoutMs);
   }
 
+  /** A connection that stays the same, for a client whose requests must not move to another. */
+  to(address: string): Promise<Connection> {
+    return this.#opened(address);
+  }
+
   close(address: string): void {
     this.#open.get(address)?.close();
   }
