@@ -38,7 +38,8 @@ const KEPT_FLAGS = ~(
   SysFlag.TRANSACTION_MASK |
   SysFlag.BORN_HOST_V6 |
   SysFlag.STORE_HOST_V6 |
-  SysFlag.UNIQ_KEY_PER_SEND
+  SysFlag.UNIQ_KEY_PER_SEND |
+  SysFlag.UNIQ_KEY_PER_CLIENT
 );
 const PROTOCOL_NAMES: ReadonlySet<string> = new Set([
   ...Object.values(MessageProperty),
