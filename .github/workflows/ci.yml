@@ -5,6 +5,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
@@ -16,7 +18,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -37,7 +39,7 @@ jobs:
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       # .ci/run checks this file where actionlint is installed.
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
