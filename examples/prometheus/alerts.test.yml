@@ -176,6 +176,17 @@ tests:
             exp_annotations: { summary: 'g has new dead letters' }
   - interval: 1m
     input_series:
+      - { series: 'ledgermq_lost_leases_total{job="ledgermq",consumer_group="g"}', values: _x20 1x10 }
+      - { series: 'ledgermq_lost_leases_total{job="ledgermq",consumer_group="h"}', values: 4x30 }
+    alert_rule_test:
+      - { alertname: LedgerMQLeasesLost, eval_time: 18m, exp_alerts: [] }
+      - alertname: LedgerMQLeasesLost
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { consumer_group: g, severity: warning }
+            exp_annotations: { summary: 'g has lost messages that it had not acknowledged' }
+  - interval: 1m
+    input_series:
       - { series: 'ledgermq_oldest_transaction_age_seconds{broker_name="a"}', values: 0+60x30 }
       - { series: 'ledgermq_oldest_transaction_age_seconds{broker_name="b"}', values: 30x30 }
     alert_rule_test:

@@ -80,6 +80,15 @@ groups:
           unless last_over_time(rocketmq_send_to_dlq_messages_total[1h] offset 15m))
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.consumer_group }} has new dead letters' }
+      - alert: LedgerMQLeasesLost
+        expr: |
+          count by (cluster, consumer_group) (
+          increase(ledgermq_lost_leases_total{job="ledgermq"}[15m]) > 0
+          or ledgermq_lost_leases_total{job="ledgermq"} > 0
+          unless last_over_time(ledgermq_lost_leases_total[1h] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          { summary: '{{ $labels.consumer_group }} has lost messages that it had not acknowledged' }
       - alert: LedgerMQTransactionOpen
         expr: max by (cluster, broker_name) (ledgermq_oldest_transaction_age_seconds) > 600
         labels: { severity: warning }

@@ -7,6 +7,8 @@ import ava, { type ExecutionContext } from 'ava';
 import {
   DefaultMQAdmin,
   DefaultMQPushConsumer,
+  DefaultMQProducer,
+  SimpleConsumer,
   TransactionMQProducer,
   UnrecoverableError,
   type ClientOptions,
@@ -15,6 +17,7 @@ import type { LocalCluster } from '@ledgermq/cluster';
 import { clientOptions, masterOf, PATIENT_FOLLOWERS, startTestCluster } from '../../src/test-cluster.ts';
 import { readPage } from '../docs/pages.ts';
 import { CheckedLoad } from './checked-load.ts';
+import { environmentOf, ledgermq } from './command-line.ts';
 import { hasPrometheus, Prometheus, targetsOf } from './prometheus.ts';
 
 const test = hasPrometheus ? ava.serial : ava.serial.skip;
@@ -45,6 +48,7 @@ test('Prometheus gets the right values from a cluster under load, and data for e
   const load = await CheckedLoad.start(clientOptions(cluster));
   t.teardown(() => load.stop());
   const sentAt = await causeTrouble(t, clientOptions(cluster));
+  await holdLeases(t, cluster);
 
   await becomes('sum(up)', [5]);
   for (const query of [...dashboardQueries(), ...(await selectorsOfRules(t, prometheus))])
@@ -61,6 +65,9 @@ test('Prometheus gets the right values from a cluster under load, and data for e
   await becomes('ledgermq_consumer_retries_total{consumer_group="failing", topic="held"}', [STUCK - 1]);
   await becomes('rocketmq_send_to_dlq_messages_total{consumer_group="failing", topic="held"}', [1]);
   await becomes('ledgermq_dead_letters{consumer_group="failing"}', [1]);
+  await becomes('rocketmq_consumer_inflight_messages{topic="held"}', [STUCK - 1]);
+  await becomes('ledgermq_consumer_retry_waiting_messages{topic="held"}', [1]);
+  await becomes('ledgermq_lost_leases_total{consumer_group="leasing", topic="fleeting"}', [1]);
   await becomes('rocketmq_half_messages', [1]);
   await becomes('rocketmq_messages_in_total{message_type="transaction"}', [1]);
   await becomes('rocketmq_consumer_connections{consumer_group="torn"}', [2]);
@@ -137,6 +144,26 @@ async function causeTrouble(
   const last = Date.now();
   await producer.sendMessageInTransaction({ topic: 'held', body: 'half' });
   return { first, last };
+}
+
+/** Leaves messages in flight, one that waits for its retry, and one that expires while it waits. */
+async function holdLeases(t: ExecutionContext, cluster: LocalCluster): Promise<void> {
+  const secrets = {
+    LEDGERMQ_TLS_CA: cluster.tlsFiles?.ca ?? '',
+    LEDGERMQ_CREDENTIALS_FILE: cluster.credentialsFile ?? '',
+  };
+  const create = ['topics', 'create', 'fleeting', '--retention', '5s'];
+  t.like(await ledgermq(create, { ...environmentOf(cluster), ...secrets }), { code: 0 });
+  const consumer = new SimpleConsumer('leasing', { ...clientOptions(cluster), leaseTime: 600_000 });
+  t.teardown(() => consumer.shutdown({ grace: 0 }));
+  await consumer.subscribe('held').subscribe('fleeting').start();
+  await using producer = new DefaultMQProducer('quotes', clientOptions(cluster));
+  await producer.send({ topic: 'fleeting', body: '0' });
+  for (let count = 0; count <= STUCK;) {
+    const messages = await consumer.receive();
+    count += messages.length;
+    for (const message of messages) if (message.body.toString() === '0') await message.retryIn(3_600_000);
+  }
 }
 
 function dashboardQueries(): string[] {
