@@ -1,5 +1,5 @@
 import test from 'ava';
-import { DefaultMQProducer, DefaultMQPushConsumer, type MessageExt } from '@ledgermq/client';
+import { DefaultMQProducer, DefaultMQPushConsumer, SimpleConsumer, type MessageExt } from '@ledgermq/client';
 import { MessageMover } from '@ledgermq/client/internal';
 import { parseOffsetMsgId, RequestCode } from '@ledgermq/protocol';
 import { startTestCluster, waitUntil } from '../../src/test-cluster.ts';
@@ -40,6 +40,15 @@ test('a broker group retires under load, after it was interrupted and called off
     });
     if (body === 'resent') await run('dlq', 'resend', 'mailer', msgId, '--yes');
   }
+  // It also has a message in flight, before one that is acknowledged.
+  await run('topics', 'create', 'jobs', '--queues', '1', '--broker', 'broker-b');
+  await producer.send([
+    { topic: 'jobs', body: 'slow' },
+    { topic: 'jobs', body: 'quick' },
+  ]);
+  await using worker = new SimpleConsumer('payroll', { namesrvAddr, leaseTime: 600_000 });
+  const [slow, quick] = await worker.subscribe('jobs').receive();
+  await quick?.ack();
   const failedBy = new Date(Date.now() + 1).toISOString();
   const dueAt = Date.now() + DELAY_MS;
   const delayed = await Promise.all(
@@ -56,7 +65,7 @@ test('a broker group retires under load, after it was interrupted and called off
   const retire = ['brokers', 'retire', 'broker-b', '--grace', '1s', '--yes'];
   t.regex(
     (await run(...retire, '--dry-run')).stdout,
-    /300 delayed messages; .*mailer to consume 2 in reminders/,
+    /300 delayed messages; .*mailer to consume 2 in reminders.*payroll to consume 1 in jobs/,
   );
   await ledgermq(retire, environmentOf(cluster), /for producers/);
   t.regex((await run('topics', 'create', 'invoices')).stdout, /on broker-a, broker-c:/);
@@ -88,6 +97,8 @@ test('a broker group retires under load, after it was interrupted and called off
   await using consumer = new DefaultMQPushConsumer('mailer', { namesrvAddr });
   consumer.subscribe('reminders', '*', (message) => void received.push(message));
   await consumer.start();
+  t.is((await ledgermq(retire, environmentOf(cluster), /waiting for payroll to consume 1/)).code, null);
+  await slow?.ack();
   t.like((await run(...retire, '--json')).json[0], { movedDeadLetters: 1 });
   t.deepEqual((await run(...retire, '--json')).json[0]?.['steps'], []);
 
