@@ -1,7 +1,7 @@
 import type { GroupReplica } from '@ledgermq/broker';
 import { SUBSCRIPTIONS } from '../workload/lease-consumers.ts';
 import { placeOf, type LeaseLedger } from '../workload/lease-ledger.ts';
-import { GROWING_TOPIC, QUEUES_MAX } from '../workload/promises.ts';
+import { FLEETING_TOPIC, GROWING_TOPIC, QUEUES_MAX } from '../workload/promises.ts';
 import type { Reporter } from './reporter.ts';
 
 const QUEUE_IDS = Array.from({ length: QUEUES_MAX }, (_, queueId) => queueId);
@@ -11,13 +11,14 @@ const RELEASED_MS = 3_000;
 
 /**
  * - `lease-lost`: the offset of a group has passed a message that no consumer has finished, and that is still in the log.
+ * - `lease-orphaned`: a group has leases beyond the end of a queue, such as those of a deleted topic.
  * - `lease-owner-kept`: a client that has closed its connection still holds messages.
  */
 export class LeaseCheck {
   readonly #ledger: LeaseLedger;
   readonly #reporter: Reporter;
   /** By group and queue. */
-  readonly #checkedTo = new Map<string, number>();
+  readonly #checkedTo = new Map(SUBSCRIPTIONS.map(({ group }) => [group, QUEUE_IDS.map(() => 0)]));
 
   constructor(ledger: LeaseLedger, reporter: Reporter) {
     this.#ledger = ledger;
@@ -33,6 +34,10 @@ export class LeaseCheck {
           `${gone.owner} has closed its connection, and holds messages`,
         );
       this.#ledger.gone = null;
+    }
+    for (const { group, topic, queueId, next } of replica.tables.leases.all()) {
+      if (topic === FLEETING_TOPIC && next > (replica.queues.bounds(topic, queueId)?.maxOffset ?? 0))
+        this.#reporter.report('lease-orphaned', `${group} has leases up to ${next} in ${topic} ${queueId}`);
     }
     for (const queueId of QUEUE_IDS) {
       const minOffset = replica.queues.bounds(GROWING_TOPIC, queueId)?.minOffset ?? 0;
@@ -54,17 +59,18 @@ export class LeaseCheck {
     );
   }
 
-  finish(): void {
-    for (const { rule, text } of this.#ledger.findings) this.#reporter.report(rule, text);
+  /** Only between episodes, when it is known what a promotion may have discarded. */
+  report(): void {
+    for (const { rule, text } of this.#ledger.takeFindings()) this.#reporter.report(rule, text);
   }
 
   #check(group: string, queueId: number, floor: number): void {
-    const key = `${group} ${queueId}`;
-    const from = Math.max(this.#checkedTo.get(key) ?? 0, this.#ledger.firstOffsets[queueId] ?? 0);
+    const checkedTo = this.#checkedTo.get(group) as number[];
+    const from = Math.max(checkedTo[queueId] ?? 0, this.#ledger.firstOffsets[queueId] ?? 0);
     for (let queueOffset = from; queueOffset < floor; queueOffset += 1) {
       const place = placeOf({ group, topic: GROWING_TOPIC, queueId, queueOffset });
       if (!this.#ledger.finished.has(place)) this.#reporter.report('lease-lost', `${place} was passed over`);
     }
-    this.#checkedTo.set(key, Math.max(from, floor));
+    checkedTo[queueId] = Math.max(from, floor);
   }
 }

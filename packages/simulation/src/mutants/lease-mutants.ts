@@ -61,7 +61,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: broker('machine/topics'),
     find: 'leases.deleteTopic(topicName);',
     replace: '',
-    expectedCheckers: ['lease-forgotten'],
+    expectedCheckers: ['lease-orphaned'],
   },
   {
     name: 'keys-do-not-wait',

@@ -94,13 +94,16 @@ class FeatureRun {
     try {
       world.start();
       await this.#settle('the start');
-      while (this.#episodes < EPISODES) await this.#play();
+      while (this.#episodes < EPISODES) {
+        await this.#play();
+        this.#leases?.check.report();
+      }
       await this.#finish();
     } catch (error) {
       if (error instanceof EventLimitError) world.report('liveness', error.message);
       else if (!(error instanceof Stuck)) throw error;
     } finally {
-      this.#leases?.check.finish();
+      this.#leases?.check.report();
       world.end();
       await rejections.end();
     }

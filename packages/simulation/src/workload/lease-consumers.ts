@@ -155,7 +155,8 @@ export class LeaseConsumers {
       expressionType: 'TAG',
       expression: '*',
       count,
-      maxBytes: null,
+      // So that some takes are full before they have their count.
+      maxBytes: count === 8 ? 4_096 : null,
       invisibleMs,
       owner,
       waitMs: 1_000,

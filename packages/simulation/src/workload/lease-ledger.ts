@@ -62,11 +62,11 @@ export class LeaseLedger {
     return this.#now();
   }
 
-  /** Without those that a promotion may explain. */
-  get findings(): LeaseFinding[] {
-    return this.#findings.filter(
-      ({ from, to }) => !this.#doubts.some((doubt) => doubt.from <= to && from <= doubt.to),
-    );
+  /** The new ones, without those that a promotion may explain. */
+  takeFindings(): LeaseFinding[] {
+    return this.#findings
+      .splice(0)
+      .filter(({ from, to }) => !this.#doubts.some((doubt) => doubt.from <= to && from <= doubt.to));
   }
 
   /** Changes that were acknowledged from this time on may have been discarded. */
