@@ -17,7 +17,7 @@ type Setting = LeaseBenchOptions & { readonly namesrvAddr: string };
 /** For each second of a round, so that pulling takes about half of it. */
 const STORED_PER_SECOND = 50_000;
 const RECEIVE_LOOPS = 4;
-const BATCH = 256;
+const BATCH = 1_024;
 const WORKERS = 200;
 const JOBS_PER_WORKER = 10;
 const JOB_MS = 200;

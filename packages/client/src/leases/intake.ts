@@ -1,4 +1,5 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
+import { RECEIVED_AT_ONCE_MAX } from '@ledgermq/protocol/internal';
 import type { LeaseSource } from './lease-source.ts';
 import type { Lease } from './lease.ts';
 
@@ -22,11 +23,14 @@ interface Request {
 const FULL_MS = 100;
 /** Time after which the room that is kept for a silent broker group goes to the others. */
 const RESERVED_MS = 500;
+/** Of one source. With these, client, master and followers all have work while an entry is being committed. */
+const REQUESTS_MAX = 4;
 
 /**
  * Decides which source is asked for how many messages. Sources that probably have messages take turns, share the room, and are asked
- * without waiting. At the others a request waits, for a small share that is not reserved: so a client with room for one message hears of
- * it wherever it arrives, and gets at most about twice its room plus one message per source.
+ * without waiting, with several requests at once if their share fills them. At the others a request waits, for a small share that is not
+ * reserved: so a client with room for one message hears of it wherever it arrives, and gets at most about twice its room plus one message
+ * per source.
  */
 export class Intake {
   readonly #ports: IntakePorts;
@@ -34,7 +38,8 @@ export class Intake {
   readonly #sources: Set<LeaseSource> = new Set();
   /** Those whose last response had fewer messages than were asked for. */
   readonly #drained: WeakSet<LeaseSource> = new WeakSet();
-  readonly #requests: Map<LeaseSource, Request> = new Map();
+  /** Only sources that have some. */
+  readonly #requests: Map<LeaseSource, Set<Request>> = new Map();
   #scheduled = false;
   /** Since when there has been no room; null if there is some. */
   #fullSince: number | null = null;
@@ -95,19 +100,22 @@ export class Intake {
   /** True if a source has to wait for room that is reserved. */
   #share(room: number, now: number): boolean {
     let free = room;
-    for (const { reserved, sentAt } of this.#requests.values())
-      if (now - sentAt < RESERVED_MS) free -= reserved;
+    for (const requests of this.#requests.values())
+      for (const { reserved, sentAt } of requests) if (now - sentAt < RESERVED_MS) free -= reserved;
     const sources = [...this.#sources];
     const turn = Math.ceil(room / sources.filter((source) => !this.#drained.has(source)).length);
     let isShort = false;
     for (const source of sources) {
-      if (this.#requests.has(source) || source.settler.isBehind) continue;
-      if (this.#drained.has(source)) {
+      if (source.settler.isBehind) continue;
+      if (this.#requests.has(source)) {
+        free -= this.#askAhead(source, turn, free, now);
+      } else if (this.#drained.has(source)) {
         void this.#ask(source, Math.max(1, Math.floor(room / sources.length)), true, now);
       } else if (free > 0) {
         const count = Math.min(free, turn, source.countMax);
         free -= count;
         void this.#ask(source, count, false, now);
+        free -= this.#askAhead(source, turn, free, now);
       } else {
         isShort = true;
       }
@@ -115,9 +123,20 @@ export class Intake {
     return isShort;
   }
 
+  /** Adds full requests to the pending ones of a source with a backlog, up to its turn. Returns the room that they reserve. */
+  #askAhead(source: LeaseSource, turn: number, free: number, now: number): number {
+    if (this.#drained.has(source) || source.countMax < RECEIVED_AT_ONCE_MAX) return 0;
+    const pending = [...(this.#requests.get(source) ?? [])];
+    const left = pending.reduce((rest, { reserved }) => rest - reserved, turn);
+    const fitting = Math.floor(Math.min(left, free) / RECEIVED_AT_ONCE_MAX);
+    const requests = Math.max(0, Math.min(fitting, REQUESTS_MAX - pending.length));
+    for (let i = 0; i < requests; i += 1) void this.#ask(source, RECEIVED_AT_ONCE_MAX, false, now);
+    return requests * RECEIVED_AT_ONCE_MAX;
+  }
+
   /** True if a request still waits. */
   #stopWaiting(now: number): boolean {
-    const waiting = [...this.#requests].filter(([, { waits }]) => waits);
+    const waiting = [...this.#requests].filter(([, requests]) => [...requests].some(({ waits }) => waits));
     if (now - (this.#fullSince ?? now) < FULL_MS) return waiting.length > 0;
     for (const [source] of waiting) source.cancel();
     return false;
@@ -125,10 +144,13 @@ export class Intake {
 
   async #ask(source: LeaseSource, wanted: number, waits: boolean, sentAt: number): Promise<void> {
     const count = Math.min(wanted, source.countMax);
-    this.#requests.set(source, { waits, reserved: waits ? 0 : count, sentAt });
-    const leases = await source.receive(count, waits);
-    this.#requests.delete(source);
-    if (leases.length < count && !source.wasCancelled) this.#drained.add(source);
+    const request = { waits, reserved: waits ? 0 : count, sentAt };
+    const requests = this.#requests.get(source) ?? new Set();
+    this.#requests.set(source, requests.add(request));
+    const { leases, wasCancelled } = await source.receive(count, waits);
+    requests.delete(request);
+    if (requests.size === 0) this.#requests.delete(source);
+    if (leases.length < count && !wasCancelled) this.#drained.add(source);
     else this.#drained.delete(source);
     if (this.#sources.delete(source)) this.#sources.add(source);
     if (leases.length > 0) this.#ports.deliver(leases);

@@ -237,8 +237,7 @@ export class LeaseMember {
   }
 
   #checkConnections(): void {
-    const addresses = [...this.#sources.values()].map((source) => source.waitsAt);
-    this.#quietMasters.check(new Set(addresses.filter((address) => address !== null)));
+    this.#quietMasters.check(new Set([...this.#sources.values()].flatMap((source) => source.waitsAt)));
     // A broker ends the leases of a client that has no connection for more than half a second.
     if (this.#role.isBusy()) void this.#core.heartbeatNew();
   }

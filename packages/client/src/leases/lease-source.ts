@@ -36,6 +36,15 @@ export interface SourcePorts extends SettlerPorts {
   readonly startOf: (topic: string) => Promise<Start>;
 }
 
+/** A call of `LeaseSource.receive`. */
+interface Take {
+  /** Aborting it ends the pending attempt, or the pause before the next one. */
+  step: AbortController | null;
+  /** Of the replica that has the pending attempt. */
+  address: string | null;
+  cancelled: boolean;
+}
+
 /** Time for which a broker may hold a request without messages, and the request timeout. */
 const WAIT_MS = 15_000;
 const TIMEOUT_MS = 30_000;
@@ -47,8 +56,8 @@ const PAUSE_MS_MAX = 500;
 const REFUSED_PAUSE_MS = 2_000;
 
 /**
- * One topic in one broker group. Takes messages from any of its queues, with one request at a time. The broker adds those of the topic
- * that wait in the group's retry topic.
+ * One topic in one broker group. Takes messages from any of its queues. The broker adds those of the topic that wait in the group's
+ * retry topic.
  */
 export class LeaseSource {
   readonly topic: string;
@@ -57,10 +66,7 @@ export class LeaseSource {
   readonly #ports: SourcePorts;
   readonly #replicas: ReplicaChoice;
   readonly #codecOf: CodecFinder;
-  /** Aborting it ends the pending attempt, or the pause before the next one. */
-  #step: AbortController | null = null;
-  #address: string | null = null;
-  #cancelled = false;
+  readonly #takes: Set<Take> = new Set();
   /** Why the last request was refused; empty after a success. */
   #refusal = '';
 
@@ -78,14 +84,9 @@ export class LeaseSource {
     return this.#subscription.order === 'queue' ? 1 : RECEIVED_AT_ONCE_MAX;
   }
 
-  /** Whether the last `receive` was cancelled. */
-  get wasCancelled(): boolean {
-    return this.#cancelled;
-  }
-
-  /** Address of the replica that has the pending request. */
-  get waitsAt(): string | null {
-    return this.#address;
+  /** Addresses of the replicas that have pending requests. */
+  get waitsAt(): string[] {
+    return [...this.#takes].flatMap(({ address }) => address ?? []);
   }
 
   /**
@@ -108,16 +109,51 @@ export class LeaseSource {
    * Takes up to `count` messages. A request without a response is repeated with the same attempt id, so that it gets the messages that
    * were already leased for it. Never rejects.
    */
-  async receive(count: number, waits: boolean): Promise<Lease[]> {
+  async receive(count: number, waits: boolean): Promise<{ leases: Lease[]; wasCancelled: boolean }> {
+    const take: Take = { step: null, address: null, cancelled: false };
+    this.#takes.add(take);
+    const leases = await this.#receive(take, count, waits);
+    this.#takes.delete(take);
+    return { leases, wasCancelled: take.cancelled };
+  }
+
+  /** Ends each `receive` soon, with the messages that the broker has leased for it already. */
+  cancel(): void {
+    for (const take of this.#takes) {
+      if (take.cancelled) continue;
+      take.cancelled = true;
+      take.step?.abort();
+    }
+  }
+
+  /** A request that is held by a replica that is no longer master may never get messages, so it is repeated. */
+  routesChanged(): void {
+    const { connections, routes } = this.#ports.core;
+    const master = routes.masterOf(this.brokerName);
+    if (master === null || connections.isSilent(master)) return;
+    for (const { address, step } of this.#takes) if (address !== null && address !== master) step?.abort();
+  }
+
+  /** The request is repeated at another replica, which forwards it to the master as soon as there is one. */
+  brokerSilent(address: string): void {
+    const held = [...this.#takes].filter((take) => take.address === address);
+    for (const { step } of held) step?.abort();
+    if (held.length > 0) void this.#refreshRoute();
+  }
+
+  get #subscription(): Subscription {
+    return this.#ports.subscriptions.get(this.topic) as Subscription;
+  }
+
+  async #receive(take: Take, count: number, waits: boolean): Promise<Lease[]> {
     const { core, newAttemptId, startOf } = this.#ports;
-    this.#cancelled = false;
     const attemptId = newAttemptId();
     const start = await startOf(this.topic);
     for (let tries = 0; !core.stopped.aborted; tries += 1) {
-      if (tries === 0 && this.#cancelled) break;
+      if (tries === 0 && take.cancelled) break;
       // A repetition replaces the request that waits, and gets all its messages whatever the count.
-      const wanted = this.#cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
-      const response = await this.#ask(this.#command({ ...wanted, attemptId, start }), tries);
+      const wanted = take.cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
+      const response = await this.#ask(take, this.#command({ ...wanted, attemptId, start }), tries);
       if (response === null) continue;
       // The broker is at one of its limits for leases, which a request that waits will outlast or report.
       if (response.code === ResponseCode.SYSTEM_BUSY && !waits) break;
@@ -127,6 +163,7 @@ export class LeaseSource {
         return this.#leasesIn(response, tries > 0);
       } catch (error) {
         await this.#refused(
+          take,
           String(error),
           response.code === ResponseCode.SYSTEM_BUSY ? PAUSE_MS_MAX : REFUSED_PAUSE_MS,
         );
@@ -134,32 +171,6 @@ export class LeaseSource {
       }
     }
     return [];
-  }
-
-  /** Ends `receive` soon, with the messages that the broker has leased for it already. */
-  cancel(): void {
-    if (this.#cancelled) return;
-    this.#cancelled = true;
-    this.#step?.abort();
-  }
-
-  /** A request that is held by a replica that is no longer master may never get messages, so it is repeated. */
-  routesChanged(): void {
-    const { connections, routes } = this.#ports.core;
-    const master = routes.masterOf(this.brokerName);
-    if (master === null || connections.isSilent(master)) return;
-    if (this.#address !== null && this.#address !== master) this.#step?.abort();
-  }
-
-  /** The request is repeated at another replica, which forwards it to the master as soon as there is one. */
-  brokerSilent(address: string): void {
-    if (this.#address !== address) return;
-    this.#step?.abort();
-    void this.#refreshRoute();
-  }
-
-  get #subscription(): Subscription {
-    return this.#ports.subscriptions.get(this.topic) as Subscription;
   }
 
   #command(request: Pick<ReceiveHeader, 'count' | 'waitMs' | 'attemptId' | 'start'>): RemotingCommand {
@@ -182,22 +193,22 @@ export class LeaseSource {
   }
 
   /** Null if the request is to be repeated. */
-  async #ask(command: RemotingCommand, tries: number): Promise<RemotingCommand | null> {
+  async #ask(take: Take, command: RemotingCommand, tries: number): Promise<RemotingCommand | null> {
     const address = this.#replicas.next();
-    const response = address === null ? null : await this.#askAt(address, command);
+    const response = address === null ? null : await this.#askAt(take, address, command);
     if (address !== null && (response === null || !mustRepeat(response))) return response;
     this.#replicas.forgive();
     await this.#refreshRoute();
     const half = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** tries) / 2;
-    await this.#pause(half + this.#ports.random.nextInt(half));
+    await this.#pause(take, half + this.#ports.random.nextInt(half));
     return null;
   }
 
   /** Null if there was no response; another replica is then tried immediately. */
-  async #askAt(address: string, command: RemotingCommand): Promise<RemotingCommand | null> {
+  async #askAt(take: Take, address: string, command: RemotingCommand): Promise<RemotingCommand | null> {
     const { core, config } = this.#ports;
-    const { signal } = (this.#step = new AbortController());
-    this.#address = address;
+    const { signal } = (take.step = new AbortController());
+    take.address = address;
     try {
       const connection = core.connections.peek(address) ?? (await core.connections.get(address));
       return await connection.request(command, TIMEOUT_MS, signal);
@@ -208,7 +219,7 @@ export class LeaseSource {
       if (this.#replicas.next() !== null) void this.#refreshRoute();
       return null;
     } finally {
-      this.#address = null;
+      take.address = null;
     }
   }
 
@@ -234,13 +245,13 @@ export class LeaseSource {
   }
 
   /** A refusal that is repeated is a warning only once. */
-  async #refused(error: string, pauseMs: number): Promise<void> {
+  async #refused(take: Take, error: string, pauseMs: number): Promise<void> {
     const { topic, brokerName } = this;
     const level = error === this.#refusal ? 'debug' : 'warn';
     this.#ports.config.logger[level]({ topic, brokerName, error }, 'cannot receive messages');
     this.#refusal = error;
     await this.#refreshRoute();
-    if (!this.#cancelled) await this.#pause(pauseMs);
+    if (!take.cancelled) await this.#pause(take, pauseMs);
   }
 
   /** Never rejects: the cached route may still work. */
@@ -248,10 +259,10 @@ export class LeaseSource {
     await this.#ports.core.routes.refresh(this.topic).catch(() => null);
   }
 
-  #pause(ms: number): Promise<void> {
+  #pause(take: Take, ms: number): Promise<void> {
     const { clock, core } = this.#ports;
     if (core.stopped.aborted) return Promise.resolve();
-    const { signal } = (this.#step = new AbortController());
+    const { signal } = (take.step = new AbortController());
     return new Promise((resolve) => {
       const end = (): void => {
         for (const cancel of endings) cancel();

@@ -1,6 +1,6 @@
 /** Long enough for a request to the broker, and much shorter than the time after which a backlog is given back. */
 const WINDOW_MS = 50;
-const MESSAGES_MAX = 2_048;
+const MESSAGES_MAX = 4_096;
 
 /**
  * How many messages a worker leases beyond its free slots, so that fast handlers do not wait for the broker: as many as it has lately

@@ -404,3 +404,22 @@ test.serial('receive returns at most max messages, and ends at its timeout, sign
     t.deepEqual(team.bodies(), apps.sent.slice(3).sort());
   }),
 );
+
+test.serial('several requests for one backlog all outlast a frozen master, and share no message', (t) =>
+  scenario(
+    1,
+    async (apps) => {
+      await apps.send(1_100);
+      await withSimpleConsumer(apps, {}, async (consumer) => {
+        await consumer.start();
+        const batches = [1, 2, 3].map(() => consumer.receive({ max: 1_024, timeout: 10_000 }));
+        apps.master().pause();
+        const messages = (await Promise.all(batches)).flat();
+        t.deepEqual(messages.map(({ body }) => body.toString()).sort(), apps.sent.sort());
+        t.true(messages.every(({ reconsumeTimes }) => reconsumeTimes === 0));
+        await Promise.all(messages.map((message) => message.ack()));
+      });
+    },
+    3,
+  ),
+);
