@@ -1,5 +1,5 @@
 // What only other LedgerMQ packages need. Any release may change it.
-export { isRepeated } from './frame/command.ts';
+export { encodeCommandHead, isRepeated } from './frame/command.ts';
 export { mayTakeAnyResponseForSuccess, takesAnyResponseForSuccess } from './frame/unchecked-response.ts';
 export { GROUP_STARTED_AT } from './headers/consumer-offset.ts';
 export {

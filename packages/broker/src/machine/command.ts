@@ -5,7 +5,7 @@ import { normalizeAttributes } from './attributes.ts';
 import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
 import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
-import { encode, plain, type Plain } from './proto-fields.ts';
+import { encode, ListReader, plain, type Plain } from './proto-fields.ts';
 import type { QueueLockChange } from './queue-lock-change.ts';
 import { Senders, sendersToProto, type RecordSender } from './retries/senders.ts';
 
@@ -171,7 +171,7 @@ export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
 
 function decodeProto(bytes: Uint8Array): ledgermq.machine.CommandBatch {
   try {
-    return proto.CommandBatch.decode(bytes);
+    return proto.CommandBatch.decode(new ListReader(bytes));
   } catch (error) {
     throw new BrokerError('ENTRY_INVALID', 'the command part of an entry is not protobuf', { cause: error });
   }

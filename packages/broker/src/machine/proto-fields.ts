@@ -1,3 +1,5 @@
+import { Buffer } from 'node:buffer';
+import protobuf from 'protobufjs/minimal.js';
 import { BrokerError } from '../errors.ts';
 
 /** A 64-bit field as protobufjs decodes it. */
@@ -40,6 +42,33 @@ export function encode<Message>(type: MessageType<Message>, fields: Encodable<Me
   return type.encode(fields as never).finish();
 }
 
+/** Seven bytes of a varint hold 49 bits, which a number can hold too. */
+const NUMBER_BYTES_MAX = 7;
+
+/** Reads lists of 64-bit fields, such as the offsets of leases, without an object for each. Only very large values become a `Long`. */
+export class ListReader extends protobuf.BufferReader {
+  constructor({ buffer, byteOffset, length }: Uint8Array) {
+    super(Buffer.from(buffer, byteOffset, length));
+  }
+
+  override uint64s(values: (protobuf.Long | number)[] = []): (protobuf.Long | number)[] {
+    const list = this.bytes();
+    for (let from = 0; from < list.length;) {
+      let at = from;
+      let value = 0;
+      let weight = 1;
+      for (; (list[at] ?? 0) >= 0x80; at += 1, weight *= 0x80)
+        value += ((list[at] as number) - 0x80) * weight;
+      const fits = at < list.length && at - from < NUMBER_BYTES_MAX;
+      values.push(
+        fits ? value + (list[at] as number) * weight : new protobuf.Reader(list.subarray(from)).uint64(),
+      );
+      from = at + 1;
+    }
+    return values;
+  }
+}
+
 /**
  * Converts a decoded message to plain data: omitted fields get their default values, and 64-bit fields become numbers.
  * Messages and `optional` fields that are not set are absent.
@@ -58,12 +87,16 @@ export function plain<Message extends object>(message: Message): Plain<Message> 
 
 function plainValue(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-  if (Array.isArray(value)) return value.map(plainValue);
+  if (Array.isArray(value)) return value.every(isNumber) ? value : value.map(plainValue);
   if (Object.getPrototypeOf(value) === Object.prototype)
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, plainValue(item)]));
   if (!isLong(value)) return plain(value);
   // Signed fields hold numbers of clients and wall clocks, which must not stop a replica.
   return value.unsigned ? readUint64(value) : value.toNumber();
+}
+
+function isNumber(value: unknown): boolean {
+  return typeof value === 'number';
 }
 
 function isLong(value: object): value is Long {

@@ -135,6 +135,19 @@ test('commands are decoded unchanged, also if encoded separately and concatenate
   );
 });
 
+test('lists of offsets are decoded exactly, and one that is too large or truncated is invalid', (t) => {
+  const bytesOf = (offsets: number[]): Buffer => {
+    const queues = [{ topic: 'T', queueId: 0, offsets, leases: [], endings: [], delays: [] }];
+    return Buffer.from(encodeCommandBatch([{ type: 'settleLeases', group: 'G', time: 0, queues }]));
+  };
+  const offsets = Array.from({ length: 53 }, (_, bits) => [2 ** bits, 2 ** (bits + 1) - 1]).flat();
+  t.like(decodeCommandBatch(bytesOf(offsets)).commands, [{ queues: [{ offsets }] }]);
+  const truncated = bytesOf([0x7e]);
+  truncated[truncated.lastIndexOf(0x7e)] = 0xfe;
+  for (const bytes of [bytesOf([1, 2 ** 53]), truncated])
+    t.throws(() => decodeCommandBatch(bytes), { code: 'ENTRY_INVALID' });
+});
+
 test('invalid bytes cause a typed error', (t) => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 40 }), (bytes) => {

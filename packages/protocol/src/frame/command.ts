@@ -121,6 +121,13 @@ export function encodeCommand(command: RemotingCommand): Buffer {
   return encodeCommandAround(command, body.length, (frame, at) => frame.set(body, at));
 }
 
+/** The frame of a command up to its body, which the caller sends after it. The command's own body is ignored. */
+export function encodeCommandHead(command: RemotingCommand, bodyBytes: number): Buffer {
+  const head = encodeCommandAround(command, 0, () => undefined);
+  writeFramePrefix(head, 0, command.serializeType, head.length - FRAME_PREFIX_BYTES, bodyBytes);
+  return head;
+}
+
 /**
  * Encodes the frame of a command, except for `bodyBytes` bytes of body, which the caller writes at offset `at`. Avoids
  * copying a large body. The command's own body is ignored.

@@ -103,6 +103,9 @@ export class LeaseRows {
   seek(offset: number): number {
     let low = this.#start;
     let high = this.#end;
+    // Mostly no offset is missing.
+    const guess = low < high ? low + offset - this.offset(low) : high;
+    if (guess >= low && guess < high && this.offset(guess) === offset) return guess;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.offset(middle) < offset) low = middle + 1;

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import {
   decodeReceiveHeader,
   decodeSettleHeader,
@@ -12,7 +13,7 @@ import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, Settled } from '../../service/leases/lease-requests.ts';
 import { answering } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
-import { take, writeRecords } from './take-messages.ts';
+import { piecesOf, take } from './take-messages.ts';
 
 type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES';
 
@@ -46,14 +47,15 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
         attemptId: header.attemptId,
         attemptsMax: attemptsOf(header.maxReconsumeTimes),
       };
-      return take(service, request, extFields, context, (messages, recordBytes) => {
-        const bytes = messages.length * RECEIVED_LEASE_BYTES + recordBytes;
-        context.respondBody({ extFields: { count: String(messages.length) } }, bytes, (frame, from) => {
-          let at = from;
-          for (const { lease, retry, attempt } of messages)
-            at = writeReceivedLease(frame, at, retry ? lease + IN_RETRY_TOPIC : lease, attempt);
-          writeRecords(messages, frame, at);
-        });
+      return take(service, request, extFields, context, (messages) => {
+        const leases = Buffer.allocUnsafe(messages.length * RECEIVED_LEASE_BYTES);
+        let at = 0;
+        for (const { lease, retry, attempt } of messages)
+          at = writeReceivedLease(leases, at, retry ? lease + IN_RETRY_TOPIC : lease, attempt);
+        context.respondPieces({ extFields: { count: String(messages.length) } }, [
+          leases,
+          ...piecesOf(messages),
+        ]);
       });
     },
     LEDGERMQ_SETTLE_LEASES({ extFields, body }, context) {

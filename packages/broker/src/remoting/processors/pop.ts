@@ -20,7 +20,7 @@ import type { LeaseAction, LeasedMessage, Settled, Watched } from '../../service
 import { answering } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
-import { take, waitOf, writeRecords } from './take-messages.ts';
+import { take, waitOf, piecesOf } from './take-messages.ts';
 
 type Name =
   | 'POP_MESSAGE'
@@ -84,7 +84,7 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
         attemptId: header.attemptId,
         attemptsMax: null,
       };
-      take(service, request, extFields, context, (messages, bytes) => {
+      take(service, request, extFields, context, (messages) => {
         const times = { popTime: Math.floor(clock.now()), invisibleTime };
         const taken = messages.map(({ queueId, offset, lease }) => ({ queueId, queueOffset: offset, lease }));
         const fields = encodePopResponseHeader(times, taken, restOf(header, messages));
@@ -94,9 +94,7 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
           return;
         }
         for (const { record, attempt } of messages) addReconsumeTimes(record, 0, attempt - 1);
-        context.respondBody({ extFields: fields, remark: 'FOUND' }, bytes, (frame, at) =>
-          writeRecords(messages, frame, at),
-        );
+        context.respondPieces({ extFields: fields, remark: 'FOUND' }, piecesOf(messages));
       });
     },
     ACK_MESSAGE: ({ extFields }, context) => settle(decodeAckHeader(extFields), ACKNOWLEDGE, context),

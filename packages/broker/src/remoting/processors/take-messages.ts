@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { ExtFields } from '@ledgermq/protocol';
 import type { GroupService } from '../../service/group-service.ts';
 import type { LeasedMessage, TakeRequest, WatchRequest } from '../../service/leases/lease-requests.ts';
@@ -22,13 +22,13 @@ export function waitOf(
   return { holdMs: repeated ? 0 : Math.max(0, holdMs), bytes };
 }
 
-/** Takes messages for a request of either protocol, and counts them. `respond` gets them with the size of their records. */
+/** Takes messages for a request of either protocol, and counts them. */
 export function take(
   { leases, traffic, counters }: GroupService,
   request: Omit<TakeRequest, 'bytes'>,
   fields: ExtFields,
   context: RequestContext,
-  respond: (messages: readonly LeasedMessage[], recordBytes: number) => void,
+  respond: (messages: readonly LeasedMessage[]) => void,
 ): void {
   const { topic, group, holdMs } = request;
   // Nobody would get the messages of a one-way request.
@@ -37,20 +37,29 @@ export function take(
     if (result.type !== 'taken') return answer(context, result);
     const { messages } = result;
     let bytes = 0;
-    for (const { record } of messages) bytes += record.length;
+    for (const { size } of messages) bytes += size;
     if (messages.length === 0) traffic.addMissed();
     else {
       traffic.addPulled(topic, group, messages.length, bytes);
       counters.pulled.add(topic, group, messages.length, bytes);
     }
-    return respond(messages, bytes);
+    return respond(messages);
   });
 }
 
-export function writeRecords(messages: readonly LeasedMessage[], frame: Buffer, from: number): void {
-  let at = from;
-  for (const { record } of messages) {
-    frame.set(record, at);
-    at += record.length;
+/**
+ * The records of these messages, with neighbours in one piece. A small part of what was read is copied, or a client that reads slowly
+ * would keep all of it in memory.
+ */
+export function piecesOf(messages: readonly LeasedMessage[]): Buffer[] {
+  const pieces: Buffer[] = [];
+  for (let i = 0; i < messages.length;) {
+    const { records, at } = messages[i] as LeasedMessage;
+    let end = at;
+    for (let next = messages[i]; next?.records === records && next.at === end; next = messages[(i += 1)])
+      end += next.size;
+    const piece = records.subarray(at, end);
+    pieces.push(2 * piece.length >= records.length ? piece : Buffer.from(piece));
   }
+  return pieces;
 }

@@ -7,7 +7,7 @@ import {
   isOneway,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { isRepeated, isExecuted, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
+import { encodeCommandHead, isRepeated, isExecuted, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
 import type { ResponseParts } from '@ledgermq/protocol';
 import type { Caller, CallerQuota, ClientConnection } from '../../service/common/caller.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -221,6 +221,19 @@ export class RequestContext implements Caller {
     this.respondFrame(() =>
       encodeCommandAround(createResponse(this.identity, ResponseCode.SUCCESS, parts), bodyBytes, writeBody),
     );
+  }
+
+  /** Sends a success response whose body is in memory already, without copying it. The pieces then belong to the connection. */
+  respondPieces(parts: Omit<ResponseParts, 'body'>, pieces: readonly Buffer[]): void {
+    if (this.#gate !== null) {
+      this.respond(ResponseCode.SUCCESS, { ...parts, body: Buffer.concat(pieces) });
+      return;
+    }
+    if (this.#answered) return;
+    const bodyBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    const head = encodeCommandHead(createResponse(this.identity, ResponseCode.SUCCESS, parts), bodyBytes);
+    this.#answered = true;
+    if (!this.oneway) for (const piece of [head, ...pieces]) this.connection.write(piece);
   }
 
   /**

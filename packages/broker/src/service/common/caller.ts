@@ -31,7 +31,7 @@ export interface ClientConnection extends CallerConnection {
   readonly localAddress: string;
   /** Whether the client has too much data that it has not read yet. */
   readonly congested?: boolean;
-  /** Sends one complete frame. Ignored if the connection is closed. */
+  /** Sends one frame, or a piece of one whose other pieces follow at once. Ignored if the connection is closed. */
   write(frame: Buffer): void;
   /** Sends a request to the client and waits for its response, whatever its code. Rejects with a `ConnectionError`. */
   request(command: RemotingCommand, timeoutMs: number): Promise<RemotingCommand>;

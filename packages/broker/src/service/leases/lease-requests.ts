@@ -85,8 +85,12 @@ export interface LeaseHandle {
 export interface LeasedMessage extends LeaseHandle {
   /** 1 for the first delivery. */
   readonly attempt: number;
-  /** A copy of the stored record with its offsets filled in, which the receiver may change. */
+  /** A copy of the stored record with its offsets filled in, which the receiver may change. Each use creates a view of `records`. */
   readonly record: Buffer;
+  /** The records that were read together, and the place of this one among them. */
+  readonly records: Buffer;
+  readonly at: number;
+  readonly size: number;
 }
 
 export interface Taken {

@@ -9,7 +9,7 @@ import type { ServiceContext } from '../common/service-context.ts';
 import type { LeasedLetters } from './dead-letters.ts';
 import { DealRound } from './deal-round.ts';
 import type { LeaseParts } from './lease-parts.ts';
-import { leaseRequestLimits, type Taken } from './lease-requests.ts';
+import { leaseRequestLimits, type LeasedMessage, type Taken } from './lease-requests.ts';
 import { LineReader } from './line-reader.ts';
 import type { OwnerWatch } from './owner-watch.ts';
 import { KEYED_LEASES_MAX } from './queue-offer.ts';
@@ -321,9 +321,9 @@ export class Line {
       const slot = first === undefined ? -1 : (rows?.find(first.offset) ?? -1);
       return slot >= 0 && rows?.lease(slot) === lease && rows.isHeld(slot);
     });
-    const [only] = accepted;
-    const messages = accepted.length === 1 ? only?.messages : accepted.flatMap((part) => part.messages);
-    return { type: 'taken', messages: messages ?? [] };
+    const messages: LeasedMessage[] = [];
+    for (const part of accepted) for (const message of part.messages) messages.push(message);
+    return { type: 'taken', messages };
   }
 
   /** A take that has got nothing keeps its place. */

@@ -215,14 +215,13 @@ export class QueueOffer {
     keyName: Buffer | null,
     order: LeaseOrder,
   ): number | null {
-    for (let at = 0; at < bytes.length;) {
-      const record = bytes.subarray(at, (at += recordTotalSize(bytes, at)));
-      const offset = recordQueueOffset(record, 0);
-      const key = keyName === null ? 0 : keyOf(record, keyName);
+    for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
+      const offset = recordQueueOffset(bytes, at);
+      const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
       if (!this.#mayDeal(key, order)) {
         part.offsets.push(offset);
         part.attempts.push(0);
-      } else if (!plan.add(part, offset, this.#earlierAttempts(record) + 1, record)) return offset;
+      } else if (!plan.add(part, offset, this.#earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
       if (keyName !== null) part.keys.push(key);
       if (key !== 0) this.#busyKeys.add(key);
       this.#count += 1;
@@ -279,8 +278,8 @@ export class QueueOffer {
   }
 
   /** Deliveries by pulling. Its sender may have set any count. */
-  #earlierAttempts(record: Buffer): number {
-    return this.#countsRetries ? Math.min(Math.max(0, readRecord(record, 0).reconsumeTimes), 1_000_000) : 0;
+  #earlierAttempts(records: Buffer, at = 0): number {
+    return this.#countsRetries ? Math.min(Math.max(0, readRecord(records, at).reconsumeTimes), 1_000_000) : 0;
   }
 
   #hasInvisible(): boolean {
@@ -303,8 +302,8 @@ function hashOf(key: Buffer | string): number {
   return crc32(key) || 1;
 }
 
-function keyOf(record: Buffer, name: Buffer): number {
-  const { propertiesAt, propertiesBytes } = locateRecord(record, 0);
-  const found = findProperty(record, propertiesAt, propertiesBytes, name);
-  return found === null ? 0 : hashOf(record.subarray(found.at, found.at + found.bytes));
+function keyOf(records: Buffer, at: number, name: Buffer): number {
+  const { propertiesAt, propertiesBytes } = locateRecord(records, at);
+  const found = findProperty(records, propertiesAt, propertiesBytes, name);
+  return found === null ? 0 : hashOf(records.subarray(found.at, found.at + found.bytes));
 }

@@ -81,13 +81,14 @@ export function* settleLeases(
     const time = replica.timers.stamp();
     const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues }));
     if (result.type !== 'done') return result;
-    for (const at of listed) results[at] = judge(settlements[at] as Settlement);
+    listed.forEach((at) => (results[at] = judge(settlements[at] as Settlement)));
     return DONE;
   }
 
   const listed: number[] = [];
   const floors = new Map<Part, number | undefined>();
-  for (const [at, settlement] of settlements.entries()) {
+  // V8 optimizes a loop in a generator late.
+  settlements.forEach((settlement, at) => {
     const { queueId, offset, lease, action } = settlement;
     const topic = settlement.retry ? retryTopic : settlement.topic;
     const rows = replica.tables.leases.of(group, topic, queueId)?.rows;
@@ -95,12 +96,12 @@ export function* settleLeases(
     // The answer to a take follows its entry, so no entry under way can make a handle valid.
     if (rows === undefined || slot < 0 || rows.lease(slot) !== lease) {
       results[at] = judge(settlement);
-      continue;
+      return;
     }
     const failure = failureOf(action, rows.attempts(slot), config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));
-      continue;
+      return;
     }
     let part = queues.at(-1);
     if (part?.queueId !== queueId || part.topic !== topic) {
@@ -115,7 +116,7 @@ export function* settleLeases(
     part.delays.push(delayOf(action, rows.attempts(slot), config, parts));
     if (action.type === 'release' && action.counted && rows.isHeld(slot))
       parts.counters.retries.add(settlement.topic, group, 1, 0);
-  }
+  });
   if (queues.length > 0) work.unshift(commit());
   const failure = yield* all(work);
   for (const [{ topic, queueId }, floor] of floors) {

@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { recordTotalSize } from '@ledgermq/protocol';
 import type { TakenQueue } from '../../machine/leases/lease-table.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
 import type { LeasedMessage, LeaseOrder } from './lease-requests.ts';
@@ -22,6 +23,39 @@ export interface PlannedQueue extends TakenQueue {
   readonly messages: LeasedMessage[];
 }
 
+class PlannedMessage implements LeasedMessage {
+  readonly retry: boolean;
+  readonly queueId: number;
+  readonly offset: number;
+  readonly lease: number;
+  readonly attempt: number;
+  readonly records: Buffer;
+  readonly at: number;
+  readonly size: number;
+
+  constructor(
+    queue: PlannedQueue,
+    offset: number,
+    lease: number,
+    attempt: number,
+    records: Buffer,
+    at: number,
+  ) {
+    this.retry = queue.retry;
+    this.queueId = queue.queueId;
+    this.offset = offset;
+    this.lease = lease;
+    this.attempt = attempt;
+    this.records = records;
+    this.at = at;
+    this.size = recordTotalSize(records, at);
+  }
+
+  get record(): Buffer {
+    return this.records.subarray(this.at, this.at + this.size);
+  }
+}
+
 /** The messages that the master has chosen for one take. */
 export class TakePlan {
   readonly rules: PlanRules;
@@ -39,15 +73,15 @@ export class TakePlan {
   }
 
   /** Returns false if the message does not fit. The first one always does. */
-  add(queue: PlannedQueue, offset: number, attempt: number, record: Buffer): boolean {
-    this.#full = this.full || (this.count > 0 && this.bytes + record.length > this.rules.bytesMax);
+  add(queue: PlannedQueue, offset: number, attempt: number, records: Buffer, at = 0): boolean {
+    const message = new PlannedMessage(queue, offset, this.rules.lease, attempt, records, at);
+    this.#full = this.full || (this.count > 0 && this.bytes + message.size > this.rules.bytesMax);
     if (this.#full) return false;
     this.count += 1;
-    this.bytes += record.length;
+    this.bytes += message.size;
     queue.offsets.push(offset);
     queue.attempts.push(attempt);
-    const { retry, queueId } = queue;
-    queue.messages.push({ retry, queueId, offset, lease: this.rules.lease, attempt, record });
+    queue.messages.push(message);
     return true;
   }
 }

@@ -48,7 +48,17 @@ for (const fault of ['killMaster', 'restartAll'] as const) {
     await leases.cluster.pass(2_000);
     t.deepEqual(await leases.take(), []);
     const repeatedAt = leases.cluster.clock.monotonic();
-    t.deepEqual(await leases.take(request), taken.slice(1));
+    const [again, first] = [await leases.take(request), taken.slice(1)].map((messages) =>
+      messages.map(({ retry, queueId, offset, lease, attempt, record }) => [
+        retry,
+        queueId,
+        offset,
+        lease,
+        attempt,
+        record,
+      ]),
+    );
+    t.deepEqual(again, first);
     t.deepEqual(await leases.settle(taken.slice(1, 2), ACK), ['done']);
     t.deepEqual(await leases.bodies({ holdMs: 20_000 }), ['c']);
     t.true(leases.cluster.clock.monotonic() - repeatedAt >= 12_000);
