@@ -1,26 +1,37 @@
 /** `npm run interop:grpc`: RocketMQ's gRPC SDKs with their default settings, through the gateway of a cluster of real processes. */
 import { parseArgs } from 'node:util';
 import { optionsOrExit } from './chaos/run/command-line.ts';
+import { LackingError } from './grpc/application.ts';
 import { Arrangement } from './grpc/arrangement.ts';
+import { masterKills, RETIREMENT, runUnderLoad, type Disturbance } from './grpc/disturbances.ts';
 import { FEATURES } from './grpc/features.ts';
-import { killMasters } from './grpc/kills.ts';
 import { install, SDKS, type Sdk } from './grpc/sdks.ts';
-import { startTestCluster } from './test-cluster.ts';
+import { startTestCluster, type TestClusterOptions } from './test-cluster.ts';
+
+/** All features run in each of these clusters. All have users. */
+const SETUPS: Readonly<Record<string, TestClusterOptions>> = {
+  default: {},
+  secure: { secured: true },
+  fixed: { mode: 'classic-sync' },
+};
+const PARTS = [...Object.keys(SETUPS), 'retirement', 'kills'];
 
 const USAGE = `npm run interop:grpc -- [options]
-Installs RocketMQ's gRPC SDKs, runs every feature with each, and then kills masters while all of them work.
+Installs RocketMQ's gRPC SDKs, and runs these parts with all of them:
+  default, secure, fixed  every feature: with default settings, with TLS enforced, and with fixed masters
+  retirement, kills       sends and receives while a broker group retires, and while masters are killed
   --only NAMES   of ${SDKS.map(({ name }) => name).join(', ')}, separated by commas; default: all whose languages are installed
-  --kills N      masters to kill; default 100
-  --no-features  only the kills`;
+  --parts NAMES  separated by commas; default: all
+  --kills N      masters to kill; default 100`;
 
 const CLUSTER = { gateway: true, grpc: true } as const;
 const EXAMPLES_MAX = 3;
 
-function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; features: boolean } {
+function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; parts: readonly string[] } {
   const options = {
     only: { type: 'string' },
+    parts: { type: 'string' },
     kills: { type: 'string', default: '100' },
-    'no-features': { type: 'boolean', default: false },
   } as const;
   const { values } = parseArgs({ args, options });
   if (!/^\d{1,6}$/.test(values.kills)) throw new Error(`--kills: "${values.kills}" is not a number`);
@@ -29,7 +40,9 @@ function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; fea
     if (sdk === undefined) throw new Error(`--only: there is no SDK "${name}"`);
     return sdk;
   });
-  return { sdks: named ?? SDKS, kills: Number(values.kills), features: !values['no-features'] };
+  const parts = values.parts?.split(',') ?? PARTS;
+  for (const part of parts) if (!PARTS.includes(part)) throw new Error(`--parts: there is no part "${part}"`);
+  return { sdks: named ?? SDKS, kills: Number(values.kills), parts };
 }
 
 function report({ name, version }: Sdk, what: string, problem: string | null): void {
@@ -39,40 +52,44 @@ function report({ name, version }: Sdk, what: string, problem: string | null): v
   if (problem !== null) process.exitCode = 1;
 }
 
-async function runFeatures(sdks: readonly Sdk[]): Promise<void> {
+async function runFeatures(sdks: readonly Sdk[], part: string, setup: TestClusterOptions): Promise<void> {
   const broker = { transactionTimeOut: 1_000, transactionCheckInterval: 1_000 };
   await using arrangement = new Arrangement(
-    await startTestCluster({ ...CLUSTER, accessControl: true, broker }),
+    await startTestCluster({ ...CLUSTER, ...setup, accessControl: true, broker }),
   );
   const runAll = async (sdk: Sdk): Promise<void> => {
     await using application = arrangement.start(sdk);
     for (const [i, [title, feature]] of Object.entries(FEATURES).entries()) {
-      const problem = await feature({ sdk, arrangement, application, name: `${sdk.name}-${i}` }).then(
-        () => null,
-        (error: Error) => error.message,
-      );
-      report(sdk, title, problem);
+      try {
+        await feature({ sdk, arrangement, application, name: `${sdk.name}-${i}` });
+        report(sdk, `${part}: ${title}`, null);
+      } catch (error) {
+        if (error instanceof LackingError) console.log(`skipped ${sdk.name}: ${title}: ${error.message}`);
+        else report(sdk, `${part}: ${title}`, (error as Error).message);
+      }
     }
   };
   await Promise.all(sdks.map(runAll));
 }
 
-async function runKills(sdks: readonly Sdk[], kills: number): Promise<void> {
+async function runDisturbed(sdks: readonly Sdk[], disturbance: Disturbance): Promise<void> {
   await using arrangement = new Arrangement(await startTestCluster(CLUSTER));
-  for (const { sdk, sent, longestCallMs, problems } of await killMasters(arrangement, sdks, kills)) {
+  for (const { sdk, sent, longestCallMs, problems } of await runUnderLoad(arrangement, sdks, disturbance)) {
     const found = Object.entries(problems)
       .filter(([, cases]) => cases.length > 0)
       .map(([kind, cases]) => `${cases.length} ${kind} (${cases.slice(0, EXAMPLES_MAX).join('; ')})`);
-    const what = `${kills} masters killed, ${sent} messages, longest call ${Math.round(longestCallMs)} ms`;
+    const what = `${disturbance.title}, ${sent} messages, longest call ${Math.round(longestCallMs)} ms`;
     report(sdk, what, sent === 0 ? 'nothing was sent' : found.length === 0 ? null : found.join(', '));
   }
 }
 
-const { sdks: wanted, kills, features } = optionsOrExit(USAGE, readOptions);
+const { sdks: wanted, kills, parts } = optionsOrExit(USAGE, readOptions);
 const sdks = wanted.filter((sdk) => sdk.isAvailable());
 for (const sdk of wanted) {
   if (sdks.includes(sdk)) install(sdk);
   else console.log(`skipped ${sdk.name}: its language is not installed`);
 }
-if (features) await runFeatures(sdks);
-if (kills > 0) await runKills(sdks, kills);
+for (const [part, setup] of Object.entries(SETUPS))
+  if (parts.includes(part)) await runFeatures(sdks, part, setup);
+if (parts.includes('retirement')) await runDisturbed(sdks, RETIREMENT);
+if (parts.includes('kills') && kills > 0) await runDisturbed(sdks, masterKills(kills));

@@ -16,6 +16,7 @@ const [endpoints, accessKey, accessSecret] = process.argv.slice(2);
 const options = {
   endpoints,
   namespace: '',
+  sslEnabled: 'INTEROP_TLS' in process.env,
   ...(accessKey && { sessionCredentials: { accessKey, accessSecret } }),
 };
 const clients = [];

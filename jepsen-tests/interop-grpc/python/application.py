@@ -7,6 +7,7 @@ from rocketmq import (ClientConfiguration, ConsumeResult, Credentials, FilterExp
                       Producer, PushConsumer, SimpleConsumer, TransactionChecker, TransactionResolution)
 from rocketmq.grpc_protocol import FilterType
 
+TLS = "INTEROP_TLS" in os.environ
 output = threading.Lock()
 
 
@@ -59,7 +60,7 @@ class Commands:
         return client
 
     def producer(self, *topics):
-        self.sender = self.start(Producer(self.configuration, topics, checker=Checker()))
+        self.sender = self.start(Producer(self.configuration, topics, checker=Checker(), tls_enable=TLS))
 
     def send(self, topic, body, tag, group, due_ms):
         message = message_of(topic, body)
@@ -86,10 +87,10 @@ class Commands:
         self.sender.recall_message(topic, handle)
 
     def push(self, group, *words):
-        self.start(PushConsumer(self.configuration, group, Listener(), subscription(*words)))
+        self.start(PushConsumer(self.configuration, group, Listener(), subscription(*words), tls_enable=TLS))
 
     def simple(self, group, *words):
-        self.consumer = self.start(SimpleConsumer(self.configuration, group, subscription(*words), await_duration=5))
+        self.consumer = self.start(SimpleConsumer(self.configuration, group, subscription(*words), await_duration=5, tls_enable=TLS))
 
     def receive(self, seconds):
         for message in self.consumer.receive(16, int(seconds)) or []:

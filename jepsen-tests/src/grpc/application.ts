@@ -40,21 +40,26 @@ export interface Arrival {
 const COMMAND_MS_MAX = 90_000;
 const OUTPUT_LINES_MAX = 12;
 
+/** The SDK has no method for a command. */
+export class LackingError extends Error {}
+
 /** A running program that uses one of the SDKs. */
 export class Application implements AsyncDisposable {
   readonly arrivals: Arrival[] = [];
   readonly #child: ChildProcessWithoutNullStreams;
+  readonly #sdk: Sdk;
   readonly #exited: Promise<void>;
   readonly #output: string[] = [];
   readonly #waiting: ((answer: readonly string[]) => void)[] = [];
   #hasExited = false;
 
-  constructor(sdk: Sdk, address: string, credentials?: Credentials) {
+  constructor(sdk: Sdk, address: string, credentials: Credentials | undefined, caFile: string | undefined) {
+    this.#sdk = sdk;
     const [command = '', ...args] = sdk.command;
     const keys = credentials === undefined ? [] : [credentials.accessKey, credentials.secretKey];
     this.#child = spawn(command, [...args, address, ...keys], {
       cwd: folderOf(sdk),
-      env: environmentOf(sdk),
+      env: environmentOf(sdk, caFile),
     });
     // A program that has ended accepts no input; its commands fail with its output.
     this.#child.stdin.on('error', () => undefined);
@@ -70,8 +75,13 @@ export class Application implements AsyncDisposable {
     });
   }
 
+  has(command: Command[0]): boolean {
+    return this.#sdk.lacks?.includes(command) !== true;
+  }
+
   /** The words of the answer. Rejects with the error of the SDK. */
   async run(...command: Command): Promise<readonly string[]> {
+    if (!this.has(command[0])) throw new LackingError(`the SDK has no ${command[0]}`);
     if (this.#hasExited) throw new Error(this.#lastWords());
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), COMMAND_MS_MAX);
     this.#child.stdin.write(`${command.join('\t')}\n`);

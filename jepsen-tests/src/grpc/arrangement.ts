@@ -1,10 +1,15 @@
-import { Administration, Cluster } from '@ledgermq/client/internal';
+import { Administration, Cluster, portsWithTls } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
 import { defaultSubscriptionGroup, plainTopic, TopicPerm } from '@ledgermq/protocol';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { Application } from './application.ts';
 import type { Sdk } from './sdks.ts';
+
+const LEDGERMQ = fileURLToPath(new URL('../../../../packages/cli/bin/ledgermq.mjs', import.meta.url));
 
 /** A cluster with a gRPC endpoint, and what an operator does to it. */
 export class Arrangement implements AsyncDisposable {
@@ -15,14 +20,27 @@ export class Arrangement implements AsyncDisposable {
   constructor(cluster: LocalCluster) {
     this.cluster = cluster;
     this.admin = new Administration(
-      new Cluster(cluster.namesrvAddr.split(';'), undefined, cluster.credentials),
+      new Cluster(cluster.namesrvAddr.split(';'), portsWithTls(cluster.clientTls), cluster.credentials),
     );
     this.#brokerNames = cluster.layout.groups.map(({ brokerName }) => brokerName);
   }
 
   /** @param credentials default: those of the first user, if there are users */
   start(sdk: Sdk, credentials: Credentials | undefined = this.cluster.credentials): Application {
-    return new Application(sdk, this.cluster.layout.grpcAddress ?? '', credentials);
+    const { layout, tlsFiles } = this.cluster;
+    return new Application(sdk, layout.grpcAddress ?? '', credentials, tlsFiles?.ca);
+  }
+
+  /** Runs the command line as the first user. Rejects if it fails. */
+  async ledgermq(...args: string[]): Promise<void> {
+    const { namesrvAddr, credentialsFile, tlsFiles } = this.cluster;
+    const env = {
+      ...process.env,
+      NAMESRV_ADDR: namesrvAddr,
+      LEDGERMQ_CREDENTIALS_FILE: credentialsFile ?? undefined,
+      LEDGERMQ_TLS_CA: tlsFiles?.ca,
+    };
+    await promisify(execFile)(process.execPath, [LEDGERMQ, ...args], { env });
   }
 
   /** Creates a topic in all broker groups, and returns its name. */

@@ -100,6 +100,21 @@ export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>>
     );
   },
 
+  async 'a dead letter that is resent arrives again'({ application, arrangement, name }) {
+    await arrangement.topic(name, 'NORMAL');
+    await arrangement.group(name, { retryMaxTimes: 0 });
+    const [messageId] = await application.run('send', name, 'letter', 'tag', '', '');
+    await application.run('simple', name, name, 'TAG', 'tag');
+    await receive(application, 1, 1);
+    assert.deepEqual(await application.receive(30), []);
+    assert.deepEqual(await deadLetters(arrangement, name), ['letter']);
+    await arrangement.ledgermq('dlq', 'resend', name, '--all', '--yes');
+    const [again] = await receive(application, 1);
+    assert.deepEqual([again?.topic, again?.body, again?.messageId], [name, 'letter', messageId]);
+    await application.run('ack', 'letter');
+    assert.deepEqual(await storedPayloads(arrangement.cluster, name), ['letter']);
+  },
+
   async 'FIFO: order in each message group, also after a dead letter'({ application, arrangement, name }) {
     await arrangement.topic(name, 'FIFO');
     await arrangement.group(name, { ...TWO_QUICK_RETRIES, consumeMessageOrderly: true });
@@ -113,12 +128,14 @@ export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>>
     assert.deepEqual(await deadLetters(arrangement, name), ['fail-x']);
   },
 
-  async 'delay and recall'({ application, arrangement, name }) {
+  async 'delay, and recall if the SDK has it'({ application, arrangement, name }) {
     await arrangement.topic(name, 'DELAY');
     const dueMs = Math.ceil(Date.now() / 1_000) * 1_000 + 3_000;
-    const [, handle = ''] = await application.run('send', name, 'recalled', 'tag', '', dueMs);
     await application.run('send', name, 'delayed', 'tag', '', dueMs);
-    await application.run('recall', name, handle);
+    if (application.has('recall')) {
+      const [, handle = ''] = await application.run('send', name, 'recalled', 'tag', '', dueMs);
+      await application.run('recall', name, handle);
+    }
     await application.run('simple', name, name, 'TAG', '*');
     const [arrival] = await receive(application, 1);
     assert.equal(arrival?.body, 'delayed');
@@ -163,7 +180,7 @@ export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>>
   async 'a wrong message type and priorities are refused'({ application, arrangement, name }) {
     await arrangement.topic(name, 'FIFO');
     await assert.rejects(application.run('send', name, 'normal', 'tag', '', ''), /type/i);
-    await assert.rejects(application.run('priority', name), /type|priorit/i);
+    if (application.has('priority')) await assert.rejects(application.run('priority', name), /type|priorit/i);
     assert.deepEqual(await storedPayloads(arrangement.cluster, name), []);
   },
 
@@ -192,7 +209,8 @@ export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>>
         (error: Error) => /authentication failed/.test(error.message),
       );
     await waitUntil(isRefused, 'the old secret is refused');
-    await user.run('close');
+    // The Rust SDK reports that its farewell is refused too.
+    await user.run('close').catch((error: Error) => assert.match(error.message, /authentication failed/));
   },
 
   async 'the messages of a killed push consumer go to another'({ sdk, application, arrangement, name }) {

@@ -20,6 +20,8 @@ export interface Sdk {
   /** Whether `install` finds changes of the program by itself, and must run each time. */
   readonly compiles: boolean;
   readonly command: readonly string[];
+  /** The commands of its program for which the SDK has no method. */
+  readonly lacks?: readonly string[];
 }
 
 export const SDKS: readonly Sdk[] = [
@@ -77,16 +79,32 @@ export const SDKS: readonly Sdk[] = [
     compiles: true,
     command: ['target/application'],
   },
+  {
+    name: 'rust',
+    version: '5.0.0',
+    language: 'RUST',
+    isAvailable: () => spawnSync('cargo', ['--version'], { stdio: 'ignore' }).status === 0,
+    install: [['cargo', 'build', '--quiet', '--locked']],
+    compiles: true,
+    command: ['target/debug/application'],
+    lacks: ['push', 'change', 'recall', 'priority'],
+  },
 ];
 
 export function folderOf({ name }: Sdk): string {
   return join(PROJECTS, name);
 }
 
-/** The SDKs write their logs into the home directory. */
-export function environmentOf(sdk: Sdk): NodeJS.ProcessEnv {
+/**
+ * The SDKs write their logs into the home directory.
+ *
+ * @param caFile turns TLS on in those that use plain text by default, and is the authority that they trust
+ */
+export function environmentOf(sdk: Sdk, caFile: string | undefined): NodeJS.ProcessEnv {
   const target = join(folderOf(sdk), 'target');
-  return { ...process.env, HOME: target, NODE_PATH: join(target, 'node_modules') };
+  const tls = { INTEROP_TLS: '1', GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: caFile, SSL_CERT_FILE: caFile };
+  const own = { HOME: target, NODE_PATH: join(target, 'node_modules') };
+  return { ...process.env, ...own, ...(caFile === undefined ? {} : tls) };
 }
 
 /** @throws Error if the SDK cannot be downloaded, or the program does not compile */

@@ -6,12 +6,20 @@ import type { Application } from './application.ts';
 import type { Arrangement } from './arrangement.ts';
 import type { Sdk } from './sdks.ts';
 
-/** What one SDK has seen while masters were killed. Each list is empty in a good run. */
-export interface KillResult {
+/** What one SDK has seen during a disturbance. Each list is empty in a good run. */
+export interface LoadResult {
   readonly sdk: Sdk;
   readonly sent: number;
   readonly longestCallMs: number;
   readonly problems: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface Disturbance {
+  /** What has happened, for the report. */
+  readonly title: string;
+  /** Whether consumed messages are still stored afterwards. */
+  readonly keepsMessages: boolean;
+  run(arrangement: Arrangement): Promise<void>;
 }
 
 /** Longer than any failover, so that a message that comes twice was handed out wrongly. */
@@ -38,7 +46,7 @@ class Load {
     const [application, topic] = [this.#application, this.#topic];
     await application.run('producer', topic);
     await application.run('simple', `${topic}-simple`, topic, 'TAG', '*');
-    await application.run('push', `${topic}-push`, topic, 'TAG', '*');
+    if (application.has('push')) await application.run('push', `${topic}-push`, topic, 'TAG', '*');
   }
 
   async run(stop: AbortSignal): Promise<void> {
@@ -54,12 +62,13 @@ class Load {
     await this.#drain();
     // What has come back wrongly would be there by now.
     await this.#application.receive(INVISIBLE_SECONDS);
+    if (!this.#application.has('push')) return;
     const isPushed = (): boolean => this.#application.of('pushed', this.#topic).length >= this.#sent.length;
     // What is missing is reported.
     await waitUntil(isPushed, 'all messages are pushed').catch(() => undefined);
   }
 
-  async result(sdk: Sdk, { cluster }: Arrangement): Promise<KillResult> {
+  async result(sdk: Sdk, { cluster }: Arrangement, { keepsMessages }: Disturbance): Promise<LoadResult> {
     const stored = await storedPayloads(cluster, this.#topic);
     const [received, pushed] = (['received', 'pushed'] as const).map((by) =>
       this.#application.of(by, this.#topic).map(({ body }) => body),
@@ -67,11 +76,11 @@ class Load {
     const problems = {
       'failed calls': this.#failures,
       'empty receives while a message was due': this.#stalls,
-      lost: missingIn(stored, this.#sent),
+      lost: keepsMessages ? missingIn(stored, this.#sent) : [],
       'stored twice': repeatedIn(stored),
       'not received': missingIn(received, this.#sent),
       'received again': repeatedIn(received),
-      'not pushed': missingIn(pushed, this.#sent),
+      'not pushed': this.#application.has('push') ? missingIn(pushed, this.#sent) : [],
       'pushed again': repeatedIn(pushed),
     };
     return { sdk, sent: this.#sent.length, longestCallMs: this.#longestCallMs, problems };
@@ -103,36 +112,54 @@ class Load {
   }
 }
 
-/** Kills the master of one broker group after the other with SIGKILL, and starts it again, while all SDKs work. */
-export async function killMasters(
+/** Kills the master of one broker group after the other with SIGKILL, and starts it again. */
+export function masterKills(kills: number): Disturbance {
+  const run = async ({ cluster }: Arrangement): Promise<void> => {
+    for (let kill = 0; kill < kills; kill += 1) {
+      await delay(randomInt(300, 1_000));
+      const { groups } = cluster.layout;
+      const victim = await masterOf(cluster, groups[kill % groups.length]?.brokerName ?? '');
+      await cluster.killNode(victim);
+      await waitForMasters(cluster);
+      await cluster.startNode(victim);
+      await waitForCatchUp(cluster);
+      if ((kill + 1) % 10 === 0) console.log(`${kill + 1} of ${kills} masters killed`);
+    }
+  };
+  return { title: `${kills} masters killed`, keepsMessages: true, run };
+}
+
+/** The grace exceeds the time after which a gateway asks for a route in use again. */
+export const RETIREMENT: Disturbance = {
+  title: 'a broker group retired',
+  keepsMessages: false,
+  async run(arrangement) {
+    await delay(2_000);
+    await arrangement.ledgermq('brokers', 'retire', 'broker-b', '--grace', '8s', '--yes');
+    await delay(8_000);
+  },
+};
+
+/** Lets all SDKs work during a disturbance. */
+export async function runUnderLoad(
   arrangement: Arrangement,
   sdks: readonly Sdk[],
-  kills: number,
-): Promise<KillResult[]> {
-  const { cluster } = arrangement;
+  disturbance: Disturbance,
+): Promise<LoadResult[]> {
   const applications = sdks.map((sdk) => arrangement.start(sdk));
   const stop = new AbortController();
   try {
     const loads: Load[] = [];
     for (const [i, application] of applications.entries()) {
-      const load = new Load(application, await arrangement.topic(`kills-${sdks[i]?.name ?? ''}`, 'MIXED'));
+      const load = new Load(application, await arrangement.topic(`load-${sdks[i]?.name ?? ''}`, 'MIXED'));
       await load.start();
       loads.push(load);
     }
-    const killing = async (): Promise<void> => {
-      for (let kill = 0; kill < kills; kill += 1) {
-        await delay(randomInt(300, 1_000));
-        const { groups } = cluster.layout;
-        const victim = await masterOf(cluster, groups[kill % groups.length]?.brokerName ?? '');
-        await cluster.killNode(victim);
-        await waitForMasters(cluster);
-        await cluster.startNode(victim);
-        await waitForCatchUp(cluster);
-        if ((kill + 1) % 10 === 0) console.log(`${kill + 1} of ${kills} masters killed`);
-      }
-    };
-    await Promise.all([killing().finally(() => stop.abort()), ...loads.map((load) => load.run(stop.signal))]);
-    return await Promise.all(loads.map((load, i) => load.result(sdks[i] as Sdk, arrangement)));
+    await Promise.all([
+      disturbance.run(arrangement).finally(() => stop.abort()),
+      ...loads.map((load) => load.run(stop.signal)),
+    ]);
+    return await Promise.all(loads.map((load, i) => load.result(sdks[i] as Sdk, arrangement, disturbance)));
   } finally {
     stop.abort();
     await Promise.all(applications.map((application) => application[Symbol.asyncDispose]()));
