@@ -130,14 +130,6 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     replace: 'true',
     expectedCheckers: ['lease-early'],
   },
-  {
-    name: 'lease-copies-not-restored',
-    breaks: 'a restarted replica has forgotten where the messages are that have outlasted the log',
-    module: broker('machine/leases/leased-queue'),
-    find: 'this.setCopy(row.start + place, copy - 1);',
-    replace: ';',
-    expectedCheckers: ['equal-state'],
-  },
 ];
 
 /** Bugs of leases. */

@@ -78,16 +78,19 @@ export class LeaseConsumers {
     for (const subscription of SUBSCRIPTIONS.filter((one) => one !== OWNED))
       for (let i = 0; i < CONSUMERS; i += 1) void this.#consume(subscription);
     void this.#comeAndGo();
+    // After the faults, one more owner shows that a closed connection gives its messages back.
+    void this.#comeAndGo().then(async () => {
+      await this.#visit();
+      await this.#consume(OWNED);
+    });
   }
 
   async #comeAndGo(): Promise<void> {
     const { clock, random } = this.#ports;
     while (this.#ledger.phase === 'faulty') {
       await this.#visit();
-      await sleep(clock, random.exponential(2 * PAUSE_MS));
+      await sleep(clock, random.exponential(6 * PAUSE_MS));
     }
-    await this.#visit();
-    await this.#consume(OWNED);
   }
 
   /** An owner connects to any node, takes messages, holds them for a while, and closes its connection without a word. */
