@@ -1,11 +1,13 @@
 import test from 'ava';
 import { ResponseCode } from '@ledgermq/protocol';
+import { decodeReceivedMessages, decodeSettleResults } from '@ledgermq/protocol/internal';
 import { diskGuardDefaults } from '../../src/replica/storage/disk-guard.ts';
 import { ask, CHANGING_REQUESTS, CHECKS } from './changing-requests.ts';
+import { receive, settle } from './lease-samples.ts';
 import { ServedCluster } from './served-cluster.ts';
 
 const { diskReserveBytes, diskCheckMs } = diskGuardDefaults;
-const STORES_NEW_MESSAGE = /send|batch(?! of acknowledgements)|half message|dead letter from/;
+const STORES_NEW_MESSAGE = /send|batch(?! of acknowledgements)|half message/;
 
 async function leaveRoom({ cluster }: ServedCluster, bytes: number): Promise<void> {
   for (const { disk } of cluster.members) disk.setCapacity(bytes);
@@ -13,6 +15,8 @@ async function leaveRoom({ cluster }: ServedCluster, bytes: number): Promise<voi
 }
 
 for (const { name, prepare, effects } of CHANGING_REQUESTS) {
+  // It has a test of its own.
+  if (name === 'a dead letter from a lease') continue;
   const isRefused = STORES_NEW_MESSAGE.test(name);
   test(`${name} ${isRefused ? 'is refused' : 'uses the reserve'} when all disks are nearly full`, async (t) => {
     const served = await ServedCluster.start(/checks|user/.test(name) ? CHECKS : {}, 0, 'SYNC_MASTER');
@@ -24,6 +28,27 @@ for (const { name, prepare, effects } of CHANGING_REQUESTS) {
     t.is(effects(served.cluster.member('n1').live), isRefused ? 0 : 1);
   });
 }
+
+test('when all disks are nearly full, a leased message waits instead of becoming a dead letter, and others are settled', async (t) => {
+  const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+  const { live } = served.cluster.member('n1');
+  for (const body of ['done', 'rejected', 'exhausted']) await served.cluster.send({ topic: 'T', body });
+  const messages = decodeReceivedMessages(await ask(served, receive()));
+  await leaveRoom(served, diskReserveBytes - 1);
+  const actions = ['acknowledge', 'dead-letter', 'retry'] as const;
+  const answer = await ask(
+    served,
+    settle(
+      messages.map((one, i) => ({ ...one, action: actions[i] ?? 'retry' })),
+      0,
+    ),
+  );
+  t.deepEqual(decodeSettleResults(answer.body, 3), ['done', 'done', 'done']);
+  t.like(live.tables.leases.of('g', 'T', 0), { floor: 1, count: 2, heldCount: 0 });
+  await leaveRoom(served, 1_000 * diskReserveBytes);
+  await ask(served, receive({ maxReconsumeTimes: 0, waitMs: 12_000 }));
+  t.is(live.queues.bounds('%DLQ%g', 0)?.maxOffset, 2);
+});
 
 test('a change is refused at once, not left open, when the log may use no more of the reserve', async (t) => {
   const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');

@@ -29,6 +29,11 @@ const TABLE_FULL = refused(
   'limit',
   '[LIMIT]this broker group holds too many leases (leasesMax, leasedQueuesMax, leaseOwnersMax) or offsets (offsetRowsMax)',
 );
+/** An empty answer would leave them hidden. */
+const NOT_READ: NotDone = {
+  type: 'unknown',
+  reason: 'the messages of an earlier attempt were not read in time',
+};
 
 export interface LineParts extends LeaseParts {
   readonly letters: LeasedLetters;
@@ -98,8 +103,9 @@ export class Line {
 
   /** The time of a take is over, or this replica is no longer the master. */
   expire(waiter: Waiter): void {
-    const roundFollows = this.#proposed.size > 0 && this.#context.leadership.current().leading;
-    if (this.#proposed.has(waiter) || (roundFollows && this.#mayRepeat(waiter))) waiter.ended = true;
+    const mayRepeat = this.#mayRepeat(waiter) && this.#context.leadership.current().leading;
+    if (this.#proposed.has(waiter) || (mayRepeat && this.#proposed.size > 0)) waiter.ended = true;
+    else if (mayRepeat && this.#earlierLease(waiter) !== undefined) this.#answer(waiter, NOT_READ);
     else this.#end(waiter);
   }
 
@@ -233,8 +239,7 @@ export class Line {
 
   /** The plan of a repeated take whose first attempt has taken messages; otherwise null. */
   #planAgain(round: DealRound, waiter: Waiter): TakePlan | 'cold' | null {
-    const key = this.#attemptKeyOf(waiter);
-    const lease = key === '' ? undefined : this.#context.replica.tables.leases.leaseOfAttempt(key);
+    const lease = this.#earlierLease(waiter);
     if (lease === undefined) return null;
     const plan = new TakePlan({
       ...this.#newPlan(waiter, lease).rules,
@@ -356,6 +361,11 @@ export class Line {
 
   #isGone({ caller, poll, ended }: Waiter): boolean {
     return caller.abandoned || (!ended && !this.#parts.longPolls.holds(poll));
+  }
+
+  #earlierLease(waiter: Waiter): number | undefined {
+    const key = this.#attemptKeyOf(waiter);
+    return key === '' ? undefined : this.#context.replica.tables.leases.leaseOfAttempt(key);
   }
 
   #attemptKeyOf({ request: { attemptId } }: Waiter): string {

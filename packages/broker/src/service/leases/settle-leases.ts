@@ -73,8 +73,30 @@ export function* settleLeases(
     const result: Buried | NotDone = yield* parts.letters.bury(place, failure, quotaOwnerOf(caller));
     if (result.type === 'buried') results[at] = 'dead-letter';
     else if (result.type === 'unchanged') results[at] = judge(settlement);
+    else if (result.type === 'refused' && result.thrown === undefined)
+      return yield* postpone(at, topic, failure);
     else return result as NotDone;
     return DONE;
+  }
+
+  /** A letter that cannot be stored now must not fail the other settlements. After the last attempt, the next take tries again. */
+  function* postpone(at: number, topic: string, { reason }: LetterFailure): Operation<Done | NotDone> {
+    const settlement = settlements[at] as Settlement;
+    const { queueId, offset, lease } = settlement;
+    const attempts = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1)[0]?.attempts ?? 1;
+    const delays = [reason === 'exhausted' ? 0 : policyDelayOf(attempts, config, parts)];
+    const part = {
+      topic,
+      queueId,
+      offsets: [offset],
+      leases: [lease],
+      endings: [LeaseEnding.RELEASE],
+      delays,
+    };
+    const time = replica.timers.stamp();
+    const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues: [part] }));
+    results[at] = judge(settlement);
+    return result;
   }
 
   function* commit(): Operation<Done | NotDone> {
@@ -177,11 +199,18 @@ function endingOf(action: LeaseAction): number {
 function delayOf(
   action: LeaseAction,
   attempts: number,
+  group: SubscriptionGroupView,
+  parts: SettleParts,
+): number {
+  if (action.type !== 'release') return action.type === 'extend' ? action.invisibleMs : 0;
+  return action.delayMs ?? policyDelayOf(attempts, group, parts);
+}
+
+function policyDelayOf(
+  attempts: number,
   { retryPolicy }: SubscriptionGroupView,
   { levels }: SettleParts,
 ): number {
-  if (action.type !== 'release') return action.type === 'extend' ? action.invisibleMs : 0;
-  if (action.delayMs !== null) return action.delayMs;
   const retries = Math.max(0, attempts - 1);
   const ms =
     retryPolicy === null

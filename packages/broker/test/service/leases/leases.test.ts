@@ -95,6 +95,16 @@ test('a cancellation right behind a repeated take leaves it its messages, and gi
   t.deepEqual(await leases.bodies(), ['b']);
 });
 
+test('a repeated take whose messages cannot be read in time is not answered as if it had none', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a']);
+  await leases.take({ attemptId: 'x' });
+  const { queues } = (await leases.cluster.leader()).live;
+  queues.read = () => ({ type: 'cold', bytes: 1, addresses: [0] });
+  queues.fetch = () => undefined;
+  t.like(await leases.result(await leases.begin({ attemptId: 'x' })), { type: 'unknown' });
+});
+
 test('a take is not answered before a majority has its entry', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.take();
