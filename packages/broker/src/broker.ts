@@ -23,6 +23,7 @@ import type { NamesrvRegistrationOptions } from './remoting/registration/namesrv
 import { measureGroup } from './node/measure-group.ts';
 import { ClusterAdministration } from './node/cluster-administration.ts';
 import { NodeAdministration } from './node/node-administration.ts';
+import { SharedPings } from './node/shared-pings.ts';
 import type { NodeParts } from './node/node-parts.ts';
 import type { ReplicaHost } from './node/replica-host.ts';
 import { ReplicaSet } from './node/replica-set.ts';
@@ -282,6 +283,7 @@ export class Broker {
     return {
       config,
       cluster,
+      namesrvPings: new SharedPings(),
       loggers,
       clock,
       random,

@@ -105,7 +105,16 @@ export async function connectNamesrv(
   const onFrames = (_frames: unknown, connection: Connection): void => {
     connection.close(new Error('requests from name servers are not supported'));
   };
-  const { connection, proof } = await openNamesrv(node, address, { onFrames, onClose }, introduce);
+  const pings = node.namesrvPings;
+  const handler: ConnectionHandler = {
+    onFrames,
+    onClose: (closed, error) => {
+      pings.closed(closed, error);
+      onClose();
+    },
+  };
+  const { connection, proof } = await openNamesrv(node, address, handler, introduce);
+  if (!connection.closed) pings.add(connection);
   return {
     request: (command, timeoutMs) => connection.request(command, timeoutMs),
     close: () => connection.close(),
@@ -114,7 +123,7 @@ export async function connectNamesrv(
 }
 
 export async function openNamesrv<Proof>(
-  { connectionOptions, net }: NodeParts,
+  { connectionOptions, net, namesrvPings }: NodeParts,
   address: string,
   handler: ConnectionHandler,
   introduce: (connection: Connection) => Promise<Proof>,
@@ -123,10 +132,11 @@ export async function openNamesrv<Proof>(
   if (target === null) {
     throw new BrokerError('CONFIG_INVALID', `name server "${address}" is not "host:port"`);
   }
-  const connection = await connect(
+  const skips = (): boolean => namesrvPings.covers(connection);
+  const connection: Connection = await connect(
     target.host,
     target.port,
-    { ...connectionOptions, liveness: { timeoutMs: REMOTE_LIVENESS_MS, ping: NAMESRV_PING } },
+    { ...connectionOptions, liveness: { timeoutMs: REMOTE_LIVENESS_MS, ping: NAMESRV_PING, skips } },
     handler,
     NAMESRV_CONNECT_TIMEOUT_MS,
     null,

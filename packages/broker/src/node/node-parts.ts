@@ -15,6 +15,7 @@ import type { ForwardConnections } from '../remoting/forward-connections.ts';
 import type { ReplicaAddresses } from '../remoting/replica-addresses.ts';
 import type { ServerLimits } from '../remoting/server-limits.ts';
 import type { ReplicaHost } from './replica-host.ts';
+import type { SharedPings } from './shared-pings.ts';
 
 /** What the groups of a node share. */
 export interface NodeParts {
@@ -31,6 +32,7 @@ export interface NodeParts {
   /** Replaces constants; for tests. */
   readonly registration?: Partial<NamesrvRegistrationOptions> | undefined;
   readonly connectionOptions: ConnectionOptions;
+  readonly namesrvPings: SharedPings;
   readonly addresses: ReplicaAddresses;
   readonly membership: ClusterMembership;
   readonly users: NodeUsers;

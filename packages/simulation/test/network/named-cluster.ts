@@ -20,6 +20,8 @@ export interface ClusterOptions {
   readonly fixedMaster?: boolean;
   /** Whether the nodes have no names for each other, and announce their IP addresses as RocketMQ's do. */
   readonly announcing?: boolean;
+  /** Whether the nodes have two further groups, which only register. */
+  readonly moreGroups?: boolean;
 }
 
 /** Three nodes, the name server `ns` and the machine `app`, which reach each other by name, in virtual time. */
@@ -153,7 +155,7 @@ export class NamedCluster {
         1_000,
       );
       connection.close();
-      count = body.toString().split(':10911').length - 1;
+      count = body.toString().split(/:109[1-3]1/).length - 1;
       return true;
     });
     return count;
@@ -212,7 +214,7 @@ export class NamedCluster {
   }
 
   #configOf(nodeId: string): object {
-    const { fixedMaster = false, announcing = false } = this.#options;
+    const { fixedMaster = false, announcing = false, moreGroups = false } = this.#options;
     const { address } = this.host(nodeId).machine;
     const at = (id: string, port: number): string => {
       if (!announcing || id === 'n1') return `${id}:${port}`;
@@ -223,11 +225,15 @@ export class NamedCluster {
       listenAddress: at(id, 10_911),
       ...(fixedMaster ? { brokerRole: id === 'n1' ? 'ASYNC_MASTER' : 'SLAVE' } : {}),
     }));
+    const others = (moreGroups ? [10_921, 10_931] : []).map((port) => ({
+      brokerName: `broker-${port}`,
+      members: NODES.map((id) => ({ id, listenAddress: at(id, port) })),
+    }));
     return {
       ...{ nodeId, dataDir: '/data', brokerIP1: address, namesrvAddr: 'ns:9876' },
       ...{ peerListen: `${address}:20000`, adminListen: `${address}:8080` },
       peers: NODES.map((id) => ({ id, peerAddress: at(id, 20_000) })),
-      groups: [{ brokerName: 'broker-a', members, preferredLeader: fixedMaster ? null : 'n1' }],
+      groups: [{ brokerName: 'broker-a', members, preferredLeader: fixedMaster ? null : 'n1' }, ...others],
       store: { segmentBytes: 16_777_216 },
     };
   }

@@ -62,6 +62,16 @@ test.serial('nodes and clients find a name server at its new address', (t) =>
   }),
 );
 
+test.serial('all groups of a node find a name server at its new address, although only one pings it', (t) =>
+  NamedCluster.run({ moreGroups: true }, async (cluster) => {
+    // The first repetition of the registrations would find it too.
+    await cluster.pass(10_000);
+    await cluster.move('ns', 0);
+    await cluster.pass(7_000);
+    t.is(await cluster.registered(), 3 * NODES.length);
+  }),
+);
+
 test.serial(
   'a connection that is dead although its address accepts new ones is replaced after a minute',
   (t) =>
