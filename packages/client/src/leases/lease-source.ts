@@ -146,11 +146,14 @@ export class LeaseSource {
   }
 
   async #receive(take: Take, count: number, waits: boolean): Promise<Lease[]> {
-    const { core, newAttemptId, startOf } = this.#ports;
+    const { core, config, clock, newAttemptId, startOf } = this.#ports;
     const attemptId = newAttemptId();
     const start = await startOf(this.topic);
+    /** Whatever the request has leased is visible again by then. */
+    let usefulUntil = 0;
     for (let tries = 0; !core.stopped.aborted; tries += 1) {
-      if (tries === 0 && take.cancelled) break;
+      if (!take.cancelled) usefulUntil = clock.monotonic() + WAIT_MS + config.leaseTime;
+      else if (tries === 0 || clock.monotonic() > usefulUntil) break;
       // A repetition replaces the request that waits, and gets all its messages whatever the count.
       const wanted = take.cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
       const response = await this.#ask(take, this.#command({ ...wanted, attemptId, start }), tries);

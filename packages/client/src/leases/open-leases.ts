@@ -3,7 +3,7 @@ import { INVISIBLE_MS_MAX } from '@ledgermq/protocol/internal';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { atDeadline } from '../network/deadline.ts';
-import { badOptions, shutDownError } from '../network/errors.ts';
+import { badOptions, shutDownError, type MQClientException } from '../network/errors.ts';
 import { leaseLost, type Lease } from './lease.ts';
 import { connectMessage, type LeasedMessage, type Settle } from './leased-message.ts';
 
@@ -42,7 +42,16 @@ export class OpenLeases {
       if (ending !== null && ending !== action)
         throw badOptions(`the message ${lease.message.msgId} is already settled (${ending})`);
       if (action !== 'extend') ending = action;
-      await this.#settle(lease, action, ms, error);
+      try {
+        await this.#settle(lease, action, ms, error);
+      } catch (failure) {
+        // The application may settle it in another way.
+        if (action !== 'extend' && (failure as MQClientException).code !== 'ERR_MQ_LEASE_LOST') {
+          ending = null;
+          this.#open.set(lease.message, lease);
+        }
+        throw failure;
+      }
     });
   }
 

@@ -23,9 +23,12 @@ import { OpenLeases } from './open-leases.ts';
 export interface ReceiveOptions {
   /** Maximum number of messages, up to 1024. Default 32. */
   readonly max?: number | undefined;
-  /** How long to wait for the first message, ms. Default: until there is one. */
+  /**
+   * How long to wait for the first message once the consumer has started, ms. It must allow for a commit in the broker, or no message
+   * arrives in time. Default: until there is one.
+   */
   readonly timeout?: number | undefined;
-  /** Aborting it ends the wait with the error ERR_MQ_ABORTED. Default: none. */
+  /** Aborting it ends the wait for messages, but not a start, with the error ERR_MQ_ABORTED. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 
