@@ -46,6 +46,8 @@ interface Measurement extends Turn {
   /** CPU time per message. */
   readonly endpointMicros: number;
   readonly serversMicros: number;
+  /** What the system that had no turn used meanwhile. */
+  readonly otherCores: number;
 }
 
 function cpuOf(pids: readonly number[]): number {
@@ -68,10 +70,13 @@ async function runRound(client: JavaClient, systems: readonly System[]): Promise
     for (const system of systems) {
       await quiet(systems);
       const [endpoint, servers] = [cpuOf([system.endpointPid]), cpuOf(system.pids)];
+      const others = systems.flatMap((one) => (one === system ? [] : one.pids));
+      const idle = cpuOf(others);
       const turn = await client.turn(system.address, load, args.seconds * 1000);
       measurements.push({
         ...{ load: name, system: system.name, ...turn },
         messagesPerSecond: turn.messages / turn.seconds,
+        otherCores: (cpuOf(others) - idle) / turn.seconds,
         endpointMicros: ((cpuOf([system.endpointPid]) - endpoint) * 1e6) / turn.messages,
         serversMicros: ((cpuOf(system.pids) - servers) * 1e6) / turn.messages,
       });
@@ -103,7 +108,9 @@ async function measure(directory: string): Promise<Measurement[]> {
 }
 
 function report(measurements: readonly Measurement[]): void {
-  const rows = [['load', 'system', 'msg/s', 'p50 ms', 'endpoint us', 'all servers us', 'failed']];
+  const rows = [
+    ['load', 'system', 'msg/s', 'p50 ms', 'endpoint us', 'all servers us', 'cores of the other', 'failed'],
+  ];
   const verdicts: Verdict[] = [];
   for (const load of Object.keys(LOADS)) {
     const [ours = [], theirs = []] = ['LedgerMQ', 'RocketMQ'].map((system) => {
@@ -116,7 +123,13 @@ function report(measurements: readonly Measurement[]): void {
         cell('endpointMicros'),
         cell('serversMicros'),
       ];
-      rows.push([load, system, ...figures, String(sum(turns.map(({ failed }) => failed)))]);
+      rows.push([
+        load,
+        system,
+        ...figures,
+        cell('otherCores', 2),
+        String(sum(turns.map(({ failed }) => failed))),
+      ]);
       return turns;
     });
     const ratios = ours.map(
