@@ -27,7 +27,7 @@ const bytesOf = (writer: { finish(): Uint8Array }): Buffer => Buffer.from(writer
 
 /** Makes the calls of RocketMQ's SDKs, over a connection of its own. */
 export class GrpcClient {
-  readonly id: string = randomUUID();
+  id: string = randomUUID();
   /** For the next calls. */
   keys: Keys | undefined;
   readonly #client: Client;
@@ -51,7 +51,7 @@ export class GrpcClient {
 
   async send(
     topic: string,
-    body: string,
+    body: string | Buffer,
     system: m.SystemProperties.$Properties = {},
   ): Promise<m.SendMessageResponse> {
     const systemProperties = { messageId: randomUUID(), ...system };

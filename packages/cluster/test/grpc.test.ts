@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
+import { gzipSync } from 'node:zlib';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -124,6 +125,16 @@ test.serial(
     t.deepEqual(bodiesOf(await other.receive('pushed')), ['body']);
   },
 );
+
+test.serial('a push consumer that reconnects gets the messages of its former connection', async (t) => {
+  const [former, later] = [connect(t), connect(t)];
+  later.id = former.id;
+  await former.send('again', gzipSync('body'), { messageGroup: 'h', bodyEncoding: m.Encoding.GZIP });
+  await former.receive('again', { autoRenew: true });
+  t.is((await later.receive('again', { autoRenew: true, ...AT_ONCE })).code, NO_MESSAGE);
+  former.close();
+  t.deepEqual(bodiesOf(await later.receive('again', { autoRenew: true })), ['body']);
+});
 
 test.serial('an open transaction is checked with another producer of its topic', async (t) => {
   const [sender, survivor] = [connect(t), connect(t)];

@@ -129,7 +129,12 @@ export class ClientSession {
       const oneway = isOneway({ flag });
       const arrivedAt = this.#ports.net.clock.monotonic();
       const request: HeldRequest = {
-        ...{ code, opaque, oneway, bytes, arrivedAt, link: null },
+        code,
+        opaque,
+        oneway,
+        bytes,
+        arrivedAt,
+        link: null,
         serializeType: frame.serializeType,
         offsetQuery: isQuery ? fields : undefined,
         successOnly:

@@ -80,6 +80,12 @@ test('one port serves plain text, and TLS with a certificate of its own', async 
   t.is(gateway.figures.grpc?.calls.get('Heartbeat')?.get(Code.OK), 2);
 });
 
+test('a connection may have a megabyte of calls under way', async (t) => {
+  const session = sessionTo(t, await gatewayWith(t));
+  await codeOf(session, 'Heartbeat', Buffer.alloc(0));
+  t.true((session.state.remoteWindowSize ?? 0) > 1_000_000);
+});
+
 test('a port that enforces TLS closes a plain connection', async (t) => {
   const own = await ownTls(nodeNet.clock);
   const gateway = await gatewayWith(t, { tls: { enforcing: true, accept: own.accept.bind(own) } });
@@ -219,12 +225,20 @@ test('a retry goes where its first attempt went, through elections, outages and 
 test('a message moves only if all its attempts were refused', (t) => {
   const placement = placementWith();
   const [onlyA, onlyB] = [routeOf({ a: 1 }), routeOf({ b: 1 })];
-  placement.refused('T', 'refused', placement.place(onlyA, 'refused', null));
+  placement.refused('T', 'refused', null, placement.place(onlyA, 'refused', null));
   placement.place(onlyA, 'doubtful', null);
-  placement.refused('T', 'doubtful', placement.place(onlyA, 'doubtful', null));
+  placement.refused('T', 'doubtful', null, placement.place(onlyA, 'doubtful', null));
   t.deepEqual(
     ['refused', 'doubtful'].map((id) => placement.place(onlyB, id, null).brokerName),
     ['b', 'a'],
+  );
+});
+
+test('a message has the queue of its message group, even if another one had its id', (t) => {
+  const [placement, route] = [placementWith({}), routeOf({ a: 4 })];
+  t.deepEqual(
+    [null, 'a', 'b'].map((group) => placement.place(route, 'ID', group).queueId),
+    [-1, 1, 2],
   );
 });
 

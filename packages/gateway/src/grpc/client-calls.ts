@@ -22,7 +22,7 @@ const PRODUCER_BACKOFF = {
   maxAttempts: 3,
   exponentialBackoff: { initial: timeOf(10), max: timeOf(1_000), multiplier: 2 },
 };
-/** If no broker group tells. The brokers apply the real one. */
+/** If no broker group has ever told. The brokers apply the real one. */
 const DEFAULT_POLICY: DeliveryPolicy = {
   ordered: false,
   retries: 16,
@@ -81,6 +81,7 @@ export async function exchangeSettings(
   for (const one of all) client.subscribes(one);
   void client.announce(call.signature);
   const policy = await policyOf(call, consumerGroup);
+  client.toldPolicy = policy;
   return {
     ...common,
     backoffPolicy: backoffOf(policy, client.language),
@@ -103,7 +104,7 @@ async function policyOf(call: Call, consumerGroup: string): Promise<DeliveryPoli
   const policies = (await call.gather(asked, ANSWER_MS_MAX)).flatMap(({ code, body }) =>
     code === ResponseCode.SUCCESS ? decodeDeliveryPolicy(body) : [],
   );
-  return policies.find(({ ordered }) => ordered) ?? policies[0] ?? DEFAULT_POLICY;
+  return policies.find(({ ordered }) => ordered) ?? policies[0] ?? call.client.toldPolicy ?? DEFAULT_POLICY;
 }
 
 /** Consumers of an ordered group retry by themselves, with this policy. */

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import {
   createRequest,
   createResponse,
@@ -30,6 +31,8 @@ const LANGUAGE_NAMES: ReadonlyMap<string, string> = new Map([
   ['DOT_NET', 'DOTNET'],
   ['HTTP', 'NODE_JS'],
 ]);
+/** Brokers allow 255 for the whole id. */
+const SDK_ID_CHARS_MAX = 246;
 /** The heartbeats of the Rust SDK are 30 s apart. */
 const SILENCE_MS_MAX = 65_000;
 /** Topics that are reported to the brokers, which allow no more in a heartbeat. */
@@ -49,7 +52,17 @@ export function producerGroupOf(topic: string): string {
  * from its calls: several SDKs do not send their settings again after they have reconnected.
  */
 export class GrpcClient {
+  /**
+   * The id of the SDK, and a part for this connection. Responses may be lost with a connection, and their messages would stay with a
+   * client that has reconnected under the same id.
+   */
   readonly id: string;
+  /** Of its latest call. That of its Telemetry stream grows too old. */
+  signature: ExtFields = {};
+  /** What its settings were last answered with. */
+  toldPolicy: DeliveryPolicy | null = null;
+  /** The attempt ids of a push consumer's refused takes, by topic and broker name. An earlier attempt of them may hold messages. */
+  readonly refusedTakes: Map<string, string> = new Map();
   /** The receives that wait, each with the signal that ends it. */
   readonly waits: Set<Signal> = new Set();
   /** Of the client's consumer group, by broker name. */
@@ -82,7 +95,7 @@ export class GrpcClient {
   ) {
     this.#hold = hold;
     this.#context = context;
-    this.id = id;
+    this.id = `${id.slice(0, SDK_ID_CHARS_MAX)}@${randomBytes(4).toString('hex')}`;
     this.#ends = ends;
     this.#language = LANGUAGE_NAMES.get(language) ?? LANGUAGES.find((one) => one === language) ?? 'OTHER';
   }
@@ -100,7 +113,8 @@ export class GrpcClient {
     if (number > 0) this.#language = LANGUAGES[number] ?? 'OTHER';
   }
 
-  heard(): void {
+  heard(signature: ExtFields): void {
+    this.signature = signature;
     this.#heardAt = this.#context.clock.monotonic();
     if (this.#heldBytes === 0) this.#weigh();
   }
@@ -113,10 +127,10 @@ export class GrpcClient {
   }
 
   /** Without its stream a producer cannot be asked about transactions, so brokers must not count on it. */
-  detach(telemetry: Telemetry, signature: ExtFields): void {
+  detach(telemetry: Telemetry): void {
     if (this.#telemetry !== telemetry) return;
     this.#telemetry = null;
-    for (const group of this.#producerGroups) void this.#unregister(group, null, signature);
+    for (const group of this.#producerGroups) void this.#unregister(group, null, this.signature);
   }
 
   /** Returns whether that is new. */
@@ -132,6 +146,7 @@ export class GrpcClient {
     this.#group = group;
     this.#subscriptions.clear();
     this.policies.clear();
+    this.toldPolicy = null;
     return true;
   }
 

@@ -5,7 +5,7 @@ import type { ClientEnds } from '../local-client.ts';
 import { Call } from './call.ts';
 import { GrpcClient } from './client.ts';
 import type { EndpointContext } from './context.ts';
-import { cancelDeadline } from './deadline.ts';
+import { cancelDeadline, widenWindow } from './library-internals.ts';
 import { MeteredCall } from './metered-call.ts';
 import { RequestMeter } from './request-meter.ts';
 import { FIELD_BYTES_MAX } from './request-size.ts';
@@ -51,6 +51,7 @@ export class GrpcConnection implements MemoryHolder {
   readonly #meter = new RequestMeter();
   readonly #clients = new Map<string, GrpcClient>();
   #hasCalled = false;
+  #isWide = false;
   /** Of the open calls, and of the clients. */
   #objectBytes = 0;
   #countedBytes = 0;
@@ -67,6 +68,8 @@ export class GrpcConnection implements MemoryHolder {
       interceptors: [
         ({ requestStream }, call) => {
           if (requestStream) cancelDeadline(call);
+          if (!this.#isWide) widenWindow(call);
+          this.#isWide = true;
           return new MeteredCall(call, this.#hold);
         },
       ],
@@ -153,7 +156,7 @@ export class GrpcConnection implements MemoryHolder {
     }
     const [authorization] = metadata.get('authorization');
     const signature = grpcSignatureFields(String(authorization ?? ''), firstOf(metadata, 'x-mq-date-time'));
-    client.heard();
+    client.heard(signature);
     return new Call(this.#context, client, signature, Number(deadline) - this.#context.clock.now());
   }
 
@@ -172,5 +175,7 @@ export class GrpcConnection implements MemoryHolder {
 
 /** The Go SDK repeats all metadata for each retry, and Node joins repeated values with commas. */
 function firstOf(metadata: Metadata, name: string): string {
-  return String(metadata.get(name)[0] ?? '').split(',', 1)[0] ?? '';
+  const value = String(metadata.get(name)[0] ?? '');
+  const commaAt = value.indexOf(',');
+  return commaAt < 0 ? value : value.slice(0, commaAt);
 }

@@ -13,6 +13,8 @@ export interface EndpointContext {
   readonly bodyBytesMax: number;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Resolves for one caller in each event-loop iteration, for work that may take milliseconds. */
+  readonly ownTurn: () => Promise<void>;
   /** Counts a finished call. */
   readonly count: (call: string, code: number) => void;
 }

@@ -30,9 +30,12 @@ export class GrpcEndpoint {
       const codes = calls.get(call) ?? new Map<number, number>();
       calls.set(call, codes.set(code, (codes.get(code) ?? 0) + 1));
     };
+    let turn = Promise.resolve();
+    const ownTurn = (): Promise<void> =>
+      (turn = turn.then(() => new Promise((resolve) => clock.immediate(resolve))));
     const [routes, placement] = [new Routes(relay, clock), new Placement(relay, clock)];
     this.tls = tls;
-    this.#context = { relay, routes, placement, memory, bodyBytesMax, clock, logger, count };
+    this.#context = { relay, routes, placement, memory, bodyBytesMax, clock, logger, ownTurn, count };
     this.#sweeps = new RepeatingTimer(clock, SWEEP_MS, () => {
       placement.forgetOld();
       for (const connection of this.#connections) connection.sweep(clock.monotonic());

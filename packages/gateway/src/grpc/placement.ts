@@ -38,7 +38,7 @@ export class Placement {
 
   /** The place for an attempt. @throws CallError if the topic has no queue to write to */
   place(route: Route, messageId: string, messageGroup: string | null): Place {
-    const key = keyOf(route.topic, messageId);
+    const key = keyOf(route.topic, messageId, messageGroup);
     let place = this.#recent.get(key) ?? this.#older.get(key);
     if (place === undefined) {
       const writable = route.stored.filter(({ writeQueues }) => writeQueues > 0);
@@ -52,11 +52,11 @@ export class Placement {
   }
 
   /** An attempt has certainly stored nothing. If that is true of all, the next one may go elsewhere. */
-  refused(topic: string, messageId: string, place: Place): void {
+  refused(topic: string, messageId: string, messageGroup: string | null, place: Place): void {
     place.attempts -= 1;
     if (place.attempts > 0) return;
-    this.#recent.delete(keyOf(topic, messageId));
-    this.#older.delete(keyOf(topic, messageId));
+    this.#recent.delete(keyOf(topic, messageId, messageGroup));
+    this.#older.delete(keyOf(topic, messageId, messageGroup));
   }
 
   /** To be called every few seconds. */
@@ -103,6 +103,7 @@ function fraction(hash: number): number {
   return (((bits ^ (bits >>> 16)) >>> 0) + 0.5) / 2 ** 32;
 }
 
-function keyOf(topic: string, messageId: string): string {
-  return `${topic} ${messageId}`;
+/** Another client may use the same id for a message of another message group. */
+function keyOf(topic: string, messageId: string, messageGroup: string | null): string {
+  return `${topic} ${messageId} ${messageGroup ?? ''}`;
 }

@@ -18,7 +18,7 @@ import type { Route } from './routes.ts';
 import { sentMessageOf, type SentMessage } from './sent-message.ts';
 import { CallError, Code, commonStatus, OK, statusOf, type Status } from './status.ts';
 
-const { MessageType, Resolution, ResolutionSource } = messaging;
+const { Encoding, MessageType, Resolution, ResolutionSource } = messaging;
 const MESSAGES_MAX = 1_024;
 const TRANSACTION_ID = /^T1\.(\d{1,15})\.(\d{1,15})\.(.{1,255})$/s;
 
@@ -35,6 +35,12 @@ export async function sendMessage(
   const { routes, bodyBytesMax, clock } = call.context;
   if (request.messages.length > MESSAGES_MAX)
     throw new CallError(Code.PAYLOAD_TOO_LARGE, `a request may have ${MESSAGES_MAX} messages`);
+  if (request.messages.some(({ systemProperties }) => systemProperties?.bodyEncoding === Encoding.GZIP)) {
+    // A small request may inflate to megabytes. They must not wait here, where no budget counts them.
+    const [{ topic, systemProperties } = {}] = request.messages;
+    await routes.forSending(call, topicOf(topic), Boolean(systemProperties?.messageGroup));
+    await call.context.ownTurn();
+  }
   let room = bodyBytesMax;
   const messages = request.messages.map((one) => {
     const message = sentMessageOf(one, room, clock.now());
@@ -86,7 +92,7 @@ async function send(
   const response = await call.request(place.brokerName, RequestCode.SEND_MESSAGE_V2, header, body);
   if (response.code !== ResponseCode.SUCCESS) {
     if (!isExecuted(response.code) && !isUnknownOutcome(response.remark))
-      placement.refused(topic, messageId, place);
+      placement.refused(topic, messageId, messageGroup, place);
     if (response.code === ResponseCode.TOPIC_NOT_EXIST) call.context.routes.doubt(topic);
     const status = statusOf(response);
     const isLate = type === MessageType.DELAY && response.code === ResponseCode.MESSAGE_ILLEGAL;

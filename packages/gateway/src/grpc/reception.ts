@@ -38,6 +38,7 @@ const POLICY_FRESH_MS = 10_000;
 /** A request whose outcome matters is repeated after a pause that grows by this much each time, for about five minutes. */
 const PAUSE_MS = 100;
 const REPETITIONS_MAX = 75;
+const REFUSED_TAKES_MAX = 1_024;
 
 /**
  * One receive, which gets the messages of the first broker group, or source, that has some. The sources are asked in turn, and then all of them wait.
@@ -104,8 +105,10 @@ export class Reception {
       maxReconsumeTimes: null,
     });
     const body = encodeSettlements(settlements);
-    await this.#insist(source, () =>
-      this.#call.request(source, RequestCode.LEDGERMQ_SETTLE_LEASES, header, body),
+    await this.#insist(
+      source,
+      () => this.#call.request(source, RequestCode.LEDGERMQ_SETTLE_LEASES, header, body),
+      (response) => isUnavailable(response) || response.code === ResponseCode.SYSTEM_BUSY,
     );
   }
 
@@ -135,6 +138,10 @@ export class Reception {
     const { group, subscription, count, invisibleMs, isRenewed } = this.#wanted;
     const ordered = await this.#isOrdered(source);
     if (ordered === null || this.#ended.isRaised) return false;
+    const { refusedTakes } = this.#call.client;
+    const key = `${subscription.topic} ${source}`;
+    const attemptId = refusedTakes.get(key) ?? randomUUID();
+    refusedTakes.delete(key);
     const header: ReceiveHeader = {
       consumerGroup: group,
       topic: subscription.topic,
@@ -147,12 +154,13 @@ export class Reception {
       owner: isRenewed ? this.#call.client.id : null,
       waitMs,
       order: ordered ? 'key' : 'none',
-      attemptId: randomUUID(),
+      attemptId,
       start: 'auto',
       maxReconsumeTimes: null,
     };
     const response = await this.#definiteResponse(source, header);
     if (response.code !== ResponseCode.SUCCESS) {
+      if (isRenewed && refusedTakes.size < REFUSED_TAKES_MAX) refusedTakes.set(key, attemptId);
       if (response.code === ResponseCode.TOPIC_NOT_EXIST) this.#call.context.routes.doubt(header.topic);
       else if (!isUnavailable(response)) this.#refusal ??= response;
       return false;
@@ -177,12 +185,16 @@ export class Reception {
   }
 
   /** Repeats a request until it has a definite response. Otherwise messages could stay hidden for as long as the client lives. */
-  async #insist(source: string, request: () => Promise<RemotingCommand>): Promise<RemotingCommand> {
+  async #insist(
+    source: string,
+    request: () => Promise<RemotingCommand>,
+    isPassing = isUnavailable,
+  ): Promise<RemotingCommand> {
     const { client, context } = this.#call;
     for (let repetitions = 0; ; repetitions += 1) {
       const response = await request();
       this.#unavailable.delete(source);
-      if (!isUnavailable(response)) return response;
+      if (!isPassing(response)) return response;
       this.#unavailable.set(source, response);
       if (repetitions === REPETITIONS_MAX || client.closed || context.relay.masterlessMs(source) === Infinity)
         return response;

@@ -9,7 +9,7 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { messageOf } from '@ledgermq/settings/internal';
-import type { Call } from './call.ts';
+import { Call } from './call.ts';
 import { exchangeSettings, heartbeat, notifyClientTermination, transactionCheckOf } from './client-calls.ts';
 import type { Telemetry } from './client.ts';
 import type { EndpointContext } from './context.ts';
@@ -208,7 +208,8 @@ function serveTelemetry(
     answering = true;
     for (let settings = latest; settings !== null && stream.writable; settings = latest) {
       latest = null;
-      write({ status: OK, settings: await exchangeSettings(call, settings) });
+      const current = new Call(context, call.client, call.client.signature, Infinity);
+      write({ status: OK, settings: await exchangeSettings(current, settings) });
       context.count('Telemetry', Code.OK);
     }
     answering = false;
@@ -223,7 +224,7 @@ function serveTelemetry(
     }
   });
   stream.on('end', () => telemetry.end());
-  stream.on('cancelled', () => call.client.detach(telemetry, call.signature));
+  stream.on('cancelled', () => call.client.detach(telemetry));
 }
 
 /** @throws CallError */

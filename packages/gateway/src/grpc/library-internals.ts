@@ -1,0 +1,23 @@
+import type { Http2Stream } from 'node:http2';
+import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
+
+/**
+ * Leaves the deadline of a call to its client. The Java SDK gives its Telemetry stream 60 years, which grpc-js cuts to 32 bits of
+ * milliseconds, so that it ends the stream at once. It has no public way to stop that timer.
+ */
+export function cancelDeadline(call: ServerInterceptingCallInterface): void {
+  const { deadlineTimer } = call as { readonly deadlineTimer?: NodeJS.Timeout | null };
+  clearTimeout(deadlineTimer ?? undefined);
+}
+
+/** What a client may send on a connection before it hears from the gateway. */
+const WINDOW_BYTES = 1024 * 1024;
+
+/**
+ * With the 64 KiB of HTTP/2, some 50 sends arrive per round trip, and the brokers commit them in as small batches. grpc-js has an option
+ * for this only in its client.
+ */
+export function widenWindow(call: ServerInterceptingCallInterface): void {
+  const { session } = (call as unknown as { readonly stream: Http2Stream }).stream;
+  if (session?.destroyed === false) session.setLocalWindowSize(WINDOW_BYTES);
+}
