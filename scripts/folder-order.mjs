@@ -38,6 +38,8 @@ const ORDER = {
   client: ['admin', 'producer', 'leases', 'consumer', 'trace', 'message', 'network'],
   settings: ['program', 'rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
+  console: ['server', 'api', 'callers'],
+  'console/api': ['routes', 'schemas'],
   cli: ['commands', 'failover-demo', 'tasks', 'admin-ports', 'options', 'input', 'screen'],
   checker: [
     'report',

@@ -1,0 +1,15 @@
+const LIMIT = 50;
+
+/** The part of a list that the fields of `PAGING` select. */
+export function pageOf<Item>(
+  items: readonly Item[],
+  { offset = 0, limit = LIMIT }: { readonly offset?: number; readonly limit?: number },
+): { items: Item[]; total: number } {
+  return { items: items.slice(offset, offset + limit), total: items.length };
+}
+
+/** The test for the field of `SEARCH`. */
+export function matching(search: string = ''): (name: string) => boolean {
+  const part = search.toLowerCase();
+  return (name) => part === '' || name.toLowerCase().includes(part);
+}

@@ -1,0 +1,119 @@
+import Type, { type Static } from 'typebox';
+import { answer, CHANGE, count, flag, GroupName, input, nullable, page, PAGING } from './common.ts';
+import { SEARCH, text, time, TopicName } from './common.ts';
+
+export const GroupPath = input({ group: GroupName });
+
+export const GroupsQuery = input({
+  ...PAGING,
+  ...SEARCH,
+  sort: Type.Optional(Type.Enum(['lag', 'name'], { description: 'Default: the largest lag first.' })),
+});
+
+const FIGURES = {
+  group: Type.String(),
+  paused: flag('Whether brokers deliver nothing to it.'),
+  broadcasting: flag('Whether each member reads all messages and keeps its own offsets.'),
+  lag: count('Stored messages that it has not consumed.'),
+  oldestAgeMs: count('Age of the oldest of them: the lag in time.'),
+  inFlight: count('Messages that its consumers have on lease.'),
+  waitingForRetry: count('Messages whose lease has ended in a failure.'),
+};
+
+export const GroupSummary = Type.Object(
+  {
+    ...FIGURES,
+    members: count('Connected consumers.'),
+    topics: Type.Array(Type.String(), { description: 'The first 16 that it consumes.' }),
+    deadLetters: count('Including those that were resent.'),
+  },
+  { title: 'GroupSummary' },
+);
+export type GroupSummary = Static<typeof GroupSummary>;
+
+export const Groups = answer('Groups', { ...page(GroupSummary), time: time('When the figures were read.') });
+export type Groups = Static<typeof Groups>;
+
+export const GroupQueue = Type.Object(
+  {
+    topic: Type.String(),
+    brokerName: Type.String(),
+    queueId: count('From 0 in each broker group.'),
+    holder: nullable(text('The member that reads it or, with leases, has its oldest message.')),
+    ordered: flag('Whether the holder consumes it in order.'),
+    nextOffset: count('Of the first message that the group has not consumed.'),
+    lag: FIGURES.lag,
+    oldestAgeMs: FIGURES.oldestAgeMs,
+    stalledMs: count('For how long members have not got past that message.'),
+    inFlight: nullable(count('Null unless the group uses leases.')),
+    waitingForRetry: nullable(count('Null unless the group uses leases.')),
+  },
+  { title: 'GroupQueue' },
+);
+export type GroupQueue = Static<typeof GroupQueue>;
+
+export const GroupMember = Type.Object(
+  {
+    clientId: Type.String(),
+    address: Type.String(),
+    language: Type.String(),
+    queues: nullable(count('Queues that it holds; null if members share them.')),
+  },
+  { title: 'GroupMember' },
+);
+export type GroupMember = Static<typeof GroupMember>;
+
+export const Group = answer('Group', {
+  ...FIGURES,
+  retries: nullable(count('Attempts after the first, before a message becomes a dead letter.')),
+  members: Type.Array(GroupMember),
+  subscriptions: Type.Array(Type.Object({ topic: Type.String(), expression: Type.String() })),
+  topics: Type.Array(
+    Type.Object({ topic: Type.String(), lag: FIGURES.lag, oldestAgeMs: FIGURES.oldestAgeMs }),
+  ),
+  queues: Type.Array(GroupQueue, { description: 'The 2,000 with the largest lag.' }),
+  findings: Type.Array(
+    Type.Object({
+      severity: Type.Enum(['critical', 'warning', 'info']),
+      cause: Type.String(),
+      remedy: Type.String(),
+      command: nullable(Type.String()),
+    }),
+  ),
+});
+export type Group = Static<typeof Group>;
+
+export const GroupUpdate = input({ paused: Type.Boolean() });
+export type GroupUpdate = Static<typeof GroupUpdate>;
+
+export const GroupChange = answer('GroupChange', { ...CHANGE, group: Type.String() });
+export type GroupChange = Static<typeof GroupChange>;
+
+export const Reset = input({
+  topic: TopicName,
+  to: Type.Union([
+    Type.Enum(['start', 'end']),
+    Type.Integer({
+      description: 'The first message that was stored since then, in ms since 1970.',
+      minimum: 0,
+      maximum: 8.64e15,
+    }),
+  ]),
+});
+export type Reset = Static<typeof Reset>;
+
+export const ResetResult = answer('ResetResult', {
+  ...CHANGE,
+  repeated: count('Messages that the group consumes again.'),
+  skipped: count('Messages that it never gets.'),
+  queues: Type.Array(
+    Type.Object({
+      brokerName: Type.String(),
+      queueId: count('From 0 in each broker group.'),
+      fromOffset: count('Next offset to consume before the reset.'),
+      toOffset: count('And after it.'),
+    }),
+    { description: 'The first 2,000.' },
+  ),
+});
+export type ResetResult = Static<typeof ResetResult>;

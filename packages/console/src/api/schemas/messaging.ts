@@ -1,0 +1,95 @@
+import Type, { type Static } from 'typebox';
+import { answer, BrokerName, count, GroupName, input, nullable, text, time, TopicName } from './common.ts';
+
+const DAY_MS = 86_400_000;
+const Encoding = Type.Enum(['utf8', 'base64'], { description: 'Of `body`.' });
+const word = (description: string) => Type.String({ description, minLength: 1, maxLength: 1_024 });
+const ms = (description: string, minimum: number, maximum: number) =>
+  Type.Optional(Type.Integer({ description, minimum, maximum }));
+
+export const NewMessage = input({
+  body: Type.String({ minLength: 1, examples: ['{"order":7}'] }),
+  encoding: Type.Optional(Encoding),
+  tag: Type.Optional(word('By which consumers can filter.')),
+  keys: Type.Optional(Type.Array(word('By which the message can be found.'), { maxItems: 32 })),
+  properties: Type.Optional(Type.Record(Type.String(), Type.String(), { maxProperties: 128 })),
+  shardingKey: Type.Optional(word('Messages with the same one go to the same queue, in order.')),
+  brokerName: Type.Optional(BrokerName),
+  delayMs: ms('Deliver it after this time.', 0, 366 * DAY_MS),
+});
+export type NewMessage = Static<typeof NewMessage>;
+
+export const SentMessage = answer('SentMessage', {
+  msgId: Type.String(),
+  offsetMsgId: text('The id of the stored copy.'),
+  brokerName: Type.String(),
+  queueId: count('From 0 in each broker group.'),
+  queueOffset: Type.Integer({ description: 'Means nothing for a delayed message.' }),
+  sendStatus: text('`SEND_OK`, unless a fixed master could not wait for its disk or its slave.'),
+  attempts: count('More than one after a failover. The message is stored once.'),
+});
+export type SentMessage = Static<typeof SentMessage>;
+
+export const SubscriptionPath = input({ group: GroupName, topic: TopicName });
+
+export const Receive = input({
+  max: Type.Optional(Type.Integer({ description: 'Default 1.', minimum: 1, maximum: 256 })),
+  waitMs: ms('How long to wait for a message. Default 0.', 0, 20_000),
+  leaseMs: ms(
+    'Without an acknowledgement it is delivered again after this time. Default 30,000.',
+    1_000,
+    DAY_MS,
+  ),
+  tags: Type.Optional(word('Only these, such as `paid || sent`. The group skips all other messages.')),
+  start: Type.Optional(
+    Type.Enum(['first', 'last'], { description: 'Where a new group begins. Default `first`.' }),
+  ),
+});
+export type Receive = Static<typeof Receive>;
+
+export const ReceivedMessage = Type.Object(
+  {
+    receipt: text('Names the lease.'),
+    attempt: count('1 for the first delivery.'),
+    msgId: Type.String(),
+    brokerName: Type.String(),
+    queueId: count('From 0 in each broker group.'),
+    queueOffset: count('Position in the queue.'),
+    storedAt: time('When it was stored.'),
+    tag: nullable(Type.String()),
+    keys: Type.Array(Type.String()),
+    properties: Type.Record(Type.String(), Type.String()),
+    body: nullable(text('Null if it cannot be decompressed.')),
+    encoding: Encoding,
+  },
+  { title: 'ReceivedMessage' },
+);
+export type ReceivedMessage = Static<typeof ReceivedMessage>;
+
+export const ReceivedMessages = answer('ReceivedMessages', { items: Type.Array(ReceivedMessage) });
+export type ReceivedMessages = Static<typeof ReceivedMessages>;
+
+export const Settle = input({
+  receipts: Type.Array(
+    Type.String({
+      pattern: '^[0-9]{1,9}\\.[0-9]{1,15}\\.[0-9]{1,16}\\.[A-Za-z0-9_-]{1,340}$',
+      examples: ['0.0.1.YnJva2VyLWE'],
+    }),
+    { minItems: 1, maxItems: 1_024 },
+  ),
+  action: Type.Optional(
+    Type.Enum(['acknowledge', 'retry', 'extend', 'release', 'dead-letter'], {
+      description: 'Default `acknowledge`. After `release` the attempt does not count.',
+    }),
+  ),
+  ms: ms('The delay of a retry, or the new time of the lease.', 0, DAY_MS),
+  error: Type.Optional(word('What went wrong; it is stored with a dead letter.')),
+});
+export type Settle = Static<typeof Settle>;
+
+export const Settled = answer('Settled', {
+  results: Type.Array(Type.Enum(['done', 'dead-letter', 'stale']), {
+    description: 'For each receipt. `stale`: the lease had ended, and another consumer may have the message.',
+  }),
+});
+export type Settled = Static<typeof Settled>;

@@ -1,0 +1,85 @@
+import Type, { type Static } from 'typebox';
+import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
+import { text, time, TopicName } from './common.ts';
+
+export const TopicPath = input({ topic: TopicName });
+
+export const TopicsQuery = input({
+  ...PAGING,
+  ...SEARCH,
+  all: Type.Optional(flag('Also the topics of the system, of retries and of dead letters.')),
+  namesOnly: Type.Optional(flag('Leave the figures null, which is faster.')),
+});
+
+export const TopicSummary = Type.Object(
+  {
+    topic: Type.String(),
+    queues: nullable(count('In all broker groups.')),
+    messages: nullable(count('Stored messages.')),
+    lastMessageAt: nullable(time('When the newest message was stored.')),
+  },
+  { title: 'TopicSummary' },
+);
+export type TopicSummary = Static<typeof TopicSummary>;
+
+export const Topics = answer('Topics', page(TopicSummary));
+export type Topics = Static<typeof Topics>;
+
+export const TopicQueue = Type.Object(
+  {
+    brokerName: Type.String(),
+    queueId: count('From 0 in each broker group.'),
+    firstOffset: count('Of its oldest stored message.'),
+    nextOffset: count('Of the next message that it stores.'),
+    lastMessageAt: nullable(time('When its newest message was stored.')),
+  },
+  { title: 'TopicQueue' },
+);
+export type TopicQueue = Static<typeof TopicQueue>;
+
+export const TopicReader = Type.Object(
+  {
+    group: Type.String(),
+    lag: nullable(count('Messages of this topic that it has not consumed.')),
+    oldestAgeMs: nullable(count('Age of the oldest of them.')),
+    members: nullable(count('Connected consumers.')),
+  },
+  { title: 'TopicReader', description: 'Only the first 100 groups of a topic have figures.' },
+);
+export type TopicReader = Static<typeof TopicReader>;
+
+export const Topic = answer('Topic', {
+  topic: Type.String(),
+  messages: count('Stored messages.'),
+  lastMessageAt: nullable(time('When the newest message was stored.')),
+  brokers: Type.Array(
+    Type.Object({
+      brokerName: Type.String(),
+      readQueues: count('Queues that consumers read.'),
+      writeQueues: count('Queues that producers write.'),
+      readable: Type.Boolean(),
+      writable: Type.Boolean(),
+      retentionMs: nullable(count('Age at which messages expire; null for the time of the broker.')),
+      type: text('The messages that gRPC clients may send, such as `fifo` or `unspecified`.'),
+    }),
+  ),
+  queues: Type.Array(TopicQueue, { description: 'The first 2,000.' }),
+  groups: Type.Array(TopicReader),
+});
+export type Topic = Static<typeof Topic>;
+
+const queues = Type.Integer({ description: 'Queues in each broker group.', minimum: 1, maximum: 1_024 });
+
+export const NewTopic = input({ topic: TopicName, queues: Type.Optional(queues) });
+export type NewTopic = Static<typeof NewTopic>;
+
+export const TopicUpdate = input({ queues });
+export type TopicUpdate = Static<typeof TopicUpdate>;
+
+export const TopicChange = answer('TopicChange', {
+  ...CHANGE,
+  topic: Type.String(),
+  messages: count('Messages that the topic had.'),
+  groups: Type.Array(Type.String(), { description: 'The consumer groups that use it.' }),
+});
+export type TopicChange = Static<typeof TopicChange>;

@@ -1,0 +1,72 @@
+import { AccessDeniedException, MQError, NoResponseError, problemOf } from '@ledgermq/client/internal';
+import type { Cluster } from '@ledgermq/client/internal';
+import { Problem } from '../errors.ts';
+import type { Impatience } from './impatience.ts';
+
+export interface Gap {
+  readonly source: string;
+  readonly reason: string;
+}
+
+const GAPS_MAX = 50;
+
+/** Reads what can be read, and records what a response leaves out. */
+export class Gaps {
+  readonly list: Gap[] = [];
+  readonly #cluster: Cluster;
+  readonly #impatience: Impatience;
+
+  constructor(cluster: Cluster, impatience: Impatience) {
+    this.#cluster = cluster;
+    this.#impatience = impatience;
+  }
+
+  add(...gaps: readonly Gap[]): void {
+    for (const gap of gaps) {
+      const isKnown = this.list.some(({ source }) => source === gap.source);
+      if (!isKnown && this.list.length < GAPS_MAX) this.list.push(gap);
+    }
+  }
+
+  /** For a part of a response: null if the cluster fails or refuses. */
+  async optional<Value>(source: string, read: () => Promise<Value>): Promise<Value | null> {
+    try {
+      return await read();
+    } catch (error) {
+      if (!(error instanceof MQError || error instanceof Problem)) throw error;
+      this.add({ source, reason: problemOf(error) });
+      return null;
+    }
+  }
+
+  /**
+   * Asks each broker group by itself, and returns the results of those that respond soon.
+   *
+   * @param brokers default: all
+   * @throws AccessDeniedException, because a refusal is no gap.
+   */
+  async fromBrokers<Value>(
+    read: (brokerName: string) => Promise<Value>,
+    brokers?: readonly string[],
+  ): Promise<Value[]> {
+    const results = (brokers ?? (await this.#cluster.brokers())).map(async (source) => {
+      const late = (): Error => new NoResponseError(`${source} does not respond`, { outcome: 'unavailable' });
+      try {
+        return [await this.#impatience.wait(source, read(source), late)];
+      } catch (error) {
+        if (!(error instanceof MQError) || error instanceof AccessDeniedException) throw error;
+        this.add({ source, reason: problemOf(error) });
+        return [];
+      }
+    });
+    return (await Promise.all(results)).flatMap((result): Value[] => result);
+  }
+
+  /** The error for something that was not found. Where a broker group is missing, it may still exist. */
+  notFound(what: string): Problem {
+    const [gap] = this.list;
+    return gap === undefined
+      ? new Problem('not-found', `there is no ${what}`)
+      : new Problem('unavailable', `the ${what} was not found, but ${gap.source} is missing: ${gap.reason}`);
+  }
+}

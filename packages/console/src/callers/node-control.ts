@@ -1,0 +1,24 @@
+import type { Cluster, Probes } from '@ledgermq/client/internal';
+import type { LocalCluster } from '@ledgermq/cluster';
+
+/** A change of masters that was found possible. */
+export interface PlannedChange {
+  /** In the imperative; empty if there is nothing to do. */
+  readonly steps: readonly string[];
+  readonly warnings: readonly string[];
+  run(): Promise<void>;
+}
+
+/** The commands that use the admin ports of the nodes, with the keys of `cluster`. They reject with a `Problem` or an `MQError`. */
+export interface AdminPortTasks {
+  readonly probes: Probes;
+  transfer(cluster: Cluster, brokerName: string, to: string): Promise<PlannedChange>;
+  drain(cluster: Cluster, nodeId: string, drained: boolean): Promise<PlannedChange>;
+}
+
+/** What the program that runs the console lets it do with nodes. */
+export interface NodeControl {
+  readonly tasks: AdminPortTasks;
+  /** Null unless the program runs the nodes. */
+  readonly local: LocalCluster | null;
+}

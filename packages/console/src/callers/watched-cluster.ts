@@ -1,0 +1,53 @@
+import { AccessDeniedException, asError, Cluster } from '@ledgermq/client/internal';
+import { RequestCode, type ClusterInfo, type RemotingCommand } from '@ledgermq/protocol';
+import { ConnectionError } from '@ledgermq/protocol/net';
+import { Impatience } from './impatience.ts';
+
+/** A server answers these from memory, so one that takes longer hangs. */
+const QUICK: ReadonlySet<number> = new Set([
+  RequestCode.GET_BROKER_RUNTIME_INFO,
+  RequestCode.LEDGERMQ_GET_NODE_REPORT,
+  RequestCode.LEDGERMQ_GET_CLUSTER,
+]);
+const QUICK_MS = 700;
+const SILENT_MS = 100;
+const INFO_MS = 1_000;
+
+/** A cluster for a program that runs for long, and that has to answer quickly while servers hang. */
+export class WatchedCluster extends Cluster {
+  /** Why no name server responds; null if one does. */
+  nameServerProblem: string | null = null;
+  readonly #impatience: Impatience = new Impatience(QUICK_MS, SILENT_MS);
+  #lastInfo: ClusterInfo | null = null;
+  #infoAt = -Infinity;
+
+  /** At most a second old or, while no name server responds, the last one. */
+  override async info(): Promise<ClusterInfo> {
+    const now = performance.now();
+    if (now - this.#infoAt > INFO_MS) {
+      this.#infoAt = now;
+      this.forgetInfo();
+    }
+    const last = this.#lastInfo;
+    const asked = super.info().then((info) => (this.#lastInfo = info));
+    try {
+      const info = await (last === null ? asked : this.#impatience.wait('', asked, late));
+      this.nameServerProblem = null;
+      return info;
+    } catch (error) {
+      if (last === null || error instanceof AccessDeniedException) throw error;
+      this.nameServerProblem = asError(error).message;
+      return last;
+    }
+  }
+
+  override askServer(...request: Parameters<Cluster['askServer']>): Promise<RemotingCommand> {
+    const [address, code] = request;
+    const answer = super.askServer(...request);
+    return QUICK.has(code) ? this.#impatience.wait(address, answer, late) : answer;
+  }
+}
+
+function late(): Error {
+  return new ConnectionError('TIMEOUT', 'no response', true);
+}

@@ -1,0 +1,3 @@
+// For the command line; may change in any release.
+export type { AdminPortTasks, PlannedChange } from './callers/node-control.ts';
+export { Problem } from './errors.ts';
