@@ -16,6 +16,7 @@ const ORDER = {
   broker: ['backup', 'node', 'remoting', 'service', 'cluster', 'config', 'replica', 'metrics', 'machine'],
   'broker/remoting': ['access', 'audit', 'quotas', 'processors', 'registration', 'request'],
   'broker/service': [
+    'journey',
     'users',
     'sessions',
     'leases',
@@ -36,6 +37,7 @@ const ORDER = {
   ],
   'broker/replica': ['duties', 'apply', 'read', 'propose', 'storage', 'peers'],
   client: ['admin', 'producer', 'leases', 'consumer', 'trace', 'message', 'network'],
+  'client/admin': ['explain', 'doctor'],
   settings: ['program', 'rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
   console: ['server', 'api', 'callers'],

@@ -1,6 +1,7 @@
 // For the other packages of LedgerMQ; may change in any release.
 export { isAdministrative } from './audit/administrative.ts';
 export { AuditLog, type Attempt, type AuditLines, type Change } from './audit/audit-log.ts';
+export { RecentChanges, type KeptChanges } from './audit/recent-changes.ts';
 export type { State } from './audit/state.ts';
 export { watchChange, type Effect, type Subject } from './audit/watched-change.ts';
 export {

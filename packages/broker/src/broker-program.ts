@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { RecentChanges } from '@ledgermq/access/internal';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
@@ -47,6 +48,7 @@ interface LoadedConfig {
   /** Why the node cannot keep its disk from filling up, for whoever started it. */
   readonly diskWarnings: readonly string[];
 }
+import { ChangesFile } from './node/changes-file.ts';
 import { readUserFiles } from './node/user-files.ts';
 
 /**
@@ -213,12 +215,19 @@ function createNode(
     level: (directory) => nodeLevel(directory, memory.group.databaseBytes),
   });
   const auditFile = openAuditFile(config, clock, shared.loggers.component('audit'));
+  const recentChanges = new RecentChanges();
+  const changesFile = new ChangesFile(config.dataDir, recentChanges, {
+    disk,
+    clock,
+    logger: loggers.component('audit'),
+  });
   const broker = new Broker(config, {
     ...shared,
     replicas,
     onFatal,
     userFiles: loadUserFiles(config),
     auditFile,
+    recentChanges,
   });
   const ballast = new Ballast(disk, config.dataDir, {
     bytes: BALLAST_BYTES_PER_GROUP * (groupsOf(config).length || JOINED_GROUPS),
@@ -231,6 +240,7 @@ function createNode(
       await lockData(config.dataDir);
       await claimDataDirectory(config.dataDir, config.nodeId);
       stopping.throwIfAborted();
+      changesFile.open();
       const ready = await broker.start();
       await ballast.restore();
       setInterval(() => void ballast.restore(), BALLAST_CHECK_MS).unref();
@@ -240,6 +250,7 @@ function createNode(
     async stop(signal) {
       print({ level: 30, event: 'stopping', signal });
       await broker.stop();
+      changesFile.flush();
       print({ level: 30, event: 'stopped' });
     },
   };

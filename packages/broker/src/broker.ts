@@ -1,4 +1,4 @@
-import { AuditLog, RefusalLog } from '@ledgermq/access/internal';
+import { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
 import type { Clock, Random } from '@ledgermq/platform';
 import { refusalLog, type TlsMetric } from '@ledgermq/protocol/internal/tls';
 import { ClientPlaces, MemoryBudget, nodeNet, type NetPorts } from '@ledgermq/protocol/net';
@@ -70,6 +70,8 @@ export interface BrokerOptions {
   readonly userFiles?: UserFiles;
   /** The file that `auditLogFile` names. */
   readonly auditFile?: Pick<AuditFile, 'write' | 'waiting' | 'dropped'> | undefined;
+  /** Where the node keeps its latest administrative changes. Default: in memory only. */
+  readonly recentChanges?: RecentChanges;
   /** Whether to serve HTTP on `adminListen`. Default: true. */
   readonly admin?: boolean;
   /** Replaces constants; for tests. */
@@ -239,7 +241,9 @@ export class Broker {
     if (own !== null) addresses.learn(config.nodeId, own);
     const membership = new ClusterMembership(config, random, addresses);
     const memory = new MemoryBudget(plan.clientBytes);
+    const changes = this.#options.recentChanges ?? new RecentChanges();
     const audit = new AuditLog({
+      recent: changes,
       logger: loggers.component('audit'),
       file: this.#options.auditFile,
       node: config.nodeId,
@@ -308,6 +312,7 @@ export class Broker {
       clients: new ClientCounters(memory, config.authenticationEnabled ? refusals : null),
       refusals,
       audit,
+      changes,
       certificates: this.#options.certificates,
     };
   }

@@ -1,4 +1,5 @@
 import type { Clock, LogFields, Logger, TimerHandle } from '@ledgermq/platform';
+import type { RecentChanges } from './recent-changes.ts';
 import { difference, isSame, type State } from './state.ts';
 
 /** Who has asked for what. */
@@ -49,6 +50,8 @@ export interface AuditLogPorts {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** Gets every entry, whatever the level of the log. */
   readonly file?: AuditLines | undefined;
+  /** Gets every change. */
+  readonly recent?: Pick<RecentChanges, 'add'>;
   /** Names the server in the file. */
   readonly node: string;
   readonly clock: Pick<Clock, 'now' | 'setTimer' | 'clearTimer'>;
@@ -90,12 +93,9 @@ export class AuditLog {
     )
       return;
     const { before, after } = difference(change.before, change.after);
-    this.#write('info', 'administrative change', {
-      audit: 'change',
-      ...named,
-      before: bounded(before),
-      after: bounded(after),
-    });
+    const entry = { ...named, before: bounded(before), after: bounded(after) };
+    this.#write('info', 'administrative change', { audit: 'change', ...entry });
+    this.#ports.recent?.add({ time: Math.floor(this.#ports.clock.now()), ...entry });
   }
 
   refusal(refusal: Refusal): void {

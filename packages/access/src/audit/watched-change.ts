@@ -9,6 +9,8 @@ import type { State } from './state.ts';
 export interface Subject {
   readonly resource: string | null;
   readonly read: () => State;
+  /** Replaces the second reading if the request succeeds. */
+  readonly afterSuccess?: State;
 }
 
 /** What became of one subject of a request. */
@@ -28,7 +30,10 @@ export function watchChange(
   const watched = subjectsOf(find).map((subject) => ({ ...subject, before: subject.read() }));
   return (code, remark) => {
     const result = resultOf(code, remark);
-    return watched.map(({ resource, before, read }) => ({ resource, ...result, before, after: read() }));
+    return watched.map(({ resource, before, read, afterSuccess }) => {
+      const after = result.outcome === 'done' && afterSuccess !== undefined ? afterSuccess : read();
+      return { resource, ...result, before, after };
+    });
   };
 }
 

@@ -1,7 +1,7 @@
 import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { LogIndex } from '@ledgermq/raft';
 import type { Command } from '../machine/command.ts';
-import { HELD } from '../service/retirement/departures.ts';
+import { HELD } from '../service/delay/timer-operations.ts';
 import type { BackupDirectory } from './backup-directory.ts';
 import { commandsOf, timeOf } from './entry-time.ts';
 import type { RestorePoint } from './restore-point.ts';

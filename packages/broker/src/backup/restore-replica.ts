@@ -17,7 +17,7 @@ import type { MembershipPolicy } from '../replica/membership-policy.ts';
 import { fileOwner } from '../replica/storage/file-owner.ts';
 import { replicaFolder } from '../replica/storage/replica-folder.ts';
 import { WaitingLog } from '../replica/storage/waiting-log.ts';
-import { HELD } from '../service/retirement/departures.ts';
+import { HELD } from '../service/delay/timer-operations.ts';
 import type { BackupDirectory } from './backup-directory.ts';
 import { BackupError } from './backup-error.ts';
 import { positionAfter } from './entry-stream.ts';

@@ -56,6 +56,10 @@ export interface ConsumerOffset {
   readonly offset: number;
   /** Wall clock of the master that proposed the commit, ms. From cluster version 3 on. */
   readonly timestamp?: number;
+  /** Who has reset it. Like the next field, only with a timestamp; see `OffsetJump` in command.proto. */
+  readonly by?: string;
+  /** It may be the first offset of a consumer that has not said where it began. */
+  readonly mayFollowConsumption?: boolean;
 }
 
 /** An offset, with the incarnations that the master meant. They are absent for what did not exist yet. */

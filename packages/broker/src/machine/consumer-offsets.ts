@@ -4,6 +4,7 @@ import { ClusterVersion } from './cluster-version.ts';
 import type { ConsumerOffset, OffsetCommit } from './command.ts';
 import { NO_ORIGIN, stillExists, type Incarnations } from './incarnation.ts';
 import { machineLimits } from './machine-limits.ts';
+import { addJump, jumpOf, type QueueJumps, type StoredJump } from './offset-jumps.ts';
 import type { Encodable, Plain } from './proto-fields.ts';
 import {
   pairKey,
@@ -25,6 +26,7 @@ interface Needs {
   readonly topics: Incarnations;
   readonly groups: Incarnations;
   readonly leases: {
+    of(group: string, topic: string, queueId: number): { readonly next: number } | undefined;
     offsetStored(commit: ConsumerOffset, force: boolean, offsets: ConsumerOffsetTable): void;
   };
 }
@@ -52,6 +54,8 @@ class QueueOffsets extends Map<number, number> {
   readonly of: TopicGroups;
   /** Wall-clock time of the group's first commit in the topic, ms; 0 if that was before cluster version 3. */
   readonly startedAt: number;
+  /** Most groups have none. */
+  jumps: QueueJumps | null = null;
 
   constructor(key: string, of: TopicGroups, startedAt: number) {
     super();
@@ -88,7 +92,8 @@ export class ConsumerOffsetTable extends RowTable<Row> {
       apply: ({ commits, force }, tables) => {
         let reply: CommandReply = 'unchanged';
         for (const commit of commits) {
-          const change = isCurrent(commit, tables) ? this.commit(commit, force) : 'invalid';
+          const leasedTo = force ? tables.leases.of(commit.group, commit.topic, commit.queueId)?.next : 0;
+          const change = isCurrent(commit, tables) ? this.commit(commit, force, leasedTo) : 'invalid';
           if (change !== 'unchanged') reply = change;
           if (change === 'changed' || change === 'unchanged') tables.leases.offsetStored(commit, force, this);
         }
@@ -110,6 +115,11 @@ export class ConsumerOffsetTable extends RowTable<Row> {
   /** See `QueueOffsets.startedAt`; undefined if the group has no offset in the topic. */
   startedAt(group: string, topic: string): number | undefined {
     return this.#row(group, topic)?.startedAt;
+  }
+
+  /** The last starts and resets of a group in a queue, oldest first. They explain why it has not received a message. */
+  jumpsOf(group: string, topic: string, queueId: number): readonly StoredJump[] {
+    return this.#row(group, topic)?.jumps?.get(queueId) ?? [];
   }
 
   /** Whether the last commit was forced, as a reset is. False for an offset that was restored from a checkpoint or snapshot. */
@@ -189,8 +199,10 @@ export class ConsumerOffsetTable extends RowTable<Row> {
   /**
    * Stores an offset. Without `force`, a smaller offset than the stored one is ignored: it is a late commit, and would
    * deliver messages again.
+   *
+   * @param leasedTo see `jumpOf`
    */
-  commit(commit: ConsumerOffset, force: boolean): CommandReply {
+  commit(commit: ConsumerOffset, force: boolean, leasedTo: number = 0): CommandReply {
     const { group, topic, queueId, offset } = commit;
     if (!isValid(commit)) return 'invalid';
     const known = this.#row(group, topic);
@@ -206,6 +218,8 @@ export class ConsumerOffsetTable extends RowTable<Row> {
     this.willChange(key);
     const row = known ?? this.#add(group, topic, key, commit.timestamp ?? 0);
     row.set(queueId, offset);
+    const jump = jumpOf(commit, force, old, leasedTo);
+    if (jump !== null) addJump((row.jumps ??= new Map()), jump);
     this.#noteForce(row, queueId, force);
     this.#compareWithEnd(commit);
     return 'changed';
@@ -265,14 +279,22 @@ export class ConsumerOffsetTable extends RowTable<Row> {
   protected rowOf(key: string): Encodable<Row> | undefined {
     const [group, topic] = splitPairKey(key);
     const row = this.#groups.get(group)?.get(topic);
-    return (
-      row && { group, topic, queueIds: [...row.keys()], offsets: [...row.values()], startedAt: row.startedAt }
-    );
+    if (row === undefined) return undefined;
+    const jumps = [...(row.jumps?.values() ?? [])].flat();
+    return {
+      group,
+      topic,
+      queueIds: [...row.keys()],
+      offsets: [...row.values()],
+      startedAt: row.startedAt,
+      jumps,
+    };
   }
 
-  protected addRow({ group, topic, queueIds, offsets, startedAt }: Plain<Row>): void {
+  protected addRow({ group, topic, queueIds, offsets, startedAt, jumps }: Plain<Row>): void {
     const row = this.#add(group, topic, pairKey(group, topic), startedAt);
     queueIds.forEach((queueId, position) => row.set(queueId, offsets[position] ?? 0));
+    for (const jump of jumps) addJump((row.jumps ??= new Map()), jump);
   }
 
   protected clear(): void {

@@ -22,6 +22,8 @@ export const machineLimits = {
   subscriptionGroupsMax: 50_000,
   /** Pairs of consumer group and topic with a committed offset. */
   offsetRowsMax: 500_000,
+  /** Starts and resets that are remembered for one group in one queue; the oldest is forgotten. */
+  offsetJumpsMax: 8,
   /** Half messages that are neither committed nor rolled back. */
   openTransactionsMax: 100_000,
   /** Size of their records. They are rewritten when old log is deleted, so they must not fill the disk. */

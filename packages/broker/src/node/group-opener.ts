@@ -99,6 +99,7 @@ export class GroupOpener {
       proofs,
       refusals: node.refusals,
       audit: node.audit,
+      changes: node.changes,
       certificates: node.certificates,
       quotaEvents: node.clients.overQuota,
       announcer: registration,

@@ -1,4 +1,4 @@
-import type { AuditLog, Refusals } from '@ledgermq/access/internal';
+import type { AuditLog, RecentChanges, Refusals } from '@ledgermq/access/internal';
 import type { Clock, Random } from '@ledgermq/platform';
 import type { ClientPlaces, ConnectionOptions, MemoryBudget, NetPorts } from '@ledgermq/protocol/net';
 import type { CertificateState, SendBacklog } from '@ledgermq/protocol/internal';
@@ -41,6 +41,7 @@ export interface NodeParts {
   readonly clients: ClientCounters;
   readonly refusals: Refusals;
   readonly audit: AuditLog;
+  readonly changes: RecentChanges;
   readonly certificates?: (() => readonly CertificateState[]) | undefined;
   readonly descriptors: DescriptorBudget;
   /** The connection slots of all replicas together. */

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { AuditLog, RefusalLog, type Refusals } from '@ledgermq/access/internal';
+import { AuditLog, RecentChanges, RefusalLog, type Refusals } from '@ledgermq/access/internal';
 import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
 import { encodeHostAddress, SystemTopic } from '@ledgermq/protocol';
 import type { ClusterProofs, Frame, HostAddress } from '@ledgermq/protocol';
@@ -55,6 +55,8 @@ export interface GroupServerPorts {
   readonly refusals?: Refusals;
   /** Shared by all groups of this process. Default: one that writes to `logger`. */
   readonly audit?: AuditLog;
+  /** Those of `audit`. */
+  readonly changes?: RecentChanges;
   /** Shared by all groups of this process. Default: nothing is counted. */
   readonly quotaEvents?: QuotaEvents;
   /** Those of this process. Default: none. */
@@ -152,7 +154,8 @@ export class GroupServer {
     this.#service = service;
     this.#router = router;
     this.#masterWatches = masterWatches;
-    const audit = ports.audit ?? new AuditLog({ logger, node: config.nodeId, clock });
+    const changes = ports.changes ?? new RecentChanges();
+    const audit = ports.audit ?? new AuditLog({ logger, recent: changes, node: config.nodeId, clock });
     const refusals = ports.refusals ?? new RefusalLog(audit);
     this.#access = config.authenticationEnabled
       ? new AccessControl(config, {
@@ -183,6 +186,7 @@ export class GroupServer {
           groupAddress: groupConfig.advertisedAddress,
           certificates: ports.certificates ?? (() => []),
           proofs,
+          changes,
           masterWatches,
           router,
           clock,

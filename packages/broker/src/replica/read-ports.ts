@@ -112,6 +112,8 @@ export interface KeyLookup {
   readonly fromAddress?: number;
   /** Selects further messages to leave out. */
   readonly isHidden?: (record: Buffer) => boolean;
+  /** Called with the log address of each candidate that is no stored message, such as one of a deleted topic. */
+  readonly onUnreadable?: (address: number) => void;
   readonly countMax: number;
   /** The first message is returned even if it exceeds the limit. */
   readonly bytesMax: number;

@@ -18,11 +18,14 @@ import { MessageDelays } from './delay/message-delays.ts';
 import { RecallOperation } from './delay/recall-message.ts';
 import { SendOrder } from './delay/send-order.ts';
 import { TimerDelivery } from './delay/timer-delivery.ts';
+import { TimerOperations } from './delay/timer-operations.ts';
 import { WaitingMessages } from './delay/waiting-messages.ts';
 import { MessageFilters } from './filter/message-filters.ts';
+import { UsedFilters } from './filter/used-filters.ts';
 import { GroupCreation } from './groups/group-creation.ts';
 import { IdleGroups } from './groups/idle-groups.ts';
 import { SubscriptionGroupOperations } from './groups/subscription-group-operations.ts';
+import { LeaderHistory } from './leader-history.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { QueueLockOperations } from './locks/queue-lock-operations.ts';
 import { QueueLocks } from './locks/queue-locks.ts';
@@ -100,6 +103,7 @@ export class GroupService {
   readonly traffic: TrafficStats;
   readonly counters: MessageCounters;
   readonly survey: MasterSurvey;
+  readonly leaders: LeaderHistory = new LeaderHistory();
 
   readonly topics: ServedTopics;
   readonly topicChanges: TopicOperations;
@@ -132,6 +136,7 @@ export class GroupService {
   readonly recalls: RecallOperation;
   readonly transactionEnds: EndTransactionOperation;
   readonly timerDelivery: TimerDelivery;
+  readonly timers: TimerOperations;
 
   readonly #ports: GroupServicePorts;
   readonly #notices: MemberNotices;
@@ -193,7 +198,7 @@ export class GroupService {
     this.offsets = new OffsetOperations(context, { topics, commitRules, offsetAdmission }, idleGroups);
     this.locks = new QueueLockOperations(context, locks);
 
-    const filters = (this.filters = new MessageFilters(clients));
+    const filters = (this.filters = new MessageFilters(clients, new UsedFilters(clock)));
     const longPolls = (this.longPolls = new LongPolls(clock, {
       longPollsMax: limits.longPollsMax,
       scanMs: LONG_POLL_SCAN_MS,
@@ -237,6 +242,7 @@ export class GroupService {
     const messages = new WaitingMessages(replica, limits.readAheadBytesMax);
     const order = new SendOrder(replica, messages);
     this.timerDelivery = new TimerDelivery(context, messages, order);
+    this.timers = new TimerOperations(context, records, this.timerDelivery);
     /** The background work of the master. */
     const duties: readonly Duty[] = [
       retried.confirmations,
@@ -291,11 +297,14 @@ export class GroupService {
   }
 
   leadershipChanged(): void {
-    const { leading, term } = this.context.leadership.current();
+    const leadership = this.context.leadership.current();
+    const { leading, term } = leadership;
+    this.leaders.note(leadership, this.context.clock.now());
     this.#queueLocks.masterChanged(leading ? term : null, this.context.clock.monotonic());
     if (leading === this.#wasLeading) return;
     this.#wasLeading = leading;
     this.commitRules.clear();
+    this.filters.used.clear();
     this.longPolls.releaseAll();
     if (!leading) return;
     this.counters.elections += 1;

@@ -84,7 +84,7 @@ function sample(
   return { command: createRequest(code, fields, body), needs };
 }
 
-function sends({ message, half, recallHandle }: Stored): Sample[] {
+function sends({ message, delayed, half, recallHandle }: Stored): Sample[] {
   const reply = sendHeader({ topic: REPLY_TOPIC });
   const batch = encodeBatch([{ flag: 0, body: HELLO, properties: '' }]);
   const end = (decision: 'commit' | 'rollback' | 'unknown'): Record<string, string> => {
@@ -108,6 +108,7 @@ function sends({ message, half, recallHandle }: Stored): Sample[] {
     }),
     sample(323, ['Update Topic:T'], { msgId: createOffsetMsgId('127.0.0.1', 10_911, half) }),
     ...(['unknown', 'rollback', 'commit'] as const).map((decision) => sample(37, [PUB_T], end(decision))),
+    sample(RequestCode.LEDGERMQ_END_TIMER, ['Update Topic:T'], { offset: String(delayed), action: 'cancel' }),
     sample(370, [PUB_T], { topic: 'T', recallHandle }),
   ];
 }
@@ -225,6 +226,14 @@ function administration(): Sample[] {
     sample(RequestCode.LEDGERMQ_GET_NODE_REPORT, [GET_C]),
     sample(RequestCode.LEDGERMQ_GET_GROUP_QUEUES, [GET_G, GET_T], { consumerGroup: 'g' }),
     sample(RequestCode.LEDGERMQ_LIST_TRANSACTIONS, [GET_C], { from: '0', count: '1' }),
+    sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { fromDue: '0', fromAddress: '0', count: '1' }),
+    sample(RequestCode.LEDGERMQ_LIST_CHANGES, [GET_C]),
+    sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T], { topic: 'T', msgId: 'A' }),
+    sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T, 'Sub,Get Group:g'], {
+      topic: 'T',
+      msgId: 'A',
+      consumerGroup: 'g',
+    }),
     sample(204, [GET_C], { producerGroup: 'shop' }),
     sample(315, [GET_C], { statsName: 'BROKER_PUT_NUMS', statsKey: 'DefaultCluster' }),
     sample(317, [GET_C], { isOrder: 'false' }),

@@ -28,10 +28,14 @@ const TRAFFIC: ReadonlySet<number> = new Set([
 const READS: ReadonlySet<number> = new Set([
   RequestCode.LEDGERMQ_GET_RETIREMENT,
   RequestCode.LEDGERMQ_FIND_MOVED,
+  RequestCode.LEDGERMQ_GET_JOURNEY,
+  RequestCode.LEDGERMQ_LIST_TIMERS,
 ]);
 
 const RECORDED: Readonly<Record<string, object>> = {
   'a resumption of checks': { before: { state: 'parked' }, after: { state: 'open' } },
+  'an early delivery': { before: { state: 'waiting' }, after: { state: 'delivered' } },
+  'a cancellation of a timer': { before: { state: 'waiting' }, after: { state: 'cancelled' } },
   'a reset': {
     resource: 'Group:g',
     before: { offsets: { T: { 0: 1 } } },

@@ -87,6 +87,12 @@ export async function sendBack(served: ServedCluster, delayLevel: number, proper
   };
 }
 
+async function endTimer(served: ServedCluster, action: string): Promise<Request> {
+  const { extFields } = await done(served, send({}, 'TIMER_DELAY_MS\u00013600000\u0002'));
+  const offset = String(Number.parseInt((extFields['msgId'] ?? '').slice(-16), 16));
+  return { code: RequestCode.LEDGERMQ_END_TIMER, fields: { offset, action } };
+}
+
 export function close(closed: boolean): Request {
   return { code: RequestCode.LEDGERMQ_CLOSE_BROKER, fields: { closed: String(closed) } };
 }
@@ -335,6 +341,18 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
       return { code: RequestCode.LEDGERMQ_DELETE_LETTERS, fields };
     },
     effects: ({ queues }) => queues.bounds('%DLQ%g', 0)?.minOffset ?? 0,
+  },
+  {
+    name: 'an early delivery',
+    prepare: (served) => endTimer(served, 'deliver'),
+    effects: ({ queues }) => queues.bounds('T', 0)?.maxOffset ?? 0,
+    once: true,
+  },
+  {
+    name: 'a cancellation of a timer',
+    prepare: (served) => endTimer(served, 'cancel'),
+    effects: ({ timers }) => 1 - timers.size,
+    once: true,
   },
   { name: 'a new group', prepare: () => putGroup('g'), effects: ({ groups }) => (groups.get('g') ? 1 : 0) },
   {

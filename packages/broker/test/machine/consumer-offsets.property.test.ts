@@ -11,9 +11,10 @@ const change: fc.Arbitrary<Change> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc
-      .tuple(group, topic, fc.nat(2), fc.nat(50))
-      .map(([group, topic, queueId, offset]): Change => {
-        return (table) => void table.commit({ group, topic, queueId, offset }, true);
+      .tuple(group, topic, fc.nat(2), fc.nat(50), fc.boolean())
+      .map(([group, topic, queueId, offset, force]): Change => {
+        return (table) =>
+          void table.commit({ group, topic, queueId, offset, timestamp: offset, by: group }, force);
       }),
   },
   {
@@ -36,7 +37,7 @@ const change: fc.Arbitrary<Change> = fc.oneof(
 
 function contentOf(table: ConsumerOffsetTable): string[] {
   const text = ({ group, topic, queueId, offset }: ConsumerOffset): string =>
-    `${group} ${topic} ${queueId}: ${offset}`;
+    `${group} ${topic} ${queueId}: ${offset} ${JSON.stringify(table.jumpsOf(group, topic, queueId).map(({ kind, from, to, by }) => [kind, from, to, by]))}`;
   return [...table.all()].map(text).sort();
 }
 

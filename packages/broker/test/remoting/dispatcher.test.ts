@@ -52,6 +52,7 @@ test('a request is rejected without a field that its descriptor names, unless th
     ...encodeSendHeaderV2(sendHeader()),
     ...pullFields(),
     letters: '0@0',
+    action: 'cancel',
     ...Object.fromEntries(numbers.map((name) => [name, '0'])),
     ...Object.fromEntries(
       ['group', 'groupName', 'producerGroup', 'srcGroup', 'destGroup', 'compareGroup'].map((name) => [
@@ -75,6 +76,7 @@ test('a request is rejected without a field that its descriptor names, unless th
     }
   }
   t.deepEqual(optional, [
+    '32185 consumerGroup',
     '321 consumerGroup',
     '314 topic',
     '35 consumerGroup',

@@ -20,6 +20,12 @@ const RULES = {
   // A promoted slave that lacks the recall delivers the message, and nothing makes up for that.
   RECALL_MESSAGE: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'topic', 'topic']], allCopies: true },
   END_TRANSACTION: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'transaction', 'commitLogOffset']] },
+  LEDGERMQ_END_TIMER: {
+    place: 'proposals',
+    repeat: 'never',
+    needs: [['Update', 'message', 'offset']],
+    allCopies: true,
+  },
   RESUME_CHECK_HALF_MESSAGE: {
     place: 'proposals',
     repeat: 'safe',
@@ -64,6 +70,14 @@ const RULES = {
   },
   QUERY_MESSAGE: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'topic', 'topic']] },
   VIEW_MESSAGE_BY_ID: { place: 'current', repeat: 'safe', needs: [['Sub/Get', 'message', 'offset']] },
+  LEDGERMQ_GET_JOURNEY: {
+    place: 'exclusive',
+    repeat: 'safe',
+    needs: [
+      ['Sub/Get', 'topic', 'topic'],
+      ['Sub/Get', 'group', 'consumerGroup', 'unused'],
+    ],
+  },
   QUERY_CONSUME_QUEUE: {
     place: 'current',
     repeat: 'safe',
@@ -333,6 +347,7 @@ const RULES = {
     ],
   },
   LEDGERMQ_LIST_TRANSACTIONS: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
+  LEDGERMQ_LIST_TIMERS: { place: 'exclusive', repeat: 'safe', needs: [['Get', 'cluster']] },
   QUERY_CONSUME_TIME_SPAN: {
     place: 'current',
     repeat: 'safe',
@@ -359,6 +374,7 @@ const RULES = {
   GET_BROKER_CONFIG: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   GET_BROKER_RUNTIME_INFO: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   LEDGERMQ_GET_NODE_REPORT: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
+  LEDGERMQ_LIST_CHANGES: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   GET_BROKER_HA_STATUS: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   CLEAN_EXPIRED_CONSUMEQUEUE: { place: 'any-replica', repeat: 'safe', needs: [['Update', 'cluster']] },
   CLEAN_UNUSED_TOPIC: { place: 'any-replica', repeat: 'safe', needs: [['Update', 'cluster']] },

@@ -206,6 +206,14 @@ export const RequestCode = {
   LEDGERMQ_RECEIVE_MESSAGES: 32_170,
   /** LedgerMQ only: ends or extends leases; see settle-leases.ts. */
   LEDGERMQ_SETTLE_LEASES: 32_171,
+  /** LedgerMQ only: the copies of a message, and where a group stands; see journey.ts. */
+  LEDGERMQ_GET_JOURNEY: 32_185,
+  /** LedgerMQ only: delayed messages and retries by due time; see timers.ts. */
+  LEDGERMQ_LIST_TIMERS: 32_186,
+  /** LedgerMQ only: delivers a delayed message now, or cancels it. */
+  LEDGERMQ_END_TIMER: 32_187,
+  /** LedgerMQ only: the latest changes in the audit log of a node; see history.ts. */
+  LEDGERMQ_LIST_CHANGES: 32_188,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

@@ -65,7 +65,7 @@ export interface QueueLeases {
   readonly waitingForRetry: number;
 }
 
-/** The response to LEDGERMQ_LIST_TRANSACTIONS. Abandoned transactions are only counted. */
+/** The response to LEDGERMQ_LIST_TRANSACTIONS. It lists the open transactions or, with the field `abandoned`, the abandoned ones. */
 export interface OpenTransactions {
   readonly count: number;
   readonly abandonedCount: number;
@@ -91,6 +91,8 @@ export interface ListedTransaction {
   /** With `tranStateTableOffset`, what END_TRANSACTION needs. They stay the same when the half message is relocated. */
   readonly commitLogOffset: number;
   readonly tranStateTableOffset: number;
+  /** How often its producer was asked. */
+  readonly checks: number;
 }
 
 export function encodeDiagnostics(value: NodeReport | GroupQueues | OpenTransactions): Buffer {
@@ -101,7 +103,7 @@ const { text, flag, natural, orNull, list, object } = shape;
 const texts: Shape = (value) =>
   typeof value === 'object' && value !== null && Object.values(value).every(text);
 
-export const decodeNodeReport: (body: Buffer) => NodeReport = decoder('a node report', {
+export const decodeNodeReport: (body: Buffer) => NodeReport = jsonDecoder('a node report', {
   time: natural,
   settings: texts,
   clientPortExposed: flag,
@@ -110,7 +112,7 @@ export const decodeNodeReport: (body: Buffer) => NodeReport = decoder('a node re
   certificates: list(object({ setting: text, expiresAt: natural, unusable: flag })),
 });
 
-export const decodeGroupQueues: (body: Buffer) => GroupQueues = decoder('the queues of a group', {
+export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the queues of a group', {
   members: list(text),
   broadcasting: flag,
   queues: list(
@@ -122,17 +124,22 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = decoder('the que
   ),
 });
 
-export const decodeOpenTransactions: (body: Buffer) => OpenTransactions = decoder('a list of transactions', {
-  count: natural,
-  abandonedCount: natural,
-  full: flag,
-  producerGroups: list(
-    object({ producerGroup: text, count: natural, oldestAgeMs: natural, producers: natural }),
-  ),
-  transactions: list(object({ storedAt: natural, commitLogOffset: natural, tranStateTableOffset: natural })),
-});
+export const decodeOpenTransactions: (body: Buffer) => OpenTransactions = jsonDecoder(
+  'a list of transactions',
+  {
+    count: natural,
+    abandonedCount: natural,
+    full: flag,
+    producerGroups: list(
+      object({ producerGroup: text, count: natural, oldestAgeMs: natural, producers: natural }),
+    ),
+    transactions: list(
+      object({ storedAt: natural, commitLogOffset: natural, tranStateTableOffset: natural, checks: natural }),
+    ),
+  },
+);
 
-function decoder<Value>(
+export function jsonDecoder<Value>(
   what: string,
   fields: Readonly<Record<keyof NoInfer<Value>, Shape>>,
 ): (body: Buffer) => Value {

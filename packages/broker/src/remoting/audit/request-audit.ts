@@ -11,7 +11,7 @@ import type { RemotingCommand } from '@ledgermq/protocol';
 import { BROKER_REQUESTS, type BrokerRequest } from '@ledgermq/protocol/internal';
 import { clientAddressOf, connectionAddress } from '../../service/common/client-address.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { decidesParked, subjectsOf, type SubjectSources } from './subjects.ts';
+import { isByOperator, subjectsOf, type SubjectSources } from './subjects.ts';
 
 export interface RequestAuditPorts extends SubjectSources {
   readonly brokerName: string;
@@ -37,11 +37,7 @@ export class RequestAudit {
   /** Must be called just before the processor. The entries are written with the response, even if nobody receives it. */
   executing(request: BrokerRequest, command: RemotingCommand, context: RequestContext): void {
     const { group, brokerName } = this.#ports;
-    if (
-      !ADMINISTRATIVE.has(request.code) &&
-      !(request.name === 'END_TRANSACTION' && decidesParked(command, group))
-    )
-      return;
+    if (!ADMINISTRATIVE.has(request.code) && !isByOperator(request, command, group)) return;
     const attempt = {
       user: context.user?.name ?? null,
       client: clientAddressOf(context),

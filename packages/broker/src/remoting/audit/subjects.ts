@@ -10,12 +10,15 @@ import {
   decodeEndTransactionHeader,
   parseOffsetMsgId,
   readInt,
+  readOffset,
   readText,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import {
+  BY_OPERATOR,
   decodeAclInfo,
   namedResources,
+  RESENT_LETTERS,
   type BrokerRequest,
   type BrokerRequestName,
 } from '@ledgermq/protocol/internal';
@@ -83,6 +86,25 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
     });
     return [{ resource: `Topic:${topic}`, read }];
   },
+  // The next entries may end other timers, and only the index knows this one, so the action stands for the state.
+  LEDGERMQ_END_TIMER: ({ extFields }) => [
+    stated(
+      `Timer:${readOffset(extFields, 'offset')}`,
+      { state: 'waiting' },
+      { state: extFields['action'] === 'cancel' ? 'cancelled' : 'delivered' },
+    ),
+  ],
+  // Resent letters are ordinary sends, so only their sender can count them.
+  UNLOCK_BATCH_MQ(command) {
+    const [topic = ''] = namedResources(command)('body.mqSet.topic');
+    return [
+      stated(
+        `Topic:${topic}`,
+        { resentLetters: 0 },
+        { resentLetters: readOffset(command.extFields, RESENT_LETTERS) },
+      ),
+    ];
+  },
   UPDATE_BROKER_CONFIG(_command, { cluster, settings }) {
     const read = (): State => {
       const all = settings();
@@ -126,11 +148,25 @@ export function subjectsOf(
   });
 }
 
-/** Producers and administrators end transactions with the same request. One that has had its last check waits for an administrator. */
-export function decidesParked(
-  { extFields }: RemotingCommand,
-  { transactions }: SubjectSources['group'],
+/** Whether a request that applications also send comes from an administrator. */
+export function isByOperator(
+  { name }: BrokerRequest,
+  command: RemotingCommand,
+  group: SubjectSources['group'],
 ): boolean {
+  if (name === 'UNLOCK_BATCH_MQ') return command.extFields[RESENT_LETTERS] !== undefined;
+  return (
+    name === 'END_TRANSACTION' && (command.extFields[BY_OPERATOR] === 'true' || decidesParked(command, group))
+  );
+}
+
+/** For a change that leaves no state to read. */
+function stated(resource: string, before: State, after: State): Subject {
+  return { resource, read: () => before, afterSuccess: after };
+}
+
+/** A transaction that has had its last check waits for an administrator, whose tool may not say who it is. */
+function decidesParked({ extFields }: RemotingCommand, { transactions }: SubjectSources['group']): boolean {
   if (transactions.parkedCount === 0) return false;
   const { commitLogOffset, decision } = decodeEndTransactionHeader(extFields);
   const fate = fateOf(transactions, commitLogOffset);

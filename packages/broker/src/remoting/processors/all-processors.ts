@@ -4,6 +4,7 @@ import { clientConfigurationProcessors } from './client-configuration.ts';
 import { clientProcessors } from './clients.ts';
 import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
+import { inspectionProcessors } from './inspection.ts';
 import { leaseProcessors } from './leases.ts';
 import { messageProcessors } from './messages.ts';
 import { offsetProcessors } from './offsets.ts';
@@ -38,6 +39,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...userProcessors(parts),
     ...statisticsProcessors(parts),
     ...diagnosticProcessors(parts),
+    ...inspectionProcessors(parts),
     ...brokerProcessors(parts),
     ...retirementProcessors(parts),
     ...clusterProcessors(parts),

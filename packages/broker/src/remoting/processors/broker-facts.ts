@@ -1,5 +1,5 @@
 import { isAnyAddress, MASTER_ID } from '@ledgermq/protocol';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort, LEADERS_FACT } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
@@ -35,6 +35,7 @@ export function memberFacts(parts: ProcessorParts): Readonly<Record<string, stri
     raftRole: status.role,
     raftTerm: String(status.term),
     raftLeader: status.leader ?? '',
+    [LEADERS_FACT]: JSON.stringify(service.leaders.sightings),
     raftCommitIndex: String(status.commitIndex),
     raftAppliedIndex: String(status.appliedIndex),
     raftLastIndex: String(status.lastIndex),

@@ -1,4 +1,4 @@
-import { decodeConsumeStatsHeader, isLoopback, readOffset } from '@ledgermq/protocol';
+import { decodeConsumeStatsHeader, isLoopback, readOffset, readOptionalBoolean } from '@ledgermq/protocol';
 import { encodeDiagnostics, type GroupQueues, type OpenTransactions } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import { sharedSettings } from '../../config/shared-settings.ts';
@@ -49,7 +49,11 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
       return answerInTurns(clock, context, encoded(queueHolders(service, consumerGroup, queues)));
     },
     LEDGERMQ_LIST_TRANSACTIONS({ extFields }, context) {
-      const page = { from: readOffset(extFields, 'from'), count: readOffset(extFields, 'count') };
+      const page = {
+        from: readOffset(extFields, 'from'),
+        count: readOffset(extFields, 'count'),
+        abandoned: readOptionalBoolean(extFields, 'abandoned') ?? false,
+      };
       return answerInTurns(clock, context, encoded(openTransactions(service.context, service.clients, page)));
     },
   };

@@ -1,3 +1,4 @@
+import type { RecentChanges } from '@ledgermq/access/internal';
 import type { Clock } from '@ledgermq/platform';
 import type { ClusterProofs, RemotingCommand } from '@ledgermq/protocol';
 import type { BrokerRequestName, CertificateState, ClusterView } from '@ledgermq/protocol/internal';
@@ -33,6 +34,7 @@ export interface ProcessorParts {
   readonly groupAddress: string | null;
   readonly certificates: () => readonly CertificateState[];
   readonly proofs: Pick<ClusterProofs, 'answer'>;
+  readonly changes: Pick<RecentChanges, 'list'>;
   readonly masterWatches: MasterWatches;
   readonly router: Pick<MasterRouter, 'parkedCount'>;
   readonly clock: Clock;

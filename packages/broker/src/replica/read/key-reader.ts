@@ -81,6 +81,7 @@ export class IndexedKeyReader implements KeyReader {
             if (record === 'cold') missing.push(address);
             // Results are in log order, so later candidates have to wait for this one.
             if (record === 'cold' || missing.length > 0) return false;
+            if (record === null) lookup.onUnreadable?.(address);
             bytesLeft -= record?.length ?? 0;
             return search.judge(address, record, record !== null && this.#matches(record, search));
           });

@@ -7,6 +7,7 @@ import { FilterCache } from './filter-cache.ts';
 import { SqlExpressionError } from './sql/sql-expression.ts';
 import { SqlFilter } from './sql/sql-filter.ts';
 import { TagFilter, tagsOfSubscription, tagsOfText } from './tag-filter.ts';
+import type { UsedFilters } from './used-filters.ts';
 
 /**
  * Limit of a tag expression in characters, with its separators. Filters with more tags would take milliseconds to build and
@@ -39,6 +40,7 @@ const EVERY_MESSAGE: FilterFound = Object.freeze({ type: 'filter', filter: null 
 
 /** Creates the filters for the messages that consumers request. */
 export class MessageFilters {
+  readonly used: UsedFilters;
   readonly #clients: ClientRegistry;
   readonly #sql: FilterCache<FilterFound> = new FilterCache(sqlFilter);
   readonly #tags: FilterCache<FilterFound> = new FilterCache((text) =>
@@ -47,7 +49,8 @@ export class MessageFilters {
   /** Tag filters by subscription, because a subscription applies to many pulls. */
   readonly #byTags = new WeakMap<SubscriptionData, FilterFound>();
 
-  constructor(clients: ClientRegistry) {
+  constructor(clients: ClientRegistry, used: UsedFilters) {
+    this.used = used;
     this.#clients = clients;
   }
 
@@ -56,10 +59,9 @@ export class MessageFilters {
     { consumeBroadcastEnable }: Pick<SubscriptionGroupView, 'consumeBroadcastEnable'>,
   ): FilterFound {
     if (expression !== null) {
-      const { text } = expression;
-      return this.#filterOf(expression, () =>
-        text === SUBSCRIBE_ALL ? EVERY_MESSAGE : this.#tags.find(text),
-      );
+      const found = this.ofExpression(expression);
+      if (found.type === 'filter') this.used.note(groupName, topic, expression.type, expression.text);
+      return found;
     }
     const group = this.#clients.consumerGroup(groupName);
     if (group === undefined) return refused('subscription-missing', 'the consumer group info not exist');
@@ -70,12 +72,21 @@ export class MessageFilters {
     if (subscription === undefined) {
       return refused('subscription-missing', 'the consumer group subscription of this topic not exist');
     }
-    if (subscription.subVersion >= subVersion) return this.of(subscription);
+    if (subscription.subVersion >= subVersion) {
+      this.used.note(groupName, topic, subscription.expressionType, subscription.subString);
+      return this.of(subscription);
+    }
     // The expression may have changed, and what the old one rejects would be skipped for good. Clients compare tags again, so
     // they can be given every message until their next heartbeat. They do not evaluate SQL92.
     return isByTags(subscription.expressionType) && isByTags(expressionType ?? '')
       ? EVERY_MESSAGE
       : refused('subscription-outdated', "the consumer's subscription not latest");
+  }
+
+  /** The filter of an expression in a request, or a refusal if it is invalid. */
+  ofExpression(expression: FilterExpression): FilterFound {
+    const { text } = expression;
+    return this.#filterOf(expression, () => (text === SUBSCRIBE_ALL ? EVERY_MESSAGE : this.#tags.find(text)));
   }
 
   /** The filter of one subscription, or a refusal if its expression is invalid. */

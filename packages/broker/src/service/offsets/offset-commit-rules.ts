@@ -204,8 +204,17 @@ export class OffsetCommitRules {
 
   /** A consumer has received the messages before `nextOffset`, and may commit it. */
   served(position: GroupQueue, nextOffset: number): void {
-    const window = this.#windows.get(this.#keyOf(position));
+    const queue = this.#keyOf(position);
+    this.#pullers.served(queue, nextOffset);
+    const window = this.#windows.get(queue);
     if (window?.state === 'followed') widen(window, nextOffset);
+  }
+
+  /** The last puller has received the messages before this offset; null if there is none, or it has yet to follow a reset. */
+  servedTo(place: GroupQueue): number | null {
+    const queue = this.#keyOf(place);
+    const isFollowed = (this.#windows.get(queue)?.state ?? 'followed') === 'followed';
+    return isFollowed ? this.#pullers.servedTo(queue) : null;
   }
 
   /**
@@ -269,10 +278,24 @@ export class OffsetCommitRules {
   /** Proposes offsets that were judged, or that an administrator has set. */
   propose(commits: readonly ConsumerOffset[], force: boolean, settle?: CommandSettled): void {
     const { clusterVersion, proposer } = this.#replica;
-    const stamp = clusterVersion >= ClusterVersion.V3 ? { timestamp: this.#clock.now() } : {};
-    const stamped = commits.map((commit) => ({ ...commit, ...stamp }));
+    const timestamp = this.#clock.now();
+    const stamped = commits.map((commit) => {
+      const { group, topic, queueId, offset } = commit;
+      return clusterVersion >= ClusterVersion.V3
+        ? { ...commit, timestamp }
+        : { group, topic, queueId, offset };
+    });
     for (const commit of commits) this.#stalls.moved(this.#keyOf(commit));
     proposer.propose({ type: 'commitOffsets', commits: stamped, force }, settle);
+  }
+
+  /** Proposes the offset of a client, after `judge`. */
+  proposeCommit(commit: ConsumerOffset, force: boolean, settle?: CommandSettled): void {
+    const { group, topic, queueId } = commit;
+    // Only for these groups does `begin` store the start before the first message is delivered.
+    const isUnannounced =
+      this.#replica.offsets.get(group, topic, queueId) === undefined && !this.#keepsOffsets(group);
+    this.propose([isUnannounced ? { ...commit, mayFollowConsumption: true } : commit], force, settle);
   }
 
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
@@ -376,7 +399,8 @@ export class OffsetCommitRules {
   /** The outcome is ignored, because the next pull or commit of this queue repeats the offset. */
   #store(commit: ConsumerOffset, caller: Caller): void {
     const verdict = this.judge(commit, caller);
-    if (verdict.type === 'store' && this.#isAdmitted(commit, caller)) this.propose([commit], verdict.force);
+    if (verdict.type === 'store' && this.#isAdmitted(commit, caller))
+      this.proposeCommit(commit, verdict.force);
   }
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {

@@ -4,6 +4,8 @@ export type Puller = string | number;
 interface LastPull {
   puller: Puller;
   offset: number;
+  /** The offset after the last message that it has received since, or `offset`. */
+  servedTo: number;
 }
 
 /** Maximum number of queues for which a potential new owner is remembered. */
@@ -45,13 +47,24 @@ export class QueuePullers {
     if (last !== undefined) {
       last.puller = puller;
       last.offset = offset;
+      last.servedTo = offset;
       return;
     }
     if (this.#recent.size >= this.#generationMax) {
       this.#older = this.#recent;
       this.#recent = new Map();
     }
-    this.#recent.set(queue, { puller, offset });
+    this.#recent.set(queue, { puller, offset, servedTo: offset });
+  }
+
+  served(queue: string, nextOffset: number): void {
+    const last = this.#lastPull(queue);
+    if (last !== undefined) last.servedTo = nextOffset;
+  }
+
+  /** Null if no pull is known. */
+  servedTo(queue: string): number | null {
+    return this.#lastPull(queue)?.servedTo ?? null;
   }
 
   lastOf(queue: string): Puller | undefined {

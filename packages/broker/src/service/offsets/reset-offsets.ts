@@ -1,5 +1,6 @@
 import type { TopicConfig } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
+import { clientAddressOf } from '../common/client-address.ts';
 import { notDone, refused } from '../common/refusal.ts';
 import type { NotDone } from '../common/refusal.ts';
 import type { ConsumerOffset } from '../../machine/consumer-offsets.ts';
@@ -112,11 +113,12 @@ export function* storeOffsets(
   caller: Caller,
 ): Operation<OffsetsReset | NotDone> {
   const targets: ConsumerOffset[] = [];
+  const by = caller.user === null ? clientAddressOf(caller) : `User:${caller.user.name}`;
   for (const [topic, ofTopic] of groupBy(offsets, (offset) => offset.topic)) {
     const queueIds = ofTopic.map(({ queueId }) => queueId);
     const admission = offsetAdmission.admit(ofTopic[0].group, topic, queueIds, caller);
     if (admission.type === 'refused') return admission;
-    if (admission.type === 'stored') targets.push(...ofTopic);
+    if (admission.type === 'stored') targets.push(...ofTopic.map((offset) => ({ ...offset, by })));
   }
   if (targets.length === 0) return { type: 'reset', offsets };
   // Set before the reset is applied, because a commit proposed in the meantime would undo it.

@@ -26,12 +26,11 @@ import type { ServiceContext } from '../common/service-context.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
 import { dropsMessage } from '../delay/destinations.ts';
 import { writerOf } from '../delay/rewrite.ts';
+import { HELD } from '../delay/timer-operations.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import type { TopicAnnouncer } from '../topics/topic-auto-creation.ts';
 
-/** Added to the due time of a message that is held, so that it never becomes due. Retention and snapshots keep it like any other. */
-export const HELD: number = 2 ** 52;
 /** A message that is due sooner is delivered here, so that its delivery does not make the entry fail that holds the others. */
 const DUE_SOON_MS = 2_000;
 /** Of one batch; a single message may be larger. */

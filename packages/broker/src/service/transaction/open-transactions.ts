@@ -7,6 +7,8 @@ export interface TransactionPage {
   /** The lowest log address of a half message. */
   readonly from: number;
   readonly count: number;
+  /** Lists the abandoned ones instead. */
+  readonly abandoned: boolean;
 }
 
 const PAGE_MAX = 2_000;
@@ -24,15 +26,17 @@ export function* openTransactions(
   const now = Math.floor(clock.now());
   const groups = new Map<string, { count: number; oldestAgeMs: number }>();
   const listed: ListedTransaction[] = [];
-  const listedMax = Math.min(page.count, PAGE_MAX);
-  for (const [at, { producerGroup, storeTimestamp, storedAt, address, queueOffset }] of open.entries()) {
+  for (const { storedAt, address, queueOffset, checks } of page.abandoned ? transactions.parked() : open) {
+    if (listed.length >= Math.min(page.count, PAGE_MAX)) break;
+    if (storedAt >= page.from)
+      listed.push({ storedAt, commitLogOffset: address, tranStateTableOffset: queueOffset, checks });
+  }
+  for (const [at, { producerGroup, storeTimestamp }] of open.entries()) {
     if (at > 0 && at % TRANSACTIONS_PER_TURN === 0) yield;
     const group = groups.get(producerGroup) ?? { count: 0, oldestAgeMs: 0 };
     group.count += 1;
     group.oldestAgeMs = Math.max(group.oldestAgeMs, now - storeTimestamp);
     groups.set(producerGroup, group);
-    if (storedAt >= page.from && listed.length < listedMax)
-      listed.push({ storedAt, commitLogOffset: address, tranStateTableOffset: queueOffset });
   }
   const producerGroups = [...groups]
     .sort(([, a], [, b]) => b.oldestAgeMs - a.oldestAgeMs)

@@ -1,0 +1,157 @@
+import {
+  findProperty,
+  MessageProperty,
+  readRecord,
+  SystemTopic,
+  type MessageRecord,
+} from '@ledgermq/protocol';
+import {
+  DUE_WITHIN_MS,
+  type ListedTimer,
+  type TimerEnding,
+  type TimerList,
+} from '@ledgermq/protocol/internal';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
+import type { TimerPlace } from '../../machine/command.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import type { Caller } from '../common/caller.ts';
+import { proposed, resultOf, waitFor, type Operation } from '../common/operation.ts';
+import { DONE, needsUpgrade, refused, type Done, type NotDone } from '../common/refusal.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+import type { ColdRecords } from '../pull/cold-records.ts';
+import { firstAddressOf } from './delivered-record.ts';
+import { destinationOf } from './destinations.ts';
+import { recallKeyOf } from './recall-message.ts';
+import type { TimerDelivery } from './timer-delivery.ts';
+
+/** Added to the due time of a message that is held, so that it never becomes due. Retention and snapshots keep it like any other. */
+export const HELD: number = 2 ** 52;
+
+const TIMERS_PER_TURN = 200_000;
+const PAGE_MAX = 1_000;
+const TIMER_OUT_MS: Buffer = Buffer.from(MessageProperty.TIMER_OUT_MS);
+
+const NOT_DELAYED = refused('message-missing', 'there is no delayed message with this id');
+const NOT_WAITING = refused(
+  'too-late',
+  'this copy of the message no longer waits: it was delivered, recalled, or stored again under another id',
+);
+const MOVING = refused('too-late', 'the message is being moved to another broker group');
+
+/** What an administrator does with delayed messages and retries. */
+export class TimerOperations {
+  readonly #context: ServiceContext;
+  readonly #records: ColdRecords;
+  readonly #delivery: Pick<TimerDelivery, 'recordOf'>;
+
+  constructor(context: ServiceContext, records: ColdRecords, delivery: Pick<TimerDelivery, 'recordOf'>) {
+    this.#context = context;
+    this.#records = records;
+    this.#delivery = delivery;
+  }
+
+  /** @param withCounts visits all timers */
+  *list(from: TimerPlace, count: number, withCounts: boolean): Operation<TimerList> {
+    const { replica, clock } = this.#context;
+    const now = replica.timers.now();
+    const counts = withCounts ? [...DUE_WITHIN_MS, Infinity].map(() => 0) : [];
+    if (withCounts) {
+      let bucket = 0;
+      yield* this.#visitAll((due) => {
+        while (due - now > (DUE_WITHIN_MS[bucket] ?? Infinity)) bucket += 1;
+        counts[bucket] = (counts[bucket] ?? 0) + 1;
+        return true;
+      });
+    }
+    const timers: ListedTimer[] = [];
+    const take = (due: number, address: number): boolean =>
+      timers.length < Math.min(count, PAGE_MAX) &&
+      timers.push({ address, due, dueAt: this.wallTimeOf(due) }) > 0;
+    replica.timers.visit(from.due, Infinity, take, from.address);
+    return { time: Math.floor(clock.now()), total: replica.timers.size, counts, timers };
+  }
+
+  /** The timer of a delayed message; null if it no longer waits at this address. */
+  *timerOf({ topic, properties, physicalOffset: address }: MessageRecord): Operation<TimerPlace | null> {
+    const { timers } = this.#context.replica;
+    const stated =
+      topic === SystemTopic.TIMER ? findProperty(properties, 0, properties.length, TIMER_OUT_MS) : null;
+    const guess =
+      stated === null ? 0 : Number(properties.toString('latin1', stated.at, stated.at + stated.bytes));
+    if (timers.has({ due: guess, address })) return { due: guess, address };
+    // Only the index knows the due time of a delay level, and of a message that has moved.
+    let found: TimerPlace | null = null;
+    yield* this.#visitAll((due, at) => {
+      if (at === address) found = { due, address };
+      return found === null;
+    });
+    return found;
+  }
+
+  /** Whether the message was recalled or cancelled, as far as that is remembered. */
+  wasRecalled(message: MessageRecord): boolean {
+    return this.#context.replica.timers.wasRecalled(recallKeyOf(firstAddressOf(message)));
+  }
+
+  /** When the wall clock of this master will reach a time of the group clock. */
+  wallTimeOf(time: number): number {
+    const { replica, clock } = this.#context;
+    return Math.max(0, Math.round(clock.now() + (time % HELD) - replica.timers.now()));
+  }
+
+  /** Delivers a message before its time, or drops it. Cancelling one that was recalled succeeds. */
+  *end(address: number, ending: TimerEnding, caller: Caller): Operation<Done | NotDone> {
+    const { replica } = this.#context;
+    if (replica.clusterVersion < ClusterVersion.V3)
+      return needsUpgrade('ending the wait of a delayed message', ClusterVersion.V3, replica);
+    const found = yield* this.#records.find(address, caller);
+    if (found.type === 'refused') return found;
+    const message = found.type === 'found' ? readRecord(found.record, 0) : null;
+    if (message?.topic !== SystemTopic.TIMER && message?.topic !== SystemTopic.SCHEDULE) return NOT_DELAYED;
+    const timer = yield* this.timerOf(message);
+    if (timer !== null) {
+      if (timer.due >= HELD) return MOVING;
+      const result = yield* ending === 'cancel'
+        ? this.#cancel(timer, message)
+        : this.#deliver(timer, message);
+      if (result !== null) return result;
+    }
+    return ending === 'cancel' && this.wasRecalled(message) ? DONE : NOT_WAITING;
+  }
+
+  /** Null if the timer has ended otherwise meanwhile. */
+  *#cancel(timer: TimerPlace, message: MessageRecord): Operation<Done | NotDone | null> {
+    const keys = [recallKeyOf(firstAddressOf(message))];
+    const outcome = yield* proposed(this.#context.replica, { type: 'recallTimer', ...timer, keys });
+    return outcome.type === 'applied' && !outcome.changed ? null : resultOf(outcome);
+  }
+
+  /** The same entry as when it is due, which takes effect only while the timer exists. */
+  *#deliver(timer: TimerPlace, message: MessageRecord): Operation<Done | NotDone | null> {
+    const { replica } = this.#context;
+    const record = destinationOf(replica, message) === null ? null : this.#delivery.recordOf(timer, message);
+    if (record === null)
+      return refused('topic-missing', 'the topic of the message was deleted, or has no queues');
+    const outcome = yield* waitFor<CommandOutcome>((done) =>
+      replica.proposer.proposeWith({ type: 'removeTimers', timers: [timer] }, [record], done),
+    );
+    return outcome.type === 'refused' && !replica.timers.has(timer) ? null : resultOf(outcome);
+  }
+
+  /** Visits the timers, the earliest first, until `visitor` returns false. */
+  *#visitAll(visitor: (due: number, address: number) => boolean): Operation<void> {
+    const { replica, clock } = this.#context;
+    for (let from: TimerPlace | null = { due: 0, address: 0 }; from !== null;) {
+      const { due: fromDue, address: fromAddress }: TimerPlace = from;
+      let left = TIMERS_PER_TURN;
+      from = null;
+      const visit = (due: number, address: number): boolean => {
+        if (left === 0) from = { due, address };
+        left -= 1;
+        return left >= 0 && visitor(due, address);
+      };
+      replica.timers.visit(fromDue, Infinity, visit, fromAddress);
+      if (left < 0) yield (resume) => clock.immediate(resume);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+import type { Buffer } from 'node:buffer';
+import {
+  createOffsetMsgId,
+  decodeProperties,
+  dlqTopicOf,
+  MessageProperty,
+  parseOffsetMsgId,
+  ProtocolError,
+  readRecord,
+  retryTopicOf,
+  SystemTopic,
+  type MessageRecord,
+} from '@ledgermq/protocol';
+import type { CopyPlace, JourneyQuery } from '@ledgermq/protocol/internal';
+import { isWaitingTopic, stillExists } from '../../machine/incarnation.ts';
+import type { GroupPort, KeyLookupResult } from '../../replica/group-port.ts';
+import type { Caller } from '../common/caller.ts';
+import { waitFor, type Operation } from '../common/operation.ts';
+import type { Refusal } from '../common/refusal.ts';
+import type { ColdRecords } from '../pull/cold-records.ts';
+
+export interface FoundCopy {
+  readonly place: CopyPlace;
+  readonly id: string;
+  readonly record: Buffer;
+  readonly message: MessageRecord;
+  readonly properties: ReadonlyMap<string, string>;
+}
+
+export interface FoundCopies {
+  /** In the order of the log. */
+  readonly copies: readonly FoundCopy[];
+  readonly indexed: boolean;
+  readonly letterTopicDeleted: boolean;
+}
+
+/** Of one topic. The newest one is found whatever its size. */
+const COPIES_MAX = 32;
+const BYTES_MAX = 1024 * 1024;
+
+/** The copy with an id that a broker assigned; null if this one did not, or if it is not part of the journey. */
+export function* namedCopy(
+  replica: GroupPort,
+  records: ColdRecords,
+  query: JourneyQuery,
+  caller: Caller,
+): Operation<FoundCopy | Refusal | null> {
+  const id = (query.copyId ?? query.msgId).toUpperCase();
+  const address = addressIn(id);
+  const found = address === null ? null : yield* records.find(address, caller);
+  if (found?.type !== 'found') return found?.type === 'refused' ? found : null;
+  const copy = copyOf(replica, found.record, query);
+  return copy?.id === id ? copy : null;
+}
+
+/** The newest copies with a producer's id in all topics that a message passes, including those that readers no longer get. */
+export function* copiesWithId(replica: GroupPort, key: string, query: JourneyQuery): Operation<FoundCopies> {
+  const { consumerGroup } = query;
+  const letters = consumerGroup === undefined ? null : dlqTopicOf(consumerGroup);
+  const { HALF, CHECK_MAX_TIME, SCHEDULE, TIMER } = SystemTopic;
+  const topics = new Set<string>([HALF, CHECK_MAX_TIME, SCHEDULE, TIMER, query.topic]);
+  if (consumerGroup !== undefined) topics.add(retryTopicOf(consumerGroup)).add(dlqTopicOf(consumerGroup));
+  const copies: FoundCopy[] = [];
+  let indexed = !replica.monitor.longWork().some(({ work }) => work === 'key-index');
+  let letterTopicDeleted = false;
+  for (const topic of topics) {
+    const lookup = {
+      ...{ topic, key, uniqKeyOnly: true, begin: 0, end: Number.MAX_SAFE_INTEGER },
+      ...{ countMax: COPIES_MAX, bytesMax: BYTES_MAX },
+      isHidden: (record: Buffer) => copyOf(replica, record, query) === null,
+      // The index still has the records of a deleted topic.
+      onUnreadable: (address: number): void => {
+        const isGone = address >= replica.logRange().start && !stillExists(replica.topics, topic, address);
+        letterTopicDeleted ||= topic === letters && isGone;
+      },
+    };
+    const found = yield* waitFor<KeyLookupResult | null>((done) => replica.keys.findByKey(lookup, done));
+    indexed &&= found !== null;
+    copies.push(...(found?.records ?? []).flatMap((record) => copyOf(replica, record, query) ?? []));
+  }
+  copies.sort((a, b) => a.message.physicalOffset - b.message.physicalOffset);
+  return { copies, indexed, letterTopicDeleted };
+}
+
+/** Null for a record of another topic or group, which the sender of the request may not be allowed to see. */
+function copyOf(replica: GroupPort, record: Buffer, query: JourneyQuery): FoundCopy | null {
+  const message = readRecord(record, 0);
+  const properties = decodeProperties(message.properties);
+  const waits = isWaitingTopic(message.topic);
+  const destination = waits ? (properties.get(MessageProperty.REAL_TOPIC) ?? '') : message.topic;
+  if (!stillExists(replica.topics, destination, message.physicalOffset)) return null;
+  const place = placeOf(message.topic, destination, properties.get(MessageProperty.RETRY_TOPIC), query);
+  if (place === null) return null;
+  const { host, port } = message.storeHost;
+  return { place, id: createOffsetMsgId(host, port, message.physicalOffset), record, message, properties };
+}
+
+function placeOf(
+  storedIn: string,
+  destination: string,
+  origin: string | undefined,
+  { topic, consumerGroup }: JourneyQuery,
+): CopyPlace | null {
+  if (destination === topic) {
+    if (storedIn === topic) return 'topic';
+    if (storedIn === SystemTopic.HALF) return 'half';
+    return storedIn === SystemTopic.CHECK_MAX_TIME ? 'abandoned' : 'delayed';
+  }
+  if (consumerGroup === undefined || origin !== topic) return null;
+  if (destination === retryTopicOf(consumerGroup))
+    return storedIn === destination ? 'retry' : 'delayed-retry';
+  return storedIn === dlqTopicOf(consumerGroup) ? 'dead-letter' : null;
+}
+
+function addressIn(id: string): number | null {
+  try {
+    return parseOffsetMsgId(id).offset;
+  } catch (error) {
+    if (error instanceof ProtocolError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,165 @@
+import { DeadLetterResend, MessageProperty, SysFlag } from '@ledgermq/protocol';
+import { DeadLetterFailure } from '@ledgermq/protocol/internal';
+import type {
+  CopyPlace,
+  CopyWait,
+  Journey,
+  JourneyGroup,
+  JourneyQuery,
+  MessageCopy,
+} from '@ledgermq/protocol/internal';
+import { fateOf } from '../../machine/transaction-fate.ts';
+import type { Caller } from '../common/caller.ts';
+import type { Operation } from '../common/operation.ts';
+import type { Refusal } from '../common/refusal.ts';
+import { firstAddressOf } from '../delay/delivered-record.ts';
+import type { ColdRecords } from '../pull/cold-records.ts';
+import { isDeletedLetter } from '../topics/deleted-letters.ts';
+import { copiesWithId, namedCopy, type FoundCopies, type FoundCopy } from './find-copies.ts';
+import { queueReading, type ReadingParts } from './queue-reading.ts';
+
+export interface JourneyParts extends ReadingParts {
+  readonly records: ColdRecords;
+}
+
+export interface JourneyFound {
+  readonly type: 'journey';
+  readonly journey: Journey;
+}
+
+/** How often a message may move while it is looked for. */
+const SEARCHES_MAX = 3;
+/** Copies in the topic for which the state of the group is reported, besides a named one. A producer may reuse an id. */
+const READINGS_MAX = 4;
+const BEFORE_TOPIC: ReadonlySet<CopyPlace> = new Set(['half', 'abandoned', 'delayed', 'topic']);
+const NONE: FoundCopies = { copies: [], indexed: true, letterTopicDeleted: false };
+
+/** The copies of a message, and where a group stands. */
+export function* journeyOf(
+  parts: JourneyParts,
+  query: JourneyQuery,
+  caller: Caller,
+): Operation<JourneyFound | Refusal> {
+  const { replica, clock } = parts.context;
+  const result = yield* namedCopy(replica, parts.records, query, caller);
+  if (result !== null && 'reason' in result) return result;
+  const named = result;
+  const key =
+    named === null ? query.msgId : named.properties.get(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX);
+  function* search(): Operation<FoundCopies> {
+    const found = key === undefined ? { ...NONE, indexed: false } : yield* copiesWithId(replica, key, query);
+    if (named === null || found.copies.some(({ id }) => id === named.id)) return found;
+    const copies = [named, ...found.copies];
+    return { ...found, copies: copies.sort((a, b) => a.message.physicalOffset - b.message.physicalOffset) };
+  }
+  let found = yield* search();
+  for (let searches = 1; ; searches += 1) {
+    const copies = yield* described(parts, found.copies, named?.id, query.consumerGroup);
+    // The entry that ends a wait or a lease stores the next copy. Had the search missed it, the message would seem to be done.
+    const again = yield* search();
+    const isSettled = again.copies.at(-1)?.id === found.copies.at(-1)?.id;
+    if (isSettled || searches === SEARCHES_MAX) {
+      const journey = {
+        time: Math.floor(clock.now()),
+        logStart: replica.logRange().start,
+        complete: isSettled && found.indexed,
+        msgId: copies.length === 0 ? null : (key ?? named?.id ?? null),
+        copies,
+        letterTopicDeleted: found.letterTopicDeleted,
+        group: groupOf(parts, query),
+      };
+      return { type: 'journey', journey };
+    }
+    found = again;
+  }
+}
+
+function* described(
+  parts: JourneyParts,
+  copies: readonly FoundCopy[],
+  namedId: string | undefined,
+  group: string | undefined,
+): Operation<MessageCopy[]> {
+  const waits = new Map<FoundCopy, CopyWait | null>();
+  const lastSent = copies.findLast(({ place }) => BEFORE_TOPIC.has(place));
+  const lastRetry = copies.findLast(({ place }) => !BEFORE_TOPIC.has(place));
+  for (const copy of [lastSent, lastRetry])
+    if (copy !== undefined) waits.set(copy, yield* waitOf(parts, copy));
+  const read = copies.filter(({ place }) => place === 'topic').slice(-READINGS_MAX);
+  const isRead = (copy: FoundCopy): boolean =>
+    copy.place === 'retry'
+      ? copy === lastRetry
+      : read.includes(copy) || (copy.place === 'topic' && copy.id === namedId);
+  return copies.map((copy) => {
+    const { place, id, message, properties } = copy;
+    const reason = properties.get(DeadLetterFailure.REASON) ?? 'unknown';
+    return {
+      place,
+      id,
+      address: message.physicalOffset,
+      queueId: message.queueId,
+      queueOffset: message.queueOffset,
+      storedAt: message.storeTimestamp,
+      failures: Math.max(0, message.reconsumeTimes),
+      originId: BEFORE_TOPIC.has(place) ? null : (properties.get(MessageProperty.ORIGIN_MESSAGE_ID) ?? null),
+      resent:
+        place !== 'dead-letter' && message.reconsumeTimes === 0 && properties.has(DeadLetterResend.LETTER_ID),
+      failure:
+        place === 'dead-letter' ? { reason, error: properties.get(DeadLetterFailure.ERROR) ?? null } : null,
+      removed: removalOf(parts, copy),
+      wait: waits.get(copy) ?? null,
+      reading: group !== undefined && isRead(copy) ? queueReading(parts, group, copy) : null,
+    };
+  });
+}
+
+function* waitOf(
+  { context, timers }: JourneyParts,
+  { place, message }: FoundCopy,
+): Operation<CopyWait | null> {
+  if (place === 'delayed' || place === 'delayed-retry') {
+    if (timers.wasRecalled(message)) return { state: 'cancelled' };
+    const timer = yield* timers.timerOf(message);
+    if (timer !== null) return { state: 'due', dueAt: timers.wallTimeOf(timer.due) };
+    return { state: timers.wasRecalled(message) ? 'cancelled' : 'ended' };
+  }
+  if (place !== 'half' && place !== 'abandoned') return null;
+  // A relocated half message continues its transaction. One that was abandoned or resumed begins another.
+  const continues = (message.sysFlag & SysFlag.TRANSACTION_MASK) === SysFlag.TRANSACTION_PREPARED;
+  const fate = fateOf(
+    context.replica.transactions,
+    continues ? firstAddressOf(message) : message.physicalOffset,
+  );
+  if (fate.type !== 'undecided') return { state: fate.type === 'cancelled' ? 'cancelled' : 'ended' };
+  return {
+    state: 'undecided',
+    producerGroup: fate.transaction.producerGroup,
+    checks: fate.transaction.checks,
+  };
+}
+
+function removalOf(
+  { context: { replica } }: JourneyParts,
+  { record, message }: FoundCopy,
+): MessageCopy['removed'] {
+  const { topic, queueId, queueOffset, physicalOffset } = message;
+  if (physicalOffset < replica.tables.topics.expiredBefore(topic)) return 'expired';
+  if (isDeletedLetter(replica, record)) return 'deleted';
+  return queueOffset < (replica.queues.bounds(topic, queueId)?.minOffset ?? 0) ? 'expired' : null;
+}
+
+function groupOf(
+  { context, clients, leases }: JourneyParts,
+  { topic, consumerGroup }: JourneyQuery,
+): JourneyGroup | null {
+  if (consumerGroup === undefined) return null;
+  const config = context.replica.groups.get(consumerGroup);
+  const members = clients.consumerGroup(consumerGroup);
+  return {
+    exists: config !== undefined,
+    paused: config?.consumeEnable === false,
+    broadcasting: members?.messageModel === 'BROADCASTING',
+    members: members?.clients.size ?? 0,
+    subscribed: members?.subscriptions.has(topic) === true || leases.isActive(consumerGroup, topic),
+  };
+}
