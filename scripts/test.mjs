@@ -47,6 +47,7 @@ const LONG = Object.entries({
   simulation: [
     'checks/vote-checks',
     'cli/run-set',
+    'consumers/explain',
     'consumers/handover',
     'consumers/worker',
     'convergence',

@@ -10,7 +10,9 @@ export {
   type QueueLag,
   type ResetPosition,
   type TopicDescription,
+  type ExplainOptions,
 } from './admin/admin.ts';
+export type { Explanation, JourneyStep, MessageState } from './admin/explain/explanation.ts';
 
 export { DefaultMQProducer, DefaultMQProducer as Producer } from './producer/producer.ts';
 export type { ProducerOptions, SendOptions } from './producer/producer-options.ts';

@@ -1,6 +1,11 @@
 /** For the other packages of LedgerMQ. Not part of the public API: anything here may change in any release. */
 export { Administration } from './admin/administration.ts';
+export * from './admin/changes.ts';
 export * from './admin/cluster.ts';
+export * from './admin/elections.ts';
+export { askReplicas, type ReplicaAnswers } from './admin/replica-answers.ts';
+export * from './admin/timers.ts';
+export type * from './admin/explain/explainer.ts';
 export * from './admin/concurrently.ts';
 export * from './admin/errors.ts';
 export * from './admin/message-mover.ts';

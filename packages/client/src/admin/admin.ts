@@ -11,6 +11,7 @@ import { growTopic, isRetiring } from '../network/topic-growth.ts';
 import { Administration } from './administration.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
+import type { Explanation } from './explain/explanation.ts';
 import { planQueues } from './queue-plan.ts';
 
 /** Options of `DefaultMQAdmin`. */
@@ -71,11 +72,18 @@ export interface GroupLag {
   readonly queues: readonly QueueLag[];
 }
 
+/** Options of `explain`. */
+export interface ExplainOptions {
+  /** The topic to which the message was sent. Needed for a `msgId`, and for a message that may have expired. */
+  readonly topic?: string | Topic<unknown> | undefined;
+}
+
 /** The first or next message of each queue, or the first one stored at or after a time. */
 export type ResetPosition = 'begin' | 'end' | Date;
 
 const ENSURE_TOPIC_OPTIONS: Names<EnsureTopicOptions> = { queues: true };
 const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = { maxReconsumeTimes: true, retryPolicy: true };
+const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
 const DEFAULT_QUEUES = 8;
 /** RocketMQ's limit for one topic of a broker. */
 const QUEUES_MAX = 65_535;
@@ -210,6 +218,21 @@ export class DefaultMQAdmin implements AsyncDisposable {
     const brokers = brokersOf(route.subscribeQueues);
     const offsets = await this.#admin.offsets.reset({ group, topic: name, to: position }, brokers);
     return offsets.map(([messageQueue, offset]) => ({ messageQueue, offset }));
+  }
+
+  /**
+   * Why a group has, or has not, got a message. Brokers that do not answer make the result `unknown`, or add to its `doubts`.
+   *
+   * @param id the `msgId` or the `offsetMsgId` of a send
+   * @throws MQClientException if no topic is given, and no stored message has this `offsetMsgId`.
+   */
+  async explain(id: string, group: string, options: ExplainOptions = {}): Promise<Explanation> {
+    requireNames(options, EXPLAIN_OPTIONS);
+    await this.#brokers();
+    const { explainer } = this.#admin;
+    const asking = explainer.asking();
+    const topic = options.topic === undefined ? undefined : nameOf(options.topic);
+    return explainer.explain(await explainer.locate(id, topic, asking), group, asking);
   }
 
   /** Closes all connections. Never rejects. */

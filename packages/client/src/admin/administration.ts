@@ -1,9 +1,11 @@
 import { BrokerGroups } from './broker-groups.ts';
 import type { Cluster } from './cluster.ts';
 import { DeadLetters } from './dead-letters.ts';
+import { Explainer } from './explain/explainer.ts';
 import { Groups } from './groups.ts';
 import { Messages } from './messages.ts';
 import { Offsets } from './offsets.ts';
+import { Timers } from './timers.ts';
 import { Topics } from './topics.ts';
 import { Transactions } from './transactions.ts';
 import { Users } from './users.ts';
@@ -18,6 +20,8 @@ export class Administration {
   readonly messages: Messages;
   readonly deadLetters: DeadLetters;
   readonly transactions: Transactions;
+  readonly timers: Timers;
+  readonly explainer: Explainer;
   readonly users: Users;
 
   constructor(cluster: Cluster) {
@@ -29,6 +33,8 @@ export class Administration {
     this.messages = new Messages(cluster, this.topics);
     this.deadLetters = new DeadLetters(cluster, this.topics, this.messages);
     this.transactions = new Transactions(cluster, this.messages);
+    this.timers = new Timers(cluster);
+    this.explainer = new Explainer(cluster, this.topics, this.messages);
     this.users = new Users(cluster);
   }
 }

@@ -123,7 +123,7 @@ export class DeadLetters {
     const where = (letter: StoredMessage): boolean => meets(letter, filter);
     return concurrently(this.#messages.newest(queues, count, { where }), AT_ONCE, async (letter) => ({
       letter,
-      resent: await this.#findResent(letter, group),
+      resent: await this.findResent(letter, group),
     }));
   }
 
@@ -136,7 +136,7 @@ export class DeadLetters {
     await this.#requireKeyIndex(brokersOf(queues.map(({ queue }) => queue)));
     yield* concurrently(this.#messages.read(queues, options), AT_ONCE, async (letter) => ({
       letter,
-      resent: await this.#findResent(letter, group),
+      resent: await this.findResent(letter, group),
     }));
   }
 
@@ -193,7 +193,7 @@ export class DeadLetters {
       const letters = this.select(group, queues, selection);
       const checked = concurrently(letters, AT_ONCE, async (letter) => ({
         letter,
-        resent: force ? null : await this.#findResent(letter, group),
+        resent: force ? null : await this.findResent(letter, group),
       }));
       const due = paced(this.#cluster.ports.clock, checked, rate, ({ resent }) => resent === null && !dryRun);
       const sender = new LetterSender(this.#cluster, group, toTopic, lock);
@@ -203,7 +203,9 @@ export class DeadLetters {
         if (resent !== null) return { letter, result: 'resent-before', timestamp: resent.storeTimestamp };
         if (dryRun) return { letter, result: 'would-be-resent' };
         try {
-          return { letter, result: 'resent', newId: await sender.send(letter) };
+          const newId = await sender.send(letter);
+          lock?.resent(letter);
+          return { letter, result: 'resent', newId };
         } catch (error) {
           if (!(error instanceof MQError)) throw error;
           return { letter, result: 'failed', error };
@@ -261,7 +263,7 @@ export class DeadLetters {
    * The message with which this dead letter was sent again; null if that did not happen. It is stored after the letter in the log of the
    * same broker, so it is never deleted before it.
    */
-  async #findResent(letter: StoredMessage, group: string): Promise<StoredMessage | null> {
+  async findResent(letter: StoredMessage, group: string): Promise<StoredMessage | null> {
     const begin = letter.storeTimestamp - CLOCKS_DIFFER_MS;
     for (const topic of [retryTopicOf(group), originTopicOf(letter)].filter((name) => name !== null)) {
       // All retries of a message have its id, and brokers return only the newest messages.

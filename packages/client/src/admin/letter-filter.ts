@@ -13,6 +13,8 @@ export interface LetterFailure {
 export interface LetterFilter {
   /** A part of `failureLine`, in any case. */
   readonly reason?: string | undefined;
+  /** `reason` is the whole line. */
+  readonly exact?: boolean | undefined;
   /** One of its keys, or its sharding key. */
   readonly key?: string | undefined;
   /** When it became a dead letter, ms since 1970: from `since` on, and before `until`. */
@@ -46,12 +48,13 @@ export function hasConditions({ reason, key, since, until }: LetterFilter): bool
 
 export function meets(
   letter: StoredMessage,
-  { reason, key, since = 0, until = Infinity }: LetterFilter,
+  { reason, exact = false, key, since = 0, until = Infinity }: LetterFilter,
 ): boolean {
+  const line = failureLine(failureOf(letter));
   return (
     failedAt(letter) >= since &&
     failedAt(letter) < until &&
     (key === undefined || letter.keys.includes(key) || letter.shardingKey === key) &&
-    (reason === undefined || failureLine(failureOf(letter)).toLowerCase().includes(reason.toLowerCase()))
+    (reason === undefined || (exact ? line === reason : line.toLowerCase().includes(reason.toLowerCase())))
   );
 }

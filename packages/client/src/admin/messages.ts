@@ -52,14 +52,27 @@ export class Messages {
 
   /** The message with an id that a broker assigned; null if the id is of another kind, or of another cluster. */
   async findByOffsetId(id: string): Promise<StoredMessage | null> {
-    const place = placeOf(id);
+    const place = await this.placeOf(id);
+    return place === null ? null : this.at(place.brokerName, place.address);
+  }
+
+  /** The message with such an id, if this broker has it. */
+  async withOffsetId(brokerName: string, id: string): Promise<StoredMessage | null> {
+    const place = parsed(id);
+    const message = place === null ? null : await this.at(brokerName, place.offset);
+    return message?.offsetMsgId === id.toUpperCase() ? message : null;
+  }
+
+  /** The broker and the log address in such an id; null unless a registered replica has assigned it. */
+  async placeOf(id: string): Promise<{ readonly brokerName: string; readonly address: number } | null> {
+    const place = parsed(id);
     if (place === null) return null;
     const brokers = [...(await this.#cluster.info()).brokerAddrTable.values()];
     const address = normalHostPort(joinHostPort(place));
     const broker = brokers.find(({ brokerAddrs }) =>
       [...brokerAddrs.values()].map(normalHostPort).includes(address),
     );
-    return broker === undefined ? null : this.at(broker.brokerName, place.offset);
+    return broker === undefined ? null : { brokerName: broker.brokerName, address: place.offset };
   }
 
   /** The message at a log address; null if there is none. */
@@ -120,7 +133,7 @@ export class Messages {
   }
 }
 
-function placeOf(id: string): OffsetMsgId | null {
+function parsed(id: string): OffsetMsgId | null {
   try {
     return parseOffsetMsgId(id);
   } catch (error) {

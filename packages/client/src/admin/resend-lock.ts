@@ -1,7 +1,9 @@
 import { decodeLockedQueues, encodeLockQueues, RequestCode, type MessageQueue } from '@ledgermq/protocol';
+import { RESENT_LETTERS } from '@ledgermq/protocol/internal';
 import { RepeatingTimer } from '@ledgermq/protocol/net';
 import { uniqueName } from '../network/config.ts';
 import { asError } from '../network/errors.ts';
+import { queueKey } from '../network/message-queue.ts';
 import type { Cluster } from './cluster.ts';
 import { notPossible } from './errors.ts';
 
@@ -19,6 +21,8 @@ export class ResendLock {
   readonly #queues: readonly MessageQueue[];
   readonly #clientId: string;
   readonly #timer: RepeatingTimer;
+  /** Resent letters by `queueKey`. */
+  readonly #resent: Map<string, number> = new Map();
   /** Set when a lock could not be renewed. */
   #lost: Error | null = null;
 
@@ -50,9 +54,22 @@ export class ResendLock {
     if (this.#lost !== null) throw this.#lost;
   }
 
+  /** Counts a letter for the entry that `release` makes in the audit log. */
+  resent(letter: MessageQueue): void {
+    this.#resent.set(queueKey(letter), (this.#resent.get(queueKey(letter)) ?? 0) + 1);
+  }
+
   async release(): Promise<void> {
     this.#timer.stop();
-    await Promise.allSettled(this.#queues.map((queue) => this.#request(RequestCode.UNLOCK_BATCH_MQ, queue)));
+    const releases = this.#queues.map((queue) => {
+      const count = this.#resent.get(queueKey(queue));
+      return this.#request(
+        RequestCode.UNLOCK_BATCH_MQ,
+        queue,
+        count === undefined ? {} : { [RESENT_LETTERS]: String(count) },
+      );
+    });
+    await Promise.allSettled(releases);
   }
 
   async #lock(): Promise<void> {
@@ -65,13 +82,17 @@ export class ResendLock {
     }
   }
 
-  #request(code: number, queue: MessageQueue): ReturnType<Cluster['call']> {
+  #request(
+    code: number,
+    queue: MessageQueue,
+    header: Record<string, string> = {},
+  ): ReturnType<Cluster['call']> {
     const body = encodeLockQueues({
       consumerGroup: LOCK_GROUP,
       clientId: this.#clientId,
       onlyThisBroker: false,
       mqSet: [queue],
     });
-    return this.#cluster.call(queue.brokerName, code, {}, { body, patienceMs: RENEW_MS });
+    return this.#cluster.call(queue.brokerName, code, header, { body, patienceMs: RENEW_MS });
   }
 }

@@ -3,8 +3,11 @@ import {
   DeadLetterResend,
   decodeProperties,
   decompressBody,
+  DLQ_TOPIC_PREFIX,
+  isRetryTopic,
   MessageProperty,
   SysFlag,
+  SystemTopic,
   type MessageRecord,
 } from '@ledgermq/protocol';
 import { DeadLetterFailure, joinHostPort } from '@ledgermq/protocol/internal';
@@ -13,6 +16,13 @@ const PROTOCOL_PROPERTIES: ReadonlySet<string> = new Set<string>([
   ...Object.values(MessageProperty),
   DeadLetterResend.LETTER_ID,
   ...Object.values(DeadLetterFailure),
+]);
+
+const WAITING_TOPICS: ReadonlySet<string> = new Set([
+  SystemTopic.HALF,
+  SystemTopic.CHECK_MAX_TIME,
+  SystemTopic.SCHEDULE,
+  SystemTopic.TIMER,
 ]);
 
 /** A message as a broker stores it. Names and units are those of `MessageExt`. */
@@ -45,6 +55,7 @@ export function storedMessage(record: MessageRecord, brokerName: string): Stored
   const { host, port } = record.storeHost;
   const offsetMsgId = createOffsetMsgId(host, port, record.physicalOffset);
   const keys = properties.get(MessageProperty.KEYS) ?? '';
+  let body: Buffer | null | undefined;
   return {
     topic: record.topic,
     brokerName,
@@ -60,7 +71,10 @@ export function storedMessage(record: MessageRecord, brokerName: string): Stored
     keys: keys.split(' ').filter((key) => key !== ''),
     shardingKey: properties.get(MessageProperty.SHARDING_KEY) ?? null,
     properties,
-    body: bodyOf(record),
+    // Lists and filters read many messages whose bodies they do not need.
+    get body() {
+      return body === undefined ? (body = bodyOf(record)) : body;
+    },
     record,
   };
 }
@@ -81,6 +95,17 @@ function bodyOf({ body, sysFlag }: MessageRecord): Buffer | null {
   } catch {
     return null;
   }
+}
+
+/** The topic to which its producer has sent a message, also if this copy waits, or is a retry or a dead letter. */
+export function sentTopicOf(message: Pick<StoredMessage, 'topic' | 'properties'>): string {
+  const real = WAITING_TOPICS.has(message.topic)
+    ? message.properties.get(MessageProperty.REAL_TOPIC)
+    : undefined;
+  const topic = real ?? message.topic;
+  return isRetryTopic(topic) || topic.startsWith(DLQ_TOPIC_PREFIX)
+    ? (originTopicOf(message) ?? topic)
+    : topic;
 }
 
 /** The topic to which the message of a dead letter was sent first. */

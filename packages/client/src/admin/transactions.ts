@@ -8,6 +8,7 @@ import {
   type TransactionDecision,
 } from '@ledgermq/protocol';
 import {
+  BY_OPERATOR,
   decodeOpenTransactions,
   type ListedTransaction,
   type OpenTransactions,
@@ -79,7 +80,27 @@ export class Transactions {
   async end(id: string, decision: TransactionDecision): Promise<void> {
     const message = await this.#messages.findByOffsetId(id);
     if (message === null) throw new NotFoundError('message', id, `there is no message ${id} in this cluster`);
+    await this.decide(message, decision);
+  }
+
+  /** @throws MQBrokerException if the broker refuses. */
+  async decide(message: StoredMessage, decision: TransactionDecision): Promise<void> {
     requireSuccess(await this.#send(message, decision, await this.#original(message)));
+  }
+
+  /** Has the producers asked again about an abandoned transaction. */
+  async resumeChecks({ brokerName, offsetMsgId: msgId }: StoredMessage): Promise<void> {
+    await this.#cluster.call(brokerName, RequestCode.RESUME_CHECK_HALF_MESSAGE, { msgId });
+  }
+
+  /** The first transactions in one state whose messages are at or after a log address. */
+  page(
+    brokerName: string,
+    state: OpenTransaction['state'],
+    from: number,
+    count: number,
+  ): Promise<OpenTransactions> {
+    return this.#page(brokerName, from, count, state === 'abandoned');
   }
 
   async *#listed(brokerName: string): AsyncGenerator<ListedTransaction> {
@@ -92,8 +113,8 @@ export class Transactions {
     }
   }
 
-  async #page(brokerName: string, from: number, count: number): Promise<OpenTransactions> {
-    const header = { from: String(from), count: String(count) };
+  async #page(brokerName: string, from: number, count: number, abandoned = false): Promise<OpenTransactions> {
+    const header = { from: String(from), count: String(count), abandoned: String(abandoned) };
     const code = RequestCode.LEDGERMQ_LIST_TRANSACTIONS;
     return decodeOpenTransactions(
       (await this.#cluster.call(brokerName, code, header, { hedged: true })).body,
@@ -121,7 +142,11 @@ export class Transactions {
       fromTransactionCheck: topic === SystemTopic.HALF,
       msgId: properties.get(MessageProperty.UNIQ_CLIENT_MESSAGE_ID_KEYIDX) ?? null,
     });
-    return this.#cluster.askBroker(brokerName, RequestCode.END_TRANSACTION, header);
+    return this.#cluster.askBroker(
+      brokerName,
+      RequestCode.END_TRANSACTION,
+      decision === 'unknown' ? header : { ...header, [BY_OPERATOR]: 'true' },
+    );
   }
 }
 

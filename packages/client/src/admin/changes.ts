@@ -1,0 +1,131 @@
+import { RequestCode, ResponseCode } from '@ledgermq/protocol';
+import { decodeNodeChanges, type AuditedChange, type NodeChanges } from '@ledgermq/protocol/internal';
+import { ConnectionError } from '@ledgermq/protocol/net';
+import type { Cluster } from './cluster.ts';
+import { problemOf } from './doctor/asking.ts';
+import { refusalBy } from './errors.ts';
+import type { MissingSource } from './explain/facts.ts';
+import { brokerStates } from './replica-states.ts';
+
+/** An entry of the audit log. */
+export interface ClusterChange extends Omit<AuditedChange, 'token' | 'client' | 'group' | 'reason'> {
+  readonly action: string;
+  readonly address: string;
+  readonly nodeId: string;
+  readonly brokerName: string | null;
+  readonly reason: string | null;
+}
+
+export interface ClusterChanges {
+  /** The newest first. */
+  readonly changes: readonly ClusterChange[];
+  /** A node no longer has its changes up to this time; null if none has dropped any. */
+  readonly completeSince: number | null;
+  readonly missing: readonly MissingSource[];
+}
+
+const ACTIONS: ReadonlyMap<string, string> = new Map([
+  ['INVOKE_BROKER_TO_RESET_OFFSET', 'reset offsets'],
+  ['CLONE_GROUP_OFFSET', 'copy offsets'],
+  ['DELETE_TOPIC_IN_BROKER', 'delete topic'],
+  ['DELETE_SUBSCRIPTIONGROUP', 'delete group'],
+  ['LEDGERMQ_DELETE_LETTERS', 'discard dead letters'],
+  ['UNLOCK_BATCH_MQ', 'resend dead letters'],
+  ['LEDGERMQ_END_TIMER', 'end the wait of a message'],
+  ['END_TRANSACTION', 'decide transaction'],
+  ['RESUME_CHECK_HALF_MESSAGE', 'check transaction again'],
+  ['UPDATE_BROKER_CONFIG', 'change settings'],
+]);
+
+/** The latest administrative changes. Each is recorded by the node that was master then, so all nodes are asked. */
+export async function recentChanges(cluster: Cluster): Promise<ClusterChanges> {
+  const missing: MissingSource[] = [];
+  /** Null for a node that does not respond. */
+  const addresses = new Map<string, string | null>();
+  for (const { brokerName, replicas } of await brokerStates(cluster)) {
+    if (replicas.every(({ role }) => role === null))
+      missing.push({ source: brokerName, reason: 'no response' });
+    for (const { nodeId, role, address } of replicas)
+      addresses.set(nodeId, addresses.get(nodeId) ?? (role === null ? null : address));
+  }
+  const answers = await Promise.all(
+    Array.from(addresses, async ([source, address]) => {
+      const answer = address === null ? 'no response' : await changesAt(cluster, source, address);
+      if (typeof answer === 'string') missing.push({ source, reason: answer });
+      return typeof answer === 'string' ? [] : [answer];
+    }),
+  );
+  const nodes = answers.flat();
+  const dropped = nodes.flatMap(({ droppedTo }) => droppedTo ?? []);
+  const changes = nodes.flatMap(({ nodeId, changes: own }) =>
+    own.toReversed().map((one) => changeOf(nodeId, one)),
+  );
+  return {
+    changes: changes.sort((a, b) => b.time - a.time),
+    completeSince: dropped.length === 0 ? null : Math.max(...dropped),
+    missing,
+  };
+}
+
+/** Whether the action, resource, user or address contains a text, in any case. */
+export function mentions({ action, resource, user, address }: ClusterChange, text: string): boolean {
+  return [action, resource, user, address].some(
+    (field) => field?.toLowerCase().includes(text.toLowerCase()) === true,
+  );
+}
+
+/** A text says why there are none. */
+async function changesAt(cluster: Cluster, nodeId: string, address: string): Promise<NodeChanges | string> {
+  try {
+    const response = await cluster.askServer(address, RequestCode.LEDGERMQ_LIST_CHANGES);
+    if (response.code !== ResponseCode.SUCCESS) return problemOf(refusalBy(nodeId, response));
+    const answer = decodeNodeChanges(response.body);
+    // A gateway leads to whichever node is master.
+    return answer.nodeId === nodeId ? answer : `${answer.nodeId} responds at its address`;
+  } catch (error) {
+    if (error instanceof ConnectionError) return 'no response';
+    throw error;
+  }
+}
+
+function changeOf(nodeId: string, change: AuditedChange): ClusterChange {
+  const {
+    time,
+    request,
+    resource,
+    user,
+    client: address,
+    group = null,
+    outcome,
+    reason = null,
+    before,
+    after,
+  } = change;
+  return {
+    time,
+    action: actionOf(change),
+    request,
+    resource,
+    user,
+    address,
+    nodeId,
+    brokerName: group,
+    outcome,
+    reason,
+    before,
+    after,
+  };
+}
+
+function actionOf({ request, resource, before }: AuditedChange): string {
+  if (request.startsWith('UPDATE_AND_CREATE_'))
+    return `${before === null ? 'create' : 'change'} ${resource?.startsWith('Topic:') === true ? 'topic' : 'group'}`;
+  if (request.includes(' ')) return request;
+  return (
+    ACTIONS.get(request) ??
+    request
+      .replace(/^(?:LEDGERMQ|AUTH)_/, '')
+      .replaceAll('_', ' ')
+      .toLowerCase()
+  );
+}

@@ -1,0 +1,132 @@
+import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
+import { decodeJourney, type JourneyQuery } from '@ledgermq/protocol/internal';
+import { AccessDeniedException } from '../../network/access-denied.ts';
+import { MQError } from '../../network/errors.ts';
+import type { Cluster } from '../cluster.ts';
+import { problemOf } from '../doctor/asking.ts';
+import { NotFoundError } from '../errors.ts';
+import type { Messages } from '../messages.ts';
+import { sentTopicOf, type StoredMessage } from '../stored-message.ts';
+import type { Topics } from '../topics.ts';
+import { decide } from './decide.ts';
+import type { Explanation, JourneyStep } from './explanation.ts';
+import { copiesOf, type BrokerJourney, type MessageFacts, type MissingSource } from './facts.ts';
+import { stepOf } from './words.ts';
+
+/** Asks each broker group by itself. The result has the values of those that have answered, and `list` the others. */
+export interface BrokerAsking {
+  fromBrokers<Value>(read: (brokerName: string) => Promise<Value>): Promise<Value[]>;
+  readonly list: readonly MissingSource[];
+}
+
+/** A message, as far as it is known before the brokers are asked about a group. */
+export interface LocatedMessage extends Pick<MessageFacts, 'id' | 'idPlace' | 'topic'> {
+  readonly msgId: string;
+  /** The copy that the id names; null for the id of a producer, or if readers no longer get it. */
+  readonly copy: StoredMessage | null;
+}
+
+/** Gathers the facts about a message; see docs/decisions/0050-explaining-a-message.md. */
+export class Explainer {
+  readonly #cluster: Cluster;
+  readonly #topics: Topics;
+  readonly #messages: Messages;
+
+  constructor(cluster: Cluster, topics: Topics, messages: Messages) {
+    this.#cluster = cluster;
+    this.#topics = topics;
+    this.#messages = messages;
+  }
+
+  /** Waits for each broker as long as any request does. A refusal by access control is an error, not a missing broker. */
+  asking(): BrokerAsking {
+    const list: MissingSource[] = [];
+    const fromBrokers = async <Value>(read: (brokerName: string) => Promise<Value>): Promise<Value[]> => {
+      const results = (await this.#cluster.brokers()).map(async (source): Promise<Value[]> => {
+        try {
+          return [await read(source)];
+        } catch (error) {
+          if (!(error instanceof MQError) || error instanceof AccessDeniedException) throw error;
+          if (!list.some((known) => known.source === source)) list.push({ source, reason: problemOf(error) });
+          return [];
+        }
+      });
+      return (await Promise.all(results)).flatMap((values): Value[] => values);
+    };
+    return { list, fromBrokers };
+  }
+
+  /**
+   * The stored copy with an id that a broker assigned; null if there is none. The id has the address of a node, which the name
+   * servers forget while it is down. Then all brokers are asked.
+   */
+  async copyWithId(id: string, asking: BrokerAsking): Promise<StoredMessage | null> {
+    const place = await this.#messages.placeOf(id);
+    const found = await asking.fromBrokers(async (brokerName) =>
+      place === null || place.brokerName === brokerName ? this.#messages.withOffsetId(brokerName, id) : null,
+    );
+    return found.find((copy) => copy !== null) ?? null;
+  }
+
+  /** @throws NotFoundError if the topic is not given, and no stored copy has this id. */
+  async locate(id: string, topic: string | undefined, asking: BrokerAsking): Promise<LocatedMessage> {
+    const copy = await this.copyWithId(id, asking);
+    if (copy !== null) {
+      const idPlace = { brokerName: copy.brokerName, address: copy.record.physicalOffset };
+      // Some groups consume dead letters.
+      const isMeant = topic === copy.topic && topic.startsWith(DLQ_TOPIC_PREFIX);
+      return { id, idPlace, topic: isMeant ? topic : sentTopicOf(copy), msgId: copy.msgId, copy };
+    }
+    if (topic !== undefined) return { id, idPlace: await this.#messages.placeOf(id), topic, msgId: id, copy };
+    const [gap] = asking.list;
+    const cause = gap === undefined ? '' : ` (${gap.source} is missing: ${gap.reason})`;
+    throw new NotFoundError(
+      'message',
+      id,
+      `no stored copy has the id ${id}${cause}; if a producer gave this id or the message may have expired, name its topic`,
+    );
+  }
+
+  /** The groups that consume the topic, or have offsets in it. */
+  async groupsOf({ topic }: LocatedMessage, asking: BrokerAsking): Promise<string[]> {
+    const groups = await asking.fromBrokers((brokerName) => this.#topics.consumers(topic, [brokerName]));
+    return [...new Set(groups.flat())].filter((group) => !isSystemGroup(group)).sort();
+  }
+
+  /** The copies up to the one in the topic, and the last of them that readers can get. */
+  async journey(
+    located: LocatedMessage,
+    asking: BrokerAsking,
+  ): Promise<{ readonly steps: JourneyStep[]; readonly message: StoredMessage | null }> {
+    const copies = copiesOf(await this.#journeys(located, {}, asking));
+    const last = copies.findLast(({ removed }) => removed === null);
+    const message =
+      located.copy ??
+      (last === undefined ? null : await this.#messages.at(last.broker.brokerName, last.address));
+    return { steps: copies.map(stepOf), message };
+  }
+
+  async explain(located: LocatedMessage, group: string, asking: BrokerAsking): Promise<Explanation> {
+    const journeys = await this.#journeys(located, { consumerGroup: group }, asking);
+    const aheadIds = new Map<string, string>();
+    for (const { id, reading, broker } of copiesOf(journeys)) {
+      const ahead = reading?.ahead ?? null;
+      const message = ahead === null ? null : await this.#messages.at(broker.brokerName, ahead.address);
+      if (message !== null) aheadIds.set(id, message.offsetMsgId);
+    }
+    const { id, idPlace, topic } = located;
+    return decide({ id, idPlace, topic, group, journeys, aheadIds, missing: asking.list });
+  }
+
+  #journeys(
+    { id: copyId, topic, msgId }: LocatedMessage,
+    more: Pick<JourneyQuery, 'consumerGroup'>,
+    asking: BrokerAsking,
+  ): Promise<BrokerJourney[]> {
+    const header = { topic, msgId, copyId, ...more } satisfies JourneyQuery;
+    return asking.fromBrokers(async (brokerName) => {
+      const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, header);
+      return { ...decodeJourney(body), brokerName };
+    });
+  }
+}

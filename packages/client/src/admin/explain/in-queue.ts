@@ -1,0 +1,236 @@
+import type {
+  CopyLease,
+  FilterVerdict,
+  JourneyGroup,
+  OffsetJump,
+  QueueReading,
+} from '@ledgermq/protocol/internal';
+import { ledgermq } from '../doctor/finding.ts';
+import { counted, roughly } from '../doctor/words.ts';
+import type { Copy, MessageFacts, Verdict } from './facts.ts';
+import { passageOf } from './passage.ts';
+import { queueText, when } from './words.ts';
+
+/** A copy that consumers can read: in its topic, or in the retry topic of the group. */
+export interface Queued {
+  readonly facts: MessageFacts;
+  readonly copy: Copy;
+  readonly reading: QueueReading;
+  readonly group: JourneyGroup;
+}
+
+/** Consumers that pull commit their offsets every 5 s. */
+const COMMIT_MS = 10_000;
+
+export function verdictInQueue(queued: Queued): Verdict {
+  const { facts, copy, reading, group } = queued;
+  const passage = passageOf(reading, copy.queueOffset);
+  const filter = reading.filters.at(-1);
+  const isRejected = filter?.accepts === false && group.subscribed && reading.lease === null;
+  if (group.broadcasting) {
+    if (isRejected) return filtered(queued, filter, []);
+    const answer = `${facts.group} is a broadcasting group. Each member keeps its own offsets, so brokers do not know who has got the message.`;
+    return { state: 'unknown', answer };
+  }
+  // All consumers read a retry topic from its beginning.
+  if (passage.type === 'leapt' && (copy.place === 'topic' || passage.jump.kind === 'reset'))
+    return leapt(queued, passage.jump);
+  if (reading.lease?.state === 'held') return leased(queued, reading.lease);
+  if (copy.removed !== null) return expired(queued, passage.type !== 'pending');
+  if (passage.type !== 'pending') return consumed(queued);
+  if (reading.lease !== null) return leased(queued, reading.lease);
+  if (isRejected) return filtered(queued, filter, []);
+  const isPulled = !reading.leased && copy.queueOffset < (reading.handedOutTo ?? 0);
+  const waitsInClient = reading.ordered && reading.ahead !== null && reading.stalledMs > COMMIT_MS;
+  return isPulled && !waitsInClient ? pulled(queued) : pending(queued);
+}
+
+function leapt(queued: Queued, { kind, to, leasedTo, at, by }: OffsetJump): Verdict {
+  const { facts, copy, reading } = queued;
+  const { group } = facts;
+  if (kind === 'first-commit') {
+    const answer = `The offset of ${group} is past it, but its consumer did not say where it began: it has handled the message, or started after it.`;
+    return { state: 'unknown', answer, ...rewind(queued) };
+  }
+  const doubts = reading.jumpsComplete
+    ? []
+    : [`${group} may have got it before a reset that is no longer remembered.`];
+  if (kind === 'start') {
+    const answer = `${group} began to read ${queueText(copy)} ${when(copy, at)} at offset ${to}, after this message.`;
+    return { state: 'before-start', answer, time: at, doubts, ...rewind(queued) };
+  }
+  if (copy.queueOffset < leasedTo)
+    doubts.push('It had been handed out before the reset, and may have been acknowledged.');
+  const answer = `A reset${by === '' ? '' : ` by ${by}`} moved ${group} past it ${when(copy, at)}.`;
+  return { state: 'skipped', answer, time: at, doubts, ...rewind(queued) };
+}
+
+function expired({ facts: { group }, copy }: Queued, isPassed: boolean): Verdict {
+  if (copy.removed === 'deleted') return { state: 'expired', answer: 'It was deleted.' };
+  if (!isPassed) return { state: 'expired', answer: `It expired before ${group} had finished it.` };
+  const doubts = [`Brokers do not record whether ${group} handled it before it expired.`];
+  return { state: 'expired', answer: `It has expired, and the offset of ${group} is past it.`, doubts };
+}
+
+function consumed(queued: Queued): Verdict {
+  const { facts, copy, reading } = queued;
+  const { group } = facts;
+  const { filters, filtersComplete, jumpsComplete } = reading;
+  const doubts: string[] = [];
+  const rejecting = filters.findLast(({ accepts }) => !accepts);
+  if (copy.place === 'topic' && filters.length === 0)
+    doubts.push(`This master has seen no filter of ${group}, so a filter may have rejected it.`);
+  else if (!filtersComplete)
+    doubts.push(`This assumes that ${group} had the same filter before, which this master has not seen.`);
+  if (rejecting !== undefined) {
+    if (filters.every(({ accepts }) => !accepts)) return filtered(queued, rejecting, doubts);
+    const answer = `${group} is past it, and has used different filters since it was stored: it was handled, or rejected by ${rejecting.expression}.`;
+    return { state: 'unknown', answer, expression: rejecting.expression, ...rewind(queued) };
+  }
+  if (!jumpsComplete)
+    doubts.push(
+      'A reset that is no longer remembered, or one before cluster version 3, may have skipped it.',
+    );
+  const attempt = copy.place === 'retry' && !reading.leased ? copy.failures + 1 : null;
+  const after =
+    copy.place === 'topic'
+      ? ''
+      : copy.resent
+        ? ' after it was resent'
+        : ` after ${counted(copy.failures, 'failed attempt')}`;
+  return { state: 'handled', answer: `${group} has handled it${after}.`, attempt, doubts };
+}
+
+function filtered(
+  { facts, copy, reading }: Queued,
+  { type, expression }: FilterVerdict,
+  doubts: readonly string[],
+): Verdict {
+  const isPassed = passageOf(reading, copy.queueOffset).type !== 'pending';
+  return {
+    state: 'filtered',
+    answer: `The ${type === 'TAG' ? 'tag' : type} filter of ${facts.group} rejects it: ${expression}`,
+    expression,
+    doubts,
+    remedy: `Change the filter${isPassed ? ', and then rewind the group' : ''}.`,
+  };
+}
+
+function leased(queued: Queued, { state, attempts, visibleAt: time, owner }: CopyLease): Verdict {
+  const { facts, copy, reading } = queued;
+  const attempt = copy.failures + attempts;
+  if (state === 'held') {
+    const answer = `${owner ?? 'A consumer'} has it on lease, in attempt ${attempt}. Unless it is extended, the lease ends ${when(copy, time)}.`;
+    return { state: 'in-flight', answer, client: owner, attempt, time };
+  }
+  if (state === 'behind-key') {
+    if (reading.ahead === null) return pending(queued);
+    const answer = `It waits for the message at offset ${reading.ahead.queueOffset} of ${queueText(copy)}, which has the same key and is not acknowledged.`;
+    return { state: 'not-reached', answer, blockedBy: facts.aheadIds.get(copy.id) ?? null };
+  }
+  const cause = state === 'timed-out' ? 'Its lease ran out' : 'Its consumer gave it back';
+  const next = { state: 'waiting-for-retry', attempt: attempt + 1, time } as const;
+  if (time > copy.broker.time)
+    return { ...next, answer: `${cause}. Attempt ${next.attempt} is due ${when(copy, time)}.` };
+  const obstacle = obstacleOf(queued);
+  return {
+    ...obstacle,
+    ...next,
+    answer: `${cause}, and attempt ${next.attempt} is due. ${obstacle?.answer ?? ''}`.trimEnd(),
+  };
+}
+
+function pulled({ facts, copy, reading: { holder, ahead, stalledMs } }: Queued): Verdict {
+  const attempt = copy.failures + 1;
+  const doubts: string[] = [];
+  if (ahead !== null)
+    doubts.push(
+      `It may be finished: consumers that pull report only their first unfinished message, which is at offset ${ahead.queueOffset}.`,
+    );
+  else if (stalledMs <= COMMIT_MS)
+    doubts.push('It may just have been finished: consumers that pull report that every 5 s.');
+  const answer = `${holder ?? 'A consumer'} has received it for attempt ${attempt}, and has not reported it as finished.`;
+  return {
+    state: 'in-flight',
+    answer,
+    client: holder,
+    attempt,
+    doubts,
+    blockedBy: facts.aheadIds.get(copy.id) ?? null,
+  };
+}
+
+function pending(queued: Queued): Verdict {
+  const { facts, copy } = queued;
+  const cause = obstacleOf(queued) ?? backlogOf(queued);
+  if (copy.place === 'topic')
+    return { ...cause, state: 'not-reached', answer: `${facts.group} has not reached it. ${cause.answer}` };
+  const attempt = copy.failures + 1;
+  const due = copy.resent ? 'It was resent.' : `Attempt ${attempt} is due.`;
+  return { ...cause, state: 'waiting-for-retry', attempt, answer: `${due} ${cause.answer}` };
+}
+
+/** What keeps the group from reading the queue at all. */
+function obstacleOf({ facts, copy, reading, group }: Queued): Omit<Verdict, 'state'> | null {
+  if (group.paused)
+    return {
+      answer: 'The group is paused.',
+      remedy: 'Resume the group.',
+      command: ledgermq('groups', 'update', facts.group, '--consume'),
+    };
+  if (!reading.readable) {
+    const answer = `The configuration of the topic does not let consumers read ${queueText(copy)}.`;
+    return { answer, remedy: 'Make the queue readable.', command: ledgermq('topics', 'show', facts.topic) };
+  }
+  if (group.subscribed) return null;
+  const remedy = `Start a consumer of ${facts.group} that subscribes to ${facts.topic}.`;
+  if (!group.exists && group.members === 0)
+    return { answer: `${copy.broker.brokerName} knows no such group.`, remedy };
+  const doubts =
+    reading.committed === null
+      ? ['It has no offset here. Consumers that keep their own, as in a broadcast, may have got it.']
+      : [];
+  const answer =
+    group.members === 0 ? 'No consumer is connected.' : `Its members do not subscribe to ${facts.topic}.`;
+  return { answer, remedy, doubts };
+}
+
+function backlogOf({ facts, copy, reading }: Queued): Omit<Verdict, 'state'> {
+  const { ahead, holder, ordered, stalledMs, handedOutTo } = reading;
+  const command = ledgermq('groups', 'show', facts.group);
+  if (!reading.leased && holder === null) {
+    const doubts = ['A consumer that has it from an earlier master or from a slave is not known here.'];
+    const remedy = 'Members divide the queues within 20 s. If this lasts, compare their subscriptions.';
+    return { answer: `No member reads ${queueText(copy)}.`, doubts, remedy, command };
+  }
+  if (ahead === null) return { answer: `It is next in ${queueText(copy)}.`, client: holder };
+  const blockedBy = facts.aheadIds.get(copy.id) ?? null;
+  // Under leases without order a stuck message holds back only the offset.
+  if (stalledMs <= COMMIT_MS || reading.leased) {
+    const before =
+      copy.queueOffset - (reading.leased ? (handedOutTo ?? ahead.queueOffset) : ahead.queueOffset);
+    const open =
+      reading.leased && handedOutTo !== null
+        ? `; the one at offset ${ahead.queueOffset} is not acknowledged`
+        : '';
+    const place = before === 0 ? 'It is next' : `It is behind ${counted(before, 'message')}`;
+    return { answer: `${place} in ${queueText(copy)}${open}.`, client: holder, blockedBy };
+  }
+  const answer = `${holder} ${ordered ? 'consumes in order, and ' : ''}has not finished the message at offset ${ahead.queueOffset} of ${queueText(copy)} for ${roughly(stalledMs)}.`;
+  return {
+    answer,
+    client: holder,
+    blockedBy,
+    remedy: 'Find out why the handler does not finish that message.',
+    command,
+  };
+}
+
+function rewind({ facts, copy }: Queued): Pick<Verdict, 'remedy' | 'command'> {
+  if (copy.removed !== null || copy.place !== 'topic') return {};
+  const place = ['-b', copy.broker.brokerName, '--queue', copy.queueId, '--to-offset', copy.queueOffset];
+  return {
+    remedy: 'Rewind the group in this queue. It then also gets the later messages again.',
+    command: ledgermq('groups', 'reset', facts.group, '-t', facts.topic, ...place),
+  };
+}

@@ -1,0 +1,41 @@
+import { roughly } from '../doctor/words.ts';
+import type { JourneyStep } from './explanation.ts';
+import type { Copy } from './facts.ts';
+
+/** `in 5 min` or `3 s ago`, by the clock of the broker that has the copy. */
+export function when({ broker }: Copy, time: number): string {
+  return time > broker.time ? `in ${roughly(time - broker.time)}` : `${roughly(broker.time - time)} ago`;
+}
+
+export function queueText({ broker, queueId }: Copy): string {
+  return `queue ${queueId} of ${broker.brokerName}`;
+}
+
+export function failureText({ failure }: Copy): string {
+  return [failure?.reason ?? 'unknown', failure?.error ?? null].filter((part) => part !== null).join(': ');
+}
+
+export function stepOf(copy: Copy): JourneyStep {
+  const { place, id, broker, storedAt: time } = copy;
+  return { place, id, brokerName: broker.brokerName, time, text: stepText(copy) };
+}
+
+function stepText(copy: Copy): string {
+  const { place, failures, resent, queueOffset } = copy;
+  switch (place) {
+    case 'half':
+      return 'stored as a half message';
+    case 'abandoned':
+      return 'abandoned, because no producer knew the state of its transaction';
+    case 'delayed':
+      return 'stored to wait for its time';
+    case 'topic':
+      return `${resent ? 'resent to' : 'stored in'} ${queueText(copy)} at offset ${queueOffset}`;
+    case 'delayed-retry':
+      return `attempt ${failures} failed`;
+    case 'retry':
+      return resent ? 'resent to the group' : `ready for attempt ${failures + 1}`;
+    case 'dead-letter':
+      return `became a dead letter (${failureText(copy)})`;
+  }
+}
