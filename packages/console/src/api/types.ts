@@ -6,3 +6,7 @@ export type * from './schemas/messaging.ts';
 export type * from './schemas/overview.ts';
 export type * from './schemas/session.ts';
 export type * from './schemas/topics.ts';
+export type * from './schemas/changes.ts';
+export type * from './schemas/dead-letters.ts';
+export type * from './schemas/messages.ts';
+export type * from './schemas/waiting.ts';

@@ -1,0 +1,103 @@
+import Type, { type Static } from 'typebox';
+import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH, text, time } from './common.ts';
+import { CURSOR, MessageId, next, optionalText, optionalTime, SUMMARY } from './messages.ts';
+
+export const LetterGroupsQuery = input({ ...PAGING, ...SEARCH });
+
+export const LetterGroup = Type.Object(
+  {
+    group: Type.String(),
+    letters: count('Including those that were resent.'),
+    lastAt: nullable(time('When the newest was stored.')),
+  },
+  { title: 'LetterGroup' },
+);
+export type LetterGroup = Static<typeof LetterGroup>;
+
+export const LetterGroups = answer('LetterGroups', page(LetterGroup));
+export type LetterGroups = Static<typeof LetterGroups>;
+
+const FILTER = {
+  reason: optionalText('Only those whose `failure` contains this, in any case.'),
+  exact: Type.Optional(flag('`reason` is the whole `failure`.')),
+  key: optionalText('Only those with this key or sharding key.'),
+  since: optionalTime('Only those that died from then on.'),
+  until: optionalTime('Only those that died before then.'),
+};
+
+export const LetterFilter = input(FILTER);
+export type LetterFilter = Static<typeof LetterFilter>;
+
+const failure = text(
+  '`exhausted`, `rejected` or `unknown`, and the error of the last attempt if there is one.',
+);
+
+export const LetterReason = Type.Object(
+  {
+    failure,
+    letters: count('With this failure.'),
+    firstAt: time('The oldest.'),
+    lastAt: time('The newest.'),
+  },
+  { title: 'LetterReason' },
+);
+export type LetterReason = Static<typeof LetterReason>;
+
+export const LetterReasons = answer('LetterReasons', {
+  items: Type.Array(LetterReason, { description: 'The 100 most frequent.' }),
+  counted: count('Letters that were read: at most the newest 10,000 of each queue.'),
+  letters: count('All letters of the group.'),
+});
+export type LetterReasons = Static<typeof LetterReasons>;
+
+export const Letter = Type.Object(
+  {
+    ...SUMMARY,
+    failure,
+    failedAt: time('When it became a dead letter.'),
+    resentAt: nullable(time('When it was sent again.')),
+  },
+  { title: 'Letter' },
+);
+export type Letter = Static<typeof Letter>;
+
+export const LettersQuery = input({ ...FILTER, ...CURSOR });
+export const Letters = answer('Letters', {
+  items: Type.Array(Letter, { description: 'The newest first.' }),
+  next,
+});
+export type Letters = Static<typeof Letters>;
+
+const Selection = Type.Union(
+  [
+    input({ ids: Type.Array(MessageId, { minItems: 1, maxItems: 200 }) }),
+    input({ ...FILTER, resent: Type.Optional(flag('Only those that were resent.')) }),
+  ],
+  { description: 'Ids, or a filter. `{}` selects all.' },
+);
+
+export const Resend = input({
+  letters: Selection,
+  rate: Type.Optional(
+    Type.Integer({ description: 'Per second. Default: no limit.', minimum: 1, maximum: 100_000 }),
+  ),
+  toTopic: Type.Optional(flag('To the topic they came from, so that all its groups get them.')),
+});
+export type Resend = Static<typeof Resend>;
+
+export const ResendResult = answer('ResendResult', {
+  ...CHANGE,
+  resent: count('Letters that were, or would be, sent again.'),
+  resentBefore: count('Letters that are left out, because they were resent before.'),
+  failed: count('`warnings` has the first errors. The same request is safe to repeat.'),
+});
+export type ResendResult = Static<typeof ResendResult>;
+
+export const Discard = input({ letters: Selection });
+export type Discard = Static<typeof Discard>;
+
+export const DiscardResult = answer('DiscardResult', {
+  ...CHANGE,
+  discarded: count('Letters that were, or would be, deleted for good.'),
+});
+export type DiscardResult = Static<typeof DiscardResult>;
