@@ -501,7 +501,7 @@ for (const routesNeedAuthentication of [false, true]) {
       ],
       [[319], ['Get-Cluster:C', 'root']],
       [
-        [100, 102, 205, 318, 327],
+        [100, 102, 205, 318, 327, RequestCode.LEDGERMQ_ANNOUNCE_NODE_ACTION],
         ['Update-Cluster:C', 'root'],
       ],
       [[216], ['Delete-Topic:gone', 'root']],
@@ -560,6 +560,7 @@ test('every administrative change is in the audit log once, with its user and wh
     ['WIPE_WRITE_PERM_OF_BROKER', broker, 'Broker:broker-a', { writable: true }, { writable: false }],
     ['ADD_WRITE_PERM_OF_BROKER', broker, 'Broker:broker-a', { writable: false }, { writable: true }],
     ['UPDATE_NAMESRV_CONFIG', {}, 'Settings', { brokerExpiryMs: '120000' }, { brokerExpiryMs: '60000' }],
+    ['LEDGERMQ_ANNOUNCE_NODE_ACTION', { node: 'n1', action: 'kill' }, 'Node:n1/kill', null, null],
     ['DELETE_TOPIC_IN_NAMESRV', { topic: 'T' }, 'Topic:T', { brokers: ['broker-a'] }, null],
   ];
   const administrative = [...NAMESRV_REQUESTS.values()].filter(({ needs }) => isAdministrative(needs));

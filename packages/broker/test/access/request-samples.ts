@@ -224,6 +224,7 @@ function administration(): Sample[] {
     }),
     ...[21, 26, 28, 43, 201, 305, 328, 907].map((code) => sample(code, [GET_C])),
     sample(RequestCode.LEDGERMQ_GET_NODE_REPORT, [GET_C]),
+    sample(RequestCode.LEDGERMQ_LIST_GROUPS, [GET_C], {}),
     sample(RequestCode.LEDGERMQ_GET_GROUP_QUEUES, [GET_G, GET_T], { consumerGroup: 'g' }),
     sample(RequestCode.LEDGERMQ_LIST_TRANSACTIONS, [GET_C], { from: '0', count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { fromDue: '0', fromAddress: '0', count: '1' }),

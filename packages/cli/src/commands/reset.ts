@@ -1,5 +1,7 @@
 import {
   brokersOf,
+  resetTotals,
+  resetWords,
   type Administration,
   type BrokerSelection,
   type QueueReset,
@@ -11,7 +13,7 @@ import { confirm } from '../screen/confirmation.ts';
 import { print, warn } from '../screen/output.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
-import { countOf, countText } from '../screen/text.ts';
+import { countText } from '../screen/text.ts';
 import type { ClusterCommand, ConfirmOptions } from './cluster-command.ts';
 
 interface ResetOptions extends ConfirmOptions, BrokerSelection {
@@ -70,7 +72,7 @@ async function reset(admin: Administration, group: string, options: ResetOptions
   await admin.groups.require(group, brokers);
   const planned = await admin.offsets.planReset({ group, topic, to, queueId }, brokers);
   if (planned.length === 0) throw new CommandError(`"${topic}" has no queue ${options.queue ?? ''} there`);
-  const effect = summaryOf(planned);
+  const effect = resetWords(resetTotals(planned));
   if (options.dryRun || !options.yes) {
     // The user must see what the question is about, even if the output is redirected.
     await printResults(planned, { columns: COLUMNS, json: options.json, none: '' });
@@ -83,17 +85,6 @@ async function reset(admin: Administration, group: string, options: ResetOptions
   await admin.offsets.reset({ group, topic, to, queueId }, brokers, planned);
   if (options.json && options.yes) await printResults(planned, { columns: COLUMNS, json: true, none: '' });
   else print(`reset ${group} in ${topic}: it ${effect}`);
-}
-
-function summaryOf(planned: readonly QueueReset[]): string {
-  const moves = planned.map(({ fromOffset, toOffset }) => toOffset - fromOffset);
-  const again = moves.reduce((sum, move) => sum + Math.max(0, -move), 0);
-  const skipped = moves.reduce((sum, move) => sum + Math.max(0, move), 0);
-  const parts = [
-    ...(again === 0 ? [] : [`consumes ${countOf(again, 'message')} again`]),
-    ...(skipped === 0 ? [] : [`skips ${countOf(skipped, 'message')}`]),
-  ];
-  return parts.length === 0 ? 'continues where it is' : parts.join(' and ');
 }
 
 function effectOf({ fromOffset, toOffset }: QueueReset): string {

@@ -19,13 +19,17 @@ export interface GroupActivity {
 /** Consumers commit every 5 s, and a change of members takes RocketMQ's clients up to 20 s. */
 export const STUCK_MS = 60_000;
 
-/** @throws MQBrokerException if a broker cannot tell, such as one of RocketMQ or of release e2a4339b. */
+/**
+ * @param topics default: all in which the group has offsets
+ * @throws MQBrokerException if a broker cannot tell, such as one of RocketMQ or of release e2a4339b.
+ */
 export async function groupActivity(
   cluster: Cluster,
   group: string,
   brokers: Brokers,
+  topics: string[] = [],
 ): Promise<GroupActivity> {
-  const header = encodeConsumeStatsHeader({ consumerGroup: group, topics: [] });
+  const header = encodeConsumeStatsHeader({ consumerGroup: group, topics });
   const request = { code: RequestCode.LEDGERMQ_GET_GROUP_QUEUES, header };
   const answers = await cluster.query(brokers, request, (body, brokerName) => [
     { ...decodeGroupQueues(body), brokerName },

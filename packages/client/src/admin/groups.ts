@@ -1,5 +1,6 @@
 import {
   decodeConsumerConnections,
+  decodeSubscriptionGroup,
   defaultSubscriptionGroup,
   encodeDeleteGroupHeader,
   encodeDeleteTopicHeader,
@@ -61,6 +62,15 @@ export class Groups {
   /** The group on those of the brokers that have it. */
   async find(group: string, brokers?: Brokers): Promise<GroupOnBroker[]> {
     return (await this.list('all', brokers)).get(group) ?? [];
+  }
+
+  /** As `find`, with only `Get` on the group. Not for RocketMQ's brokers, which would create it. */
+  get(group: string, brokers?: Brokers): Promise<GroupOnBroker[]> {
+    const code = RequestCode.GET_SUBSCRIPTIONGROUP_CONFIG;
+    const request = { code, header: { group }, absent: ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST };
+    return this.#cluster.query(brokers, request, (body, brokerName) => [
+      { brokerName, config: decodeSubscriptionGroup(body) },
+    ]);
   }
 
   /** As `find`. @throws NotFoundError if no broker has the group. */

@@ -49,13 +49,13 @@ export class Topics {
     this.#cluster = cluster;
   }
 
-  /** The names of the application topics, sorted. Only a name server is asked. */
-  async names(): Promise<string[]> {
+  /** The names of the topics, sorted; see `list`. Only a name server is asked. */
+  async names(which: 'application' | 'all' = 'application'): Promise<string[]> {
     const info = await this.#cluster.info();
     const request = createRequest(RequestCode.GET_ALL_TOPIC_LIST_FROM_NAMESERVER, {});
     const response = await this.#cluster.nameServers.request(request);
     const names = response === null ? [] : decodeTopicList(response.body).topicList;
-    return names.filter((name) => !isInternal(name, info)).sort();
+    return names.filter((name) => which === 'all' || !isInternal(name, info)).sort();
   }
 
   /** The topics of the brokers, sorted by name. `all` includes the cluster's own, and those of retries and dead letters. */

@@ -13,6 +13,7 @@ import { NAMESRV_REQUESTS, type NamesrvRequestCode } from '@ledgermq/protocol/in
 import type { Steps } from '../routes/route-texts.ts';
 import { brokerProcessors } from './broker-requests.ts';
 import { kvProcessors } from './kv-requests.ts';
+import { nodeActionProcessors } from './node-actions.ts';
 import {
   done,
   type Processor,
@@ -53,6 +54,7 @@ const processors: ReadonlyMap<number, Processor> = new Map<NamesrvRequestCode, P
   ...routeProcessors,
   ...writePermissionProcessors,
   ...kvProcessors,
+  ...nodeActionProcessors,
   [RequestCode.GET_NAMESRV_CONFIG, getSettings],
   [RequestCode.UPDATE_NAMESRV_CONFIG, changeSettings],
   [RequestCode.LEDGERMQ_EXCHANGE_USERS, exchangeUsers],

@@ -6,6 +6,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import type { NamesrvRequest } from '@ledgermq/protocol/internal';
+import { nodeActionOf } from './node-actions.ts';
 import type { ProcessorPorts } from './processor.ts';
 import { isWiped } from './write-permission.ts';
 
@@ -34,6 +35,10 @@ const FINDERS: Partial<Record<NamesrvRequest['name'], Finder>> = {
     resource: 'Settings',
     read: () => Object.fromEntries(settings.all()),
   }),
+  LEDGERMQ_ANNOUNCE_NODE_ACTION(request) {
+    const { node, action } = nodeActionOf(request);
+    return { resource: `Node:${node}/${action}`, read: () => null };
+  },
   DELETE_TOPIC_IN_NAMESRV({ extFields }, { routes }) {
     const { topic } = decodeDeleteTopicHeader(extFields);
     const read = (): State => {

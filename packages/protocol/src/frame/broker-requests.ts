@@ -338,6 +338,7 @@ const RULES = {
       ['Get', 'topic', 'topicList or topic', { topicsOf: 'consumerGroup' }],
     ],
   },
+  LEDGERMQ_LIST_GROUPS: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
   LEDGERMQ_GET_GROUP_QUEUES: {
     place: 'current',
     repeat: 'safe',

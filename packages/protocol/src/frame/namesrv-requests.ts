@@ -33,6 +33,7 @@ const NEEDS = {
   DELETE_KV_CONFIG: [['Update', 'cluster']],
   WIPE_WRITE_PERM_OF_BROKER: [['Update', 'cluster']],
   ADD_WRITE_PERM_OF_BROKER: [['Update', 'cluster']],
+  LEDGERMQ_ANNOUNCE_NODE_ACTION: [['Update', 'cluster']],
   DELETE_TOPIC_IN_NAMESRV: [['Delete', 'topic', 'topic']],
 } as const;
 

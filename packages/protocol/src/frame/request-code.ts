@@ -180,6 +180,10 @@ export const RequestCode = {
   LEDGERMQ_GET_GROUP_QUEUES: 32_161,
   /** LedgerMQ only: a summary of the open transactions, and up to `count` of them from the log address `from`. */
   LEDGERMQ_LIST_TRANSACTIONS: 32_162,
+  /** LedgerMQ only, to a name server: a supervisor is about to do `action` to the process of `node`, if the sender may order that. */
+  LEDGERMQ_ANNOUNCE_NODE_ACTION: 32_163,
+  /** LedgerMQ only: the lag, members and dead letters of the consumer groups whose names follow `after`. */
+  LEDGERMQ_LIST_GROUPS: 32_164,
   /** The queues and the message type of a topic in one broker group, for the routes of gRPC clients. */
   LEDGERMQ_GET_TOPIC_QUEUES: 32_180,
   /** The order and the retries of a consumer group, for the settings of gRPC clients. */

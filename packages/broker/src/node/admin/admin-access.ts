@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { isLoopback } from '@ledgermq/protocol';
+import { hostOfHeader, isCrossSite, isFromThisMachine } from '@ledgermq/protocol/internal';
 
 /** The properties of a request that determine access. */
 export interface AdminRequest {
@@ -32,9 +33,6 @@ export interface AdminAccessPorts {
   readonly token: { matches(presented: string): Promise<boolean> } | null;
 }
 
-/** Headers that show that a request passed through a proxy. */
-const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip', 'via'] as const;
-
 /**
  * The checks of the admin port that need no users. Even if the port accepts only local connections, a web page can make the browser send
  * requests to it and, with a host name that resolves to this machine, read the responses (DNS rebinding). Therefore all
@@ -51,7 +49,7 @@ export class AdminAccess {
 
   /** Null if the request may read the state of the node. */
   refuseRead({ headers, localAddress }: AdminRequest): AdminRefusal | null {
-    const host = hostOf(headers.host);
+    const host = hostOfHeader(headers.host);
     if (host !== null && (isLoopback(host) || this.#hosts.has(host) || host === plain(localAddress))) {
       return null;
     }
@@ -80,34 +78,13 @@ export class AdminAccess {
 
   /** Null if a change needs no token while access control is off. */
   refuseWithoutToken(request: AdminRequest): AdminRefusal | null {
-    if (isLocal(request)) return null;
+    if (isFromThisMachine(request)) return null;
     if (this.#token === null) {
       const message = 'changes from other machines require adminToken or adminTokenFile in the configuration';
       return { code: 403, reason: 'no-admin-token', message };
     }
     return { code: 401, reason: 'unauthorized', message: 'changes require the admin token of this node' };
   }
-}
-
-/** A client on this machine, without a proxy. */
-function isLocal({ headers, remoteAddress }: AdminRequest): boolean {
-  const host = hostOf(headers.host);
-  const proxied = PROXY_HEADERS.some((name) => headers[name] !== undefined);
-  return isLoopback(remoteAddress) && host !== null && isLoopback(host) && !proxied;
-}
-
-/** Browsers send the origin of a request; other clients do not. */
-function isCrossSite(headers: IncomingHttpHeaders): boolean {
-  const { origin, host = '' } = headers;
-  const site = headers['sec-fetch-site'];
-  if (site !== undefined && site !== 'same-origin' && site !== 'none') return true;
-  return origin !== undefined && !['http://', 'https://'].some((scheme) => origin === scheme + host);
-}
-
-/** The host of a Host header, without port, brackets and trailing dot; null if it is invalid. */
-function hostOf(header: string | undefined): string | null {
-  const match = /^(?:\[([\da-f:.]+)\]|([^:[\]/@\s]+?))\.?(?::\d{1,5})?$/i.exec(header ?? '');
-  return (match?.[1] ?? match?.[2])?.toLowerCase() ?? null;
 }
 
 /** A dual-stack socket reports IPv4 addresses as IPv6. */

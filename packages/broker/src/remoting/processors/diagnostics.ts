@@ -1,17 +1,23 @@
 import { decodeConsumeStatsHeader, isLoopback, readOffset, readOptionalBoolean } from '@ledgermq/protocol';
 import { encodeDiagnostics, type GroupQueues, type OpenTransactions } from '@ledgermq/protocol/internal';
+import { encodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import { sharedSettings } from '../../config/shared-settings.ts';
 import { isExposed } from '../../config/trust-config.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { QueueStatistics } from '../../service/offsets/queue-statistics.ts';
+import { groupSummaries } from '../../service/sessions/group-summaries.ts';
 import { queueHolders } from '../../service/sessions/queue-holders.ts';
 import { openTransactions } from '../../service/transaction/open-transactions.ts';
 import { answerInTurns, type Reply } from '../request/reply.ts';
 import { BODY_BYTES_MAX } from './config-tables.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 
-type Name = 'LEDGERMQ_GET_NODE_REPORT' | 'LEDGERMQ_GET_GROUP_QUEUES' | 'LEDGERMQ_LIST_TRANSACTIONS';
+type Name =
+  | 'LEDGERMQ_GET_NODE_REPORT'
+  | 'LEDGERMQ_LIST_GROUPS'
+  | 'LEDGERMQ_GET_GROUP_QUEUES'
+  | 'LEDGERMQ_LIST_TRANSACTIONS';
 
 /** They are encoded in one event-loop iteration. */
 const QUEUES_MAX = 16_384;
@@ -41,6 +47,10 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
       });
       return { body };
     },
+    LEDGERMQ_LIST_GROUPS({ extFields }, context) {
+      const after = extFields['after'] ?? '';
+      return answerInTurns(clock, context, summaryReply(groupSummaries(service, statistics, after)));
+    },
     LEDGERMQ_GET_GROUP_QUEUES({ extFields }, context) {
       const { consumerGroup, topics } = decodeConsumeStatsHeader(extFields);
       const consumed = topics.length > 0 ? topics : group.offsets.topicsOf(consumerGroup);
@@ -57,6 +67,10 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
       return answerInTurns(clock, context, encoded(openTransactions(service.context, service.clients, page)));
     },
   };
+}
+
+function* summaryReply(steps: Generator<void, GroupSummaryPage>): Generator<void, Reply> {
+  return { body: encodeGroupSummaries(yield* steps) };
 }
 
 function* encoded(steps: Generator<void, GroupQueues | OpenTransactions>): Generator<void, Reply> {

@@ -2,6 +2,7 @@ import test from 'ava';
 import { Buffer } from 'node:buffer';
 import { RequestCode } from '@ledgermq/protocol';
 import { decodeGroupQueues, decodeNodeReport, decodeOpenTransactions } from '@ledgermq/protocol/internal';
+import { decodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
 import type { HeldQueue, NodeReport, OpenTransactions } from '@ledgermq/protocol/internal';
 import { RecordingConnection } from '../../recording-connection.ts';
 import { pullFields, ServerFixture } from '../../server-fixture.ts';
@@ -104,6 +105,33 @@ test('a queue stalls while its offset stands, and not because its messages are o
   fixture.lead('n2', 2);
   fixture.lead('n1', 3);
   t.deepEqual(each(fixture, 'stalledMs'), [0, 0, 0], 'a new master has seen no commits');
+});
+
+function summaries(fixture: ServerFixture, after: string): GroupSummaryPage {
+  return decodeGroupSummaries(fixture.ask(RequestCode.LEDGERMQ_LIST_GROUPS, { after }).body);
+}
+
+test('the summary of a group adds up its queues, and names the members that hold none', (t) => {
+  const fixture = backlog();
+  const [busy] = [new Member(fixture, 'busy'), new Member(fixture, 'idle')];
+  for (const queueId of [0, 1, 2]) busy.pull(queueId);
+  busy.commit(0, 2);
+  fixture.clock.advance(5_000);
+  t.like(summaries(fixture, ''), { more: false, groups: { length: 1 } });
+  t.like(summaries(fixture, 'f').groups[0], {
+    ...{ group: 'g', exists: true, members: 2, idleMembers: ['idle'], topics: ['T'] },
+    ...{ lag: 7, oldestAgeMs: 3_605_000, stalledMs: 5_000, deadLetters: 0 },
+  });
+  t.deepEqual(summaries(fixture, 'g').groups, []);
+});
+
+test('summaries come in pages, and include the dead letters of deleted groups', (t) => {
+  const fixture = new ServerFixture();
+  for (let i = 1_000; i < 2_030; i += 1) fixture.group.addTopic(`%DLQ%g${i}`, 1);
+  const first = summaries(fixture, 'g1');
+  const rest = summaries(fixture, first.groups.at(-1)?.group ?? '');
+  t.deepEqual([first.groups.length, first.more, rest.groups.length, rest.more], [1_024, true, 6, false]);
+  t.like(rest.groups[0], { group: 'g2024', exists: false });
 });
 
 test('open transactions are counted by producer group, and listed in pages', (t) => {

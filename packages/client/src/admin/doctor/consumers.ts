@@ -2,7 +2,7 @@ import { groupBy } from '../../network/group-by.ts';
 import type { GroupLetters } from '../dead-letters.ts';
 import { hasConsumers, idleMembers, isStuck, subscribedQueues } from '../group-activity.ts';
 import type { BrokerState } from '../replica-states.ts';
-import type { GroupFacts } from './facts.ts';
+import type { GroupFacts, UnattendedGroup } from './facts.ts';
 import { ledgermq, type Finding } from './finding.ts';
 import { counted, roughly } from './words.ts';
 
@@ -12,13 +12,19 @@ const RECENT_LETTER_MS = 86_400_000;
 
 export function checkGroup(facts: GroupFacts): Finding[] {
   if (facts.broadcasting) return [];
-  if (!facts.consumeEnable || !hasConsumers(facts)) return [withoutConsumers(facts)];
-  return [...checkStuckQueues(facts), ...checkIdleMembers(facts)];
+  const { group, queues, consumeEnable } = facts;
+  if (consumeEnable && hasConsumers(facts)) return [...checkStuckQueues(facts), ...checkIdleMembers(facts)];
+  const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
+  const oldestAgeMs = queues.reduce((oldest, queue) => Math.max(oldest, queue.oldestAgeMs), 0);
+  return [withoutConsumers({ group, consumeEnable, lag, oldestAgeMs })];
 }
 
-function withoutConsumers({ group, queues, consumeEnable }: GroupFacts): Finding {
-  const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
-  const oldestMs = queues.reduce((oldest, queue) => Math.max(oldest, queue.oldestAgeMs), 0);
+export function withoutConsumers({
+  group,
+  consumeEnable,
+  lag,
+  oldestAgeMs: oldestMs,
+}: UnattendedGroup): Finding {
   const waiting = lag === 0 ? '' : `, with ${counted(lag, 'message')} waiting for up to ${roughly(oldestMs)}`;
   const severity = oldestMs >= UNATTENDED_MS ? 'warning' : 'info';
   const about = { severity, check: 'no-consumers', subject: group } as const;

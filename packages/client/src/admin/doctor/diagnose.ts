@@ -1,6 +1,6 @@
 import { groupBy } from '../../network/group-by.ts';
 import { checkAvailability } from './availability.ts';
-import { checkDeadLetters, checkDelivery, checkGroup } from './consumers.ts';
+import { checkDeadLetters, checkDelivery, checkGroup, withoutConsumers } from './consumers.ts';
 import type { BrokerFacts, ClusterFacts } from './facts.ts';
 import { CHECKS, ledgermq, SEVERITIES, type Finding, type Unchecked } from './finding.ts';
 import { checkClocks, checkDiskUsage, checkSettings } from './machines.ts';
@@ -26,6 +26,7 @@ export function diagnose(facts: ClusterFacts): Diagnosis {
     ...facts.brokers.flatMap(checkBroker),
     ...checkClocks(facts.brokers.flatMap(({ reports }) => reports)),
     ...facts.groups.flatMap(checkGroup),
+    ...(facts.unattendedGroups ?? []).map(withoutConsumers),
     ...facts.deadLetters.flatMap((letters) => checkDeadLetters(letters, facts.time)),
     ...checkCertificates(facts),
     ...checkCompleteness(facts),

@@ -2,6 +2,7 @@ import type { NodeReport } from '@ledgermq/protocol/internal';
 import type { KnownCluster } from '../cluster-survey.ts';
 import type { GroupLetters } from '../dead-letters.ts';
 import type { GroupActivity } from '../group-activity.ts';
+import type { GroupSummary } from '../group-summaries.ts';
 import type { BrokerState } from '../replica-states.ts';
 import type { TransactionSummary } from '../transactions.ts';
 import type { Unchecked } from './finding.ts';
@@ -13,7 +14,10 @@ export interface ClusterFacts {
   readonly nameServers: readonly NameServerFacts[];
   readonly brokers: readonly BrokerFacts[];
   readonly known: KnownCluster;
+  /** Those whose summaries show that a check of their queues may find something; without summaries, all. */
   readonly groups: readonly GroupFacts[];
+  /** Other groups, of which the summaries say enough. */
+  readonly unattendedGroups?: readonly UnattendedGroup[];
   readonly deadLetters: readonly GroupLetters[];
   readonly adminPorts: readonly AdminPortFacts[];
   /** Those that name servers and gateways present. */
@@ -53,6 +57,9 @@ export interface GroupFacts extends GroupActivity {
   /** False if an administrator has switched the group off. */
   readonly consumeEnable: boolean;
 }
+
+/** A group that is switched off, or has no consumers. */
+export type UnattendedGroup = Pick<GroupSummary, 'group' | 'consumeEnable' | 'lag' | 'oldestAgeMs'>;
 
 /** From `GET /status`. */
 export interface NodeCondition {

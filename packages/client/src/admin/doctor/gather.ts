@@ -4,16 +4,15 @@ import { AccessDeniedException } from '../../network/access-denied.ts';
 import type { Administration } from '../administration.ts';
 import { knownCluster, unregisteredBrokers, type KnownCluster } from '../cluster-survey.ts';
 import { brokersOf, type Cluster } from '../cluster.ts';
-import { mapConcurrently } from '../concurrently.ts';
-import type { GroupLetters } from '../dead-letters.ts';
 import { refusalBy } from '../errors.ts';
-import { groupActivity } from '../group-activity.ts';
+import type { GroupSummary } from '../group-summaries.ts';
 import { isMeaningfulHere } from '../replica-answers.ts';
 import { brokerState, type BrokerState } from '../replica-states.ts';
 import { Asking, problemOf } from './asking.ts';
-import type { AdminPortFacts, BrokerFacts, ClusterFacts, GroupFacts, MemberReport } from './facts.ts';
+import type { AdminPortFacts, BrokerFacts, ClusterFacts, MemberReport } from './facts.ts';
 import type { NameServerFacts, NodeCondition, ServerCertificate } from './facts.ts';
 import { CHECKS, type Check } from './finding.ts';
+import { askConsumers, OF_GROUPS } from './gather-consumers.ts';
 
 /** Questions in other protocols than RocketMQ's. Each rejects if there is no answer within a few seconds. */
 export interface Probes {
@@ -28,15 +27,15 @@ export interface GatherOptions {
   /** What is not known after this time counts as unchecked. */
   readonly timeoutMs: number;
   readonly probes: Probes;
+  /** For a caller that has read them anyway. */
+  readonly summaries?: readonly GroupSummary[] | undefined;
 }
 
 const OF_REPORTS: readonly Check[] = ['clock', 'settings', 'access-control', 'tls', 'certificate'];
 const OF_NODES: readonly Check[] = ['peer-link', 'admin-port', 'release', 'disk', ...OF_REPORTS];
-const OF_GROUPS: readonly Check[] = ['no-consumers', 'stuck-queue', 'idle-members'];
 const OF_BROKERS: readonly Check[] = CHECKS.filter(
   (check) => check !== 'name-server' && check !== 'incomplete',
 );
-const GROUPS_AT_ONCE = 16;
 
 /** Asks every server of a cluster what the checks need. Changes nothing, and never rejects. */
 export async function gatherFacts(admin: Administration, options: GatherOptions): Promise<ClusterFacts> {
@@ -65,10 +64,9 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     ...(others ?? []).map((state) => ({ state, reports: [], transactions: null })),
   ];
   const states = registered.map(({ state }) => state);
-  const [nameServers, groups, deadLetters, adminPorts] = await Promise.all([
+  const [nameServers, consumers, adminPorts] = await Promise.all([
     given.then((answers) => withOtherNameServers(cluster, asking, answers.flat(), brokers, options.namesrvs)),
-    askGroups(admin, asking, states),
-    states.length === 0 ? [] : asking.ask(['dead-letters'], 'consumer groups', () => lettersOf(admin)),
+    askConsumers(admin, asking, states, options.summaries),
     askAdminPorts(asking, registered, known, options),
   ]);
   const servers = [...nameServers, ...states.flatMap(({ gateway }) => gateway ?? [])];
@@ -78,8 +76,7 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     nameServers,
     brokers,
     known,
-    groups,
-    deadLetters: deadLetters ?? [],
+    ...consumers,
     adminPorts,
     certificates: await askCertificates(asking, responding, options.probes),
     refusals: [...asking.refusals],
@@ -138,7 +135,8 @@ async function askBroker(admin: Administration, asking: Asking, state: BrokerSta
     const checks: readonly Check[] = disconnectedFrom === null ? ['peer-link', ...OF_REPORTS] : OF_REPORTS;
     return (await asking.ask(checks, nodeId, () => reportOf(admin.cluster, nodeId, address))) ?? [];
   });
-  if (state.master === null) asking.skip([...OF_GROUPS, 'transactions'], name, 'it has no master');
+  if (state.master === null)
+    asking.skip([...OF_GROUPS, 'dead-letters', 'transactions'], name, 'it has no master');
   const transactions =
     state.master === null ? null : asking.ask(['transactions'], name, () => admin.transactions.summary(name));
   return { state, reports: (await Promise.all(reports)).flat(), transactions: await transactions };
@@ -150,30 +148,6 @@ async function reportOf(cluster: Cluster, nodeId: string, address: string): Prom
   const report = decodeNodeReport(await bodyFrom(cluster, address, RequestCode.LEDGERMQ_GET_NODE_REPORT));
   const clockErrorMs = (clock.monotonic() - askedAt) / 2;
   return { ...report, nodeId, clockAheadMs: report.time - (clock.now() - clockErrorMs), clockErrorMs };
-}
-
-async function askGroups(
-  { cluster, groups }: Administration,
-  asking: Asking,
-  states: readonly BrokerState[],
-): Promise<GroupFacts[]> {
-  const served = brokersOf(states.filter(({ master }) => master !== null));
-  const found = await asking.ask(OF_GROUPS, 'consumer groups', () => groups.list('application', served));
-  const facts = await mapConcurrently(found ?? [], GROUPS_AT_ONCE, async ([group, places]) => {
-    const activity = await asking.ask(OF_GROUPS, group, () =>
-      groupActivity(cluster, group, brokersOf(places)),
-    );
-    return activity === null
-      ? []
-      : { ...activity, consumeEnable: places.every(({ config }) => config.consumeEnable) };
-  });
-  return facts.flat();
-}
-
-async function lettersOf({ deadLetters }: Administration): Promise<GroupLetters[]> {
-  const letters: GroupLetters[] = [];
-  for await (const one of deadLetters.groups()) letters.push(one);
-  return letters;
 }
 
 /** Of the nodes that respond as replicas, and of those that have none. */

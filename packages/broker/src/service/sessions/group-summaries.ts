@@ -1,0 +1,92 @@
+import { DLQ_TOPIC_PREFIX, dlqTopicOf, isRetryTopic, isSystemGroup } from '@ledgermq/protocol';
+import { SUMMARY_TOPICS_MAX } from '@ledgermq/protocol/internal';
+import type { BrokerGroupSummary, GroupQueues, GroupSummaryPage } from '@ledgermq/protocol/internal';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { QueueStatistics } from '../offsets/queue-statistics.ts';
+import { deletedLettersIn } from '../topics/deleted-letters.ts';
+import { queueHolders, type QueueHolderParts } from './queue-holders.ts';
+
+/** A page ends after this many groups, or after the group with which it has seen this many queues and members. */
+const GROUPS_MAX = 1_024;
+const ITEMS_MAX = 16_384;
+const ITEMS_PER_TURN = 256;
+
+/** The consumer groups of applications whose names come after `after`. */
+export function* groupSummaries(
+  parts: QueueHolderParts,
+  statistics: QueueStatistics,
+  after: string,
+): Generator<void, GroupSummaryPage> {
+  const { replica } = parts.context;
+  const names = namesIn(replica)
+    .filter((name) => name > after)
+    .sort();
+  const groups: BrokerGroupSummary[] = [];
+  let items = 0;
+  let pauseAt = 0;
+  for (const group of names) {
+    if (groups.length === GROUPS_MAX || items >= ITEMS_MAX) break;
+    if (items >= pauseAt) {
+      pauseAt = items + ITEMS_PER_TURN;
+      yield;
+    }
+    const queues = statistics.consumedQueues(group, replica.offsets.topicsOf(group));
+    const held = yield* queueHolders(parts, group, queues);
+    const config = replica.groups.get(group);
+    const topics = statistics.topicsOf(group).filter((topic) => !isRetryTopic(topic));
+    groups.push({
+      group,
+      exists: config !== undefined,
+      consumeEnable: config?.consumeEnable ?? true,
+      topics: topics.slice(0, SUMMARY_TOPICS_MAX),
+      ...summed(held),
+      ...lettersOf(replica, statistics, group),
+    });
+    items += 1 + queues.length + held.members.length;
+  }
+  return { groups, more: groups.length < names.length };
+}
+
+function namesIn({ groups, topics }: GroupPort): string[] {
+  const names = new Set<string>();
+  for (const { groupName } of groups.all()) if (!isSystemGroup(groupName)) names.add(groupName);
+  for (const { topicName } of topics.all())
+    if (topicName.startsWith(DLQ_TOPIC_PREFIX)) names.add(topicName.slice(DLQ_TOPIC_PREFIX.length));
+  return [...names];
+}
+
+type Sums = Omit<BrokerGroupSummary, 'group' | 'exists' | 'consumeEnable' | 'topics' | keyof Letters>;
+type Letters = Pick<BrokerGroupSummary, 'deadLetters' | 'lastLetterAt'>;
+
+function summed({ members, broadcasting, queues }: GroupQueues): Sums {
+  const sums = { lag: 0, oldestAgeMs: 0, stalledMs: 0, inFlight: 0, waitingForRetry: 0, leasing: false };
+  const holders = new Set<string | null>();
+  for (const { topic, holder, lag, oldestAgeMs, stalledMs, leases } of queues) {
+    sums.lag += lag;
+    sums.oldestAgeMs = Math.max(sums.oldestAgeMs, oldestAgeMs);
+    sums.stalledMs = Math.max(sums.stalledMs, stalledMs);
+    if (leases === null) {
+      if (!isRetryTopic(topic)) holders.add(holder);
+      continue;
+    }
+    sums.inFlight += leases.inFlight;
+    sums.waitingForRetry += leases.waitingForRetry;
+    sums.leasing ||= leases.active || leases.inFlight > 0;
+  }
+  const idleMembers = holders.size === 0 ? null : members.filter((member) => !holders.has(member));
+  return { ...sums, broadcasting, members: members.length, idleMembers };
+}
+
+function lettersOf(replica: GroupPort, statistics: QueueStatistics, group: string): Letters {
+  const topic = dlqTopicOf(group);
+  const config = replica.topics.get(topic);
+  if (config === undefined) return { deadLetters: 0, lastLetterAt: 0 };
+  const queues = statistics
+    .queuesOf(topic, Math.max(config.readQueueNums, config.writeQueueNums))
+    .map((queue) => statistics.ofQueue(queue));
+  const stored = queues.reduce((sum, { minOffset, maxOffset }) => sum + maxOffset - minOffset, 0);
+  return {
+    deadLetters: Math.max(0, stored - deletedLettersIn(replica, topic)),
+    lastLetterAt: queues.reduce((last, queue) => Math.max(last, queue.lastUpdateTimestamp), 0),
+  };
+}

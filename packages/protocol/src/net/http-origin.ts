@@ -1,0 +1,30 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import { isLoopback } from '../value/host-reach.ts';
+
+/** Headers that show that a request passed through a proxy. */
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip', 'via'] as const;
+
+/** A client on this machine, without a proxy. */
+export function isFromThisMachine(request: {
+  readonly headers: IncomingHttpHeaders;
+  readonly remoteAddress: string;
+}): boolean {
+  const { headers, remoteAddress } = request;
+  const host = hostOfHeader(headers.host);
+  const proxied = PROXY_HEADERS.some((name) => headers[name] !== undefined);
+  return isLoopback(remoteAddress) && host !== null && isLoopback(host) && !proxied;
+}
+
+/** Browsers send the origin of a request; other clients do not. */
+export function isCrossSite(headers: IncomingHttpHeaders): boolean {
+  const { origin, host = '' } = headers;
+  const site = headers['sec-fetch-site'];
+  if (site !== undefined && site !== 'same-origin' && site !== 'none') return true;
+  return origin !== undefined && !['http://', 'https://'].some((scheme) => origin === scheme + host);
+}
+
+/** The host of a Host header, without port, brackets and trailing dot; null if it is invalid. */
+export function hostOfHeader(header: string | undefined): string | null {
+  const match = /^(?:\[([\da-f:.]+)\]|([^:[\]/@\s]+?))\.?(?::\d{1,5})?$/i.exec(header ?? '');
+  return (match?.[1] ?? match?.[2])?.toLowerCase() ?? null;
+}
