@@ -26,6 +26,7 @@ const WITH_PROCESSES = [
   'packages/cli',
   'jepsen-tests',
   'examples/typescript',
+  'packages/console',
   'packages/cluster',
   'packages/testing',
 ];

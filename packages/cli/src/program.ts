@@ -7,6 +7,7 @@ import { addBackup } from './commands/backup.ts';
 import { addCheck } from './commands/check.ts';
 import { ClusterCommand } from './commands/cluster-command.ts';
 import { offerNames, printScript, type KnownNames } from './commands/completion.ts';
+import { addConsole } from './commands/console.ts';
 import { addDeadLetters } from './commands/dead-letters.ts';
 import { addDemo } from './commands/demo.ts';
 import { addDoctor } from './commands/doctor.ts';
@@ -84,6 +85,7 @@ export function buildProgram(names: KnownNames = { topic: [], group: [] }): Comm
   program.commandsGroup('Servers:');
   addUp(program);
   addServers(program);
+  addConsole(program);
   addDemo(program);
   addCheck(program);
   program.commandsGroup('Other:');

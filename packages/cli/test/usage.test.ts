@@ -66,7 +66,7 @@ test('every command with a result has --json', (t) => {
       ({ commands, options }) => commands.length === 0 && !options.some(({ long }) => long === '--json'),
     )
     .map((command) => command.name());
-  const others = ['up', 'broker', 'namesrv', 'gateway', 'completion', 'complete'];
+  const others = ['up', 'broker', 'namesrv', 'gateway', 'console', 'completion', 'complete'];
   t.deepEqual(
     without.filter((name) => !others.includes(name)),
     [],

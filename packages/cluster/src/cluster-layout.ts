@@ -100,6 +100,13 @@ export function grpcPortFrom(namesrvPort: number): number {
   return port < PORT_MIN ? port + PORT_MAX - PORT_MIN + 1 : port;
 }
 
+/** The port of the console that belongs to `portsFrom`: 18090, moved like the others. */
+export function consolePortFrom(namesrvPort: number): number {
+  const offset = namesrvPort - fixedPorts({ type: 'namesrv', ordinal: 0 });
+  return PORT_MIN + ((CONSOLE_PORT + offset - PORT_MIN) % (PORT_MAX - PORT_MIN + 1));
+}
+
+const CONSOLE_PORT = 18_090;
 const GRPC_PORT = 8_081;
 const PORT_MIN = 1_024;
 const PORT_MAX = 65_535;

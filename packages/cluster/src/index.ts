@@ -3,6 +3,7 @@ export {
   fixedPorts,
   portsFrom,
   grpcPortFrom,
+  consolePortFrom,
   layoutCluster,
   namesrvName,
   nodeName,

@@ -25,6 +25,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readLocalState } from '../admin-ports/read-local-state.ts';
 import { examples } from '../options/common-options.ts';
 import { wholeNumber } from '../options/values.ts';
+import { startLocalConsole } from './console.ts';
 import { stopWithNpm } from './npm-wrapper.ts';
 import { modesText, renderCluster } from '../screen/cluster-screen.ts';
 import { LiveScreen } from '../screen/live-screen.ts';
@@ -58,7 +59,7 @@ const SETTLE_TIMEOUT_MS = 20_000;
 export function addUp(program: Command): void {
   program
     .command('up')
-    .description('run a cluster on this machine until Ctrl-C, and show its state')
+    .description('run a cluster with its web console on this machine until Ctrl-C, and show its state')
     .option('--nodes <n>', 'broker nodes (processes) of a new cluster', wholeNumber, 3)
     .option(
       '--groups <n>',
@@ -165,7 +166,8 @@ async function up(options: UpOptions): Promise<void> {
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   await stopRemovedNodes(cluster, state, screen);
-  screen.log(...welcome(options, cluster, dataDir, seconds, state));
+  const web = await startLocalConsole(cluster, port, (line) => screen.log(line));
+  screen.log(...welcome(options, cluster, dataDir, seconds, state, typeof web === 'string' ? web : web.url));
   const elects = (): boolean => [...modes.values()].every((one) => one === 'raft');
   if (options.restart) restartServers(cluster, elects, screen, stopping.signal);
   const tls = cluster.clientTls;
@@ -187,6 +189,7 @@ async function up(options: UpOptions): Promise<void> {
     }
   }
   screen.log('stopping ...');
+  if (typeof web !== 'string') await web.close();
   await cluster.stop();
   screen.log('stopped.');
 }
@@ -263,17 +266,19 @@ function welcome(
   dataDir: string,
   seconds: string,
   state: LocalState,
+  web: string,
 ): string[] {
   const { nodes, groups } = state;
   const local = groups.filter(({ isLocal }) => isLocal);
   const masterless = local.filter(({ witness }) => witness === null).map(({ brokerName }) => brokerName);
   if (masterless.length > 0) {
     const text = `No master for ${masterless.join(', ')} after ${seconds} s; see the logs in ${dataDir}/logs`;
-    return [text, ...notRunLines(state), ''];
+    return [text, `console      ${web}`, ...notRunLines(state), ''];
   }
   const kept = options.ephemeral ? 'deleted on exit' : 'kept between runs';
   return [
     `LedgerMQ is ready after ${seconds} s: ${nodes.length} nodes, ${local.length} broker groups, ${modesText(modesOf(state))}, ${options.flush}`,
+    `console      ${web}`,
     `name server  ${cluster.namesrvAddr}`,
     `gRPC         ${cluster.layout.grpcAddress ?? `off, because port ${grpcPortFrom(options.port)} is taken; --port moves it`}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,

@@ -20,7 +20,13 @@ export function securityOptions(): Option[] {
     new Option(
       '--credentials <file>',
       'JSON file with accessKey and secretKey (env: LEDGERMQ_CREDENTIALS_FILE, or LEDGERMQ_ACCESS_KEY and LEDGERMQ_SECRET_KEY)',
-    ),
+    ).helpGroup('Security:'),
+    ...tlsOptions(),
+  ];
+}
+
+export function tlsOptions(): Option[] {
+  return [
     new Option('--tls', 'use TLS, which each of the next options implies (env: LEDGERMQ_TLS=true)'),
     new Option('--tls-ca <file>', 'trust this certificate authority (env: LEDGERMQ_TLS_CA)'),
     new Option('--tls-cert <file>', 'present this client certificate (env: LEDGERMQ_TLS_CERT)'),
@@ -34,9 +40,18 @@ export function openCluster(
   options: SecurityOptions = {},
   environment: Environment = process.env,
 ): Cluster {
-  const env = Object.fromEntries(Object.entries(environment).filter(([, value]) => value !== ''));
+  const ports = portsOf(options, environment);
+  return fromEnvironment(environment, (env) => new Cluster(namesrvs, ports, credentialsOf(options, env)));
+}
+
+/** Only the TLS of `openCluster`. @throws UsageError */
+export function portsOf(options: SecurityOptions, environment: Environment = process.env): Cluster['ports'] {
+  return fromEnvironment(environment, (env) => portsWithTls(tlsOf(options, env)));
+}
+
+function fromEnvironment<Value>(environment: Environment, read: (env: Environment) => Value): Value {
   try {
-    return new Cluster(namesrvs, portsWithTls(tlsOf(options, env)), credentialsOf(options, env));
+    return read(Object.fromEntries(Object.entries(environment).filter(([, value]) => value !== '')));
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error), { cause: error });
   }

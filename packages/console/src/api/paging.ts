@@ -1,4 +1,6 @@
 const LIMIT = 50;
+/** The queues of a topic or group are not paged, but cut off. */
+export const QUEUES_SHOWN_MAX = 2_000;
 
 /** The part of a list that the fields of `PAGING` select. */
 export function pageOf<Item>(

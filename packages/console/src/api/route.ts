@@ -39,6 +39,8 @@ export interface Operation<
   readonly params?: Params;
   readonly query?: Query;
   readonly body?: Body;
+  /** Default: 64 KiB. */
+  readonly bodyBytesMax?: number;
   /** Null for a download of JSON lines. */
   readonly answer: TObject | null;
 }
@@ -65,12 +67,12 @@ export function route<
 >(
   definition: { readonly answer: Answer } & Typed<Params, Query, Body, NoInfer<Result<Static<Answer>>>>,
 ): Route {
-  return definition as Route;
+  return definition;
 }
 
 export function download<
   Params extends TObject | undefined = undefined,
   Query extends TObject | undefined = undefined,
 >(definition: Omit<Typed<Params, Query, undefined, Download>, 'method'>): Route {
-  return { ...definition, method: 'GET', answer: null } as Route;
+  return { ...definition, method: 'GET', answer: null };
 }

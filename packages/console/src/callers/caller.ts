@@ -1,5 +1,5 @@
 import { DefaultMQProducer } from '@ledgermq/client';
-import { Administration, type Cluster } from '@ledgermq/client/internal';
+import { Administration, type Cluster, type Probes } from '@ledgermq/client/internal';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import { Gaps } from './gaps.ts';
 import { Impatience } from './impatience.ts';
@@ -10,6 +10,7 @@ import { WatchedCluster } from './watched-cluster.ts';
 export interface ClusterAddress {
   readonly namesrvs: readonly string[];
   readonly ports: Cluster['ports'];
+  readonly probes: Probes;
 }
 
 /** Something that is costly to read, and that needs `Get` on the cluster. */
@@ -17,8 +18,6 @@ export interface Figure<Value> {
   read(caller: Caller, gaps: Gaps): Promise<Value>;
   /** For how long a value is used. */
   freshMs(value: Value): number;
-  /** For how much longer it is used while the next one is read. Default 0. */
-  readonly staleMs?: number;
 }
 
 export interface Reading<Value> {
@@ -36,6 +35,7 @@ export class Caller {
   readonly admin: Administration;
   readonly cluster: WatchedCluster;
   readonly namesrvs: readonly string[];
+  readonly probes: Probes;
   readonly #impatience: Impatience = new Impatience(BROKER_MS, SILENT_BROKER_MS);
   readonly #figures: Map<object, Kept<Reading<unknown>>> = new Map();
   readonly #requireClusterGet: (cluster: Cluster) => Promise<void>;
@@ -43,11 +43,12 @@ export class Caller {
 
   /** @param requireClusterGet rejects unless the user has `Get` on the cluster now */
   constructor(
-    { namesrvs, ports }: ClusterAddress,
+    { namesrvs, ports, probes }: ClusterAddress,
     credentials: Credentials | null,
     requireClusterGet: (cluster: Cluster) => Promise<void>,
   ) {
     this.namesrvs = namesrvs;
+    this.probes = probes;
     this.cluster = new WatchedCluster(namesrvs, ports, credentials);
     this.admin = new Administration(this.cluster);
     this.#requireClusterGet = requireClusterGet;
@@ -73,7 +74,7 @@ export class Caller {
   /** A recent value, which was read with the keys of this user. Adds what it lacks to `gaps`. */
   async figure<Value>(figure: Figure<Value>, gaps: Gaps): Promise<Reading<Value>> {
     await this.#requireClusterGet(this.cluster);
-    const reading = await this.#keptOf(figure).get(figure.staleMs);
+    const reading = await this.#keptOf(figure).get();
     gaps.add(...reading.gaps.list);
     return reading;
   }

@@ -13,6 +13,8 @@ const GAPS_MAX = 50;
 /** Reads what can be read, and records what a response leaves out. */
 export class Gaps {
   readonly list: Gap[] = [];
+  /** Those of `fromBrokers`. */
+  readonly #failed: Map<string, MQError> = new Map();
   readonly #cluster: Cluster;
   readonly #impatience: Impatience;
 
@@ -55,11 +57,27 @@ export class Gaps {
         return [await this.#impatience.wait(source, read(source), late)];
       } catch (error) {
         if (!(error instanceof MQError) || error instanceof AccessDeniedException) throw error;
+        this.#failed.set(source, error);
         this.add({ source, reason: problemOf(error) });
         return [];
       }
     });
     return (await Promise.all(results)).flatMap((result): Value[] => result);
+  }
+
+  /** Before a change, which would otherwise be made in only some broker groups. */
+  requireNone(): void {
+    for (const [source, error] of this.#failed)
+      throw new Problem(
+        'unavailable',
+        `nothing was changed, because ${source} is missing: ${problemOf(error)}`,
+      );
+  }
+
+  /** Throws the first failure if all of these broker groups have failed. */
+  requireSome(brokers: readonly string[]): void {
+    const [first] = this.#failed.values();
+    if (first !== undefined && brokers.every((name) => this.#failed.has(name))) throw first;
   }
 
   /** The error for something that was not found. Where a broker group is missing, it may still exist. */

@@ -1,5 +1,5 @@
 import type { Cluster, Probes } from '@ledgermq/client/internal';
-import type { LocalCluster } from '@ledgermq/cluster';
+import type { LocalNodes } from './local-nodes.ts';
 
 /** A change of masters that was found possible. */
 export interface PlannedChange {
@@ -20,5 +20,5 @@ export interface AdminPortTasks {
 export interface NodeControl {
   readonly tasks: AdminPortTasks;
   /** Null unless the program runs the nodes. */
-  readonly local: LocalCluster | null;
+  readonly local: LocalNodes | null;
 }

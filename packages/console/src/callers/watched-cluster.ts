@@ -1,6 +1,7 @@
 import { AccessDeniedException, asError, Cluster } from '@ledgermq/client/internal';
 import { RequestCode, type ClusterInfo, type RemotingCommand } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
+import type { Gap } from './gaps.ts';
 import { Impatience } from './impatience.ts';
 
 /** A server answers these from memory, so one that takes longer hangs. */
@@ -12,11 +13,15 @@ const QUICK: ReadonlySet<number> = new Set([
 const QUICK_MS = 700;
 const SILENT_MS = 100;
 const INFO_MS = 1_000;
+/** After this time a broker group that is gone counts as retired. */
+const MISSED_MS = 600_000;
 
 /** A cluster for a program that runs for long, and that has to answer quickly while servers hang. */
 export class WatchedCluster extends Cluster {
   /** Why no name server responds; null if one does. */
-  nameServerProblem: string | null = null;
+  #nameServerProblem: string | null = null;
+  /** When each broker group was last registered. */
+  readonly #seenAt: Map<string, number> = new Map();
   readonly #impatience: Impatience = new Impatience(QUICK_MS, SILENT_MS);
   #lastInfo: ClusterInfo | null = null;
   #infoAt = -Infinity;
@@ -32,13 +37,32 @@ export class WatchedCluster extends Cluster {
     const asked = super.info().then((info) => (this.#lastInfo = info));
     try {
       const info = await (last === null ? asked : this.#impatience.wait('', asked, late));
-      this.nameServerProblem = null;
+      this.#nameServerProblem = null;
+      for (const name of info.brokerAddrTable.keys()) this.#seenAt.set(name, now);
       return info;
     } catch (error) {
       if (last === null || error instanceof AccessDeniedException) throw error;
-      this.nameServerProblem = asError(error).message;
+      this.#nameServerProblem = asError(error).message;
       return last;
     }
+  }
+
+  /** Whether this broker group is registered, or was so recently. */
+  hasSeen(brokerName: string): boolean {
+    return this.#seenAt.has(brokerName);
+  }
+
+  /** What every response lacks. Name servers forget a broker group whose replicas are all down. */
+  gaps(): Gap[] {
+    for (const [name, at] of this.#seenAt) if (performance.now() - at > MISSED_MS) this.#seenAt.delete(name);
+    const gone = [...this.#seenAt.keys()].filter(
+      (name) => this.#lastInfo?.brokerAddrTable.has(name) === false,
+    );
+    const problem = this.#nameServerProblem;
+    return [
+      ...(problem === null ? [] : [{ source: 'name servers', reason: problem }]),
+      ...gone.map((source) => ({ source, reason: 'it is no longer registered at the name servers' })),
+    ];
   }
 
   override askServer(...request: Parameters<Cluster['askServer']>): Promise<RemotingCommand> {

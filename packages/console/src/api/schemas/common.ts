@@ -34,7 +34,7 @@ const ANSWER = {
 
 /** A response. The server adds `missing`. */
 export const answer = <Fields extends TProperties>(title: string, fields: Fields) =>
-  Type.Object({ ...fields, ...ANSWER } as Fields & typeof ANSWER, { title });
+  Type.Object({ ...fields, ...ANSWER }, { title });
 
 /** The query of every route that changes something. */
 export const ChangeQuery = input({

@@ -1,0 +1,148 @@
+import { electionsOf, ledgermq, type BrokerState } from '@ledgermq/client/internal';
+import { createRequest, RequestCode } from '@ledgermq/protocol';
+import type { LocalNodes, ProcessAction } from '../../callers/local-nodes.ts';
+import type { PlannedChange } from '../../callers/node-control.ts';
+import { expireKnownCluster, SURVEY, type Survey } from '../../callers/survey.ts';
+import { Problem } from '../../errors.ts';
+import { route, type Call, type Result, type Route } from '../route.ts';
+import { BrokerPath, ClusterChange, ClusterState, NodeActionPath, Transfer } from '../schemas/cluster.ts';
+import type { BrokerGroup, ClusterNode } from '../schemas/cluster.ts';
+import { ChangeQuery } from '../schemas/common.ts';
+
+const SIGNALS = { kill: 'KILL', pause: 'STOP', resume: 'CONT' } as const;
+const EFFECTS: Readonly<Record<ProcessAction, string>> = {
+  kill: 'ends at once, as in a crash, and stays down until it is started',
+  pause: 'hangs with its connections open, until it is resumed',
+  start: 'starts, and catches up with the others',
+  resume: 'goes on, and catches up with the others',
+};
+
+export const clusterRoutes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/cluster',
+    id: 'getCluster',
+    summary: 'The nodes, and the Raft state of each replica',
+    answer: ClusterState,
+    async handle({ caller, gaps, nodes: { local } }) {
+      const { value, time } = await caller.figure(SURVEY, gaps);
+      const nodes = nodesOf(value, local);
+      for (const { nodeId, reachable } of nodes)
+        if (!reachable) gaps.add({ source: nodeId, reason: 'it does not respond' });
+      return { time, nodes, brokers: value.brokers.map(brokerJson), command: ledgermq('status') };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/brokers/:broker/transfer',
+    id: 'transferMaster',
+    summary: 'Make another node the master of a broker group',
+    params: BrokerPath,
+    query: ChangeQuery,
+    body: Transfer,
+    answer: ClusterChange,
+    async handle({ params: { broker }, query: { dryRun = false }, body: { to }, caller, nodes }) {
+      await caller.cluster.brokers({ broker });
+      const plan = await nodes.tasks.transfer(caller.cluster, broker, to);
+      return { ...(await carryOut(plan, dryRun)), command: ledgermq('transfer', broker, to) };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/nodes/:node/:action',
+    id: 'actOnNode',
+    summary: 'Move the masters away from a node, or kill or pause its process',
+    params: NodeActionPath,
+    query: ChangeQuery,
+    answer: ClusterChange,
+    async handle(call) {
+      const { params, query, caller, nodes } = call;
+      const { node, action } = params;
+      const { dryRun = false } = query;
+      if (action !== 'drain' && action !== 'undrain') return actOnProcess(call, node, action, dryRun);
+      const change = await carryOut(
+        await nodes.tasks.drain(caller.cluster, node, action === 'drain'),
+        dryRun,
+      );
+      expireKnownCluster(caller);
+      return { ...change, command: ledgermq('nodes', action === 'drain' ? 'drain' : 'resume', node) };
+    },
+  }),
+];
+
+export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): ClusterNode[] {
+  const replicas = brokers.flatMap(({ state }) => state.replicas);
+  const ids = new Set([...known.nodes.map(({ id }) => id), ...replicas.map(({ nodeId }) => nodeId)]);
+  return [...(ids.size === 0 ? (local?.ids ?? []) : ids)].sort().map((nodeId) => {
+    const node = known.nodes.find(({ id }) => id === nodeId);
+    const responding = replicas.find((one) => one.nodeId === nodeId && one.role !== null);
+    return {
+      nodeId,
+      address: node?.peerAddress ?? null,
+      reachable: responding !== undefined,
+      drained: node?.drained ?? false,
+      release: responding?.release ?? null,
+      process: local?.stateOf(nodeId) ?? null,
+    };
+  });
+}
+
+function brokerJson({ state, answers }: Survey['brokers'][number]): BrokerGroup {
+  const { brokerName, mode, master, failuresTolerated, voters } = state;
+  return {
+    ...{ brokerName, mode, master, failuresTolerated },
+    replicas: state.replicas.map((replica) => {
+      const { nodeId, role, term, lastIndex, commitIndex, appliedIndex, lag, diskUsedRatio, work, problem } =
+        replica;
+      const indexes = { term, lastIndex, commitIndex, appliedIndex, lag };
+      return { nodeId, role, voter: voters.includes(nodeId), ...indexes, diskUsedRatio, work, problem };
+    }),
+    elections: electionsOf(answers).map(({ term, master: winner, at }) => ({
+      term,
+      master: winner,
+      time: at,
+    })),
+  };
+}
+
+async function carryOut(
+  plan: PlannedChange,
+  dryRun: boolean,
+): Promise<Omit<Result<ClusterChange>, 'command'>> {
+  if (!dryRun) await plan.run();
+  return { dryRun, effect: plan.steps.join(', then ') || 'nothing to do', warnings: plan.warnings };
+}
+
+async function actOnProcess(
+  { caller, gaps, nodes: { local } }: Call,
+  node: string,
+  action: ProcessAction,
+  dryRun: boolean,
+): Promise<Result<ClusterChange>> {
+  if (local === null)
+    throw new Problem('refused', `only the console of \`ledgermq up\` can ${action} a node`);
+  const survey = dryRun || action === 'kill' || action === 'pause' ? await caller.figure(SURVEY, gaps) : null;
+  if (local.stateOf(node) === null) throw new Problem('not-found', `\`ledgermq up\` runs no node ${node}`);
+  const pid = local.pidOf(node);
+  const states = action === 'kill' || action === 'pause' ? (survey?.value.brokers ?? []) : [];
+  const led = states.filter(({ state }) => state.master === node && !needs(state, node));
+  if (!dryRun) {
+    const announcement = createRequest(RequestCode.LEDGERMQ_ANNOUNCE_NODE_ACTION, { node, action });
+    await caller.cluster.nameServers.request(announcement);
+    await local.act(node, action, caller.user);
+  }
+  const names = led.map(({ state }) => state.brokerName).join(', ');
+  return {
+    dryRun,
+    effect: `${node} ${EFFECTS[action]}${names === '' ? '' : `; the others elect a new master of ${names}`}`,
+    warnings: states
+      .filter(({ state }) => needs(state, node))
+      .map(({ state }) => `${state.brokerName} accepts no messages without ${node}`),
+    command: action === 'start' || pid === null ? null : `kill -${SIGNALS[action]} ${pid}`,
+  };
+}
+
+function needs({ voters, replicas, failuresTolerated }: BrokerState, node: string): boolean {
+  const isCopy = replicas.some((one) => one.nodeId === node && one.isCopy);
+  return failuresTolerated === 0 && isCopy && voters.includes(node);
+}

@@ -1,0 +1,208 @@
+import {
+  brokersOf,
+  checkGroup,
+  counted,
+  dividesQueues,
+  groupActivity,
+  groupBy,
+} from '@ledgermq/client/internal';
+import { ledgermq, onEach, resetTotals, resetWords, subscribedQueues } from '@ledgermq/client/internal';
+import type { GroupActivity, GroupOnBroker, GroupQueue, GroupSummary } from '@ledgermq/client/internal';
+import { isRetryTopic } from '@ledgermq/protocol';
+import { GROUPS } from '../../callers/survey.ts';
+import { matching, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
+import { route, type Call, type Result, type Route } from '../route.ts';
+import { ChangeQuery } from '../schemas/common.ts';
+import { Group, GroupChange, GroupPath, Groups, GroupsQuery, GroupUpdate } from '../schemas/groups.ts';
+import { Reset, ResetResult, type GroupSummary as SummaryJson } from '../schemas/groups.ts';
+
+export const groupRoutes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/groups',
+    id: 'listGroups',
+    summary: 'The consumer groups with their lag',
+    query: GroupsQuery,
+    answer: Groups,
+    async handle({ query, caller, gaps }) {
+      const { value, time } = await caller.figure(GROUPS, gaps);
+      const matches = matching(query.search);
+      const found = value.filter(({ group, exists }) => exists && matches(group));
+      const { items, total } = pageOf(query.sort === 'name' ? found : groupsByLag(found), query);
+      const command = query.sort === 'name' ? ledgermq('groups', 'list') : ledgermq('lag');
+      return { items: items.map(summaryJson), total, time, command };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/groups/:group',
+    id: 'getGroup',
+    summary: 'The members of a consumer group, and how far it is in each queue',
+    params: GroupPath,
+    answer: Group,
+    handle: (call) => describe(call, call.params.group),
+  }),
+  route({
+    method: 'PATCH',
+    path: '/groups/:group',
+    id: 'updateGroup',
+    summary: 'Pause or resume the delivery to a consumer group',
+    params: GroupPath,
+    query: ChangeQuery,
+    body: GroupUpdate,
+    answer: GroupChange,
+    async handle(call) {
+      const { params, query, body, caller, gaps } = call;
+      const [{ group }, { paused }, { dryRun = false }] = [params, body, query];
+      const places = await placesOf(call, group);
+      const { connections } = await caller.admin.groups.members(group, brokersOf(places));
+      gaps.requireNone();
+      // Also where it does not exist yet: its first consumer there would create it unpaused.
+      await onEach(dryRun ? [] : await caller.cluster.brokers(), (brokerName) => {
+        const { config } = places.find((place) => place.brokerName === brokerName) ?? places[0];
+        return caller.admin.groups.replace({
+          brokerName,
+          config: { ...config, consumeEnable: !paused, attributes: {} },
+        });
+      });
+      const members = `${group} (${counted(connections.length, 'member')})`;
+      return {
+        ...{ dryRun, group },
+        effect: paused ? `delivers no messages to ${members}` : `delivers messages to ${members} again`,
+        warnings: paused ? ['its messages wait, but may expire meanwhile'] : [],
+        command: ledgermq('groups', 'update', group, paused ? '--no-consume' : '--consume'),
+      };
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/groups/:group',
+    id: 'deleteGroup',
+    summary: 'Delete a consumer group, its offsets and its retries; its dead letters stay',
+    params: GroupPath,
+    query: ChangeQuery,
+    answer: GroupChange,
+    async handle(call) {
+      const { params, query, caller, gaps } = call;
+      const [{ group }, { dryRun = false }] = [params, query];
+      const { lag, members } = await describe(call, group);
+      gaps.requireNone();
+      if (!dryRun) await caller.admin.groups.delete(group, await caller.cluster.brokers());
+      return {
+        ...{ dryRun, group },
+        effect: `deletes ${group}, its offsets and its retries; it has not consumed ${counted(lag, 'message')}`,
+        warnings: members.length === 0 ? [] : [`${counted(members.length, 'member')} will create it again`],
+        command: ledgermq('groups', 'delete', group),
+      };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/groups/:group/reset',
+    id: 'resetGroup',
+    summary: 'Let a consumer group continue elsewhere in a topic',
+    params: GroupPath,
+    query: ChangeQuery,
+    body: Reset,
+    answer: ResetResult,
+    async handle(call) {
+      const { params, query, body, caller, gaps } = call;
+      const [{ group }, { topic, to }, { dryRun = false }] = [params, body, query];
+      const { topics, offsets } = caller.admin;
+      const brokers = brokersOf((await gaps.fromBrokers((name) => topics.find(topic, [name]))).flat());
+      if (brokers.length === 0) throw gaps.notFound(`topic ${topic}`);
+      await placesOf(call, group, brokers);
+      gaps.requireNone();
+      const planned = await offsets.planReset({ group, topic, to }, brokers);
+      if (!dryRun) await offsets.reset({ group, topic, to }, brokers, planned);
+      const totals = resetTotals(planned);
+      const target = typeof to === 'number' ? ['--to-time', new Date(to).toISOString()] : [`--to-${to}`];
+      return {
+        ...{ dryRun, ...totals },
+        effect: `${group} ${resetWords(totals)}`,
+        warnings: totals.skipped === 0 ? [] : ['the group never gets the messages that it skips'],
+        queues: planned.slice(0, QUEUES_SHOWN_MAX).map(({ brokerName, queueId, fromOffset, toOffset }) => ({
+          brokerName,
+          queueId,
+          fromOffset,
+          toOffset,
+        })),
+        command: ledgermq('groups', 'reset', group, '-t', topic, ...target),
+      };
+    },
+  }),
+];
+
+export function groupsByLag(groups: readonly GroupSummary[]): GroupSummary[] {
+  return groups.toSorted((a, b) => b.lag - a.lag);
+}
+
+export function summaryJson(summary: GroupSummary): Result<SummaryJson> {
+  const { group, broadcasting, lag, oldestAgeMs, inFlight, waitingForRetry, members, topics, deadLetters } =
+    summary;
+  const figures = { lag, oldestAgeMs, inFlight, waitingForRetry };
+  return { group, paused: !summary.consumeEnable, broadcasting, ...figures, members, topics, deadLetters };
+}
+
+async function placesOf(
+  { caller, gaps }: Call,
+  group: string,
+  brokers?: readonly string[],
+): Promise<[GroupOnBroker, ...GroupOnBroker[]]> {
+  const [first, ...others] = (
+    await gaps.fromBrokers((name) => caller.admin.groups.get(group, [name]), brokers)
+  ).flat();
+  if (first === undefined) throw gaps.notFound(`consumer group ${group}`);
+  return [first, ...others];
+}
+
+async function describe(call: Call, group: string): Promise<Result<Group>> {
+  const { caller, gaps } = call;
+  const places = await placesOf(call, group);
+  const brokers = brokersOf(places);
+  const [{ connections, subscriptions }, found] = await Promise.all([
+    caller.admin.groups.members(group, brokers),
+    gaps.optional('queues', () => groupActivity(caller.cluster, group, brokers)),
+  ]);
+  const activity: GroupActivity = found ?? { group, members: [], broadcasting: false, queues: [] };
+  const consumeEnable = places.every(({ config }) => config.consumeEnable);
+  const held =
+    found && dividesQueues(found) ? groupBy(subscribedQueues(found), ({ holder }) => holder ?? '') : null;
+  const queues = activity.queues.filter(({ topic, lag }) => !isRetryTopic(topic) || lag > 0);
+  return {
+    ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
+    inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
+    waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
+    retries: places[0].config.retryMaxTimes,
+    members: connections.map(({ clientId, clientAddr, language }) => ({
+      ...{ clientId, address: clientAddr, language },
+      queues: held && (held.get(clientId)?.length ?? 0),
+    })),
+    subscriptions: subscriptions
+      .filter(({ topic }) => !isRetryTopic(topic))
+      .map(({ topic, subString }) => ({ topic, expression: subString })),
+    topics: Array.from(
+      groupBy(queues, ({ topic }) => topic),
+      ([topic, own]) => ({ topic, ...lagOf(own) }),
+    ),
+    queues: queues
+      .toSorted((a, b) => b.lag - a.lag)
+      .slice(0, QUEUES_SHOWN_MAX)
+      .map(({ leases, ...queue }) => ({
+        ...queue,
+        inFlight: leases?.inFlight ?? null,
+        waitingForRetry: leases?.waitingForRetry ?? null,
+      })),
+    findings: (found === null ? [] : checkGroup({ ...found, consumeEnable })).map(
+      ({ severity, cause, remedy, command }) => ({ severity, cause, remedy, command }),
+    ),
+    command: ledgermq('groups', 'show', group),
+  };
+}
+
+function lagOf(queues: readonly GroupQueue[]): { lag: number; oldestAgeMs: number } {
+  return {
+    lag: queues.reduce((sum, { lag }) => sum + lag, 0),
+    oldestAgeMs: queues.reduce((oldest, { oldestAgeMs }) => Math.max(oldest, oldestAgeMs), 0),
+  };
+}

@@ -1,0 +1,201 @@
+import type { MessageQueue } from '@ledgermq/client';
+import {
+  brokersOf,
+  groupBy,
+  ledgermq,
+  onEach,
+  ownProperties,
+  receiveFrom,
+  settleAt,
+} from '@ledgermq/client/internal';
+import { storedMessage } from '@ledgermq/client/internal';
+import type { Lease, ReceivedMessage } from '@ledgermq/protocol/internal';
+import { isUtf8 } from 'node:buffer';
+import { randomInt } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Static } from 'typebox';
+import { Problem } from '../../errors.ts';
+import { route, type Call, type Result, type Route } from '../route.ts';
+import { NewMessage, Receive, ReceivedMessages, SentMessage, Settle, Settled } from '../schemas/messaging.ts';
+import { SubscriptionPath, type ReceivedMessage as MessageJson } from '../schemas/messaging.ts';
+import { TopicPath } from '../schemas/topics.ts';
+
+type ReceiveCall = Call<Static<typeof SubscriptionPath>, undefined, Receive>;
+
+const LEASE_MS = 30_000;
+/** A body of 4 MiB in base64, and its properties. */
+const SEND_BYTES_MAX = 6 * 1024 * 1024;
+/** A response ends with the message that reaches this size. */
+const RECEIVED_BYTES_MAX = 4 * 1024 * 1024;
+const FIRST_PAUSE_MS = 25;
+const PAUSE_MS_MAX = 250;
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+/** Longer bodies and lists are left out of the command. */
+const COMMAND_CHARS_MAX = 1_000;
+
+export const messagingRoutes: readonly Route[] = [
+  route({
+    method: 'POST',
+    path: '/topics/:topic/messages',
+    id: 'sendMessage',
+    summary: 'Send a message; the response comes when a majority has it on disk',
+    params: TopicPath,
+    body: NewMessage,
+    bodyBytesMax: SEND_BYTES_MAX,
+    answer: SentMessage,
+    async handle({ params: { topic }, body: message, caller, signal }) {
+      const { body, encoding = 'utf8', tag, keys, properties, shardingKey, brokerName, delayMs } = message;
+      if (encoding === 'base64' && !BASE64.test(body))
+        throw new Problem('invalid-request', 'body is not base64');
+      if (brokerName !== undefined && shardingKey !== undefined)
+        throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
+      const { messageQueue, msgId, offsetMsgId, queueOffset, sendStatus, attempts } =
+        await caller.producer.send(
+          {
+            topic,
+            body: Buffer.from(body, encoding),
+            tags: tag,
+            keys,
+            properties,
+            shardingKey,
+            delayTimeMs: delayMs,
+          },
+          {
+            signal,
+            messageQueueSelector:
+              brokerName === undefined ? undefined : (queues) => queueOf(queues, brokerName),
+          },
+        );
+      return {
+        ...{ msgId, offsetMsgId, brokerName: messageQueue.brokerName, queueId: messageQueue.queueId },
+        ...{ queueOffset, sendStatus, attempts, command: sendCommand(topic, message) },
+      };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/groups/:group/topics/:topic/receive',
+    id: 'receiveMessages',
+    summary: 'Take messages on lease, as a member of a consumer group',
+    params: SubscriptionPath,
+    body: Receive,
+    answer: ReceivedMessages,
+    async handle(call) {
+      const { params, body, caller, gaps, signal } = call;
+      const found = await caller.cluster.routes.refresh(params.topic);
+      if (found === null) throw gaps.notFound(`topic ${params.topic}`);
+      const brokers = brokersOf(found.subscribeQueues);
+      const deadline = performance.now() + (body.waitMs ?? 0);
+      // Requests that waited at all broker groups at once could take more than `max`.
+      for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+        const items = await takeRound(call, brokers);
+        const leftMs = deadline - performance.now();
+        if (items.length > 0 || leftMs <= 0 || signal.aborted) return { items, command: null };
+        await delay(Math.min(pauseMs, leftMs));
+      }
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/groups/:group/topics/:topic/settle',
+    id: 'settleMessages',
+    summary: 'Acknowledge received messages, or retry them or extend their leases; may be repeated',
+    params: SubscriptionPath,
+    body: Settle,
+    bodyBytesMax: 512 * 1024,
+    answer: Settled,
+    async handle({
+      params: { group, topic },
+      body: { receipts, action = 'acknowledge', error, ms },
+      caller,
+    }) {
+      const leases = receipts.map((receipt, at) => ({ ...leaseOf(receipt), at }));
+      const time = ms ?? (action === 'extend' ? LEASE_MS : undefined);
+      const results: Settled['results'] = [];
+      await onEach([...groupBy(leases, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
+        if (!caller.cluster.hasSeen(brokerName) && !(await caller.cluster.brokers()).includes(brokerName))
+          throw new Problem('not-found', 'a receipt names an unknown broker group');
+        const settlements = own.map((lease) => ({ ...lease, action, ms: time, error }));
+        const settled = await settleAt(caller.cluster, { brokerName, group, topic }, settlements);
+        for (const [i, { at }] of own.entries()) results[at] = settled[i] ?? 'stale';
+      });
+      return { results, command: null };
+    },
+  }),
+];
+
+/** Asks one broker group after the other, from a random one, so that none is starved. */
+async function takeRound(call: ReceiveCall, brokers: readonly string[]): Promise<Result<MessageJson>[]> {
+  const { params, body, caller, gaps, signal } = call;
+  const { max = 1, leaseMs = LEASE_MS, tags = '*', start = 'first' } = body;
+  const first = randomInt(Math.max(1, brokers.length));
+  const items: Result<MessageJson>[] = [];
+  let bytes = 0;
+  for (const brokerName of [...brokers.slice(first), ...brokers.slice(0, first)]) {
+    if (items.length >= max || bytes >= RECEIVED_BYTES_MAX || signal.aborted) break;
+    const source = { brokerName, ...params };
+    const wanted = { count: max - items.length, maxBytes: RECEIVED_BYTES_MAX - bytes, leaseMs, tags, start };
+    const taking = receiveFrom(caller.cluster, source, wanted);
+    const release = async (messages: readonly ReceivedMessage[]): Promise<void> => {
+      const settlements = messages.map((lease) => ({ ...lease, action: 'release' as const }));
+      if (settlements.length > 0) await settleAt(caller.cluster, source, settlements);
+    };
+    const [taken] = await gaps.fromBrokers(() => taking, [brokerName]);
+    // What comes too late goes to others at once, or else when its lease ends.
+    if (taken === undefined || signal.aborted) taking.then(release).catch(() => undefined);
+    const surplus: ReceivedMessage[] = [];
+    for (const message of signal.aborted ? [] : (taken ?? [])) {
+      // Bodies grow when they are decompressed.
+      const item = bytes < RECEIVED_BYTES_MAX ? messageJson(message, brokerName) : null;
+      if (item === null) surplus.push(message);
+      else items.push(item);
+      bytes += item?.body?.length ?? 0;
+    }
+    release(surplus).catch(() => undefined);
+  }
+  if (items.length === 0) gaps.requireSome(brokers);
+  return items;
+}
+
+function messageJson(
+  { record, attempt, lease, queueId, queueOffset }: ReceivedMessage,
+  brokerName: string,
+): Result<MessageJson> {
+  const message = storedMessage(record, brokerName);
+  const { msgId, storeTimestamp, tags, keys, body } = message;
+  const encoding = body === null || isUtf8(body) ? 'utf8' : 'base64';
+  return {
+    receipt: [queueId, queueOffset, lease, Buffer.from(brokerName).toString('base64url')].join('.'),
+    ...{ attempt, msgId, brokerName, queueId, queueOffset, storedAt: storeTimestamp, tag: tags, keys },
+    properties: Object.fromEntries(ownProperties(message)),
+    body: body?.toString(encoding) ?? null,
+    encoding,
+  };
+}
+
+function leaseOf(receipt: string): Lease & { readonly brokerName: string } {
+  const [queueId, queueOffset, lease, broker = ''] = receipt.split('.');
+  if (!Number.isSafeInteger(Number(lease))) throw new Problem('not-found', `${receipt} names no lease`);
+  const brokerName = Buffer.from(broker, 'base64url').toString();
+  return { queueId: Number(queueId), queueOffset: Number(queueOffset), lease: Number(lease), brokerName };
+}
+
+function queueOf(queues: readonly MessageQueue[], brokerName: string): MessageQueue {
+  const own = queues.filter((queue) => queue.brokerName === brokerName);
+  const queue = own[randomInt(Math.max(1, own.length))];
+  if (queue === undefined)
+    throw new Problem('refused', `the topic has no writable queue in ${brokerName} now`);
+  return queue;
+}
+
+function sendCommand(topic: string, message: NewMessage): string | null {
+  const { body, encoding, tag, keys = [], properties = {}, shardingKey, delayMs } = message;
+  if (encoding === 'base64' || body.length > COMMAND_CHARS_MAX || shardingKey !== undefined) return null;
+  return ledgermq(
+    ...['send', topic, '--body', body],
+    ...(tag === undefined ? [] : ['--tag', tag]),
+    ...(keys.length === 0 ? [] : ['--keys', keys.join(' ')]),
+    ...Object.entries(properties).flatMap(([name, value]) => ['--property', `${name}=${value}`]),
+    ...(delayMs === undefined ? [] : ['--delay', `${delayMs / 1_000}s`]),
+  );
+}

@@ -1,0 +1,250 @@
+import {
+  AccessDeniedException,
+  brokersOf,
+  counted,
+  groupActivity,
+  ledgermq,
+} from '@ledgermq/client/internal';
+import { mapConcurrently, unlessRetiring } from '@ledgermq/client/internal';
+import type { TopicOnBroker, TopicStats } from '@ledgermq/client/internal';
+import { plainTopic, TopicPerm, validateTopic } from '@ledgermq/protocol';
+import { reserveTimeMs } from '@ledgermq/protocol/internal';
+import { Problem } from '../../errors.ts';
+import { matching, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
+import { route, type Call, type Route } from '../route.ts';
+import { ChangeQuery } from '../schemas/common.ts';
+import {
+  NewTopic,
+  Topic,
+  TopicChange,
+  TopicPath,
+  Topics,
+  TopicsQuery,
+  TopicUpdate,
+} from '../schemas/topics.ts';
+import type { TopicReader, TopicSummary } from '../schemas/topics.ts';
+
+const QUEUES = 8;
+const AT_ONCE = 50;
+const READERS_MAX = 100;
+
+export const topicRoutes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/topics',
+    id: 'listTopics',
+    summary: 'The topics, by name',
+    query: TopicsQuery,
+    answer: Topics,
+    async handle(call) {
+      const { query, caller } = call;
+      const names = await caller.admin.topics.names(query.all === true ? 'all' : 'application');
+      const { items, total } = pageOf(names.filter(matching(query.search)), query);
+      const stats = query.namesOnly === true || items.length === 0 ? [] : await statsOfAll(call, items);
+      const flags = [
+        ...(query.all === true ? ['--all'] : []),
+        ...(query.namesOnly === true ? ['--names'] : []),
+      ];
+      return {
+        items: items.map((topic, at) =>
+          summaryOf(
+            topic,
+            stats.flatMap((ofBroker) => ofBroker[at] ?? []),
+          ),
+        ),
+        total,
+        command: ledgermq('topics', 'list', ...flags),
+      };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/topics',
+    id: 'createTopic',
+    summary: 'Create a topic in all broker groups',
+    query: ChangeQuery,
+    body: NewTopic,
+    answer: TopicChange,
+    async handle({ query: { dryRun = false }, body: { topic, queues = QUEUES }, caller, gaps }) {
+      validateTopic(topic);
+      const { topics } = caller.admin;
+      const brokers = await caller.cluster.brokers();
+      if ((await caller.cluster.info()).clusterAddrTable.size > 1)
+        throw new Problem('refused', 'there are several clusters; `ledgermq topics create -c` chooses one');
+      // The route needs no permission besides `Create`.
+      if ((await caller.cluster.routes.refresh(topic)) !== null)
+        throw new Problem('refused', `the topic ${topic} exists already`);
+      await gaps.fromBrokers((name) => topics.find(topic, [name]).then(refuseKnown, unlessDenied));
+      gaps.requireNone();
+      const config = plainTopic(topic, queues, TopicPerm.read | TopicPerm.write);
+      if (!dryRun) await unlessRetiring(brokers, (brokerName) => topics.put([{ brokerName, config }]));
+      return {
+        ...{ dryRun, warnings: [], topic, messages: 0, groups: [] },
+        effect: `creates ${topic} with ${counted(queues, 'queue')} in each of ${brokers.join(', ')}`,
+        command: ledgermq('topics', 'create', topic, '--queues', queues),
+      };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/topics/:topic',
+    id: 'getTopic',
+    summary: 'The queues of a topic, and who consumes it',
+    params: TopicPath,
+    answer: Topic,
+    async handle(call) {
+      const { topic } = call.params;
+      const { places, stats, groups } = await readTopic(call, topic);
+      const { messages, lastMessageAt } = summaryOf(topic, stats);
+      const queues = stats.flatMap((one) => one.queues).slice(0, QUEUES_SHOWN_MAX);
+      return {
+        ...{ topic, messages: messages ?? 0, lastMessageAt },
+        brokers: places.map(({ brokerName, config }) => ({
+          brokerName,
+          readQueues: config.readQueueNums,
+          writeQueues: config.writeQueueNums,
+          readable: (config.perm & TopicPerm.read) !== 0,
+          writable: (config.perm & TopicPerm.write) !== 0,
+          retentionMs: reserveTimeMs(config.attributes),
+          type: (config.attributes['message.type'] ?? 'UNSPECIFIED').toLowerCase(),
+        })),
+        queues: queues.map(
+          ({ queue: { brokerName, queueId }, minOffset, maxOffset, lastUpdateTimestamp }) => ({
+            ...{ brokerName, queueId, firstOffset: minOffset, nextOffset: maxOffset },
+            lastMessageAt: lastUpdateTimestamp === 0 ? null : lastUpdateTimestamp,
+          }),
+        ),
+        groups: await readersOf(call, topic, groups, brokersOf(places)),
+        command: ledgermq('topics', 'show', topic),
+      };
+    },
+  }),
+  route({
+    method: 'PATCH',
+    path: '/topics/:topic',
+    id: 'updateTopic',
+    summary: 'Change the number of queues of a topic',
+    params: TopicPath,
+    query: ChangeQuery,
+    body: TopicUpdate,
+    answer: TopicChange,
+    async handle(call) {
+      const { params, query, body, caller, gaps } = call;
+      const [{ topic }, { queues }, { dryRun = false }] = [params, body, query];
+      const { places, stats, groups } = await readTopic(call, topic);
+      gaps.requireNone();
+      const hidden = stats
+        .flatMap((one) => one.queues)
+        .filter(({ queue }) => queue.queueId >= queues)
+        .reduce((sum, { minOffset, maxOffset }) => sum + maxOffset - minOffset, 0);
+      const warnings = [
+        places.some(({ config }) => config.writeQueueNums !== queues) &&
+          'sharding keys move to other queues, so their new messages may overtake older ones',
+        places.some(({ config }) => config.readQueueNums > queues) &&
+          `consumers will not read the removed queues any more, which hold ${counted(hidden, 'message')}`,
+      ].filter((warning) => warning !== false);
+      const changed = places.map(({ brokerName, config }) => ({
+        brokerName,
+        config: { ...config, readQueueNums: queues, writeQueueNums: queues },
+      }));
+      if (!dryRun) await caller.admin.topics.put(changed);
+      return {
+        ...{ dryRun, warnings, topic, messages: messagesIn(stats), groups },
+        effect: `gives ${topic} ${counted(queues, 'queue')} in each of ${brokersOf(places).join(', ')}`,
+        command: ledgermq('topics', 'update', topic, '--queues', queues),
+      };
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/topics/:topic',
+    id: 'deleteTopic',
+    summary: 'Delete a topic, its messages and its consumer offsets',
+    params: TopicPath,
+    query: ChangeQuery,
+    answer: TopicChange,
+    async handle(call) {
+      const { params, query, caller, gaps } = call;
+      const [{ topic }, { dryRun = false }] = [params, query];
+      const { places, stats, groups } = await readTopic(call, topic);
+      gaps.requireNone();
+      if (!dryRun) await caller.admin.topics.delete(topic, brokersOf(places));
+      const messages = messagesIn(stats);
+      return {
+        ...{ dryRun, topic, messages, groups },
+        effect: `deletes ${topic} with ${counted(messages, 'message')}, for good`,
+        warnings: groups.length === 0 ? [] : [`it is used by ${counted(groups.length, 'consumer group')}`],
+        command: ledgermq('topics', 'delete', topic),
+      };
+    },
+  }),
+];
+
+/** From the broker groups that respond. */
+async function readTopic(
+  { caller, gaps }: Call,
+  topic: string,
+): Promise<{ places: TopicOnBroker[]; stats: TopicStats[]; groups: string[] }> {
+  const { topics } = caller.admin;
+  const found = await gaps.fromBrokers((name) =>
+    Promise.all([topics.find(topic, [name]), topics.stats(topic, [name]), topics.consumers(topic, [name])]),
+  );
+  const places = found.flatMap(([own]) => own);
+  if (places.length === 0) throw gaps.notFound(`topic ${topic}`);
+  const groups = [...new Set(found.flatMap(([, , own]) => own))].sort();
+  return { places, stats: found.map(([, own]) => own), groups };
+}
+
+/** For each broker group, the statistics of each topic; null where the user may not see them. */
+async function statsOfAll(
+  { caller, gaps }: Call,
+  topics: readonly string[],
+): Promise<(TopicStats | null)[][]> {
+  const refused = (error: unknown): null => {
+    unlessDenied(error);
+    gaps.add({ source: 'some topics', reason: 'their figures need the permission Get' });
+    return null;
+  };
+  const ofBroker = (name: string): Promise<(TopicStats | null)[]> =>
+    mapConcurrently(topics, AT_ONCE, (topic) => caller.admin.topics.stats(topic, [name]).catch(refused));
+  return (await gaps.optional('brokers', () => gaps.fromBrokers(ofBroker))) ?? [];
+}
+
+function summaryOf(topic: string, stats: readonly TopicStats[]): TopicSummary {
+  if (stats.length === 0) return { topic, queues: null, messages: null, lastMessageAt: null };
+  const last = Math.max(...stats.map(({ lastUpdateTimestamp }) => lastUpdateTimestamp ?? 0));
+  const queues = stats.reduce((sum, one) => sum + one.queues.length, 0);
+  return { topic, queues, messages: messagesIn(stats), lastMessageAt: last === 0 ? null : last };
+}
+
+function messagesIn(stats: readonly TopicStats[]): number {
+  return stats.reduce((sum, { messages }) => sum + messages, 0);
+}
+
+async function readersOf(
+  { caller, gaps }: Call,
+  topic: string,
+  groups: readonly string[],
+  brokers: readonly string[],
+): Promise<TopicReader[]> {
+  const unknown = (group: string): TopicReader => ({ group, lag: null, oldestAgeMs: null, members: null });
+  const first = await mapConcurrently(groups.slice(0, READERS_MAX), AT_ONCE, async (group) => {
+    const activity = await gaps.optional(group, () => groupActivity(caller.cluster, group, brokers, [topic]));
+    if (activity === null) return unknown(group);
+    return {
+      group,
+      lag: activity.queues.reduce((sum, { lag }) => sum + lag, 0),
+      oldestAgeMs: activity.queues.reduce((oldest, { oldestAgeMs }) => Math.max(oldest, oldestAgeMs), 0),
+      members: activity.members.length,
+    };
+  });
+  return [...first, ...groups.slice(READERS_MAX).map(unknown)];
+}
+
+function refuseKnown([known]: readonly TopicOnBroker[]): void {
+  if (known !== undefined) throw new Problem('refused', `the topic ${known.config.topicName} exists already`);
+}
+
+function unlessDenied(error: unknown): void {
+  if (!(error instanceof AccessDeniedException && error.permission !== null)) throw error;
+}

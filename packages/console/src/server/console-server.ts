@@ -1,0 +1,57 @@
+import { joinHostPort } from '@ledgermq/protocol/internal';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { inspect } from 'node:util';
+import type { App } from './app.ts';
+import type { ConsoleOptions } from './options.ts';
+
+export interface ConsoleServer {
+  /** Such as `http://127.0.0.1:18090`. */
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+const CONNECTIONS_MAX = 512;
+const LIMITS = { maxHeaderSize: 16_384, headersTimeout: 10_000, requestTimeout: 30_000 };
+/** Also ends the download of a client that has stopped reading. */
+const SILENCE_MS = 120_000;
+
+/**
+ * Opens the port. The application is loaded for the first request, so a console that nobody uses costs neither time nor memory.
+ *
+ * @throws the error of `listen`, such as EADDRINUSE.
+ */
+export async function startConsole(options: ConsoleOptions): Promise<ConsoleServer> {
+  let app: Promise<App> | null = null;
+  const serve = (request: IncomingMessage, response: ServerResponse): void => {
+    if (request.url === '/livez') return void response.end('ok\n');
+    app ??= import('./app.ts').then(({ createApp }) => createApp(options));
+    app.then(
+      (loaded) => loaded.serve(request, response),
+      (error: unknown) => {
+        options.log(`console: cannot start: ${inspect(error)}`);
+        response.writeHead(500).end();
+      },
+    );
+  };
+  const { https, listen } = options;
+  const server: Server = https
+    ? createSecureServer({ ...LIMITS, ...https }, serve)
+    : createServer(LIMITS, serve);
+  server.maxConnections = CONNECTIONS_MAX;
+  server.timeout = SILENCE_MS;
+  await once(server.listen(listen), 'listening');
+  const { port } = server.address() as AddressInfo;
+  return {
+    url: `${https ? 'https' : 'http'}://${joinHostPort({ host: listen.host, port })}`,
+    async close() {
+      server.close().closeAllConnections();
+      await app?.then(
+        (loaded) => loaded.close(),
+        () => undefined,
+      );
+    },
+  };
+}

@@ -1,0 +1,61 @@
+import { isLoopback } from '@ledgermq/protocol';
+import { hostOfHeader, isCrossSite, isFromThisMachine } from '@ledgermq/protocol/internal';
+import type { IncomingHttpHeaders } from 'node:http';
+import { isIP } from 'node:net';
+import { Problem } from '../errors.ts';
+import type { ConsoleOptions } from './options.ts';
+
+/** What the guards look at. */
+export interface Arrival {
+  readonly headers: IncomingHttpHeaders;
+  readonly remoteAddress: string;
+}
+
+type Rules = Pick<ConsoleOptions, 'url' | 'https' | 'allowAnonymous'>;
+
+export const SECURITY_HEADERS = {
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'same-origin',
+  'x-content-type-options': 'nosniff',
+  'cache-control': 'no-store',
+} as const;
+
+/** A page of another site can read responses through a name of its own that resolves to this machine, but not through an address. */
+export function requireKnownHost({ headers }: Arrival, { url }: Rules): void {
+  const host = hostOfHeader(headers.host);
+  if (host !== null && (host === 'localhost' || isIP(host) !== 0 || host === hostOfHeader(url?.host))) return;
+  throw new Problem('foreign-request', 'the Host is unknown; start the console with --url to allow a name');
+}
+
+export function requireSameOrigin({ headers }: Arrival, { url }: Rules): void {
+  // A proxy may have replaced the Host.
+  const origin = url !== undefined && headers.origin === url.origin ? undefined : headers.origin;
+  if (isCrossSite({ ...headers, origin }))
+    throw new Problem('foreign-request', 'requests from pages of other sites are not allowed');
+}
+
+export function requireAnonymousAllowed(arrival: Arrival, { allowAnonymous = false }: Rules): void {
+  if (allowAnonymous || isFromThisMachine(arrival)) return;
+  throw new Problem(
+    'foreign-request',
+    'the cluster has no access control, so the console serves only its own machine; --allow-anonymous lets everyone in',
+  );
+}
+
+/** A secret key signs all requests of its user, so it must not cross a network in plain text. */
+export function requireConfidential(arrival: Arrival, rules: Rules): void {
+  const { url } = rules;
+  const isTunnel = url !== undefined && isLoopback(hostOfHeader(url.host) ?? '');
+  if (usesHttps(rules) || isTunnel || isFromThisMachine(arrival)) return;
+  throw new Problem(
+    'foreign-request',
+    'keys are accepted only over HTTPS or from this machine; start the console with --https-cert, or with the --url of a proxy',
+  );
+}
+
+export function usesHttps({ url, https }: Rules): boolean {
+  return https !== undefined || url?.protocol === 'https:';
+}

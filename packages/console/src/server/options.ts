@@ -1,0 +1,19 @@
+import type { LocalCluster } from '@ledgermq/cluster';
+import type { ClusterAddress } from '../callers/caller.ts';
+import type { AdminPortTasks } from '../callers/node-control.ts';
+
+export interface ConsoleOptions extends Omit<ClusterAddress, 'probes'> {
+  readonly listen: { readonly host: string; readonly port: number };
+  /** The address under which people reach it, if that is another: a name, or a proxy. */
+  readonly url?: URL | undefined;
+  /** PEM texts. Default: plain HTTP. */
+  readonly https?: { readonly cert: string; readonly key: string } | undefined;
+  readonly readOnly?: boolean;
+  /** Serves other machines although the cluster has no access control. */
+  readonly allowAnonymous?: boolean;
+  readonly tasks: AdminPortTasks;
+  /** The cluster, if this program runs it. */
+  readonly local?: LocalCluster | undefined;
+  /** Gets unexpected errors, and what was done to processes. */
+  readonly log: (line: string) => void;
+}

@@ -1,0 +1,55 @@
+import type { TObject } from 'typebox';
+import { Errors } from 'typebox/schema';
+import { Problem } from '../errors.ts';
+
+interface Described {
+  readonly type?: string;
+  readonly items?: Described;
+  readonly anyOf?: readonly Described[];
+}
+
+const FAULTS_SHOWN_MAX = 3;
+
+/** Reads a body, in which JSON gives the types. A missing one counts as empty. @throws Problem */
+export function readBody(schema: TObject | undefined, value: unknown = {}): unknown {
+  return schema && checked('body', schema, value);
+}
+
+/** Reads the parameters of a path or a query, which are all text. @throws Problem */
+export function readParameters(
+  where: 'path' | 'query',
+  schema: TObject | undefined,
+  texts: unknown,
+): unknown {
+  const fields = (schema?.properties ?? {}) as Readonly<Record<string, Described>>;
+  const entries = Object.entries(texts as object).map(([name, text]: [string, unknown]) => {
+    if (!Object.hasOwn(fields, name)) throw new Problem('invalid-request', `${where}.${name} is unknown`);
+    return [name, converted(fields[name] ?? {}, text)];
+  });
+  return schema && checked(where, schema, Object.fromEntries(entries));
+}
+
+function converted(schema: Described, text: unknown): unknown {
+  if (schema.type === 'array') return [text].flat().map((item) => converted(schema.items ?? {}, item));
+  if (typeof text !== 'string') return text;
+  const types = (schema.anyOf ?? [schema]).map(({ type }) => type);
+  if (types.includes('boolean') && (text === 'true' || text === 'false')) return text === 'true';
+  const isNumber = types.includes('integer') || types.includes('number');
+  return isNumber && /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+}
+
+function checked(where: string, schema: TObject, value: unknown): unknown {
+  const [isValid, errors] = Errors(schema, value);
+  if (isValid) return value;
+  const faults = errors.flatMap((error) => {
+    const path = where + error.instancePath.replaceAll('/', '.');
+    if (error.keyword === 'additionalProperties')
+      return error.params.additionalProperties.map((name) => `${path}.${name} is unknown`);
+    if (error.keyword === 'enum') return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
+    return error.keyword === 'boolean' || error.keyword === 'anyOf' ? [] : `${path} ${error.message}`;
+  });
+  throw new Problem(
+    'invalid-request',
+    faults.slice(0, FAULTS_SHOWN_MAX).join('; ') || `${where} is not valid`,
+  );
+}

@@ -1,0 +1,131 @@
+import { Administration, Cluster } from '@ledgermq/client/internal';
+import type { LocalCluster } from '@ledgermq/cluster';
+import test from 'ava';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROUTES } from '../src/api/all-routes.ts';
+import type * as Api from '../src/api/types.ts';
+import { startCluster, TestConsole, until } from './test-console.ts';
+
+const ROOT = { accessKey: 'root', secretKey: 'a secret of the first user' };
+const SHOP = { accessKey: 'shop', secretKey: 'a secret of the shop' };
+const VIEWER = { accessKey: 'viewer', secretKey: 'a secret of the viewer' };
+
+let cluster: LocalCluster;
+let dataDir: string;
+let nobody: TestConsole;
+let admin: Administration;
+
+function grant(user: string, actions: string[], ...resources: string[]): Promise<void> {
+  const entries = resources.map((resource) => ({ resource, actions, sourceIps: [], decision: 'Allow' }));
+  return admin.users.putEntries(user, { policyType: 'Custom', entries });
+}
+
+function audited(): Record<string, unknown>[] {
+  const logs = join(dataDir, 'logs');
+  return readdirSync(logs)
+    .flatMap((name) => readFileSync(join(logs, name), 'utf8').split('\n'))
+    .flatMap((line) =>
+      line.includes('"audit":"change"') ? [JSON.parse(line) as Record<string, unknown>] : [],
+    );
+}
+
+test.before(async () => {
+  ({ cluster, dataDir } = await startCluster({ nodes: 1, groups: 1 }, { accessControl: ROOT }));
+  nobody = await TestConsole.start(cluster);
+  admin = new Administration(new Cluster(cluster.layout.namesrvAddresses, undefined, ROOT));
+  for (const { accessKey, secretKey } of [SHOP, VIEWER])
+    await admin.users.create(accessKey, { password: secretKey });
+  await grant('shop', ['Pub', 'Sub', 'Get'], 'Topic:orders', 'Group:shop');
+  await grant('viewer', ['Get'], '*');
+  for (const topic of ['orders', 'salaries']) await nobody.as(ROOT).ok('POST /topics', { topic });
+});
+test.after.always(async () => {
+  admin.cluster.close();
+  await nobody.close();
+  await cluster.stop();
+});
+
+test.serial('every route needs a user', async (t) => {
+  t.like(await nobody.ok('GET /session'), { signInRequired: true, user: null, clusterName: null });
+  for (const { method, path } of ROUTES)
+    t.is(await nobody.outcome(`${method} ${path.replaceAll(':', '')}`), 'sign-in-required', path);
+});
+
+test.serial('a user can do what its policies allow, and nothing else', async (t) => {
+  const { headers, json } = await nobody.ask<Api.Session>('POST /session', SHOP);
+  t.like(json, { user: 'shop', mayReadCluster: false });
+  const [cookie = ''] = headers['set-cookie'] ?? [];
+  t.regex(cookie, /; HttpOnly; SameSite=Strict$/);
+  const shop = nobody.with({ cookie: cookie.split(';')[0] ?? '' });
+  for (const line of ['GET /overview', 'GET /findings', 'GET /groups', 'GET /cluster'])
+    await nobody.as(ROOT).ok(line);
+  const message = { body: 'x' };
+  for (const [line, body, outcome] of [
+    ['POST /topics/orders/messages', message, 'ok'],
+    ['POST /groups/shop/topics/orders/receive', {}, 'ok'],
+    ['GET /topics/orders', undefined, 'ok'],
+    ['GET /groups/shop', undefined, 'ok'],
+    ['POST /topics/salaries/messages', message, 'forbidden'],
+    ['POST /groups/shop/topics/salaries/receive', {}, 'forbidden'],
+    ['GET /topics/salaries', undefined, 'forbidden'],
+    ['DELETE /topics/orders', undefined, 'forbidden'],
+    ['PATCH /groups/shop', { paused: true }, 'forbidden'],
+    ['POST /groups/shop/reset', { topic: 'orders', to: 'end' }, 'forbidden'],
+    ['POST /nodes/n1/kill', undefined, 'forbidden'],
+    // Another user has just read these.
+    ['GET /overview', undefined, 'forbidden'],
+    ['GET /findings', undefined, 'forbidden'],
+    ['GET /groups', undefined, 'forbidden'],
+    ['GET /cluster', undefined, 'forbidden'],
+  ] as const)
+    t.is(await shop.outcome(line, body), outcome, line);
+  t.like(await shop.ok('GET /topics'), {
+    items: [
+      { topic: 'orders', messages: 1 },
+      { topic: 'salaries', messages: null },
+    ],
+  });
+  await shop.ok('DELETE /session');
+  t.is(await shop.outcome('GET /topics'), 'sign-in-required');
+});
+
+test.serial('figures that were read for a user are withheld once it loses the permission', async (t) => {
+  const viewer = nobody.as(VIEWER);
+  t.is(await viewer.outcome('POST /nodes/n1/pause'), 'forbidden');
+  await viewer.ok('GET /findings');
+  await admin.users.removeEntries('viewer', null);
+  t.is(await viewer.outcome('GET /findings'), 'forbidden');
+  await admin.users.delete('viewer');
+  await until(async () => (await viewer.outcome('GET /topics?namesOnly=true')) === 'sign-in-required');
+});
+
+test.serial('changes are audited under the name of the user, also while no node runs', async (t) => {
+  const root = nobody.as(ROOT);
+  await root.ok('DELETE /topics/salaries');
+  await root.ok('POST /nodes/n1/kill');
+  t.like(await root.ok('GET /cluster'), { nodes: [{ nodeId: 'n1', process: 'killed' }] });
+  t.is(await nobody.as(SHOP).outcome('POST /nodes/n1/start'), 'forbidden');
+  t.is(await nobody.as({ ...ROOT, secretKey: 'wrong' }).outcome('POST /nodes/n1/start'), 'sign-in-required');
+  await root.ok('POST /nodes/n1/start');
+  for (const [request, resource] of [
+    ['DELETE_TOPIC_IN_BROKER', 'Topic:salaries'],
+    ['LEDGERMQ_ANNOUNCE_NODE_ACTION', 'Node:n1/kill'],
+    ['LEDGERMQ_ANNOUNCE_NODE_ACTION', 'Node:n1/start'],
+  ]) {
+    const entry = await until(async () =>
+      audited().find((one) => one['request'] === request && one['resource'] === resource),
+    );
+    t.like(entry, { user: 'root', outcome: 'done' });
+  }
+});
+
+test.serial('keys are refused over plain HTTP from elsewhere, and cannot be guessed quickly', async (t) => {
+  t.is(await nobody.with({ via: 'proxy' }).outcome('POST /session', ROOT), 'foreign-request');
+  t.is(await nobody.as(ROOT).with({ via: 'proxy' }).outcome('GET /topics'), 'foreign-request');
+  const guesses = Array.from({ length: 20 }, (_, i) =>
+    nobody.outcome('POST /session', { ...ROOT, secretKey: `${i}` }),
+  );
+  t.deepEqual(new Set(await Promise.all(guesses)), new Set(['sign-in-required', 'too-many-requests']));
+  t.is(await nobody.outcome('POST /session', ROOT), 'too-many-requests', 'the right guess is not told apart');
+});

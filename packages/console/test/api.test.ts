@@ -1,0 +1,232 @@
+import type { LocalCluster } from '@ledgermq/cluster';
+import test from 'ava';
+import type * as Api from '../src/api/types.ts';
+import { startCluster, TestConsole, until } from './test-console.ts';
+
+let cluster: LocalCluster;
+let api: TestConsole;
+
+test.before(async () => {
+  ({ cluster } = await startCluster({ nodes: 3, groups: 2 }));
+  api = await TestConsole.start(cluster);
+});
+test.after.always(async () => {
+  await api.close();
+  await cluster.stop();
+});
+
+async function fill(topic: string, count: number): Promise<void> {
+  await api.ok('POST /topics', { topic, queues: 2 });
+  for (let i = 0; i < count; i += 1) await api.ok(`POST /topics/${topic}/messages`, { body: `${i}` });
+}
+
+async function receive(group: string, topic: string, wish: Api.Receive): Promise<Api.ReceivedMessage[]> {
+  return (await api.ok<Api.ReceivedMessages>(`POST /groups/${group}/topics/${topic}/receive`, wish)).items;
+}
+
+async function settle(
+  group: string,
+  topic: string,
+  items: Api.ReceivedMessage[],
+  more = {},
+): Promise<string[]> {
+  const body = { receipts: items.map(({ receipt }) => receipt), ...more };
+  return (await api.ok<Api.Settled>(`POST /groups/${group}/topics/${topic}/settle`, body)).results;
+}
+
+test.serial('a message is sent, received on lease, retried and acknowledged', async (t) => {
+  await fill('mail', 0);
+  const message = { body: '/wAB', encoding: 'base64', tag: 'a', keys: ['k'], properties: { p: '<b>' } };
+  const { msgId } = await api.ok<Api.SentMessage>('POST /topics/mail/messages', {
+    ...message,
+    brokerName: 'broker-b',
+  });
+  const first = await receive('post', 'mail', { max: 5 });
+  t.like(first, [{ ...message, msgId, attempt: 1, brokerName: 'broker-b' }]);
+  t.deepEqual(await receive('post', 'mail', { waitMs: 50 }), [], 'it is on lease');
+  t.like(await api.ok('GET /groups/post'), { lag: 1, inFlight: 1 });
+  t.deepEqual(await settle('post', 'mail', first, { action: 'retry', ms: 100 }), ['done']);
+  const second = await receive('post', 'mail', { waitMs: 10_000 });
+  t.like(second, [{ msgId, attempt: 2 }]);
+  t.deepEqual(await settle('post', 'mail', first, { action: 'extend' }), ['stale']);
+  for (let i = 0; i < 2; i += 1) t.deepEqual(await settle('post', 'mail', second), ['done']);
+  t.like(await api.ok('GET /groups/post'), { lag: 0, inFlight: 0 });
+});
+
+test.serial('a change tells its effect first, and a dry run changes nothing', async (t) => {
+  await fill('orders', 5);
+  const taken = await receive('billing', 'orders', { max: 3 });
+  t.is(taken.length, 3, 'not more than asked for, from two broker groups');
+  await settle('billing', 'orders', taken);
+  const toStart = { topic: 'orders', to: 'start' };
+  t.like(await api.ok('POST /groups/billing/reset?dryRun=true', toStart), {
+    dryRun: true,
+    repeated: 3,
+    skipped: 0,
+  });
+  t.like(await api.ok('POST /groups/billing/reset?dryRun=true', { ...toStart, to: 'end' }), { skipped: 2 });
+  t.like(await api.ok('DELETE /topics/orders?dryRun=true'), { messages: 5, groups: ['billing'] });
+  await api.ok('PATCH /topics/orders?dryRun=true', { queues: 1 });
+  await api.ok('PATCH /groups/billing?dryRun=true', { paused: true });
+  await api.ok('DELETE /groups/billing?dryRun=true');
+  await api.ok('POST /topics?dryRun=true', { topic: 'never' });
+  t.is(await api.outcome('GET /topics/never'), 'not-found');
+  const orders = await api.ok<Api.Topic>('GET /topics/orders');
+  t.like({ ...orders, queues: orders.queues.length }, { queues: 4, groups: [{ group: 'billing', lag: 2 }] });
+  t.like(await api.ok('GET /groups/billing'), { paused: false, lag: 2 });
+
+  t.like(await api.ok('POST /groups/billing/reset', toStart), {
+    effect: 'billing consumes 3 messages again',
+    command: 'ledgermq groups reset billing -t orders --to-start',
+  });
+  await api.ok('PATCH /groups/billing', { paused: true });
+  t.is(await api.outcome('POST /groups/billing/topics/orders/receive', {}), 'refused');
+  t.like(await api.ok('GET /groups'), {
+    total: 2,
+    items: [{ group: 'billing', lag: 5, paused: true, topics: ['orders'] }],
+  });
+  t.like(await api.ok('GET /overview'), {
+    lag: 5,
+    groups: 2,
+    nodesUp: 3,
+    mostBehind: [{ group: 'billing' }],
+  });
+  const { items } = await api.ok<Api.Findings>('GET /findings');
+  t.regex(
+    items.find(({ link }) => link?.name === 'billing')?.cause ?? '',
+    /switched off, with 5 messages waiting/,
+  );
+  await api.ok('PATCH /groups/billing', { paused: false });
+  t.is((await receive('billing', 'orders', { max: 9 })).length, 5);
+  await api.ok('PATCH /topics/orders', { queues: 3 });
+  t.like(await api.ok('GET /topics?search=ORD'), {
+    total: 1,
+    items: [{ topic: 'orders', queues: 6, messages: 5 }],
+  });
+  t.like(await api.ok('GET /topics?offset=1&limit=1'), { total: 2, items: [{ topic: 'orders' }] });
+  for (const path of ['/groups/billing', '/topics/orders']) {
+    await api.ok(`DELETE ${path}`);
+    t.is(await api.outcome(`GET ${path}`), 'not-found');
+  }
+});
+
+test.serial('bad requests get problem details', async (t) => {
+  const cases: readonly (readonly [string, unknown, number, RegExp])[] = [
+    ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],
+    ['GET /topics?limt=1', undefined, 400, /query.limt is unknown/],
+    ['DELETE /topics/mail?dryRun=1', undefined, 400, /query.dryRun must be boolean/],
+    ['POST /topics/mail/messages?dryRun=true', { body: 'x' }, 400, /query.dryRun is unknown/],
+    ['GET /topics/%E0', undefined, 400, /url/],
+    ['POST /topics', { topic: 'a b' }, 400, /body.topic must match/],
+    ['POST /topics', { topic: 'a', queue: 1 }, 400, /body.queue is unknown/],
+    ['POST /topics', { topic: 'mail' }, 409, /exists already/],
+    ['POST /topics', { topic: 'a'.repeat(70_000) }, 413, /too large/],
+    ['POST /topics/mail/messages', { body: 'x', properties: { KEYS: '1' } }, 400, /KEYS/],
+    ['POST /topics/mail/messages', { body: 'x', brokerName: 'z' }, 409, /no writable queue in z/],
+    ['POST /groups/post/topics/none/receive', {}, 404, /no topic none/],
+    ['POST /groups/post/topics/mail/settle', { receipts: ['0.0.1.eg'] }, 404, /unknown broker group/],
+    ['POST /nodes/n9/kill', undefined, 404, /no node n9/],
+    ['PUT /topics', undefined, 405, /GET, POST/],
+    ['GET /none', undefined, 404, /openapi.json/],
+  ];
+  for (const [line, body, status, detail] of cases) {
+    const response = await api.ask(line, body);
+    t.is(response.status, status, line);
+    t.regex(response.json.detail, detail);
+    t.regex(response.headers['content-type'] ?? '', /^application\/problem\+json/);
+  }
+});
+
+test.serial('pages of other sites, other names and other machines are refused', async (t) => {
+  const foreign: readonly Readonly<Record<string, string>>[] = [
+    { host: 'rebound.example' },
+    { origin: 'http://other.example' },
+    { origin: 'null' },
+    { 'sec-fetch-site': 'same-site' },
+    { 'x-forwarded-for': '192.0.2.1' },
+  ];
+  for (const headers of foreign) {
+    for (const line of ['GET /topics', 'DELETE /topics/mail', 'GET /session'])
+      t.is(await api.with(headers).outcome(line), 'foreign-request', JSON.stringify(headers));
+  }
+  t.is(
+    await api.with({ origin: api.url, 'sec-fetch-site': 'same-origin' }).outcome('GET /topics/mail'),
+    'ok',
+  );
+  t.is(
+    await api.with({ 'content-type': 'text/plain' }).outcome('POST /topics', {}),
+    'unsupported-media-type',
+  );
+  const keys = { accessKey: 'any', secretKey: 'thing' };
+  t.is(await api.outcome('POST /session', keys), 'refused');
+  t.is(
+    await api.as(keys).with({ via: 'proxy' }).outcome('GET /topics'),
+    'foreign-request',
+    'unchecked keys open nothing',
+  );
+  const { headers } = await api.raw('GET', '/api/openapi.json');
+  t.regex(String(headers['content-security-policy']), /^default-src 'none'; script-src 'self';/);
+});
+
+test.serial('a read-only console refuses every change, and shows its effect', async (t) => {
+  const url = new URL('https://mq.example');
+  const started = await TestConsole.start(cluster, { readOnly: true, allowAnonymous: true, url });
+  t.teardown(() => started.close());
+  const readOnly = started.with({ host: url.host, origin: url.origin, via: 'proxy' });
+  t.like(await readOnly.ok('GET /session'), { readOnly: true, signInRequired: false, user: null });
+  t.is(await readOnly.with({ host: 'rebound.example' }).outcome('GET /topics'), 'foreign-request');
+  for (const [line, body] of [
+    ['DELETE /topics/mail'],
+    ['DELETE /topics/mail?dryRun=false'],
+    ['POST /nodes/n1/kill'],
+    ['POST /topics/mail/messages', { body: 'x' }],
+    ['POST /groups/post/topics/mail/receive', {}],
+  ] as const)
+    t.is(await readOnly.outcome(line, body), 'read-only', line);
+  t.like(await readOnly.ok('DELETE /topics/mail?dryRun=true'), { messages: 1 });
+});
+
+test.serial('while nodes hang or are down, the rest is shown, and a message is stored once', async (t) => {
+  await fill('steady', 0);
+  const state = (): Promise<Api.ClusterState> => api.ok('GET /cluster');
+  const master = (await state()).brokers[0]?.master;
+  t.regex(
+    (await api.ok<Api.ClusterChange>(`POST /nodes/${master}/pause`)).effect,
+    /elect a new master of broker-a/,
+  );
+  const sending = api.ok('POST /topics/steady/messages', { body: 'once', brokerName: 'broker-a' });
+  const during = await state();
+  t.like(
+    during.nodes.find(({ nodeId }) => nodeId === master),
+    { reachable: false, process: 'paused' },
+  );
+  t.true(during.missing.some(({ source }) => source === master));
+  await sending;
+  const [elected] = await until(async () => {
+    const { brokers } = await state();
+    return brokers.every((one) => one.master !== null && one.master !== master) && brokers;
+  });
+  t.is(elected?.elections.at(-1)?.master, elected?.master ?? '');
+  await api.ok(`POST /nodes/${master}/kill`);
+  const received = await receive('watch', 'steady', { max: 9, waitMs: 10_000 });
+  t.deepEqual(
+    received.map(({ body }) => body),
+    ['once'],
+  );
+
+  const last = await api.ok<Api.ClusterChange>(`POST /nodes/${elected?.master}/kill?dryRun=true`);
+  t.regex(last.warnings[0] ?? '', /broker-a accepts no messages without/);
+  await api.ok(`POST /nodes/${elected?.master}/kill`);
+  const [topics, overview, deletion] = await Promise.all([
+    api.ok<Api.Topics>('GET /topics'),
+    api.ok<Api.Overview>('GET /overview'),
+    api.outcome('DELETE /topics/steady'),
+  ]);
+  t.like(topics, { items: [{ topic: 'mail', messages: null }] });
+  t.deepEqual(topics.missing.map(({ source }) => source).sort(), ['broker-a', 'broker-b']);
+  t.like(overview, { lag: null, nodes: 3, nodesUp: 1 });
+  t.is(deletion, 'unavailable');
+  t.like(await api.ok('GET /findings'), { items: [{ severity: 'critical' }] });
+  await api.ok(`POST /nodes/${master}/start`);
+  await until(async () => (await api.outcome('GET /topics/steady')) === 'ok');
+});

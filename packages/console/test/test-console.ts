@@ -1,0 +1,140 @@
+import { Admin } from '@ledgermq/client';
+import { portsWithTls } from '@ledgermq/client/internal';
+import { layoutOnFreePorts, LocalCluster, type LocalClusterOptions } from '@ledgermq/cluster';
+import { mkdtempSync } from 'node:fs';
+import { request, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Errors } from 'typebox/schema';
+import { ProblemDetails } from '../src/api/schemas/common.ts';
+import { startConsole, type ConsoleOptions, type ConsoleServer } from '../src/internal.ts';
+import { OPERATIONS } from '../src/server/app.ts';
+
+export interface Response<Json> {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+  readonly json: Json;
+}
+
+const WAIT_MS_MAX = 30_000;
+
+export async function startCluster(
+  shape: { readonly nodes: number; readonly groups: number },
+  options: Partial<LocalClusterOptions> = {},
+): Promise<{ readonly cluster: LocalCluster; readonly dataDir: string }> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'ledgermq-console-'));
+  const layout = await layoutOnFreePorts({ ...shape, dataDir });
+  const cluster = new LocalCluster({
+    layout,
+    dataDir,
+    ephemeral: true,
+    flushDiskType: 'ASYNC_FLUSH',
+    ...options,
+  });
+  await cluster.start();
+  await using admin = new Admin({ namesrvAddr: cluster.namesrvAddr, logger: false });
+  // Each first master creates and registers this topic.
+  await until(async () => {
+    const queues = (await admin.describeTopic('TBW102'))?.queues ?? [];
+    return new Set(queues.map(({ brokerName }) => brokerName)).size === shape.groups;
+  });
+  return { cluster, dataDir };
+}
+
+export async function until<Value>(attempt: () => Promise<Value | false | undefined>): Promise<Value> {
+  for (const deadline = performance.now() + WAIT_MS_MAX; performance.now() < deadline; await delay(50)) {
+    const value = await attempt();
+    if (value !== false && value !== undefined) return value;
+  }
+  throw new Error(`timed out: ${String(attempt)}`);
+}
+
+/** A console in this process, and a client that checks each response against the description of the API. */
+export class TestConsole {
+  readonly #server: ConsoleServer;
+  readonly #headers: Readonly<Record<string, string>>;
+
+  private constructor(server: ConsoleServer, headers: Readonly<Record<string, string>> = {}) {
+    this.#server = server;
+    this.#headers = headers;
+  }
+
+  /** Admin ports are reached by the command line, whose tests cover that. */
+  static async start(cluster: LocalCluster, options: Partial<ConsoleOptions> = {}): Promise<TestConsole> {
+    const absent = (): Promise<never> => Promise.reject(new Error('this test has no admin ports'));
+    const probes = { adminPort: () => Promise.resolve({ notReady: [], strayGroups: [] }) };
+    const server = await startConsole({
+      namesrvs: cluster.layout.namesrvAddresses,
+      ports: portsWithTls(cluster.clientTls),
+      listen: { host: '127.0.0.1', port: 0 },
+      tasks: { probes, transfer: absent, drain: absent },
+      local: cluster,
+      log: (line) => void (line.includes('failed') && process.stderr.write(`${line}\n`)),
+      ...options,
+    });
+    return new TestConsole(server);
+  }
+
+  get url(): string {
+    return this.#server.url;
+  }
+
+  with(headers: Readonly<Record<string, string>>): TestConsole {
+    return new TestConsole(this.#server, { ...this.#headers, ...headers });
+  }
+
+  as({ accessKey, secretKey }: { readonly accessKey: string; readonly secretKey: string }): TestConsole {
+    return this.with({
+      authorization: `Basic ${Buffer.from(`${accessKey}:${secretKey}`).toString('base64')}`,
+    });
+  }
+
+  /** @param line such as `GET /topics?limit=1`. Throws unless it succeeds. */
+  async ok<Json>(line: string, body?: unknown): Promise<Json> {
+    const response = await this.ask<Json>(line, body);
+    if (response.status !== 200) throw new Error(`${line}: ${response.text}`);
+    return response.json;
+  }
+
+  /** The code of the problem, or `ok`. */
+  async outcome(line: string, body?: unknown): Promise<string> {
+    const { status, json } = await this.ask(line, body);
+    return status === 200 ? 'ok' : json.code;
+  }
+
+  async ask<Json = ProblemDetails>(line: string, body?: unknown): Promise<Response<Json>> {
+    const [method = '', path = ''] = line.split(' ');
+    const response = await this.raw<Json>(method, `/api/v1${path}`, body);
+    const operation = OPERATIONS.find(
+      (one) =>
+        one.method === method && new RegExp(`^${one.path.replaceAll(/:\w+/g, '[^/?]+')}(\\?|$)`).test(path),
+    );
+    const schema = response.status === 200 ? operation?.answer : ProblemDetails;
+    const [fits, errors] = schema ? Errors(schema, response.json) : [true];
+    if (!fits) throw new Error(`${line} does not fit its schema: ${JSON.stringify(errors)}`);
+    return response;
+  }
+
+  async raw<Json>(method: string, path: string, body?: unknown): Promise<Response<Json>> {
+    const headers = {
+      ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+      ...this.#headers,
+    };
+    const incoming = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(this.url + path, { method, headers }, resolve)
+        .on('error', reject)
+        .end(body === undefined ? undefined : JSON.stringify(body));
+    });
+    const content = await text(incoming);
+    const isJson = /[/+]json/.test(incoming.headers['content-type'] ?? '');
+    const json = (isJson ? JSON.parse(content) : null) as Json;
+    return { status: incoming.statusCode ?? 0, headers: incoming.headers, text: content, json };
+  }
+
+  close(): Promise<void> {
+    return this.#server.close();
+  }
+}
