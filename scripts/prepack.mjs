@@ -9,4 +9,5 @@ if (!existsSync(join('dist', 'src'))) {
   process.exit(1);
 }
 copyFileSync(join(root, 'LICENSE'), 'LICENSE');
+await import('./build-console.mjs');
 await import('./bundle.mjs');

@@ -62,6 +62,7 @@ async function build() {
   await import('./generate.mjs');
   const compiler = join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc');
   execFileSync(process.execPath, [compiler, '-b', '--noCheck'], { cwd: root, stdio: 'inherit' });
+  await import('./build-console.mjs');
   await import('./bundle.mjs');
 }
 

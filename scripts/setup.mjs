@@ -32,7 +32,7 @@ function digest(text) {
   return createHash('sha256').update(text).digest('hex');
 }
 
-const SOURCE = /(\.ts|\.proto|\.peggy|\.js|\.json)$/;
+const SOURCE = /(\.tsx?|\.proto|\.peggy|\.js|\.json)$/;
 function sourceState(directory, lines) {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (
@@ -51,11 +51,15 @@ function sourceState(directory, lines) {
   }
 }
 
+/** The page of the console, and the declarations that checking its types leaves behind. */
+const NOT_COMPILED = ['page', 'web'].map((name) => join(root, 'packages', 'console', 'dist', name));
+
 /** Deletes compiled modules without a source: `tsc -b` keeps them, and test runners would still run them. */
 function removeStale(output, source) {
   if (!existsSync(output)) return;
   for (const entry of readdirSync(output, { withFileTypes: true })) {
     const path = join(output, entry.name);
+    if (NOT_COMPILED.includes(path)) continue;
     const origin = join(source, entry.name.replace(/(\.d\.ts|\.js)(\.map)?$/, ''));
     if (entry.isDirectory()) {
       if (existsSync(origin)) removeStale(path, origin);
@@ -99,6 +103,7 @@ if (stamp.sources !== sources || !existsSync(join(root, 'packages', 'cli', 'dist
   for (const workspace of workspaces) removeStale(join(root, workspace, 'dist'), join(root, workspace));
   run(process.execPath, [join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc'), '-b']);
 }
+await import('./build-console.mjs');
 await import('./bundle.mjs');
 if (stamp.lock !== lock || stamp.sources !== sources) {
   mkdirSync(dirname(stampFile), { recursive: true });

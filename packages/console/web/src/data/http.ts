@@ -1,0 +1,63 @@
+/** A request that failed, described as the API's problem details do. Status 0 means that no answer came. */
+export class ApiError extends Error {
+  readonly status: number;
+  readonly title: string;
+
+  constructor(status: number, title: string, detail: string) {
+    super(detail);
+    this.status = status;
+    this.title = title;
+  }
+}
+
+/** Relative, so that the console also works below a path of a reverse proxy. */
+export const API = 'api/v1/';
+/** Changes have no limit: resending many letters at a low rate takes long. */
+const READ_TIMEOUT_MS = 30_000;
+
+/** Tells the views when what they show is out of date: `changed` after a change, `refused` when the session has ended. */
+export const events = new EventTarget();
+
+interface RequestOptions {
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  readonly body?: unknown;
+  readonly signal?: AbortSignal;
+}
+
+export interface ApiRequest extends RequestOptions {
+  readonly path: string;
+}
+
+async function problemOf(response: Response): Promise<ApiError> {
+  // A proxy in between may answer with something other than JSON.
+  const { title, detail } = (await response.json().catch(() => ({}))) as { title?: string; detail?: string };
+  return new ApiError(response.status, title ?? `HTTP ${response.status}`, detail ?? response.statusText);
+}
+
+export function asApiError(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  return new ApiError(
+    0,
+    'The console does not respond',
+    'Check that `ledgermq up` or `ledgermq console` still runs.',
+  );
+}
+
+export async function request<Answer>({ path, method = 'GET', body, signal }: ApiRequest): Promise<Answer> {
+  const timeout = method === 'GET' ? AbortSignal.timeout(READ_TIMEOUT_MS) : undefined;
+  const response = await fetch(API + path, {
+    method,
+    signal: AbortSignal.any([timeout, signal].filter((one) => one !== undefined)),
+    ...(body === undefined
+      ? {}
+      : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }),
+  });
+  if (response.status === 401 && path !== 'session') events.dispatchEvent(new Event('refused'));
+  if (!response.ok) throw await problemOf(response);
+  return (response.status === 204 ? null : await response.json()) as Answer;
+}
+
+/** Makes all views read again, and shows the sentence. */
+export function announceChange(sentence: string): void {
+  events.dispatchEvent(new CustomEvent('changed', { detail: sentence }));
+}

@@ -1,0 +1,49 @@
+import type { VNode } from 'preact';
+import type { IconName } from '../parts/icon.tsx';
+import { Heading } from '../parts/layout.tsx';
+import { ChangesScreen } from '../screens/changes/changes.tsx';
+import { ClusterScreen } from '../screens/cluster/cluster.tsx';
+import { LettersScreen } from '../screens/dead-letters/groups.tsx';
+import { GroupLettersScreen } from '../screens/dead-letters/letters.tsx';
+import { GroupScreen } from '../screens/groups/group.tsx';
+import { GroupsScreen } from '../screens/groups/groups.tsx';
+import { MessageScreen } from '../screens/messages/message.tsx';
+import { MessagesScreen } from '../screens/messages/messages.tsx';
+import { NowScreen } from '../screens/now/now.tsx';
+import { TopicScreen } from '../screens/topics/topic.tsx';
+import { TopicsScreen } from '../screens/topics/topics.tsx';
+import { WaitingScreen } from '../screens/waiting/waiting.tsx';
+
+interface Screen {
+  /** The first part of its addresses. */
+  readonly path: string;
+  readonly title: string;
+  readonly icon: IconName;
+  readonly All: () => VNode;
+  /** The view of what the second part names. */
+  readonly One?: (props: { readonly name: string }) => VNode;
+}
+
+export const SCREENS: readonly Screen[] = [
+  { path: '', title: 'Now', icon: 'now', All: NowScreen },
+  { path: 'cluster', title: 'Cluster', icon: 'cluster', All: ClusterScreen },
+  { path: 'topics', title: 'Topics', icon: 'topics', All: TopicsScreen, One: TopicScreen },
+  { path: 'groups', title: 'Groups', icon: 'groups', All: GroupsScreen, One: GroupScreen },
+  { path: 'messages', title: 'Messages', icon: 'messages', All: MessagesScreen, One: MessageScreen },
+  {
+    path: 'dead-letters',
+    title: 'Dead letters',
+    icon: 'letters',
+    All: LettersScreen,
+    One: GroupLettersScreen,
+  },
+  { path: 'waiting', title: 'Waiting', icon: 'waiting', All: WaitingScreen },
+  { path: 'changes', title: 'Changes', icon: 'changes', All: ChangesScreen },
+];
+
+export function viewOf([first = '', name]: readonly string[]): VNode {
+  const { All, One } = SCREENS.find(({ path }) => path === first) ?? {};
+  if (name === undefined && All !== undefined) return <All />;
+  if (name !== undefined && One !== undefined) return <One name={name} />;
+  return <Heading title="There is no such page" about="Choose a screen, or press / to search." />;
+}

@@ -1,0 +1,139 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { ClusterChange as Change } from '../data/api.ts';
+import { announceChange, asApiError, request, type ApiError, type ApiRequest } from '../data/http.ts';
+import { pause } from '../data/pause.ts';
+import { useSession } from '../data/session.ts';
+
+import { SameCommand } from './command.tsx';
+import { Dialog, DialogButton, type DialogButtonProps } from './dialog.tsx';
+import { submitting } from './fields.tsx';
+import { Failure, Loading, MissingFigures, Sentence, Warnings } from './notices.tsx';
+
+interface ChangeProps<Effect> {
+  readonly title: string;
+  /** The words on the button that makes the change. */
+  readonly confirm: string;
+  readonly destructive?: boolean;
+  /** Null while the fields are incomplete. */
+  readonly change: ApiRequest | null;
+  readonly details?: (effect: Effect) => ComponentChildren;
+  readonly onDone?: (effect: Effect) => void;
+  /** The fields. */
+  readonly children?: ComponentChildren;
+}
+
+interface Preview<Effect> {
+  /** The request that this is about, as JSON. */
+  readonly about: string;
+  readonly effect: Effect | null;
+  readonly error: ApiError | null;
+}
+
+const TYPING_MS = 250;
+
+/** The dry run of a change. Null until that of exactly this request has been answered. */
+function usePreview<Effect>(change: ApiRequest | null): Preview<Effect> | null {
+  const [preview, setPreview] = useState<Preview<Effect> | null>(null);
+  const about = JSON.stringify(change);
+  useEffect(() => {
+    if (change === null) return undefined;
+    const stop = new AbortController();
+    const { signal } = stop;
+    const path = `${change.path}${change.path.includes('?') ? '&' : '?'}dryRun=true`;
+    void pause(preview === null ? 0 : TYPING_MS, signal)
+      .then(() => request<Effect>({ ...change, path, signal }))
+      .then(
+        (effect) => ({ about, effect, error: null }),
+        (error: unknown) => ({ about, effect: null, error: asApiError(error) }),
+      )
+      .then((answered) => signal.aborted || setPreview(answered));
+    return () => stop.abort();
+  }, [about]);
+  return preview?.about === about ? preview : null;
+}
+
+/** Shows what a change will do. It can be confirmed only while the effect shown is that of the fields as they are. */
+export function ChangeDialog<Effect extends Change>({
+  title,
+  confirm,
+  destructive = false,
+  change,
+  details,
+  onDone,
+  onClose,
+  children,
+}: ChangeProps<Effect> & { readonly onClose: () => void }): VNode {
+  const { readOnly } = useSession();
+  const preview = usePreview<Effect>(change);
+  const [busy, setBusy] = useState(false);
+  const [failure, setFailure] = useState<ApiError | null>(null);
+  const effect = preview?.effect ?? null;
+  const error = preview?.error ?? failure;
+  const isReady = effect !== null && !readOnly && !busy;
+
+  async function make(): Promise<void> {
+    if (change === null || !isReady) return;
+    setBusy(true);
+    setFailure(null);
+    try {
+      const done = await request<Effect>(change);
+      onClose();
+      onDone?.(done);
+      announceChange([done.effect, ...done.warnings].join('; '));
+    } catch (thrown) {
+      setFailure(asApiError(thrown));
+      setBusy(false);
+    }
+  }
+
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <form class="stack" onSubmit={submitting(() => void make())}>
+        {children}
+        <div class="stack" aria-live="polite">
+          {change !== null && preview === null && <Loading />}
+          {effect !== null && (
+            <>
+              <div class="notice info">
+                <strong>Effect</strong>
+                <p>
+                  <Sentence text={effect.effect} />
+                </p>
+              </div>
+              {details?.(effect)}
+              <Warnings warnings={effect.warnings} />
+              <MissingFigures missing={effect.missing} />
+              <SameCommand command={effect.command} />
+            </>
+          )}
+        </div>
+        {error !== null && <Failure error={error} />}
+        {readOnly && (
+          <p class="muted">This console is read-only: it shows the effect, and changes nothing.</p>
+        )}
+        <footer>
+          <button type="button" onClick={onClose}>
+            {busy ? 'Close' : 'Cancel'}
+          </button>
+          <button class={destructive ? 'primary critical' : 'primary info'} aria-disabled={!isReady}>
+            {busy ? 'Working…' : confirm}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}
+
+/** A button for a change without fields. */
+export function ChangeButton<Effect extends Change>({
+  label,
+  small = false,
+  ...dialog
+}: Omit<ChangeProps<Effect>, 'children'> & Pick<DialogButtonProps, 'label' | 'small'>): VNode {
+  return (
+    <DialogButton label={label} name={dialog.title} small={small} destructive={dialog.destructive ?? false}>
+      {(close) => <ChangeDialog {...dialog} onClose={close} />}
+    </DialogButton>
+  );
+}

@@ -1,0 +1,23 @@
+import type { ComponentChildren, VNode } from 'preact';
+import type { Missing } from '../data/api.ts';
+import type { Resource } from '../data/use-resource.ts';
+import { Failure, Loading, MissingFigures } from './notices.tsx';
+
+interface ShownProps<Data> {
+  readonly resource: Resource<Data>;
+  readonly children: (data: Data) => ComponentChildren;
+}
+
+/** Renders an answer, and says so while it loads, if it fails and if it is incomplete. */
+export function Shown<Data extends { readonly missing: readonly Missing[] }>({
+  resource: { data, error },
+  children,
+}: ShownProps<Data>): VNode {
+  return (
+    <>
+      {error !== null && <Failure error={error} outdated={data !== null} />}
+      {data === null ? error === null && <Loading /> : <MissingFigures missing={data.missing} />}
+      {data !== null && children(data)}
+    </>
+  );
+}

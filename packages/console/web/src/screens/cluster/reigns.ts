@@ -1,0 +1,38 @@
+import type { BrokerGroup, ClusterState } from '../../data/api.ts';
+
+/** A time with one master, or with none. */
+export interface Reign {
+  readonly from: number;
+  readonly master: string | null;
+  readonly term: number | null;
+}
+
+const KEPT = 32;
+
+/** Combines the elections that the nodes remember with the times in which this page saw no master. */
+export class Reigns {
+  readonly #byBroker = new Map<string, readonly Reign[]>();
+
+  observe({ time, brokers }: ClusterState): void {
+    for (const broker of brokers) this.#byBroker.set(broker.brokerName, this.#merged(broker, time));
+  }
+
+  /** The oldest first. */
+  of(brokerName: string): readonly Reign[] {
+    return this.#byBroker.get(brokerName) ?? [];
+  }
+
+  #merged({ brokerName, elections, master, replicas }: BrokerGroup, now: number): readonly Reign[] {
+    const known = this.of(brokerName);
+    const added = elections.filter(({ term }) => !known.some((reign) => reign.term === term));
+    const reigns = [...known, ...added.map(({ time, ...won }) => ({ from: time, ...won }))].sort(
+      (a, b) => a.from - b.from,
+    );
+    const last = reigns.at(-1);
+    if (master !== (last?.master ?? null) && now > (last?.from ?? 0)) {
+      const term = replicas.find(({ nodeId }) => nodeId === master)?.term ?? null;
+      reigns.push({ from: now, master, term });
+    }
+    return reigns.slice(-KEPT);
+  }
+}

@@ -1,0 +1,87 @@
+import type { VNode } from 'preact';
+import type { ClusterState } from '../../data/api.ts';
+import { Card } from '../../parts/layout.tsx';
+import { timeOfDay } from '../../text/format.ts';
+import { Reigns, type Reign } from './reigns.ts';
+
+/** The timeline is as long as the shortest of these that shows the last election. */
+const SPANS_MS = [60_000, 300_000, 900_000, 3_600_000];
+const LISTED = 4;
+const reigns = new Reigns();
+
+interface TimelineProps {
+  readonly cluster: ClusterState;
+  readonly colourOf: (nodeId: string) => string;
+}
+
+function wordsFor({ master, term }: Reign): string {
+  if (master === null) return 'no master';
+  return term === null ? master : `${master} · term ${term}`;
+}
+
+export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
+  reigns.observe(cluster);
+  const { time: now, brokers } = cluster;
+  const latest = brokers
+    .flatMap(({ brokerName }) =>
+      reigns.of(brokerName).map((reign, index, all) => ({ ...reign, brokerName, before: all[index - 1] })),
+    )
+    .sort((a, b) => b.from - a.from)
+    .slice(0, LISTED);
+  const span = SPANS_MS.find((ms) => ms > now - (latest[0]?.from ?? now)) ?? Math.max(...SPANS_MS);
+  const percent = (time: number): number => Math.min(100, Math.max(0, 100 - (100 * (now - time)) / span));
+
+  return (
+    <Card title="Elections">
+      <div class="padded elections">
+        <div class="lanes" aria-hidden="true">
+          {brokers.map(({ brokerName }) => (
+            <>
+              <span>{brokerName}</span>
+              <div class="lane">
+                {reigns.of(brokerName).map((reign, index, all) => {
+                  const [left, right] = [percent(reign.from), percent(all[index + 1]?.from ?? now)];
+                  return (
+                    right > 0 && (
+                      <span
+                        key={reign.from}
+                        class={reign.master === null ? 'critical' : colourOf(reign.master)}
+                        style={{ left: `${left}%`, width: `${right - left}%` }}
+                        title={`${wordsFor(reign)}, from ${timeOfDay(reign.from)}`}
+                      >
+                        {wordsFor(reign)}
+                      </span>
+                    )
+                  );
+                })}
+              </div>
+            </>
+          ))}
+          <div class="axis">
+            <span>{timeOfDay(now - span)}</span>
+            <span>{timeOfDay(now - span / 2)}</span>
+            <span>now</span>
+          </div>
+        </div>
+        <ol aria-label="Latest elections">
+          {latest.map(({ from, brokerName, master, term, before }) => (
+            <li key={`${brokerName} ${from}`}>
+              <time class="mono muted">{timeOfDay(from)}</time> {brokerName}:{' '}
+              {master === null ? (
+                'no master'
+              ) : (
+                <>
+                  <strong>{master}</strong> {term === null ? 'is master' : `won term ${term}`}
+                </>
+              )}
+              {before?.master !== undefined &&
+                before.master !== null &&
+                before.master !== master &&
+                `, after ${before.master}`}
+            </li>
+          ))}
+        </ol>
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,91 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Discard, Resend, ResendResult } from '../../data/api.ts';
+import { locate } from '../../data/route.ts';
+import { ChangeButton, ChangeDialog } from '../../parts/change.tsx';
+import { DialogButton } from '../../parts/dialog.tsx';
+import { Choices, Field } from '../../parts/fields.tsx';
+import { Figure } from '../../parts/layout.tsx';
+import { number } from '../../text/format.ts';
+
+interface Selected {
+  readonly group: string;
+  readonly letters: Resend['letters'];
+  /** The selection in words, such as "all letters". */
+  readonly what: string;
+}
+
+function Counts({ resent, resentBefore }: ResendResult): VNode {
+  return (
+    <dl class="figures">
+      <Figure label="Sent again" value={number(resent)} />
+      <Figure label="Left out: resent before" value={number(resentBefore)} />
+    </dl>
+  );
+}
+
+function ResendDialog({ group, letters, what, onClose }: Selected & { readonly onClose: () => void }): VNode {
+  const [target, setTarget] = useState<'group' | 'topic'>('group');
+  const [rate, setRate] = useState('');
+  const body: Resend = {
+    letters,
+    toTopic: target === 'topic',
+    ...(rate === '' ? {} : { rate: Number(rate) }),
+  };
+  return (
+    <ChangeDialog<ResendResult>
+      title={`Resend ${what}`}
+      confirm="Resend"
+      change={{ method: 'POST', path: locate(['dead-letters', group, 'resend']), body }}
+      details={Counts}
+      onClose={onClose}
+    >
+      <div class="fields">
+        <Choices
+          label="Recipients"
+          choices={{ group: 'Only to this group', topic: 'To all groups of the topic' }}
+          value={target}
+          onChange={setTarget}
+        />
+        {!('ids' in letters) && (
+          <Field label="Per second">
+            <input
+              type="number"
+              min={1}
+              placeholder="no limit"
+              value={rate}
+              onInput={(event) => setRate(event.currentTarget.value)}
+            />
+          </Field>
+        )}
+      </div>
+    </ChangeDialog>
+  );
+}
+
+export function LetterActions({
+  small = false,
+  ...selected
+}: Selected & { readonly small?: boolean }): VNode {
+  const { group, letters, what } = selected;
+  const all = small ? '' : ' all';
+  return (
+    <>
+      <DialogButton label={`Resend${all}`} name={`Resend ${what}`} small={small}>
+        {(close) => <ResendDialog {...selected} onClose={close} />}
+      </DialogButton>
+      <ChangeButton
+        label={`Discard${all}`}
+        title={`Discard ${what}`}
+        confirm="Discard for good"
+        small={small}
+        destructive
+        change={{
+          method: 'POST',
+          path: locate(['dead-letters', group, 'discard']),
+          body: { letters } satisfies Discard,
+        }}
+      />
+    </>
+  );
+}

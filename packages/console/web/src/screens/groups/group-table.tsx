@@ -1,0 +1,57 @@
+import type { VNode } from 'preact';
+import type { GroupSummary } from '../../data/api.ts';
+import { href } from '../../data/route.ts';
+import { Amount } from '../../parts/amount.tsx';
+import { Badge } from '../../parts/layout.tsx';
+import { GroupLink } from '../../parts/links.tsx';
+import { Table } from '../../parts/table.tsx';
+import { countOf, duration, number, UNKNOWN } from '../../text/format.ts';
+
+type Activity = Pick<GroupSummary, 'paused' | 'members' | 'lag'>;
+
+export function GroupState({ paused, members, lag }: Activity): VNode {
+  if (paused) return <Badge tone="warning">paused</Badge>;
+  if (members > 0) return <Badge tone="good">{countOf(members, 'consumer')}</Badge>;
+  return <Badge tone={lag > 0 ? 'warning' : 'neutral'}>no consumers</Badge>;
+}
+
+export function GroupTable({ groups }: { readonly groups: readonly GroupSummary[] }): VNode {
+  const longest = Math.max(...groups.map(({ lag }) => lag));
+  return (
+    <Table
+      label="Consumer groups"
+      rows={groups}
+      keyOf={({ group }) => group}
+      columns={[
+        { title: 'Group', cell: ({ group }) => <GroupLink group={group} /> },
+        { title: 'State', cell: (group) => <GroupState {...group} /> },
+        { title: 'Topics', kind: 'rest', secondary: true, cell: ({ topics }) => topics.join(', ') },
+        {
+          title: 'Lag',
+          kind: 'number',
+          cell: ({ lag, broadcasting }) =>
+            broadcasting ? <span class="muted">broadcast</span> : <Amount value={lag} of={longest} />,
+        },
+        {
+          title: 'Oldest',
+          kind: 'number',
+          cell: ({ lag, oldestAgeMs }) => (lag > 0 ? duration(oldestAgeMs) : UNKNOWN),
+        },
+        { title: 'In flight', kind: 'number', secondary: true, cell: ({ inFlight }) => number(inFlight) },
+        {
+          title: 'To retry',
+          kind: 'number',
+          secondary: true,
+          cell: (group) => number(group.waitingForRetry),
+        },
+        {
+          title: 'Dead letters',
+          kind: 'number',
+          secondary: true,
+          cell: ({ group, deadLetters }) =>
+            deadLetters > 0 ? <a href={href(['dead-letters', group])}>{number(deadLetters)}</a> : '0',
+        },
+      ]}
+    />
+  );
+}

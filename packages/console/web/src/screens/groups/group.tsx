@@ -1,0 +1,155 @@
+import type { VNode } from 'preact';
+import type { Group, GroupUpdate } from '../../data/api.ts';
+import { go, href, locate } from '../../data/route.ts';
+import { useResource } from '../../data/use-resource.ts';
+import { ChangeButton } from '../../parts/change.tsx';
+import { SameCommand } from '../../parts/command.tsx';
+import { DialogButton } from '../../parts/dialog.tsx';
+import { FindingList } from '../../parts/findings.tsx';
+import { Card, Figure, Heading } from '../../parts/layout.tsx';
+import { TopicLink } from '../../parts/links.tsx';
+import { Empty } from '../../parts/notices.tsx';
+import { PagedTable } from '../../parts/paging.tsx';
+import { Shown } from '../../parts/shown.tsx';
+import { duration, number, UNKNOWN } from '../../text/format.ts';
+import { GroupQueues } from './group-queues.tsx';
+import { GroupState } from './group-table.tsx';
+import { ResetDialog } from './reset-dialog.tsx';
+
+function topicsOf({ topics, subscriptions }: Group): readonly string[] {
+  return [...new Set([...topics, ...subscriptions].map(({ topic }) => topic))];
+}
+
+function Actions({ group }: { readonly group: Group }): VNode {
+  const { group: name, paused } = group;
+  const path = locate(['groups', name]);
+  const topics = topicsOf(group);
+  const toggle = paused ? 'Resume' : 'Pause';
+  return (
+    <>
+      <a class="button" href={href(['dead-letters', name])}>
+        Dead letters
+      </a>
+      {topics.length > 0 && (
+        <DialogButton label="Rewind or skip">
+          {(close) => <ResetDialog group={name} topics={topics} onClose={close} />}
+        </DialogButton>
+      )}
+      <ChangeButton
+        label={toggle}
+        title={`${toggle} ${name}`}
+        confirm={toggle}
+        change={{ method: 'PATCH', path, body: { paused: !paused } satisfies GroupUpdate }}
+      />
+      <ChangeButton
+        label="Delete"
+        title={`Delete ${name}`}
+        confirm="Delete the group"
+        destructive
+        change={{ method: 'DELETE', path }}
+        onDone={() => go(href(['groups']))}
+      />
+    </>
+  );
+}
+
+function Subscriptions({ group }: { readonly group: Group }): VNode {
+  const topics = topicsOf(group);
+  if (topics.length === 0)
+    return <Empty title="None yet">Topics appear when a consumer subscribes to them.</Empty>;
+  const filtersOf = (name: string): string =>
+    group.subscriptions.flatMap(({ topic, expression }) => (topic === name ? [expression] : [])).join('; ');
+  return (
+    <PagedTable
+      label="Subscriptions"
+      size={6}
+      rows={topics}
+      keyOf={(topic) => topic}
+      columns={[
+        { title: 'Topic', cell: (topic) => <TopicLink topic={topic} /> },
+        { title: 'Filter', kind: 'prose', cell: (topic) => <code>{filtersOf(topic) || UNKNOWN}</code> },
+        {
+          title: 'Lag',
+          kind: 'number',
+          cell: (name) => number(group.topics.find(({ topic }) => topic === name)?.lag),
+        },
+      ]}
+    />
+  );
+}
+
+function Members({ group: { members } }: { readonly group: Group }): VNode {
+  if (members.length === 0)
+    return <Empty title="None is connected">Messages wait until a consumer starts.</Empty>;
+  return (
+    <PagedTable
+      label="Consumers"
+      size={6}
+      rows={members}
+      keyOf={({ clientId, address }) => `${clientId} ${address}`}
+      columns={[
+        { title: 'Client', kind: 'rest', cell: ({ clientId }) => <span title={clientId}>{clientId}</span> },
+        { title: 'Address', secondary: true, cell: ({ address }) => address },
+        { title: 'Language', cell: ({ language }) => language },
+        {
+          title: 'Queues',
+          kind: 'number',
+          cell: ({ queues }) => (queues === null ? 'shared' : number(queues)),
+        },
+      ]}
+    />
+  );
+}
+
+function Details({ group }: { readonly group: Group }): VNode {
+  const { lag, findings, queues } = group;
+  return (
+    <>
+      <dl class="card padded figures">
+        <Figure label="State" value={<GroupState {...group} members={group.members.length} />} />
+        <Figure label="Lag" value={group.broadcasting ? UNKNOWN : number(lag)} />
+        <Figure label="Oldest waiting" value={lag > 0 ? duration(group.oldestAgeMs) : UNKNOWN} />
+        <Figure label="In flight" value={number(group.inFlight)} />
+        <Figure label="To retry" value={number(group.waitingForRetry)} />
+        <Figure label="Retries allowed" value={number(group.retries)} />
+      </dl>
+      {findings.length > 0 && (
+        <Card title="Needs attention">
+          <FindingList findings={findings} />
+        </Card>
+      )}
+      <div class="columns">
+        <Card title="Subscriptions">
+          <Subscriptions group={group} />
+        </Card>
+        <Card title="Consumers">
+          <Members group={group} />
+        </Card>
+      </div>
+      <Card title="Queues">
+        {queues.length > 0 ? (
+          <GroupQueues queues={queues} />
+        ) : (
+          <Empty title="The brokers have no offsets of this group">
+            {group.broadcasting
+              ? 'Broadcasting consumers keep their own.'
+              : 'It has not consumed anything yet.'}
+          </Empty>
+        )}
+      </Card>
+      <SameCommand command={group.command} />
+    </>
+  );
+}
+
+export function GroupScreen({ name }: { readonly name: string }): VNode {
+  const group = useResource<Group>(locate(['groups', name]));
+  return (
+    <>
+      <Heading title={name} parent={<a href={href(['groups'])}>Groups</a>}>
+        {group.data !== null && <Actions group={group.data} />}
+      </Heading>
+      <Shown resource={group}>{(data) => <Details group={data} />}</Shown>
+    </>
+  );
+}

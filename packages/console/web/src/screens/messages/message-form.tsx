@@ -1,0 +1,81 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Topics } from '../../data/api.ts';
+import { go, href, locate } from '../../data/route.ts';
+import { useResource, useSettled } from '../../data/use-resource.ts';
+import { Field, submitting } from '../../parts/fields.tsx';
+import { localTime } from '../../text/format.ts';
+
+const SUGGESTED_TOPICS = 12;
+
+function find(field: (name: string) => string): void {
+  const text = (name: string): string => field(name).trim();
+  const time = (name: string): number | null => (field(name) === '' ? null : new Date(field(name)).getTime());
+  go(
+    href(['messages'], {
+      topic: text('topic'),
+      key: text('key'),
+      tag: text('tag'),
+      since: time('since'),
+      until: time('until'),
+    }),
+  );
+}
+
+/** Edits the parameters of the address. */
+export function MessageForm({ query }: { readonly query: URLSearchParams }): VNode {
+  const [topic, setTopic] = useState(query.get('topic') ?? '');
+  const [key, setKey] = useState(query.get('key') ?? '');
+  const search = useSettled(topic.trim());
+  const topics = useResource<Topics>(
+    locate(['topics'], { search, namesOnly: true, limit: SUGGESTED_TOPICS }),
+    null,
+  );
+  const timeField = (name: string, label: string): VNode => {
+    const time = Number(query.get(name));
+    return (
+      <Field label={label}>
+        <input
+          name={name}
+          type="datetime-local"
+          step={1}
+          disabled={topic === ''}
+          defaultValue={time > 0 && time < 1e14 ? localTime(time).slice(0, 19) : ''}
+        />
+      </Field>
+    );
+  };
+  return (
+    <form class="card padded fields" aria-label="Find messages" onSubmit={submitting(find)}>
+      <Field label="Topic">
+        <input
+          name="topic"
+          list="topic-names"
+          autocomplete="off"
+          placeholder="any"
+          value={topic}
+          onInput={(event) => setTopic(event.currentTarget.value)}
+        />
+      </Field>
+      <datalist id="topic-names">
+        {topics.data?.items.map((item) => (
+          <option key={item.topic} value={item.topic} />
+        ))}
+      </datalist>
+      <Field label="Key or id">
+        <input name="key" value={key} onInput={(event) => setKey(event.currentTarget.value)} />
+      </Field>
+      <Field label="Tags">
+        <input
+          name="tag"
+          placeholder="paid || sent"
+          disabled={topic === '' || key !== ''}
+          defaultValue={query.get('tag') ?? ''}
+        />
+      </Field>
+      {timeField('since', 'Stored from')}
+      {timeField('until', 'Stored before')}
+      <button class="primary">Find</button>
+    </form>
+  );
+}

@@ -1,0 +1,144 @@
+import type { VNode } from 'preact';
+import type { Messages, Topic, TopicChange } from '../../data/api.ts';
+import { go, href, locate } from '../../data/route.ts';
+import { useResource } from '../../data/use-resource.ts';
+import { ChangeButton } from '../../parts/change.tsx';
+import { SameCommand } from '../../parts/command.tsx';
+import { DialogButton } from '../../parts/dialog.tsx';
+import { Card, Figure, Heading } from '../../parts/layout.tsx';
+import { GroupLink } from '../../parts/links.tsx';
+import { Empty } from '../../parts/notices.tsx';
+import { PagedTable } from '../../parts/paging.tsx';
+import { Shown } from '../../parts/shown.tsx';
+import { Ago } from '../../parts/time.tsx';
+import { duration, number, UNKNOWN } from '../../text/format.ts';
+import { MessageTable } from '../messages/message-table.tsx';
+import { SendDialog } from '../messages/send-dialog.tsx';
+import { Affected, QueuesDialog } from './topic-dialogs.tsx';
+
+const LATEST = 8;
+
+function Figures({ topic: { messages, lastMessageAt, brokers } }: { readonly topic: Topic }): VNode {
+  /** A setting is that of each broker group, and they may differ. */
+  const all = (of: (broker: Topic['brokers'][number]) => string): string =>
+    [...new Set(brokers.map(of))].join(', ');
+  const access = all(({ readable, writable }) =>
+    readable ? (writable ? 'read, write' : 'read only') : writable ? 'write only' : 'closed',
+  );
+  return (
+    <dl class="card padded figures">
+      <Figure label="Messages" value={number(messages)} />
+      <Figure label="Last message" value={<Ago time={lastMessageAt} />} />
+      <Figure label="Queues" value={number(brokers.reduce((sum, { writeQueues }) => sum + writeQueues, 0))} />
+      <Figure
+        label="Retention"
+        value={all(({ retentionMs }) => (retentionMs === null ? 'default' : duration(retentionMs)))}
+      />
+      <Figure label="Access" value={access} />
+    </dl>
+  );
+}
+
+function Readers({ topic: { groups } }: { readonly topic: Topic }): VNode {
+  if (groups.length === 0) return <Empty title="No group consumes this topic" />;
+  return (
+    <PagedTable
+      label="Consumer groups"
+      size={8}
+      rows={groups}
+      keyOf={({ group }) => group}
+      columns={[
+        { title: 'Group', cell: ({ group }) => <GroupLink group={group} /> },
+        { title: 'Consumers', kind: 'number', cell: ({ members }) => number(members) },
+        { title: 'Lag', kind: 'number', cell: ({ lag }) => number(lag) },
+        {
+          title: 'Oldest',
+          kind: 'number',
+          cell: ({ lag, oldestAgeMs }) => (lag === 0 ? UNKNOWN : duration(oldestAgeMs)),
+        },
+      ]}
+    />
+  );
+}
+
+function Queues({ topic: { queues } }: { readonly topic: Topic }): VNode {
+  return (
+    <PagedTable
+      label="Queues"
+      size={8}
+      rows={queues}
+      keyOf={({ brokerName, queueId }) => `${brokerName} ${queueId}`}
+      columns={[
+        { title: 'Queue', cell: ({ brokerName, queueId }) => `${brokerName} / ${queueId}` },
+        {
+          title: 'First offset',
+          kind: 'number',
+          secondary: true,
+          cell: ({ firstOffset }) => number(firstOffset),
+        },
+        { title: 'Next offset', kind: 'number', cell: ({ nextOffset }) => number(nextOffset) },
+        { title: 'Last message', kind: 'number', cell: ({ lastMessageAt }) => <Ago time={lastMessageAt} /> },
+      ]}
+    />
+  );
+}
+
+export function TopicScreen({ name }: { readonly name: string }): VNode {
+  const path = locate(['topics', name]);
+  const topic = useResource<Topic>(path);
+  const { data } = topic;
+  const latest = useResource<Messages>(
+    data === null ? null : locate(['messages'], { topic: name, limit: LATEST }),
+  );
+  return (
+    <>
+      <Heading title={name} parent={<a href={href(['topics'])}>Topics</a>}>
+        {data !== null && (
+          <>
+            <DialogButton label="Send a message">
+              {(close) => <SendDialog topic={name} onClose={close} />}
+            </DialogButton>
+            <DialogButton label="Change queues">
+              {(close) => <QueuesDialog topic={data} onClose={close} />}
+            </DialogButton>
+            <ChangeButton<TopicChange>
+              label="Delete"
+              title={`Delete ${name}`}
+              confirm="Delete the topic"
+              destructive
+              change={{ method: 'DELETE', path }}
+              details={Affected}
+              onDone={() => go(href(['topics']))}
+            />
+          </>
+        )}
+      </Heading>
+      <Shown resource={topic}>
+        {(shown) => (
+          <>
+            <Figures topic={shown} />
+            <Card
+              title="Latest messages"
+              aside={<a href={href(['messages'], { topic: name })}>Browse all</a>}
+            >
+              <Shown resource={latest}>
+                {({ items }) =>
+                  items.length > 0 ? <MessageTable messages={items} /> : <Empty title="None is stored" />
+                }
+              </Shown>
+            </Card>
+            <div class="columns">
+              <Card title="Consumer groups">
+                <Readers topic={shown} />
+              </Card>
+              <Card title="Queues">
+                <Queues topic={shown} />
+              </Card>
+            </div>
+            <SameCommand command={shown.command} />
+          </>
+        )}
+      </Shown>
+    </>
+  );
+}

@@ -1,0 +1,84 @@
+import type { VNode } from 'preact';
+import type { Topics } from '../../data/api.ts';
+import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
+import { useResource } from '../../data/use-resource.ts';
+import { SameCommand } from '../../parts/command.tsx';
+import { DialogButton } from '../../parts/dialog.tsx';
+import { Card, Heading } from '../../parts/layout.tsx';
+import { TopicLink } from '../../parts/links.tsx';
+import { Empty } from '../../parts/notices.tsx';
+import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
+import { Shown } from '../../parts/shown.tsx';
+import { Table } from '../../parts/table.tsx';
+import { Ago } from '../../parts/time.tsx';
+import { countOf, number } from '../../text/format.ts';
+import { CreateTopicDialog } from './topic-dialogs.tsx';
+
+/** Each reading asks every broker group about every topic of the page. */
+const TOPICS_MS = 10_000;
+
+export function TopicsScreen(): VNode {
+  const { query } = useRoute();
+  const [offset, search, all] = [useOffset(), query.get('search'), query.has('all')];
+  const topics = useResource<Topics>(locate(['topics'], { offset, search, all: all || null }), TOPICS_MS);
+  return (
+    <>
+      <Heading title="Topics" about="Where producers send their messages.">
+        <DialogButton label="Create a topic">{(close) => <CreateTopicDialog onClose={close} />}</DialogButton>
+      </Heading>
+      <Card
+        title={topics.data === null ? 'Topics' : countOf(topics.data.total, 'topic')}
+        aside={
+          <>
+            <label class="row muted">
+              <input
+                type="checkbox"
+                checked={all}
+                onChange={() => go(hrefWith({ all: !all || null, offset: null }))}
+              />
+              System topics
+            </label>
+            <Filter label="Filter by name" />
+          </>
+        }
+      >
+        <Shown resource={topics}>
+          {({ items, total }) =>
+            total > 0 ? (
+              <>
+                <Table
+                  label="Topics"
+                  rows={items}
+                  keyOf={({ topic }) => topic}
+                  columns={[
+                    { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
+                    {
+                      title: 'Queues',
+                      kind: 'number',
+                      secondary: true,
+                      cell: ({ queues }) => number(queues),
+                    },
+                    { title: 'Messages', kind: 'number', cell: ({ messages }) => number(messages) },
+                    {
+                      title: 'Last message',
+                      kind: 'number',
+                      cell: (topic) => <Ago time={topic.lastMessageAt} />,
+                    },
+                  ]}
+                />
+                <Pager total={total} offset={offset} />
+              </>
+            ) : search === null ? (
+              <Empty title="No topics yet" command='ledgermq send hello "it works"'>
+                Create one here, or send a first message.
+              </Empty>
+            ) : (
+              <Empty title={`No topic has “${search}” in its name`} />
+            )
+          }
+        </Shown>
+      </Card>
+      <SameCommand command={topics.data?.command} />
+    </>
+  );
+}
