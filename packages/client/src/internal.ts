@@ -8,6 +8,7 @@ export * from './admin/timers.ts';
 export type * from './admin/explain/explainer.ts';
 export * from './admin/concurrently.ts';
 export * from './admin/errors.ts';
+export * from './admin/message-json.ts';
 export * from './admin/message-mover.ts';
 export * from './admin/queue-follower.ts';
 export * from './admin/replica-states.ts';

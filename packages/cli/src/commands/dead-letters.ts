@@ -3,6 +3,7 @@ import {
   failureLine,
   failureOf,
   hasConditions,
+  letterJson,
   originTopicOf,
   type Administration,
   type CheckedLetter,
@@ -12,7 +13,6 @@ import {
   type QueueRange,
   type ResendOptions,
   type ResendResult,
-  type StoredMessage,
 } from '@ledgermq/client/internal';
 import { InvalidArgumentError } from 'commander';
 import { DLQ_TOPIC_PREFIX, dlqTopicOf } from '@ledgermq/protocol';
@@ -20,7 +20,7 @@ import { CommandError, UsageError } from '../errors.ts';
 import { groupOption, limitOption } from '../options/common-options.ts';
 import { momentOption, positiveNumber, requiredName } from '../options/values.ts';
 import { confirm } from '../screen/confirmation.ts';
-import { bodyText, messageJson, printMessage } from '../screen/message-text.ts';
+import { bodyText, printMessage } from '../screen/message-text.ts';
 import { print, warn } from '../screen/output.ts';
 import { printJson, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';
@@ -292,10 +292,6 @@ async function queuesOfLetters({ messages }: Administration, group: string): Pro
   if (queues.length === 0)
     throw new CommandError(`${group} has no dead letters; \`ledgermq dlq list\` shows who has`);
   return queues;
-}
-
-function letterJson(letter: StoredMessage, group: string): object {
-  return { group, originTopic: originTopicOf(letter), ...failureOf(letter), ...messageJson(letter) };
 }
 
 async function remove(

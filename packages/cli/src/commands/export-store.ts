@@ -10,9 +10,8 @@ import {
   replicaDirectories,
   type ExportedMessage,
 } from '@ledgermq/broker/internal';
-import { storedMessage } from '@ledgermq/client/internal';
+import { messageJson, storedMessage } from '@ledgermq/client/internal';
 import { UsageError } from '../errors.ts';
-import { messageJson } from '../screen/message-text.ts';
 import { warn } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';
 import { countOf, countText } from '../screen/text.ts';

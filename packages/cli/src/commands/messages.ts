@@ -1,8 +1,8 @@
-import { FOUND_MAX, groupBy, type Administration, type StoredMessage } from '@ledgermq/client/internal';
+import { FOUND_MAX, groupBy, messageJson, type Administration, type StoredMessage } from '@ledgermq/client/internal';
 import { CommandError, UsageError } from '../errors.ts';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { momentOption, requiredName } from '../options/values.ts';
-import { bodyText, messageJson, printMessage } from '../screen/message-text.ts';
+import { bodyText, printMessage } from '../screen/message-text.ts';
 import { warn } from '../screen/output.ts';
 import { printJson, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';

@@ -1,5 +1,6 @@
 import {
   mapConcurrently,
+  messageJson,
   QueueFollower,
   queueKey,
   type Administration,
@@ -15,7 +16,7 @@ import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../errors.ts';
 import { momentOption, wholeNumber } from '../options/values.ts';
-import { messageJson, messageLine } from '../screen/message-text.ts';
+import { messageLine } from '../screen/message-text.ts';
 import { print, warn } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';

@@ -1,4 +1,4 @@
-import { ownProperties, type StoredMessage } from '@ledgermq/client/internal';
+import type { StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
 import { print, printBody } from './output.ts';
 import { printFields } from './results.ts';
@@ -44,31 +44,4 @@ export function printMessage(message: StoredMessage): void {
   ]);
   if (body === null) print(bodyText(message));
   else printBody(body.toString(isUtf8(body) ? 'utf8' : 'hex'));
-}
-
-/**
- * A message as JSON, documented in packages/cli/README.md. `ledgermq send --format json` accepts it. A body that is not UTF-8 is in
- * `bodyBase64`.
- */
-export function messageJson(message: StoredMessage): object {
-  const { topic, brokerName, queueId, queueOffset, msgId, offsetMsgId } = message;
-  const { storeTimestamp, bornTimestamp, reconsumeTimes, tags, keys, shardingKey, body } = message;
-  return {
-    topic,
-    brokerName,
-    queueId,
-    queueOffset,
-    msgId,
-    offsetMsgId,
-    storeTimestamp,
-    bornTimestamp,
-    reconsumeTimes,
-    tags,
-    keys,
-    shardingKey,
-    properties: Object.fromEntries(ownProperties(message)),
-    ...(body === null || !isUtf8(body)
-      ? { body: null, bodyBase64: body?.toString('base64') ?? null }
-      : { body: body.toString('utf8') }),
-  };
 }

@@ -1,0 +1,34 @@
+import { isUtf8 } from 'node:buffer';
+import { failureOf } from './letter-filter.ts';
+import { originTopicOf, ownProperties, type StoredMessage } from './stored-message.ts';
+
+/**
+ * A message as JSON, documented in packages/cli/README.md. `ledgermq send --format json` accepts it. A body that is not UTF-8 is in
+ * `bodyBase64`.
+ */
+export function messageJson(message: StoredMessage): object {
+  const { topic, brokerName, queueId, queueOffset, msgId, offsetMsgId } = message;
+  const { storeTimestamp, bornTimestamp, reconsumeTimes, tags, keys, shardingKey, body } = message;
+  return {
+    topic,
+    brokerName,
+    queueId,
+    queueOffset,
+    msgId,
+    offsetMsgId,
+    storeTimestamp,
+    bornTimestamp,
+    reconsumeTimes,
+    tags,
+    keys,
+    shardingKey,
+    properties: Object.fromEntries(ownProperties(message)),
+    ...(body === null || !isUtf8(body)
+      ? { body: null, bodyBase64: body?.toString('base64') ?? null }
+      : { body: body.toString('utf8') }),
+  };
+}
+
+export function letterJson(letter: StoredMessage, group: string): object {
+  return { group, originTopic: originTopicOf(letter), ...failureOf(letter), ...messageJson(letter) };
+}
