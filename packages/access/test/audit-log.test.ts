@@ -2,6 +2,7 @@ import test from 'ava';
 import { AuditLog, type Change } from '../src/audit/audit-log.ts';
 import type { Denial } from '../src/guard/denial.ts';
 import { RefusalLog } from '../src/guard/refusal-log.ts';
+import { RecentChanges } from '../src/audit/recent-changes.ts';
 
 const ATTEMPT = { user: 'one', client: '10.0.0.1', request: 'UPDATE_AND_CREATE_TOPIC' };
 
@@ -94,4 +95,21 @@ test('an entry shows what differs, keeps text as it is, and has a bounded size',
     `x${'😀'.repeat(149)}…`,
     '[{},{"tooLarge":100008}]',
   ]);
+});
+
+test('the recent changes are limited in number and size, and say up to when some were dropped', (t) => {
+  const recent = new RecentChanges();
+  const change = {
+    user: null,
+    client: '',
+    request: 'R',
+    resource: null,
+    outcome: 'done',
+    before: null,
+  } as const;
+  for (let time = 1; time <= 1_005; time += 1) recent.add({ ...change, time, after: null });
+  t.deepEqual([recent.list().changes.length, recent.list().droppedTo], [1_000, 5]);
+  for (let time = 2_001; time <= 2_020; time += 1)
+    recent.add({ ...change, time, after: { text: 'x'.repeat(65_000) } });
+  t.deepEqual([recent.list().changes.length, recent.list().droppedTo], [15, 2_005]);
 });

@@ -17,7 +17,14 @@ export { FOUND_MAX } from './admin/messages.ts';
 export { pull as pullQueue, readQueue } from './admin/queue-reader.ts';
 export { ResendLock } from './admin/resend-lock.ts';
 export type * from './admin/dead-letters.ts';
-export { failedAt, failureLine, failureOf, hasConditions, type LetterFilter } from './admin/letter-filter.ts';
+export {
+  failedAt,
+  failureLine,
+  failureOf,
+  hasConditions,
+  meets,
+  type LetterFilter,
+} from './admin/letter-filter.ts';
 export type * from './admin/groups.ts';
 export type * from './admin/offsets.ts';
 export type * from './admin/queue-reader.ts';

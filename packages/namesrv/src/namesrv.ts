@@ -1,5 +1,11 @@
 import { randomInt } from 'node:crypto';
-import { AuditLog, CredentialKeys, RefusalLog, type AuditLines } from '@ledgermq/access/internal';
+import {
+  AuditLog,
+  RecentChanges,
+  CredentialKeys,
+  RefusalLog,
+  type AuditLines,
+} from '@ledgermq/access/internal';
 import { decodeCommand, encodeCommand, isOneway, type Frame, type RemotingCommand } from '@ledgermq/protocol';
 import {
   ClientPlaces,
@@ -120,7 +126,9 @@ export class Namesrv {
           'cannot decrypt the secrets of users, and refuses them: --credential-key-file, or else the cluster secret, lacks their key',
         ),
     });
+    const changes = new RecentChanges();
     const audit = new AuditLog({
+      recent: changes,
       logger: {
         info: (text, fields = {}) => logger.info(fields, text),
         warn: (text, fields = {}) => logger.warn(fields, text),
@@ -133,6 +141,7 @@ export class Namesrv {
     const refusals = new RefusalLog(audit);
     this.#ports = {
       audit,
+      changes,
       routes: this.#routes,
       texts: new RouteTexts(this.#routes),
       views: new ListenerViews(),

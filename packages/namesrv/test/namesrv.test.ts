@@ -499,7 +499,10 @@ for (const routesNeedAuthentication of [false, true]) {
         [101, 105, 106, 206, 219, 224, 304, 311, 312, 313, 901],
         routesNeedAuthentication ? KNOWN_USERS : EVERYONE,
       ],
-      [[319], ['Get-Cluster:C', 'root']],
+      [
+        [319, RequestCode.LEDGERMQ_LIST_CHANGES],
+        ['Get-Cluster:C', 'root'],
+      ],
       [
         [100, 102, 205, 318, 327, RequestCode.LEDGERMQ_ANNOUNCE_NODE_ACTION],
         ['Update-Cluster:C', 'root'],

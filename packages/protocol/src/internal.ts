@@ -84,6 +84,7 @@ export * from './headers/journey.ts';
 export * from './headers/timers.ts';
 export { knownLanguage } from './frame/language.ts';
 export * from './headers/delete-letters.ts';
+export { decompressWithin } from './message/body-compression.ts';
 export * from './message/dead-letter-failure.ts';
 export * from './message/lease-handle.ts';
 export * from './headers/receive-messages.ts';

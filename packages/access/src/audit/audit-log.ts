@@ -144,7 +144,7 @@ function clipped<Entry extends object>(entry: Entry): Entry {
   return { ...entry, ...Object.fromEntries(long.map(([name, text]: [string, string]) => [name, cut(text)])) };
 }
 
-function bounded(state: State): State {
+function bounded(state: State): Readonly<Record<string, unknown>> | null {
   const characters = JSON.stringify(state).length;
-  return characters <= STATE_CHARS_MAX ? state : { tooLarge: characters };
+  return characters <= STATE_CHARS_MAX ? state && { ...state } : { tooLarge: characters };
 }

@@ -227,7 +227,7 @@ function administration(): Sample[] {
     sample(RequestCode.LEDGERMQ_LIST_GROUPS, [GET_C], {}),
     sample(RequestCode.LEDGERMQ_GET_GROUP_QUEUES, [GET_G, GET_T], { consumerGroup: 'g' }),
     sample(RequestCode.LEDGERMQ_LIST_TRANSACTIONS, [GET_C], { from: '0', count: '1' }),
-    sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { fromDue: '0', fromAddress: '0', count: '1' }),
+    sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_CHANGES, [GET_C]),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T], { topic: 'T', msgId: 'A' }),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T, 'Sub,Get Group:g'], {

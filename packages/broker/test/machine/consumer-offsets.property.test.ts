@@ -93,3 +93,24 @@ test('a checkpoint contains the offsets as of its start, whatever changes while 
     { numRuns: 1_000 },
   );
 });
+
+test('only starts and resets from cluster version 3 are remembered, and only the last eight', (t) => {
+  const table = new ConsumerOffsetTable(() => 100);
+  const place = { group: 'g', topic: 'T', queueId: 0 };
+  const moves = (): string[] =>
+    table.jumpsOf('g', 'T', 0).map(({ kind, from, to }) => `${kind}: ${from}-${to}`);
+  table.commit({ ...place, offset: 5 }, false);
+  table.commit({ ...place, offset: 9 }, true);
+  t.deepEqual(moves(), [], 'an earlier release must compute the same rows');
+  table.deleteGroup('g');
+  for (const [offset, force] of [
+    [5, false],
+    [7, false],
+    [7, true],
+    [2, true],
+  ] as const)
+    table.commit({ ...place, offset, timestamp: 1 }, force);
+  t.deepEqual(moves(), ['1: 0-5', '0: 7-2']);
+  for (let offset = 10; offset < 30; offset += 1) table.commit({ ...place, offset, timestamp: 1 }, true);
+  t.deepEqual([moves().length, moves().at(-1)], [8, '0: 28-29']);
+});

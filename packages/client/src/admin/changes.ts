@@ -2,6 +2,7 @@ import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { decodeNodeChanges, type AuditedChange, type NodeChanges } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { Cluster } from './cluster.ts';
+import { knownCluster } from './cluster-survey.ts';
 import { problemOf } from './doctor/asking.ts';
 import { refusalBy } from './errors.ts';
 import type { MissingSource } from './explain/facts.ts';
@@ -24,6 +25,7 @@ export interface ClusterChanges {
   readonly missing: readonly MissingSource[];
 }
 
+const NAME_SERVER = 'name server ';
 const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['INVOKE_BROKER_TO_RESET_OFFSET', 'reset offsets'],
   ['CLONE_GROUP_OFFSET', 'copy offsets'],
@@ -37,17 +39,21 @@ const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['UPDATE_BROKER_CONFIG', 'change settings'],
 ]);
 
-/** The latest administrative changes. Each is recorded by the node that was master then, so all nodes are asked. */
+/** The latest administrative changes. Each is recorded by the node that was master then, or by a name server, so all are asked. */
 export async function recentChanges(cluster: Cluster): Promise<ClusterChanges> {
   const missing: MissingSource[] = [];
   /** Null for a node that does not respond. */
   const addresses = new Map<string, string | null>();
-  for (const { brokerName, replicas } of await brokerStates(cluster)) {
+  const states = await brokerStates(cluster);
+  for (const { brokerName, replicas } of states) {
     if (replicas.every(({ role }) => role === null))
       missing.push({ source: brokerName, reason: 'no response' });
     for (const { nodeId, role, address } of replicas)
       addresses.set(nodeId, addresses.get(nodeId) ?? (role === null ? null : address));
   }
+  for (const { id } of (await knownCluster(cluster, states)).nodes)
+    if (!addresses.has(id)) addresses.set(id, null);
+  for (const address of cluster.namesrvs) addresses.set(NAME_SERVER + address, address);
   const answers = await Promise.all(
     Array.from(addresses, async ([source, address]) => {
       const answer = address === null ? 'no response' : await changesAt(cluster, source, address);
@@ -80,6 +86,13 @@ async function changesAt(cluster: Cluster, nodeId: string, address: string): Pro
     const response = await cluster.askServer(address, RequestCode.LEDGERMQ_LIST_CHANGES);
     if (response.code !== ResponseCode.SUCCESS) return problemOf(refusalBy(nodeId, response));
     const answer = decodeNodeChanges(response.body);
+    // Brokers have the same deletion, with what the topic was.
+    if (nodeId.startsWith(NAME_SERVER))
+      return {
+        ...answer,
+        nodeId,
+        changes: answer.changes.filter(({ request }) => request !== 'DELETE_TOPIC_IN_NAMESRV'),
+      };
     // A gateway leads to whichever node is master.
     return answer.nodeId === nodeId ? answer : `${answer.nodeId} responds at its address`;
   } catch (error) {
@@ -120,6 +133,7 @@ function changeOf(nodeId: string, change: AuditedChange): ClusterChange {
 function actionOf({ request, resource, before }: AuditedChange): string {
   if (request.startsWith('UPDATE_AND_CREATE_'))
     return `${before === null ? 'create' : 'change'} ${resource?.startsWith('Topic:') === true ? 'topic' : 'group'}`;
+  if (request === 'LEDGERMQ_ANNOUNCE_NODE_ACTION') return `${resource?.split('/').at(-1)} node`;
   if (request.includes(' ')) return request;
   return (
     ACTIONS.get(request) ??

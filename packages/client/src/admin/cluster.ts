@@ -52,10 +52,10 @@ export interface BrokerSelection {
 export class Cluster implements Disposable {
   readonly ports: ClientPorts;
   readonly credentials: Credentials | null;
+  readonly namesrvs: readonly string[];
   readonly nameServers: NameServers;
   readonly routes: RouteCache;
   readonly requests: BrokerRequests;
-  readonly #namesrvs: readonly string[];
   readonly #connections: BrokerConnections;
   #info: Promise<ClusterInfo> | null = null;
 
@@ -66,7 +66,7 @@ export class Cluster implements Disposable {
   ) {
     this.ports = ports;
     this.credentials = credentials;
-    this.#namesrvs = namesrvs;
+    this.namesrvs = namesrvs;
     this.#connections = new BrokerConnections({ onRequest() {}, onSilent() {} }, ports.net, credentials);
     this.nameServers = new NameServers(namesrvs, this.#connections, ports.clock);
     this.routes = new RouteCache(this.nameServers);
@@ -91,7 +91,7 @@ export class Cluster implements Disposable {
     const { brokerAddrTable } = await this.info();
     const all = [...brokerAddrTable.values()].sort((a, b) => a.brokerName.localeCompare(b.brokerName));
     if (all.length === 0) {
-      const text = `no broker is registered at ${this.#namesrvs.join(';')}; is a broker running?`;
+      const text = `no broker is registered at ${this.namesrvs.join(';')}; is a broker running?`;
       throw new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable' });
     }
     const found = all.filter(
@@ -109,7 +109,7 @@ export class Cluster implements Disposable {
 
   /** Sends a request to all name servers. Those that are unreachable learn of the change from the brokers. */
   async tellNameServers(code: number, header: Header): Promise<void> {
-    await Promise.allSettled(this.#namesrvs.map((address) => this.askServer(address, code, header)));
+    await Promise.allSettled(this.namesrvs.map((address) => this.askServer(address, code, header)));
   }
 
   /** Sends a request to one server. Rejects with a ConnectionError or an AccessDeniedException. */

@@ -88,12 +88,17 @@ export class Messages {
     topic: string,
     from: QueuePosition = 'start',
     to: QueuePosition = 'end',
+    brokers?: Brokers,
   ): Promise<QueueRange[]> {
-    return mapConcurrently((await this.#topics.stats(topic)).queues, QUEUES_AT_ONCE, async (stats) => ({
-      queue: stats.queue,
-      from: await offsetIn(this.#cluster, stats, from),
-      to: await offsetIn(this.#cluster, stats, to),
-    }));
+    return mapConcurrently(
+      (await this.#topics.stats(topic, brokers)).queues,
+      QUEUES_AT_ONCE,
+      async (stats) => ({
+        queue: stats.queue,
+        from: await offsetIn(this.#cluster, stats, from),
+        to: await offsetIn(this.#cluster, stats, to),
+      }),
+    );
   }
 
   /** The messages of these queues, in the order in which they were stored. */

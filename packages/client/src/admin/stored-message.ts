@@ -6,6 +6,7 @@ import {
   DLQ_TOPIC_PREFIX,
   isRetryTopic,
   MessageProperty,
+  RETRY_TOPIC_PREFIX,
   SysFlag,
   SystemTopic,
   type MessageRecord,
@@ -113,4 +114,10 @@ export function originTopicOf({ properties }: Pick<StoredMessage, 'properties'>)
   return (
     properties.get(MessageProperty.RETRY_TOPIC) ?? properties.get(MessageProperty.DLQ_ORIGIN_TOPIC) ?? null
   );
+}
+
+/** The group whose retry a delayed message is; null if its producer has delayed it. */
+export function retriedGroupOf({ properties }: Pick<StoredMessage, 'properties'>): string | null {
+  const topic = properties.get(MessageProperty.REAL_TOPIC) ?? '';
+  return topic.startsWith(RETRY_TOPIC_PREFIX) ? topic.slice(RETRY_TOPIC_PREFIX.length) : null;
 }

@@ -1,13 +1,19 @@
-import { MessageProperty, RequestCode, RETRY_TOPIC_PREFIX, SystemTopic } from '@ledgermq/protocol';
-import { decodeTimerList, type TimerEnding, type TimerList } from '@ledgermq/protocol/internal';
+import { RequestCode, SystemTopic } from '@ledgermq/protocol';
+import {
+  decodeTimerList,
+  DUE_WITHIN_MS,
+  TIMERS_LISTED_MAX,
+  type ListedTimer,
+  type TimerEnding,
+  type TimerList,
+} from '@ledgermq/protocol/internal';
 import { ELECTION_MS, type Cluster } from './cluster.ts';
 import { notPossible } from './errors.ts';
+import type { BrokerAsking } from './explain/explainer.ts';
 import type { StoredMessage } from './stored-message.ts';
 
-/** A place in the order of one broker's timers. */
-export interface TimerPosition {
-  readonly due: number;
-  readonly address: number;
+export interface EarliestTimers extends Pick<TimerList, 'total' | 'counts'> {
+  readonly timers: readonly (ListedTimer & { readonly brokerName: string })[];
 }
 
 /** Delayed messages and retries that wait for their time. */
@@ -18,17 +24,23 @@ export class Timers {
     this.#cluster = cluster;
   }
 
-  /** @param withCounts makes the master visit all its timers */
-  async list(brokerName: string, from: TimerPosition, count: number, withCounts = false): Promise<TimerList> {
-    const header = {
-      fromDue: String(from.due),
-      fromAddress: String(from.address),
-      count: String(count),
-      counts: String(withCounts),
-    };
-    return decodeTimerList(
-      (await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_LIST_TIMERS, header)).body,
+  /** The first `count` that are due in the whole cluster, at most `TIMERS_LISTED_MAX`, and the number of all. */
+  async earliest(count: number, asking: BrokerAsking): Promise<EarliestTimers> {
+    const lists = await asking.fromBrokers(async (brokerName) => {
+      const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_LIST_TIMERS, {
+        count: String(count),
+      });
+      return { ...decodeTimerList(body), brokerName };
+    });
+    const sum = (of: (list: TimerList) => number): number => lists.reduce((all, list) => all + of(list), 0);
+    const timers = lists.flatMap(({ brokerName, timers: own }) =>
+      own.map((timer) => ({ ...timer, brokerName })),
     );
+    return {
+      total: sum(({ total }) => total),
+      counts: [...DUE_WITHIN_MS, Infinity].map((_, at) => sum(({ counts }) => counts[at] ?? 0)),
+      timers: timers.sort((a, b) => a.dueAt - b.dueAt).slice(0, Math.min(count, TIMERS_LISTED_MAX)),
+    };
   }
 
   /** Delivers a message now, or drops it. @throws MQBrokerException if it no longer waits. */
@@ -42,13 +54,7 @@ export class Timers {
   }
 }
 
-export function requireDelayed({ topic, offsetMsgId }: StoredMessage): void {
+function requireDelayed({ topic, offsetMsgId }: StoredMessage): void {
   if (topic !== SystemTopic.TIMER && topic !== SystemTopic.SCHEDULE)
     throw notPossible(`${offsetMsgId} is no delayed message; it is stored in ${topic}`);
-}
-
-/** The group whose retry a delayed message is; null if its producer has delayed it. */
-export function retriedGroupOf({ properties }: Pick<StoredMessage, 'properties'>): string | null {
-  const topic = properties.get(MessageProperty.REAL_TOPIC) ?? '';
-  return topic.startsWith(RETRY_TOPIC_PREFIX) ? topic.slice(RETRY_TOPIC_PREFIX.length) : null;
 }

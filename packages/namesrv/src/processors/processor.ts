@@ -1,4 +1,4 @@
-import type { AuditLog } from '@ledgermq/access/internal';
+import type { AuditLog, RecentChanges } from '@ledgermq/access/internal';
 import { createResponse, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import type { NamesrvRequestCode } from '@ledgermq/protocol/internal';
 import type { KvConfig } from '../kv/kv-config.ts';
@@ -32,6 +32,7 @@ export interface ProcessorPorts {
   readonly saveKv: () => void;
   readonly settings: RuntimeSettings;
   readonly audit?: Pick<AuditLog, 'change'>;
+  readonly changes?: Pick<RecentChanges, 'list'>;
 }
 
 /** Handles one kind of request. */

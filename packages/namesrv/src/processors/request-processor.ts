@@ -12,6 +12,7 @@ import {
 import { NAMESRV_REQUESTS, type NamesrvRequestCode } from '@ledgermq/protocol/internal';
 import type { Steps } from '../routes/route-texts.ts';
 import { brokerProcessors } from './broker-requests.ts';
+import { listChanges } from './changes.ts';
 import { kvProcessors } from './kv-requests.ts';
 import { nodeActionProcessors } from './node-actions.ts';
 import {
@@ -55,6 +56,7 @@ const processors: ReadonlyMap<number, Processor> = new Map<NamesrvRequestCode, P
   ...writePermissionProcessors,
   ...kvProcessors,
   ...nodeActionProcessors,
+  [RequestCode.LEDGERMQ_LIST_CHANGES, listChanges],
   [RequestCode.GET_NAMESRV_CONFIG, getSettings],
   [RequestCode.UPDATE_NAMESRV_CONFIG, changeSettings],
   [RequestCode.LEDGERMQ_EXCHANGE_USERS, exchangeUsers],

@@ -216,7 +216,7 @@ export const RequestCode = {
   LEDGERMQ_LIST_TIMERS: 32_186,
   /** LedgerMQ only: delivers a delayed message now, or cancels it. */
   LEDGERMQ_END_TIMER: 32_187,
-  /** LedgerMQ only: the latest changes in the audit log of a node; see history.ts. */
+  /** LedgerMQ only: the latest changes in the audit log of a node or name server; see history.ts. */
   LEDGERMQ_LIST_CHANGES: 32_188,
 
   POP_MESSAGE: 200_050,

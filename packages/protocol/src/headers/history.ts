@@ -40,8 +40,8 @@ export interface AuditedChange {
   readonly resource: string | null;
   readonly outcome: 'done' | 'accepted' | 'rejected' | 'unknown';
   readonly reason?: string;
-  readonly before: object | null;
-  readonly after: object | null;
+  readonly before: Readonly<Record<string, unknown>> | null;
+  readonly after: Readonly<Record<string, unknown>> | null;
 }
 
 const { text, natural, orNull, oneOf, list, object } = shape;

@@ -19,6 +19,8 @@ export interface JourneyQuery {
 
 export interface Journey {
   readonly time: number;
+  /** The broker groups of the cluster, also those that name servers have forgotten because they are down. */
+  readonly brokerNames: readonly string[];
   /** Messages before this log address have been deleted. */
   readonly logStart: number;
   /** False if copies may be missing, because the key index is incomplete or the message kept moving. */
@@ -63,7 +65,7 @@ export interface MessageCopy {
   readonly failure: { readonly reason: string; readonly error: string | null } | null;
   /** Why readers no longer get it; null if they do. */
   readonly removed: 'expired' | 'deleted' | null;
-  /** Of a half or delayed message that no later copy has replaced. */
+  /** Of a half or delayed message that is the named copy, or that no later copy has replaced. */
   readonly wait: CopyWait | null;
   /** Of a copy in the topic, and of the last retry, if a group was asked for. */
   readonly reading: QueueReading | null;
@@ -192,6 +194,7 @@ const copy = object({
 
 export const decodeJourney: (body: Buffer) => Journey = jsonDecoder('the journey of a message', {
   ...{ time: natural, logStart: natural, complete: flag, msgId: orNull(text), letterTopicDeleted: flag },
+  brokerNames: list(text),
   copies: list(copy),
   group: orNull(
     object({ exists: flag, paused: flag, broadcasting: flag, members: natural, subscribed: flag }),

@@ -10,12 +10,12 @@ export const DUE_WITHIN_MS: readonly number[] = [
   0, 60_000, 600_000, 3_600_000, 21_600_000, 86_400_000, 604_800_000,
 ];
 
-/** The response to LEDGERMQ_LIST_TIMERS, which asks for `count` timers from `fromDue` and `fromAddress` on. */
+export const TIMERS_LISTED_MAX = 10_000;
+
+/** The response to LEDGERMQ_LIST_TIMERS, which asks for the first `count` timers. */
 export interface TimerList {
-  /** The wall clock of the master, ms since 1970. */
-  readonly time: number;
   readonly total: number;
-  /** By `DUE_WITHIN_MS`; empty unless the field `counts` was true. */
+  /** By `DUE_WITHIN_MS`. */
   readonly counts: readonly number[];
   /** The earliest first. */
   readonly timers: readonly ListedTimer[];
@@ -24,17 +24,14 @@ export interface TimerList {
 export interface ListedTimer {
   /** Log address of the message. */
   readonly address: number;
-  /** By the group clock, for `fromDue`. */
-  readonly due: number;
-  /** By the wall clock of the master. */
+  /** By the wall clock of the master, ms since 1970. */
   readonly dueAt: number;
 }
 
 const { natural, list, object } = shape;
 
 export const decodeTimerList: (body: Buffer) => TimerList = jsonDecoder('a list of timers', {
-  time: natural,
   total: natural,
   counts: list(natural),
-  timers: list(object({ address: natural, due: natural, dueAt: natural })),
+  timers: list(object({ address: natural, dueAt: natural })),
 });

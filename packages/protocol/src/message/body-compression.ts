@@ -9,14 +9,19 @@ type Decompress = (data: Buffer, options: { readonly maxOutputLength: number }) 
 
 /** Zlib, LZ4 and Zstandard, as RocketMQ's producers use them. Throws an Error for invalid data. */
 export function decompressBody(stored: Buffer, sysFlag: number): Buffer {
-  const limit = { maxOutputLength: BODY_BYTES_MAX };
+  return decompressWithin(stored, sysFlag, BODY_BYTES_MAX);
+}
+
+/** As `decompressBody`. Throws as soon as the result exceeds `bytesMax`. */
+export function decompressWithin(stored: Buffer, sysFlag: number, bytesMax: number): Buffer {
+  const limit = { maxOutputLength: bytesMax };
   const compression = sysFlag & SysFlag.COMPRESSION_MASK;
   switch (compression) {
     case 0:
     case SysFlag.COMPRESSION_ZLIB:
       return zlib.inflateSync(stored, limit);
     case SysFlag.COMPRESSION_LZ4:
-      return decompressLz4(stored, BODY_BYTES_MAX);
+      return decompressLz4(stored, bytesMax);
     case SysFlag.COMPRESSION_ZSTD: {
       const { zstdDecompressSync } = zlib as { readonly zstdDecompressSync?: Decompress };
       if (zstdDecompressSync === undefined) throw new Error('Zstandard needs Node 22.15 or later');

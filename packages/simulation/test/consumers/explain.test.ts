@@ -267,8 +267,7 @@ scenario(
     ];
     const { time } = await scene.expect(early, 'not-due');
     t.true(Math.abs((time ?? 0) - scene.environment.ports.clock.now() - 2 * HOUR) < 1_000);
-    const broker = early.messageQueue.brokerName;
-    const { counts, timers } = await tools.timers.list(broker, { due: 0, address: 0 }, 2, true);
+    const { counts, timers } = await tools.timers.earliest(2, tools.explainer.asking());
     t.deepEqual([counts, timers.length], [[0, 0, 0, 2, 1, 0, 0, 0], 2]);
 
     await producer.recall(recalled.recallHandle ?? '');
@@ -340,6 +339,17 @@ scenario('a group that is paused, starts late or is overtaken by expiry', async 
   await sleep(20_000);
   await scene.expect(missed, 'expired', { says: /before billing had finished/ });
 });
+
+scenario(
+  'a message waits for a worker that is busy in another broker group',
+  async (scene) => {
+    await scene.work(obey, {}, { concurrency: 1 });
+    await scene.send('hang');
+    await scene.sleep(45_000);
+    await scene.expect(await scene.send('fine'), 'not-reached', { says: /It is next/ });
+  },
+  { queues: 2 },
+);
 
 scenario('a lease that has run out waits for its next attempt', async (scene) => {
   const { options, ports } = scene.environment;

@@ -8,6 +8,7 @@ import {
 } from '@ledgermq/access/internal';
 import {
   decodeEndTransactionHeader,
+  DLQ_TOPIC_PREFIX,
   parseOffsetMsgId,
   readInt,
   readOffset,
@@ -96,7 +97,7 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
   ],
   // Resent letters are ordinary sends, so only their sender can count them.
   UNLOCK_BATCH_MQ(command) {
-    const [topic = ''] = namedResources(command)('body.mqSet.topic');
+    const topic = firstTopicOf(command);
     return [
       stated(
         `Topic:${topic}`,
@@ -154,10 +155,14 @@ export function isByOperator(
   command: RemotingCommand,
   group: SubjectSources['group'],
 ): boolean {
-  if (name === 'UNLOCK_BATCH_MQ') return command.extFields[RESENT_LETTERS] !== undefined;
-  return (
-    name === 'END_TRANSACTION' && (command.extFields[BY_OPERATOR] === 'true' || decidesParked(command, group))
-  );
+  if (name === 'END_TRANSACTION') return isOperatorsDecision(command, group);
+  if (name !== 'UNLOCK_BATCH_MQ' || command.extFields[RESENT_LETTERS] === undefined) return false;
+  return firstTopicOf(command).startsWith(DLQ_TOPIC_PREFIX);
+}
+
+function firstTopicOf(command: RemotingCommand): string {
+  const [topic = ''] = namedResources(command)('body.mqSet.topic');
+  return topic;
 }
 
 /** For a change that leaves no state to read. */
@@ -166,11 +171,15 @@ function stated(resource: string, before: State, after: State): Subject {
 }
 
 /** A transaction that has had its last check waits for an administrator, whose tool may not say who it is. */
-function decidesParked({ extFields }: RemotingCommand, { transactions }: SubjectSources['group']): boolean {
-  if (transactions.parkedCount === 0) return false;
+function isOperatorsDecision(
+  { extFields }: RemotingCommand,
+  { transactions }: SubjectSources['group'],
+): boolean {
+  const saysSo = extFields[BY_OPERATOR] === 'true';
+  if (transactions.parkedCount === 0 && !saysSo) return false;
   const { commitLogOffset, decision } = decodeEndTransactionHeader(extFields);
   const fate = fateOf(transactions, commitLogOffset);
-  return decision !== 'unknown' && fate.type === 'undecided' && fate.transaction.parked;
+  return decision !== 'unknown' && fate.type === 'undecided' && (saysSo || fate.transaction.parked);
 }
 
 function transaction(address: number, { transactions }: SubjectSources['group']): Subject {

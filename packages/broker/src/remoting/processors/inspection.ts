@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { readOffset, readOptionalBoolean, readOptionalText, readText } from '@ledgermq/protocol';
+import { readOffset, readOptionalText, readText } from '@ledgermq/protocol';
 import type { JourneyQuery, NodeChanges, TimerList } from '@ledgermq/protocol/internal';
 import { perform, type Operation } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
@@ -15,7 +15,12 @@ interface Listed {
 }
 
 /** What the console and `ledgermq messages explain` ask. */
-export function inspectionProcessors({ service, group, changes }: ProcessorParts): Processors<Name> {
+export function inspectionProcessors({
+  service,
+  group,
+  changes,
+  clusterView,
+}: ProcessorParts): Processors<Name> {
   return {
     LEDGERMQ_GET_JOURNEY({ extFields }, context) {
       const copyId = readOptionalText(extFields, 'copyId');
@@ -26,15 +31,15 @@ export function inspectionProcessors({ service, group, changes }: ProcessorParts
         ...(copyId !== null && { copyId }),
         ...(consumerGroup !== null && consumerGroup !== '' && { consumerGroup }),
       };
-      const settle = answering<JourneyFound>(context, ({ journey }) => json(journey));
+      const settle = answering<JourneyFound>(context, ({ journey }) =>
+        json({ ...journey, brokerNames: clusterView().groups.map(({ brokerName }) => brokerName) }),
+      );
       perform(journeyOf(service, query, context), settle);
     },
     LEDGERMQ_LIST_TIMERS({ extFields }, context) {
-      const from = { due: readOffset(extFields, 'fromDue'), address: readOffset(extFields, 'fromAddress') };
       const count = readOffset(extFields, 'count');
-      const withCounts = readOptionalBoolean(extFields, 'counts') ?? false;
       const settle = answering<Listed>(context, ({ list }) => json(list));
-      perform(listed(service.timers.list(from, count, withCounts)), settle);
+      perform(listed(service.timers.list(count)), settle);
     },
     LEDGERMQ_END_TIMER({ extFields }, context) {
       const offset = readOffset(extFields, 'offset');

@@ -7,6 +7,7 @@ import {
 } from '@ledgermq/protocol';
 import {
   DUE_WITHIN_MS,
+  TIMERS_LISTED_MAX,
   type ListedTimer,
   type TimerEnding,
   type TimerList,
@@ -28,7 +29,6 @@ import type { TimerDelivery } from './timer-delivery.ts';
 export const HELD: number = 2 ** 52;
 
 const TIMERS_PER_TURN = 200_000;
-const PAGE_MAX = 1_000;
 const TIMER_OUT_MS: Buffer = Buffer.from(MessageProperty.TIMER_OUT_MS);
 
 const NOT_DELAYED = refused('message-missing', 'there is no delayed message with this id');
@@ -50,25 +50,23 @@ export class TimerOperations {
     this.#delivery = delivery;
   }
 
-  /** @param withCounts visits all timers */
-  *list(from: TimerPlace, count: number, withCounts: boolean): Operation<TimerList> {
-    const { replica, clock } = this.#context;
-    const now = replica.timers.now();
-    const counts = withCounts ? [...DUE_WITHIN_MS, Infinity].map(() => 0) : [];
-    if (withCounts) {
-      let bucket = 0;
-      yield* this.#visitAll((due) => {
-        while (due - now > (DUE_WITHIN_MS[bucket] ?? Infinity)) bucket += 1;
-        counts[bucket] = (counts[bucket] ?? 0) + 1;
-        return true;
-      });
-    }
+  /** Visits all timers, to count them by due time. */
+  *list(count: number): Operation<TimerList> {
+    const now = this.#context.replica.timers.now();
+    // One reading of the clocks, so that the order of the timers is that of their wall times.
+    const wallNow = this.wallTimeOf(now);
+    const counts = [...DUE_WITHIN_MS, Infinity].map(() => 0);
     const timers: ListedTimer[] = [];
-    const take = (due: number, address: number): boolean =>
-      timers.length < Math.min(count, PAGE_MAX) &&
-      timers.push({ address, due, dueAt: this.wallTimeOf(due) }) > 0;
-    replica.timers.visit(from.due, Infinity, take, from.address);
-    return { time: Math.floor(clock.now()), total: replica.timers.size, counts, timers };
+    const listedMax = Math.min(count, TIMERS_LISTED_MAX);
+    let bucket = 0;
+    yield* this.#visitAll((due, address) => {
+      while (due - now > (DUE_WITHIN_MS[bucket] ?? Infinity)) bucket += 1;
+      counts[bucket] = (counts[bucket] ?? 0) + 1;
+      if (timers.length < listedMax)
+        timers.push({ address, dueAt: Math.max(0, wallNow + (due % HELD) - now) });
+      return true;
+    });
+    return { total: counts.reduce((sum, one) => sum + one), counts, timers };
   }
 
   /** The timer of a delayed message; null if it no longer waits at this address. */

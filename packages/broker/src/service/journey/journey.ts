@@ -24,7 +24,7 @@ export interface JourneyParts extends ReadingParts {
 
 export interface JourneyFound {
   readonly type: 'journey';
-  readonly journey: Journey;
+  readonly journey: Omit<Journey, 'brokerNames'>;
 }
 
 /** How often a message may move while it is looked for. */
@@ -83,7 +83,9 @@ function* described(
   const waits = new Map<FoundCopy, CopyWait | null>();
   const lastSent = copies.findLast(({ place }) => BEFORE_TOPIC.has(place));
   const lastRetry = copies.findLast(({ place }) => !BEFORE_TOPIC.has(place));
-  for (const copy of [lastSent, lastRetry])
+  // Several messages may have one id.
+  const named = copies.find(({ id }) => id === namedId);
+  for (const copy of new Set([lastSent, lastRetry, named]))
     if (copy !== undefined) waits.set(copy, yield* waitOf(parts, copy));
   const read = copies.filter(({ place }) => place === 'topic').slice(-READINGS_MAX);
   const isRead = (copy: FoundCopy): boolean =>

@@ -1,4 +1,4 @@
-import { ExpressionType, TopicPerm } from '@ledgermq/protocol';
+import { ExpressionType, MessageProperty, TopicPerm } from '@ledgermq/protocol';
 import { JUMP_KINDS, type CopyLease, type HeldQueue, type QueueReading } from '@ledgermq/protocol/internal';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { LeasedQueue } from '../../machine/leases/leased-queue.ts';
@@ -23,7 +23,13 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
   const held = heldQueue(parts, group, copy);
   const leased = replica.tables.leases.of(group, topic, queueId);
   const { readQueueNums = 0, perm = 0 } = replica.topics.get(topic) ?? {};
-  const isPulled = held.leases === null && held.holder !== null;
+  // Busy workers ask for nothing, and takes include the retry topic without naming it.
+  const takes =
+    held.leases !== null ||
+    parts.clients.consumerGroup(group)?.consumeType === 'CONSUME_POP' ||
+    (copy.place === 'retry' &&
+      parts.leases.isActive(group, copy.properties.get(MessageProperty.RETRY_TOPIC) ?? ''));
+  const isPulled = !takes && held.holder !== null;
   const aheadOffset = (leased === undefined ? null : firstOfKey(leased, queueOffset)) ?? held.nextOffset;
   const [ahead] = aheadOffset < queueOffset ? replica.queues.entries(topic, queueId, aheadOffset, 1) : [];
   return {
@@ -32,7 +38,7 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
     holder: held.holder,
     ordered: held.ordered,
     handedOutTo: leased?.next ?? (isPulled ? parts.commitRules.servedTo({ group, topic, queueId }) : null),
-    leased: held.leases !== null,
+    leased: takes,
     lease: leased === undefined ? null : leaseOf(parts, leased, queueOffset),
     ahead: ahead === undefined ? null : { queueOffset: aheadOffset, address: ahead.address },
     stalledMs: held.stalledMs,

@@ -9,7 +9,8 @@ import { failureText, stepOf, when } from './words.ts';
 const NOTHING = { doubts: [], remedy: null, command: null, time: null, attempt: null, client: null } as const;
 
 /** Why a group has, or has not, got a message. The answer is about its last copy, since each replaces the one before. */
-export function decide(facts: MessageFacts): Explanation {
+export function decide(gathered: MessageFacts): Explanation {
+  const facts = { ...gathered, missing: missingIn(gathered) };
   const copies = copiesOf(facts.journeys);
   const sent = sentCopy(facts, copies);
   const last = lastCopy(copies, sent);
@@ -26,6 +27,17 @@ export function decide(facts: MessageFacts): Explanation {
     copyId: last?.id ?? null,
     journey: copies.map(stepOf),
   };
+}
+
+function missingIn({ journeys, missing }: MessageFacts): MessageFacts['missing'] {
+  const asked = new Set([
+    ...journeys.map(({ brokerName }) => brokerName),
+    ...missing.map(({ source }) => source),
+  ]);
+  const others = [...new Set(journeys.flatMap(({ brokerNames }) => brokerNames))].filter(
+    (name) => !asked.has(name),
+  );
+  return [...missing, ...others.map((source) => ({ source, reason: 'no replica is registered' }))];
 }
 
 /** The copy that all groups share: the one in the topic or, until there is one, the one that waits. */

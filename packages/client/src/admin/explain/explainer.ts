@@ -1,12 +1,12 @@
 import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
-import { decodeJourney, type JourneyQuery } from '@ledgermq/protocol/internal';
+import { decodeJourney, type CopyWait, type JourneyQuery } from '@ledgermq/protocol/internal';
 import { AccessDeniedException } from '../../network/access-denied.ts';
 import { MQError } from '../../network/errors.ts';
 import type { Cluster } from '../cluster.ts';
 import { problemOf } from '../doctor/asking.ts';
 import { NotFoundError } from '../errors.ts';
 import type { Messages } from '../messages.ts';
-import { sentTopicOf, type StoredMessage } from '../stored-message.ts';
+import { retriedGroupOf, sentTopicOf, type StoredMessage } from '../stored-message.ts';
 import type { Topics } from '../topics.ts';
 import { decide } from './decide.ts';
 import type { Explanation, JourneyStep } from './explanation.ts';
@@ -106,6 +106,19 @@ export class Explainer {
     return { steps: copies.map(stepOf), message };
   }
 
+  /** Whether a delayed or half message still waits; null for other messages. */
+  async waitOf(copy: StoredMessage): Promise<CopyWait | null> {
+    const { brokerName, msgId, offsetMsgId: copyId } = copy;
+    const consumerGroup = retriedGroupOf(copy);
+    const query = {
+      topic: sentTopicOf(copy),
+      msgId,
+      copyId,
+      ...(consumerGroup !== null && { consumerGroup }),
+    };
+    return (await this.#journeyOn(brokerName, query)).copies.find(({ id }) => id === copyId)?.wait ?? null;
+  }
+
   async explain(located: LocatedMessage, group: string, asking: BrokerAsking): Promise<Explanation> {
     const journeys = await this.#journeys(located, { consumerGroup: group }, asking);
     const aheadIds = new Map<string, string>();
@@ -123,10 +136,11 @@ export class Explainer {
     more: Pick<JourneyQuery, 'consumerGroup'>,
     asking: BrokerAsking,
   ): Promise<BrokerJourney[]> {
-    const header = { topic, msgId, copyId, ...more } satisfies JourneyQuery;
-    return asking.fromBrokers(async (brokerName) => {
-      const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, header);
-      return { ...decodeJourney(body), brokerName };
-    });
+    return asking.fromBrokers((brokerName) => this.#journeyOn(brokerName, { topic, msgId, copyId, ...more }));
+  }
+
+  async #journeyOn(brokerName: string, query: JourneyQuery): Promise<BrokerJourney> {
+    const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, { ...query });
+    return { ...decodeJourney(body), brokerName };
   }
 }
