@@ -120,6 +120,7 @@ export function addDeadLetters(program: ClusterCommand): void {
 function withFilter(command: ClusterCommand): ClusterCommand {
   return command
     .option('--reason <text>', 'only those whose reason or error contains this, in any case', someText)
+    .option('--exact', 'the text of --reason is the whole REASON')
     .option('-k, --key <key>', 'only those with this key or sharding key', someText)
     .option(
       '--since <time>',
@@ -223,8 +224,8 @@ async function resendLetters(
   const all = options.all || filtered;
   if ((wanted.length === 0) !== all)
     throw new UsageError('which dead letters? give their ids, or a filter, or --all');
-  const { reason, key, since, until } = options;
-  const selection: LetterSelection = all ? { reason, key, since, until } : { ids: wanted };
+  const { reason, exact, key, since, until } = options;
+  const selection: LetterSelection = all ? { reason, exact, key, since, until } : { ids: wanted };
   const queues = await queuesOfLetters(admin, group);
   const progress = progressOn();
   if (all && !options.dryRun && !options.yes) {
@@ -301,12 +302,12 @@ async function remove(
   options: DeleteFlags,
 ): Promise<void> {
   const [group, ids] = groupAndIds(argument, given, options);
-  const { reason, key, since, until, resent } = options;
+  const { reason, exact, key, since, until, resent } = options;
   const filtered = resent || hasConditions(options);
   if (filtered && ids.length > 0) throw new UsageError('give either ids or a filter');
   if (ids.length > 0) return runTask(await deletionByIds(admin, group, ids), options);
   if (!filtered) return runTask(await deletionOfAll(admin, group), options);
   const queues = await queuesOfLetters(admin, group);
-  const filter = { reason, key, since, until, resent };
+  const filter = { reason, exact, key, since, until, resent };
   await runTask(await deletionByFilter(admin, group, queues, filter, progressOn()), options);
 }

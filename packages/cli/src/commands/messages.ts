@@ -1,4 +1,10 @@
-import { FOUND_MAX, groupBy, messageJson, type Administration, type StoredMessage } from '@ledgermq/client/internal';
+import {
+  FOUND_MAX,
+  groupBy,
+  messageJson,
+  type Administration,
+  type StoredMessage,
+} from '@ledgermq/client/internal';
 import { CommandError, UsageError } from '../errors.ts';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { momentOption, requiredName } from '../options/values.ts';
@@ -7,6 +13,7 @@ import { warn } from '../screen/output.ts';
 import { printJson, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';
+import { addExplain } from './explain.ts';
 
 interface ListOptions extends ClusterOptions {
   readonly since?: number;
@@ -38,7 +45,7 @@ const COLUMNS: readonly Column<MessageRow>[] = [
 export function addMessages(program: ClusterCommand): void {
   const messages = program
     .command('messages')
-    .description('list and show stored messages; `send` creates them');
+    .description('list, show and explain stored messages; `send` creates them');
   messages
     .command('list')
     .description('list the newest messages of a topic, or those since a time, or with a key')
@@ -58,6 +65,7 @@ export function addMessages(program: ClusterCommand): void {
     .addOption(topicOption('its topic, needed for the id of a producer'))
     .examples('ledgermq messages show 7F0000010A5B2C3D4E5F000000000001 -t orders')
     .administer(show);
+  addExplain(messages);
 }
 
 async function list(admin: Administration, topic: string, options: ListOptions): Promise<void> {

@@ -1,6 +1,7 @@
 import {
   mapConcurrently,
   MQError,
+  NotFoundError,
   problemOf,
   type Administration,
   type OpenTransaction,
@@ -48,6 +49,18 @@ export function addTransactions(program: ClusterCommand): void {
         });
       });
   }
+  transactions
+    .command('check')
+    .description('ask the producers again about an abandoned transaction')
+    .argument('<id>', 'from the list')
+    .examples('ledgermq transactions check 7F00000100002A9F00000000000001F4')
+    .administer(async ({ explainer, transactions: all }, id: string, options: ClusterOptions) => {
+      const message = await explainer.copyWithId(id, explainer.asking());
+      if (message === null)
+        throw new NotFoundError('message', id, `no broker that responds has the message ${id}`);
+      await all.resumeChecks(message);
+      printOutcome(options, { id }, `the producers are asked again about message ${id}`);
+    });
 }
 
 async function list(

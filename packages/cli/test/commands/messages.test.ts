@@ -69,6 +69,17 @@ test('messages are found by time, key and id', async (t) => {
   t.is((await cluster.run(['messages', 'show', '0'.repeat(32), '-t', 'numbers'])).code, 1);
 });
 
+test('a delayed message is listed, and delivered before its time', async (t) => {
+  await cluster.run(['send', 'reminders', 'call', '--keys', 'c', '--delay', '1h']);
+  const timer = (await cluster.run(['timers', 'list', '--json'])).json.find(
+    ({ topic }) => topic === 'reminders',
+  );
+  t.like(timer, { keys: ['c'], retryOf: null });
+  const id = String(timer?.['id']);
+  t.like(await cluster.run(['timers', 'deliver', id]), { code: 0 });
+  t.regex((await cluster.run(['timers', 'cancel', id, '--yes'])).stderr, /no longer waits/);
+});
+
 test('an empty input is reported', async (t) => {
   const { code, stdout, stderr } = await cluster.run(['send', 'orders'], { input: '' });
   t.deepEqual([code, stdout, stderr], [0, '', 'nothing was sent, because the input is empty\n']);
@@ -109,7 +120,16 @@ test('a dead letter is resent once, to its group only', async (t) => {
     t.like(shown, { group: 'billing', offsetMsgId: id }, args.join(' '));
   }
   t.regex((await cluster.run(['dlq', 'show', 'others', id])).stderr, /there is no dead letter .* of others/);
+  const explained = await cluster.run(['messages', 'explain', id]);
+  t.regex(
+    explained.stdout,
+    new RegExp(`^billing: dead-letter\\n[^]* ledgermq dlq resend billing ${id}$`, 'm'),
+  );
   t.like(await cluster.run(['dlq', 'resend', 'billing', msgId]), { code: 0 });
+  t.regex(
+    (await cluster.run(['changes', '--search', 'billing'])).stdout,
+    /resend dead letters +Topic:%DLQ%billing +done/,
+  );
   t.regex((await cluster.run(['dlq', 'list', 'billing'])).stdout, new RegExp(`^${msgId} .* yes `, 'm'));
   const second = await cluster.run(['dlq', 'resend', 'billing', id]);
   t.is(second.code, 1);

@@ -1,5 +1,12 @@
 /** Objects whose keys are data, and a list that is filled only now and then. */
-const OPAQUE: ReadonlySet<string> = new Set(['properties', 'allProperties', 'memberVersions', 'longWork']);
+const OPAQUE: ReadonlySet<string> = new Set([
+  'properties',
+  'allProperties',
+  'memberVersions',
+  'longWork',
+  'before',
+  'after',
+]);
 
 /** The paths of all fields of a JSON value, such as `.groups[].role`. */
 export function fieldsOf(value: unknown, path: string = ''): string[] {

@@ -95,6 +95,7 @@ async function printedFields(cli: CommandLine, namesrvAddr: string): Promise<str
     await run('dlq list', 'billing');
     await run('dlq show', `billing ${msgId}`);
     await run('messages show', `${msgId} -t orders`);
+    await run('messages explain', `${msgId} -t orders -g billing`);
     await waitUntil(async () => (await run('lag', 'billing --queues')) > 0, 'the group has offsets');
     await run('groups list');
     await run('groups show', 'billing');
@@ -103,6 +104,7 @@ async function printedFields(cli: CommandLine, namesrvAddr: string): Promise<str
     ['lag', 'billing'],
     ['tail', 'orders --from-start --count 1'],
     ['messages list', 'orders'],
+    ['changes', '--search Group:billing'],
     ['topics list', ''],
     ['topics show', 'orders'],
     ['groups reset', 'billing -t orders --to-start --dry-run'],

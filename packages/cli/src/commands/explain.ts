@@ -1,0 +1,64 @@
+import { concurrently, type Administration } from '@ledgermq/client/internal';
+import type { Explanation } from '@ledgermq/client';
+import { printable } from '@ledgermq/settings/internal';
+import { CommandError } from '../errors.ts';
+import { groupOption, topicOption } from '../options/common-options.ts';
+import { print, warn } from '../screen/output.ts';
+import { printJson } from '../screen/results.ts';
+import { timeText } from '../screen/text.ts';
+import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';
+
+const GROUPS_AT_ONCE = 4;
+
+export function addExplain(messages: ClusterCommand): void {
+  messages
+    .command('explain')
+    .description('tell why each consumer group has, or has not, got a message')
+    .argument('<id>', 'the id that `send` or `messages list` prints')
+    .addOption(topicOption('its topic, needed for the id of a producer'))
+    .addOption(groupOption('only this group; by default all that consume the topic'))
+    .examples('ledgermq messages explain 7F0000010A5B2C3D4E5F000000000001 -t orders -g billing')
+    .administer(explain);
+}
+
+async function explain(
+  { explainer }: Administration,
+  id: string,
+  { topic, group, json }: ClusterOptions & { readonly topic?: string; readonly group?: string },
+): Promise<void> {
+  const asking = explainer.asking();
+  const located = await explainer.locate(id, topic, asking);
+  const groups = group === undefined ? await explainer.groupsOf(located, asking) : [group];
+  for await (const explanation of concurrently(groups, GROUPS_AT_ONCE, (name) =>
+    explainer.explain(located, name, asking),
+  )) {
+    if (json) printJson({ topic: located.topic, msgId: located.msgId, ...explanation });
+    else for (const line of linesOf(explanation)) print(printable(line));
+  }
+  for (const { source, reason } of asking.list) warn(`${source} is missing: ${reason}`);
+  if (groups.length === 0)
+    throw new CommandError(
+      `no group is known to consume ${located.topic}; -g GROUP explains it for any group`,
+    );
+}
+
+function linesOf({
+  group,
+  state,
+  answer,
+  doubts,
+  remedy,
+  command,
+  blockedBy,
+  journey,
+}: Explanation): string[] {
+  const details = [
+    answer,
+    ...doubts.map((doubt) => `Not certain: ${doubt}`),
+    ...(blockedBy === null ? [] : [`Unfinished before it: ${blockedBy}`]),
+    ...(remedy === null ? [] : [remedy]),
+    ...(command === null ? [] : [`  ${command}`]),
+    ...journey.map(({ time, text }) => `${timeText(time)}  ${text}`),
+  ];
+  return [`${group}: ${state}`, ...details.map((line) => `  ${line}`)];
+}
