@@ -41,7 +41,7 @@ const ORDER = {
   settings: ['program', 'rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
   console: ['server', 'api', 'callers'],
-  'console/api': ['routes', 'schemas'],
+  'console/api': ['routes', 'messages', 'schemas'],
   cli: ['commands', 'failover-demo', 'tasks', 'admin-ports', 'options', 'input', 'screen'],
   checker: [
     'report',

@@ -1,9 +1,13 @@
 import type { Route } from './route.ts';
+import { changeRoutes } from './routes/changes.ts';
 import { clusterRoutes } from './routes/cluster.ts';
+import { deadLetterRoutes } from './routes/dead-letters.ts';
 import { groupRoutes } from './routes/groups.ts';
+import { messageRoutes } from './routes/messages.ts';
 import { messagingRoutes } from './routes/messaging.ts';
 import { overviewRoutes } from './routes/overview.ts';
 import { topicRoutes } from './routes/topics.ts';
+import { waitingRoutes } from './routes/waiting.ts';
 
 /** Every route below `/api/v1`, except those of the session. */
 export const ROUTES: readonly Route[] = [
@@ -12,4 +16,8 @@ export const ROUTES: readonly Route[] = [
   ...topicRoutes,
   ...groupRoutes,
   ...messagingRoutes,
+  ...messageRoutes,
+  ...deadLetterRoutes,
+  ...waitingRoutes,
+  ...changeRoutes,
 ];

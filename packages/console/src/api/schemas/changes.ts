@@ -17,7 +17,7 @@ export const Change = Type.Object(
     resource: nullable(text('Such as `Topic:orders` or `Group:billing`.')),
     user: nullable(text('Null without access control, and with the admin token.')),
     address: text('Of the program that asked the node. For a change in the console, that of the console.'),
-    nodeId: text('The node that made it.'),
+    nodeId: text('The node that made it, or `name server` and an address.'),
     brokerName: nullable(Type.String()),
     outcome: Type.Enum(['done', 'accepted', 'rejected', 'unknown']),
     reason: nullable(text('Why it was not done.')),

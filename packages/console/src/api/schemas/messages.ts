@@ -22,7 +22,7 @@ export const optionalTime = (description: string) =>
 export const CURSOR = {
   limit: PAGING.limit,
   cursor: Type.Optional(
-    Type.String({ description: '`next` of the page before.', pattern: '^[0-9]{1,15}(\\.[0-9]{1,15}){1,2}$' }),
+    Type.String({ description: '`next` of the page before.', pattern: '^[0-9]{1,15}(\\.[0-9]{1,15})?$' }),
   ),
 };
 export const next = nullable(text('The `cursor` of the next page; null on the last one.'));

@@ -15,7 +15,7 @@ export const Timer = Type.Object(
 export type Timer = Static<typeof Timer>;
 
 export const Timers = answer('Timers', {
-  items: Type.Array(Timer, { description: 'The earliest first.' }),
+  items: Type.Array(Timer, { description: 'The earliest first. Pages end after 10,000.' }),
   next,
   total: count('All delayed messages and retries. Retries under a lease are not among them.'),
   buckets: Type.Array(

@@ -1,0 +1,25 @@
+import { sentTopicOf, type StoredMessage } from '@ledgermq/client/internal';
+import type { MessageSummary } from '../schemas/messages.ts';
+import { bodyOf, PREVIEW, type BodyLimits } from './body.ts';
+
+/** It keeps no reference to the record, so a page of large messages takes little memory. */
+export function summaryOf(message: StoredMessage, limits: BodyLimits = PREVIEW): MessageSummary {
+  const { offsetMsgId: id, msgId, topic: storedIn, brokerName, queueId, queueOffset } = message;
+  return {
+    ...{ id, msgId, topic: sentTopicOf(message), storedIn, brokerName, queueId, queueOffset },
+    ...{ storedAt: message.storeTimestamp, tag: message.tags, keys: [...message.keys] },
+    body: bodyOf(message.record, limits),
+  };
+}
+
+/** The options of a command for those values that are given. */
+export function flagsOf(values: Readonly<Record<string, string | boolean | undefined>>): string[] {
+  return Object.entries(values).flatMap(([name, value]) => {
+    if (value === undefined || value === false) return [];
+    return value === true ? [`--${name}`] : [`--${name}`, value];
+  });
+}
+
+export function momentOf(time: number | undefined): string | undefined {
+  return time === undefined ? undefined : new Date(time).toISOString();
+}

@@ -1,0 +1,128 @@
+import { FOUND_MAX, isOwnProperty, ledgermq, mapConcurrently } from '@ledgermq/client/internal';
+import type { Static } from 'typebox';
+import { Problem } from '../../errors.ts';
+import { WHOLE } from '../messages/body.ts';
+import { LIMIT, newestPage, pageAfter, rangesOf, timeCursorOf, type Page } from '../messages/newest-page.ts';
+import { searchMessages } from '../messages/search.ts';
+import { flagsOf, momentOf, summaryOf } from '../messages/summary.ts';
+import { pageOf } from '../paging.ts';
+import { route, type Call, type Route } from '../route.ts';
+import { Explanations, ExplanationsQuery, FoundMessages, Message, MessagePath } from '../schemas/messages.ts';
+import {
+  MessageQuery,
+  Messages,
+  MessagesQuery,
+  SearchQuery,
+  type MessageSummary,
+} from '../schemas/messages.ts';
+
+const GROUPS_AT_ONCE = 4;
+
+export const messageRoutes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/messages',
+    id: 'listMessages',
+    summary: 'The newest messages of a topic, or those with a key or tag, or from a span of time',
+    query: MessagesQuery,
+    answer: Messages,
+    async handle(call) {
+      const { topic, key, tag, since, until } = call.query;
+      if (key !== undefined && tag !== undefined)
+        throw new Problem('invalid-request', 'give either key or tag');
+      const flags = flagsOf({ key, tag, since: momentOf(since), until: momentOf(until) });
+      return { ...(await listed(call, call.query)), command: ledgermq('messages', 'list', topic, ...flags) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/message-search',
+    id: 'searchMessages',
+    summary: 'Find messages by id or key, with or without their topic',
+    query: SearchQuery,
+    answer: FoundMessages,
+    async handle(call) {
+      const { text, topic } = call.query;
+      const command = topic === undefined ? null : ledgermq('messages', 'list', topic, '--key', text);
+      return { ...(await searchMessages(call, text, topic)), command };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/messages/:id',
+    id: 'getMessage',
+    summary: 'A message with its body, its properties and its journey',
+    params: MessagePath,
+    query: MessageQuery,
+    answer: Message,
+    async handle({ params: { id }, query, caller, gaps }) {
+      const { explainer } = caller.admin;
+      const located = await explainer.locate(id, query.topic, gaps);
+      const { steps, message } = await explainer.journey(located, gaps);
+      if (message === null) throw gaps.notFound(`message ${id} in ${located.topic}`);
+      const { bornTimestamp: bornAt, bornHost, shardingKey, reconsumeTimes } = message;
+      return {
+        ...summaryOf(message, WHOLE),
+        ...{ bornAt, bornHost, shardingKey, failures: Math.max(0, reconsumeTimes), journey: steps },
+        properties: Array.from(message.properties, ([name, value]) => ({
+          name,
+          value,
+          system: !isOwnProperty(name),
+        })),
+        command: ledgermq('messages', 'show', message.offsetMsgId),
+      };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/messages/:id/explanations',
+    id: 'explainMessage',
+    summary: 'Why each consumer group has, or has not, got a message',
+    params: MessagePath,
+    query: ExplanationsQuery,
+    answer: Explanations,
+    async handle({ params: { id }, query, caller, gaps }) {
+      const { explainer } = caller.admin;
+      const located = await explainer.locate(id, query.topic, gaps);
+      const { topic, msgId } = located;
+      const groups = query.group === undefined ? await explainer.groupsOf(located, gaps) : [query.group];
+      const { items, total } = pageOf(groups, query);
+      return {
+        ...{ topic, msgId, total },
+        items: await mapConcurrently(items, GROUPS_AT_ONCE, (group) =>
+          explainer.explain(located, group, gaps),
+        ),
+        command: ledgermq('messages', 'explain', id, ...flagsOf({ topic, group: query.group })),
+      };
+    },
+  }),
+];
+
+async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<Page<MessageSummary>> {
+  const { caller, gaps } = call;
+  const { topic, key, tag, since, limit = LIMIT } = query;
+  const cursor = timeCursorOf(query.cursor);
+  const until = cursor.time === undefined ? query.until : cursor.time + 1;
+  if (key === undefined) {
+    const ranges = await rangesOf(call, topic, since, until);
+    if (ranges.length === 0) throw gaps.notFound(`topic ${topic}`);
+    const filter = tag === undefined ? undefined : ({ type: 'TAG', expression: tag } as const);
+    return newestPage(call, ranges, { cursor, limit, filter }, (message) => summaryOf(message));
+  }
+  const lookup = {
+    topic,
+    key,
+    uniqueKey: false,
+    begin: since,
+    end: until === undefined ? undefined : until - 1,
+  };
+  const found = await gaps.fromBrokers((name) => caller.admin.messages.findByKey(lookup, [name]));
+  const items = found.flatMap((own) => own.toReversed().map((message) => summaryOf(message)));
+  // Beyond this number a broker may have left out newer messages than another has returned.
+  const size = Math.max(1, Math.min(limit, FOUND_MAX - 1 - cursor.shown));
+  return pageAfter(
+    items.sort((a, b) => b.storedAt - a.storedAt),
+    cursor,
+    size,
+  );
+}

@@ -1,0 +1,216 @@
+import { DefaultMQProducer, TransactionMQProducer } from '@ledgermq/client';
+import type { LocalCluster } from '@ledgermq/cluster';
+import test from 'ava';
+import type * as Api from '../src/api/types.ts';
+import { startCluster, TestConsole, until } from './test-console.ts';
+
+const HOUR = 3_600_000;
+const CHECKS = { transactionTimeOut: 100, transactionCheckInterval: 200, transactionCheckMax: 1 };
+
+let cluster: LocalCluster;
+let api: TestConsole;
+
+test.before(async () => {
+  ({ cluster } = await startCluster({ nodes: 1, groups: 2 }, { broker: CHECKS }));
+  api = await TestConsole.start(cluster);
+  for (const topic of ['orders', 'bulk', 'mail', 'later', 'pay'])
+    await api.ok('POST /topics', { topic, queues: 4 });
+});
+test.after.always(async () => {
+  await api.close();
+  await cluster.stop();
+});
+
+function send(topic: string, message: Partial<Api.NewMessage> = {}): Promise<Api.SentMessage> {
+  return api.ok(`POST /topics/${topic}/messages`, { body: 'x', ...message });
+}
+
+async function receive(group: string, topic: string, count: number): Promise<Api.ReceivedMessage[]> {
+  const all: Api.ReceivedMessage[] = [];
+  return until(async () => {
+    const wish = { max: 100, waitMs: 200 };
+    all.push(
+      ...(await api.ok<Api.ReceivedMessages>(`POST /groups/${group}/topics/${topic}/receive`, wish)).items,
+    );
+    return all.length >= count && all;
+  });
+}
+
+async function stateOf(id: string, topic: string): Promise<string | undefined> {
+  return (await api.ok<Api.Explanations>(`GET /messages/${id}/explanations?topic=${topic}&group=g`)).items[0]
+    ?.state;
+}
+
+/** Follows `next` to the end. */
+async function allPages<Item>(line: string): Promise<Item[]> {
+  const items: Item[] = [];
+  for (let cursor: string | null = ''; cursor !== null;) {
+    const page: { items: Item[]; next: string | null } = await api.ok(line + (cursor && `&cursor=${cursor}`));
+    items.push(...page.items);
+    cursor = page.next;
+  }
+  return items;
+}
+
+test.serial('a message is found by its key or either id, shown and explained', async (t) => {
+  const { msgId, offsetMsgId } = await send('orders', {
+    body: '{"order":7}',
+    keys: ['o-7'],
+    properties: { p: '<b>' },
+  });
+  const summary = { id: offsetMsgId, msgId, topic: 'orders', body: { kind: 'json', content: '{"order":7}' } };
+  for (const text of ['o-7', msgId, offsetMsgId])
+    t.like(await api.ok(`GET /message-search?text=${text}`), { items: [summary], unsearchedTopics: 0 });
+  t.deepEqual((await api.ok<Api.FoundMessages>('GET /message-search?text=o-7&topic=mail')).items, []);
+  const message = await api.ok<Api.Message>(`GET /messages/${msgId}?topic=orders`);
+  t.like(message, { ...summary, journey: [{ place: 'topic' }] });
+  t.deepEqual(
+    message.properties.filter(({ system }) => !system),
+    [{ name: 'p', value: '<b>', system: false }],
+  );
+  t.is(await api.outcome(`GET /messages/${msgId}`), 'not-found');
+  t.is(await api.outcome(`GET /messages/${msgId}?topic=mail`), 'not-found');
+  await receive('billing', 'orders', 1);
+  t.like(await api.ok(`GET /messages/${offsetMsgId}/explanations`), {
+    total: 1,
+    items: [{ group: 'billing', state: 'in-flight' }],
+  });
+});
+
+test.serial('pages list every message once, although many have the same store time', async (t) => {
+  await using producer = new DefaultMQProducer('shop', { namesrvAddr: cluster.namesrvAddr, logger: false });
+  await producer.start();
+  const ids: string[] = [];
+  for (let round = 0; round < 5; round += 1) {
+    const sends = Array.from({ length: 30 }, (_, i) =>
+      producer.send({ topic: 'bulk', body: 'x', keys: ['k'], tags: i % 3 === 0 ? 'rare' : 'usual' }),
+    );
+    ids.push(...(await Promise.all(sends)).map(({ msgId }) => msgId));
+  }
+  for (const query of ['limit=7', 'key=k&limit=200']) {
+    const listed = await allPages<Api.MessageSummary>(`GET /messages?topic=bulk&${query}`);
+    t.deepEqual(listed.map(({ msgId }) => msgId).sort(), ids.toSorted(), query);
+    t.deepEqual(
+      listed,
+      listed.toSorted((a, b) => b.storedAt - a.storedAt),
+    );
+  }
+  t.is((await allPages('GET /messages?topic=bulk&tag=rare&limit=20')).length, 50);
+  t.deepEqual(await allPages('GET /messages?topic=bulk&until=1000'), []);
+  t.is(await api.outcome('GET /messages?topic=none'), 'not-found');
+});
+
+test.serial('dead letters are resent once by their reason, exported and discarded', async (t) => {
+  for (const body of ['timeout', 'timeout', 'timeout', 'timeout 2']) await send('mail', { body });
+  for (const { receipt, body: error } of await receive('post', 'mail', 4))
+    await api.ok('POST /groups/post/topics/mail/settle', {
+      receipts: [receipt],
+      action: 'dead-letter',
+      error,
+    });
+  await until(async () => (await api.ok<Api.LetterGroups>('GET /dead-letters')).items[0]?.letters === 4);
+  const { items: reasons } = await api.ok<Api.LetterReasons>('GET /dead-letters/post/reasons');
+  t.like(reasons, [
+    { failure: 'rejected: timeout', letters: 3 },
+    { failure: 'rejected: timeout 2', letters: 1 },
+  ]);
+
+  const body = { letters: { reason: 'rejected: timeout', exact: true } };
+  const command = "ledgermq dlq resend post --reason 'rejected: timeout' --exact";
+  t.like(await api.ok('POST /dead-letters/post/resend?dryRun=true', body), {
+    resent: 3,
+    dryRun: true,
+    command,
+  });
+  const clicks = await Promise.all(
+    [1, 2, 3].map(() => api.ask<Api.ResendResult>('POST /dead-letters/post/resend', body)),
+  );
+  const last = await api.ok<Api.ResendResult>('POST /dead-letters/post/resend', body);
+  t.is(
+    clicks.reduce((sum, { status, json }) => sum + (status === 200 ? json.resent : 0), last.resent),
+    3,
+  );
+  t.is((await receive('post', 'mail', 3)).length, 3);
+  const letters = await allPages<Api.Letter>('GET /dead-letters/post?limit=3');
+  t.deepEqual(letters.map(({ body: { content }, resentAt }) => `${content} ${resentAt !== null}`).sort(), [
+    'timeout 2 false',
+    'timeout true',
+    'timeout true',
+    'timeout true',
+  ]);
+
+  const discard = { letters: { resent: true } };
+  t.like(await api.ok('POST /dead-letters/post/discard?dryRun=true', discard), { discarded: 3 });
+  t.like(await api.ok('POST /dead-letters/post/discard', discard), { discarded: 3 });
+  const { text } = await api.ask('GET /dead-letters/post/export');
+  t.like(JSON.parse(text), { group: 'post', originTopic: 'mail', body: 'timeout 2', error: 'timeout 2' });
+});
+
+test.serial('timers are listed by due time, delivered and cancelled', async (t) => {
+  const [first, second] = [
+    await send('later', { delayMs: HOUR / 2 }),
+    await send('later', { delayMs: 2 * HOUR, keys: ['soon'] }),
+  ];
+  const timers = await allPages<Api.Timer>('GET /timers?limit=1');
+  t.like(timers, [{ msgId: first.msgId, topic: 'later', retryOf: null }, { msgId: second.msgId }]);
+  t.deepEqual(
+    (await api.ok<Api.Timers>('GET /timers')).buckets.map(({ count }) => count),
+    [0, 0, 0, 1, 1, 0, 0, 0],
+  );
+  t.like(await api.ok('GET /message-search?text=soon'), { items: [{ msgId: second.msgId, topic: 'later' }] });
+  await api.ok(`POST /timers/${first.offsetMsgId}/cancel?dryRun=true`);
+  t.is(await stateOf(first.msgId, 'later'), 'not-due');
+  await api.ok(`POST /timers/${first.offsetMsgId}/deliver`);
+  await api.ok(`POST /timers/${second.offsetMsgId}/cancel`);
+  t.is(await api.outcome(`POST /timers/${first.offsetMsgId}/cancel?dryRun=true`), 'refused');
+  t.like(await receive('g', 'later', 1), [{ msgId: first.msgId }]);
+  t.is(await stateOf(second.msgId, 'later'), 'recalled');
+});
+
+test.serial('abandoned transactions are checked again, committed and rolled back', async (t) => {
+  let known: 'UNKNOW' | 'COMMIT_MESSAGE' = 'UNKNOW';
+  const listener = { executeLocalTransaction: () => 'UNKNOW' as const, checkLocalTransaction: () => known };
+  await using producer = new TransactionMQProducer('bank', listener, {
+    namesrvAddr: cluster.namesrvAddr,
+    logger: false,
+  });
+  await producer.start();
+  for (let i = 0; i < 3; i += 1) await producer.sendMessageInTransaction({ topic: 'pay', body: 'x' });
+  await until(async () => (await api.ok<Api.Transactions>('GET /transactions?state=open')).abandoned === 3);
+  const abandoned = await allPages<Api.Transaction>('GET /transactions?state=abandoned&limit=1');
+  t.is(new Set(abandoned.map(({ msgId }) => msgId)).size, 3);
+  known = 'COMMIT_MESSAGE';
+  for (const [at, { id, msgId }] of abandoned.entries()) {
+    t.is(await stateOf(msgId, 'pay'), 'not-committed');
+    await api.ok(`POST /transactions/${id}/${['rollback', 'commit', 'check'][at]}`);
+  }
+  await receive('g', 'pay', 2);
+  t.deepEqual(await Promise.all(abandoned.map(({ msgId }) => stateOf(msgId, 'pay'))), [
+    'rolled-back',
+    'in-flight',
+    'in-flight',
+  ]);
+});
+
+test.serial('every change is listed, also after a restart of its node', async (t) => {
+  const actions = async (): Promise<string[]> => [
+    ...new Set((await api.ok<Api.Changes>('GET /changes?limit=200')).items.map(({ action }) => action)),
+  ];
+  const made = [
+    'check transaction again',
+    'decide transaction',
+    'end the wait of a message',
+    'discard dead letters',
+    'resend dead letters',
+    'create topic',
+  ];
+  t.deepEqual(await actions(), made);
+  t.like(await api.ok('GET /changes?search=topic:MAIL'), {
+    ...{ total: 2, completeSince: null },
+    items: [{ user: null, address: '127.0.0.1', nodeId: 'n1', before: null, after: { topicName: 'mail' } }],
+  });
+  await cluster.node('n1').stop();
+  await api.ok('POST /nodes/n1/start');
+  await until(async () => (await api.ask<Api.Changes>('GET /changes')).json.total > 1);
+  t.deepEqual(await actions(), ['start node', ...made]);
+});
