@@ -61,7 +61,7 @@ export class Producer {
   readonly #session: Session = { breaks: 0, client: null, unread: [], heartbeat };
   readonly #contents = new Map<string, Content>();
   /** The newest first. */
-  readonly #handles: { readonly delivery: Delivery; readonly handle: string }[] = [];
+  readonly #handles: { readonly delivery: Delivery; readonly handle: string; readonly id: string }[] = [];
   readonly #transactions: Transaction[] = [];
 
   constructor(cluster: UnreliableCluster, model: ReferenceModel, operator: Operator) {
@@ -86,14 +86,16 @@ export class Producer {
         i === 0 ? mishap : NO_MISHAP,
       );
       const handle = answer.extFields['recallHandle'];
-      if (handle !== undefined && delivery.copiesMax === 1) this.#handles.unshift({ delivery, handle });
+      if (handle !== undefined && delivery.copiesMax === 1)
+        this.#handles.unshift({ delivery, handle, id: answer.extFields['msgId'] ?? '' });
     }
   }
 
   async recall(pick: number, mishap: Mishap): Promise<void> {
     const picked = this.#handles[pick % this.#handles.length];
     if (picked === undefined) return;
-    const { delivery, handle } = picked;
+    const { delivery, handle, id } = picked;
+    if (this.#handles.length % 3 === 0) await this.#deliverEarly(delivery, id, mishap);
     const fields = { topic: delivery.topic, recallHandle: handle, producerGroup: GROUP };
     const { answer, lost } = await this.#cluster.ask(this.#session, { code: 370, fields }, mishap);
     if (delivery.barred === 'deleted') return;
@@ -108,6 +110,19 @@ export class Producer {
       delivery.handedOver || this.#cluster.now >= delivery.notBefore,
       'a recall in time is refused',
       what,
+    );
+  }
+
+  /** An administrator is faster than the recall. */
+  async #deliverEarly(delivery: Delivery, id: string, mishap: Mishap): Promise<void> {
+    delivery.notBefore = Math.min(delivery.notBefore, this.#cluster.now);
+    delivery.handedOver = true;
+    const fields = { offset: String(Number.parseInt(id.slice(-16), 16)), action: 'deliver' };
+    const { answer } = await this.#cluster.ask(this.#session, { code: 32_187, fields }, mishap);
+    expect(
+      answer.code !== 0 || delivery.barred !== 'recalled',
+      'a message is delivered that was recalled',
+      id,
     );
   }
 

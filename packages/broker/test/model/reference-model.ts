@@ -32,7 +32,7 @@ export interface Delivery {
   readonly content: Content;
   readonly topic: string;
   readonly reconsumeTimes: number;
-  readonly notBefore: number;
+  notBefore: number;
   /** Deliveries with the same value keep their order within a queue; null for those that need not. */
   readonly series: string | null;
   /** Why it must not appear; null if it must. */
@@ -55,6 +55,7 @@ interface Debt {
  * What the users of a broker group may expect. It knows nothing of logs, timers or masters:
  *
  * - A message that was accepted appears in its topic, once, unchanged, and not before its time.
+ * - An administrator can bring that time forward. The message then cannot be recalled.
  * - A message that was refused, rolled back or recalled never appears, and a half message not before its commit.
  * - Deleting a topic deletes what waits for it. Nothing reaches a later topic of the same name.
  * - A message expires when it is older than the retention of its topic, not before, and never returns.

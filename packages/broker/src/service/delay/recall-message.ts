@@ -7,10 +7,10 @@ import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import { hashTimerKey } from '../../machine/waiting-records.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
-import type { GroupPort } from '../../replica/group-port.ts';
+import type { GroupPort, KeyLookupResult } from '../../replica/group-port.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { firstAddressOf } from './delivered-record.ts';
-import { type Operation, proposed } from '../common/operation.ts';
+import { type Operation, proposed, waitFor } from '../common/operation.ts';
 
 /** Identifies a message that is not to be delivered. */
 export interface RecalledMessage {
@@ -72,7 +72,30 @@ export class RecallOperation {
       if (!outcome.changed) return yield* this.recall(message, caller);
       if (address !== null) return DONE;
     }
-    return isDue ? TOO_LATE : DONE;
+    return isDue || (yield* this.#wasDeliveredEarly(message)) ? TOO_LATE : DONE;
+  }
+
+  /** An administrator can deliver a message before it is due. That leaves no receipt, but a copy in its topic. */
+  *#wasDeliveredEarly({ topic, uniqKey: key, due, address }: RecalledMessage): Operation<boolean> {
+    const isHidden = (record: Buffer): boolean => {
+      const stated = decodeProperties(readRecord(record, 0).properties).get(MessageProperty.TIMER_OUT_MS);
+      return !(Math.abs(Number(stated) - due) <= (address === null ? PRECISION_MS : 0));
+    };
+    const lookup = {
+      topic,
+      key,
+      uniqKeyOnly: true,
+      begin: 0,
+      end: Number.MAX_SAFE_INTEGER,
+      fromAddress: address ?? 0,
+      isHidden,
+      countMax: 1,
+      bytesMax: 0,
+    };
+    const found = yield* waitFor<KeyLookupResult | null>((done) =>
+      this.#replica.keys.findByKey(lookup, done),
+    );
+    return found !== null && found.records.length > 0;
   }
 
   /** The message at its first address, or every message that may be its relocated copy. */
