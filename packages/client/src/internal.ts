@@ -1,5 +1,6 @@
 /** For the other packages of LedgerMQ. Not part of the public API: anything here may change in any release. */
 export { Administration } from './admin/administration.ts';
+export * from './admin/broker-asking.ts';
 export * from './admin/changes.ts';
 export * from './admin/cluster.ts';
 export * from './admin/elections.ts';

@@ -1,4 +1,4 @@
-import { concurrently, type Administration } from '@ledgermq/client/internal';
+import { askingAll, concurrently, type Administration } from '@ledgermq/client/internal';
 import type { Explanation } from '@ledgermq/client';
 import { printable } from '@ledgermq/settings/internal';
 import { CommandError } from '../errors.ts';
@@ -22,11 +22,11 @@ export function addExplain(messages: ClusterCommand): void {
 }
 
 async function explain(
-  { explainer }: Administration,
+  { cluster, explainer }: Administration,
   id: string,
   { topic, group, json }: ClusterOptions & { readonly topic?: string; readonly group?: string },
 ): Promise<void> {
-  const asking = explainer.asking();
+  const asking = askingAll(cluster);
   const located = await explainer.locate(id, topic, asking);
   const groups = group === undefined ? await explainer.groupsOf(located, asking) : [group];
   for await (const explanation of concurrently(groups, GROUPS_AT_ONCE, (name) =>

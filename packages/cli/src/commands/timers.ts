@@ -1,4 +1,5 @@
 import {
+  askingAll,
   concurrently,
   NotFoundError,
   retriedGroupOf,
@@ -47,10 +48,10 @@ export function addTimers(program: ClusterCommand): void {
       .argument('<id>', 'from the list')
       .examples(`ledgermq timers ${action} 7F00000100002A9F00000000000001F4`);
     if (action === 'cancel') command.confirms();
-    command.administer(async ({ explainer, timers: waiting }, id: string, options: ConfirmOptions) => {
-      const message = await explainer.copyWithId(id, explainer.asking());
+    command.administer(async ({ messages, timers: waiting }, id: string, options: ConfirmOptions) => {
+      const message = await messages.findByOffsetId(id);
       if (message === null)
-        throw new NotFoundError('message', id, `no broker that responds has the message ${id}`);
+        throw new NotFoundError('message', id, `there is no message ${id} in this cluster`);
       if (action === 'cancel')
         await confirm(`Drop ${message.msgId} of ${sentTopicOf(message)}?`, options.yes);
       await waiting.end(message, action);
@@ -67,7 +68,7 @@ async function list(
   admin: Administration,
   { limit, json }: ClusterOptions & { readonly limit: number },
 ): Promise<void> {
-  const asking = admin.explainer.asking();
+  const asking = askingAll(admin.cluster);
   const { total, timers } = await admin.timers.earliest(limit, asking);
   async function* rows(): AsyncGenerator<TimerRow> {
     const found = concurrently(timers, MESSAGES_AT_ONCE, async ({ brokerName, address, dueAt }) => {

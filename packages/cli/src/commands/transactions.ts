@@ -54,10 +54,10 @@ export function addTransactions(program: ClusterCommand): void {
     .description('ask the producers again about an abandoned transaction')
     .argument('<id>', 'from the list')
     .examples('ledgermq transactions check 7F00000100002A9F00000000000001F4')
-    .administer(async ({ explainer, transactions: all }, id: string, options: ClusterOptions) => {
-      const message = await explainer.copyWithId(id, explainer.asking());
+    .administer(async ({ messages, transactions: all }, id: string, options: ClusterOptions) => {
+      const message = await messages.findByOffsetId(id);
       if (message === null)
-        throw new NotFoundError('message', id, `no broker that responds has the message ${id}`);
+        throw new NotFoundError('message', id, `there is no message ${id} in this cluster`);
       await all.resumeChecks(message);
       printOutcome(options, { id }, `the producers are asked again about message ${id}`);
     });

@@ -9,6 +9,7 @@ import { portsOf } from '../network/ports-option.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
 import { growTopic, isRetiring } from '../network/topic-growth.ts';
 import { Administration } from './administration.ts';
+import { askingAll } from './broker-asking.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
 import type { Explanation } from './explain/explanation.ts';
@@ -230,7 +231,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     requireNames(options, EXPLAIN_OPTIONS);
     await this.#brokers();
     const { explainer } = this.#admin;
-    const asking = explainer.asking();
+    const asking = askingAll(this.#cluster);
     const topic = options.topic === undefined ? undefined : nameOf(options.topic);
     return explainer.explain(await explainer.locate(id, topic, asking), group, asking);
   }

@@ -1,11 +1,11 @@
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { decodeNodeChanges, type AuditedChange, type NodeChanges } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
+import type { MissingSource } from './broker-asking.ts';
 import type { Cluster } from './cluster.ts';
 import { knownCluster } from './cluster-survey.ts';
 import { problemOf } from './doctor/asking.ts';
 import { refusalBy } from './errors.ts';
-import type { MissingSource } from './explain/facts.ts';
 import { brokerStates } from './replica-states.ts';
 
 /** An entry of the audit log. */

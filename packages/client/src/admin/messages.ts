@@ -9,6 +9,8 @@ import {
   type OffsetMsgId,
 } from '@ledgermq/protocol';
 import { joinHostPort, normalHostPort } from '@ledgermq/protocol/internal';
+import { AccessDeniedException } from '../network/access-denied.ts';
+import { askingAll, type BrokerAsking } from './broker-asking.ts';
 import type { Brokers, Cluster } from './cluster.ts';
 import { mapConcurrently } from './concurrently.ts';
 import { offsetIn, QUEUES_AT_ONCE, readInOrder } from './queue-reader.ts';
@@ -50,17 +52,33 @@ export class Messages {
     );
   }
 
-  /** The message with an id that a broker assigned; null if the id is of another kind, or of another cluster. */
-  async findByOffsetId(id: string): Promise<StoredMessage | null> {
-    const place = await this.placeOf(id);
-    return place === null ? null : this.at(place.brokerName, place.address);
-  }
-
-  /** The message with such an id, if this broker has it. */
-  async withOffsetId(brokerName: string, id: string): Promise<StoredMessage | null> {
-    const place = parsed(id);
-    const message = place === null ? null : await this.at(brokerName, place.offset);
-    return message?.offsetMsgId === id.toUpperCase() ? message : null;
+  /**
+   * The message with an id that a broker assigned; null if the id is of another kind, or of another cluster. The id has the address
+   * of a node, which name servers forget while it is down. Then all brokers are asked.
+   *
+   * @param asking default: a broker that does not respond is an error only if the id names it
+   */
+  async findByOffsetId(id: string, asking?: BrokerAsking): Promise<StoredMessage | null> {
+    const address = parsed(id)?.offset;
+    if (address === undefined) return null;
+    const named = (await this.placeOf(id))?.brokerName;
+    if (named !== undefined && asking === undefined) return this.at(named, address);
+    const refusals: AccessDeniedException[] = [];
+    const found = await (asking ?? askingAll(this.#cluster)).fromBrokers(async (brokerName) => {
+      if (named !== undefined) return brokerName === named ? this.at(named, address) : null;
+      try {
+        const message = await this.at(brokerName, address);
+        return message?.offsetMsgId === id.toUpperCase() ? message : null;
+      } catch (error) {
+        // It may concern another message at the same address.
+        if (!(error instanceof AccessDeniedException)) throw error;
+        refusals.push(error);
+        return null;
+      }
+    });
+    const message = found.find((one) => one !== null) ?? null;
+    if (message === null && refusals[0] !== undefined) throw refusals[0];
+    return message;
   }
 
   /** The broker and the log address in such an id; null unless a registered replica has assigned it. */

@@ -7,9 +7,9 @@ import {
   type TimerEnding,
   type TimerList,
 } from '@ledgermq/protocol/internal';
+import type { BrokerAsking } from './broker-asking.ts';
 import { ELECTION_MS, type Cluster } from './cluster.ts';
 import { notPossible } from './errors.ts';
-import type { BrokerAsking } from './explain/explainer.ts';
 import type { StoredMessage } from './stored-message.ts';
 
 export interface EarliestTimers extends Pick<TimerList, 'total' | 'counts'> {

@@ -1,7 +1,14 @@
 import test, { type ExecutionContext } from 'ava';
 import { MessageSelector, UnrecoverableError } from '@ledgermq/client';
 import type { DefaultMQAdmin, Explanation, MessageInit, MessageState, SendResult } from '@ledgermq/client';
-import { Administration, askReplicas, Cluster, electionsOf, recentChanges } from '@ledgermq/client/internal';
+import {
+  Administration,
+  askingAll,
+  askReplicas,
+  Cluster,
+  electionsOf,
+  recentChanges,
+} from '@ledgermq/client/internal';
 import type { StoredMessage } from '@ledgermq/client/internal';
 import {
   createAdmin,
@@ -217,6 +224,7 @@ for (const kind of ['pull', 'work'] as const) {
         'skipped',
         'the id has the address of the dead node',
       );
+      t.is((await tools.messages.findByOffsetId(skipped.offsetMsgId))?.msgId, skipped.msgId);
       const [before, after] = electionsOf(
         await askReplicas(tools.cluster, skipped.messageQueue.brokerName),
       ).slice(-2);
@@ -267,7 +275,7 @@ scenario(
     ];
     const { time } = await scene.expect(early, 'not-due');
     t.true(Math.abs((time ?? 0) - scene.environment.ports.clock.now() - 2 * HOUR) < 1_000);
-    const { counts, timers } = await tools.timers.earliest(2, tools.explainer.asking());
+    const { counts, timers } = await tools.timers.earliest(2, askingAll(tools.cluster));
     t.deepEqual([counts, timers.length], [[0, 0, 0, 2, 1, 0, 0, 0], 2]);
 
     await producer.recall(recalled.recallHandle ?? '');
@@ -279,6 +287,7 @@ scenario(
       tools.timers.end(toDeliver, 'deliver'),
       tools.timers.end(toDeliver, 'deliver'),
     ]);
+    await t.throwsAsync(producer.recall(early.recallHandle ?? ''), { message: /recall failed/ });
     await t.throwsAsync(tools.timers.end(toCancel, 'deliver'), { message: /no longer waits/ });
     await t.throwsAsync(tools.timers.end(toDeliver, 'cancel'), { message: /no longer waits/ });
     await scene.expect(await scene.send('by level', { delayTimeLevel: 3 }), 'not-due');

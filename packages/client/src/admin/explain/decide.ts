@@ -67,7 +67,9 @@ function comesAgain({ reading, queueOffset }: Copy, time: number): boolean {
 function withoutCopy({ topic, idPlace, journeys, missing }: MessageFacts): Verdict {
   const own = journeys.find(({ brokerName }) => brokerName === idPlace?.brokerName);
   if (idPlace !== null && own !== undefined && idPlace.address < own.logStart) {
-    const doubts = ['Brokers do not record who had handled it by then.'];
+    const doubts = [
+      'Brokers do not record who had handled it by then. A group that had it on lease may still get it.',
+    ];
     return {
       state: 'expired',
       answer: `${own.brokerName} has deleted the part of its log that this id points to.`,

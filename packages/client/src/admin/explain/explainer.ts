@@ -1,23 +1,15 @@
 import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
 import { decodeJourney, type CopyWait, type JourneyQuery } from '@ledgermq/protocol/internal';
-import { AccessDeniedException } from '../../network/access-denied.ts';
-import { MQError } from '../../network/errors.ts';
+import type { BrokerAsking } from '../broker-asking.ts';
 import type { Cluster } from '../cluster.ts';
-import { problemOf } from '../doctor/asking.ts';
 import { NotFoundError } from '../errors.ts';
 import type { Messages } from '../messages.ts';
 import { retriedGroupOf, sentTopicOf, type StoredMessage } from '../stored-message.ts';
 import type { Topics } from '../topics.ts';
 import { decide } from './decide.ts';
 import type { Explanation, JourneyStep } from './explanation.ts';
-import { copiesOf, type BrokerJourney, type MessageFacts, type MissingSource } from './facts.ts';
+import { copiesOf, type BrokerJourney, type MessageFacts } from './facts.ts';
 import { stepOf } from './words.ts';
-
-/** Asks each broker group by itself. The result has the values of those that have answered, and `list` the others. */
-export interface BrokerAsking {
-  fromBrokers<Value>(read: (brokerName: string) => Promise<Value>): Promise<Value[]>;
-  readonly list: readonly MissingSource[];
-}
 
 /** A message, as far as it is known before the brokers are asked about a group. */
 export interface LocatedMessage extends Pick<MessageFacts, 'id' | 'idPlace' | 'topic'> {
@@ -38,39 +30,9 @@ export class Explainer {
     this.#messages = messages;
   }
 
-  /** Waits for each broker as long as any request does. A refusal by access control is an error, not a missing broker. */
-  asking(): BrokerAsking {
-    const list: MissingSource[] = [];
-    const fromBrokers = async <Value>(read: (brokerName: string) => Promise<Value>): Promise<Value[]> => {
-      const results = (await this.#cluster.brokers()).map(async (source): Promise<Value[]> => {
-        try {
-          return [await read(source)];
-        } catch (error) {
-          if (!(error instanceof MQError) || error instanceof AccessDeniedException) throw error;
-          if (!list.some((known) => known.source === source)) list.push({ source, reason: problemOf(error) });
-          return [];
-        }
-      });
-      return (await Promise.all(results)).flatMap((values): Value[] => values);
-    };
-    return { list, fromBrokers };
-  }
-
-  /**
-   * The stored copy with an id that a broker assigned; null if there is none. The id has the address of a node, which the name
-   * servers forget while it is down. Then all brokers are asked.
-   */
-  async copyWithId(id: string, asking: BrokerAsking): Promise<StoredMessage | null> {
-    const place = await this.#messages.placeOf(id);
-    const found = await asking.fromBrokers(async (brokerName) =>
-      place === null || place.brokerName === brokerName ? this.#messages.withOffsetId(brokerName, id) : null,
-    );
-    return found.find((copy) => copy !== null) ?? null;
-  }
-
   /** @throws NotFoundError if the topic is not given, and no stored copy has this id. */
   async locate(id: string, topic: string | undefined, asking: BrokerAsking): Promise<LocatedMessage> {
-    const copy = await this.copyWithId(id, asking);
+    const copy = await this.#messages.findByOffsetId(id, asking);
     if (copy !== null) {
       const idPlace = { brokerName: copy.brokerName, address: copy.record.physicalOffset };
       // Some groups consume dead letters.

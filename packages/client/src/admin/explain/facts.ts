@@ -1,14 +1,9 @@
 import type { Journey, MessageCopy } from '@ledgermq/protocol/internal';
+import type { MissingSource } from '../broker-asking.ts';
 import type { Explanation } from './explanation.ts';
 
 export interface BrokerJourney extends Journey {
   readonly brokerName: string;
-}
-
-/** A broker group or a node that has not answered. */
-export interface MissingSource {
-  readonly source: string;
-  readonly reason: string;
 }
 
 /** Everything from which an explanation follows. */

@@ -35,10 +35,9 @@ export function verdictInQueue(queued: Queued): Verdict {
   // All consumers read a retry topic from its beginning.
   if (passage.type === 'leapt' && (copy.place === 'topic' || passage.jump.kind === 'reset'))
     return leapt(queued, passage.jump);
-  if (reading.lease?.state === 'held') return leased(queued, reading.lease);
+  if (reading.lease !== null) return leased(queued, reading.lease);
   if (copy.removed !== null) return expired(queued, passage.type !== 'pending');
   if (passage.type !== 'pending') return consumed(queued);
-  if (reading.lease !== null) return leased(queued, reading.lease);
   if (isRejected) return filtered(queued, filter, []);
   const isPulled = !reading.leased && copy.queueOffset < (reading.handedOutTo ?? 0);
   const waitsInClient = reading.ordered && reading.ahead !== null && reading.stalledMs > COMMIT_MS;

@@ -17,7 +17,7 @@ export async function searchMessages(
   topic: string | undefined,
 ): Promise<{ items: MessageSummary[]; unsearchedTopics: number }> {
   const { caller, gaps } = call;
-  const copy = await caller.admin.explainer.copyWithId(text, gaps);
+  const copy = await caller.admin.messages.findByOffsetId(text, gaps);
   if (copy !== null) return { items: [summaryOf(copy)], unsearchedTopics: 0 };
   const topics = topic === undefined ? await caller.admin.topics.names() : [topic];
   let found = await withKey(call, text, topics.slice(0, TOPICS_MAX), topic !== undefined);

@@ -176,7 +176,7 @@ function endingRoute(ending: Ending): Route {
     async handle(call) {
       const { params, query, caller, gaps } = call;
       const [{ id }, { dryRun = false }] = [params, query];
-      const message = await caller.admin.explainer.copyWithId(id, gaps);
+      const message = await caller.admin.messages.findByOffsetId(id, gaps);
       if (message === null) throw gaps.notFound(`stored copy with the id ${id}`);
       const [{ msgId }, topic] = [message, sentTopicOf(message)];
       const effect = ending.effect(
