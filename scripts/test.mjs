@@ -26,6 +26,7 @@ const WITH_PROCESSES = [
   'packages/cli',
   'jepsen-tests',
   'examples/typescript',
+  'packages/console',
   'packages/cluster',
   'packages/testing',
 ];
@@ -47,6 +48,7 @@ const LONG = Object.entries({
   simulation: [
     'checks/vote-checks',
     'cli/run-set',
+    'consumers/explain',
     'consumers/handover',
     'consumers/worker',
     'convergence',

@@ -1,8 +1,15 @@
 /** For the other packages of LedgerMQ. Not part of the public API: anything here may change in any release. */
 export { Administration } from './admin/administration.ts';
+export * from './admin/broker-asking.ts';
+export * from './admin/changes.ts';
 export * from './admin/cluster.ts';
+export * from './admin/elections.ts';
+export { askReplicas, type ReplicaAnswers } from './admin/replica-answers.ts';
+export * from './admin/timers.ts';
+export type * from './admin/explain/explainer.ts';
 export * from './admin/concurrently.ts';
 export * from './admin/errors.ts';
+export * from './admin/message-json.ts';
 export * from './admin/message-mover.ts';
 export * from './admin/queue-follower.ts';
 export * from './admin/replica-states.ts';
@@ -11,7 +18,14 @@ export { FOUND_MAX } from './admin/messages.ts';
 export { pull as pullQueue, readQueue } from './admin/queue-reader.ts';
 export { ResendLock } from './admin/resend-lock.ts';
 export type * from './admin/dead-letters.ts';
-export { failedAt, failureLine, failureOf, hasConditions, type LetterFilter } from './admin/letter-filter.ts';
+export {
+  failedAt,
+  failureLine,
+  failureOf,
+  hasConditions,
+  meets,
+  type LetterFilter,
+} from './admin/letter-filter.ts';
 export type * from './admin/groups.ts';
 export type * from './admin/offsets.ts';
 export type * from './admin/queue-reader.ts';
@@ -28,6 +42,10 @@ export * from './admin/doctor/diagnose.ts';
 export * from './admin/doctor/finding.ts';
 export * from './admin/doctor/gather.ts';
 export * from './admin/group-activity.ts';
+export * from './admin/group-summaries.ts';
+export * from './admin/reset-effect.ts';
+export * from './admin/single-leases.ts';
+export { counted } from './admin/doctor/words.ts';
 export { checkAvailability, hasFixedMaster } from './admin/doctor/availability.ts';
 export { checkGroup } from './admin/doctor/consumers.ts';
 export { problemOf } from './admin/doctor/asking.ts';

@@ -11,9 +11,10 @@ const change: fc.Arbitrary<Change> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc
-      .tuple(group, topic, fc.nat(2), fc.nat(50))
-      .map(([group, topic, queueId, offset]): Change => {
-        return (table) => void table.commit({ group, topic, queueId, offset }, true);
+      .tuple(group, topic, fc.nat(2), fc.nat(50), fc.boolean())
+      .map(([group, topic, queueId, offset, force]): Change => {
+        return (table) =>
+          void table.commit({ group, topic, queueId, offset, timestamp: offset, by: group }, force);
       }),
   },
   {
@@ -36,7 +37,7 @@ const change: fc.Arbitrary<Change> = fc.oneof(
 
 function contentOf(table: ConsumerOffsetTable): string[] {
   const text = ({ group, topic, queueId, offset }: ConsumerOffset): string =>
-    `${group} ${topic} ${queueId}: ${offset}`;
+    `${group} ${topic} ${queueId}: ${offset} ${JSON.stringify(table.jumpsOf(group, topic, queueId).map(({ kind, from, to, by }) => [kind, from, to, by]))}`;
   return [...table.all()].map(text).sort();
 }
 
@@ -91,4 +92,25 @@ test('a checkpoint contains the offsets as of its start, whatever changes while 
     }),
     { numRuns: 1_000 },
   );
+});
+
+test('only starts and resets from cluster version 3 are remembered, and only the last eight', (t) => {
+  const table = new ConsumerOffsetTable(() => 100);
+  const place = { group: 'g', topic: 'T', queueId: 0 };
+  const moves = (): string[] =>
+    table.jumpsOf('g', 'T', 0).map(({ kind, from, to }) => `${kind}: ${from}-${to}`);
+  table.commit({ ...place, offset: 5 }, false);
+  table.commit({ ...place, offset: 9 }, true);
+  t.deepEqual(moves(), [], 'an earlier release must compute the same rows');
+  table.deleteGroup('g');
+  for (const [offset, force] of [
+    [5, false],
+    [7, false],
+    [7, true],
+    [2, true],
+  ] as const)
+    table.commit({ ...place, offset, timestamp: 1 }, force);
+  t.deepEqual(moves(), ['1: 0-5', '0: 7-2']);
+  for (let offset = 10; offset < 30; offset += 1) table.commit({ ...place, offset, timestamp: 1 }, true);
+  t.deepEqual([moves().length, moves().at(-1)], [8, '0: 28-29']);
 });

@@ -3,6 +3,7 @@ import {
   failureLine,
   failureOf,
   hasConditions,
+  letterJson,
   originTopicOf,
   type Administration,
   type CheckedLetter,
@@ -12,7 +13,6 @@ import {
   type QueueRange,
   type ResendOptions,
   type ResendResult,
-  type StoredMessage,
 } from '@ledgermq/client/internal';
 import { InvalidArgumentError } from 'commander';
 import { DLQ_TOPIC_PREFIX, dlqTopicOf } from '@ledgermq/protocol';
@@ -20,7 +20,7 @@ import { CommandError, UsageError } from '../errors.ts';
 import { groupOption, limitOption } from '../options/common-options.ts';
 import { momentOption, positiveNumber, requiredName } from '../options/values.ts';
 import { confirm } from '../screen/confirmation.ts';
-import { bodyText, messageJson, printMessage } from '../screen/message-text.ts';
+import { bodyText, printMessage } from '../screen/message-text.ts';
 import { print, warn } from '../screen/output.ts';
 import { printJson, printResults } from '../screen/results.ts';
 import { timeColumn, type Column } from '../screen/table.ts';
@@ -120,6 +120,7 @@ export function addDeadLetters(program: ClusterCommand): void {
 function withFilter(command: ClusterCommand): ClusterCommand {
   return command
     .option('--reason <text>', 'only those whose reason or error contains this, in any case', someText)
+    .option('--exact', 'the text of --reason is the whole REASON')
     .option('-k, --key <key>', 'only those with this key or sharding key', someText)
     .option(
       '--since <time>',
@@ -223,8 +224,8 @@ async function resendLetters(
   const all = options.all || filtered;
   if ((wanted.length === 0) !== all)
     throw new UsageError('which dead letters? give their ids, or a filter, or --all');
-  const { reason, key, since, until } = options;
-  const selection: LetterSelection = all ? { reason, key, since, until } : { ids: wanted };
+  const { reason, exact, key, since, until } = options;
+  const selection: LetterSelection = all ? { reason, exact, key, since, until } : { ids: wanted };
   const queues = await queuesOfLetters(admin, group);
   const progress = progressOn();
   if (all && !options.dryRun && !options.yes) {
@@ -294,10 +295,6 @@ async function queuesOfLetters({ messages }: Administration, group: string): Pro
   return queues;
 }
 
-function letterJson(letter: StoredMessage, group: string): object {
-  return { group, originTopic: originTopicOf(letter), ...failureOf(letter), ...messageJson(letter) };
-}
-
 async function remove(
   admin: Administration,
   argument: string | undefined,
@@ -305,12 +302,12 @@ async function remove(
   options: DeleteFlags,
 ): Promise<void> {
   const [group, ids] = groupAndIds(argument, given, options);
-  const { reason, key, since, until, resent } = options;
+  const { reason, exact, key, since, until, resent } = options;
   const filtered = resent || hasConditions(options);
   if (filtered && ids.length > 0) throw new UsageError('give either ids or a filter');
   if (ids.length > 0) return runTask(await deletionByIds(admin, group, ids), options);
   if (!filtered) return runTask(await deletionOfAll(admin, group), options);
   const queues = await queuesOfLetters(admin, group);
-  const filter = { reason, key, since, until, resent };
+  const filter = { reason, exact, key, since, until, resent };
   await runTask(await deletionByFilter(admin, group, queues, filter, progressOn()), options);
 }

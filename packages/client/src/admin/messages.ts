@@ -9,6 +9,8 @@ import {
   type OffsetMsgId,
 } from '@ledgermq/protocol';
 import { joinHostPort, normalHostPort } from '@ledgermq/protocol/internal';
+import { AccessDeniedException } from '../network/access-denied.ts';
+import { askingAll, type BrokerAsking } from './broker-asking.ts';
 import type { Brokers, Cluster } from './cluster.ts';
 import { mapConcurrently } from './concurrently.ts';
 import { offsetIn, QUEUES_AT_ONCE, readInOrder } from './queue-reader.ts';
@@ -50,16 +52,45 @@ export class Messages {
     );
   }
 
-  /** The message with an id that a broker assigned; null if the id is of another kind, or of another cluster. */
-  async findByOffsetId(id: string): Promise<StoredMessage | null> {
-    const place = placeOf(id);
+  /**
+   * The message with an id that a broker assigned; null if the id is of another kind, or of another cluster. The id has the address
+   * of a node, which name servers forget while it is down. Then all brokers are asked.
+   *
+   * @param asking default: a broker that does not respond is an error only if the id names it
+   */
+  async findByOffsetId(id: string, asking?: BrokerAsking): Promise<StoredMessage | null> {
+    const address = parsed(id)?.offset;
+    if (address === undefined) return null;
+    const named = (await this.placeOf(id))?.brokerName;
+    if (named !== undefined && asking === undefined) return this.at(named, address);
+    const refusals: AccessDeniedException[] = [];
+    const found = await (asking ?? askingAll(this.#cluster)).fromBrokers(async (brokerName) => {
+      if (named !== undefined) return brokerName === named ? this.at(named, address) : null;
+      try {
+        const message = await this.at(brokerName, address);
+        return message?.offsetMsgId === id.toUpperCase() ? message : null;
+      } catch (error) {
+        // It may concern another message at the same address.
+        if (!(error instanceof AccessDeniedException)) throw error;
+        refusals.push(error);
+        return null;
+      }
+    });
+    const message = found.find((one) => one !== null) ?? null;
+    if (message === null && refusals[0] !== undefined) throw refusals[0];
+    return message;
+  }
+
+  /** The broker and the log address in such an id; null unless a registered replica has assigned it. */
+  async placeOf(id: string): Promise<{ readonly brokerName: string; readonly address: number } | null> {
+    const place = parsed(id);
     if (place === null) return null;
     const brokers = [...(await this.#cluster.info()).brokerAddrTable.values()];
     const address = normalHostPort(joinHostPort(place));
     const broker = brokers.find(({ brokerAddrs }) =>
       [...brokerAddrs.values()].map(normalHostPort).includes(address),
     );
-    return broker === undefined ? null : this.at(broker.brokerName, place.offset);
+    return broker === undefined ? null : { brokerName: broker.brokerName, address: place.offset };
   }
 
   /** The message at a log address; null if there is none. */
@@ -75,12 +106,17 @@ export class Messages {
     topic: string,
     from: QueuePosition = 'start',
     to: QueuePosition = 'end',
+    brokers?: Brokers,
   ): Promise<QueueRange[]> {
-    return mapConcurrently((await this.#topics.stats(topic)).queues, QUEUES_AT_ONCE, async (stats) => ({
-      queue: stats.queue,
-      from: await offsetIn(this.#cluster, stats, from),
-      to: await offsetIn(this.#cluster, stats, to),
-    }));
+    return mapConcurrently(
+      (await this.#topics.stats(topic, brokers)).queues,
+      QUEUES_AT_ONCE,
+      async (stats) => ({
+        queue: stats.queue,
+        from: await offsetIn(this.#cluster, stats, from),
+        to: await offsetIn(this.#cluster, stats, to),
+      }),
+    );
   }
 
   /** The messages of these queues, in the order in which they were stored. */
@@ -120,7 +156,7 @@ export class Messages {
   }
 }
 
-function placeOf(id: string): OffsetMsgId | null {
+function parsed(id: string): OffsetMsgId | null {
   try {
     return parseOffsetMsgId(id);
   } catch (error) {

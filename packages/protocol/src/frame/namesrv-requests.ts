@@ -29,10 +29,12 @@ const NEEDS = {
 
   GET_NAMESRV_CONFIG: [['Get', 'cluster']],
   UPDATE_NAMESRV_CONFIG: [['Update', 'cluster']],
+  LEDGERMQ_LIST_CHANGES: [['Get', 'cluster']],
   PUT_KV_CONFIG: [['Update', 'cluster']],
   DELETE_KV_CONFIG: [['Update', 'cluster']],
   WIPE_WRITE_PERM_OF_BROKER: [['Update', 'cluster']],
   ADD_WRITE_PERM_OF_BROKER: [['Update', 'cluster']],
+  LEDGERMQ_ANNOUNCE_NODE_ACTION: [['Update', 'cluster']],
   DELETE_TOPIC_IN_NAMESRV: [['Delete', 'topic', 'topic']],
 } as const;
 

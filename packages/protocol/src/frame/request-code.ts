@@ -180,6 +180,10 @@ export const RequestCode = {
   LEDGERMQ_GET_GROUP_QUEUES: 32_161,
   /** LedgerMQ only: a summary of the open transactions, and up to `count` of them from the log address `from`. */
   LEDGERMQ_LIST_TRANSACTIONS: 32_162,
+  /** LedgerMQ only, to a name server: a supervisor is about to do `action` to the process of `node`, if the sender may order that. */
+  LEDGERMQ_ANNOUNCE_NODE_ACTION: 32_163,
+  /** LedgerMQ only: the lag, members and dead letters of the consumer groups whose names follow `after`. */
+  LEDGERMQ_LIST_GROUPS: 32_164,
   /** The queues and the message type of a topic in one broker group, for the routes of gRPC clients. */
   LEDGERMQ_GET_TOPIC_QUEUES: 32_180,
   /** The order and the retries of a consumer group, for the settings of gRPC clients. */
@@ -206,6 +210,14 @@ export const RequestCode = {
   LEDGERMQ_RECEIVE_MESSAGES: 32_170,
   /** LedgerMQ only: ends or extends leases; see settle-leases.ts. */
   LEDGERMQ_SETTLE_LEASES: 32_171,
+  /** LedgerMQ only: the copies of a message, and where a group stands; see journey.ts. */
+  LEDGERMQ_GET_JOURNEY: 32_185,
+  /** LedgerMQ only: delayed messages and retries by due time; see timers.ts. */
+  LEDGERMQ_LIST_TIMERS: 32_186,
+  /** LedgerMQ only: delivers a delayed message now, or cancels it. */
+  LEDGERMQ_END_TIMER: 32_187,
+  /** LedgerMQ only: the latest changes in the audit log of a node or name server; see history.ts. */
+  LEDGERMQ_LIST_CHANGES: 32_188,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

@@ -8,14 +8,18 @@ import {
 } from '@ledgermq/access/internal';
 import {
   decodeEndTransactionHeader,
+  DLQ_TOPIC_PREFIX,
   parseOffsetMsgId,
   readInt,
+  readOffset,
   readText,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import {
+  BY_OPERATOR,
   decodeAclInfo,
   namedResources,
+  RESENT_LETTERS,
   type BrokerRequest,
   type BrokerRequestName,
 } from '@ledgermq/protocol/internal';
@@ -83,6 +87,25 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
     });
     return [{ resource: `Topic:${topic}`, read }];
   },
+  // The next entries may end other timers, and only the index knows this one, so the action stands for the state.
+  LEDGERMQ_END_TIMER: ({ extFields }) => [
+    stated(
+      `Timer:${readOffset(extFields, 'offset')}`,
+      { state: 'waiting' },
+      { state: extFields['action'] === 'cancel' ? 'cancelled' : 'delivered' },
+    ),
+  ],
+  // Resent letters are ordinary sends, so only their sender can count them.
+  UNLOCK_BATCH_MQ(command) {
+    const topic = firstTopicOf(command);
+    return [
+      stated(
+        `Topic:${topic}`,
+        { resentLetters: 0 },
+        { resentLetters: readOffset(command.extFields, RESENT_LETTERS) },
+      ),
+    ];
+  },
   UPDATE_BROKER_CONFIG(_command, { cluster, settings }) {
     const read = (): State => {
       const all = settings();
@@ -126,15 +149,37 @@ export function subjectsOf(
   });
 }
 
-/** Producers and administrators end transactions with the same request. One that has had its last check waits for an administrator. */
-export function decidesParked(
+/** Whether a request that applications also send comes from an administrator. */
+export function isByOperator(
+  { name }: BrokerRequest,
+  command: RemotingCommand,
+  group: SubjectSources['group'],
+): boolean {
+  if (name === 'END_TRANSACTION') return isOperatorsDecision(command, group);
+  if (name !== 'UNLOCK_BATCH_MQ' || command.extFields[RESENT_LETTERS] === undefined) return false;
+  return firstTopicOf(command).startsWith(DLQ_TOPIC_PREFIX);
+}
+
+function firstTopicOf(command: RemotingCommand): string {
+  const [topic = ''] = namedResources(command)('body.mqSet.topic');
+  return topic;
+}
+
+/** For a change that leaves no state to read. */
+function stated(resource: string, before: State, after: State): Subject {
+  return { resource, read: () => before, afterSuccess: after };
+}
+
+/** A transaction that has had its last check waits for an administrator, whose tool may not say who it is. */
+function isOperatorsDecision(
   { extFields }: RemotingCommand,
   { transactions }: SubjectSources['group'],
 ): boolean {
-  if (transactions.parkedCount === 0) return false;
+  const saysSo = extFields[BY_OPERATOR] === 'true';
+  if (transactions.parkedCount === 0 && !saysSo) return false;
   const { commitLogOffset, decision } = decodeEndTransactionHeader(extFields);
   const fate = fateOf(transactions, commitLogOffset);
-  return decision !== 'unknown' && fate.type === 'undecided' && fate.transaction.parked;
+  return decision !== 'unknown' && fate.type === 'undecided' && (saysSo || fate.transaction.parked);
 }
 
 function transaction(address: number, { transactions }: SubjectSources['group']): Subject {

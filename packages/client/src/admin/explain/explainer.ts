@@ -1,0 +1,108 @@
+import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
+import { decodeJourney, type CopyWait, type JourneyQuery } from '@ledgermq/protocol/internal';
+import type { BrokerAsking } from '../broker-asking.ts';
+import type { Cluster } from '../cluster.ts';
+import { NotFoundError } from '../errors.ts';
+import type { Messages } from '../messages.ts';
+import { retriedGroupOf, sentTopicOf, type StoredMessage } from '../stored-message.ts';
+import type { Topics } from '../topics.ts';
+import { decide } from './decide.ts';
+import type { Explanation, JourneyStep } from './explanation.ts';
+import { copiesOf, type BrokerJourney, type MessageFacts } from './facts.ts';
+import { stepOf } from './words.ts';
+
+/** A message, as far as it is known before the brokers are asked about a group. */
+export interface LocatedMessage extends Pick<MessageFacts, 'id' | 'idPlace' | 'topic'> {
+  readonly msgId: string;
+  /** The copy that the id names; null for the id of a producer, or if readers no longer get it. */
+  readonly copy: StoredMessage | null;
+}
+
+/** Gathers the facts about a message; see docs/decisions/0050-explaining-a-message.md. */
+export class Explainer {
+  readonly #cluster: Cluster;
+  readonly #topics: Topics;
+  readonly #messages: Messages;
+
+  constructor(cluster: Cluster, topics: Topics, messages: Messages) {
+    this.#cluster = cluster;
+    this.#topics = topics;
+    this.#messages = messages;
+  }
+
+  /** @throws NotFoundError if the topic is not given, and no stored copy has this id. */
+  async locate(id: string, topic: string | undefined, asking: BrokerAsking): Promise<LocatedMessage> {
+    const copy = await this.#messages.findByOffsetId(id, asking);
+    if (copy !== null) {
+      const idPlace = { brokerName: copy.brokerName, address: copy.record.physicalOffset };
+      // Some groups consume dead letters.
+      const isMeant = topic === copy.topic && topic.startsWith(DLQ_TOPIC_PREFIX);
+      return { id, idPlace, topic: isMeant ? topic : sentTopicOf(copy), msgId: copy.msgId, copy };
+    }
+    if (topic !== undefined) return { id, idPlace: await this.#messages.placeOf(id), topic, msgId: id, copy };
+    const [gap] = asking.list;
+    const cause = gap === undefined ? '' : ` (${gap.source} is missing: ${gap.reason})`;
+    throw new NotFoundError(
+      'message',
+      id,
+      `no stored copy has the id ${id}${cause}; if a producer gave this id or the message may have expired, name its topic`,
+    );
+  }
+
+  /** The groups that consume the topic, or have offsets in it. */
+  async groupsOf({ topic }: LocatedMessage, asking: BrokerAsking): Promise<string[]> {
+    const groups = await asking.fromBrokers((brokerName) => this.#topics.consumers(topic, [brokerName]));
+    return [...new Set(groups.flat())].filter((group) => !isSystemGroup(group)).sort();
+  }
+
+  /** The copies up to the one in the topic, and the last of them that readers can get. */
+  async journey(
+    located: LocatedMessage,
+    asking: BrokerAsking,
+  ): Promise<{ readonly steps: JourneyStep[]; readonly message: StoredMessage | null }> {
+    const copies = copiesOf(await this.#journeys(located, {}, asking));
+    const last = copies.findLast(({ removed }) => removed === null);
+    const message =
+      located.copy ??
+      (last === undefined ? null : await this.#messages.at(last.broker.brokerName, last.address));
+    return { steps: copies.map(stepOf), message };
+  }
+
+  /** Whether a delayed or half message still waits; null for other messages. */
+  async waitOf(copy: StoredMessage): Promise<CopyWait | null> {
+    const { brokerName, msgId, offsetMsgId: copyId } = copy;
+    const consumerGroup = retriedGroupOf(copy);
+    const query = {
+      topic: sentTopicOf(copy),
+      msgId,
+      copyId,
+      ...(consumerGroup !== null && { consumerGroup }),
+    };
+    return (await this.#journeyOn(brokerName, query)).copies.find(({ id }) => id === copyId)?.wait ?? null;
+  }
+
+  async explain(located: LocatedMessage, group: string, asking: BrokerAsking): Promise<Explanation> {
+    const journeys = await this.#journeys(located, { consumerGroup: group }, asking);
+    const aheadIds = new Map<string, string>();
+    for (const { id, reading, broker } of copiesOf(journeys)) {
+      const ahead = reading?.ahead ?? null;
+      const message = ahead === null ? null : await this.#messages.at(broker.brokerName, ahead.address);
+      if (message !== null) aheadIds.set(id, message.offsetMsgId);
+    }
+    const { id, idPlace, topic } = located;
+    return decide({ id, idPlace, topic, group, journeys, aheadIds, missing: asking.list });
+  }
+
+  #journeys(
+    { id: copyId, topic, msgId }: LocatedMessage,
+    more: Pick<JourneyQuery, 'consumerGroup'>,
+    asking: BrokerAsking,
+  ): Promise<BrokerJourney[]> {
+    return asking.fromBrokers((brokerName) => this.#journeyOn(brokerName, { topic, msgId, copyId, ...more }));
+  }
+
+  async #journeyOn(brokerName: string, query: JourneyQuery): Promise<BrokerJourney> {
+    const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, { ...query });
+    return { ...decodeJourney(body), brokerName };
+  }
+}
