@@ -69,6 +69,7 @@ const LONG = Object.entries({
     'conformance/delivery-time',
     'conformance/lookup.property',
     'conformance/waiting-kept',
+    'service/leases/outlasting',
     'conformance/added-queues',
     'conformance/queue-ends',
     'conformance/failing-messages',

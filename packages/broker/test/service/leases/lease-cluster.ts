@@ -43,6 +43,10 @@ export const TAKE: TakeRequest = {
   attemptsMax: null,
 };
 export const ACK: LeaseAction = { type: 'acknowledge' };
+export const extend = (invisibleMs: number): LeaseAction => ({ type: 'extend', invisibleMs });
+export const REJECT: LeaseAction = { type: 'dead-letter', failure: { reason: 'rejected', error: null } };
+export const numbered = (count: number, prefix: string = '', bytes: number = 0): string[] =>
+  Array.from({ length: count }, (_, i) => `${prefix}${i}`.padEnd(bytes));
 
 export function release(delayMs: number | null, counted = true): LeaseAction {
   return { type: 'release', delayMs, counted, attemptsMax: null, error: 'failed' };
