@@ -1,6 +1,10 @@
 import { join } from 'node:path/posix';
 import test from 'ava';
+import { decodeReceivedMessages } from '@ledgermq/protocol/internal';
+import { diskGuardDefaults } from '../../src/replica/storage/disk-guard.ts';
 import { DIRECTORY, type Member } from '../replica-cluster.ts';
+import { ask } from './changing-requests.ts';
+import { receive } from './lease-samples.ts';
 import { ServedCluster, type MasterRole } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
 
@@ -82,6 +86,17 @@ test('after a promotion, the addresses of the replaced master delete nothing tha
 async function behindDamagedSnapshot(
   role: MasterRole = 'elected',
 ): Promise<{ served: ServedCluster; half: HalfMessage }> {
+  const { served, stored } = await storedBehindDamage(role, async (cluster) => {
+    await delay(cluster, 'n1', TEN);
+    return new TransactionClient(cluster).send('paid');
+  });
+  return { served, half: stored };
+}
+
+async function storedBehindDamage<Stored extends { readonly commitLogOffset: number }>(
+  role: MasterRole,
+  store: (served: ServedCluster) => Promise<Stored>,
+): Promise<{ served: ServedCluster; stored: Stored }> {
   const served = await ServedCluster.start({}, 20 * KIB, role);
   const { cluster } = served;
   await cluster.level();
@@ -91,22 +106,21 @@ async function behindDamagedSnapshot(
   served.kill('n1');
   await served.open('n1');
   await cluster.until('n1 is master', () => cluster.member('n1').live.leadership.current().leading);
-  await delay(served, 'n1', TEN);
-  const half = await new TransactionClient(served).send('paid');
+  const stored = await store(served);
   await fill(served, 'n1', 10);
   const master = cluster.member('n1');
   const snapshots = master.live.inspect().snapshots();
   damageOldestSnapshots(
     master,
-    snapshots.filter(({ position }) => position.address <= half.commitLogOffset).length,
+    snapshots.filter(({ position }) => position.address <= stored.commitLogOffset).length,
   );
   await served.open('n3');
   await cluster.until(
     'n3 has a snapshot',
-    () => cluster.member('n3').live.logRange().start > half.commitLogOffset,
+    () => cluster.member('n3').live.logRange().start > stored.commitLogOffset,
   );
   await cluster.level();
-  return { served, half };
+  return { served, stored };
 }
 
 test('a member that gets a later snapshot, because the oldest is damaged, gets the waiting messages too', async (t) => {
@@ -118,6 +132,49 @@ test('a member that gets a later snapshot, because the oldest is damaged, gets t
   served.kill('n1');
   t.deepEqual(await outcome(served, half), [...TEN, 'paid']);
   t.is((await cluster.leader()).id, 'n3');
+});
+
+/** Takes a new message for half a minute. */
+async function lease(served: ServedCluster): Promise<{ commitLogOffset: number }> {
+  await served.send(served.connect('n1'), { properties: uniqKey() }, 'leased');
+  const [message] = decodeReceivedMessages(await ask(served, receive({ queueId: 0, invisibleMs: 30_000 })));
+  return { commitLogOffset: message?.record.physicalOffset ?? NaN };
+}
+
+/** What n3 hands out as the master, when the time of `lease` is over. */
+async function leasedByThird(served: ServedCluster): Promise<string[]> {
+  const { cluster } = served;
+  await cluster.pass(6_000);
+  await cluster.level();
+  cluster.member('n1').live.administration.transferLeadership('n3');
+  await cluster.until('n3 is master', () => cluster.member('n3').live.leadership.current().leading);
+  served.kill('n1');
+  await cluster.pass(30_000);
+  const client = served.connect('n3');
+  const { code, fields } = receive({ queueId: 0 });
+  const messages = decodeReceivedMessages(await served.answer(client, served.request(client, code, fields)));
+  return messages.map(({ record }) => record.body.toString());
+}
+
+test('a member that gets a later snapshot gets the leased messages too', async (t) => {
+  const { served } = await storedBehindDamage('elected', lease);
+  t.deepEqual(await leasedByThird(served), ['leased']);
+});
+
+test('a follower that has deleted a leased message on a full disk gets it again', async (t) => {
+  const served = await ServedCluster.start({}, 1_024 * KIB);
+  const { cluster } = served;
+  const { disk, live } = cluster.member('n3');
+  const { commitLogOffset } = await lease(served);
+  await fill(served, 'n1', 32);
+  await cluster.pass(1_000);
+  disk.setCapacity(1_000 * diskGuardDefaults.diskReserveBytes);
+  disk.setCapacity(disk.totalBytes(DIRECTORY) - disk.freeBytes(DIRECTORY) + 4 * KIB);
+  await cluster.pass(diskGuardDefaults.diskCheckMs);
+  for (let run = 0; run < 3; run += 1) await cluster.finish(live.deleteExpiredLog());
+  t.true(live.logRange().start > commitLogOffset);
+  disk.setCapacity(1_000 * diskGuardDefaults.diskReserveBytes);
+  t.deepEqual(await leasedByThird(served), ['leased']);
 });
 
 test('until it has them, a member that wins the election hands over without becoming master', async (t) => {

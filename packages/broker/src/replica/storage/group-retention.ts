@@ -2,12 +2,14 @@ import type { Clock, Logger } from '@ledgermq/platform';
 import type { RaftDriver } from '@ledgermq/raft';
 import { StoreError } from '@ledgermq/store';
 import type { MemberReport } from '../peers/member-report.ts';
+import type { MissingLeases } from './missing-leases.ts';
 import type { WaitingLog } from './waiting-log.ts';
 
 export type LogReport = Pick<MemberReport, 'logHeldTo' | 'logNeededFrom' | 'logKeptFrom'>;
 
 export interface GroupRetentionPorts {
   readonly waiting: Pick<WaitingLog, 'first' | 'keptFrom'>;
+  readonly missingLeases: Pick<MissingLeases, 'before' | 'tick'>;
   /** See `LogRetention.heldUpTo`. */
   readonly heldUpTo: () => number;
   readonly appliedEnd: () => number;
@@ -86,9 +88,9 @@ export class GroupRetention {
   }
 
   own(): LogReport {
-    const { heldUpTo, consensus } = this.#ports;
+    const { heldUpTo, missingLeases, consensus } = this.#ports;
     return {
-      logHeldTo: Math.max(heldUpTo(), this.#missing ? this.#keptFrom : 0),
+      logHeldTo: Math.max(heldUpTo(), missingLeases.before, this.#missing ? this.#keptFrom : 0),
       logNeededFrom: consensus().role === 'leader' ? this.#first : 0,
       logKeptFrom: this.#keptFrom,
     };
@@ -117,6 +119,7 @@ export class GroupRetention {
     const now = clock.monotonic();
     if (now - this.#lookedAt < LOOK_MS) return;
     this.#lookedAt = now;
+    this.#ports.missingLeases.tick();
     if (this.#missing || (leads && now - this.#searchedAt >= SEARCH_MS)) this.look();
   }
 

@@ -64,6 +64,15 @@ export class LeasedLog {
     return count;
   }
 
+  /** See `LeasedMessages.lacksSome`. */
+  async lacksSome(): Promise<boolean> {
+    for (const queue of [...this.#ports.tables.leases.all()]) {
+      if (this.#exists(queue) && new LeasedMessages(this.#ports, queue).lacksSome()) return true;
+      if (this.#spend(QUEUE_LOOKUPS + (queue.copies?.size ?? 0) / ROWS_PER_LOOKUP)) await this.#turn();
+    }
+    return false;
+  }
+
   #exists(queue: LeasedQueue): boolean {
     return this.#ports.tables.leases.of(queue.group, queue.topic, queue.queueId) === queue;
   }

@@ -94,6 +94,15 @@ export class LeasedMessages {
       : (this.#queues.entries(SystemTopic.LEASED, 0, first, 1)[0]?.address ?? Infinity);
   }
 
+  /** Whether a message that should be kept, or its copy, precedes what this replica can read. It may also have expired. */
+  lacksSome(): boolean {
+    const { rows, copies } = this.#queue;
+    for (const copy of copies?.values() ?? []) if (copy < this.#minCopy) return true;
+    for (let slot = rows.start, end = rows.seek(this.minOffset); slot < end; slot += 1)
+      if (this.#isKept(slot) && copies?.has(rows.offset(slot)) !== true) return true;
+    return false;
+  }
+
   /** Takes pass over what a retry topic has for other topics, which the group may never take. */
   #isKept(slot: number): boolean {
     const { rows, topic } = this.#queue;

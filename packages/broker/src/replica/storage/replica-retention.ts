@@ -6,6 +6,7 @@ import { GroupRetention, type GroupRetentionPorts } from './group-retention.ts';
 import { LeasedLog } from './leased-log.ts';
 import type { LeasedMessagesPorts } from './leased-messages.ts';
 import { LogRetention, logRetentionDefaults, type LogRetentionPorts } from './log-retention.ts';
+import { MissingLeases } from './missing-leases.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { hourInUtc, reservedMs } from './retention-policy.ts';
 import { SlowestWallClock } from './slowest-wall-clock.ts';
@@ -71,7 +72,16 @@ export function replicaRetention(
     clock,
   });
   const heldUpTo = (): number => retention.heldUpTo;
+  const missingLeases = new MissingLeases({
+    leased,
+    leaseCount: () => machine.leases.count,
+    // After a rebuild the ConsumeQueue starts at a snapshot, which may be later than the log does.
+    completeFrom: () => Math.max(log.startAddress(), snapshots.list()[0]?.position.address ?? 0),
+    clock,
+    faults,
+  });
   const group = new GroupRetention({
+    missingLeases,
     others,
     logRefuses,
     consensus,
@@ -90,7 +100,7 @@ export function replicaRetention(
     consumeQueues: () => state.consumeQueues,
     checkpointIndex: () => state.derived.appliedIndex,
     neededFrom: () => group.neededFrom(),
-    // A follower that accepts no entries would never learn of the copies that let it make room.
+    // A follower that accepts no entries would never learn of the copies that let it make room. It asks for new ones instead.
     leasedFrom: (overdueTo) =>
       logRefuses() && consensus().role !== 'leader' && consensus().leader !== null
         ? Promise.resolve(Infinity)
