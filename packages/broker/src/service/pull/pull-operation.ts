@@ -178,10 +178,8 @@ export class PullOperation {
     if ((topic.perm & TopicPerm.read) === 0) {
       return refused('forbidden', `the topic[${topicName}] pulling message is forbidden`);
     }
-    if (this.#parts.isLeased(request.group, topicName)) {
-      this.#parts.commitRules.heldBack(request);
-      return leasedInstead(request);
-    }
+    const leased = this.#refusalIfLeased(request);
+    if (leased !== null) return leased;
     if (queueId >= 0 && queueId < topic.readQueueNums) return null;
     // Consumers keep pulling a removed queue until they learn the new route.
     if (this.#context.replica.queues.bounds(topicName, queueId) !== null) return null;
@@ -189,6 +187,12 @@ export class PullOperation {
       'parameter-illegal',
       `queueId[${queueId}] is illegal, topic:[${topicName}] topicConfig.readQueueNums:[${topic.readQueueNums}]`,
     );
+  }
+
+  #refusalIfLeased(request: PullRequest): Refusal | null {
+    if (!this.#parts.isLeased(request.group, request.topic)) return null;
+    this.#parts.commitRules.heldBack(request);
+    return leasedInstead(request);
   }
 
   /** The consumer has to continue at another offset; see `OffsetCommitRules.pulled`. */
@@ -297,7 +301,8 @@ export class PullOperation {
   #readAgain(pull: Pull, attempt?: Attempt): void {
     const { filters } = this.#parts;
     const group = this.#context.replica.groups.get(pull.request.group) ?? newGroup;
-    const found = group.consumeEnable ? filters.find(pull.request, group) : consumeDisabled(pull.request);
+    const refusal = group.consumeEnable ? this.#refusalIfLeased(pull.request) : consumeDisabled(pull.request);
+    const found = refusal ?? filters.find(pull.request, group);
     const topicNumber = this.#parts.commitRules.topicNumber(pull.request.topic);
     if (found.type === 'refused') pull.settle(found);
     else if (topicNumber !== undefined && topicNumber !== pull.topicNumber)
