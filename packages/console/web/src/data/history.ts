@@ -9,6 +9,8 @@ export interface Sample {
 }
 
 const KEPT_MS = 15 * 60_000;
+/** Rates over shorter times are mostly noise. */
+const APART_MS_MIN = 1000;
 /** After a longer break the charts show a gap. */
 const BREAK_MS = 15_000;
 
@@ -31,7 +33,7 @@ export class History {
   add(overview: Overview): void {
     const { time, lag } = overview;
     const last = this.#last;
-    if (last !== null && time <= last.time) return;
+    if (last !== null && time - last.time < APART_MS_MIN) return;
     const gap = { stored: null, delivered: null };
     const added: Sample[] =
       last === null || time - last.time > BREAK_MS

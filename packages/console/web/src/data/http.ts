@@ -57,7 +57,13 @@ export async function request<Answer>({ path, method = 'GET', body, signal }: Ap
   return (response.status === 204 ? null : await response.json()) as Answer;
 }
 
-/** Makes all views read again, and shows the sentence. */
-export function announceChange(sentence: string): void {
-  events.dispatchEvent(new CustomEvent('changed', { detail: sentence }));
+export interface Outcome {
+  readonly tone: 'good' | 'warning' | 'critical';
+  readonly title: string;
+  readonly text: string;
+}
+
+/** Makes all views read again, and shows how a change has ended. */
+export function announceChange(outcome: Outcome): void {
+  events.dispatchEvent(new CustomEvent('changed', { detail: outcome }));
 }

@@ -1,17 +1,17 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { events } from '../data/http.ts';
+import { events, type Outcome } from '../data/http.ts';
 import { Sentence } from '../parts/notices.tsx';
 
-const SHOWN_MS = 8000;
+const SUCCESS_MS = 8000;
 
-/** Confirms the last change. */
+/** Tells how the last change has ended. Only a success goes away by itself. */
 export function Announcement(): VNode {
-  const [last, setLast] = useState<CustomEvent<string> | null>(null);
+  const [last, setLast] = useState<Outcome | null>(null);
   useEffect(() => {
-    const show = (event: Event): void => setLast(event as CustomEvent<string>);
+    const show = (event: Event): void => setLast((event as CustomEvent<Outcome>).detail);
     events.addEventListener('changed', show);
-    const timer = setTimeout(() => setLast(null), SHOWN_MS);
+    const timer = last?.tone === 'good' ? setTimeout(() => setLast(null), SUCCESS_MS) : undefined;
     return () => {
       events.removeEventListener('changed', show);
       clearTimeout(timer);
@@ -20,11 +20,16 @@ export function Announcement(): VNode {
   return (
     <div class="announcement" role="status">
       {last !== null && (
-        <div class="notice good">
-          <strong>Done</strong>
+        <div class={`notice ${last.tone}`}>
+          <strong>{last.title}</strong>
           <p>
-            <Sentence text={last.detail} />
+            <Sentence text={last.text} />
           </p>
+          {last.tone !== 'good' && (
+            <button type="button" class="small" onClick={() => setLast(null)}>
+              Dismiss
+            </button>
+          )}
         </div>
       )}
     </div>

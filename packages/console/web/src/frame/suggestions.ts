@@ -32,7 +32,7 @@ export function useSuggestions(word: string): Suggestions {
     (mayReadCluster ? names : [word])
       .filter((name) => name.toLowerCase().includes(word.toLowerCase()))
       .map((name) => ({ name, kind, address: href([screen, name]) }));
-  const suggestions = [
+  const names = [
     ...named(
       'topic',
       'topics',
@@ -43,6 +43,9 @@ export function useSuggestions(word: string): Suggestions {
       'groups',
       groups.data?.items.map(({ group }) => group),
     ),
+  ];
+  const suggestions = [
+    ...names.sort((a, b) => Number(b.name === word) - Number(a.name === word)),
     { name: word, kind: 'key or id of a message', address: href(['messages'], { key: word }) },
   ];
   return { suggestions, complete: search === word && !topics.stale && !groups.stale };

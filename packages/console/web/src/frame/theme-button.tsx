@@ -5,9 +5,18 @@ import { Icon } from '../parts/icon.tsx';
 const STORED = 'ledgermq-theme';
 const root = document.documentElement;
 
+/** Null in a browser that blocks the data of sites. */
+function storage(): Storage | null {
+  try {
+    return localStorage;
+  } catch {
+    return null;
+  }
+}
+
 /** Without a choice, the page follows the system. */
 export function restoreTheme(): void {
-  const theme = localStorage.getItem(STORED);
+  const theme = storage()?.getItem(STORED) ?? null;
   if (theme !== null) root.dataset['theme'] = theme;
 }
 
@@ -19,8 +28,9 @@ function isDark(): boolean {
 export function ThemeButton(): VNode {
   const [dark, setDark] = useState(isDark);
   function toggle(): void {
-    localStorage.setItem(STORED, isDark() ? 'light' : 'dark');
-    restoreTheme();
+    const theme = isDark() ? 'light' : 'dark';
+    root.dataset['theme'] = theme;
+    storage()?.setItem(STORED, theme);
     setDark(isDark());
   }
   return (

@@ -1,7 +1,14 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterChange as Change } from '../data/api.ts';
-import { announceChange, asApiError, request, type ApiError, type ApiRequest } from '../data/http.ts';
+import {
+  announceChange,
+  asApiError,
+  request,
+  type ApiError,
+  type ApiRequest,
+  type Outcome,
+} from '../data/http.ts';
 import { pause } from '../data/pause.ts';
 import { useSession } from '../data/session.ts';
 
@@ -53,6 +60,12 @@ function usePreview<Effect>(change: ApiRequest | null): Preview<Effect> | null {
   return preview?.about === about ? preview : null;
 }
 
+function outcomeOf({ effect, warnings }: Change, preview: Change): Outcome {
+  const unforeseen = warnings.filter((warning) => !preview.warnings.includes(warning));
+  if (unforeseen.length === 0) return { tone: 'good', title: 'Done', text: effect };
+  return { tone: 'warning', title: 'Done, with warnings', text: [effect, ...unforeseen].join('; ') };
+}
+
 /** Shows what a change will do. It can be confirmed only while the effect shown is that of the fields as they are. */
 export function ChangeDialog<Effect extends Change>({
   title,
@@ -71,6 +84,14 @@ export function ChangeDialog<Effect extends Change>({
   const effect = preview?.effect ?? null;
   const error = preview?.error ?? failure;
   const isReady = effect !== null && !readOnly && !busy;
+  /** A long change goes on after its dialog is closed. */
+  const isOpen = useRef(true);
+  useEffect(
+    () => () => {
+      isOpen.current = false;
+    },
+    [],
+  );
 
   async function make(): Promise<void> {
     if (change === null || !isReady) return;
@@ -78,11 +99,15 @@ export function ChangeDialog<Effect extends Change>({
     setFailure(null);
     try {
       const done = await request<Effect>(change);
-      onClose();
-      onDone?.(done);
-      announceChange([done.effect, ...done.warnings].join('; '));
+      if (isOpen.current) {
+        onClose();
+        onDone?.(done);
+      }
+      announceChange(outcomeOf(done, effect));
     } catch (thrown) {
-      setFailure(asApiError(thrown));
+      const failed = asApiError(thrown);
+      if (!isOpen.current) announceChange({ tone: 'critical', title: failed.title, text: failed.message });
+      setFailure(failed);
       setBusy(false);
     }
   }

@@ -11,6 +11,7 @@ import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
 import { Moment } from '../../parts/time.tsx';
 import { capitalised, countOf, UNKNOWN } from '../../text/format.ts';
+import { merged, type MergedChange } from './merged.ts';
 
 const TONES = { done: 'good', accepted: 'info', rejected: 'critical', unknown: 'warning' } as const;
 
@@ -20,24 +21,37 @@ function Resource({ resource }: Change): VNode {
   return kind === 'Group' ? <GroupLink group={name} /> : <>{resource ?? UNKNOWN}</>;
 }
 
-function differences({ before, after }: Change): Fact[] {
-  return Object.keys({ ...before, ...after }).map((name) => {
+function Action({ action, outcome }: Change): VNode {
+  return (
+    <>
+      {capitalised(action)} {outcome !== 'done' && <Badge tone={TONES[outcome]}>{outcome}</Badge>}
+    </>
+  );
+}
+
+function Details({ before, after, reason, request }: Change): VNode {
+  const differences = Object.keys({ ...before, ...after }).map((name) => {
     const values = [before, after].flatMap((state) =>
       state === null ? [] : [JSON.stringify(state[name] ?? null)],
     );
-    return [name, <code>{values.join(' → ')}</code>];
+    return [name, values.join(' → ')] as const;
   });
-}
-
-function Action(change: Change): VNode {
-  const { action, outcome, reason, request, nodeId } = change;
+  const line = reason ?? differences.map(([name, values]) => `${name} ${values}`).join(', ');
+  const facts = differences.map(([name, values]): Fact => [name, <code>{values}</code>]);
   return (
     <details class="change">
-      <summary>
-        {capitalised(action)} {outcome !== 'done' && <Badge tone={TONES[outcome]}>{outcome}</Badge>}
-      </summary>
-      <Facts facts={[['Reason', reason], ...differences(change), ['Request', `${request}, on ${nodeId}`]]} />
+      <summary>{line || request}</summary>
+      <Facts facts={[['Reason', reason], ...facts, ['Request', <code>{request}</code>]]} />
     </details>
+  );
+}
+
+function Place({ brokerNames, nodeId }: MergedChange): VNode {
+  const names = brokerNames.join(', ') || nodeId;
+  return (
+    <span class="muted" title={names}>
+      {brokerNames.length > 1 ? countOf(brokerNames.length, 'broker group') : names}
+    </span>
   );
 }
 
@@ -48,32 +62,29 @@ export function ChangesScreen(): VNode {
     <>
       <Heading title="Changes" about="Who changed what, from the audit logs of the nodes." />
       <Card
-        title={changes.data === null ? 'Changes' : countOf(changes.data.total, 'change')}
+        title={changes.data === null ? 'Changes' : countOf(changes.data.total, 'entry', 'entries')}
         aside={<Filter label="Action, name or user" />}
       >
         <Shown resource={changes}>
           {({ items, total, completeSince }) => (
             <>
               {total > 0 ? (
-                <Table
+                <Table<MergedChange>
                   label="Changes"
-                  rows={items}
+                  rows={merged(items)}
                   keyOf={(change) => JSON.stringify(change)}
                   columns={[
                     { title: 'Time', cell: ({ time }) => <Moment time={time} /> },
-                    { title: 'Change', kind: 'prose', cell: Action },
+                    { title: 'Change', cell: Action },
                     { title: 'Of', cell: Resource },
+                    { title: 'Details', kind: 'rest', cell: Details },
                     { title: 'User', cell: ({ user }) => user ?? UNKNOWN },
                     {
                       title: 'From',
                       secondary: true,
                       cell: ({ address }) => <span class="muted">{address}</span>,
                     },
-                    {
-                      title: 'Broker group',
-                      secondary: true,
-                      cell: ({ brokerName }) => brokerName ?? UNKNOWN,
-                    },
+                    { title: 'In', secondary: true, cell: Place },
                   ]}
                 />
               ) : (

@@ -56,12 +56,21 @@ function Answer({
           )}
           {state === 'dead-letter' && <a href={href(['dead-letters', group])}>Open the dead letters</a>}
         </p>
-        {[...doubts, remedy ?? []].flat().map((sentence) => (
+        {doubts.map((sentence) => (
           <p class="muted">
             <Sentence text={sentence} />
           </p>
         ))}
-        {command !== null && <Command text={command} />}
+        {(remedy ?? command) !== null && (
+          <div class="row">
+            {remedy !== null && (
+              <p class="muted">
+                <Sentence text={remedy} />
+              </p>
+            )}
+            {command !== null && <Command text={command} />}
+          </div>
+        )}
         {hasFailed && (
           <details>
             <summary>Its journey in {countOf(journey.length, 'step')}</summary>

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { FoundMessages, Messages } from '../../data/api.ts';
-import { locate, useRoute, type Query } from '../../data/route.ts';
+import { href, locate, useRoute, type Query } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { Card, Heading } from '../../parts/layout.tsx';
@@ -13,6 +13,7 @@ import { MessageForm } from './message-form.tsx';
 import { MessageTable } from './message-table.tsx';
 
 const FOLLOW_MS = 1000;
+const MESSAGE_ID = /^[0-9a-f]{32,}$/i;
 
 function Found({ text, topic }: { readonly text: string; readonly topic: string | null }): VNode {
   const found = useResource<FoundMessages>(locate(['message-search'], { text, topic }), null);
@@ -33,7 +34,10 @@ function Found({ text, topic }: { readonly text: string; readonly topic: string 
               ) : (
                 <Empty title="No such message is stored">
                   A key must match whole and in its case. The message may also have expired, or never have
-                  been sent.
+                  been sent.{' '}
+                  {MESSAGE_ID.test(text) && (
+                    <a href={href(['messages', text], { topic })}>Ask what became of this id</a>
+                  )}
                 </Empty>
               )}
             </>

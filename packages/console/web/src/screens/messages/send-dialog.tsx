@@ -49,7 +49,12 @@ export function SendDialog({ topic, original, onClose }: SendProps): VNode {
         body,
       });
       onClose();
-      announceChange(`${sent.brokerName} has stored the message \`${sent.msgId}\` (${sent.sendStatus}).`);
+      const text = `${sent.brokerName} has stored the message \`${sent.msgId}\``;
+      announceChange(
+        sent.sendStatus === 'SEND_OK'
+          ? { tone: 'good', title: 'Sent', text }
+          : { tone: 'warning', title: `Sent, but ${sent.sendStatus}`, text },
+      );
     } catch (error) {
       setFailure(asApiError(error));
       setBusy(false);

@@ -28,9 +28,9 @@ function Actions({ id, keys, msgId }: Timer): VNode {
       <ChangeButton
         small
         destructive
-        label="Recall"
-        title={`Recall ${name}`}
-        confirm="Recall the message"
+        label="Cancel"
+        title={`Cancel the delivery of ${name}`}
+        confirm="Never deliver it"
         change={{ method: 'POST', path: locate(['timers', id, 'cancel']) }}
       />
     </>
