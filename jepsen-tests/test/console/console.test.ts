@@ -1,0 +1,244 @@
+// The tests share one cluster and one page, and run in this order.
+import test, { type ExecutionContext } from 'ava';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { findChromium, launch, scrollsSideways, seriousFindings } from './browser.ts';
+import { SecureUp, type Keys } from './secure-up.ts';
+import { LARGE_ID, MARKUP, ORDERS, Shop } from './shop.ts';
+
+const WAIT_MS = 60_000;
+const WIDE = { width: 1280, height: 800 };
+const NARROW = { width: 400, height: 800 };
+/** The address of each view, and a text that it shows once it has loaded. */
+const VIEWS = {
+  '': 'Furthest behind',
+  cluster: 'won term',
+  topics: 'reminders',
+  'topics/orders': 'order-6',
+  groups: 'billing',
+  'groups/billing': 'Subscriptions',
+  'messages?topic=orders': 'order-6',
+  'dead-letters': 'shipping',
+  'dead-letters/shipping': 'order-6',
+  waiting: 'half-1',
+  changes: 'reminders',
+};
+
+const chromium = findChromium();
+const up = new SecureUp();
+/** Exceptions of the page, violations of its content security policy, and requests to other hosts. */
+const mishaps: string[] = [];
+let browser: Browser | undefined;
+let page: Page;
+let shop: Shop;
+
+async function newPage(): Promise<Page> {
+  if (browser === undefined) throw new Error('the browser has not started');
+  const opened = await browser.newPage({
+    baseURL: up.consoleUrl,
+    ignoreHTTPSErrors: true,
+    viewport: WIDE,
+    reducedMotion: 'reduce',
+  });
+  opened.setDefaultTimeout(WAIT_MS);
+  opened.on('pageerror', (error) => mishaps.push(error.message));
+  opened.on('console', (line) => /Content.Security.Policy/i.test(line.text()) && mishaps.push(line.text()));
+  opened.on('request', (request) => request.url().startsWith(up.consoleUrl) || mishaps.push(request.url()));
+  await opened.goto('/');
+  return opened;
+}
+
+async function signIn(on: Page, { accessKey, secretKey }: Keys): Promise<void> {
+  await on.getByLabel('User').fill(accessKey);
+  await on.getByLabel('Secret key').fill(secretKey);
+  await on.keyboard.press('Enter');
+}
+
+const button = (name: string, within: Page | Locator = page): Locator =>
+  within.getByRole('button', { name, exact: true, disabled: false });
+const dialog = (): Locator => page.getByRole('dialog');
+const shown = (text: string | RegExp, within: Page | Locator = page.getByRole('main')): Promise<void> =>
+  within.getByText(text).filter({ visible: true }).first().waitFor();
+const figure = (label: string): Locator => page.locator(`.figures dt:text-is("${label}") + dd`);
+const figureIs = (label: string, value: number): Promise<void> =>
+  figure(label)
+    .filter({ hasText: new RegExp(`^${value}$`) })
+    .waitFor();
+
+async function confirm(name: string): Promise<void> {
+  await button(name, dialog()).click();
+  await dialog().waitFor({ state: 'detached' });
+}
+
+function inBrowser(title: string, run: (t: ExecutionContext) => Promise<void>): void {
+  if (chromium === null) test.serial.skip(`${title} (no Chromium on the PATH or in CHROMIUM)`, run);
+  else
+    test.serial(title, async (t) => {
+      await run(t).catch(async (error: unknown) => {
+        for (const context of browser?.contexts() ?? [])
+          t.log(await context.pages()[0]?.locator('body').innerText());
+        throw error;
+      });
+      t.deepEqual(mishaps.splice(0), []);
+    });
+}
+
+test.before(async () => {
+  if (chromium === null) return;
+  await up.start();
+  browser = await launch(chromium);
+  page = await newPage();
+  await signIn(page, up.superUser);
+  await page.getByRole('navigation').waitFor();
+  shop = new Shop(page.request);
+  await shop.fill(up);
+});
+
+test.after.always(async () => {
+  await browser?.close();
+  await up.stop();
+});
+
+inBrowser('the keyboard finds a message by its key, and its page explains it for each group', async (t) => {
+  await page.keyboard.press('/');
+  await page.keyboard.type('order-3');
+  await page.keyboard.press('Enter');
+  await page
+    .getByRole('row')
+    .filter({ hasNotText: '%' })
+    .getByRole('link', { name: 'order-3' })
+    .first()
+    .press('Enter');
+
+  const answers = page.getByRole('region', { name: 'What became of it' }).locator('.verdict');
+  await answers.first().waitFor();
+  t.deepEqual((await answers.allTextContents()).sort(), [
+    'billinghandled',
+    'refundsfiltered out',
+    'shippingdead letter',
+  ]);
+  t.is(await page.getByLabel('Content').textContent(), `{\n  "id": ${LARGE_ID},\n  "note": "${MARKUP}"\n}`);
+  await shown(MARKUP, page.getByRole('region', { name: 'Properties' }));
+  t.is(await page.locator('main img, main b').count(), 0, 'bodies, properties and errors stay text');
+  t.deepEqual(await seriousFindings(page), []);
+
+  await page.reload();
+  await shown('filtered out');
+});
+
+for (const [colorScheme, size] of [
+  ['dark', NARROW],
+  ['light', WIDE],
+] as const) {
+  inBrowser(
+    `every screen fits ${size.width} pixels, and axe finds nothing serious in ${colorScheme}`,
+    async (t) => {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(size);
+      for (const [address, text] of Object.entries(VIEWS)) {
+        await page.goto(`/#/${address}`);
+        await page.locator(`nav a[aria-current][href="#/${/^[\w-]*/.exec(address)?.[0]}"]`).waitFor();
+        await shown(text);
+        await page.getByLabel('Loading').first().waitFor({ state: 'detached' });
+        t.deepEqual(await seriousFindings(page), [], address);
+        t.false(await scrollsSideways(page), address);
+        t.deepEqual(await page.getByRole('alert').allTextContents(), [], address);
+      }
+    },
+  );
+}
+
+inBrowser('rewinding a group shows its effect first, repeats the messages and is recorded', async (t) => {
+  await page.goto('/#/groups/billing');
+  await button('Rewind or skip').click();
+  await dialog().getByLabel('To the end').check();
+  await figureIs('Consumed again', 0);
+  await dialog().getByLabel('To the oldest message').check();
+  await figureIs('Consumed again', ORDERS);
+  await shown('ledgermq groups reset billing', dialog());
+  t.deepEqual(await seriousFindings(page), []);
+  t.deepEqual(
+    (await up.run('lag', 'billing', '--json')).json.map(({ lag }) => lag),
+    [0],
+    'a preview changes nothing',
+  );
+
+  await confirm('Move the offsets');
+  await figureIs('Lag', ORDERS);
+  t.is((await shop.receive('billing', ORDERS)).length, ORDERS);
+  await page.getByRole('link', { name: 'Changes' }).click();
+  await shown(up.superUser.accessKey, page.getByRole('row').filter({ hasText: /reset.*billing/i }));
+});
+
+inBrowser('dead letters with one reason are resent, and only once', async (t) => {
+  await page.goto('/#/dead-letters/shipping');
+  const resend = page.getByRole('button', { name: /^Resend the letters with .*carrier timed out/ });
+  await resend.click();
+  await figureIs('Sent again', 2);
+  await confirm('Resend');
+  t.deepEqual((await shop.receive('shipping', 2)).flatMap(({ keys }) => keys).sort(), ['order-1', 'order-2']);
+
+  await resend.click();
+  await figureIs('Left out: resent before', 2);
+  t.is(await figure('Sent again').textContent(), '0');
+  await page.keyboard.press('Escape');
+  await resend.and(page.locator(':focus')).waitFor();
+});
+
+inBrowser('a limited user sees what the policies allow, and is refused the rest', async (t) => {
+  const [keys] = (await up.run('users', 'create', 'clerk', '--json')).json as unknown as [Keys];
+  await up.run('acl', 'grant', 'clerk', 'Get', 'Topic:orders');
+  const clerk = await newPage();
+
+  await signIn(clerk, { ...keys, secretKey: 'not the key' });
+  await clerk.getByRole('alert').waitFor();
+  t.deepEqual(await seriousFindings(clerk), []);
+
+  await signIn(clerk, keys);
+  await clerk.getByRole('navigation').waitFor();
+  await clerk.goto('/#/topics/reminders');
+  await shown('lacks a permission', clerk.getByRole('alert'));
+  await clerk.goto('/#/topics/orders');
+  await button('Delete orders', clerk).click();
+  // The dry run may already be refused.
+  const refusal = clerk.getByRole('dialog').getByRole('alert');
+  await refusal.or(button('Delete the topic', clerk)).waitFor();
+  await clerk.getByRole('button', { name: 'Delete the topic' }).press('Enter');
+  t.regex((await refusal.textContent()) ?? '', /lacks a permission.*Delete/);
+
+  t.like((await up.run('topics', 'show', 'orders', '--json')).json, [{ topic: 'orders' }]);
+  await clerk.close();
+});
+
+inBrowser('a killed master is replaced, while sent and received stay equal', async (t) => {
+  const count = async (label: string): Promise<number> =>
+    Number((await figure(label).textContent())?.replaceAll(',', ''));
+  const sendsMore = async (): Promise<void> => {
+    const goal = (await count('Sent')) + 10;
+    for (const deadline = Date.now() + WAIT_MS; Date.now() < deadline; await page.waitForTimeout(200))
+      if ((await count('Sent')) >= goal) return;
+    throw new Error('the traffic stands still');
+  };
+  const masters = page
+    .locator('.replica', { has: page.getByText('master', { exact: true }) })
+    .locator('strong');
+  await page.goto('/#/cluster');
+  await button('Start traffic').click();
+  await sendsMore();
+
+  const killed = await masters.textContent();
+  await button(`Kill ${killed}`).click();
+  await confirm('Kill the node');
+  await shown(new RegExp(`won term \\d+, after ${killed}`));
+  await shown('survives no failure');
+  t.not(await masters.textContent(), killed);
+  await sendsMore();
+  t.deepEqual(await seriousFindings(page), []);
+
+  await button('Stop traffic').click();
+  await button('Start traffic').waitFor();
+  t.is(await count('Received'), await count('Sent'));
+  t.deepEqual([await count('Stored twice'), await count('Failed sends')], [0, 0]);
+  await button(`Start ${killed}`).click();
+  await confirm('Start the node');
+  await shown('survives 1 failure');
+});
