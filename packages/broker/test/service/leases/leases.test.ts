@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { PullResult } from '../../../src/service/pull/pull-result.ts';
+import type { PullResult } from '../../../src/service/pull/pull-request.ts';
 import { decodeProperties } from '@ledgermq/protocol';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
@@ -406,8 +406,22 @@ test('a pull that waited before the first take gets no message', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.putGroup({});
   const results: PullResult[] = [];
-  const wanted = { group: 'g', topic: 'T', expression: { type: 'TAG', text: '*' }, subVersion: 0, queueId: 0 };
-  const request = { ...wanted, offset: 0, countMax: 8, bytesMax: null, holdMs: 15_000, commitOffset: null, bytes: 0 };
+  const wanted = {
+    group: 'g',
+    topic: 'T',
+    expression: { type: 'TAG', text: '*' },
+    subVersion: 0,
+    queueId: 0,
+  };
+  const request = {
+    ...wanted,
+    offset: 0,
+    countMax: 8,
+    bytesMax: null,
+    holdMs: 3_000,
+    commitOffset: null,
+    bytes: 0,
+  };
   (await leases.master()).pulls.pull(request, leases.caller(), (one) => results.push(one));
   await leases.cluster.pass(500);
   t.deepEqual(results, []);
