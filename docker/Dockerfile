@@ -1,4 +1,4 @@
-# One image for brokers, name servers and gateways; see compose.yml for how they are started.
+# One image for brokers, name servers, gateways and the console; see compose.yml for how they are started.
 FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
@@ -16,7 +16,7 @@ ENV PATH=/ledgermq/node_modules/.bin:$PATH
 # Listen on all interfaces: the default, localhost, is unreachable from outside the container.
 ENV UV_THREADPOOL_SIZE=8 LEDGERMQ_NAMESRV_LISTEN=0.0.0.0:9876
 # A new volume gets the owner of the directory on which it is mounted.
-RUN mkdir -m 700 /data /secrets && chown node:node /data /secrets
+RUN mkdir -m 700 /data /secrets /trust && chown node:node /data /secrets /trust
 USER node
 ENTRYPOINT ["node", "--max-semi-space-size=32", "/ledgermq/packages/cli/bin/ledgermq.mjs"]
 CMD ["--help"]

@@ -44,10 +44,12 @@ services:
     command:
       - |
         ledgermq secrets /secrets namesrv broker-a broker-a-s broker-b broker-b-s --ca-key /data/ca.key
+        cp /secrets/ca.pem /trust/
+        echo 'The console is at http://127.0.0.1:18090; sign in with the keys in admin-credentials.json.'
         echo 'Try:  docker compose -f docker/compose.2m-2s.yml exec broker-a ledgermq status'
         echo 'Programs on the host connect to 127.0.0.1:9876, with the two files that this copies:'
         echo '  mkdir -p .ledgermq; for f in ca.pem admin-credentials.json; do docker compose -f docker/compose.2m-2s.yml cp broker-a:/secrets/$$f .ledgermq; done'
-    volumes: ['secrets:/secrets', 'authority:/data']
+    volumes: ['secrets:/secrets', 'authority:/data', 'trust:/trust']
   namesrv:
     <<: *ledgermq
     command: [namesrv, -c, /config/namesrv.json]
@@ -76,9 +78,18 @@ services:
     environment: { <<: *environment, LEDGERMQ_NODE_ID: broker-b-s }
     ports: ['127.0.0.1:10941:10911', '127.0.0.1:10939:10909']
     volumes: ['./2m-2s.json:/config/2m-2s.json:ro', 'secrets:/secrets:ro', 'broker-b-s:/data']
+  # It gets only the certificate of the authority: people sign in with their own keys.
+  console:
+    <<: *ledgermq
+    command: [console, --listen, '0.0.0.0:18090', --url, 'http://127.0.0.1:18090']
+    environment: { NAMESRV_ADDR: 'namesrv:9876', LEDGERMQ_TLS_CA: /trust/ca.pem }
+    ports: ['127.0.0.1:18090:18090']
+    depends_on: [namesrv]
+    volumes: ['trust:/trust:ro']
 
 volumes:
   secrets:
+  trust:
   authority:
   namesrv:
   broker-a:

@@ -8,6 +8,7 @@
 #   kubectl create secret generic ledgermq-tls -n default --from-file=tls.crt=secrets/server.pem --from-file=tls.key=secrets/server.key --from-file=ca.crt=secrets/ca.pem
 #   kubectl apply -f ledgermq.yaml
 #   kubectl exec -n default ledgermq-0 -- ledgermq status
+#   kubectl port-forward -n default service/ledgermq-console 18090     # the console, at http://127.0.0.1:18090
 #
 # Servers use a changed ledgermq-tls without a restart. Secrets are mounted with mode 288 (octal 440), for the pod's fsGroup.
 # Build the image with docker/Dockerfile. The addresses contain the namespace: for another one, replace "default" everywhere.
@@ -267,3 +268,42 @@ spec:
           secret: { secretName: ledgermq-secret, defaultMode: 288 }
         - name: tls
           secret: { secretName: ledgermq-tls, defaultMode: 288 }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ledgermq-console
+  namespace: default
+spec:
+  selector: { app: ledgermq-console }
+  ports: [{ port: 18090 }]
+---
+# One pod, because sessions are in its memory. Behind an Ingress with TLS, add `--url https://NAME`.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: ledgermq-console
+  namespace: default
+spec:
+  selector:
+    matchLabels: { app: ledgermq-console }
+  template:
+    metadata:
+      labels: { app: ledgermq-console }
+    spec:
+      securityContext: { fsGroup: 1000 }
+      containers:
+        - name: console
+          image: ledgermq:local
+          args: [console, --listen, '0.0.0.0:18090']
+          env:
+            - { name: NAMESRV_ADDR, value: 'ledgermq-namesrv.default.svc:9876' }
+            - { name: LEDGERMQ_TLS_CA, value: /tls/ca.crt }
+          ports: [{ containerPort: 18090 }]
+          readinessProbe:
+            httpGet: { path: /livez, port: 18090 }
+          volumeMounts:
+            - { name: tls, mountPath: /tls }
+      volumes:
+        - name: tls
+          secret: { secretName: ledgermq-tls, defaultMode: 288, items: [{ key: ca.crt, path: ca.crt }] }

@@ -31,3 +31,10 @@ gateway:
 
 namesrv:
   resources: {}
+
+console:
+  enabled: true
+  # Its address behind an Ingress with TLS, such as https://mq.example.com. Without one, use `kubectl port-forward`.
+  url: ''
+  readOnly: false
+  resources: {}

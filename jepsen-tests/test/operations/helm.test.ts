@@ -28,6 +28,9 @@ test('the pods and hooks of the Helm chart grow, shrink and grow again by the nu
     ).length;
   await waitUntil(async () => (await voters()) === 3, 'the cluster has started', 90_000);
   const credentials = JSON.parse(readFileSync(keys, 'utf8')) as { accessKey: string; secretKey: string };
+  const authorization = `Basic ${btoa(`${credentials.accessKey}:${credentials.secretKey}`)}`;
+  const overview = release.placed('http://ledgermq-console.default.svc:18090/api/v1/overview');
+  t.like(await (await fetch(overview, { headers: { authorization } })).json(), { nodes: 3 });
   const load = await CheckedLoad.start({ namesrvAddr, credentials, tls: { ca: readFileSync(ca) } });
   t.teardown(() => load.stop());
 

@@ -131,6 +131,15 @@ async function worksOnlyWithSecrets(
   await t.throwsAsync(plain.send(message));
 }
 
+/** The console at this address shows the cluster to the first user, and to nobody else. */
+async function consoleWorks(t: ExecutionContext, folder: string, host: string): Promise<void> {
+  const { accessKey, secretKey } = readCredentialsFile(join(folder, 'admin-credentials.json'));
+  const headers = { authorization: `Basic ${Buffer.from(`${accessKey}:${secretKey}`).toString('base64')}` };
+  const url = `http://${host}:18090/api/v1/cluster`;
+  await until(t, 'the console shows the cluster', async () => (await fetch(url, { headers })).ok);
+  t.is((await fetch(url)).status, 401);
+}
+
 /** All nodes are ready, and each broker group has stored a message. */
 async function works(
   t: ExecutionContext,
@@ -213,12 +222,13 @@ test('the Kubernetes example keeps nodes on different machines, and trusts pods 
     affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
   });
   t.notRegex(JSON.stringify(manifests), /proxyProtocolFrom|proxy-protocol-from/);
-  for (const { name, mounts } of podsOf(manifests, EMPTY_SECRETS)) t.true(mounts.has('/secret'), name);
+  for (const { name, mounts, args } of podsOf(manifests, EMPTY_SECRETS))
+    t.is(mounts.has('/secret'), args[0] !== 'console', name);
 });
 
 test('only the owner and the group of a pod can read the Secrets of the Kubernetes example', (t) => {
   const pods = readManifests(KUBERNETES).flatMap(({ spec }) => spec?.template?.spec ?? []);
-  t.is(pods.length, 3);
+  t.is(pods.length, 4);
   for (const { volumes, securityContext } of pods) {
     t.is(securityContext?.fsGroup, 1000);
     for (const { name, secret } of volumes) if (secret !== undefined) t.is(secret.defaultMode, 0o440, name);
@@ -285,6 +295,8 @@ if (DEPLOYMENTS.includes('kubernetes')) {
     }
     const namesrvAddr = `${hosts.get('ledgermq-namesrv.default.svc:9876')}:9876`;
     await worksOnlyWithSecrets(t, join(folder, 'secrets'), namesrvAddr, new Set(['broker-a']));
+    const web = hosts.get('ledgermq-console.default.svc:18090') ?? '';
+    await consoleWorks(t, join(folder, 'secrets'), web);
     const node = pods.findIndex(({ name }) => name === 'ledgermq-0');
     const env = placedValues(pods[node]?.env ?? {}, places[node] ?? String);
     t.regex(await execute(['ledgermq', 'status'], folder, env), /^broker-a +ledgermq-\d/m);
@@ -383,7 +395,8 @@ for (const [compose, config] of COMPOSE_FILES) {
         [build !== undefined, depends_on],
         [name === 'init', name in before ? before[name] : ['namesrv']],
       );
-      t.true(volumes.includes(name === 'init' ? 'secrets:/secrets' : 'secrets:/secrets:ro'), name);
+      if (name === 'console') t.deepEqual(volumes, ['trust:/trust:ro']);
+      else t.true(volumes.includes(name === 'init' ? 'secrets:/secrets' : 'secrets:/secrets:ro'), name);
     }
     const { groups } = JSON.parse(read(config)) as Configuration;
     for (const { id, listenAddress, advertisedAddresses } of groups.flatMap(({ members }) => members)) {
@@ -413,11 +426,11 @@ for (const [compose, config] of COMPOSE_FILES.filter(([name]) => DEPLOYMENTS.inc
         text
           .replace(new RegExp(`\\b(${names.join('|')})(?=:\\d)`, 'g'), addressOfName)
           .replace(/0\.0\.0\.0|127\.0\.0\.1(?=:18081)/g, addressOfName(name))
-          .replace(/\/(data|config|secrets)\b/g, (path) =>
-            join(folder, path === '/secrets' ? '' : name, path),
+          .replace(/\/(data|config|secrets|trust)\b/g, (path) =>
+            join(folder, path === '/secrets' || path === '/trust' ? '' : name, path),
           );
 
-    mkdirSync(join(folder, 'init', 'data'), { recursive: true });
+    for (const volume of ['init/data', 'trust']) mkdirSync(join(folder, volume), { recursive: true });
     const script = (init?.command[0] ?? '').replace(/(?<= )[\w-]+/g, (word) =>
       names.includes(word) ? addressOfName(word) : word,
     );
@@ -439,6 +452,7 @@ for (const [compose, config] of COMPOSE_FILES.filter(([name]) => DEPLOYMENTS.inc
     const { groups } = JSON.parse(read(config)) as Configuration;
     const brokers = new Set(groups.map(({ brokerName }) => brokerName));
     await worksOnlyWithSecrets(t, join(folder, 'secrets'), `${addressOfName('namesrv')}:9876`, brokers);
+    await consoleWorks(t, join(folder, 'secrets'), addressOfName('console'));
     const [node = ''] = nodes;
     const env = placedValues(services[node]?.environment ?? {}, placedIn(node));
     t.regex(await execute(['ledgermq', 'users', 'list'], folder, env), /^admin +Super/m);
