@@ -14,6 +14,7 @@ import { startBenchCluster, TOPIC } from './bench-cluster.ts';
 import { masterPort } from './bench-master.ts';
 import { preload, runEndToEnd, runSendLoad, runTailRead } from './cluster-load.ts';
 import { compareWithRevision, judgeComparison, printComparison } from './compare/comparison.ts';
+import { benchConsole } from './console-bench.ts';
 import { DEFAULT_GROUPS, measureKills, startDefaultCluster } from './default-cluster.ts';
 import { FloorCluster } from './floor/floor-cluster.ts';
 import { watchHeap } from './heap-watch.ts';
@@ -45,6 +46,7 @@ const PARTS = {
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
   latency: 'time from a send to its listener',
   idle: 'CPU time of `ledgermq up`, and of 30 broker groups, without clients; takes two minutes',
+  console: 'the screens of the console with 10,000 topics, and sends while it is open; takes four minutes',
   timers: 'lateness, memory and cost of delayed messages; takes eight minutes',
 };
 
@@ -353,6 +355,7 @@ async function benchAll(): Promise<void> {
     if (wanted('leases')) await benchLeased(dir);
     if (wanted('latency')) await benchLatency(dir);
     if (wanted('idle')) report.verdicts.push(...(await benchIdle(dir)));
+    if (wanted('console')) report.verdicts.push(...(await benchConsole(dir, rounds, BODY_BYTES)));
     if (wanted('timers')) await benchDelayed(dir);
     if (args.heapMinutes > 0) await benchHeap(dir, args.heapMinutes);
   } finally {
