@@ -15,6 +15,7 @@ import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { consolePortFrom } from '@ledgermq/cluster';
 import {
   createRequest,
   decodeClusterInfo,
@@ -335,6 +336,7 @@ async function tryPackages(t: ExecutionContext, { nodes, client, image }: Projec
     }
     const send = ['send', 'hello', 'it works', '--namesrv', namesrvAddr];
     t.regex(await run('ledgermq', send, server, env), /^stored broker-a /);
+    await tryConsole(t, image, namesrvAddr);
     for (const version of OLDEST_NODES)
       t.regex(await run(nodeIn(nodes, version), [...entry, ...send], server), /^stored broker-a /);
   });
@@ -345,6 +347,20 @@ async function tryPackages(t: ExecutionContext, { nodes, client, image }: Projec
     await run(program, [...entry, ...print], server, { ...env, LEDGERMQ_NODE_ID: 'n2' }),
     /"nodeId": "n2"/,
   );
+}
+
+/** The installed command serves the built page, its script and the API. */
+async function tryConsole(t: ExecutionContext, { workdir, env }: Image, namesrvAddr: string): Promise<void> {
+  const args = ['console', '-n', namesrvAddr, '--listen', '127.0.0.1:0'];
+  const server = spawn('ledgermq', args, { cwd: workdir, env, stdio: ['ignore', 'pipe', 'inherit'] });
+  t.teardown(() => server.kill());
+  const [line] = (await once(createInterface(server.stdout), 'line')) as [string];
+  await servesConsole(t, /http:\S+/.exec(line)?.[0] ?? '');
+}
+
+async function servesConsole(t: ExecutionContext, url: string): Promise<void> {
+  const script = /<script[^>]* src="([^"]+)"/.exec(await (await fetch(url)).text())?.[1] ?? 'missing';
+  for (const path of [script, 'api/v1/cluster']) t.is((await fetch(new URL(path, url))).status, 200, path);
 }
 
 /** Commits the working tree to a new repository, so that changes are tested before they are committed. Returns its URL. */
@@ -438,6 +454,7 @@ test('from a git URL, npx runs a cluster, and a project gets the command and the
     t.is(await run(process.execPath, ['program.cjs', namesrvAddr, 'required'], project), 'order 7\n');
     ledgermq = join(project, 'node_modules', '.bin', 'ledgermq');
     t.regex(await run(ledgermq, ['send', 'hello', 'it works', '--namesrv', namesrvAddr]), /^stored broker-/);
+    await servesConsole(t, `http://127.0.0.1:${consolePortFrom(Number(namesrvAddr.split(':')[1]))}`);
   });
   // Unlike `up`, this loads the broker's modules and their dependencies instead of its bundle.
   t.regex(await run(ledgermq, ['store', 'verify', join('.ledgermq', 'n1')], scratch), /no damage found/);

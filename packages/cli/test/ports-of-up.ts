@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { addressesOf, layoutCluster, portsFrom } from '@ledgermq/cluster';
+import { addressesOf, consolePortFrom, layoutCluster, portsFrom } from '@ledgermq/cluster';
 import { isPortFree } from '@ledgermq/protocol/net';
 
 /** A value for `--port`, and all ports that `up` then uses. */
@@ -20,7 +20,9 @@ export async function freePortsOfUp(
       pickPort: portsFrom(base),
     });
     const ports = addressesOf(layout).map(({ address }) => Number(address.split(':')[1]));
-    const free = await Promise.all(ports.map((port) => isPortFree('127.0.0.1', port)));
+    const free = await Promise.all(
+      [...ports, consolePortFrom(base)].map((port) => isPortFree('127.0.0.1', port)),
+    );
     if (free.every(Boolean)) return { base, ports };
   }
   throw new Error('found no free ports');

@@ -134,4 +134,5 @@ test.serial('keys are refused over plain HTTP from elsewhere, and cannot be gues
   );
   t.deepEqual(new Set(await Promise.all(guesses)), new Set(['sign-in-required', 'too-many-requests']));
   t.is(await nobody.outcome('POST /session', ROOT), 'too-many-requests', 'the right guess is not told apart');
+  t.is(await nobody.outcome('POST /session', SHOP), 'ok', 'others behind the same proxy are not locked out');
 });

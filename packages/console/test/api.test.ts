@@ -53,6 +53,15 @@ test.serial('a message is sent, received on lease, retried and acknowledged', as
   t.like(await api.ok('GET /groups/post'), { lag: 0, inFlight: 0 });
 });
 
+test.serial('a new group begins in all broker groups, even if one has enough messages', async (t) => {
+  await fill('spread', 0);
+  for (const brokerName of ['broker-a', 'broker-b'])
+    await api.ok('POST /topics/spread/messages', { body: 'x', brokerName });
+  await receive('spread', 'spread', { max: 1 });
+  await until(async () => (await api.ok<Api.Group>('GET /groups/spread')).lag === 2);
+  for (const path of ['/groups/spread', '/topics/spread']) t.is(await api.outcome(`DELETE ${path}`), 'ok');
+});
+
 test.serial('a change tells its effect first, and a dry run changes nothing', async (t) => {
   await fill('orders', 5);
   const taken = await receive('billing', 'orders', { max: 3 });

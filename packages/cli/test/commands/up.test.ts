@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { DefaultMQProducer } from '@ledgermq/client';
-import { findPortOwner, grpcPortFrom } from '@ledgermq/cluster';
+import { consolePortFrom, findPortOwner, grpcPortFrom } from '@ledgermq/cluster';
 import { casesOfDay } from '@ledgermq/store/testing';
 import test from 'ava';
 import { freePortsOfUp } from '../ports-of-up.ts';
@@ -63,9 +63,23 @@ test('up restarts a name server that was killed, and leaves no server behind whe
   };
 
   await printed(/^LedgerMQ is ready .*: 2 nodes, 1 broker groups, classic-async/);
+  const [, web = ''] = await printed(/^console +(\S+)/);
+  t.is(web, `http://127.0.0.1:${consolePortFrom(base)}`);
   const [, namesrvAddr = ''] = await printed(/^name server +(\S+)/);
   t.is(namesrvAddr, `127.0.0.1:${base}`);
   await printed(new RegExp(`^gRPC +.*\\b${grpcPortFrom(base)}\\b`));
+
+  const post = async (path: string, body: object = {}): Promise<unknown> => {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    };
+    return (await fetch(`${web}/api/v1${path}`, request)).json();
+  };
+  t.like(await post('/nodes/n2/drain'), { effect: 'mark n2 as drained', command: 'ledgermq nodes drain n2' });
+  t.like(await post('/nodes/n2/undrain?dryRun=true'), { effect: 'let n2 be master again' });
+  t.like(await post('/brokers/broker-a/transfer', { to: 'n2' }), { status: 409 });
 
   process.kill(ownerOf(base), 'SIGKILL');
   const [, restarted] = await printed(/^restarted namesrv\S* \(pid (\d+)\)/);

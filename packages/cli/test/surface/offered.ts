@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CommandLine } from './command-line.ts';
+import { consoleRoutesOf } from './console-api.ts';
 import { metricsOf, reportingRoutes, routesOf } from './http.ts';
 import { moduleOf } from './module-of.ts';
 import { settingsOf } from './settings.ts';
@@ -60,7 +61,7 @@ export async function offeredBy(root: string): Promise<Surface> {
     printed.push(...(await cli.jsonFields('secrets', join(nodeDirectory, 'secrets'))));
     return {
       commands: [...cli.usage(), ...printed],
-      http,
+      http: [...http, ...(await consoleRoutesOf(root))],
       metrics,
       scripts: Object.keys(scripts),
       settings: await settingsOf(root),

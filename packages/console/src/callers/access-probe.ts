@@ -11,7 +11,7 @@ const REQUESTS = {
 export interface Verdict {
   /** Null if the request was allowed. */
   readonly denial: AccessDeniedException | null;
-  readonly by: 'broker' | 'name-server';
+  readonly by: 'broker' | 'routes' | 'name-server';
 }
 
 /** Finds out what the cluster allows, by trying it. The console has no copy of users or policies that could be out of date. */
@@ -30,8 +30,8 @@ export class AccessProbe {
     try {
       return { denial: await this.#impatience.wait('', ofBrokers(), () => new Error('late')), by: 'broker' };
     } catch (error) {
-      // Routes may need a user.
-      if (error instanceof AccessDeniedException) return { denial: error, by: 'name-server' };
+      // Routes may need a user, and then no broker can be reached without one.
+      if (error instanceof AccessDeniedException) return { denial: error, by: 'routes' };
       const denial = await this.askNameServer(cluster);
       return { denial: what === 'user' && denial?.permission ? null : denial, by: 'name-server' };
     }

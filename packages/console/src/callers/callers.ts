@@ -2,7 +2,7 @@ import type { Cluster } from '@ledgermq/client/internal';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import { createHash } from 'node:crypto';
 import { Problem } from '../errors.ts';
-import { AccessProbe } from './access-probe.ts';
+import { AccessProbe, type Verdict } from './access-probe.ts';
 import { Caller, type ClusterAddress } from './caller.ts';
 import { Kept } from './kept.ts';
 
@@ -27,19 +27,21 @@ export class Callers {
   readonly #address: ClusterAddress;
   readonly #probe: AccessProbe = new AccessProbe();
   readonly #entries: Map<string, Entry> = new Map();
-  readonly #isProtected: Kept<boolean>;
+  /** What the cluster does with a request without keys. */
+  readonly #anonymous: Kept<Verdict>;
 
   constructor(address: ClusterAddress) {
     this.#address = address;
-    this.#isProtected = new Kept(
-      () => this.use(null, async ({ cluster }) => (await this.#probe.ask(cluster, 'user')).denial !== null),
-      (isProtected) => (isProtected ? PROTECTED_MS : OPEN_MS),
+    this.#anonymous = new Kept(
+      () => this.use(null, ({ cluster }) => this.#probe.ask(cluster, 'user')),
+      // A name server stands in only until a broker responds.
+      ({ denial, by }) => (denial !== null && by !== 'name-server' ? PROTECTED_MS : OPEN_MS),
     );
   }
 
   /** Whether the cluster refuses requests without keys. Rejects if none of its servers responds. */
-  hasAccessControl(): Promise<boolean> {
-    return this.#isProtected.get(OPEN_MS);
+  async hasAccessControl(): Promise<boolean> {
+    return (await this.#anonymous.get(OPEN_MS)).denial !== null;
   }
 
   /** Whether these keys are being checked, or were accepted in the last minute. */

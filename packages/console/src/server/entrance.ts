@@ -10,6 +10,7 @@ import { requireAnonymousAllowed, requireConfidential, usesHttps, type Arrival }
 import type { ConsoleOptions } from './options.ts';
 import { SESSION_MS, Sessions } from './sessions.ts';
 
+const NAME_CHARS_MAX = 255;
 const now = (): number => performance.now();
 
 /** Finds out who sends a request: by the cookie of a session, by HTTP Basic, or nobody if the cluster has no access control. */
@@ -87,7 +88,9 @@ export class Entrance {
   async #check(arrival: Arrival, credentials: Credentials): Promise<void> {
     requireConfidential(arrival, this.#options);
     // Also for keys that are in use, which would otherwise tell an address that is locked out which guess is right.
-    const takeBack = this.#attempts.begin(arrival.remoteAddress);
+    const takeBack = this.#attempts.begin(
+      `${arrival.remoteAddress} ${credentials.accessKey.slice(0, NAME_CHARS_MAX)}`,
+    );
     if (this.#callers.knows(credentials)) return takeBack();
     await this.#callers
       .use(credentials, async () => takeBack())

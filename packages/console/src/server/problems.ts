@@ -31,6 +31,8 @@ function codeOf(error: unknown): ProblemCode {
   if (error instanceof NotFoundError) return 'not-found';
   if (error instanceof MQError) {
     if (error.outcome === 'unknown') return 'unknown-outcome';
+    // A topic that is not writable, which a producer tries until its deadline.
+    if (error.responseCode === ResponseCode.NO_PERMISSION) return 'refused';
     if (error.outcome === 'unavailable' || error.code === 'ERR_MQ_TLS') return 'unavailable';
     if (error.code === 'ERR_MQ_BAD_MESSAGE' || error.code === 'ERR_MQ_BAD_OPTIONS') return 'invalid-request';
     return error.code === 'ERR_MQ_NO_ROUTE' || ABSENT.includes(error.responseCode) ? 'not-found' : 'refused';

@@ -78,7 +78,7 @@ export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): C
     const responding = replicas.find((one) => one.nodeId === nodeId && one.role !== null);
     return {
       nodeId,
-      address: node?.peerAddress ?? null,
+      address: responding?.adminAddress ?? null,
       reachable: responding !== undefined,
       drained: node?.drained ?? false,
       release: responding?.release ?? null,

@@ -29,6 +29,7 @@ const SEND_BYTES_MAX = 6 * 1024 * 1024;
 const RECEIVED_BYTES_MAX = 4 * 1024 * 1024;
 const FIRST_PAUSE_MS = 25;
 const PAUSE_MS_MAX = 250;
+const JOIN_MS_MAX = 250;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Longer bodies and lists are left out of the command. */
 const COMMAND_CHARS_MAX = 1_000;
@@ -130,10 +131,16 @@ async function takeRound(call: ReceiveCall, brokers: readonly string[]): Promise
   const { max = 1, leaseMs = LEASE_MS, tags = '*', start = 'first' } = body;
   const first = randomInt(Math.max(1, brokers.length));
   const items: Result<MessageJson>[] = [];
+  const joining: Promise<unknown>[] = [];
   let bytes = 0;
   for (const brokerName of [...brokers.slice(first), ...brokers.slice(0, first)]) {
-    if (items.length >= max || bytes >= RECEIVED_BYTES_MAX || signal.aborted) break;
     const source = { brokerName, ...params };
+    if (items.length >= max || bytes >= RECEIVED_BYTES_MAX || signal.aborted) {
+      // Takes nothing, but fixes where a new group begins, so that its lag is known and `last` skips no later messages.
+      const nothing = { count: 0, maxBytes: 1, leaseMs, tags, start };
+      joining.push(receiveFrom(caller.cluster, source, nothing).catch(() => undefined));
+      continue;
+    }
     const wanted = { count: max - items.length, maxBytes: RECEIVED_BYTES_MAX - bytes, leaseMs, tags, start };
     const taking = receiveFrom(caller.cluster, source, wanted);
     const release = async (messages: readonly ReceivedMessage[]): Promise<void> => {
@@ -153,6 +160,8 @@ async function takeRound(call: ReceiveCall, brokers: readonly string[]): Promise
     }
     release(surplus).catch(() => undefined);
   }
+  // The leases run meanwhile.
+  await Promise.race([Promise.all(joining), delay(JOIN_MS_MAX, undefined, { ref: false })]);
   if (items.length === 0) gaps.requireSome(brokers);
   return items;
 }

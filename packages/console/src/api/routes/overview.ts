@@ -18,13 +18,16 @@ const DIAGNOSIS: Figure<Diagnosis & { readonly groups: number }> = {
   async read(caller, gaps) {
     const own = caller.newGaps();
     const groups = await own.optional('consumer groups', () => caller.figure(GROUPS, own));
-    const facts = await gatherFacts(caller.admin, {
+    const options = {
       namesrvs: caller.namesrvs,
       timeoutMs: DIAGNOSIS_MS_MAX,
       probes: caller.probes,
       summaries: own.list.length === 0 ? groups?.value : undefined,
-    });
-    const diagnosis = diagnose(facts);
+    };
+    let diagnosis = diagnose(await gatherFacts(caller.admin, options));
+    // A gateway holds requests during an election, which may take longer than the console waits.
+    if (diagnosis.findings.some(({ check }) => check === 'gateway'))
+      diagnosis = diagnose(await gatherFacts(caller.admin, options));
     for (const { checks, subject, reason } of diagnosis.unchecked)
       gaps.add({ source: subject, reason: `${reason}; not checked: ${checks.join(', ')}` });
     return { ...diagnosis, groups: groups?.value.length ?? 0 };

@@ -45,7 +45,7 @@ export type BrokerGroup = Static<typeof BrokerGroup>;
 export const ClusterNode = Type.Object(
   {
     nodeId: Type.String(),
-    address: nullable(text('Its peer address.')),
+    address: nullable(text('That of its admin port.')),
     reachable: flag('Whether one of its replicas responds.'),
     drained: Type.Boolean(),
     release: nullable(Type.String()),

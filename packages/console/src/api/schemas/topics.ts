@@ -70,7 +70,10 @@ export type Topic = Static<typeof Topic>;
 
 const queues = Type.Integer({ description: 'Queues in each broker group.', minimum: 1, maximum: 1_024 });
 
-export const NewTopic = input({ topic: TopicName, queues: Type.Optional(queues) });
+export const NewTopic = input({
+  topic: Type.String({ ...TopicName, maxLength: 127 }),
+  queues: Type.Optional(queues),
+});
 export type NewTopic = Static<typeof NewTopic>;
 
 export const TopicUpdate = input({ queues });
