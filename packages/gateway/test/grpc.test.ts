@@ -10,6 +10,7 @@ import type { MessageRecord } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { deliveredMessageOf } from '../src/grpc/delivered-message.ts';
 import { messaging as m } from '../src/grpc/fields.ts';
+import { ClientIds } from '../src/grpc/client-ids.ts';
 import { ownTls } from '../src/grpc/own-certificate.ts';
 import { Placement } from '../src/grpc/placement.ts';
 import { RequestMeter } from '../src/grpc/request-meter.ts';
@@ -84,6 +85,19 @@ test('a connection may have a megabyte of calls under way', async (t) => {
   const session = sessionTo(t, await gatewayWith(t));
   await codeOf(session, 'Heartbeat', Buffer.alloc(0));
   t.true((session.state.remoteWindowSize ?? 0) > 1_000_000);
+});
+
+test('connections share the id of a client only if its SDK needs that, and while one of them is open', (t) => {
+  const ids = new ClientIds();
+  t.not(ids.take('java', false).text, ids.take('java', false).text);
+  const [first, second] = [ids.take('node', true), ids.take('node', true)];
+  first.release();
+  first.release();
+  const third = ids.take('node', true);
+  t.deepEqual([second.text, third.text], [first.text, first.text]);
+  second.release();
+  third.release();
+  t.not(ids.take('node', true).text, first.text);
 });
 
 test('a port that enforces TLS closes a plain connection', async (t) => {

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import {
   createRequest,
   createResponse,
@@ -13,6 +12,7 @@ import {
 } from '@ledgermq/protocol';
 import { CLIENT_LANGUAGE, type DeliveryPolicy } from '@ledgermq/protocol/internal';
 import type { ClientEnds, LocalClient } from '../local-client.ts';
+import type { ClientId } from './client-ids.ts';
 import type { EndpointContext } from './context.ts';
 import type { Signal } from './waiting.ts';
 
@@ -31,8 +31,6 @@ const LANGUAGE_NAMES: ReadonlyMap<string, string> = new Map([
   ['DOT_NET', 'DOTNET'],
   ['HTTP', 'NODE_JS'],
 ]);
-/** Brokers allow 255 for the whole id. */
-const SDK_ID_CHARS_MAX = 246;
 /** The heartbeats of the Rust SDK are 30 s apart. */
 const SILENCE_MS_MAX = 65_000;
 /** Topics that are reported to the brokers, which allow no more in a heartbeat. */
@@ -52,11 +50,6 @@ export function producerGroupOf(topic: string): string {
  * from its calls: several SDKs do not send their settings again after they have reconnected.
  */
 export class GrpcClient {
-  /**
-   * The id of the SDK, and a part for this connection. Responses may be lost with a connection, and their messages would stay with a
-   * client that has reconnected under the same id.
-   */
-  readonly id: string;
   /** Of its latest call. That of its Telemetry stream grows too old. */
   signature: ExtFields = {};
   /** What its settings were last answered with. */
@@ -70,6 +63,7 @@ export class GrpcClient {
   /** How to give back the latest messages of a push consumer, by topic and broker name. */
   readonly deliveries: Map<string, { readonly attemptId: string; release(): void }> = new Map();
   readonly #context: EndpointContext;
+  readonly #id: ClientId;
   readonly #ends: ClientEnds;
   readonly #links = new Map<string, LocalClient>();
   #language: string;
@@ -95,9 +89,14 @@ export class GrpcClient {
   ) {
     this.#hold = hold;
     this.#context = context;
-    this.id = `${id.slice(0, SDK_ID_CHARS_MAX)}@${randomBytes(4).toString('hex')}`;
     this.#ends = ends;
     this.#language = LANGUAGE_NAMES.get(language) ?? LANGUAGES.find((one) => one === language) ?? 'OTHER';
+    // With TLS, the SDK for Node opens a connection for each broker group of each route.
+    this.#id = context.clientIds.take(id, this.#language === 'NODE_JS');
+  }
+
+  get id(): string {
+    return this.#id.text;
   }
 
   get closed(): boolean {
@@ -215,12 +214,15 @@ export class GrpcClient {
     if (nowMs - this.#heardAt <= SILENCE_MS_MAX) return false;
     this.#closed = this.#telemetry === null;
     this.#disconnect();
-    if (this.#closed) this.#weigh();
-    return this.#closed;
+    if (!this.#closed) return false;
+    this.#weigh();
+    this.#id.release();
+    return true;
   }
 
   close(): void {
     this.#closed = true;
+    this.#id.release();
     this.endWaits();
     // Lets the receives that have just ended give back what they hold.
     this.#context.clock.immediate(() => this.#disconnect());

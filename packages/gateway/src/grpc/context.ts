@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@ledgermq/platform';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import type { Relay } from '../local-client.ts';
+import type { ClientIds } from './client-ids.ts';
 import type { Placement } from './placement.ts';
 import type { Routes } from './routes.ts';
 
@@ -9,6 +10,7 @@ export interface EndpointContext {
   readonly relay: Relay;
   readonly routes: Routes;
   readonly placement: Placement;
+  readonly clientIds: ClientIds;
   readonly memory: MemoryBudget;
   readonly bodyBytesMax: number;
   readonly clock: Clock;

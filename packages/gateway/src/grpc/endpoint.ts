@@ -1,5 +1,6 @@
 import { RepeatingTimer, type SocketPort, type TlsAcceptor } from '@ledgermq/protocol/net';
 import type { ClientEnds } from '../local-client.ts';
+import { ClientIds } from './client-ids.ts';
 import { GrpcConnection, type ConnectionEvents } from './connection.ts';
 import type { EndpointContext } from './context.ts';
 import { Placement } from './placement.ts';
@@ -34,8 +35,20 @@ export class GrpcEndpoint {
     const ownTurn = (): Promise<void> =>
       (turn = turn.then(() => new Promise((resolve) => clock.immediate(resolve))));
     const [routes, placement] = [new Routes(relay, clock), new Placement(relay, clock)];
+    const clientIds = new ClientIds();
     this.tls = tls;
-    this.#context = { relay, routes, placement, memory, bodyBytesMax, clock, logger, ownTurn, count };
+    this.#context = {
+      relay,
+      routes,
+      placement,
+      clientIds,
+      memory,
+      bodyBytesMax,
+      clock,
+      logger,
+      ownTurn,
+      count,
+    };
     this.#sweeps = new RepeatingTimer(clock, SWEEP_MS, () => {
       placement.forgetOld();
       for (const connection of this.#connections) connection.sweep(clock.monotonic());
