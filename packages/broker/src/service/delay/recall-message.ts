@@ -58,6 +58,7 @@ export class RecallOperation {
     // For a message that is due and still waits the log decides, because an earlier recall may be on its way.
     const candidates = this.#candidates(message);
     if (candidates.length === 0 && !isDue && this.#replica.tables.retirement.wasClosed) return MOVED;
+    let isRecalled = false;
     for (const candidate of candidates) {
       const found = yield* this.#records.find(candidate.address, caller);
       if (found.type === 'refused') return found;
@@ -71,12 +72,14 @@ export class RecallOperation {
       // It was delivered, recalled by another request, or relocated meanwhile.
       if (!outcome.changed) return yield* this.recall(message, caller);
       if (address !== null) return DONE;
+      isRecalled = true;
     }
-    return isDue || (yield* this.#wasDeliveredEarly(message)) ? TOO_LATE : DONE;
+    if (isDue) return TOO_LATE;
+    return isRecalled ? DONE : yield* this.#unlessDeliveredEarly(message);
   }
 
   /** An administrator can deliver a message before it is due. That leaves no receipt, but a copy in its topic. */
-  *#wasDeliveredEarly({ topic, uniqKey: key, due, address }: RecalledMessage): Operation<boolean> {
+  *#unlessDeliveredEarly({ topic, uniqKey: key, due, address }: RecalledMessage): Operation<Done | NotDone> {
     const isHidden = (record: Buffer): boolean => {
       const stated = decodeProperties(readRecord(record, 0).properties).get(MessageProperty.TIMER_OUT_MS);
       return !(Math.abs(Number(stated) - due) <= (address === null ? PRECISION_MS : 0));
@@ -95,7 +98,9 @@ export class RecallOperation {
     const found = yield* waitFor<KeyLookupResult | null>((done) =>
       this.#replica.keys.findByKey(lookup, done),
     );
-    return found !== null && found.records.length > 0;
+    if (found !== null && found.records.length > 0) return TOO_LATE;
+    const isIndexed = !this.#replica.monitor.longWork().some(({ work }) => work === 'key-index');
+    return found !== null && isIndexed ? DONE : UNREADABLE;
   }
 
   /** The message at its first address, or every message that may be its relocated copy. */
