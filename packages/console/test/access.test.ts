@@ -61,6 +61,7 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
   for (const line of ['GET /overview', 'GET /findings', 'GET /groups', 'GET /cluster'])
     await nobody.as(ROOT).ok(line);
   const message = { body: 'x' };
+  await nobody.as(ROOT).ok('POST /groups/other-team/topics/orders/receive', {});
   for (const [line, body, outcome] of [
     ['POST /topics/orders/messages', message, 'ok'],
     ['POST /groups/shop/topics/orders/receive', {}, 'ok'],
@@ -70,6 +71,7 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
     ['GET /messages/A1/explanations?topic=salaries&group=shop', undefined, 'forbidden'],
     ['GET /messages/A1/explanations?topic=orders&group=payroll', undefined, 'forbidden'],
     ['GET /messages?topic=salaries&key=k', undefined, 'forbidden'],
+    ['GET /messages/A1/explanations?topic=orders', undefined, 'ok'],
     ['GET /timers', undefined, 'forbidden'],
     ['GET /changes', undefined, 'forbidden'],
     ['POST /topics/salaries/messages', message, 'forbidden'],

@@ -1,4 +1,9 @@
-import { askingAll, concurrently, type Administration } from '@ledgermq/client/internal';
+import {
+  AccessDeniedException,
+  askingAll,
+  concurrently,
+  type Administration,
+} from '@ledgermq/client/internal';
 import type { Explanation } from '@ledgermq/client';
 import { printable } from '@ledgermq/settings/internal';
 import { CommandError } from '../errors.ts';
@@ -29,9 +34,17 @@ async function explain(
   const asking = askingAll(cluster);
   const located = await explainer.locate(id, topic, asking);
   const groups = group === undefined ? await explainer.groupsOf(located, asking) : [group];
-  for await (const explanation of concurrently(groups, GROUPS_AT_ONCE, (name) =>
-    explainer.explain(located, name, asking),
-  )) {
+  const explained = async (name: string): Promise<Explanation | null> => {
+    try {
+      return await explainer.explain(located, name, asking);
+    } catch (error) {
+      if (group !== undefined || !(error instanceof AccessDeniedException)) throw error;
+      warn(`${name}: ${error.message}`);
+      return null;
+    }
+  };
+  for await (const explanation of concurrently(groups, GROUPS_AT_ONCE, explained)) {
+    if (explanation === null) continue;
     if (json) printJson({ topic: located.topic, msgId: located.msgId, ...explanation });
     else for (const line of linesOf(explanation)) print(printable(line));
   }

@@ -49,7 +49,7 @@ test('after any consumption and resets, a message counts as handled only if the 
         if (!isReset && to < committed) continue;
         const passes = committed <= COPY.queueOffset && COPY.queueOffset < to;
         if (isReset) jumps.push({ kind: 'reset', from: committed, to, leasedTo: 0, at: 2, by: 'User:ops' });
-        if (passes && isReset) leap = 'skipped';
+        if (passes && isReset) leap = 'skipped?';
         isHandled ||= passes && !isReset;
         committed = to;
       }

@@ -212,12 +212,15 @@ for (const kind of ['pull', 'work'] as const) {
       await admin.resetOffsets(GROUP, TOPIC, 'end');
       await scene.expect(handled, 'handled');
       await scene.expect(rejected, 'dead-letter');
-      await scene.expect(skipped, 'skipped', { says: /A reset by 10\.0\.9\.\d+ / });
+      await scene.expect(skipped, 'skipped', {
+        doubts: /If the group pulls/,
+        says: /A reset by 10\.0\.9\.\d+ /,
+      });
 
       const master = apps.master();
       master.kill('kill');
       await sleep(10_000);
-      await scene.expect(skipped, 'skipped');
+      await scene.expect(skipped, 'skipped', { doubts: /If the group pulls/ });
       await scene.expect(handled, 'handled', { doubts: /seen no filter/ });
       t.is(
         (await admin.explain(skipped.offsetMsgId, GROUP)).state,

@@ -60,6 +60,10 @@ function leapt(queued: Queued, { kind, to, leasedTo, at, by }: OffsetJump): Verd
   }
   if (copy.queueOffset < leasedTo)
     doubts.push('It had been handed out before the reset, and may have been acknowledged.');
+  else if (leasedTo === 0 && !reading.leased)
+    doubts.push(
+      'If the group pulls, it may have handled it before the reset: such consumers report only their first unfinished message.',
+    );
   const answer = `A reset${by === '' ? '' : ` by ${by}`} moved ${group} past it ${when(copy, at)}.`;
   return { state: 'skipped', answer, time: at, doubts, ...rewind(queued) };
 }

@@ -1,4 +1,11 @@
-import { FOUND_MAX, isOwnProperty, ledgermq, mapConcurrently } from '@ledgermq/client/internal';
+import type { Explanation } from '@ledgermq/client';
+import {
+  AccessDeniedException,
+  FOUND_MAX,
+  isOwnProperty,
+  ledgermq,
+  mapConcurrently,
+} from '@ledgermq/client/internal';
 import type { Static } from 'typebox';
 import { Problem } from '../../errors.ts';
 import { WHOLE } from '../messages/body.ts';
@@ -85,13 +92,24 @@ export const messageRoutes: readonly Route[] = [
       const { explainer } = caller.admin;
       const located = await explainer.locate(id, query.topic, gaps);
       const { topic, msgId } = located;
+      const refused: string[] = [];
       const groups = query.group === undefined ? await explainer.groupsOf(located, gaps) : [query.group];
       const { items, total } = pageOf(groups, query);
+      const explain = async (group: string): Promise<Explanation[]> => {
+        try {
+          return [await explainer.explain(located, group, gaps)];
+        } catch (error) {
+          if (query.group !== undefined || !(error instanceof AccessDeniedException)) throw error;
+          refused.push(group);
+          return [];
+        }
+      };
+      const explanations = await mapConcurrently(items, GROUPS_AT_ONCE, explain);
+      // Only now, because an explanation takes every gap for a missing broker.
+      gaps.add(...refused.map((group) => ({ source: `group ${group}`, reason: 'you may not read it' })));
       return {
         ...{ topic, msgId, total },
-        items: await mapConcurrently(items, GROUPS_AT_ONCE, (group) =>
-          explainer.explain(located, group, gaps),
-        ),
+        items: explanations.flat(),
         command: ledgermq('messages', 'explain', id, ...flagsOf({ topic, group: query.group })),
       };
     },
