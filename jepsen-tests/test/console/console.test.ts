@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { findChromium, launch, scrollsSideways, seriousFindings } from './browser.ts';
 import { SecureUp, type Keys } from './secure-up.ts';
-import { LARGE_ID, MARKUP, ORDERS, Shop } from './shop.ts';
+import { LARGE_ID, MARKUP, ORDERS, Shop, type Received } from './shop.ts';
 
 const WAIT_MS = 60_000;
 const WIDE = { width: 1280, height: 800 };
@@ -30,6 +30,7 @@ const mishaps: string[] = [];
 let browser: Browser | undefined;
 let page: Page;
 let shop: Shop;
+let resent: Received[];
 
 async function newPage(): Promise<Page> {
   if (browser === undefined) throw new Error('the browser has not started');
@@ -175,13 +176,23 @@ inBrowser('dead letters with one reason are resent, and only once', async (t) =>
   await resend.click();
   await figureIs('Sent again', 2);
   await confirm('Resend');
-  t.deepEqual((await shop.receive('shipping', 2)).flatMap(({ keys }) => keys).sort(), ['order-1', 'order-2']);
+  resent = await shop.receive('shipping', 2);
+  t.deepEqual(resent.flatMap(({ keys }) => keys).sort(), ['order-1', 'order-2']);
 
   await resend.click();
   await figureIs('Left out: resent before', 2);
   t.is(await figure('Sent again').textContent(), '0');
   await page.keyboard.press('Escape');
   await resend.and(page.locator(':focus')).waitFor();
+});
+
+inBrowser('discarding spares the letters that fail after its preview', async (t) => {
+  await button('Discard all letters of shipping').click();
+  await shown(`deletes ${ORDERS} dead letters`, dialog());
+  await shop.settle('shipping', resent, { action: 'dead-letter', error: 'still down' });
+  await confirm('Discard for good');
+  await shown('still down');
+  t.is((await up.run('dlq', 'list', 'shipping', '--json')).json.length, resent.length);
 });
 
 inBrowser('a limited user sees what the policies allow, and is refused the rest', async (t) => {

@@ -7,7 +7,7 @@ export const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
 /** Above 2 ** 53: parsing it as a number would change it. */
 export const LARGE_ID = '9007199254740993';
 
-interface Received {
+export interface Received {
   readonly receipt: string;
   readonly keys: readonly string[];
 }

@@ -60,10 +60,15 @@ function usePreview<Effect>(change: ApiRequest | null): Preview<Effect> | null {
   return preview?.about === about ? preview : null;
 }
 
-function outcomeOf({ effect, warnings }: Change, preview: Change): Outcome {
+/** Mentions only what the preview did not. */
+function outcomeOf(title: string, { effect, warnings }: Change, preview: Change): Outcome {
   const unforeseen = warnings.filter((warning) => !preview.warnings.includes(warning));
-  if (unforeseen.length === 0) return { tone: 'good', title: 'Done', text: effect };
-  return { tone: 'warning', title: 'Done, with warnings', text: [effect, ...unforeseen].join('; ') };
+  const text = [effect === preview.effect ? title : `${title}. Actual effect: ${effect}`, ...unforeseen].join(
+    '; ',
+  );
+  return unforeseen.length === 0
+    ? { tone: 'good', title: 'Done', text }
+    : { tone: 'warning', title: 'Done, with warnings', text };
 }
 
 /** Shows what a change will do. It can be confirmed only while the effect shown is that of the fields as they are. */
@@ -103,7 +108,7 @@ export function ChangeDialog<Effect extends Change>({
         onClose();
         onDone?.(done);
       }
-      announceChange(outcomeOf(done, effect));
+      announceChange(outcomeOf(title, done, effect));
     } catch (thrown) {
       const failed = asApiError(thrown);
       if (!isOpen.current) announceChange({ tone: 'critical', title: failed.title, text: failed.message });
@@ -150,6 +155,14 @@ export function ChangeDialog<Effect extends Change>({
   );
 }
 
+/** Stays the change that it was opened for, while the view behind it is read again. */
+function FixedChangeDialog<Effect extends Change>(
+  props: ChangeProps<Effect> & { readonly onClose: () => void },
+): VNode {
+  const [opened] = useState(props);
+  return <ChangeDialog {...opened} />;
+}
+
 /** A button for a change without fields. */
 export function ChangeButton<Effect extends Change>({
   label,
@@ -158,7 +171,7 @@ export function ChangeButton<Effect extends Change>({
 }: Omit<ChangeProps<Effect>, 'children'> & Pick<DialogButtonProps, 'label' | 'small'>): VNode {
   return (
     <DialogButton label={label} name={dialog.title} small={small} destructive={dialog.destructive ?? false}>
-      {(close) => <ChangeDialog {...dialog} onClose={close} />}
+      {(close) => <FixedChangeDialog {...dialog} onClose={close} />}
     </DialogButton>
   );
 }

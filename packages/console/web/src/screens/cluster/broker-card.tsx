@@ -17,7 +17,13 @@ const TONES = {
   none: 'warning',
 } as const;
 
-function ReplicaRow({ replica, first }: { readonly replica: Replica; readonly first: number }): VNode {
+interface ReplicaProps {
+  readonly replica: Replica;
+  readonly first: number;
+  readonly elects: boolean;
+}
+
+function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
   const { nodeId, role, term, lastIndex, commitIndex, lag, work, problem } = replica;
   /** A replica that does not respond keeps its last known log, which the others then leave behind. */
   const known = useRef<LogEnd | null>(null);
@@ -30,7 +36,9 @@ function ReplicaRow({ replica, first }: { readonly replica: Replica; readonly fi
       <div class="row">
         <strong>{nodeId}</strong>
         <span title={problem ?? undefined}>
-          <Badge tone={role === null ? 'critical' : TONES[role]}>{role ?? 'no response'}</Badge>
+          <Badge tone={role === null ? 'critical' : TONES[role]}>
+            {role === 'slave' && elects ? 'follower' : (role ?? 'no response')}
+          </Badge>
         </span>
         {term !== null && <span class="detail">term {term}</span>}
         <span class="detail end">
@@ -110,7 +118,7 @@ export function BrokerCard({ broker }: { readonly broker: BrokerGroup }): VNode 
     <Card title={brokerName} aside={<Health broker={broker} />}>
       <ul class="replicas">
         {replicas.map((replica) => (
-          <ReplicaRow key={replica.nodeId} replica={replica} first={first} />
+          <ReplicaRow key={replica.nodeId} replica={replica} first={first} elects={mode === 'raft'} />
         ))}
       </ul>
       <div class="pager">

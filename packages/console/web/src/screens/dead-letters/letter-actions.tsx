@@ -10,6 +10,7 @@ import { number } from '../../text/format.ts';
 
 interface Selected {
   readonly group: string;
+  /** A filter needs `until`: letters that fail while a dialog is open are not in its preview. */
   readonly letters: Resend['letters'];
   /** The selection in words, such as "all letters". */
   readonly what: string;
@@ -24,7 +25,8 @@ function Counts({ resent, resentBefore }: ResendResult): VNode {
   );
 }
 
-function ResendDialog({ group, letters, what, onClose }: Selected & { readonly onClose: () => void }): VNode {
+function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: () => void }): VNode {
+  const [{ group, letters, what }] = useState(selected);
   const [target, setTarget] = useState<'group' | 'topic'>('group');
   const [rate, setRate] = useState('');
   const body: Resend = {

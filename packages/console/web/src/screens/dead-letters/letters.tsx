@@ -48,11 +48,11 @@ function Reasons({
         {
           title: 'Actions',
           kind: 'actions',
-          cell: ({ failure }) => (
+          cell: ({ failure, lastAt }) => (
             <LetterActions
               small
               group={group}
-              letters={{ reason: failure, exact: true }}
+              letters={{ reason: failure, exact: true, until: lastAt + 1 }}
               what={`the letters with “${failure}”`}
             />
           ),
@@ -117,6 +117,7 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
     ...(key === null ? {} : { key }),
   };
   const reasons = useResource<LetterReasons>(locate(['dead-letters', group, 'reasons']), LETTERS_MS);
+  const until = Math.max(0, ...(reasons.data?.items ?? []).map(({ lastAt }) => lastAt)) + 1;
   const any = (reasons.data?.letters ?? 0) > 0;
   const letters = useResource<Letters>(
     any ? locate(['dead-letters', group], { ...filter, cursor, limit: 25 }) : null,
@@ -129,7 +130,7 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
         <a class="button" href={href(['groups', group])}>
           Open the group
         </a>
-        {any && <LetterActions group={group} letters={{}} what={`all letters of ${group}`} />}
+        {any && <LetterActions group={group} letters={{ until }} what={`all letters of ${group}`} />}
       </Heading>
       <Shown resource={reasons}>
         {({ items, counted, letters: all }) => (

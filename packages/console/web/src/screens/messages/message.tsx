@@ -55,6 +55,11 @@ function Properties({ message }: { readonly message: Message }): VNode {
   );
 }
 
+/** The page must have the body that consumers get. Gzip is the application's own, and the API has undone it. */
+function canBeCopied({ body }: Message): boolean {
+  return !body.truncated && body.kind !== 'compressed' && body.compression !== 'gzip';
+}
+
 export function MessageScreen({ name: id }: { readonly name: string }): VNode {
   const topic = useRoute().query.get('topic');
   const message = useResource<Message>(locate(['messages', id], { topic }), null);
@@ -65,7 +70,7 @@ export function MessageScreen({ name: id }: { readonly name: string }): VNode {
         title={data === null || data.keys.length === 0 ? (data?.msgId ?? id) : data.keys.join(' ')}
         parent={<a href={href(['messages'], { topic: data?.topic ?? topic })}>Messages</a>}
       >
-        {data !== null && !data.body.truncated && data.body.kind !== 'compressed' && (
+        {data !== null && canBeCopied(data) && (
           <DialogButton label="Edit and send a copy">
             {(close) => <SendDialog topic={data.topic} original={data} onClose={close} />}
           </DialogButton>

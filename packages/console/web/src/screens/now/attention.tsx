@@ -38,9 +38,9 @@ export function Attention(): VNode {
       }
     >
       <Shown resource={findings}>
-        {({ items, time }) => (
+        {({ items, time, missing }) => (
           <>
-            {total === 0 && (
+            {total === 0 && missing.length === 0 && (
               <p class="padded row">
                 <span class="dot good" />
                 <strong>Nothing.</strong>
