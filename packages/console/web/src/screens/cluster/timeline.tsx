@@ -24,7 +24,13 @@ export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
   const { time: now, brokers } = cluster;
   const latest = brokers
     .flatMap(({ brokerName }) =>
-      reigns.of(brokerName).map((reign, index, all) => ({ ...reign, brokerName, before: all[index - 1] })),
+      reigns
+        .of(brokerName)
+        .map((reign, index, all) => ({
+          ...reign,
+          brokerName,
+          before: all.slice(0, index).findLast(({ master }) => master !== null)?.master,
+        })),
     )
     .sort((a, b) => b.from - a.from)
     .slice(0, LISTED);
@@ -74,10 +80,7 @@ export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
                   <strong>{master}</strong> {term === null ? 'is master' : `won term ${term}`}
                 </>
               )}
-              {before?.master !== undefined &&
-                before.master !== null &&
-                before.master !== master &&
-                `, after ${before.master}`}
+              {typeof before === 'string' && before !== master && `, after ${before}`}
             </li>
           ))}
         </ol>
