@@ -58,6 +58,7 @@ test.serial('a new group begins in all broker groups, even if one has enough mes
   for (const brokerName of ['broker-a', 'broker-b'])
     await api.ok('POST /topics/spread/messages', { body: 'x', brokerName });
   await receive('spread', 'spread', { max: 1 });
+  t.like(await api.ok('GET /messages?topic=spread&key=%03'), { command: null }, 'no control characters');
   await until(async () => (await api.ok<Api.Group>('GET /groups/spread')).lag === 2);
   for (const path of ['/groups/spread', '/topics/spread']) t.is(await api.outcome(`DELETE ${path}`), 'ok');
 });

@@ -1,7 +1,12 @@
 import test from 'ava';
 import { Kept } from '../src/callers/kept.ts';
 import { Attempts } from '../src/server/attempts.ts';
-import { requireAnonymousAllowed, requireConfidential, type Arrival } from '../src/server/guards.ts';
+import {
+  clientAddressOf,
+  requireAnonymousAllowed,
+  requireConfidential,
+  type Arrival,
+} from '../src/server/guards.ts';
 import { SESSION_MS, Sessions } from '../src/server/sessions.ts';
 
 const ELSEWHERE: Arrival = { headers: { host: '127.0.0.1:18090' }, remoteAddress: '192.0.2.1' };
@@ -32,6 +37,12 @@ test("a session ends in time, and a user's new ones push out only its own", (t) 
   t.deepEqual([sessions.find(other)?.accessKey, sessions.find(first)], ['other', null]);
   now = SESSION_MS;
   t.is(sessions.find(other), null);
+});
+
+test('only a declared proxy may name the address of a client', (t) => {
+  const arrival = { ...ELSEWHERE, headers: { 'x-forwarded-for': '192.0.2.7, 192.0.2.8' } };
+  t.is(clientAddressOf(arrival, { url: new URL('https://mq.example') }), '192.0.2.8');
+  t.is(clientAddressOf(arrival, {}), '192.0.2.1');
 });
 
 test('only failed attempts count, and for a minute', (t) => {

@@ -16,6 +16,8 @@ interface Entry {
 }
 
 const CALLERS_MAX = 64;
+/** A quarter of all requests in progress. */
+const USES_MAX = 64;
 const IDLE_MS = 60_000;
 const IDENTITY_MS = 1_000;
 /** A cluster with access control records each question as a refusal, so it is asked seldom. */
@@ -56,6 +58,8 @@ export class Callers {
   ): Promise<Result> {
     const key = keyOf(credentials);
     const entry = this.#entries.get(key) ?? this.#open(key, credentials);
+    if (credentials !== null && entry.uses >= USES_MAX)
+      throw new Problem('too-many-requests', `this user has ${USES_MAX} requests in progress`);
     entry.uses += 1;
     clearTimeout(entry.idleTimer ?? undefined);
     try {

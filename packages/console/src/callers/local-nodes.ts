@@ -10,10 +10,20 @@ export class LocalNodes {
   /** Process ids, because a node that was restarted is not paused. */
   readonly #paused: Map<string, number | null> = new Map();
   #closed = false;
+  readonly #resumeAll = (): void => {
+    for (const id of this.ids) if (this.stateOf(id) === 'paused') this.#cluster.node(id).signal('SIGCONT');
+  };
+  /** Ends the process, as the signal does without a listener. */
+  readonly #hangUp = (): void => {
+    this.close();
+    process.kill(process.pid, 'SIGHUP');
+  };
 
   constructor(cluster: LocalCluster, log: (line: string) => void) {
     this.#cluster = cluster;
     this.#log = log;
+    // A node stops when its supervisor is gone, but a paused one would not notice.
+    process.once('exit', this.#resumeAll).once('SIGHUP', this.#hangUp);
   }
 
   get ids(): string[] {
@@ -45,10 +55,10 @@ export class LocalNodes {
     this.#log(`console: ${action} ${id}${user === null ? '' : `, by ${user}`}`);
   }
 
-  /** A paused node could not stop gracefully. */
   close(): void {
     this.#closed = true;
-    for (const id of this.ids) if (this.stateOf(id) === 'paused') this.#cluster.node(id).signal('SIGCONT');
+    this.#resumeAll();
+    process.off('exit', this.#resumeAll).off('SIGHUP', this.#hangUp);
   }
 }
 

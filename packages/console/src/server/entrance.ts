@@ -6,7 +6,13 @@ import type { Caller } from '../callers/caller.ts';
 import { Callers } from '../callers/callers.ts';
 import { Problem } from '../errors.ts';
 import { Attempts } from './attempts.ts';
-import { requireAnonymousAllowed, requireConfidential, usesHttps, type Arrival } from './guards.ts';
+import {
+  clientAddressOf,
+  requireAnonymousAllowed,
+  requireConfidential,
+  usesHttps,
+  type Arrival,
+} from './guards.ts';
 import type { ConsoleOptions } from './options.ts';
 import { SESSION_MS, Sessions } from './sessions.ts';
 
@@ -89,7 +95,7 @@ export class Entrance {
     requireConfidential(arrival, this.#options);
     // Also for keys that are in use, which would otherwise tell an address that is locked out which guess is right.
     const takeBack = this.#attempts.begin(
-      `${arrival.remoteAddress} ${credentials.accessKey.slice(0, NAME_CHARS_MAX)}`,
+      `${clientAddressOf(arrival, this.#options)} ${credentials.accessKey.slice(0, NAME_CHARS_MAX)}`,
     );
     if (this.#callers.knows(credentials)) return takeBack();
     await this.#callers

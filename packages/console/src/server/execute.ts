@@ -28,19 +28,29 @@ export async function execute(
   const gone = new AbortController();
   reply.raw.once('close', () => gone.abort());
   const gaps = caller.newGaps();
+  // A change, such as a slow resend, may be silent for longer than a client may.
+  const { socket } = request;
+  const { timeout = 0 } = socket;
+  if (changes) socket.setTimeout(0);
   try {
     const result = await route.handle({ params, query, body, caller, gaps, nodes, signal: gone.signal });
     if (route.answer === null) return await sendFile(result as Download, reply, log);
     gaps.add(...caller.cluster.gaps());
-    reply.send({ ...result, missing: gaps.list });
+    reply.send({ ...result, command: safeCommand(result), missing: gaps.list });
   } catch (error) {
     // Nobody is left to tell, and the error is that of the abort.
     if (!gone.signal.aborted) throw error;
     reply.hijack();
   } finally {
+    socket.setTimeout(timeout);
     // Sends and receives come too often to read everything again.
     if (changes && route.query?.properties['dryRun'] !== undefined) caller.forgetFigures();
   }
+}
+
+/** A terminal may take a pasted control character as a key, which can end the quotes around it. */
+function safeCommand({ command = null }: { readonly command?: string | null }): string | null {
+  return command !== null && /\p{Cc}/u.test(command) ? null : command;
 }
 
 /** A failure before the first line is a problem response. A later one breaks the connection, so that a part is not taken for all. */

@@ -56,6 +56,13 @@ export function requireConfidential(arrival: Arrival, rules: Rules): void {
   );
 }
 
+/** Behind a proxy that ends TLS, the address that it has added; a client can forge only those before. */
+export function clientAddressOf({ headers, remoteAddress }: Arrival, { url, https }: Rules): string {
+  if (https !== undefined || url?.protocol !== 'https:') return remoteAddress;
+  const added = String(headers['x-forwarded-for']).split(',').at(-1)?.trim() ?? '';
+  return isIP(added) === 0 ? remoteAddress : added;
+}
+
 export function usesHttps({ url, https }: Rules): boolean {
   return https !== undefined || url?.protocol === 'https:';
 }

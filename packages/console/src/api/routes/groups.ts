@@ -10,6 +10,7 @@ import { ledgermq, onEach, resetTotals, resetWords, subscribedQueues } from '@le
 import type { GroupActivity, GroupOnBroker, GroupQueue, GroupSummary } from '@ledgermq/client/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';
+import { Problem } from '../../errors.ts';
 import { matching, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
@@ -58,7 +59,7 @@ export const groupRoutes: readonly Route[] = [
       const { connections } = await caller.admin.groups.members(group, brokersOf(places));
       gaps.requireNone();
       // Also where it does not exist yet: its first consumer there would create it unpaused.
-      await onEach(dryRun ? [] : await caller.cluster.brokers(), (brokerName) => {
+      await onEach(dryRun ? [] : await brokersAround(call, places), (brokerName) => {
         const { config } = places.find((place) => place.brokerName === brokerName) ?? places[0];
         return caller.admin.groups.replace({
           brokerName,
@@ -86,8 +87,9 @@ export const groupRoutes: readonly Route[] = [
       const { params, query, caller, gaps } = call;
       const [{ group }, { dryRun = false }] = [params, query];
       const { lag, members } = await describe(call, group);
+      const brokers = await brokersAround(call, await placesOf(call, group));
       gaps.requireNone();
-      if (!dryRun) await caller.admin.groups.delete(group, await caller.cluster.brokers());
+      if (!dryRun) await caller.admin.groups.delete(group, brokers);
       return {
         ...{ dryRun, group },
         effect: `deletes ${group}, its offsets and its retries; it has not consumed ${counted(lag, 'message')}`,
@@ -154,6 +156,19 @@ async function placesOf(
   ).flat();
   if (first === undefined) throw gaps.notFound(`consumer group ${group}`);
   return [first, ...others];
+}
+
+/** All broker groups of the cluster that has the group. One name server may serve several clusters. */
+async function brokersAround({ caller }: Call, places: readonly GroupOnBroker[]): Promise<string[]> {
+  const { brokerAddrTable } = await caller.cluster.info();
+  const [cluster, other] = new Set(
+    places.flatMap(({ brokerName }) => brokerAddrTable.get(brokerName)?.cluster ?? []),
+  );
+  if (cluster !== undefined && other === undefined) return caller.cluster.brokers({ cluster });
+  throw new Problem(
+    'refused',
+    'the group is not in exactly one cluster; `ledgermq groups` chooses one with -c',
+  );
 }
 
 async function describe(call: Call, group: string): Promise<Result<Group>> {
