@@ -24,13 +24,11 @@ export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
   const { time: now, brokers } = cluster;
   const latest = brokers
     .flatMap(({ brokerName }) =>
-      reigns
-        .of(brokerName)
-        .map((reign, index, all) => ({
-          ...reign,
-          brokerName,
-          before: all.slice(0, index).findLast(({ master }) => master !== null)?.master,
-        })),
+      reigns.of(brokerName).map((reign, index, all) => ({
+        ...reign,
+        brokerName,
+        before: all.slice(0, index).findLast(({ master }) => master !== null)?.master,
+      })),
     )
     .sort((a, b) => b.from - a.from)
     .slice(0, LISTED);
