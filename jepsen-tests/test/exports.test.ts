@@ -19,7 +19,7 @@ const SCRIPT = join(ROOT, 'scripts', 'surface-exports.mjs');
 interface Manifest {
   readonly private?: boolean;
   readonly files: readonly string[];
-  readonly exports?: Record<string, { readonly types: string; readonly default: string }>;
+  readonly exports?: Record<string, string | { readonly types: string; readonly default: string }>;
 }
 
 function surfaceExports(...args: string[]): { status: number | null; output: string } {
@@ -64,10 +64,10 @@ test('the files of every entry point, also of the internal ones, are built and p
     const folder = join(ROOT, 'packages', name);
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
     if (manifest.private === true) continue;
-    for (const file of Object.values(manifest.exports ?? {}).flatMap((entry) => [
-      entry.types,
-      entry.default,
-    ])) {
+    for (const file of Object.values(manifest.exports ?? {}).flatMap((entry) =>
+      // A plain pattern exports the files of a page.
+      typeof entry === 'string' ? [entry.replace('*', 'index.html')] : [entry.types, entry.default],
+    )) {
       const isPacked = manifest.files.some((packed) => file.startsWith(`./${packed}/`));
       t.true(isPacked && existsSync(join(folder, file)), `${name}: ${file}`);
     }

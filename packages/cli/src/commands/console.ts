@@ -69,7 +69,10 @@ export async function startLocalConsole(
   const ports = portsWithTls(cluster.clientTls);
   const reach = { namesrvs: cluster.layout.namesrvAddresses, ports, tasks: consoleTasks(ports.tls) };
   return startConsole({ ...reach, listen: { host: '127.0.0.1', port }, local: cluster, log }).catch(
-    () => `off, because port ${port} is taken; --port moves it, and \`ledgermq console\` runs it elsewhere`,
+    (error: unknown) =>
+      (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+        ? `off, because port ${port} is taken; --port moves it, and \`ledgermq console\` runs it elsewhere`
+        : `off: ${asError(error).message}`,
   );
 }
 
