@@ -1,14 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Kafka, logLevel } from 'kafkajs';
 import { freePorts } from '@ledgermq/protocol/net';
+import { prepareKafka } from '../../dist/src/java/kafka.js';
 import { Processes, requireProgram, until } from './processes.mjs';
 
 /** Until every broker knows the topic; kafkajs does not start before. */
 const PROPAGATION_MS = 5000;
-const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
 const JARS = fileURLToPath(new URL('../kafka-jars', import.meta.url));
 
 /** Three brokers that are controllers too, and a topic with three replicas. */
@@ -16,34 +15,9 @@ export async function start() {
   requireProgram('java');
   if (!existsSync(JARS)) throw new Error('Kafka is not installed');
   const servers = new Processes();
-  const ports = await freePorts('127.0.0.1', 6);
-  const voters = [1, 2, 3].map((id) => `${id}@127.0.0.1:${ports[id + 2]}`).join(',');
-  const java = ['-Xmx512m', '-cp', `${JARS}/*`];
-  for (const id of [1, 2, 3]) {
-    const file = `${servers.directory}/${id}.properties`;
-    const settings = {
-      'process.roles': 'broker,controller',
-      'node.id': id,
-      'controller.quorum.voters': voters,
-      'controller.listener.names': 'CONTROLLER',
-      listeners: `PLAINTEXT://127.0.0.1:${ports[id - 1]},CONTROLLER://127.0.0.1:${ports[id + 2]}`,
-      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
-      'log.dirs': `${servers.directory}/${id}`,
-      'offsets.topic.replication.factor': 3,
-      'min.insync.replicas': 2,
-    };
-    writeFileSync(
-      file,
-      Object.entries(settings)
-        .map(([name, value]) => `${name}=${value}\n`)
-        .join(''),
-    );
-    execFileSync('java', [...java, 'kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file], {
-      stdio: 'ignore',
-    });
-    servers.start(`${id}`, 'java', [...java, 'kafka.Kafka', file]);
-  }
-  const address = [1, 2, 3].map((id) => `127.0.0.1:${ports[id - 1]}`);
+  const brokers = await prepareKafka(servers.directory, `${JARS}/*`, await freePorts('127.0.0.1', 6));
+  for (const { id, args } of brokers) servers.start(`${id}`, 'java', ['-Xmx512m', ...args]);
+  const address = brokers.map((broker) => broker.address);
   const admin = new Kafka({ brokers: address, logLevel: logLevel.NOTHING }).admin();
   await until('Kafka', async () => {
     await admin.connect();

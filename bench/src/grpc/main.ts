@@ -1,16 +1,15 @@
 /** `npm run bench:grpc`: RocketMQ's gRPC SDK for Java through the gateway, and through Apache's proxy in front of RocketMQ 5.3.3. */
 import { cpuSeconds } from '@ledgermq/cluster';
 import { Command } from 'commander';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { networkInterfaces, tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TOPIC } from '../bench-cluster.ts';
+import { isolated } from '../java/isolation.ts';
+import { downloadLibraries } from '../java/processes.ts';
+import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
 import { positive } from '../options.ts';
 import { machine, median, printCells, printVerdicts, sum, writeReport, type Verdict } from '../report.ts';
 import { rotated } from '../turns.ts';
-import { downloadLibraries, JavaClient, type Load, type Turn } from './java.ts';
+import { JavaClient, type Load, type Turn } from './java.ts';
 import { startLedgerMQ, startRocketMQ, type System } from './systems.ts';
 
 const HELP = `
@@ -148,35 +147,7 @@ function report(measurements: readonly Measurement[]): void {
   writeReport(args.json, { machine: machine(), measurements, verdicts });
 }
 
-/** RocketMQ listens on all addresses, so the program runs again in a network that has only the loopback interface. No process outlives it. */
-function runIsolated(directory: string): number {
-  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const namespaces = ['--net', '--pid', '--kill-child', '--mount-proc'];
-  const enter = ['sh', '-c', 'ip link set lo up && "$@"', 'sh', process.execPath, ...process.argv.slice(1)];
-  const env = { ...process.env, [INSIDE]: directory };
-  const { status, error } = spawnSync('unshare', [...user, ...namespaces, ...enter], {
-    env,
-    stdio: 'inherit',
-  });
-  if (error !== undefined) throw error;
-  return status ?? 1;
-}
-
-/** Names the data directory for the process that has a network of its own. */
-const INSIDE = 'LEDGERMQ_BENCH_DIRECTORY';
-const inside = process.env[INSIDE];
-if (inside === undefined) {
-  downloadLibraries();
-  // The signal ends the other process, and this one then deletes the data.
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined);
-  const directory = mkdtempSync(join(tmpdir(), 'ledgermq-bench-'));
-  try {
-    process.exitCode = runIsolated(directory);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-} else {
-  if (Object.keys(networkInterfaces()).some((device) => device !== 'lo'))
-    throw new Error(`${INSIDE} must not be set`);
-  report(await measure(inside));
-}
+await isolated(
+  () => downloadLibraries(ROCKETMQ_PROJECT),
+  async (directory) => report(await measure(directory)),
+);
