@@ -17,12 +17,8 @@ export class CostMeter implements LoadWindow {
   #client = 0;
 
   /** @param cpuSeconds that of `@ledgermq/cluster`, which the packages of an old revision lack */
-  constructor(cluster: LocalCluster, cpuSeconds: (pid: number) => number | null) {
-    const servers = [
-      ...cluster.layout.namesrvAddresses.map((_, ordinal) => cluster.namesrv(ordinal)),
-      ...cluster.layout.nodes.map(({ id }) => cluster.node(id)),
-    ];
-    this.#pids = servers.flatMap(({ pid }) => (pid === null ? [] : [pid]));
+  constructor(servers: LocalCluster | readonly number[], cpuSeconds: (pid: number) => number | null) {
+    this.#pids = 'layout' in servers ? pidsOf(servers) : servers;
     this.#cpuSeconds = cpuSeconds;
   }
 
@@ -48,6 +44,14 @@ export class CostMeter implements LoadWindow {
   #clusterSeconds(): number {
     return this.#pids.reduce((sum, pid) => sum + (this.#cpuSeconds(pid) ?? Number.NaN), 0);
   }
+}
+
+function pidsOf(cluster: LocalCluster): number[] {
+  const servers = [
+    ...cluster.layout.namesrvAddresses.map((_, ordinal) => cluster.namesrv(ordinal)),
+    ...cluster.layout.nodes.map(({ id }) => cluster.node(id)),
+  ];
+  return servers.flatMap(({ pid }) => pid ?? []);
 }
 
 function clientSeconds(): number {

@@ -15,6 +15,7 @@ import { masterPort } from './bench-master.ts';
 import { preload, runEndToEnd, runSendLoad, runTailRead } from './cluster-load.ts';
 import { compareWithRevision, judgeComparison, printComparison } from './compare/comparison.ts';
 import { benchConsole } from './console-bench.ts';
+import { benchCost } from './cost-bench.ts';
 import { DEFAULT_GROUPS, measureKills, startDefaultCluster } from './default-cluster.ts';
 import { FloorCluster } from './floor/floor-cluster.ts';
 import { watchHeap } from './heap-watch.ts';
@@ -40,6 +41,7 @@ interface Arguments {
 const PARTS = {
   default: 'the cluster of `npm run up`: sends through its gateway, and the pause after a master is killed',
   send: 'sends without a gateway, alternating with a baseline that only replicates and syncs',
+  cost: 'CPU time of a send relative to the baseline, for a fixed workload; takes 15 seconds',
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',
@@ -349,6 +351,7 @@ async function benchAll(): Promise<void> {
   try {
     if (wanted('default')) await benchDefault(dir);
     if (wanted('send')) await benchSends(dir);
+    if (wanted('cost')) report.extra['cost'] = await benchCost(dir);
     if (wanted('modes')) await benchModes(dir);
     if (wanted('security')) await benchSecured(dir);
     if (wanted('read')) await benchTailRead(dir);

@@ -12,6 +12,10 @@ export class FloorCluster {
     this.#dataDir = dataDir;
   }
 
+  get pids(): number[] {
+    return this.#children.flatMap(({ pid }) => pid ?? []);
+  }
+
   /** Resolves with the leader's port. */
   async start(flush: 'SYNC_FLUSH' | 'ASYNC_FLUSH'): Promise<number> {
     mkdirSync(this.#dataDir, { recursive: true });
