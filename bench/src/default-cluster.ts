@@ -65,7 +65,7 @@ export async function measureKills(
 }
 
 /** Waits until every group has a master whose whole log all its followers have. */
-async function waitForCatchUp({ layout }: LocalCluster): Promise<void> {
+export async function waitForCatchUp({ layout }: LocalCluster): Promise<void> {
   const deadline = performance.now() + CATCH_UP_MS_MAX;
   while (performance.now() < deadline) {
     const replicas = [...(await fetchClusterStatus(layout)).values()].flatMap((node) => node?.groups ?? []);

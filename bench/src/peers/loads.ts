@@ -1,0 +1,52 @@
+export const BODY_BYTES = 1024;
+/** Of each topic in every system: what three broker groups have by default. */
+export const QUEUES = 12;
+export const TOPICS = { send: 'Sends', backlog: 'Backlog', latency: 'Latency' } as const;
+/** It is written once with single sends, and stays in the page cache. */
+export const BACKLOG = { messages: 160_000, leadInMessages: 10_000 } as const;
+
+export type Load = { readonly title: string } & (
+  | { readonly action: 'send'; readonly inFlight: number; readonly batch: number }
+  | { readonly action: 'backlog' }
+  | { readonly action: 'latency'; readonly rate: number }
+);
+
+export type LoadName =
+  | 'send-1'
+  | 'send-64'
+  | 'send-512'
+  | 'batches'
+  | 'backlog'
+  | 'latency-1000'
+  | 'latency-10000';
+
+/** `inFlight` counts messages. */
+export const LOADS: Readonly<Record<LoadName, Load>> = {
+  'send-1': { title: '1 send in flight', action: 'send', inFlight: 1, batch: 1 },
+  'send-64': { title: '64 sends in flight', action: 'send', inFlight: 64, batch: 1 },
+  'send-512': { title: '512 sends in flight', action: 'send', inFlight: 512, batch: 1 },
+  batches: { title: '32 batches of 16 in flight', action: 'send', inFlight: 512, batch: 16 },
+  backlog: { title: 'reading a backlog', action: 'backlog' },
+  'latency-1000': { title: 'send to handler at 1,000 msg/s', action: 'latency', rate: 1_000 },
+  'latency-10000': { title: 'send to handler at 10,000 msg/s', action: 'latency', rate: 10_000 },
+};
+export const LOAD_NAMES = Object.keys(LOADS) as readonly LoadName[];
+
+export interface Timing {
+  /** Under load, but not measured. */
+  readonly leadInMs: number;
+  readonly ms: number;
+}
+
+/** What a client reports of a turn. */
+export interface Outcome {
+  readonly messages: number;
+  readonly seconds: number;
+  readonly failed: number;
+  /** From the planned time of the send to the handler. */
+  readonly p50Ms?: number;
+  readonly p99Ms?: number;
+  readonly p999Ms?: number;
+  /** Messages that were acknowledged in each second since the turn began. */
+  readonly bySecond?: readonly number[];
+}

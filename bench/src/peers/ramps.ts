@@ -1,0 +1,72 @@
+import { fetchClusterStatus, findLeader } from '@ledgermq/cluster';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitForCatchUp } from '../default-cluster.ts';
+import { LOADS } from './loads.ts';
+import type { Stage } from './stage.ts';
+import { startSystem, type Surroundings, type System, type SystemName } from './systems.ts';
+
+export const RAMP_SECONDS = 5;
+const UNMETERED = { open: (): void => undefined, close: (): void => undefined };
+/** For the members to find each other after their suspension. */
+const RESUME_MS = 500;
+
+/** How a warm client with 512 sends in flight fares with servers whose code is not compiled yet. */
+export interface Ramp {
+  readonly event: 'a cold start' | 'a new master';
+  readonly system: SystemName;
+  readonly bySecond: readonly number[];
+  readonly failed: number;
+}
+
+/** Starts a second cluster like `name`. */
+export async function rampAfterStart(
+  stage: Stage,
+  name: SystemName,
+  surroundings: Surroundings,
+): Promise<Ramp> {
+  stage.give(null, surroundings.client);
+  const directory = join(surroundings.directory, 'cold');
+  try {
+    await using system = await startSystem(name, { ...surroundings, directory });
+    return await ramp('a cold start', system, surroundings);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Kills the master of the first group, and restarts it afterwards. With one group, its successor has never served a send. */
+export async function rampAfterKill(stage: Stage, system: System, surroundings: Surroundings): Promise<Ramp> {
+  const { cluster } = system;
+  if (cluster === undefined) throw new Error(`${system.name} is no cluster of LedgerMQ`);
+  stage.give(system, surroundings.client);
+  await delay(RESUME_MS);
+  await waitForCatchUp(cluster);
+  const master = findLeader(
+    await fetchClusterStatus(cluster.layout),
+    cluster.layout.groups[0]?.brokerName ?? '',
+  );
+  if (master === null) throw new Error(`${system.name} has no master`);
+  await cluster.killNode(master);
+  const result = await ramp('a new master', system, surroundings);
+  await cluster.startNode(master);
+  await waitForCatchUp(cluster);
+  return result;
+}
+
+async function ramp(
+  event: Ramp['event'],
+  { name, address }: System,
+  { client }: Surroundings,
+): Promise<Ramp> {
+  const timing = { leadInMs: 0, ms: RAMP_SECONDS * 1000 };
+  const { bySecond = [], failed } = await client.turn(
+    address,
+    LOADS['send-512'],
+    'defaults',
+    timing,
+    UNMETERED,
+  );
+  return { event, system: name, bySecond, failed };
+}

@@ -1,0 +1,75 @@
+import { median, printCells, sum } from '../report.ts';
+import { LOADS } from './loads.ts';
+import type { Measurement } from './stage.ts';
+
+/** The medians over the rounds of one system, client and load. */
+export interface Result extends Pick<
+  Measurement,
+  'system' | 'client' | 'load' | 'variant' | 'messagesPerSecond'
+> {
+  /** The rate of each round. */
+  readonly rates: readonly number[];
+  /** NaN where the load has no fixed rate. */
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  readonly p999Ms: number;
+  /** CPU time per message: of the three processes with a replica, of the gateway and name server, and of the client. */
+  readonly brokersMicros: number;
+  readonly othersMicros: number;
+  readonly clientMicros: number;
+  readonly failed: number;
+}
+
+/** Of the variants of a client, only the best is kept: that with the highest rate, or with the lowest p99. */
+export function summarize(measurements: readonly Measurement[]): Result[] {
+  const cellOf = ({ system, client, load }: Measurement | Result): string => `${system} ${client} ${load}`;
+  const results = groupsOf(measurements, (one) => `${cellOf(one)} ${one.variant}`).map(resultOf);
+  const merit = (one: Result): number =>
+    LOADS[one.load].action === 'latency' ? -one.p99Ms : one.messagesPerSecond;
+  return groupsOf(results, cellOf).map((all) => all.reduce((a, b) => (merit(b) > merit(a) ? b : a)));
+}
+
+export function printResults(results: readonly Result[]): void {
+  const fixed = (value: number, digits = 0): string => (Number.isNaN(value) ? '' : value.toFixed(digits));
+  const rows = results.map((one) => [
+    ...[one.load, one.system, one.variant === 'defaults' ? one.client : `${one.client}, ${one.variant}`],
+    ...[one.messagesPerSecond, Math.min(...one.rates), Math.max(...one.rates)].map((rate) => fixed(rate)),
+    ...[one.p50Ms, one.p99Ms, one.p999Ms].map((ms) => fixed(ms, 1)),
+    ...[one.brokersMicros, one.othersMicros, one.clientMicros].map((micros) => fixed(micros, 1)),
+    String(one.failed),
+  ]);
+  const header = ['load', 'system', 'client', 'msg/s', 'least', 'most', 'p50 ms', 'p99 ms', 'p99.9 ms'];
+  printCells([[...header, 'brokers us', 'other servers us', 'client us', 'failed'], ...rows], 3);
+}
+
+type Some<Item> = [Item, ...Item[]];
+
+function resultOf(turns: Some<Measurement>): Result {
+  const [{ system, client, load, variant }] = turns;
+  const middle = (figure: (turn: Measurement) => number | undefined): number =>
+    median(turns.map((turn) => figure(turn) ?? Number.NaN));
+  const micros = (names: RegExp): number =>
+    middle((turn) => sum(Object.entries(turn.micros).map(([name, used]) => (names.test(name) ? used : 0))));
+  return {
+    ...{ system, client, load, variant },
+    messagesPerSecond: middle((turn) => turn.messagesPerSecond),
+    rates: turns.map((turn) => turn.messagesPerSecond),
+    p50Ms: middle((turn) => turn.p50Ms),
+    p99Ms: middle((turn) => turn.p99Ms),
+    p999Ms: middle((turn) => turn.p999Ms),
+    brokersMicros: micros(/^broker/),
+    othersMicros: micros(/^(?!broker|client)/),
+    clientMicros: micros(/^client/),
+    failed: sum(turns.map((turn) => turn.failed)),
+  };
+}
+
+function groupsOf<Item>(items: readonly Item[], keyOf: (item: Item) => string): Some<Item>[] {
+  const groups = new Map<string, Some<Item>>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return [...groups.values()];
+}

@@ -1,0 +1,164 @@
+import { layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
+import { spawn } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { prepareKafka } from '../java/kafka.ts';
+import { kill, librariesOf, SERVER_JVM_OPTIONS } from '../java/processes.ts';
+import { createTopicAndGroup, HOST, NAMESRV, RocketMQServers } from '../java/rocketmq.ts';
+import { KAFKA_LOG_LEVEL, PEERS_PROJECT, type JavaClient } from './clients.ts';
+import { QUEUES, TOPICS } from './loads.ts';
+
+export type SystemName =
+  | 'default'
+  | 'one-group'
+  | 'rocketmq'
+  | 'one-group-async'
+  | 'rocketmq-async'
+  | 'kafka';
+
+export interface SystemKind {
+  readonly title: string;
+  readonly product: 'LedgerMQ' | 'RocketMQ' | 'Kafka';
+  readonly fsync: boolean;
+  /** Only of LedgerMQ. */
+  readonly groups?: number;
+  /** When it acknowledges a send. */
+  readonly durability: string;
+}
+
+export const SYSTEMS: Readonly<Record<SystemName, SystemKind>> = {
+  default: {
+    ...{ title: 'LedgerMQ, npm run up', product: 'LedgerMQ', fsync: true, groups: 3 },
+    durability: 'SYNC_FLUSH: two of three replicas have synced it',
+  },
+  'one-group': {
+    ...{ title: 'LedgerMQ, one group', product: 'LedgerMQ', fsync: true, groups: 1 },
+    durability: 'SYNC_FLUSH: two of three replicas have synced it',
+  },
+  rocketmq: {
+    ...{ title: 'RocketMQ 5.3.3', product: 'RocketMQ', fsync: true },
+    durability: 'SYNC_FLUSH, inSyncReplicas=2: the master has synced it, and a slave has it in memory',
+  },
+  'one-group-async': {
+    ...{ title: 'LedgerMQ, one group', product: 'LedgerMQ', fsync: false, groups: 1 },
+    durability: 'ASYNC_FLUSH: two of three replicas have written it',
+  },
+  'rocketmq-async': {
+    ...{ title: 'RocketMQ 5.3.3', product: 'RocketMQ', fsync: false },
+    durability: 'ASYNC_FLUSH, inSyncReplicas=2: two of three replicas have written it',
+  },
+  kafka: {
+    ...{ title: 'Kafka 4.1', product: 'Kafka', fsync: false },
+    durability: 'acks=all, min.insync.replicas=2: all three replicas have written it',
+  },
+};
+export const SYSTEM_NAMES = Object.keys(SYSTEMS) as readonly SystemName[];
+
+/** Three replicas with the topics of the loads. */
+export interface System extends AsyncDisposable {
+  readonly name: SystemName;
+  /** What a client is given. */
+  readonly address: string;
+  /** By the name of the process. Those with a replica are called `broker-N`. */
+  pids(): ReadonlyMap<string, number>;
+  /** Only of LedgerMQ. */
+  readonly cluster?: LocalCluster;
+}
+
+export interface Surroundings {
+  readonly directory: string;
+  readonly client: JavaClient;
+  readonly nodeArguments: readonly string[];
+}
+
+/** A system is suspended while it waits for its turn, and must not take that for a failure of its members. */
+const SUSPENSION_MS_MAX = 600_000;
+
+export function startSystem(name: SystemName, surroundings: Surroundings): Promise<System> {
+  mkdirSync(surroundings.directory, { recursive: true });
+  const start = { LedgerMQ: startLedgerMQ, RocketMQ: startRocketMQ, Kafka: startKafka };
+  return start[SYSTEMS[name].product](name, surroundings);
+}
+
+function flushOf(name: SystemName): 'SYNC_FLUSH' | 'ASYNC_FLUSH' {
+  return SYSTEMS[name].fsync ? 'SYNC_FLUSH' : 'ASYNC_FLUSH';
+}
+
+async function startLedgerMQ(
+  name: SystemName,
+  { directory: dataDir, nodeArguments }: Surroundings,
+): Promise<System> {
+  const { groups = 1 } = SYSTEMS[name];
+  const layout = await layoutOnFreePorts({ nodes: 3, groups, dataDir, gateway: true });
+  const cluster = new LocalCluster({ layout, dataDir, flushDiskType: flushOf(name), nodeArguments });
+  await cluster.start();
+  const brokerNames = layout.groups.map(({ brokerName }) => brokerName);
+  for (const topic of Object.values(TOPICS))
+    await createTopicAndGroup(cluster.namesrvAddr, topic, QUEUES / groups, brokerNames);
+  const servers = [
+    ...layout.nodes.map(({ id }, at) => [`broker-${at}`, cluster.node(id)] as const),
+    ['gateway', cluster.server('gateway')] as const,
+    ['namesrv', cluster.namesrv(0)] as const,
+  ];
+  return {
+    ...{ name, cluster, address: cluster.namesrvAddr },
+    pids: () => new Map(servers.flatMap(([role, { pid }]) => (pid === null ? [] : [[role, pid]]))),
+    [Symbol.asyncDispose]: () => cluster.stop(),
+  };
+}
+
+const CONTROLLER = `${HOST}:9878`;
+
+/**
+ * Controller mode, with the controller in the name server. Slaves answer before they sync, whatever their settings.
+ * `allAckInSyncStateSet` stays off, which is faster, although an elected slave may then lack acknowledged messages.
+ */
+async function startRocketMQ(name: SystemName, { directory }: Surroundings): Promise<System> {
+  const servers = new RocketMQServers(directory);
+  await servers.startNamesrv({
+    ...{ enableControllerInNamesrv: true, controllerDLegerGroup: 'controllers' },
+    ...{ controllerDLegerPeers: `n0-${CONTROLLER}`, controllerDLegerSelfId: 'n0' },
+  });
+  const broker = {
+    ...{ enableControllerMode: true, controllerAddr: CONTROLLER, brokerId: -1, brokerRole: 'SLAVE' },
+    ...{ flushDiskType: flushOf(name), minInSyncReplicas: 2 },
+    controllerHeartBeatTimeoutMills: SUSPENSION_MS_MAX,
+    brokerNotActiveTimeoutMillis: SUSPENSION_MS_MAX,
+    haMaxTimeSlaveNotCatchup: SUSPENSION_MS_MAX,
+    haHousekeepingInterval: SUSPENSION_MS_MAX,
+  };
+  await Promise.all([0, 1, 2].map((ordinal) => servers.startBroker(ordinal, broker)));
+  for (const topic of Object.values(TOPICS)) await createTopicAndGroup(NAMESRV, topic, QUEUES);
+  return {
+    ...{ name, address: NAMESRV, pids: () => servers.pids },
+    [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
+  };
+}
+
+async function startKafka(name: SystemName, { directory, client }: Surroundings): Promise<System> {
+  const servers = await prepareKafka(
+    directory,
+    librariesOf(PEERS_PROJECT),
+    [9092, 9093, 9094, 9192, 9193, 9194],
+    {
+      // Groups begin at once, and followers have few idle partitions to ask for.
+      'group.initial.rebalance.delay.ms': 0,
+      'offsets.topic.num.partitions': 3,
+      'broker.session.timeout.ms': SUSPENSION_MS_MAX,
+      'controller.quorum.fetch.timeout.ms': SUSPENSION_MS_MAX,
+      'replica.lag.time.max.ms': SUSPENSION_MS_MAX,
+      'replica.socket.timeout.ms': SUSPENSION_MS_MAX,
+    },
+  );
+  const children = servers.map(({ args }) =>
+    spawn('java', [...SERVER_JVM_OPTIONS, KAFKA_LOG_LEVEL, ...args], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    }),
+  );
+  const address = servers.map((server) => server.address).join(',');
+  for (const topic of Object.values(TOPICS)) await client.createTopic(address, topic);
+  return {
+    ...{ name, address },
+    pids: () => new Map(children.map(({ pid }, at) => [`broker-${at}`, pid ?? Number.NaN])),
+    [Symbol.asyncDispose]: async () => void (await Promise.all(children.map(kill))),
+  };
+}
