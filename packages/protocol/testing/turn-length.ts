@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { cpuUsage, env } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
@@ -14,6 +15,23 @@ const ANSWER_MS_MAX = 20_000;
 function processorMs(): number {
   const { user, system } = cpuUsage();
   return (user + system) / 1_000;
+}
+
+const THREAD_TIMES = '/proc/thread-self/schedstat';
+
+/** Test files run in threads of one process. Only Linux tells the CPU time of one. */
+function threadMs(): number {
+  const ns = existsSync(THREAD_TIMES) ? Number.parseInt(readFileSync(THREAD_TIMES, 'utf8'), 10) : 0;
+  // Some kernels have the file, but do not count.
+  return ns > 0 ? ns / 1e6 : processorMs();
+}
+
+/** How long `work` blocks the event loop, in ms, without the time in which other threads have the CPU. */
+export function blockingMs(work: () => unknown): number {
+  const used = threadMs();
+  const from = performance.now();
+  work();
+  return Math.min(performance.now() - from, threadMs() - used);
 }
 
 /** The longest event-loop iteration, in ms, from the call of `act` until `done` returns true. */

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
 import fc from 'fast-check';
-import { isShortTurn } from '@ledgermq/protocol/testing';
+import { blockingMs, isShortTurn } from '@ledgermq/protocol/testing';
 import type { CommandOf } from '../../src/machine/command.ts';
 import { ConsumerOffsetTable } from '../../src/machine/consumer-offsets.ts';
 import { LeaseEnding, LeaseTable } from '../../src/machine/leases/lease-table.ts';
@@ -258,13 +258,6 @@ test('a take for an earlier topic or group, a malformed one and one beyond a lim
   t.is(subject.take([0], 0, 1, { group: 'other' }), 'changed');
 });
 
-/** CPU time, ms. */
-function timed(work: () => unknown): number {
-  const from = process.cpuUsage();
-  work();
-  return process.cpuUsage(from).user / 1_000;
-}
-
 test.serial(
   'a million messages in flight take less than 100 bytes each, and no step with them is long',
   (t) => {
@@ -297,7 +290,7 @@ test.serial(
     const clients = range(0, 5).map((i) => `client-${i}`);
     const command = { type: 'releaseOwners', group: 'g', time: 1 } as const;
     // The first calls include compilation, and any may include a garbage collection.
-    const leastOf = (work: () => unknown): number => Math.min(...range(0, 5).map(() => timed(work)));
+    const leastOf = (work: () => unknown): number => Math.min(...range(0, 5).map(() => blockingMs(work)));
     const steps = {
       checkpoint: leastOf(() => subject.write()),
       owner: leastOf(() =>
@@ -306,7 +299,7 @@ test.serial(
       // A message in every block of a group, while the checkpoint has yet to write them.
       scattered: Math.min(
         ...['g', 'h'].map((group) =>
-          timed(() => {
+          blockingMs(() => {
             for (const queueId of range(0, 5))
               subject.settle(
                 range(0, 390).map((i) => i * 256),
@@ -329,7 +322,7 @@ test.serial(
     }
     table.takeChanges();
     const thinned = (used() - before) / table.count;
-    const deletion = Math.min(...['g', 'h'].map((group) => timed(() => table.deleteGroup(group))));
+    const deletion = Math.min(...['g', 'h'].map((group) => blockingMs(() => table.deleteGroup(group))));
     t.log({ bytes, thinned, ...steps, deletion });
     t.true(bytes < 100 && thinned < 100);
     for (const [name, ms] of Object.entries({ ...steps, deletion })) t.true(isShortTurn(ms), name);
@@ -344,8 +337,8 @@ test.serial('no step is long when a queue with a row in each of 100,000 blocks i
     0,
     queueLeasesMax * 256,
   );
-  const deletion = timed(() => subject.table.deleteGroup('g'));
-  const claim = timed(() => subject.table.takeChanges());
-  const write = Math.min(...range(0, 3).map(() => timed(() => subject.write())));
+  const deletion = blockingMs(() => subject.table.deleteGroup('g'));
+  const claim = blockingMs(() => subject.table.takeChanges());
+  const write = Math.min(...range(0, 3).map(() => blockingMs(() => subject.write())));
   for (const [name, ms] of Object.entries({ deletion, claim, write })) t.true(isShortTurn(ms), name);
 });

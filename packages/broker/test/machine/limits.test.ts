@@ -1,5 +1,5 @@
 import { defaultSubscriptionGroup, plainTopic } from '@ledgermq/protocol';
-import { isShortTurn } from '@ledgermq/protocol/testing';
+import { blockingMs, isShortTurn } from '@ledgermq/protocol/testing';
 import test from 'ava';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { BrokerMachine } from '../../src/machine/machine.ts';
@@ -25,13 +25,6 @@ function commitAll(machine: BrokerMachine, topic: string): void {
     machine.offsets.commit({ group: `group-${i}`, topic, queueId: 0, offset: 0 }, false);
 }
 
-/** Duration in ms. */
-function timed(work: () => void): number {
-  const since = performance.now();
-  work();
-  return performance.now() - since;
-}
-
 test('topics, queues and groups end at their limits, and are restored in small steps', async (t) => {
   const { machine, derived } = await new MachineWorld().open();
   const { topics, groups } = machine;
@@ -51,7 +44,7 @@ test('topics, queues and groups end at their limits, and are restored in small s
   const restored = new BrokerMachine(derived);
   const steps = restored.restoreInSteps(rows);
   const durations: number[] = [];
-  while (restored.topics.size === 0) durations.push(timed(() => steps.next()));
+  while (restored.topics.size === 0) durations.push(blockingMs(() => steps.next()));
   t.log(`${durations.length} steps, the longest ${Math.max(...durations).toFixed(1)} ms`);
   t.true(durations.length > (2 * rows.length) / RESTORED_PER_TURN, 'rows are decoded and added in steps');
   t.true(isShortTurn(durations.at(-1) ?? Infinity), 'the step that replaces the tables is short');
@@ -68,7 +61,7 @@ test('the offsets of all groups in a deleted topic are gone at once, and leave t
   commitAll(machine, 'T');
   // The worst case: a checkpoint has claimed the rows, but not read them.
   machine.takeChanges();
-  const ms = timed(() => machine.topics.delete('T', 2, machine.offsets));
+  const ms = blockingMs(() => machine.topics.delete('T', 2, machine.offsets));
   t.log(`${ms.toFixed(1)} ms`);
   t.true(isShortTurn(ms));
   t.deepEqual([machine.offsets.rowCount, machine.offsets.topicCount('group-0')], [0, 0]);
