@@ -11,10 +11,11 @@ export class LeaderHistory {
     return this.#sightings;
   }
 
-  note({ term, leader: master }: Leadership, now: number): void {
+  note({ term, leader }: Leadership, now: number): void {
+    const master = leader ?? '';
     const last = this.#sightings.at(-1);
     // Elections that fail for hours must not displace the last master.
-    if (last?.master === master && (master === null || last.term === term)) return;
+    if (last?.master === master && (master === '' || last.term === term)) return;
     if (this.#sightings.push({ at: Math.floor(now), term, master }) > SIGHTINGS_MAX) this.#sightings.shift();
   }
 }

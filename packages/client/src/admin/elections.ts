@@ -17,10 +17,10 @@ export function electionsOf({ answered }: Pick<ReplicaAnswers, 'answered'>): Ele
   for (const { facts } of answered) {
     const sightings = decodeLeaderSightings(facts.get(LEADERS_FACT));
     for (const [i, { term, master, at }] of sightings.entries()) {
-      if (master === null || at >= (byTerm.get(term)?.at ?? Infinity)) continue;
+      if (master === '' || at >= (byTerm.get(term)?.at ?? Infinity)) continue;
       // The first sighting of a process is its start, not the loss of a master.
       const before = i < 2 ? undefined : sightings[i - 1];
-      byTerm.set(term, { term, master, at, lostAt: before?.master === null ? before.at : null });
+      byTerm.set(term, { term, master, at, lostAt: before?.master === '' ? before.at : null });
     }
   }
   return [...byTerm.values()].sort((a, b) => a.term - b.term);

@@ -10,8 +10,8 @@ export interface LeaderSighting {
   /** Its wall clock, ms since 1970. */
   readonly at: number;
   readonly term: number;
-  /** A node id; null while it knows of no master. */
-  readonly master: string | null;
+  /** A node id; empty while it knows of no master, as in the fact `raftLeader`. */
+  readonly master: string;
 }
 
 /** A field of END_TRANSACTION: the sender is an administrator, so the decision is audited. */
@@ -46,7 +46,7 @@ export interface AuditedChange {
 
 const { text, natural, orNull, oneOf, list, object } = shape;
 const optionalText: Shape = (value) => value === undefined || text(value);
-const isSightings = list(object({ at: natural, term: natural, master: orNull(text) }));
+const isSightings = list(object({ at: natural, term: natural, master: text }));
 
 /** Empty for a replica of an earlier release. */
 export function decodeLeaderSightings(fact: string | undefined): readonly LeaderSighting[] {

@@ -228,9 +228,10 @@ for (const kind of ['pull', 'work'] as const) {
         'the id has the address of the dead node',
       );
       t.is((await tools.messages.findByOffsetId(skipped.offsetMsgId))?.msgId, skipped.msgId);
-      const [before, after] = electionsOf(
-        await askReplicas(tools.cluster, skipped.messageQueue.brokerName),
-      ).slice(-2);
+      const replicas = await askReplicas(tools.cluster, skipped.messageQueue.brokerName);
+      const [before, after] = electionsOf(replicas).slice(-2);
+      // mqadmin prints them, and there it would mean a missing value.
+      for (const { facts } of replicas.answered) t.notRegex([...facts.values()].join(' '), /\bnull\b/);
       t.is(before?.master, master.id);
       t.true(after !== undefined && after.master !== master.id && (after.lostAt ?? Infinity) <= after.at);
       t.deepEqual((await recentChanges(tools.cluster)).missing, [
