@@ -117,7 +117,8 @@ class StockClient {
     const { signer } = this.#load;
     if (signer !== undefined) {
       // The fields above are in the order of their names, and follow AccessKey.
-      const values = signer.accessKey + Object.values(extFields).join('');
+      const { a, b, c, d, e, f, g, h, i, j, k, m } = extFields;
+      const values = `${signer.accessKey}${a}${b}${c}${d}${e}${f}${g}${h}${i}${j}${k}${m}`;
       extFields['AccessKey'] = signer.accessKey;
       extFields['Signature'] = signer.signatureOf(values, this.#body);
     }

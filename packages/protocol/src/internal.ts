@@ -68,7 +68,7 @@ export {
   type Claim,
   type Credentials,
 } from './access/signature.ts';
-export { SigningKey } from './access/signing-key.ts';
+export { SIGNATURE_CHARS, SigningKey } from './access/signing-key.ts';
 export { NAMESRV_REQUESTS, type NamesrvRequest, type NamesrvRequestCode } from './frame/namesrv-requests.ts';
 export type { Need, NeededAction, Needs } from './frame/request-needs.ts';
 export { HANDOVER_GROUP_SUFFIX } from './headers/lock-queues.ts';

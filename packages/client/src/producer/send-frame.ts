@@ -8,7 +8,7 @@ import {
   writeFramePrefix,
   writeText,
 } from '@ledgermq/protocol';
-import { Signer, type Credentials } from '@ledgermq/protocol/internal';
+import { SIGNATURE_CHARS, SigningKey, type Credentials } from '@ledgermq/protocol/internal';
 import { allocateFrame } from './frame-blocks.ts';
 import { propertiesJson, type OutgoingMessage } from './outgoing-message.ts';
 import { DEFAULT_TOPIC_QUEUE_NUMS } from '../network/route-cache.ts';
@@ -26,28 +26,33 @@ export interface SendAddress {
 
 const ONEWAY_FLAG = 2;
 
-/** Signs the headers below without building their fields as an object. */
+/** Signs the frames below without building their fields as an object. */
 export class SendSigner {
-  readonly #signer: Signer;
+  /** The last members of the ext fields, with room for the signature. */
+  readonly fields: string;
+  readonly #key: SigningKey;
   /** The values whose names sort before `a`. */
   readonly #firstValues: string;
-  /** Up to the signature. */
-  readonly #fields: string;
 
-  constructor(credentials: Credentials) {
-    const { accessKey, securityToken } = credentials;
-    const fields = JSON.stringify({ AccessKey: accessKey, SecurityToken: securityToken }).slice(1, -1);
-    this.#signer = new Signer(credentials);
-    this.#firstValues = accessKey + (securityToken ?? '');
-    this.#fields = flatText(`,${fields},"Signature":"`);
+  constructor({ accessKey, secretKey, securityToken }: Credentials) {
+    const fields = {
+      AccessKey: accessKey,
+      SecurityToken: securityToken,
+      Signature: '='.repeat(SIGNATURE_CHARS),
+    };
+    this.fields = flatText(`,${JSON.stringify(fields).slice(1, -1)}`);
+    this.#key = new SigningKey(secretKey);
+    this.#firstValues = flatText(accessKey + (securityToken ?? ''));
   }
 
-  /** The JSON members to append to the ext fields. `lastValues` are those from `h` on. */
-  fieldsFor(to: SendAddress, message: OutgoingMessage, lastValues: string, body: Buffer): string {
-    const values =
-      `${this.#firstValues}${to.producerGroup}${message.topic}${SystemTopic.AUTO_CREATE_KEY}${DEFAULT_TOPIC_QUEUE_NUMS}` +
-      `${to.queueId}${message.sysFlag}${message.bornTimestamp}${lastValues}`;
-    return `${this.#fields}${this.#signer.signatureOf(values, body)}"`;
+  /**
+   * @param values those of the fields from `a` on
+   * @param tail the part of the header that follows `fields`
+   */
+  sign(frame: Buffer, values: string, tail: string, body: Buffer): void {
+    const at = frame.length - body.length - tail.length - '"'.length - SIGNATURE_CHARS;
+    const signature = this.#key.sign(this.#firstValues + values, body);
+    for (let i = 0; i < SIGNATURE_CHARS; i += 1) frame[at + i] = signature.charCodeAt(i);
   }
 }
 
@@ -69,49 +74,73 @@ export function encodeSends(
  * join them.
  */
 export function encodeSingle(to: SendAddress, message: OutgoingMessage): Buffer {
-  const { sysFlag, bornTimestamp, flag } = message;
+  const { queueId, signer } = to;
+  const { sysFlag, flag, body } = message;
   const start = startOf(RequestCode.SEND_MESSAGE_V2, to.producerGroup, message.topic);
-  const signed =
-    to.signer?.fieldsFor(to, message, `${flag}${message.properties}0falsefalse`, message.body) ?? '';
+  const born = `${message.bornTimestamp}`;
+  const tail = tailOf(to);
   const header =
-    `${start}${to.queueId}","f":"${sysFlag}","g":"${bornTimestamp}","h":"${flag}","i":` +
-    `${propertiesJson(message)},"j":"0","k":"false","m":"false"${signed}},"flag":${flagOf(to)}${TAIL_START}${to.opaque}${TAIL_END}`;
-  return frameOf(header, message.body);
+    `${start.text}${queueId}","f":"${sysFlag}","g":"${born}","h":"${flag}","i":` +
+    `${propertiesJson(message)},"j":"0","k":"false","m":"false"${signer?.fields ?? ''}${tail}`;
+  const frame = frameOf(header, body);
+  signer?.sign(
+    frame,
+    `${start.values}${queueId}${sysFlag}${born}${flag}${message.properties}0falsefalse`,
+    tail,
+    body,
+  );
+  return frame;
 }
 
 /** Encodes a SEND_BATCH_MESSAGE frame with several messages to one queue. */
 function encodeMany(to: SendAddress, messages: readonly OutgoingMessage[]): Buffer {
   const first = messages[0];
   if (first === undefined) throw new RangeError('a send needs at least one message');
+  const { queueId, signer } = to;
+  const { sysFlag, bornTimestamp } = first;
   const start = startOf(RequestCode.SEND_BATCH_MESSAGE, to.producerGroup, first.topic);
   const body = encodeBatch(messages);
-  const signed = to.signer?.fieldsFor(to, first, '00falsetrue', body) ?? '';
+  const tail = tailOf(to);
   const header =
-    `${start}${to.queueId}","f":"${first.sysFlag}","g":"${first.bornTimestamp}","h":"0","j":"0","k":"false","m":"true"${signed}},` +
-    `"flag":${flagOf(to)}${TAIL_START}${to.opaque}${TAIL_END}`;
-  return frameOf(header, body);
+    `${start.text}${queueId}","f":"${sysFlag}","g":"${bornTimestamp}","h":"0","j":"0","k":"false","m":"true"` +
+    `${signer?.fields ?? ''}${tail}`;
+  const frame = frameOf(header, body);
+  signer?.sign(frame, `${start.values}${queueId}${sysFlag}${bornTimestamp}00falsetrue`, tail, body);
+  return frame;
 }
 
-function flagOf({ oneway }: SendAddress): number {
-  return oneway ? ONEWAY_FLAG : 0;
-}
-
-const TAIL_START = ',"language":"JAVA","opaque":';
+const TAIL_START = '},"flag":0,"language":"JAVA","opaque":';
+const ONEWAY_TAIL_START = flatText(`},"flag":${ONEWAY_FLAG},"language":"JAVA","opaque":`);
 const TAIL_END = flatText(`,"serializeTypeCurrentRPC":"JSON","version":${PROTOCOL_VERSION}}`);
 
-/** The prefix of the last header. Most messages of a process go to a few topics. */
-let lastStart = { code: 0, producerGroup: '', topic: '', text: '' };
+/** The header after the last ext field. */
+function tailOf({ oneway, opaque }: SendAddress): string {
+  return `${oneway ? ONEWAY_TAIL_START : TAIL_START}${opaque}${TAIL_END}`;
+}
 
-/** The header up to the queue id. */
-function startOf(code: number, producerGroup: string, topic: string): string {
+interface HeaderStart {
+  readonly code: number;
+  readonly producerGroup: string;
+  readonly topic: string;
+  /** The header up to the queue id. */
+  readonly text: string;
+  /** The values of its ext fields, joined. */
+  readonly values: string;
+}
+
+/** Most messages of a process go to a few topics. */
+let lastStart: HeaderStart = { code: 0, producerGroup: '', topic: '', text: '', values: '' };
+
+function startOf(code: number, producerGroup: string, topic: string): HeaderStart {
   if (code !== lastStart.code || topic !== lastStart.topic || producerGroup !== lastStart.producerGroup) {
     const text = flatText(
       `{"code":${code},"extFields":{"a":"${producerGroup}","b":"${topic}","c":"${SystemTopic.AUTO_CREATE_KEY}",` +
         `"d":"${DEFAULT_TOPIC_QUEUE_NUMS}","e":"`,
     );
-    lastStart = { code, producerGroup, topic, text };
+    const values = [producerGroup, topic, SystemTopic.AUTO_CREATE_KEY, DEFAULT_TOPIC_QUEUE_NUMS].join('');
+    lastStart = { code, producerGroup, topic, text, values };
   }
-  return lastStart.text;
+  return lastStart;
 }
 
 function frameOf(header: string, body: Buffer): Buffer {

@@ -1,6 +1,9 @@
 import { Buffer } from 'node:buffer';
 import { createHash, hash } from 'node:crypto';
 
+/** The length of a signature, which is base64. */
+export const SIGNATURE_CHARS = 28;
+
 const BLOCK_BYTES = 64;
 const DIGEST_BYTES = 20;
 const INNER_PAD = 0x36;
@@ -11,6 +14,8 @@ const UTF8_BYTES_MAX = 3;
 
 const scratchMemory = new ArrayBuffer(SCRATCH_BYTES);
 const scratch: Buffer = Buffer.from(scratchMemory);
+/** The part of `scratch` that was hashed last. */
+let hashed = new Uint8Array(scratchMemory);
 
 /** Text that writes itself as UTF-8, so that it need not become a string first. */
 export interface WritableText {
@@ -58,6 +63,7 @@ export class SigningKey {
       return createHash('sha1').update(start.subarray(0, end)).update(body).digest('binary');
     }
     scratch.set(body, end);
-    return hash('sha1', new Uint8Array(scratchMemory, 0, end + body.length), 'binary');
+    if (hashed.length !== end + body.length) hashed = new Uint8Array(scratchMemory, 0, end + body.length);
+    return hash('sha1', hashed, 'binary');
   }
 }
