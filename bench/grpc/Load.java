@@ -22,6 +22,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 /**
  * The client of `npm run bench:grpc`, with the default settings of the SDK. Arguments: topic, which also names the group, and size of a
  * body. Each line of input is a turn: "send" or "receive", an address, calls in flight, and milliseconds. Its answer is a line of JSON.
+ * "leave" and an address closes the clients of that address.
  */
 public final class Load {
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
@@ -50,6 +51,13 @@ public final class Load {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             String[] words = line.split(" ");
+            if (words[0].equals("leave")) {
+                Load left = loads.remove(words[1]);
+                left.producer.close();
+                left.consumer.close();
+                System.out.println("{}");
+                continue;
+            }
             if (!loads.containsKey(words[1])) loads.put(words[1], new Load(words[1], args[0], Integer.parseInt(args[1])));
             Load load = loads.get(words[1]);
             System.out.println(load.turn(words[0].equals("send"), Integer.parseInt(words[2]), Long.parseLong(words[3])));

@@ -15,7 +15,7 @@ export interface Turn {
   readonly p50Ms: number;
 }
 
-/** One process of `Load.java`, which serves all systems, so that none has a client that is better compiled. */
+/** One process of `Load.java`, which serves all systems. */
 export class JavaClient extends JavaProgram {
   /** @param home gets the logs of the SDK */
   constructor(home: string, topic: string, bodyBytes: number) {
@@ -25,5 +25,10 @@ export class JavaClient extends JavaProgram {
 
   turn(address: string, { action, inFlight }: Load, ms: number): Promise<Turn> {
     return this.ask(`${action} ${address} ${inFlight} ${Math.round(ms)}`);
+  }
+
+  /** Closes the producer and consumer of a system, which would go on calling it. */
+  async leave(address: string): Promise<void> {
+    await this.ask(`leave ${address}`);
   }
 }
