@@ -5,6 +5,7 @@ import {
   encodeCommand,
   frameBytes,
   isOneway,
+  isResponse,
   peekRequest,
   ResponseCode,
   type Frame,
@@ -74,6 +75,8 @@ const LATE_MS = 300;
 const SUCCESS_ONLY_HOLD_MS = 5_000;
 /** Maximum number of unanswered requests from nodes to one client. */
 const ASKED_MAX = 1_000;
+/** A request that is not copied keeps at most this many times its size in memory. */
+const CHUNK_FRAMES_MAX = 64;
 
 /**
  * One client, whose connection survives the nodes that serve it. Each request is kept until it is answered. If the master
@@ -107,11 +110,20 @@ export class ClientSession {
     return this.#requests.bytes > 0;
   }
 
-  /** Requests of the client. Those above the limit are delivered again later. */
+  /** Requests of the client, and its responses to those of a node. Frames above the limit are delivered again later. */
   onFrames(frames: readonly Frame[]): void {
-    for (const [i, frame] of frames.entries()) {
-      const { code, opaque, flag } = peekRequest(frame) ?? decodeCommand(frame);
-      const refusal = BROKER_REQUESTS.get(code)?.refusal;
+    const arrivedAt = this.#ports.net.clock.monotonic();
+    let mustFollow = !this.#recovering;
+    for (let i = 0; i < frames.length; i += 1) {
+      const frame = frames[i]!;
+      const head = peekRequest(frame) ?? decodeCommand(frame);
+      const { code, opaque } = head;
+      if (isResponse(head)) {
+        if (this.#asked.delete(opaque)) this.#link?.write(Buffer.from(frameBytes(frame)));
+        continue;
+      }
+      const rules = BROKER_REQUESTS.get(code);
+      const refusal = rules?.refusal;
       const isQuery = refusal === 'silent-query';
       const fields = isQuery || asksForStart(code) ? commandOf(frame)?.extFields : undefined;
       const received = frameBytes(frame);
@@ -123,11 +135,12 @@ export class ClientSession {
         this.#client.postponeFor(FULL_MS, frames.slice(i));
         return;
       }
-      const bytes = Buffer.from(received);
+      const bytes =
+        rules?.place === 'proposals' && mayStayInChunk(received) ? received : Buffer.from(received);
       this.#remember(code, bytes);
-      if (!this.#recovering) this.#follow(true);
-      const oneway = isOneway({ flag });
-      const arrivedAt = this.#ports.net.clock.monotonic();
+      if (mustFollow) this.#follow(true);
+      mustFollow = false;
+      const oneway = isOneway(head);
       const request: HeldRequest = {
         code,
         opaque,
@@ -167,12 +180,6 @@ export class ClientSession {
   #forgetAfter(ms: number, request: HeldRequest): void {
     if (request.oneway) return;
     request.expiry = this.#after(ms, () => this.#forget(this.#requests.take(request.opaque)));
-  }
-
-  /** A response of the client to a request of a node. */
-  onResponse(frame: Frame): void {
-    const { opaque } = peekRequest(frame) ?? decodeCommand(frame);
-    if (this.#asked.delete(opaque)) this.#link?.write(Buffer.from(frameBytes(frame)));
   }
 
   /** The client's connection was closed. @param error null if the client closed it normally. */
@@ -256,8 +263,7 @@ export class ClientSession {
         for (const bytes of this.#introduction.frames) if (!waiting.has(bytes)) link.write(bytes);
         this.#sendWaiting();
       },
-      onResponse: (frame: Frame, link: NodeLink) => this.#onNodeResponse(frame, link),
-      onRequests: (frames: readonly Frame[], link: NodeLink) => this.#onNodeRequests(frames, link),
+      onFrames: (frames: readonly Frame[], link: NodeLink) => this.#onNodeFrames(frames, link),
       onLost: (link: NodeLink) => this.#onLost(link),
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
@@ -287,9 +293,20 @@ export class ClientSession {
     this.#send(request);
   }
 
-  #onNodeResponse(frame: Frame, link: NodeLink): void {
-    if (this.#ended) return;
-    const { code, opaque } = peekRequest(frame) ?? decodeCommand(frame);
+  #onNodeFrames(frames: readonly Frame[], link: NodeLink): void {
+    for (const frame of frames) {
+      if (this.#ended) return;
+      const head = peekRequest(frame) ?? decodeCommand(frame);
+      if (isResponse(head)) {
+        this.#onNodeResponse(frame, head.code, head.opaque, link);
+      } else if (link === this.#link) {
+        if (!isOneway(head) && this.#asked.size < ASKED_MAX) this.#asked.add(head.opaque);
+        this.#client.write(frameBytes(frame));
+      }
+    }
+  }
+
+  #onNodeResponse(frame: Frame, code: number, opaque: number, link: NodeLink): void {
     const request = this.#requests.get(opaque);
     // The response to a repeated heartbeat, or to a request that is being repeated.
     if (request === null || request.link !== link) return;
@@ -317,15 +334,6 @@ export class ClientSession {
   #mayWait({ code, arrivedAt, offsetQuery }: HeldRequest, frame: Frame): boolean {
     if (decodeCommand(frame).extFields[NOT_LEADER] === undefined) return false;
     return offsetQuery !== undefined || this.#ports.net.clock.monotonic() - arrivedAt < waitMsMax(code);
-  }
-
-  #onNodeRequests(frames: readonly Frame[], link: NodeLink): void {
-    if (this.#ended || link !== this.#link) return;
-    for (const frame of frames) {
-      const head = peekRequest(frame) ?? decodeCommand(frame);
-      if (!isOneway(head) && this.#asked.size < ASKED_MAX) this.#asked.add(head.opaque);
-      this.#client.write(frameBytes(frame));
-    }
   }
 
   #onLost(link: NodeLink): void {
@@ -421,6 +429,14 @@ export class ClientSession {
 
 /** The same text as a broker returns. */
 const UNKNOWN_OUTCOME = unknownOutcomeRemark('the master failed before it responded');
+
+/**
+ * Whether a request that is answered soon may stay in the chunk in which it has arrived. It is then copied nowhere, because adjacent frames
+ * are written as one. A copy of a small frame would keep a block of Node's pool in memory, which is no better in proportion.
+ */
+function mayStayInChunk(frame: Buffer): boolean {
+  return frame.length * CHUNK_FRAMES_MAX >= frame.buffer.byteLength;
+}
 
 function isPull(code: number): boolean {
   return BROKER_REQUESTS.get(code)?.longPoll === true;

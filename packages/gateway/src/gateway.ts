@@ -269,6 +269,7 @@ class Entrance implements GroupFigures {
         ...listen,
         frameBytesMax: RELAYED_FRAME_BYTES_MAX,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
+        relays: true,
         connectionsMax,
         sharedPlaces,
         vipChannel: options.vipChannel ? { ...options.vipChannel, logger } : null,
@@ -279,7 +280,6 @@ class Entrance implements GroupFigures {
         onOpen: (client) =>
           client.rejectLargeSends((_, unreadBytes) => backlog.isFull(net.clock.monotonic(), unreadBytes)),
         onFrames: (frames, client) => this.#sessionOf(client).onFrames(frames),
-        onUnknownResponse: (frame, client) => this.#sessions.get(client)?.onResponse(frame),
         onRefused: (why, address, reason) => rejections.refused(why, address, reason),
         onClose: (client, error) => {
           rejections.closed(client, error);

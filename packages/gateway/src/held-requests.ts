@@ -2,6 +2,7 @@ import type { TimerHandle } from '@ledgermq/platform';
 import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
 import type { SerializeType } from '@ledgermq/protocol';
 import type { NodeLink } from './node-link.ts';
+import { PendingTable } from './pending-table.ts';
 
 /** A request of a client that has no response yet. */
 export interface HeldRequest {
@@ -34,7 +35,7 @@ const BYTES_MAX = 48 * 1024 * 1024;
 
 /** Unanswered requests of one client in the order of their arrival. */
 export class HeldRequests {
-  readonly #byOpaque = new Map<number, HeldRequest>();
+  readonly #byOpaque = new PendingTable<HeldRequest>();
   /** One-way requests that wait for a connection. They need no opaque of their own, as they get no response. */
   #oneway: HeldRequest[] = [];
   #bytes = 0;

@@ -4,12 +4,14 @@ import {
   encodeCommand,
   isOneway,
   isResponse,
+  peekRequest,
   ResponseCode,
   type Frame,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { splitFrame, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
 import type { ClientSession, SessionClient } from './client-session.ts';
+import { PendingTable } from './pending-table.ts';
 
 /** The addresses of a client's connection to the gateway, which nodes are told. */
 export type ClientEnds = Pick<SessionClient, 'remoteHost' | 'remotePort' | 'localAddress'>;
@@ -38,7 +40,7 @@ export class LocalClient implements SessionClient {
   readonly localAddress: string;
   readonly #events: LocalClientEvents;
   readonly #session: ClientSession;
-  readonly #waiting = new Map<number, (response: RemotingCommand) => void>();
+  readonly #waiting = new PendingTable<(response: Frame) => void>();
   #opaque = 0;
   #closed = false;
 
@@ -56,8 +58,13 @@ export class LocalClient implements SessionClient {
 
   /** Never rejects: every failure is a response. Not to be called after `onClose`. */
   request(command: RemotingCommand): Promise<RemotingCommand> {
+    return this.exchange((opaque) => encodeCommand({ ...command, opaque })).then(decodeCommand);
+  }
+
+  /** Like `request`, for a caller that encodes and decodes by itself. */
+  exchange(encode: (opaque: number) => Buffer): Promise<Frame> {
     const opaque = (this.#opaque = (this.#opaque % OPAQUE_MAX) + 1);
-    const frame = splitFrame(encodeCommand({ ...command, opaque }));
+    const frame = splitFrame(encode(opaque));
     return new Promise((resolve) => {
       this.#waiting.set(opaque, resolve);
       this.#session.onFrames([frame]);
@@ -66,21 +73,24 @@ export class LocalClient implements SessionClient {
 
   /** A frame from the session. */
   write(bytes: Buffer): void {
-    const command = decodeCommand(splitFrame(bytes));
-    if (isResponse(command)) this.#settle(command);
-    else if (isOneway(command)) this.#events.onNotice(command);
+    const frame = splitFrame(bytes);
+    const head = peekRequest(frame) ?? decodeCommand(frame);
+    if (isResponse(head)) this.#settle(head.opaque, frame);
+    else if (isOneway(head)) this.#events.onNotice(decodeCommand(frame));
     else {
       const remark = 'this is a gRPC client, which cannot be asked that';
-      const response = createResponse(command, ResponseCode.REQUEST_CODE_NOT_SUPPORTED, { remark });
-      this.#session.onResponse(splitFrame(encodeCommand(response)));
+      const response = refusalOf(head.opaque, ResponseCode.REQUEST_CODE_NOT_SUPPORTED, remark);
+      this.#session.onFrames([response]);
     }
   }
 
   /** The session is full. There is no connection to pause, so the requests are refused. */
   postponeFor(_ms: number, frames: readonly Frame[]): void {
     const remark = '[OVERLOAD]too many requests are waiting in the gateway';
-    for (const frame of frames)
-      this.#settle(createResponse(decodeCommand(frame), ResponseCode.SYSTEM_BUSY, { remark }));
+    for (const frame of frames) {
+      const { opaque } = decodeCommand(frame);
+      this.#settle(opaque, refusalOf(opaque, ResponseCode.SYSTEM_BUSY, remark));
+    }
   }
 
   close(): void {
@@ -90,12 +100,17 @@ export class LocalClient implements SessionClient {
     this.#events.onClose();
     const remark = unknownOutcomeRemark('the connection to the broker group was closed');
     for (const opaque of this.#waiting.keys())
-      this.#settle(createResponse({ opaque, serializeType: 0 }, ResponseCode.SYSTEM_ERROR, { remark }));
+      this.#settle(opaque, refusalOf(opaque, ResponseCode.SYSTEM_ERROR, remark));
   }
 
-  #settle(response: RemotingCommand): void {
-    const resolve = this.#waiting.get(response.opaque);
-    this.#waiting.delete(response.opaque);
+  #settle(opaque: number, response: Frame): void {
+    const resolve = this.#waiting.get(opaque);
+    this.#waiting.delete(opaque);
     resolve?.(response);
   }
+}
+
+/** A response of the gateway itself. */
+export function refusalOf(opaque: number, code: number, remark: string): Frame {
+  return splitFrame(encodeCommand(createResponse({ opaque, serializeType: 0 }, code, { remark })));
 }

@@ -5,9 +5,8 @@ import type { HostPort } from '@ledgermq/settings';
 export interface NodeLinkEvents {
   /** The connection is open, and the client's address was written to it. */
   onOpen(link: NodeLink): void;
-  onResponse(frame: Frame, link: NodeLink): void;
-  /** Requests of the node to the client. */
-  onRequests(frames: readonly Frame[], link: NodeLink): void;
+  /** Responses, and requests of the node to the client. */
+  onFrames(frames: readonly Frame[], link: NodeLink): void;
   /** The connection failed or was closed by the node. Not called after `leave` and `fail`. */
   onLost(link: NodeLink): void;
 }
@@ -36,11 +35,11 @@ export class NodeLink {
       ...CONNECTION_DEFAULTS,
       frameBytesMax: RELAYED_FRAME_BYTES_MAX,
       idleTimeoutMs: 0,
+      relays: true,
       preamble: header ?? undefined,
     };
     const handler = {
-      onFrames: (frames: readonly Frame[]) => events.onRequests(frames, this),
-      onUnknownResponse: (frame: Frame) => events.onResponse(frame, this),
+      onFrames: (frames: readonly Frame[]) => events.onFrames(frames, this),
       onClose: () => this.#lost(),
     };
     const { host, port } = target;

@@ -1,12 +1,22 @@
 import { once } from 'node:events';
-import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
+import { connect as connectHttp2, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { createServer, type AddressInfo } from 'node:net';
 import { deflateSync, gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { silentLogger } from '@ledgermq/platform';
-import { decodeProperties, encodeHostAddress, queueOfShardingKey, SysFlag } from '@ledgermq/protocol';
+import {
+  createRequest,
+  decodeProperties,
+  encodeCommand,
+  encodeHostAddress,
+  encodeSendHeaderV2,
+  queueOfShardingKey,
+  RequestCode,
+  SysFlag,
+} from '@ledgermq/protocol';
 import type { MessageRecord } from '@ledgermq/protocol';
+import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { deliveredMessageOf } from '../src/grpc/delivered-message.ts';
 import { messaging as m } from '../src/grpc/fields.ts';
@@ -15,6 +25,7 @@ import { ownTls } from '../src/grpc/own-certificate.ts';
 import { Placement } from '../src/grpc/placement.ts';
 import { RequestMeter } from '../src/grpc/request-meter.ts';
 import type { Route } from '../src/grpc/routes.ts';
+import { sendFrameOf } from '../src/grpc/send-frame.ts';
 import { sentMessageOf } from '../src/grpc/sent-message.ts';
 import { CallError, Code } from '../src/grpc/status.ts';
 import { Gateway, type GrpcOptions } from '../src/index.ts';
@@ -154,6 +165,59 @@ test('bad requests get a status, and the connection goes on', async (t) => {
     }),
     { numRuns: 50 },
   );
+});
+
+test('a send is served however its request is cut, and any other stream gets the status of gRPC for it', async (t) => {
+  const gateway = await gatewayWith(t, { bodyBytesMax: 1_000 });
+  const session = sessionTo(t, gateway);
+  const outcomeOf = async (name: string, pieces: readonly Buffer[]): Promise<unknown[]> => {
+    const stream = open(session, name);
+    let status: unknown;
+    for (const event of ['response', 'trailers'])
+      stream.on(event, (headers: IncomingHttpHeaders) => (status = headers['grpc-status']));
+    for (const piece of pieces) await new Promise((resolve) => stream.write(piece, resolve));
+    const bytes = Buffer.concat((await stream.end().toArray()) as Buffer[]);
+    return [status, bytes.length === 0 ? null : m.StatusResponse.decode(bytes.subarray(5)).status?.code];
+  };
+  const request = m.SendMessageRequest.encode({ messages: [messageWith({})] }).finish();
+  const whole = Buffer.concat([prefixOf(request.length), request]);
+  for (const cut of [1, 4, 5, 6, whole.length - 1]) {
+    const pieces = [whole.subarray(0, cut), whole.subarray(cut)];
+    t.deepEqual(await outcomeOf('SendMessage', pieces), ['0', Code.HA_NOT_AVAILABLE]);
+  }
+  // grpc-js serves the heartbeats.
+  for (const pieces of [
+    [],
+    [whole.subarray(0, 3)],
+    [whole.subarray(0, 9)],
+    [whole, whole],
+    [prefixOf(MIB)],
+  ]) {
+    const outcome = await outcomeOf('SendMessage', pieces);
+    t.not(outcome[0], '0');
+    t.deepEqual(outcome, await outcomeOf('Heartbeat', pieces));
+  }
+  t.deepEqual(Object.fromEntries(gateway.figures.grpc?.calls.get('SendMessage') ?? []), {
+    [Code.HA_NOT_AVAILABLE]: 5,
+  });
+});
+
+test('the request of a send counts as memory until its call ends or is cancelled', async (t) => {
+  const gateway = await gatewayWith(t);
+  const session = sessionTo(t, gateway);
+  const request = Buffer.concat([prefixOf(MIB), Buffer.alloc(MIB)]);
+  const streams = [open(session, 'SendMessage'), open(session, 'SendMessage')] as const;
+  const used = async (): Promise<number> => {
+    await codeOf(session, 'Heartbeat', Buffer.alloc(0));
+    return Math.round(gateway.figures.memory.used / MIB);
+  };
+  for (const stream of streams) await new Promise((resolve) => stream.write(request, resolve));
+  t.is(await used(), 2);
+  await streams[0].end().toArray();
+  t.is(await used(), 1);
+  streams[1].destroy();
+  await used();
+  t.is(await used(), 0);
 });
 
 test('a connection is closed if its incomplete calls exhaust the memory, or one is compressed', async (t) => {
@@ -309,6 +373,31 @@ test('a message is refused with the status for its fault', (t) => {
   ];
   for (const [code, message] of cases)
     t.is(t.throws(() => sentMessageOf(message, 1_000, 0), { instanceOf: CallError }).status.code, code);
+});
+
+test('the frame of a send is that of the general encoder', (t) => {
+  const text = fc.string({ unit: 'binary' }).map((one) => one.replaceAll(/\p{Cc}/gu, '\n'));
+  const topics = fc.stringMatching(/^[%|\w-]{1,127}$/);
+  fc.assert(
+    fc.property(topics, text, fc.option(text), fc.nat(), (topic, value, user, opaque) => {
+      const more = { topic: { name: topic }, userProperties: [{ name: '"\\', value }] };
+      const sent = sentMessageOf(messageWith({}, more), 1_000, 7);
+      const signature = grpcSignatureFields(user === null ? '' : `Credential="${user}, Signature=AB`, value);
+      const fields = encodeSendHeaderV2({
+        ...sent,
+        ...{ producerGroup: topic.slice(0, 120), defaultTopic: topic, defaultTopicQueueNums: 0 },
+        ...{ queueId: -1, flag: 0, reconsumeTimes: 0, maxReconsumeTimes: null },
+        ...{ unitMode: false, batch: false, brokerName: null },
+      });
+      const request = createRequest(
+        RequestCode.SEND_MESSAGE_V2,
+        { ...fields, ...signature },
+        sent.body,
+        opaque,
+      );
+      t.deepEqual(sendFrameOf(sent, -1, signature, opaque), encodeCommand(request));
+    }),
+  );
 });
 
 test('a message keeps its parts on the way through a record, and is delivered uncompressed', (t) => {

@@ -19,6 +19,18 @@ test('one client can have 65,536 requests pending, one-way requests included', (
   t.false(requests.full);
 });
 
+test('a request keeps its place while thousands of others come and go', (t) => {
+  const requests = new HeldRequests();
+  for (let opaque = 1; opaque <= 5_000; opaque += 1) {
+    requests.add(request(opaque, false));
+    if (opaque % 2_000 !== 1) requests.take(opaque);
+  }
+  t.deepEqual(
+    requests.of(null).map(({ opaque }) => opaque),
+    [1, 2_001, 4_001],
+  );
+});
+
 test('clients may use a quarter of the memory budget, within limits', (t) => {
   const MIB = 2 ** 20;
   const limitOf = (mib: number): number =>

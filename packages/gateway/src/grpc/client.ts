@@ -1,17 +1,18 @@
 import {
   createRequest,
-  createResponse,
+  decodeCommand,
   encodeHeartbeat,
   encodeUnregisterClientHeader,
   GROUP_LENGTH_MAX,
   RequestCode,
   ResponseCode,
   type ExtFields,
+  type Frame,
   type RemotingCommand,
   type SubscriptionData,
 } from '@ledgermq/protocol';
 import { CLIENT_LANGUAGE, type DeliveryPolicy } from '@ledgermq/protocol/internal';
-import type { ClientEnds, LocalClient } from '../local-client.ts';
+import { refusalOf, type ClientEnds, type LocalClient } from '../local-client.ts';
 import type { ClientId } from './client-ids.ts';
 import type { EndpointContext } from './context.ts';
 import type { Signal } from './waiting.ts';
@@ -183,11 +184,13 @@ export class GrpcClient {
   ): Promise<RemotingCommand> {
     const link = this.#links.get(brokerName) ?? this.#connect(brokerName, signature);
     if (typeof link !== 'string') return link.request(request);
-    const [code, remark] =
-      link === 'full'
-        ? [ResponseCode.SYSTEM_BUSY, '[OVERLOAD]the gateway has no file descriptor for a further client']
-        : [ResponseCode.SERVICE_NOT_AVAILABLE, `the gateway does not serve ${brokerName.slice(0, 255)}`];
-    return Promise.resolve(createResponse(request, code, { remark }));
+    return Promise.resolve(decodeCommand(unconnected(brokerName, link)));
+  }
+
+  /** Like `request`, for a caller that encodes and decodes by itself. */
+  exchange(brokerName: string, encode: (opaque: number) => Buffer, signature: ExtFields): Promise<Frame> {
+    const link = this.#links.get(brokerName) ?? this.#connect(brokerName, signature);
+    return typeof link === 'string' ? Promise.resolve(unconnected(brokerName, link)) : link.exchange(encode);
   }
 
   /** The client stops. Its connection may stay open for other clients. */
@@ -284,4 +287,18 @@ export class GrpcClient {
     const request = createRequest(RequestCode.UNREGISTER_CLIENT, { ...fields, ...signature });
     return Array.from(this.#links.values(), (link) => link.request(request));
   }
+}
+
+function unconnected(brokerName: string, why: 'unknown' | 'full'): Frame {
+  return why === 'full'
+    ? refusalOf(
+        0,
+        ResponseCode.SYSTEM_BUSY,
+        '[OVERLOAD]the gateway has no file descriptor for a further client',
+      )
+    : refusalOf(
+        0,
+        ResponseCode.SERVICE_NOT_AVAILABLE,
+        `the gateway does not serve ${brokerName.slice(0, 255)}`,
+      );
 }

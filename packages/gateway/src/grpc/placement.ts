@@ -72,6 +72,7 @@ export class Placement {
 
   /** Rendezvous hashing, weighted by queues: a group that comes or goes changes the place of no other group's messages. */
   #byId(writable: readonly RoutePart[], messageId: string): Place {
+    if (writable.length === 1) return { brokerName: writable[0]!.brokerName, queueId: -1, attempts: 0 };
     const reachable = writable.filter(
       ({ brokerName }) => this.#relay.masterlessMs(brokerName) <= MASTERLESS_MS_MAX,
     );

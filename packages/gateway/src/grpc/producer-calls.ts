@@ -1,12 +1,13 @@
 import {
+  decodeCommand,
   decodeRecallHandle,
   decodeSendResponseHeader,
   encodeEndTransactionHeader,
-  encodeSendHeaderV2,
   parseOffsetMsgId,
   ProtocolError,
   RequestCode,
   ResponseCode,
+  scanSendResponse,
   type RecallHandle,
 } from '@ledgermq/protocol';
 import { isExecuted, isUnknownOutcome } from '@ledgermq/protocol/internal';
@@ -15,6 +16,7 @@ import { producerGroupOf } from './client.ts';
 import { messaging, topicOf } from './fields.ts';
 import { acceptedTypes } from './route-calls.ts';
 import type { Route } from './routes.ts';
+import { sendFrameOf } from './send-frame.ts';
 import { sentMessageOf, type SentMessage } from './sent-message.ts';
 import { CallError, Code, commonStatus, OK, statusOf, type Status } from './status.ts';
 
@@ -68,28 +70,17 @@ function checkType({ topic, stored }: Route, type: messaging.MessageType): void 
 async function send(
   call: Call,
   route: Route,
-  { topic, messageId, messageGroup, type, sysFlag, bornTimestamp, properties, body }: SentMessage,
+  message: SentMessage,
 ): Promise<messaging.SendResult.$Properties & { readonly status: Status }> {
+  const { client, signature } = call;
   const { placement } = call.context;
+  const { topic, messageId, messageGroup, type } = message;
   const place = placement.place(route, messageId, messageGroup);
-  const header = encodeSendHeaderV2({
-    producerGroup: producerGroupOf(topic),
-    topic,
-    // No template: a send with an old route must not bring a deleted topic back in one broker group.
-    defaultTopic: topic,
-    defaultTopicQueueNums: 0,
-    queueId: place.queueId,
-    sysFlag,
-    bornTimestamp,
-    flag: 0,
-    properties,
-    reconsumeTimes: 0,
-    unitMode: false,
-    maxReconsumeTimes: null,
-    batch: false,
-    brokerName: null,
-  });
-  const response = await call.request(place.brokerName, RequestCode.SEND_MESSAGE_V2, header, body);
+  const encode = (opaque: number): Buffer => sendFrameOf(message, place.queueId, signature, opaque);
+  const frame = await client.exchange(place.brokerName, encode, signature);
+  const stored = type === MessageType.TRANSACTION ? null : scanSendResponse(frame);
+  if (stored !== null) return { status: OK, messageId, offset: stored.queueOffset };
+  const response = decodeCommand(frame);
   if (response.code !== ResponseCode.SUCCESS) {
     if (!isExecuted(response.code) && !isUnknownOutcome(response.remark))
       placement.refused(topic, messageId, messageGroup, place);

@@ -19,6 +19,11 @@ export interface ConnectionOptions {
   readonly peerFrames?: FrameDecoderOptions;
   /** This side has opened the connection. It reads however much it has to send, or both sides could wait for each other. */
   readonly outgoing?: boolean;
+  /**
+   * The handler passes frames on and makes no requests of its own. `onFrames` then gets the responses too, so that no header is read
+   * twice.
+   */
+  readonly relays?: boolean;
   /** Sent by `connect` before anything else, and before a TLS handshake: a PROXY header. */
   readonly preamble?: Buffer | undefined;
   /** Signs the commands of `request` and `sendOneway`. */

@@ -439,7 +439,10 @@ export class Connection implements MemoryHolder, IntakeOwner {
       const frames = this.#intake.take(chunk, this.#lastActivityMs);
       if (frames.length > 0) {
         this.#progressMs = this.#lastActivityMs;
-        const requests = this.#inFlight.settleResponses(frames, this.#onUnknownResponse);
+        const requests =
+          this.#options.relays === true
+            ? frames
+            : this.#inFlight.settleResponses(frames, this.#onUnknownResponse);
         if (requests.length > 0) this.#handler.onFrames(requests, this);
       }
       this.#countHeld();
