@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { optionsOrExit } from './chaos/run/command-line.ts';
 import { LackingError } from './grpc/application.ts';
 import { Arrangement } from './grpc/arrangement.ts';
-import { masterKills, RETIREMENT, runUnderLoad, type Disturbance } from './grpc/disturbances.ts';
+import { masterKills, problemOf, RETIREMENT, runUnderLoad, type Disturbance } from './grpc/disturbances.ts';
 import { FEATURES } from './grpc/features.ts';
 import { install, SDKS, type Sdk } from './grpc/sdks.ts';
 import { startTestCluster, type TestClusterOptions } from './test-cluster.ts';
@@ -25,7 +25,6 @@ Installs RocketMQ's gRPC SDKs, and runs these parts with all of them:
   --kills N      masters to kill; default 100`;
 
 const CLUSTER = { gateway: true, grpc: true } as const;
-const EXAMPLES_MAX = 3;
 
 function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; parts: readonly string[] } {
   const options = {
@@ -74,12 +73,10 @@ async function runFeatures(sdks: readonly Sdk[], part: string, setup: TestCluste
 
 async function runDisturbed(sdks: readonly Sdk[], disturbance: Disturbance): Promise<void> {
   await using arrangement = new Arrangement(await startTestCluster(CLUSTER));
-  for (const { sdk, sent, longestCallMs, problems } of await runUnderLoad(arrangement, sdks, disturbance)) {
-    const found = Object.entries(problems)
-      .filter(([, cases]) => cases.length > 0)
-      .map(([kind, cases]) => `${cases.length} ${kind} (${cases.slice(0, EXAMPLES_MAX).join('; ')})`);
+  for (const result of await runUnderLoad(arrangement, sdks, disturbance)) {
+    const { sdk, sent, longestCallMs } = result;
     const what = `${disturbance.title}, ${sent} messages, longest call ${Math.round(longestCallMs)} ms`;
-    report(sdk, what, sent === 0 ? 'nothing was sent' : found.length === 0 ? null : found.join(', '));
+    report(sdk, what, problemOf(result));
   }
 }
 

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { storedPayloads } from '../interop/stored-payloads.ts';
 import { masterOf, waitForCatchUp, waitForMasters, waitUntil } from '../test-cluster.ts';
-import type { Application } from './application.ts';
+import type { Application, Arrival } from './application.ts';
 import type { Arrangement } from './arrangement.ts';
 import type { Sdk } from './sdks.ts';
 
@@ -19,13 +19,23 @@ export interface Disturbance {
   readonly title: string;
   /** Whether consumed messages are still stored afterwards. */
   readonly keepsMessages: boolean;
-  run(arrangement: Arrangement): Promise<void>;
+  run(arrangement: Arrangement, loads: Loads): Promise<void>;
+}
+
+/** What a disturbance can ask of the programs that work meanwhile. */
+export interface Loads {
+  /** Lets them work slowly until this promise is settled. */
+  restDuring(wait: Promise<void>): Promise<void>;
+  /** Prints what they have seen so far. Missing messages are known only at the end. */
+  reportSoFar(what: string): void;
 }
 
 /** Longer than any failover, so that a message that comes twice was handed out wrongly. */
 const INVISIBLE_SECONDS = 30;
 const SENDS_PER_ROUND = 4;
 const PAUSE_MS = 20;
+const PAUSES_PER_REST = 50;
+const EXAMPLES_MAX = 3;
 
 /** One program that sends, receives and acknowledges in turn, and has a push consumer in another group. */
 class Load {
@@ -36,8 +46,11 @@ class Load {
   readonly #stalls: string[] = [];
   #received = 0;
   #longestCallMs = 0;
+  readonly sdk: Sdk;
+  isResting = false;
 
-  constructor(application: Application, topic: string) {
+  constructor(sdk: Sdk, application: Application, topic: string) {
+    this.sdk = sdk;
     this.#application = application;
     this.#topic = topic;
   }
@@ -50,7 +63,7 @@ class Load {
   }
 
   async run(stop: AbortSignal): Promise<void> {
-    for (let number = 0; !stop.aborted; await delay(PAUSE_MS)) {
+    for (let number = 0; !stop.aborted; await this.#pause()) {
       for (let i = 0; i < SENDS_PER_ROUND; i += 1) {
         const body = `m${(number += 1)}`;
         const messageGroup = i === 0 ? `key-${number % 7}` : '';
@@ -68,22 +81,36 @@ class Load {
     await waitUntil(isPushed, 'all messages are pushed').catch(() => undefined);
   }
 
-  async result(sdk: Sdk, { cluster }: Arrangement, { keepsMessages }: Disturbance): Promise<LoadResult> {
-    const stored = await storedPayloads(cluster, this.#topic);
-    const [received, pushed] = (['received', 'pushed'] as const).map((by) =>
-      this.#application.of(by, this.#topic).map(({ body }) => body),
-    ) as [string[], string[]];
+  resultSoFar(): LoadResult {
     const problems = {
       'failed calls': this.#failures,
       'empty receives while a message was due': this.#stalls,
+      'received again': repeatedIn(this.#bodies('received')),
+      'pushed again': repeatedIn(this.#bodies('pushed')),
+    };
+    return { sdk: this.sdk, sent: this.#sent.length, longestCallMs: this.#longestCallMs, problems };
+  }
+
+  async result({ cluster }: Arrangement, { keepsMessages }: Disturbance): Promise<LoadResult> {
+    const stored = await storedPayloads(cluster, this.#topic);
+    const soFar = this.resultSoFar();
+    const problems = {
+      ...soFar.problems,
       lost: keepsMessages ? missingIn(stored, this.#sent) : [],
       'stored twice': repeatedIn(stored),
-      'not received': missingIn(received, this.#sent),
-      'received again': repeatedIn(received),
-      'not pushed': this.#application.has('push') ? missingIn(pushed, this.#sent) : [],
-      'pushed again': repeatedIn(pushed),
+      'not received': missingIn(this.#bodies('received'), this.#sent),
+      'not pushed': this.#application.has('push') ? missingIn(this.#bodies('pushed'), this.#sent) : [],
     };
-    return { sdk, sent: this.#sent.length, longestCallMs: this.#longestCallMs, problems };
+    return { ...soFar, problems };
+  }
+
+  #bodies(by: Arrival['by']): string[] {
+    return this.#application.of(by, this.#topic).map(({ body }) => body);
+  }
+
+  async #pause(): Promise<void> {
+    await delay(PAUSE_MS);
+    for (let pauses = 1; this.isResting && pauses < PAUSES_PER_REST; pauses += 1) await delay(PAUSE_MS);
   }
 
   async #drain(): Promise<void> {
@@ -112,18 +139,17 @@ class Load {
   }
 }
 
-/** Kills the master of one broker group after the other with SIGKILL, and starts it again. */
+/** Kills the master of one broker group after the other with SIGKILL, and starts it again. The load is at its peak during the failover. */
 export function masterKills(kills: number): Disturbance {
-  const run = async ({ cluster }: Arrangement): Promise<void> => {
+  const run = async ({ cluster }: Arrangement, loads: Loads): Promise<void> => {
     for (let kill = 0; kill < kills; kill += 1) {
-      await delay(randomInt(300, 1_000));
+      await delay(randomInt(300, 700));
       const { groups } = cluster.layout;
       const victim = await masterOf(cluster, groups[kill % groups.length]?.brokerName ?? '');
       await cluster.killNode(victim);
       await waitForMasters(cluster);
-      await cluster.startNode(victim);
-      await waitForCatchUp(cluster);
-      if ((kill + 1) % 10 === 0) console.log(`${kill + 1} of ${kills} masters killed`);
+      await loads.restDuring(cluster.startNode(victim).then(() => waitForCatchUp(cluster)));
+      if ((kill + 1) % 10 === 0) loads.reportSoFar(`${kill + 1} of ${kills} masters killed`);
     }
   };
   return { title: `${kills} masters killed`, keepsMessages: true, run };
@@ -151,19 +177,45 @@ export async function runUnderLoad(
   try {
     const loads: Load[] = [];
     for (const [i, application] of applications.entries()) {
-      const load = new Load(application, await arrangement.topic(`load-${sdks[i]?.name ?? ''}`, 'MIXED'));
+      const sdk = sdks[i] as Sdk;
+      const load = new Load(sdk, application, await arrangement.topic(`load-${sdk.name}`, 'MIXED'));
       await load.start();
       loads.push(load);
     }
     await Promise.all([
-      disturbance.run(arrangement).finally(() => stop.abort()),
+      disturbance.run(arrangement, controlOf(loads)).finally(() => stop.abort()),
       ...loads.map((load) => load.run(stop.signal)),
     ]);
-    return await Promise.all(loads.map((load, i) => load.result(sdks[i] as Sdk, arrangement, disturbance)));
+    return await Promise.all(loads.map((load) => load.result(arrangement, disturbance)));
   } finally {
     stop.abort();
     await Promise.all(applications.map((application) => application[Symbol.asyncDispose]()));
   }
+}
+
+/** What went wrong, with examples; null if nothing did. */
+export function problemOf({ sent, problems }: LoadResult): string | null {
+  if (sent === 0) return 'nothing was sent';
+  const found = Object.entries(problems)
+    .filter(([, cases]) => cases.length > 0)
+    .map(([kind, cases]) => `${cases.length} ${kind} (${cases.slice(0, EXAMPLES_MAX).join('; ')})`);
+  return found.length === 0 ? null : found.join(', ');
+}
+
+function controlOf(loads: readonly Load[]): Loads {
+  return {
+    async restDuring(wait) {
+      for (const load of loads) load.isResting = true;
+      await wait;
+      for (const load of loads) load.isResting = false;
+    },
+    reportSoFar(what) {
+      const verdicts = loads
+        .map((load) => load.resultSoFar())
+        .map((result) => `${result.sdk.name} ${result.sent} sent, ${problemOf(result) ?? 'ok'}`);
+      console.log(`${what}: ${verdicts.join('; ')}`);
+    },
+  };
 }
 
 function missingIn(found: readonly string[], expected: readonly string[]): string[] {
