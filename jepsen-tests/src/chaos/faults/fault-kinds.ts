@@ -119,12 +119,8 @@ export function leavesMajority(kinds: readonly FaultKind[]): boolean {
   return kinds.filter((kind) => !SPARES_NODES.has(kind)).length < 2;
 }
 
-/** Without elections there is no other member that could become master, or vote for a new configuration. */
-const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set([
-  'kill-voters',
-  'leadership-transfer',
-  'member-replace',
-]);
+/** Without elections no other member could become master unasked, or vote for a new configuration. A transfer promotes a slave. */
+const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set(['kill-voters', 'member-replace']);
 
 /** Only proxies can delay packets. */
 const NEEDS_PROXIES: ReadonlySet<FaultKind> = new Set(['kill-voters', 'network-delay']);

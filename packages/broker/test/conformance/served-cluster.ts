@@ -193,6 +193,28 @@ export class ServedCluster {
     this.#serve(this.cluster.member(node));
   }
 
+  /** Starts a fixed master that was killed and replaced, without the entries that only it has. */
+  async rejoin(node: string): Promise<void> {
+    const { cluster } = this;
+    const member = cluster.member(node);
+    const { live } = await cluster.leader();
+    const { lastIndex, term } = live.status();
+    const follows = (): boolean => {
+      const status = member.live.status();
+      return (
+        status.role !== 'leader' &&
+        status.term === term &&
+        status.appliedIndex >= lastIndex &&
+        status.lastIndex === live.status().lastIndex
+      );
+    };
+    await cluster.open(node);
+    await cluster.until('it follows, or finds its surplus', () => member.surplusFrom !== null || follows());
+    if (member.surplusFrom !== null) await cluster.reopen(node);
+    this.#serve(member);
+    await cluster.level();
+  }
+
   #pass(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.cluster.clock.setTimer(ms, () => resolve());

@@ -25,6 +25,7 @@ interface Held extends ReceivedMessage {
 const GROUP = 'leasing';
 /** The longest time for which a step hides a message. */
 const HIDDEN_MS_MAX = 10_000;
+const UNDONE_MAX = 4;
 
 /**
  * A consumer group that takes messages by leases:
@@ -32,14 +33,17 @@ const HIDDEN_MS_MAX = 10_000;
  * - It gets every message, and none that is acknowledged or invisible. One that it has got outlasts the log.
  * - A handle works while its message is invisible, and never after the next delivery or the deletion of its topic.
  * - A take whose answer was lost loses no message.
+ * - A promotion undoes the takes and settlements that no slave had, and no others. Their handles change nothing.
  */
 export class Leaser {
   readonly #cluster: UnreliableCluster;
   readonly #model: ReferenceModel;
   readonly #operator: Operator;
   readonly #session: Session = { breaks: 0, client: null, unread: [], heartbeat: () => null };
-  readonly #held: Held[] = [];
-  readonly #acknowledged = new Set<string>();
+  #held: Held[] = [];
+  #acknowledged = new Set<string>();
+  /** Deliveries that a promotion has undone. */
+  #undone: Held[] = [];
   #takes = 0;
 
   constructor(cluster: UnreliableCluster, model: ReferenceModel, operator: Operator) {
@@ -71,12 +75,27 @@ export class Leaser {
     const [missed] = lost === null || this.#mayDelete(topic) ? [] : decodeReceivedMessages(lost);
     const isRepeated = missed === undefined || messages.some(({ lease }) => lease === missed.lease);
     expect(isRepeated, 'a repeated take gets other messages', topic);
-    return messages.map((message) => this.#received(topic, message, askedAt + invisibleMs));
+    const taken = messages.map((message) => this.#received(topic, message, askedAt + invisibleMs));
+    // Only now can their handles be mistaken for new ones.
+    if (taken.length > 0 && this.#cluster.isWhole) await this.#tryUndone();
+    return taken;
   }
 
   async settle(pick: number, action: Settlement['action'], ms: number, mishap: Mishap): Promise<void> {
     const held = this.#held.at(-1 - (pick % this.#held.length));
     if (held !== undefined) await this.#settle(held, action, ms, mishap);
+  }
+
+  /** Returns a function to call when a promotion has discarded all that happens from now on. */
+  mark(): () => Promise<void> {
+    const held = this.#held.map((one) => ({ ...one }));
+    const acknowledged = new Set(this.#acknowledged);
+    return () => {
+      this.#undone = [...this.#undone, ...this.#held.slice(held.length)].slice(-UNDONE_MAX);
+      this.#held = held;
+      this.#acknowledged = acknowledged;
+      return this.#tryUndone();
+    };
   }
 
   /** Takes and acknowledges all that is left. */
@@ -105,6 +124,15 @@ export class Leaser {
     }
   }
 
+  async #tryUndone(): Promise<void> {
+    for (const held of this.#undone)
+      expect(
+        !(await this.#isDone(held, 'extend', 0, NO_MISHAP)),
+        'a handle outlives its lost take',
+        held.place,
+      );
+  }
+
   #received(topic: string, message: ReceivedMessage, hiddenUntil: number): Held {
     const place = this.#placeOf(topic, message.queueId, message.queueOffset);
     const last = this.#held.findLast((one) => one.place === place);
@@ -126,15 +154,7 @@ export class Leaser {
   async #settle(held: Held, action: Settlement['action'], ms: number, mishap: Mishap): Promise<void> {
     const { topic, place } = held;
     const askedAt = this.#cluster.now;
-    const fields = encodeSettleHeader({ consumerGroup: GROUP, topic, maxReconsumeTimes: 1_000 });
-    const request = {
-      code: RequestCode.LEDGERMQ_SETTLE_LEASES,
-      fields,
-      body: encodeSettlements([{ ...held, action, ms }]),
-    };
-    const { answer } = await this.#cluster.ask(this.#session, request, mishap);
-    expect(answer.code === 0, 'a legal settlement is refused', textOf(answer));
-    const isDone = decodeSettleResults(answer.body, 1)[0] === 'done';
+    const isDone = await this.#isDone(held, action, ms, mishap);
     const isDeleted = held.incarnation !== this.#model.incarnationOf(topic);
     const isLast = this.#held.findLast((one) => one.place === place) === held;
     const isOpen = !isDeleted && !this.#acknowledged.has(place);
@@ -147,6 +167,18 @@ export class Leaser {
     if (action === 'acknowledge') this.#acknowledged.add(place);
     held.hiddenUntil = askedAt + ms;
     held.released ||= action === 'retry';
+  }
+
+  async #isDone(held: Held, action: Settlement['action'], ms: number, mishap: Mishap): Promise<boolean> {
+    const fields = encodeSettleHeader({ consumerGroup: GROUP, topic: held.topic, maxReconsumeTimes: 1_000 });
+    const request = {
+      code: RequestCode.LEDGERMQ_SETTLE_LEASES,
+      fields,
+      body: encodeSettlements([{ ...held, action, ms }]),
+    };
+    const { answer } = await this.#cluster.ask(this.#session, request, mishap);
+    expect(answer.code === 0, 'a legal settlement is refused', textOf(answer));
+    return decodeSettleResults(answer.body, 1)[0] === 'done';
   }
 
   #mayDelete(topic: string): boolean {

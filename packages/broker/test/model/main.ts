@@ -2,24 +2,30 @@
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { Violation } from './reference-model.ts';
-import { stories, type Story } from './steps.ts';
+import { stories, storiesWithPromotions, type Story } from './steps.ts';
 import { tell } from './story.ts';
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
-const USAGE = 'usage: npm run model -- [--first SEED] [--minutes N] | --seed SEED';
+const USAGE = 'usage: npm run model -- [--promotions] [--first SEED] [--minutes N] | --seed SEED';
 
 function exitWithUsage(): never {
   print(USAGE);
   process.exit(process.argv.includes('--help') ? 0 : 2);
 }
 
-function readOptions(): { readonly first: string; readonly minutes: string; readonly seed?: string } {
+function readOptions(): {
+  readonly first: string;
+  readonly minutes: string;
+  readonly seed?: string;
+  readonly promotions?: boolean;
+} {
   try {
     return parseArgs({
       options: {
         first: { type: 'string', default: '1' },
         minutes: { type: 'string', default: '1' },
         seed: { type: 'string' },
+        promotions: { type: 'boolean' },
       },
     }).values;
   } catch {
@@ -65,7 +71,11 @@ async function shorten(story: Story, rule: string | undefined): Promise<Story> {
 const failed = new Map<string | undefined, number[]>();
 let passed = 0;
 for (let seed = first; seed === first || (values.seed === undefined && Date.now() < until); seed += 1) {
-  const [story] = fc.sample(stories, { seed, numRuns: 1, unbiased: true }) as [Story];
+  const [story] = fc.sample(values.promotions === true ? storiesWithPromotions : stories, {
+    seed,
+    numRuns: 1,
+    unbiased: true,
+  }) as [Story];
   const error = await failureOf(story);
   if (error === null) {
     passed += 1;

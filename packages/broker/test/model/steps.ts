@@ -32,6 +32,15 @@ export interface Draft {
   readonly delay: Delay | null;
 }
 
+export type LeaseStep =
+  | { readonly type: 'take'; readonly topic: string; readonly count: number; readonly ms: number }
+  | {
+      readonly type: 'settle';
+      readonly pick: number;
+      readonly action: 'acknowledge' | 'extend' | 'retry';
+      readonly ms: number;
+    };
+
 /** `pick` selects one of the things that a step applies to, counted from the newest. */
 export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'send'; readonly draft: Draft; readonly count: number }
@@ -43,13 +52,7 @@ export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'begin again'; readonly pick: number }
   /** `fails`: how many of the messages are sent back, to be retried or as dead letters. */
   | { readonly type: 'consume'; readonly group: string; readonly fails: number; readonly level: -1 | 0 | 1 }
-  | { readonly type: 'take'; readonly topic: string; readonly count: number; readonly ms: number }
-  | {
-      readonly type: 'settle';
-      readonly pick: number;
-      readonly action: 'acknowledge' | 'extend' | 'retry';
-      readonly ms: number;
-    }
+  | LeaseStep
   | { readonly type: 'restart consumer'; readonly group: string; readonly outage: boolean }
   | { readonly type: 'resubscribe' | 'delete group'; readonly group: string }
   | { readonly type: 'rewind' | 'skip'; readonly group: string; readonly topic: string }
@@ -62,12 +65,16 @@ export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'back up' }
   /** All disks are lost. `mistake`: the topic T is deleted first, a later backup has that, and the time before it is restored. */
   | { readonly type: 'restore'; readonly mistake: boolean }
+  /** A fixed master is cut off from its slaves, serves the steps in `lost`, and is replaced by one of them. */
+  | { readonly type: 'promote'; readonly lost: readonly LeaseStep[] }
   | { readonly type: 'kill master' | 'replace master' | 'restart all' | 'hand over' }
 );
 
 export interface Story {
   /** Bytes of log that the members keep; 0 for all. */
   readonly retained: number;
+  /** Default: masters are elected. */
+  readonly fixedMaster?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -120,6 +127,14 @@ const setting = one(
   'slaveReadEnable=true',
 );
 
+const take = { type: one('take'), topic, count: one(1, 4), ms: one(0, 1_000, 10_000) };
+const settle = {
+  type: one('settle'),
+  pick,
+  action: one('acknowledge', 'extend', 'retry'),
+  ms: one(0, 3_000),
+};
+
 const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
   [
     8,
@@ -135,17 +150,8 @@ const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
   [4, fc.record({ type: one('end'), mishap, pick, commit: fc.boolean(), silent: one(false, false, true) })],
   [2, fc.record({ type: one('begin again'), mishap, pick })],
   [6, fc.record({ type: one('consume'), mishap, group, fails: one(0, 1, 5), level: one(1, 1, 0, -1) })],
-  [5, fc.record({ type: one('take'), mishap, topic, count: one(1, 4), ms: one(0, 1_000, 10_000) })],
-  [
-    5,
-    fc.record({
-      type: one('settle'),
-      mishap,
-      pick,
-      action: one('acknowledge', 'extend', 'retry'),
-      ms: one(0, 3_000),
-    }),
-  ],
+  [5, fc.record({ type: take.type, mishap, topic, count: take.count, ms: take.ms })],
+  [5, fc.record({ type: settle.type, mishap, pick, action: settle.action, ms: settle.ms })],
   [1, fc.record({ type: one('restart consumer'), mishap, group, outage: one(false, false, true) })],
   [1, fc.record({ type: one('resubscribe'), mishap, group })],
   [1, fc.record({ type: one('delete group'), mishap, group })],
@@ -197,10 +203,29 @@ const rescue: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ type: one('restore'), mishap: one({ type: 'none' }), mistake: fc.boolean() }),
 );
 
+const promotion: fc.Arbitrary<Step> = fc.record({
+  type: one('promote'),
+  mishap: one({ type: 'none' }),
+  lost: fc.array(fc.oneof(fc.record(take), fc.record(settle)), { maxLength: 5 }),
+});
+
+function storiesWith(step: fc.Arbitrary<Step>): fc.Arbitrary<Story> {
+  return fc
+    .tuple(stories, fc.array(fc.tuple(fc.nat(80), step), { minLength: 3, maxLength: 6 }))
+    .map(([{ retained, steps }, added]) => ({
+      retained,
+      steps: added.reduce((all, [at, next]) => all.toSpliced(1 + (at % (all.length + 1)), 0, next), steps),
+    }));
+}
+
 /** With backups and restores between any steps. */
-export const storiesWithRestores: fc.Arbitrary<Story> = fc
-  .tuple(stories, fc.array(fc.tuple(fc.nat(80), rescue), { minLength: 3, maxLength: 6 }))
-  .map(([{ retained, steps }, rescues]) => ({
+export const storiesWithRestores: fc.Arbitrary<Story> = storiesWith(rescue);
+
+/** With a fixed master, and promotions between any steps. */
+export const storiesWithPromotions: fc.Arbitrary<Story> = storiesWith(promotion).map(
+  ({ retained, steps }) => ({
     retained,
-    steps: rescues.reduce((all, [at, step]) => all.toSpliced(1 + (at % (all.length + 1)), 0, step), steps),
-  }));
+    fixedMaster: true,
+    steps: steps.filter(({ type }) => type !== 'replace master'),
+  }),
+);

@@ -3,7 +3,7 @@ import { Leaser } from './leaser.ts';
 import { Operator } from './operator.ts';
 import { Producer } from './producer.ts';
 import { ReferenceModel } from './reference-model.ts';
-import { GROUPS, type Step, type Story } from './steps.ts';
+import { GROUPS, type LeaseStep, type Step, type Story } from './steps.ts';
 import { NO_MISHAP, UnreliableCluster } from './unreliable-cluster.ts';
 
 const SLICE_MS = 250;
@@ -13,8 +13,8 @@ const GRACE_MS = 30_000;
 const AFTERMATH_MS = 16_000;
 
 /** Runs the steps against a real broker group. Throws a `Violation` if it departs from the reference model. */
-export async function tell({ retained, steps }: Story): Promise<void> {
-  const run = new Run(await UnreliableCluster.start(retained));
+export async function tell({ retained, fixedMaster = false, steps }: Story): Promise<void> {
+  const run = new Run(await UnreliableCluster.start(retained, fixedMaster));
   for (const step of steps) await run.take(step);
   await run.finish();
 }
@@ -104,6 +104,8 @@ class Run {
         return this.#cluster.backUp();
       case 'restore':
         return this.#cluster.restore(step.mistake).then(() => this.#model.restored(this.#cluster.now));
+      case 'promote':
+        return this.#promote(step.lost);
       case 'kill master':
         return this.#cluster.killMaster();
       case 'replace master':
@@ -111,6 +113,14 @@ class Run {
       case 'restart all':
         return this.#cluster.restartAll();
     }
+  }
+
+  async #promote(lost: readonly LeaseStep[]): Promise<void> {
+    const undo = this.#leaser.mark();
+    await this.#cluster.promote(async () => {
+      for (const step of lost) await this.#take({ ...step, mishap: NO_MISHAP });
+    });
+    await undo();
   }
 
   async #pass(ms: number): Promise<void> {

@@ -3,7 +3,7 @@ import type { RemotingCommand } from '@ledgermq/protocol';
 import { electedMaster } from '../../src/replica/membership-policy.ts';
 import { BackupWorld, GROUP } from '../backup/backup-world.ts';
 import { ServedCluster, type TestClient } from '../conformance/served-cluster.ts';
-import { clusterConfig } from '../replica-cluster.ts';
+import { clusterConfig, type Member } from '../replica-cluster.ts';
 import { expect, Violation } from './reference-model.ts';
 import type { Mishap } from './steps.ts';
 
@@ -43,23 +43,33 @@ export class UnreliableCluster {
   readonly #backups: BackupWorld;
   /** A master that was replaced and is cut off from the other members. */
   #former: string | null = null;
+  /** A fixed master that serves clients while it is cut off from its slaves. */
+  #alone: string | null = null;
+  readonly #fixedMaster: boolean;
 
   /** See `Story`. */
   readonly retained: number;
 
-  private constructor(served: ServedCluster, retained: number) {
+  private constructor(served: ServedCluster, retained: number, fixedMaster: boolean) {
+    this.#fixedMaster = fixedMaster;
     this.retained = retained;
     this.#served = served;
     this.#backups = new BackupWorld(served.cluster);
   }
 
-  static async start(retained: number): Promise<UnreliableCluster> {
+  static async start(retained: number, fixedMaster: boolean): Promise<UnreliableCluster> {
     const settings = { transactionTimeOut: TRANSACTION_TIMEOUT_MS, transactionCheckInterval: 1_000 };
-    return new UnreliableCluster(await ServedCluster.start(settings, retained), retained);
+    const served = await ServedCluster.start(settings, retained, fixedMaster ? 'ASYNC_MASTER' : 'elected');
+    return new UnreliableCluster(served, retained, fixedMaster);
   }
 
   get now(): number {
     return this.#served.cluster.clock.now();
+  }
+
+  /** False while a promotion is going to discard what happens. */
+  get isWhole(): boolean {
+    return this.#alone === null;
   }
 
   /** Rises with each change of master. */
@@ -123,7 +133,7 @@ export class UnreliableCluster {
 
   /** The session's connection to the master. */
   async connect(session: Session): Promise<TestClient> {
-    const { id } = await this.#served.cluster.leader();
+    const id = this.#alone ?? (await this.#served.cluster.leader()).id;
     if (session.client?.node === id && !session.client.connection.closed) return session.client;
     return this.#reconnect(session, id);
   }
@@ -139,8 +149,26 @@ export class UnreliableCluster {
     await this.heal();
     const { id } = await this.#served.cluster.leader();
     this.#served.kill(id);
-    await this.#served.cluster.leader();
+    if (!this.#fixedMaster) await this.#served.cluster.leader();
     await this.#served.open(id);
+    await this.#served.cluster.leader();
+  }
+
+  /** The slaves have all that happened before `meanwhile`. The former master returns as a slave. */
+  async promote(meanwhile: () => Promise<void>): Promise<void> {
+    const { cluster } = this.#served;
+    await cluster.level();
+    const former = await cluster.leader();
+    const successor = cluster.members.at(cluster.members.indexOf(former) - 1) as Member;
+    cluster.cut(former.id);
+    this.#alone = former.id;
+    await meanwhile();
+    this.#alone = null;
+    this.#served.kill(former.id);
+    await cluster.until('a slave may be promoted', () => successor.live.administration.promote() === null);
+    await cluster.leader();
+    cluster.heal(former.id);
+    await this.#served.rejoin(former.id);
   }
 
   /** The others elect a new master at once, as when their connections to the old one break. It takes longer to notice. */
@@ -198,7 +226,10 @@ export class UnreliableCluster {
   /** The answer of a node that stays without a master; null if it gives none. */
   async askInOutage(session: Session, request: Request): Promise<RemotingCommand | null> {
     await this.heal();
-    const [alone, ...others] = this.#served.cluster.members.map(({ id }) => id);
+    const ids = this.#served.cluster.members.map(({ id }) => id);
+    const { id: master } = await this.#served.cluster.leader();
+    const alone = ids.find((id) => !this.#fixedMaster || id !== master);
+    const others = ids.filter((id) => id !== alone);
     for (const id of others) this.#served.kill(id);
     await this.pass(2_500);
     const answer = await this.attempt(await this.#reconnect(session, alone as string), request);
