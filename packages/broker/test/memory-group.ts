@@ -290,6 +290,8 @@ function timersOf(group: MemoryGroup, index: TimerIndex): ReplicaTimers {
     retention: {
       lostBefore: 0,
       missing: false,
+      safeFrom: 0,
+      leasesLost: true,
       get heldLogTo() {
         return group.heldLogTo;
       },

@@ -35,7 +35,7 @@ export class MemberReports implements Reporting {
   own(): MemberReport {
     const { groupClock, retention, clock } = this.#ports;
     const { deliveryTime, timeTerm } = groupClock.report();
-    const { logHeldTo, logNeededFrom, logKeptFrom } = retention.own();
+    const { logHeldTo, logNeededFrom, logKeptFrom, logDeletedTo, leasesMissingBefore } = retention.own();
     return {
       deliveryTime,
       timeTerm,
@@ -43,6 +43,8 @@ export class MemberReports implements Reporting {
       logHeldTo,
       logNeededFrom,
       logKeptFrom,
+      logDeletedTo,
+      leasesMissingBefore,
       supportedVersion: ClusterVersion.CURRENT,
     };
   }

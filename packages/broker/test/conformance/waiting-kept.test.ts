@@ -172,6 +172,9 @@ test('a follower that has deleted a leased message on a full disk gets it again'
   disk.setCapacity(disk.totalBytes(DIRECTORY) - disk.freeBytes(DIRECTORY) + 4 * KIB);
   await cluster.pass(diskGuardDefaults.diskCheckMs);
   for (let run = 0; run < 3; run += 1) await cluster.finish(live.deleteExpiredLog());
+  t.true(live.logRange().start <= commitLogOffset, 'it waits until the master has made a copy');
+  await cluster.pass(12_000);
+  for (let run = 0; run < 3; run += 1) await cluster.finish(live.deleteExpiredLog());
   t.true(live.logRange().start > commitLogOffset);
   disk.setCapacity(1_000 * diskGuardDefaults.diskReserveBytes);
   t.deepEqual(await leasedByThird(served), ['leased']);

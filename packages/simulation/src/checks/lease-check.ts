@@ -10,7 +10,8 @@ const QUEUE_IDS = Array.from({ length: QUEUES_MAX }, (_, queueId) => queueId);
 const RELEASED_MS = 3_000;
 
 /**
- * - `lease-lost`: the offset of a group has passed a message that no consumer has finished, and that is still in the log.
+ * - `lease-lost`: the offset of a group has passed a message that no consumer has finished, and that a consumer has got or that is
+ *   still in the log.
  * - `lease-orphaned`: a group has leases beyond the end of a queue, such as those of a deleted topic.
  * - `lease-owner-kept`: a client that has closed its connection still holds messages.
  */
@@ -66,10 +67,12 @@ export class LeaseCheck {
 
   #check(group: string, queueId: number, floor: number): void {
     const checkedTo = this.#checkedTo.get(group) as number[];
-    const from = Math.max(checkedTo[queueId] ?? 0, this.#ledger.firstOffsets[queueId] ?? 0);
+    const from = checkedTo[queueId] ?? 0;
     for (let queueOffset = from; queueOffset < floor; queueOffset += 1) {
       const place = placeOf({ group, topic: GROWING_TOPIC, queueId, queueOffset });
-      if (!this.#ledger.finished.has(place)) this.#reporter.report('lease-lost', `${place} was passed over`);
+      if (queueOffset < (this.#ledger.firstOffsets[queueId] ?? 0)) this.#ledger.passedDeleted(place);
+      else if (!this.#ledger.finished.has(place))
+        this.#reporter.report('lease-lost', `${place} was passed over`);
     }
     checkedTo[queueId] = Math.max(from, floor);
   }

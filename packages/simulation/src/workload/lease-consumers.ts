@@ -204,10 +204,8 @@ export class LeaseConsumers {
   ): Promise<void> {
     const [first] = deliveries as [LeasedDelivery];
     const again = await ask();
-    // Retention may have deleted the messages, and a master that finds none takes others.
     const foreign = again?.some(({ lease }) => lease !== first.lease) === true;
-    const isRecent = this.#ledger.isInLog(first);
-    if (foreign && isRecent && this.#ledger.now < first.hiddenUntil)
+    if (foreign && this.#ledger.now < first.hiddenUntil)
       this.#ledger.report('lease-repeated', first, 'was not in the answer to the repeated take');
   }
 
@@ -266,10 +264,7 @@ export class LeaseConsumers {
       ATTEMPTS,
     );
     const [result = null] = response === null ? [] : decodeSettleResults(response.body, 1);
-    const mustHold =
-      topic === GROWING_TOPIC &&
-      this.#ledger.now < delivery.hiddenUntil - 2 &&
-      this.#ledger.isInLog(delivery);
+    const mustHold = topic === GROWING_TOPIC && this.#ledger.now < delivery.hiddenUntil - 2;
     if (result === 'stale' && mustHold)
       this.#ledger.report('lease-refused', delivery, `was stale for ${action}`);
     return result;

@@ -46,6 +46,7 @@ export class LeaseLedger {
   gone: { readonly group: string; readonly owner: string; readonly at: number } | null = null;
   readonly #now: () => number;
   readonly #deliveries = new Map<string, LeasedDelivery[]>();
+  readonly #firstByPlace = new Map<string, LeasedDelivery>();
   readonly #acknowledgedAt = new Map<string, number>();
   /** The delivery with the highest offset, by group, queue and key. */
   readonly #latestOfKey = new Map<string, LeasedDelivery>();
@@ -98,6 +99,7 @@ export class LeaseLedger {
       this.report('lease-returned', earlier[0] ?? delivery, 'was acknowledged and came again');
     if (attempt > attemptsMax) this.report('lease-attempts', delivery, 'was one too many');
     this.#deliveries.set(message, [...earlier, delivery]);
+    if (!this.#firstByPlace.has(placeOf(delivery))) this.#firstByPlace.set(placeOf(delivery), delivery);
     if (ordered) this.#checkOrder(delivery);
   }
 
@@ -116,6 +118,13 @@ export class LeaseLedger {
 
   isInLog({ queueId, queueOffset }: LeasedDelivery): boolean {
     return queueOffset >= (this.firstOffsets[queueId] ?? 0);
+  }
+
+  /** The offset of its group has passed this place, which retention has deleted. */
+  passedDeleted(place: string): void {
+    const delivery = this.#firstByPlace.get(place);
+    if (delivery !== undefined && !this.finished.has(place))
+      this.report('lease-lost', delivery, 'was deleted by retention, and passed over');
   }
 
   finishing(delivery: LeasedDelivery): void {

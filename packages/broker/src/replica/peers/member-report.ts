@@ -20,16 +20,23 @@ export interface MemberReport {
   readonly logKeptFrom: number;
   /** Term of the master whose clock `deliveryTime` continues; null if that is unknown. */
   readonly timeTerm: number | null;
+  /** The sender has deleted its log before this address, or is doing so; 0 if it does not say. */
+  readonly logDeletedTo: number;
+  /** The sender lacks leased messages, which precede this log address; 0 if it lacks none. */
+  readonly leasesMissingBefore: number;
 }
 
 /*
- * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, and two more
- * float64. Members that support only the lowest version send only the first four values.
+ * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, two more float64,
+ * and two u56. Members that support only the lowest version send only the first four values. These 64 bytes are the most that
+ * the releases accept: they close the connection over a longer note.
  */
 const VERSION_AT = 32;
 const KEPT_FROM_AT = 34;
 const TIME_TERM_AT = 42;
-const REPORT_BYTES = 50;
+const DELETED_TO_AT = 50;
+const MISSING_BEFORE_AT = 57;
+const REPORT_BYTES = 64;
 
 export function encodeReport(report: MemberReport): Uint8Array {
   const { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion } = report;
@@ -41,6 +48,8 @@ export function encodeReport(report: MemberReport): Uint8Array {
   view.setUint16(VERSION_AT, supportedVersion);
   view.setFloat64(KEPT_FROM_AT, report.logKeptFrom);
   view.setFloat64(TIME_TERM_AT, report.timeTerm ?? Number.NaN);
+  setUint56(view, DELETED_TO_AT, report.logDeletedTo);
+  setUint56(view, MISSING_BEFORE_AT, report.leasesMissingBefore);
   return bytes;
 }
 
@@ -52,13 +61,36 @@ export function decodeReport(bytes: Uint8Array): MemberReport | null {
     view.getFloat64(at),
   );
   const logKeptFrom = bytes.length < TIME_TERM_AT ? 0 : view.getFloat64(KEPT_FROM_AT);
-  if (![wallTime, logHeldTo, logNeededFrom, logKeptFrom].every(isNatural)) return null;
+  const logDeletedTo = bytes.length < REPORT_BYTES ? 0 : getUint56(view, DELETED_TO_AT);
+  const leasesMissingBefore = bytes.length < REPORT_BYTES ? 0 : getUint56(view, MISSING_BEFORE_AT);
+  if (![wallTime, logHeldTo, logNeededFrom, logKeptFrom, logDeletedTo, leasesMissingBefore].every(isNatural))
+    return null;
   if (!Number.isNaN(time) && !isNatural(time)) return null;
   const deliveryTime = Number.isNaN(time) ? null : time;
   const supportedVersion = bytes.length < KEPT_FROM_AT ? ClusterVersion.LOWEST : view.getUint16(VERSION_AT);
-  const term = bytes.length < REPORT_BYTES ? Number.NaN : view.getFloat64(TIME_TERM_AT);
+  const term = bytes.length < DELETED_TO_AT ? Number.NaN : view.getFloat64(TIME_TERM_AT);
   const timeTerm = isNatural(term) ? term : null;
-  return { deliveryTime, wallTime, logHeldTo, logNeededFrom, supportedVersion, logKeptFrom, timeTerm };
+  return {
+    deliveryTime,
+    wallTime,
+    logHeldTo,
+    logNeededFrom,
+    supportedVersion,
+    logKeptFrom,
+    timeTerm,
+    logDeletedTo,
+    leasesMissingBefore,
+  };
+}
+
+function setUint56(view: DataView, at: number, value: number): void {
+  view.setUint8(at, Math.floor(value / 2 ** 48));
+  view.setUint16(at + 1, Math.floor(value / 2 ** 32));
+  view.setUint32(at + 3, value);
+}
+
+function getUint56(view: DataView, at: number): number {
+  return view.getUint8(at) * 2 ** 48 + view.getUint16(at + 1) * 2 ** 32 + view.getUint32(at + 3);
 }
 
 function isNatural(value: number): boolean {

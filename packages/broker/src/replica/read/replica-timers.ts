@@ -10,7 +10,10 @@ export interface ReplicaTimersPorts {
   readonly index: () => TimerIndex;
   readonly recalls: Pick<Receipts, 'get'>;
   readonly time: Pick<TimeKeeper, 'now' | 'stamp' | 'fromWall'>;
-  readonly retention: Pick<GroupRetention, 'heldLogTo' | 'lostBefore' | 'missing'>;
+  readonly retention: Pick<
+    GroupRetention,
+    'heldLogTo' | 'safeFrom' | 'lostBefore' | 'leasesLost' | 'missing'
+  >;
   readonly counters: Pick<StoreCounters, 'deliveryLateMs'>;
 }
 
@@ -67,6 +70,16 @@ export class ReplicaTimers {
   /** No member can read the messages that wait before this log address; 0 if that is not known. */
   get lostBefore(): number {
     return this.#ports.retention.lostBefore;
+  }
+
+  /** A take of a message before this log address needs a copy; see `GroupRetention`. */
+  get safeFrom(): number {
+    return this.#ports.retention.safeFrom;
+  }
+
+  /** Whether no member has the leased messages that this master lacks. */
+  get leasesLost(): boolean {
+    return this.#ports.retention.leasesLost;
   }
 
   /** Whether this member lacks delayed messages or open half messages. */

@@ -5,13 +5,18 @@ import type { MemberReport } from '../peers/member-report.ts';
 import type { MissingLeases } from './missing-leases.ts';
 import type { WaitingLog } from './waiting-log.ts';
 
-export type LogReport = Pick<MemberReport, 'logHeldTo' | 'logNeededFrom' | 'logKeptFrom'>;
+export type LogReport = Pick<
+  MemberReport,
+  'logHeldTo' | 'logNeededFrom' | 'logKeptFrom' | 'logDeletedTo' | 'leasesMissingBefore'
+>;
 
 export interface GroupRetentionPorts {
   readonly waiting: Pick<WaitingLog, 'first' | 'keptFrom'>;
-  readonly missingLeases: Pick<MissingLeases, 'before' | 'tick'>;
+  readonly missingLeases: Pick<MissingLeases, 'before' | 'first' | 'tick'>;
   /** See `LogRetention.heldUpTo`. */
   readonly heldUpTo: () => number;
+  /** See `LogRetention.deletingTo`. */
+  readonly deletingTo: () => number;
   readonly appliedEnd: () => number;
   /** Ids of the other members. */
   readonly others: () => readonly string[];
@@ -37,6 +42,9 @@ const HANDOVER_MS = 3_000;
  * leadership, and asks the master to relocate them, which gives it a copy. Only if no other member can lead does it serve
  * without them, and they keep waiting until it can hand over.
  *
+ * The same goes for leased messages, whose addresses are not in the state. Members compare where their logs begin instead:
+ * one that lacks some declines in favour of a member that lacks none or has more log. See decision 51.
+ *
  * Only the latest report of a member counts, and only briefly: after a promotion, the addresses in an earlier one may
  * belong to entries that were discarded.
  */
@@ -46,6 +54,7 @@ export class GroupRetention {
   /** See `WaitingLog.keptFrom`. */
   #keptFrom = 0;
   #missing = false;
+  #declinesForLeases = false;
   /** Address of the first waiting message, as of `#searchedAt`. */
   #first = 0;
   #searchedAt = -Infinity;
@@ -69,6 +78,20 @@ export class GroupRetention {
     return Math.max(heldUpTo(), ...asked.filter((address) => address <= appliedEnd()));
   }
 
+  /** No member has deleted the log from this address on, or wants to. A take of an earlier message needs a copy. */
+  get safeFrom(): number {
+    const { others, deletingTo, appliedEnd } = this.#ports;
+    const deleted = others().map((id) => this.#reportOf(id)?.logDeletedTo ?? 0);
+    return Math.max(this.heldLogTo, deletingTo(), ...deleted.filter((address) => address <= appliedEnd()));
+  }
+
+  /** On a leader: whether no member has the leased messages that it lacks. False while a member is silent. */
+  get leasesLost(): boolean {
+    const { others, missingLeases } = this.#ports;
+    const { before } = missingLeases;
+    return before > 0 && others().every((id) => (this.#reportOf(id)?.leasesMissingBefore ?? 0) >= before);
+  }
+
   /** No member can read the messages that wait before this address; 0 while a member is silent. */
   get lostBefore(): number {
     const kept = this.#ports.others().map((id) => this.#reportOf(id)?.logKeptFrom ?? 0);
@@ -78,21 +101,24 @@ export class GroupRetention {
   /**
    * The log before this address may be deleted. A member that accepts no entries never applies the relocation that would
    * let it make room, so it takes the word of its leader; should that turn out wrong, it is `missing` messages.
+   *
+   * @param own the first address that it needs by its own state; default: that of a delayed or half message
    */
-  neededFrom(): number {
-    const { waiting, logRefuses, consensus } = this.#ports;
-    const own = waiting.first(waiting.keptFrom());
+  neededFrom(own: number = this.#ports.waiting.first(this.#ports.waiting.keptFrom())): number {
+    const { logRefuses, consensus } = this.#ports;
     const { leader } = consensus();
     const told = logRefuses() && leader !== null ? this.#reportOf(leader)?.logNeededFrom : undefined;
     return Math.max(own, told ?? 0);
   }
 
   own(): LogReport {
-    const { heldUpTo, missingLeases, consensus } = this.#ports;
+    const { heldUpTo, deletingTo, missingLeases, consensus } = this.#ports;
     return {
       logHeldTo: Math.max(heldUpTo(), missingLeases.before, this.#missing ? this.#keptFrom : 0),
-      logNeededFrom: consensus().role === 'leader' ? this.#first : 0,
+      logNeededFrom: consensus().role === 'leader' ? Math.min(this.#first, missingLeases.first) : 0,
       logKeptFrom: this.#keptFrom,
+      logDeletedTo: deletingTo(),
+      leasesMissingBefore: missingLeases.before,
     };
   }
 
@@ -119,7 +145,8 @@ export class GroupRetention {
     const now = clock.monotonic();
     if (now - this.#lookedAt < LOOK_MS) return;
     this.#lookedAt = now;
-    this.#ports.missingLeases.tick();
+    this.#ports.missingLeases.tick(leads);
+    this.#lookAtLeases();
     if (this.#missing || (leads && now - this.#searchedAt >= SEARCH_MS)) this.look();
   }
 
@@ -138,9 +165,25 @@ export class GroupRetention {
     const missing = this.#first < this.#keptFrom;
     if (missing === this.#missing) return;
     this.#missing = missing;
-    consensus().setDataMissing(missing);
+    consensus().setDataMissing(missing || this.#declinesForLeases);
     if (missing) logger.info('waiting messages precede the log, declining leadership', { from: this.#first });
     else logger.info('the log has all waiting messages again', {});
+  }
+
+  #lookAtLeases(): void {
+    const { missingLeases, others, consensus, logger } = this.#ports;
+    const { before } = missingLeases;
+    const { role, leader } = consensus();
+    const hasMore = (id: string | null, ifSilent: number): boolean =>
+      ((id === null ? null : this.#reportOf(id))?.leasesMissingBefore ?? ifSilent) < before;
+    // A leader that declined for a silent member would hand over back and forth with one that lacks as much.
+    const declines =
+      before > 0 && (role === 'leader' ? others().some((id) => hasMore(id, Infinity)) : hasMore(leader, 0));
+    if (declines === this.#declinesForLeases) return;
+    this.#declinesForLeases = declines;
+    consensus().setDataMissing(declines || this.#missing);
+    if (declines) logger.info('leased messages precede the log, declining leadership', { before });
+    else logger.info('no longer declining leadership for leased messages', {});
   }
 
   #reportOf(id: string): LogReport | null {

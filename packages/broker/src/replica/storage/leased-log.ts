@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { HEAD, rowKey, type LeasedQueue } from '../../machine/leases/leased-queue.ts';
+import type { LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import { LeasedMessages, type LeasedMessagesPorts } from './leased-messages.ts';
 
 /** Lookups in the ConsumeQueue in one event-loop iteration. */
@@ -13,8 +13,6 @@ const QUEUE_LOOKUPS = 8;
 export class LeasedLog {
   readonly #ports: LeasedMessagesPorts;
   readonly #clock: Pick<Clock, 'immediate'>;
-  /** The next offset to hand out in each queue, as of the last call of `first`. */
-  #nextOffsets = new Map<string, number>();
   #lookups = 0;
 
   constructor(ports: LeasedMessagesPorts, clock: Pick<Clock, 'immediate'>) {
@@ -22,30 +20,15 @@ export class LeasedLog {
     this.#clock = clock;
   }
 
-  /**
-   * The log address of the first one; Infinity if there is none.
-   *
-   * @param overdueTo the log before this address was due for deletion at the last call. What has been taken from it since does not
-   * count, or a group that works through a backlog would keep the log for as long as it takes.
-   */
-  async first(overdueTo: number): Promise<number> {
-    const nextOffsets = new Map<string, number>();
+  /** The log address of the first one; Infinity if there is none. */
+  async first(): Promise<number> {
     let first = Infinity;
     for (const queue of [...this.#ports.tables.leases.all()]) {
       if (!this.#exists(queue)) continue;
-      const key = rowKey(queue, HEAD);
       const messages = new LeasedMessages(this.#ports, queue);
-      const original = messages.firstOriginal();
-      const isNew = original !== null && original.offset >= (this.#nextOffsets.get(key) ?? 0);
-      first = Math.min(
-        first,
-        messages.firstCopy(),
-        Math.max(original?.address ?? Infinity, isNew ? overdueTo : 0),
-      );
-      nextOffsets.set(key, queue.next);
+      first = Math.min(first, messages.firstCopy(), messages.firstOriginal()?.address ?? Infinity);
       if (this.#spend(QUEUE_LOOKUPS + queue.count / ROWS_PER_LOOKUP)) await this.#turn();
     }
-    this.#nextOffsets = nextOffsets;
     return first;
   }
 

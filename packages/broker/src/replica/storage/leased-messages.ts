@@ -28,11 +28,14 @@ export class LeasedMessages {
   readonly #queues: LeasedMessagesPorts['queues'];
   readonly #queue: LeasedQueue;
   readonly #minCopy: number;
+  readonly #expiredBefore: number;
   readonly #deleted: DeletedOffsets | undefined;
 
   constructor({ tables, queues }: LeasedMessagesPorts, queue: LeasedQueue) {
     const { topic, queueId, copies } = queue;
-    const number = tables.topics.topic(topic)?.queues.get(queueId)?.number;
+    const ofTopic = tables.topics.topic(topic)?.queues;
+    const number = ofTopic?.get(queueId)?.number;
+    this.#expiredBefore = ofTopic?.expiredBefore ?? 0;
     this.#queues = queues;
     this.#queue = queue;
     this.minOffset = queues.bounds(topic, queueId)?.minOffset ?? 0;
@@ -94,13 +97,31 @@ export class LeasedMessages {
       : (this.#queues.entries(SystemTopic.LEASED, 0, first, 1)[0]?.address ?? Infinity);
   }
 
-  /** Whether a message that should be kept, or its copy, precedes what this replica can read. It may also have expired. */
+  /** Whether the message in this slot should be kept, and precedes what this replica can read. Another member may have it. */
+  isMissing(slot: number): boolean {
+    const offset = this.#queue.rows.offset(slot);
+    if (!this.#isKept(slot) || this.#deleted?.has(offset) === true) return false;
+    return this.placeOf(offset) === null && !this.#hasExpired(offset);
+  }
+
+  /** Whether `isMissing` holds for any slot. */
   lacksSome(): boolean {
     const { rows, copies } = this.#queue;
     for (const copy of copies?.values() ?? []) if (copy < this.#minCopy) return true;
-    for (let slot = rows.start, end = rows.seek(this.minOffset); slot < end; slot += 1)
-      if (this.#isKept(slot) && copies?.has(rows.offset(slot)) !== true) return true;
+    for (let slot = rows.start, end = rows.seek(this.minOffset); slot < end; slot += 1) {
+      const offset = rows.offset(slot);
+      // If this one has only expired, the index has all later ones too.
+      if (this.#isKept(slot) && copies?.has(offset) !== true && this.#deleted?.has(offset) !== true)
+        return !this.#hasExpired(offset);
+    }
     return false;
+  }
+
+  /** False also if this replica no longer knows its address. */
+  #hasExpired(offset: number): boolean {
+    const { topic, queueId, copies } = this.#queue;
+    if (this.#expiredBefore === 0 || copies?.has(offset) === true) return false;
+    return (this.#queues.entries(topic, queueId, offset, 1)[0]?.address ?? Infinity) < this.#expiredBefore;
   }
 
   /** Takes pass over what a retry topic has for other topics, which the group may never take. */

@@ -48,7 +48,7 @@ export interface LogRetentionPorts {
    */
   readonly neededFrom: () => number;
   /** The same for leased messages; see `LeasedLog.first`. Default: there are none. */
-  readonly leasedFrom?: (overdueTo: number) => Promise<number>;
+  readonly leasedFrom?: () => Promise<number>;
   /** Resolves when the entries applied so far are on disk. */
   readonly appliedDurable: () => Promise<void>;
   /** Measures the waiting messages between these addresses of snapshots; null if the state was replaced meanwhile. */
@@ -96,6 +96,7 @@ export class LogRetention {
   /** Log address up to which the first offsets of all queues have been updated. */
   #raisedTo = -1;
   #heldUpTo = 0;
+  #deletingTo = 0;
   #atAnyHour = false;
   #stopped = false;
 
@@ -116,6 +117,11 @@ export class LogRetention {
     return this.#heldUpTo;
   }
 
+  /** A message before this address is deleted, or may be by the current run even if it is taken now. */
+  get deletingTo(): number {
+    return Math.max(this.#deletingTo, this.#ports.log.startAddress());
+  }
+
   /**
    * Deletes what the rules allow. Concurrent calls share one run. Never rejects: errors are logged and the next run
    * tries again.
@@ -127,6 +133,7 @@ export class LogRetention {
       })
       .finally(() => {
         this.#running = null;
+        this.#deletingTo = 0;
       });
     return this.#running;
   }
@@ -178,7 +185,8 @@ export class LogRetention {
     const last = points.at(-1);
     if (last === undefined) return 0;
     const before = log.firstIndex();
-    const leasedFrom = (await this.#ports.leasedFrom?.(this.#heldUpTo)) ?? Infinity;
+    this.#deletingTo = last.position.address;
+    const leasedFrom = (await this.#ports.leasedFrom?.()) ?? Infinity;
     // A snapshot may have been installed meanwhile.
     if (this.#stopped || log.firstIndex() !== before) return 0;
     const neededFrom = Math.min(this.#ports.neededFrom(), leasedFrom);

@@ -3,7 +3,7 @@ import type { Faults } from '../../metrics/faults.ts';
 import type { LeasedLog } from './leased-log.ts';
 
 export interface MissingLeasesPorts {
-  readonly leased: Pick<LeasedLog, 'lacksSome'>;
+  readonly leased: Pick<LeasedLog, 'lacksSome' | 'first'>;
   readonly leaseCount: () => number;
   /** This member can read every message from this log address on. */
   readonly completeFrom: () => number;
@@ -15,13 +15,14 @@ export interface MissingLeasesPorts {
 const SEARCH_MS = 2_000;
 
 /**
- * Finds out whether this member lacks leased messages: its disk was full, it got a later snapshot, or it deleted them before they were
- * taken. It then asks the master to relocate them, which gives it a copy. It does not decline leadership, because a message that was
- * taken just before its deletion may be missing on all members.
+ * Finds out whether this member lacks leased messages: its disk was full, it got a later snapshot, or it deleted them just before it
+ * learned that they were taken. `GroupRetention` acts on that. A lease has an offset and no address, so this takes a search.
  */
 export class MissingLeases {
   readonly #ports: MissingLeasesPorts;
   #before = 0;
+  /** Null unless the last search was that of a leader. */
+  #first: number | null = null;
   /** Infinity while a search runs. */
   #searchAt = -Infinity;
 
@@ -34,21 +35,31 @@ export class MissingLeases {
     return this.#before;
   }
 
+  /** On a leader, the log address of the first leased message; 0 if that is not known yet. */
+  get first(): number {
+    return this.#ports.leaseCount() === 0 ? Infinity : (this.#first ?? 0);
+  }
+
   /** Must be called regularly. */
-  tick(): void {
+  tick(leads: boolean): void {
     const { leaseCount, clock, faults } = this.#ports;
+    if (!leads || leaseCount() === 0) this.#first = null;
     if (leaseCount() === 0) this.#before = 0;
     else if (clock.monotonic() >= this.#searchAt)
-      this.#search().catch((error: unknown) =>
+      this.#search(leads).catch((error: unknown) =>
         faults.report('retention', 'cannot look for leased messages, retrying later', error),
       );
   }
 
-  async #search(): Promise<void> {
+  async #search(leads: boolean): Promise<void> {
     const { leased, completeFrom, clock } = this.#ports;
     this.#searchAt = Infinity;
     try {
-      this.#before = (await leased.lacksSome()) ? completeFrom() : 0;
+      // A leader loses no further message. Its address stays, so that the logs of the others pass it in the end.
+      const isKnown = this.#first !== null && this.#before > 0;
+      if (!(await leased.lacksSome())) this.#before = 0;
+      else if (!isKnown) this.#before = completeFrom();
+      this.#first = leads ? await leased.first() : null;
     } finally {
       this.#searchAt = clock.monotonic() + SEARCH_MS;
     }

@@ -87,6 +87,7 @@ export function replicaRetention(
     consensus,
     waiting,
     heldUpTo,
+    deletingTo: (): number => retention.deletingTo,
     appliedEnd,
     clock,
     logger,
@@ -100,11 +101,7 @@ export function replicaRetention(
     consumeQueues: () => state.consumeQueues,
     checkpointIndex: () => state.derived.appliedIndex,
     neededFrom: () => group.neededFrom(),
-    // A follower that accepts no entries would never learn of the copies that let it make room. It asks for new ones instead.
-    leasedFrom: (overdueTo) =>
-      logRefuses() && consensus().role !== 'leader' && consensus().leader !== null
-        ? Promise.resolve(Infinity)
-        : leased.first(overdueTo),
+    leasedFrom: async () => group.neededFrom(await leased.first()),
     appliedDurable: () => log.syncedUpTo(applied().appliedIndex),
     census: (addresses) => census.take(addresses),
     onDropped: () => {

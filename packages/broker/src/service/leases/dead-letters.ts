@@ -1,9 +1,11 @@
 import { DLQ_TOPIC_PREFIX, plainTopic, readRecord, SystemTopic, TopicPerm } from '@ledgermq/protocol';
 import type { GroupQueue } from '../../machine/leases/leased-queue.ts';
 import { pairKey } from '../../machine/table.ts';
+import type { GroupPort } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
+import { LeasedMessages } from '../../replica/storage/leased-messages.ts';
 import { perform, proposed, waitFor, type Operation } from '../common/operation.ts';
-import { DONE, finalRefusal, notDone, type Done, type NotDone } from '../common/refusal.ts';
+import { DONE, finalRefusal, notDone, refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { writerOf } from '../delay/rewrite.ts';
 import type { LetterFailure } from '../properties/retry-properties.ts';
@@ -22,6 +24,7 @@ export interface Lease extends GroupQueue {
 export type Buried = { readonly type: 'buried' | 'unchanged' };
 
 const UNCHANGED: Buried = { type: 'unchanged' };
+const ELSEWHERE = refused('message-missing', 'this master lacks the message, and another member may have it');
 const EXPIRED: LetterFailure = { reason: 'exhausted', error: null };
 /** Messages whose last attempt has run out, and that are being moved at the same time. */
 const EXPIRING_MAX = 256;
@@ -54,6 +57,7 @@ export class LeasedLetters {
         ? replica.queues.entries(topic, queueId, offset, 1)
         : replica.queues.entries(SystemTopic.LEASED, 0, copy, 1);
     if (entry === undefined || entry.address < replica.logRange().start) {
+      if (isElsewhere(replica, lease)) return ELSEWHERE;
       const lost = { offsets: [offset], leases: [lease.lease] };
       const removal = yield* waitFor<CommandOutcome>((done) =>
         removeLost(this.#context, this.#parts.counters, lease, lost, done),
@@ -121,4 +125,11 @@ export class LeasedLetters {
     const command = { type: 'putTopic', topic, autoCreate: true, creator } as const;
     return yield* announcedChange(this.#parts.announcer, yield* proposed(this.#context.replica, command));
   }
+}
+
+function isElsewhere(replica: GroupPort, { group, topic, queueId, offset }: Lease): boolean {
+  const queue = replica.tables.leases.of(group, topic, queueId);
+  const slot = queue?.rows.find(offset) ?? -1;
+  if (queue === undefined || slot < 0 || replica.timers.leasesLost) return false;
+  return new LeasedMessages(replica, queue).isMissing(slot);
 }

@@ -3,8 +3,10 @@ import { retryTopicOf } from '@ledgermq/protocol';
 import { LeaseEnding } from '../../machine/leases/lease-table.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
+import { perform } from '../common/operation.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
-import { NOT_MASTER, notDone, refusalOf, refused, settling, type NotDone } from '../common/refusal.ts';
+import { NOT_MASTER, notDone, refusalOf, refused, settling } from '../common/refusal.ts';
+import type { Done, NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { LeasedLetters } from './dead-letters.ts';
 import { DealRound } from './deal-round.ts';
@@ -13,6 +15,7 @@ import { leaseRequestLimits, type LeasedMessage, type Taken } from './lease-requ
 import { LineReader } from './line-reader.ts';
 import type { OwnerWatch } from './owner-watch.ts';
 import { KEYED_LEASES_MAX } from './queue-offer.ts';
+import { copyTaken, endangeredIn, storeCopies, type Copies } from './take-copies.ts';
 import { TakePlan } from './take-plan.ts';
 import { accessFault, startOffsets } from './take-rules.ts';
 import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
@@ -33,6 +36,10 @@ const TABLE_FULL = refused(
 const NOT_READ: NotDone = {
   type: 'unknown',
   reason: 'the messages of an earlier attempt were not read in time',
+};
+const NOT_COPIED: NotDone = {
+  type: 'unknown',
+  reason: 'the messages were taken, but their copies were not stored',
 };
 
 export interface LineParts extends LeaseParts {
@@ -158,7 +165,7 @@ export class Line {
       return true;
     }
     this.#proposed.add(first);
-    commitRules.propose(starts, false, (outcome) => this.#applied(first, outcome, NOTHING));
+    commitRules.propose(starts, false, (outcome) => this.#applied(first, failureOf(outcome) ?? NOTHING));
     return true;
   }
 
@@ -290,32 +297,60 @@ export class Line {
   }
 
   #propose(plans: ReadonlyMap<Waiter, TakePlan>): void {
-    const { proposer, timers, groups } = this.#context.replica;
-    const { memory, owners } = this.#parts;
     const { group } = this;
     const bytes = [...plans.values()].reduce((sum, plan) => sum + plan.bytes, 0);
     if (plans.size === 0) return;
-    if (!memory.take(bytes)) {
+    const endangered = endangeredIn(this.#context.replica, group, plans.values());
+    if (!this.#parts.memory.take(bytes)) {
       this.#wakeIn(PAUSE_MS);
       return;
     }
-    const time = timers.stamp();
-    const groupIncarnation = groups.incarnationOf(group) ?? 0;
+    const groupIncarnation = this.#context.replica.groups.incarnationOf(group) ?? 0;
     for (const waiter of plans.keys()) this.#proposed.add(waiter);
+    if (endangered.length === 0) {
+      this.#proposeTakes(plans, groupIncarnation);
+      return;
+    }
+    perform<Copies | NotDone>(storeCopies(this.#context, group, endangered), (copies) => {
+      if (copies.type === 'copies') {
+        this.#proposeTakes(plans, groupIncarnation);
+        for (const command of copies.commands) this.#context.replica.proposer.propose(command);
+      } else for (const [waiter, plan] of plans) this.#finish(waiter, plan, copies);
+    });
+  }
+
+  #proposeTakes(plans: ReadonlyMap<Waiter, TakePlan>, groupIncarnation: number): void {
+    const { proposer, timers } = this.#context.replica;
+    const { group } = this;
+    const time = timers.stamp();
     for (const [waiter, plan] of plans) {
       const { owner, invisibleMs } = waiter.request;
       const { rules, queues } = plan;
-      if (owner !== null) owners.heard(group, owner, waiter.caller);
+      if (owner !== null) this.#parts.owners.heard(group, owner, waiter.caller);
       const attemptKey = plan.count > 0 ? this.#attemptKeyOf(waiter) : '';
       const holder = { group, groupIncarnation, lease: rules.lease, owner: owner ?? '', attemptKey };
       proposer.propose(
         { type: 'takeLeases', ...holder, time, visibleAt: time + invisibleMs, queues },
-        (outcome) => {
-          memory.give(plan.bytes);
-          this.#applied(waiter, outcome, outcome.type === 'applied' ? this.#takenBy(plan) : NOTHING);
-        },
+        (outcome) => this.#takeApplied(waiter, plan, outcome),
       );
     }
+  }
+
+  /** Retention may have begun to delete the messages while the entry was under way. */
+  #takeApplied(waiter: Waiter, plan: TakePlan, outcome: CommandOutcome): void {
+    const failure = failureOf(outcome);
+    const endangered = failure === null ? endangeredIn(this.#context.replica, this.group, [plan]) : [];
+    if (endangered.length === 0) this.#finish(waiter, plan, failure);
+    else {
+      perform<Done | NotDone>(copyTaken(this.#context, this.group, endangered), ({ type }) =>
+        this.#finish(waiter, plan, type === 'done' ? null : NOT_COPIED),
+      );
+    }
+  }
+
+  #finish(waiter: Waiter, plan: TakePlan, failure: NotDone | null): void {
+    this.#parts.memory.give(plan.bytes);
+    this.#applied(waiter, failure ?? this.#takenBy(plan));
   }
 
   /** The planned messages that the table has given to the take. It accepts all of a queue or none. */
@@ -332,10 +367,9 @@ export class Line {
   }
 
   /** A take that has got nothing keeps its place. */
-  #applied(waiter: Waiter, outcome: CommandOutcome, taken: Taken): void {
+  #applied(waiter: Waiter, taken: Taken | NotDone): void {
     this.#proposed.delete(waiter);
-    if (outcome.type === 'refused' && outcome.reason === 'table-full') this.#answer(waiter, TABLE_FULL);
-    else if (outcome.type !== 'applied') this.#answer(waiter, notDone(outcome));
+    if (taken.type !== 'taken') this.#answer(waiter, taken);
     else if (taken.messages.length > 0) {
       // A repetition of the take would ask for these messages.
       if (this.#isGone(waiter) && waiter.request.attemptId === null) this.#giveBack(waiter, taken);
@@ -432,4 +466,9 @@ export class Line {
     this.wake();
     this.#wakeIn(RECHECK_MS);
   }
+}
+
+function failureOf(outcome: CommandOutcome): NotDone | null {
+  if (outcome.type === 'applied') return null;
+  return outcome.type === 'refused' && outcome.reason === 'table-full' ? TABLE_FULL : notDone(outcome);
 }

@@ -11,8 +11,8 @@ const ROUND_MS = 5_000;
 const ROWS_PER_COMMAND = 4_096;
 
 /**
- * Removes the leases of messages that have expired or were deleted, so that they hold back neither the offset of their group
- * nor later messages. A message that a consumer still works on stays until its time is over.
+ * Removes the leases of messages that have expired, were deleted or are on no member, so that they hold back neither the offset of
+ * their group nor later messages. A message that a consumer still works on stays until its time is over.
  */
 export function lostLeases(
   context: ServiceContext,
@@ -68,10 +68,11 @@ function lostIn(replica: GroupPort, queue: LeasedQueue): { offsets: number[]; le
   const messages = new LeasedMessages(replica, queue);
   const end = messages.hasDeleted ? rows.end : rows.seek(messages.minOffset);
   const now = replica.timers.now();
+  const { leasesLost } = replica.timers;
   for (let slot = rows.start; slot < end && lost.offsets.length < ROWS_PER_COMMAND; slot += 1) {
     const offset = rows.offset(slot);
     if (!rows.isUsed(slot) || (rows.isHeld(slot) && rows.visibleAt(slot) > now)) continue;
-    if (messages.placeOf(offset) !== null) continue;
+    if (messages.placeOf(offset) !== null || (!leasesLost && messages.isMissing(slot))) continue;
     lost.offsets.push(offset);
     lost.leases.push(rows.lease(slot));
   }

@@ -128,7 +128,7 @@ export class QueueOffer {
     if (part.offsets.length > 0 || part.to > part.from) plan.queues.push(part);
   }
 
-  /** Adds the messages that are held by the plan's lease. Returns false if one of them cannot be read yet. */
+  /** Adds the messages that are held by the plan's lease. Returns false if one of them cannot be read here yet. */
   dealAgain(plan: TakePlan): boolean {
     const rows = this.#rows;
     if (rows === undefined) return true;
@@ -136,7 +136,7 @@ export class QueueOffer {
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease) continue;
       const record = this.#readOne(rows.offset(slot));
-      if (record === 'cold') return false;
+      if (record === 'cold' || (record === 'gone' && this.#isElsewhere(slot))) return false;
       if (record !== 'gone') plan.add(part, rows.offset(slot), rows.attempts(slot), record);
     }
     if (part.offsets.length > 0) plan.queues.push(part);
@@ -146,7 +146,7 @@ export class QueueOffer {
   #newPart(from: number): PlannedQueue {
     const { topic, queueId } = this.place;
     const identity = { topic, topicIncarnation: this.#incarnation, queueId, retry: this.retry };
-    return { ...identity, from, to: from, offsets: [], attempts: [], keys: [], messages: [] };
+    return { ...identity, from, to: from, offsets: [], attempts: [], keys: [], messages: [], passedOver: [] };
   }
 
   /** Returns whether it has been through all rows, so that new messages may follow. */
@@ -176,8 +176,11 @@ export class QueueOffer {
       return !this.#closed;
     }
     const record = this.#readOne(offset);
-    // `lostLeases` removes its row.
-    if (record === 'gone') return true;
+    if (record === 'gone') {
+      // `lostLeases` removes its row, or the next master has the message.
+      this.#closed ||= order === 'queue' && this.#isElsewhere(slot);
+      return !this.#closed;
+    }
     if (record === 'cold') return false;
     if (!plan.add(part, offset, (attempts || this.#earlierAttempts(record)) + 1, record)) return false;
     if (order === 'key' || this.retry) part.keys.push(0);
@@ -218,10 +221,8 @@ export class QueueOffer {
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
       const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
-      if (!this.#mayDeal(key, order)) {
-        part.offsets.push(offset);
-        part.attempts.push(0);
-      } else if (!plan.add(part, offset, this.#earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
+      if (!this.#mayDeal(key, order)) plan.passOver(part, offset, bytes, at);
+      else if (!plan.add(part, offset, this.#earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
       if (keyName !== null) part.keys.push(key);
       if (key !== 0) this.#busyKeys.add(key);
       this.#count += 1;
@@ -273,8 +274,16 @@ export class QueueOffer {
 
   /** Only for a message that has a row. */
   #placeOf(offset: number): RecordPlace | null {
-    this.#messages ??= new LeasedMessages(this.#round.replica, this.#leased as LeasedQueue);
-    return this.#messages.placeOf(offset);
+    return this.#leasedMessages().placeOf(offset);
+  }
+
+  /** Whether this master lacks the message, and another member may have it. */
+  #isElsewhere(slot: number): boolean {
+    return this.#leasedMessages().isMissing(slot) && !this.#round.replica.timers.leasesLost;
+  }
+
+  #leasedMessages(): LeasedMessages {
+    return (this.#messages ??= new LeasedMessages(this.#round.replica, this.#leased as LeasedQueue));
   }
 
   /** Deliveries by pulling. Its sender may have set any count. */

@@ -21,6 +21,8 @@ export interface PlannedQueue extends TakenQueue {
   readonly keys: number[];
   readonly retry: boolean;
   readonly messages: LeasedMessage[];
+  /** Those that get a row and wait for their key. */
+  readonly passedOver: LeasedMessage[];
 }
 
 class PlannedMessage implements LeasedMessage {
@@ -83,5 +85,12 @@ export class TakePlan {
     queue.attempts.push(attempt);
     queue.messages.push(message);
     return true;
+  }
+
+  /** The message waits for a later take. In a retry topic it is one of another topic, which retention does not keep. */
+  passOver(queue: PlannedQueue, offset: number, records: Buffer, at: number): void {
+    queue.offsets.push(offset);
+    queue.attempts.push(0);
+    if (!queue.retry) queue.passedOver.push(new PlannedMessage(queue, offset, 0, 0, records, at));
   }
 }

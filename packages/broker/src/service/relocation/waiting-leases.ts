@@ -3,7 +3,7 @@ import { plainTopic, recordSize, SystemTopic, writeRecord, type MessageRecord } 
 import type { CommandOf } from '../../machine/command.ts';
 import { HEAD, rowKey, type LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
-import type { GroupPort } from '../../replica/group-port.ts';
+import type { GroupPort, Proposal, RecordWriter } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { LeasedMessages } from '../../replica/storage/leased-messages.ts';
 import { groupBy } from '../common/group-by.ts';
@@ -24,11 +24,19 @@ const FOUND_MAX = 5_000;
 const ROWS_PER_ITEM = 8;
 const NO_PROPERTIES: Buffer = Buffer.alloc(0);
 
+/** Creates the topic of the copies. */
+export const COPIES_TOPIC: Proposal = {
+  type: 'putTopic',
+  topic: plainTopic(SystemTopic.LEASED, 1, 0),
+  autoCreate: false,
+};
+
 /**
  * Messages that a consumer group has taken and not acknowledged. Each is stored whole as the body of a record in a topic of its own, and
  * then its lease learns of that copy. So it keeps its offset, its handle and its place among the messages of its key.
  */
-export function waitingLeases({ replica, storeHost, clock }: ServiceContext): WaitingKind<Leased> {
+export function waitingLeases(context: ServiceContext): WaitingKind<Leased> {
+  const { replica } = context;
   const { tables, proposer } = replica;
   return {
     name: 'lease-relocation',
@@ -36,10 +44,8 @@ export function waitingLeases({ replica, storeHost, clock }: ServiceContext): Wa
       const found: Leased[] = [];
       for (const queue of [...tables.leases.all()])
         if (found.length < FOUND_MAX) yield* findIn(run, replica, queue, before, found);
-      if (found.length > 0 && tables.topics.get(SystemTopic.LEASED) === undefined) {
-        const topic = plainTopic(SystemTopic.LEASED, 1, 0);
-        if (!(yield* proposeIn(run, replica, { type: 'putTopic', topic, autoCreate: false }))) return [];
-      }
+      const needsTopic = found.length > 0 && tables.topics.get(SystemTopic.LEASED) === undefined;
+      if (needsTopic && !(yield* proposeIn(run, replica, COPIES_TOPIC))) return [];
       return found.sort((one, other) => one.address - other.address);
     },
     addressOf({ queue, offset, address }) {
@@ -48,26 +54,8 @@ export function waitingLeases({ replica, storeHost, clock }: ServiceContext): Wa
         ? address
         : null;
     },
-    recordOf(_leased, message) {
-      const now = clock.now();
-      const writer = writerOf({
-        topic: SystemTopic.LEASED,
-        queueId: 0,
-        flag: 0,
-        sysFlag: 0,
-        bornTimestamp: now,
-        bornHost: storeHost,
-        storeTimestamp: now,
-        storeHost,
-        reconsumeTimes: 0,
-        preparedTransactionOffset: 0,
-        queueOffset: 0,
-        physicalOffset: 0,
-        body: message.topic === SystemTopic.LEASED ? message.body : bytesOf(message),
-        properties: NO_PROPERTIES,
-      });
-      return { ...writer, makesRoom: true };
-    },
+    recordOf: (_leased, message) =>
+      copyOf(context, message.topic === SystemTopic.LEASED ? message.body : bytesOf(message)),
     /** If the master fails between the two entries, the originals still keep the log, and are copied again. */
     propose(leased, records, settle) {
       proposer.appendMessages(records, (stored) => {
@@ -87,6 +75,28 @@ export function waitingLeases({ replica, storeHost, clock }: ServiceContext): Wa
       });
     },
   };
+}
+
+/** The record that keeps a leased message. It may use the reserve of the disk, since it lets retention go on. */
+export function copyOf({ storeHost, clock }: ServiceContext, record: Buffer): RecordWriter {
+  const now = clock.now();
+  const writer = writerOf({
+    topic: SystemTopic.LEASED,
+    queueId: 0,
+    flag: 0,
+    sysFlag: 0,
+    bornTimestamp: now,
+    bornHost: storeHost,
+    storeTimestamp: now,
+    storeHost,
+    reconsumeTimes: 0,
+    preparedTransactionOffset: 0,
+    queueOffset: 0,
+    physicalOffset: 0,
+    body: record,
+    properties: NO_PROPERTIES,
+  });
+  return { ...writer, makesRoom: true };
 }
 
 function* findIn(

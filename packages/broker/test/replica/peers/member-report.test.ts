@@ -9,11 +9,17 @@ const report = {
   supportedVersion: 3,
   timeTerm: 9,
   logKeptFrom: 5,
+  logDeletedTo: Number.MAX_SAFE_INTEGER - 2 ** 40,
+  leasesMissingBefore: 6,
 };
 
 test('a report is read as it was written, with or without a time', (t) => {
   for (const one of [report, { ...report, deliveryTime: null, timeTerm: null }])
     t.deepEqual(decodeReport(encodeReport(one)), one);
+});
+
+test('a report fits into the note of a message, as the releases limit it', (t) => {
+  t.true(encodeReport(report).length <= 64);
 });
 
 test('a member that reports no version supports the lowest', (t) => {
@@ -22,6 +28,8 @@ test('a member that reports no version supports the lowest', (t) => {
     supportedVersion: 2,
     timeTerm: null,
     logKeptFrom: 0,
+    logDeletedTo: 0,
+    leasesMissingBefore: 0,
   });
 });
 
@@ -33,6 +41,7 @@ test('what a later release adds is ignored, and anything else is no report', (t)
   for (const wrong of [
     { logHeldTo: -1 },
     { logKeptFrom: 0.5 },
+    { logDeletedTo: 2 ** 55 },
     { logNeededFrom: Infinity },
     { wallTime: Number.NaN },
     { deliveryTime: 0.5 },

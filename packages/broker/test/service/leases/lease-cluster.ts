@@ -200,10 +200,12 @@ export class LeaseCluster {
     return this.result(results);
   }
 
-  async killMaster(): Promise<void> {
+  /** It is started again after `meanwhile`. */
+  async killMaster(meanwhile: () => Promise<void> = () => Promise.resolve()): Promise<void> {
     const member = await this.cluster.leader();
     this.#kill(member);
     await this.cluster.leader();
+    await meanwhile();
     await this.#open(member);
   }
 

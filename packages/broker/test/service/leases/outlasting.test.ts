@@ -3,6 +3,7 @@ import { SystemTopic } from '@ledgermq/protocol';
 import type { LeasedMessage } from '../../../src/service/leases/lease-requests.ts';
 import { leaseCounts } from '../../../src/service/offsets/lease-counts.ts';
 import { BackupWorld } from '../../backup/backup-world.ts';
+import type { Member } from '../../replica-cluster.ts';
 import { ACK, bodiesOf, extend, LeaseCluster, numbered, REJECT, release } from './lease-cluster.ts';
 
 test('messages in flight, their retries and those behind them outlast the log, with their handles and order', async (t) => {
@@ -62,6 +63,128 @@ test('a group that is slower than its producers does not keep the log', async (t
     await leases.cluster.pass(300);
   }
   t.true(live.logRange().end - live.logRange().start < 100_000);
+});
+
+/** The messages precede several snapshots, and nothing is deleted yet. */
+async function withOldMessages(bodies: readonly string[]): Promise<LeaseCluster> {
+  const leases = await LeaseCluster.start(2 ** 30);
+  await leases.send(bodies);
+  await leases.outgrow(24_000);
+  await leases.cluster.level();
+  return leases;
+}
+
+/** One run of the retention, in which the disks of these members seem so full that they delete their oldest log. */
+async function deleteOldest({ cluster }: LeaseCluster, members: readonly Member[]): Promise<void> {
+  const runs = members.map(async ({ disk, live }) => {
+    Object.assign(disk, { totalBytes: () => 1e12, freeBytes: () => 0.14e12 });
+    await live.deleteExpiredLog();
+    disk.freeBytes = () => 1e12;
+  });
+  await cluster.finish(Promise.all(runs));
+}
+
+function firstOffsets({ cluster }: LeaseCluster): (number | undefined)[] {
+  return cluster.members.map(({ live }) => live.queues.bounds('T', 0)?.minOffset);
+}
+
+const KEYED = { order: 'key', invisibleMs: 2_000 } as const;
+
+/** Expects `k:1` to be leased, with `k:2` behind it. */
+async function restOfKey(leases: LeaseCluster): Promise<string[]> {
+  await leases.cluster.pass(12_000);
+  const first = await leases.take(KEYED);
+  await leases.settle(first, ACK);
+  return [...bodiesOf(first), ...(await leases.bodies(KEYED))];
+}
+
+test('a message that is taken from overdue log, just before that is deleted, is kept', async (t) => {
+  const leases = await withOldMessages(['early', 'k:1', 'k:2']);
+  const early = await leases.take({ countMax: 1 });
+  await deleteOldest(leases, leases.cluster.members);
+  await leases.settle(early, ACK);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  await leases.cluster.level();
+  await deleteOldest(leases, leases.cluster.members);
+  t.deepEqual(firstOffsets(leases), [3, 3, 3]);
+  await leases.killMaster();
+  t.deepEqual(await restOfKey(leases), ['k:1', 'k:2']);
+});
+
+/** The members delete the messages while the entry of their take is under way. */
+async function takeWhileDeleting(
+  leases: LeaseCluster,
+  members: readonly Member[],
+): Promise<readonly LeasedMessage[]> {
+  const { proposer } = (await leases.cluster.leader()).live;
+  const propose = proposer.propose.bind(proposer);
+  const takes: Parameters<typeof propose>[] = [];
+  proposer.propose = (...call) => (call[0].type === 'takeLeases' ? void takes.push(call) : propose(...call));
+  const results = await leases.begin(KEYED);
+  const take = await leases.result(takes);
+  proposer.propose = propose;
+  await deleteOldest(leases, members);
+  propose(...take);
+  const result = await leases.result(results);
+  return result.type === 'taken' ? result.messages : [];
+}
+
+test('a message that all members delete while it is being taken is kept', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  t.deepEqual(bodiesOf(await takeWhileDeleting(leases, leases.cluster.members)), ['k:1']);
+  t.deepEqual(firstOffsets(leases), [2, 2, 2]);
+  await leases.killMaster();
+  t.deepEqual(await restOfKey(leases), ['k:1', 'k:2']);
+});
+
+test('a take of a message that the followers have deleted gives it to them', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  const master = await leases.cluster.leader();
+  await deleteOldest(
+    leases,
+    leases.cluster.members.filter((member) => member !== master),
+  );
+  await leases.cluster.pass(1_000);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  await leases.recover();
+  t.deepEqual(await restOfKey(leases), ['k:1', 'k:2']);
+});
+
+/** Only the master has the messages that it has handed out, and does not know that. */
+async function takenFromMasterOnly(): Promise<{ leases: LeaseCluster; taken: readonly LeasedMessage[] }> {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  const master = await leases.cluster.leader();
+  Object.defineProperties(master.live.timers, { safeFrom: { value: 0 }, heldLogTo: { value: 0 } });
+  await deleteOldest(
+    leases,
+    leases.cluster.members.filter((member) => member !== master),
+  );
+  return { leases, taken: await leases.take(KEYED) };
+}
+
+test('a master that lacks a leased message keeps its lease and its order until a member that has it is back', async (t) => {
+  const { leases, taken } = await takenFromMasterOnly();
+  await leases.killMaster(async () => {
+    await leases.send(['k:3', 'other']);
+    t.deepEqual(await leases.settle(taken, REJECT), ['done']);
+    await leases.cluster.pass(25_000);
+    t.deepEqual(await leases.take({ order: 'queue' }), []);
+    const others = await leases.take(KEYED);
+    t.deepEqual(bodiesOf(others), ['other']);
+    await leases.settle(others, ACK);
+  });
+  await leases.cluster.pass(15_000);
+  await leases.recover();
+  t.deepEqual(await restOfKey(leases), ['k:1', 'k:2']);
+  t.deepEqual(leases.warnings, []);
+});
+
+test('it gives the message up when no member can have it', async (t) => {
+  const { leases } = await takenFromMasterOnly();
+  await leases.recover();
+  await leases.send(['k:3']);
+  t.deepEqual(await restOfKey(leases), ['k:3']);
+  t.deepEqual(leases.warnings, ['messages were deleted before their consumer group acknowledged them']);
 });
 
 test('leased messages that exceed the size of the log are all kept, and not copied again and again', async (t) => {
