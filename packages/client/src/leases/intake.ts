@@ -54,6 +54,16 @@ export class Intake {
     return this.#requests.size === 0;
   }
 
+  /** Whether each source had no further messages when it was last asked. */
+  get isDrained(): boolean {
+    return [...this.#sources].every((source) => this.#drained.has(source));
+  }
+
+  /** The sources at which no request waits may have got messages since. */
+  forgetDrained(): void {
+    for (const source of this.#sources) if (!this.#requests.has(source)) this.#drained.delete(source);
+  }
+
   /** Asks these sources from now on. */
   use(sources: ReadonlySet<LeaseSource>): void {
     for (const source of this.#sources) {

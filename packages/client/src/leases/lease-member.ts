@@ -21,6 +21,8 @@ import { LeaseSource, type SourcePorts, type Start } from './lease-source.ts';
 export interface LeaseRole extends Pick<IntakePorts, 'room' | 'deliver'>, Pick<SourcePorts, 'createMessage'> {
   /** Whether the application is working on messages. */
   readonly isBusy: () => boolean;
+  /** Called when a take has ended, with or without messages. */
+  readonly onAnswer?: () => void;
 }
 
 /** Time for which a shutdown waits until the brokers have its last settlements. */
@@ -64,7 +66,14 @@ export class LeaseMember {
     // Every replica must know this client, so that its leases outlast the connection to a master.
     core.expectRequests();
     this.#core = core;
-    this.intake = new Intake({ ...role, clock, onAnswer: () => this.#checkIdle() });
+    this.intake = new Intake({
+      ...role,
+      clock,
+      onAnswer: () => {
+        role.onAnswer?.();
+        this.#checkIdle();
+      },
+    });
     const prefix = uniqueName(ports.process);
     let attempts = 0;
     this.#sourcePorts = {

@@ -24,11 +24,11 @@ export interface ReceiveOptions {
   /** Maximum number of messages, up to 1024. Default 32. */
   readonly max?: number | undefined;
   /**
-   * How long to wait for the first message once the consumer has started, ms. It must allow for a commit in the broker, or no message
-   * arrives in time. Default: until there is one.
+   * How long to wait for the first message once the consumer has started, ms. A shorter time than a second is extended until the
+   * brokers have answered once, so 0 returns what they have now. Default: until there is one.
    */
   readonly timeout?: number | undefined;
-  /** Aborting it ends the wait for messages, but not a start, with the error ERR_MQ_ABORTED. Default: none. */
+  /** Aborting it ends the call with the error ERR_MQ_ABORTED. A start goes on. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -36,7 +36,12 @@ export interface ReceiveOptions {
 interface Receiver {
   readonly max: number;
   readonly end: (result: LeasedMessage[] | Error) => void;
+  /** Its timeout is over, and it waits only for the answers that are due. */
+  isLate: boolean;
 }
+
+/** Time for which a `receive` waits for the first answers of the brokers, however short its timeout, ms. */
+const ANSWER_MS_MAX = 1_000;
 
 const RECEIVE_OPTIONS: Names<ReceiveOptions> = { max: true, timeout: true, signal: true };
 
@@ -68,6 +73,7 @@ export class SimpleConsumer<T = unknown>
       room: () => [...this.#receivers].reduce((sum, { max }) => sum + max, -this.#backlog.size),
       deliver: (leases) => this.#deliver(leases),
       isBusy: () => this.#open.size > 0,
+      onAnswer: () => this.#endLate(),
       createMessage: (body, at, brokerName, topic, codecOf) =>
         new SettlingMessage(body, at, brokerName, topic, codecOf),
     };
@@ -130,7 +136,7 @@ export class SimpleConsumer<T = unknown>
     requireNoFaults(faults);
     requireTimeout(timeout);
     if (this.#life.stopped) throw shutDownError();
-    await this.#life.start({});
+    await unlessAborted(this.#life.start({}), signal);
     const messages = this.#life.stopped ? [] : await this.#wait(max, timeout, signal);
     return messages as LeasedMessage<unknown>[] as LeasedMessage<T>[];
   }
@@ -172,18 +178,29 @@ export class SimpleConsumer<T = unknown>
         if (result instanceof Error) reject(result);
         else resolve(result);
       };
-      const abort = (): void => {
-        const details = { outcome: 'unavailable', cause: signal?.reason as unknown } as const;
-        end(new MQClientException('ERR_MQ_ABORTED', 'the wait for messages was aborted', details));
-      };
-      const receiver = { max, end };
-      const endings = [atDeadline(clock, clock.monotonic() + timeoutMs, () => end([]))];
+      const abort = (): void => end(aborted(signal));
+      const receiver = { max, end, isLate: false };
+      const now = clock.monotonic();
+      const endings = [atDeadline(clock, now + Math.max(timeoutMs, ANSWER_MS_MAX), () => end([]))];
+      if (timeoutMs < ANSWER_MS_MAX) {
+        intake.forgetDrained();
+        endings.push(
+          atDeadline(clock, now + timeoutMs, () => {
+            receiver.isLate = true;
+            this.#endLate();
+          }),
+        );
+      }
       if (signal !== undefined) endings.push(onAbort(signal, abort));
       this.#receivers.add(receiver);
       if (signal?.aborted === true) abort();
       this.#serve();
       intake.refill();
     });
+  }
+
+  #endLate(): void {
+    for (const { isLate, end } of this.#receivers) if (isLate && this.#member.intake.isDrained) end([]);
   }
 
   #deliver(leases: readonly Lease[]): void {
@@ -213,4 +230,18 @@ export class SimpleConsumer<T = unknown>
     await this.#open.close(graceMs);
     await this.#member.leave();
   }
+}
+
+function aborted(signal: AbortSignal | undefined): MQClientException {
+  const details = { outcome: 'unavailable', cause: signal?.reason as unknown } as const;
+  return new MQClientException('ERR_MQ_ABORTED', 'the wait for messages was aborted', details);
+}
+
+function unlessAborted(start: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  if (signal === undefined) return start;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(aborted(signal));
+    void start.then(resolve, reject).finally(onAbort(signal, abort));
+    if (signal.aborted) abort();
+  });
 }

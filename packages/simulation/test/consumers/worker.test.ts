@@ -1,5 +1,6 @@
 import test from 'ava';
 import { MessageSelector, UnrecoverableError, type MQError } from '@ledgermq/client';
+import { createSimpleConsumer } from '@ledgermq/client/ports';
 import { Applications, TOPIC } from './applications.ts';
 import { consumers } from './consumer-programs.ts';
 import { GROUP, lagOf, never, Team, withSimpleConsumer, type Call, type Handler } from './lease-programs.ts';
@@ -422,4 +423,85 @@ test.serial('several requests for one backlog all outlast a frozen master, and s
     },
     3,
   ),
+);
+
+test.serial(
+  'a receive with the timeout 0 returns what the brokers have, and soon if they have nothing',
+  (t) =>
+    scenario(2, async (apps) => {
+      const producer = apps.produce(6);
+      await apps.until('all are sent', () => producer.state === 'up');
+      await withSimpleConsumer(apps, {}, async (consumer, { sleep }) => {
+        for (let left = 6; left > 0; await sleep(1_000)) {
+          const messages = await consumer.receive({ max: 2, timeout: 0 });
+          t.not(messages.length, 0);
+          left -= messages.length || Infinity;
+          await Promise.all(messages.map((message) => message.ack()));
+        }
+        const askedAt = apps.now;
+        t.deepEqual(await consumer.receive({ timeout: 0 }), []);
+        t.true(apps.now - askedAt < 50);
+        apps.produce(1);
+        await sleep(1_000);
+        t.is((await consumer.receive({ timeout: 0 })).length, 1);
+      });
+    }),
+);
+
+test.serial('the signal of a receive also ends its wait for the start', (t) =>
+  scenario(1, (apps) =>
+    withSimpleConsumer(apps, { namesrvAddr: '10.0.9.1:9876' }, async (consumer, { sleep }) => {
+      const stop = new AbortController();
+      void sleep(100).then(() => stop.abort());
+      const askedAt = apps.now;
+      await t.throwsAsync(consumer.receive({ signal: stop.signal }), { code: 'ERR_MQ_ABORTED' });
+      t.true(apps.now - askedAt < 200);
+    }),
+  ),
+);
+
+test.serial('a message whose settlement has failed can be settled in another way', (t) =>
+  scenario(1, async (apps) => {
+    await apps.send(1);
+    const master = apps.master();
+    const outcomes: unknown[] = [];
+    const host = apps.launch(({ options, ports, sleep }) => {
+      const consumer = createSimpleConsumer(
+        GROUP,
+        { ...options, leaseTime: 600_000, releaseOnDisconnect: false },
+        ports,
+      );
+      const start = async (): Promise<void> => {
+        const [message] = await consumer.subscribe(TOPIC).receive();
+        master.kill('kill');
+        outcomes.push(await message?.deadLetter().catch(() => 'failed'));
+        master.start();
+        await sleep(1_000);
+        outcomes.push(
+          await message?.ack().then(
+            () => 'done',
+            (error: MQError) => error.code,
+          ),
+        );
+      };
+      return { start, stop: () => consumer.shutdown() };
+    });
+    await apps.pass(30_000);
+    await apps.until('both have ended', () => host.state === 'up');
+    t.deepEqual(outcomes, ['failed', 'done']);
+    t.is(await lagOf(apps), 0);
+  }),
+);
+
+test.serial('a cancelled take is given up when its leases would have ended', (t) =>
+  scenario(1, async (apps, team) => {
+    const worker = await team.add(done, { leaseTime: 1_000 });
+    await apps.pass(100);
+    apps.master().kill('kill');
+    team.workers[0]?.suspend();
+    await apps.pass(20_000);
+    const stoppedAt = apps.now;
+    await apps.stop(worker);
+    t.true(apps.now - stoppedAt < 1_000, 'a shutdown has no request to wait for');
+  }),
 );
