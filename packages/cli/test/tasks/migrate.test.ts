@@ -370,7 +370,10 @@ test('what would break applications is a problem', (t) => {
   t.is(problems(online()), '');
   t.regex(problems(orders({ attributes: { 'cleanup.policy': 'COMPACTION' } })), /^orders: .* no compacted/);
   t.regex(problems({ staticTopics: ['orders'] }), /no static topics/);
-  t.regex(problems(online({ pop: true })), /^billing: .* of POP and gRPC consumers/);
+  t.regex(
+    problems(online({ pop: true })),
+    /^billing: .* of POP and gRPC consumers.*setConsumeMode -m PULL.*stop the producers/,
+  );
   t.regex(problems({ ...orders({ order: true }), ...online({ broadcasting: true }) }), /would skip/);
   t.regex(problems({}, { ...orders(), ...stored('orders', 0, 1) }), /in use in both/);
   t.regex(problems({}, { clusterVersion: 2 }), /upgrade/);

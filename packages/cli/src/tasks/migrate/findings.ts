@@ -86,7 +86,9 @@ function missingFeatures({ rocketmq }: Survey): string[] {
     ),
     ...about(
       popping,
-      'the retries and leases of POP and gRPC consumers cannot be moved; stop these groups or let them pull',
+      'the retries and leases of POP and gRPC consumers cannot be moved. Let Java push consumers finish their retries, then ' +
+        'make them pull with `mqadmin setConsumeMode -m PULL`. For other groups, stop the producers, stop the group when it has ' +
+        'consumed everything, and after `migrate start` run both against LedgerMQ',
     ),
     ...about(brokersWith(rocketmq.brokers, 'enableLmq'), 'LedgerMQ has no light message queues (enableLmq)'),
     ...about(
