@@ -1,0 +1,194 @@
+import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import test, { type ExecutionContext } from 'ava';
+import { silentLogger } from '@ledgermq/platform';
+import { encodeHostAddress, recordSize, RequestCode, ResponseCode, writeRecord } from '@ledgermq/protocol';
+import {
+  decodeSettlements,
+  encodeDeliveryPolicy,
+  encodeTopicQueues,
+  RECEIVED_LEASE_BYTES,
+  writeReceivedLease,
+} from '@ledgermq/protocol/internal';
+import { messaging as m } from '../src/grpc/fields.ts';
+import { Code } from '../src/grpc/status.ts';
+import { Gateway } from '../src/index.ts';
+import { answer, FakeNode, type Received } from './fake-node.ts';
+
+const {
+  LEDGERMQ_GET_DELIVERY_POLICY: POLICY,
+  LEDGERMQ_GET_TOPIC_QUEUES: QUEUES,
+  LEDGERMQ_RECEIVE_MESSAGES: TAKE,
+  LEDGERMQ_SETTLE_LEASES: SETTLE,
+} = RequestCode;
+const host = '127.0.0.1';
+
+type Script = Readonly<Record<number, (request: Received, count: number) => void>>;
+
+const USUAL: Script = {
+  [QUEUES]: (request) =>
+    answer(request, 0, {
+      extFields: encodeTopicQueues({ state: 'stored', readQueues: 1, writeQueues: 1, messageType: '' }),
+    }),
+  [POLICY]: (request) =>
+    answer(request, 0, {
+      body: encodeDeliveryPolicy({
+        ordered: true,
+        retries: 1_000,
+        retryPolicy: { type: 'CUSTOMIZED', next: [4_000] },
+      }),
+    }),
+  // The number of a take is the offset of its message.
+  [TAKE]: (request, queueOffset) => {
+    const address = encodeHostAddress(host, 1);
+    const record = {
+      ...{ topic: 'T', queueId: 0, queueOffset, physicalOffset: 0, flag: 0, sysFlag: 0, reconsumeTimes: 0 },
+      ...{ bornHost: address, storeHost: address, bornTimestamp: 0, storeTimestamp: 0 },
+      ...{ preparedTransactionOffset: 0, body: Buffer.from('body'), properties: Buffer.alloc(0) },
+    };
+    const body = Buffer.alloc(RECEIVED_LEASE_BYTES + recordSize(record));
+    writeRecord(body, writeReceivedLease(body, 0, 7_777, 1), record);
+    answer(request, 0, { extFields: { count: '1' }, body });
+  },
+};
+
+/** One connection of an SDK. */
+class Sdk {
+  readonly session: ClientHttp2Session;
+  headers: Readonly<Record<string, string>> = {};
+
+  constructor(port: number) {
+    this.session = connect(`http://${host}:${port}`).on('error', () => undefined);
+  }
+
+  open(name: string): ClientHttp2Stream {
+    const path = `/apache.rocketmq.v2.MessagingService/${name}`;
+    const usual = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+    return this.session
+      .request({ ...usual, 'x-mq-client-id': 'client', ...this.headers })
+      .on('error', () => undefined);
+  }
+
+  async call(name: string, request: Uint8Array): Promise<unknown> {
+    const bytes = Buffer.concat((await this.open(name).end(framed(request)).toArray()) as Buffer[]);
+    return m.StatusResponse.decode(bytes.subarray(5, 5 + bytes.readUInt32BE(1))).status?.code;
+  }
+
+  /** As a push consumer. */
+  receive(attemptId: string): Promise<unknown> {
+    const messageQueue = { topic: { name: 'T' }, broker: { name: 'broker-a' } };
+    const request = { group: { name: 'g' }, messageQueue, batchSize: 1, autoRenew: true, attemptId };
+    return this.call('ReceiveMessage', m.ReceiveMessageRequest.encode(request).finish());
+  }
+
+  /** Opens the Telemetry stream of a consumer. Each call of the result sends its settings, and returns the answer. */
+  telemetry(
+    userAgent: m.UserAgent.$Properties = {},
+  ): () => Promise<m.Settings.$Properties | null | undefined> {
+    const stream = this.open('Telemetry');
+    const chunks = stream[Symbol.asyncIterator]();
+    const settings = { subscription: { group: { name: 'g' } }, userAgent };
+    return async () => {
+      stream.write(framed(m.TelemetryCommand.encode({ settings }).finish()));
+      return m.TelemetryCommand.decode(((await chunks.next()).value as Buffer).subarray(5)).settings;
+    };
+  }
+}
+
+function framed(message: Uint8Array): Buffer {
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
+/** A gateway in front of a master that answers by the script, and otherwise with success. */
+async function world(t: ExecutionContext, script: Script = {}): Promise<{ node: FakeNode; sdk: () => Sdk }> {
+  const node = await new FakeNode().start();
+  node.lead(1);
+  node.onRequest = (request) => {
+    const { code } = request.command;
+    const serve = script[code] ?? USUAL[code];
+    if (serve === undefined) answer(request);
+    else serve(request, node.of(code).length);
+  };
+  const listen = { host, port: 0 };
+  const groups = [{ brokerName: 'broker-a', listen, members: [{ host, port: node.port }] }];
+  const gateway = new Gateway(groups, { logger: silentLogger, grpc: { listen } });
+  await gateway.start();
+  await node.roleKnown();
+  const sdks: Sdk[] = [];
+  t.teardown(async () => {
+    for (const { session } of sdks) session.destroy();
+    await gateway.stop();
+    await node.stop();
+  });
+  return { node, sdk: () => sdks[sdks.push(new Sdk(gateway.figures.grpc?.port ?? 0)) - 1] as Sdk };
+}
+
+function settlementsAt(node: FakeNode): string[] {
+  return node
+    .of(SETTLE)
+    .flatMap(({ command }) => decodeSettlements(command.body))
+    .map(({ action, queueOffset }) => `${action} ${queueOffset}`);
+}
+
+/** Refuses the first request because of overload. */
+const busyOnce =
+  (code: number): Script[number] =>
+  (request, count) =>
+    count === 1
+      ? answer(request, ResponseCode.SYSTEM_BUSY)
+      : (USUAL[code] ?? ((one) => answer(one)))(request, count);
+
+test('the messages of a lost response are given back also if the master is busy', async (t) => {
+  const { node, sdk } = await world(t, { [SETTLE]: busyOnce(SETTLE) });
+  const consumer = sdk();
+  for (let i = 0; i < 2; i += 1) t.is(await consumer.receive('repeated'), Code.OK);
+  await node.until(() => node.of(SETTLE).length === 2);
+  t.deepEqual(settlementsAt(node), ['release 1', 'release 1']);
+});
+
+test('the take after a refused one asks for what an earlier attempt may have taken', async (t) => {
+  const { node, sdk } = await world(t, { [TAKE]: busyOnce(TAKE) });
+  const consumer = sdk();
+  const codes = [await consumer.receive('a'), await consumer.receive('b'), await consumer.receive('c')];
+  t.deepEqual(codes, [Code.TOO_MANY_REQUESTS, Code.OK, Code.OK]);
+  const [refused, next, last] = node.of(TAKE).map(({ command }) => command.extFields['attemptId']);
+  t.is(next, refused);
+  t.not(last, refused);
+});
+
+test('settings are answered with the signature of the latest call, and with the last policy if no master tells', async (t) => {
+  const { node, sdk } = await world(t, {
+    [POLICY]: (request, count) =>
+      count === 1 ? USUAL[POLICY]?.(request, count) : answer(request, ResponseCode.NO_PERMISSION),
+  });
+  const consumer = sdk();
+  const signedAt = (time: string): Sdk['headers'] => ({
+    authorization: 'MQv2-HMAC-SHA1 Credential=user, Signature=00',
+    'x-mq-date-time': time,
+  });
+  consumer.headers = signedAt('old');
+  const exchange = consumer.telemetry();
+  const first = await exchange();
+  t.like(first, { subscription: { fifo: true }, backoffPolicy: { maxAttempts: 1_001 } });
+  consumer.headers = signedAt('new');
+  await consumer.call('Heartbeat', Buffer.alloc(0));
+  t.deepEqual(await exchange(), first);
+  t.deepEqual(
+    node.of(POLICY).map(({ command }) => command.extFields['GrpcDateTime']),
+    ['old', 'new'],
+  );
+});
+
+test('a gzip body is not inflated before a master has accepted the client', async (t) => {
+  const { sdk } = await world(t, {
+    [QUEUES]: (request, count) =>
+      count === 1 ? answer(request, ResponseCode.NO_PERMISSION) : USUAL[QUEUES]?.(request, count),
+  });
+  const systemProperties = { messageId: 'ID', bodyEncoding: m.Encoding.GZIP };
+  const messages = [{ topic: { name: 'T' }, systemProperties, body: Buffer.from('no gzip') }];
+  const send = m.SendMessageRequest.encode({ messages }).finish();
+  const producer = sdk();
+  t.is(await producer.call('SendMessage', send), Code.FORBIDDEN);
+  t.is(await producer.call('SendMessage', send), Code.MESSAGE_CORRUPTED);
+});
