@@ -54,6 +54,7 @@ const LONG = Object.entries({
     'convergence',
     'determinism',
     'faults/injector',
+    'lease-run',
     'network/silent-connections',
     'properties-cluster',
     'properties-raft',

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runFeatures, runSeed } from '../src/run/feature-run.ts';
+import { runSeed } from '../src/run/feature-run.ts';
 
 test('all features together keep their promises while a SYNC_MASTER is replaced', async (t) => {
   const { violations, acked, coverage } = await runSeed(13);
@@ -10,12 +10,5 @@ test('all features together keep their promises while a SYNC_MASTER is replaced'
     'log: deleted old log segments',
     'client: delayed message recalled',
   ])
-    t.true((coverage[mark] ?? 0) > 0, mark);
-});
-
-test('leases keep their promises among all features', async (t) => {
-  const { violations, coverage } = await runFeatures(13, {}, true);
-  t.deepEqual(violations, []);
-  for (const mark of ['log: promoted by an operator', 'client: leased again'])
     t.true((coverage[mark] ?? 0) > 0, mark);
 });

@@ -1,0 +1,9 @@
+import test from 'ava';
+import { runSeed } from '../src/run/lease-run.ts';
+
+test('leases keep their promises among all features', async (t) => {
+  const { violations, coverage } = await runSeed(13);
+  t.deepEqual(violations, []);
+  for (const mark of ['log: promoted by an operator', 'client: leased again'])
+    t.true((coverage[mark] ?? 0) > 0, mark);
+});
