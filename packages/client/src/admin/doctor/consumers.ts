@@ -3,7 +3,7 @@ import type { GroupLetters } from '../dead-letters.ts';
 import { hasConsumers, idleMembers, isStuck, subscribedQueues } from '../group-activity.ts';
 import type { BrokerState } from '../replica-states.ts';
 import type { GroupFacts, UnattendedGroup } from './facts.ts';
-import { ledgermq, type Finding } from './finding.ts';
+import { ledgermq, operand, type Finding } from './finding.ts';
 import { counted, roughly } from './words.ts';
 
 /** Longer than consumers take to restart. */
@@ -29,11 +29,11 @@ export function withoutConsumers({
   const severity = oldestMs >= UNATTENDED_MS ? 'warning' : 'info';
   const about = { severity, check: 'no-consumers', subject: group } as const;
   if (!consumeEnable) {
-    const command = ledgermq('groups', 'update', group, '--consume');
+    const command = ledgermq('groups', 'update', operand(group), '--consume');
     return { ...about, cause: `the group is switched off${waiting}`, remedy: 'switch it on', command };
   }
   const remedy = 'start its consumers, or delete the group if nothing needs it any more';
-  const command = ledgermq('groups', 'delete', group);
+  const command = ledgermq('groups', 'delete', operand(group));
   return { ...about, cause: `no member is connected${waiting}`, remedy, command };
 }
 
@@ -53,7 +53,7 @@ function checkStuckQueues({ group, queues }: GroupFacts): Finding[] {
         holder === null
           ? 'give all members the same subscriptions and allocation strategy, and restart those that hang'
           : 'find out why that member does not finish the message, or skip it with `ledgermq groups reset`',
-      command: ledgermq('groups', 'show', group),
+      command: ledgermq('groups', 'show', operand(group)),
     },
   ];
 }
@@ -82,7 +82,7 @@ function checkIdleMembers(facts: GroupFacts): Finding[] {
       cause: `${what}, because ${topic} has only ${counted(queues.length, 'queue')}`,
       remedy:
         'let them share the queues by leases, run fewer members, or add queues, which moves the keys of ordered messages',
-      command: ledgermq('topics', 'update', topic, '--queues', perBroker),
+      command: ledgermq('topics', 'update', operand(topic), '--queues', perBroker),
     },
   ];
 }
@@ -97,7 +97,7 @@ export function checkDeadLetters({ group, letters, lastTimestamp }: GroupLetters
       subject: group,
       cause: `it has ${counted(letters, 'dead letter')}, the newest from ${roughly(ageMs)} ago`,
       remedy: 'correct what made them fail, then resend and delete them',
-      command: ledgermq('dlq', 'list', group),
+      command: ledgermq('dlq', 'list', operand(group)),
     },
   ];
 }
