@@ -56,9 +56,9 @@ export interface ConsumerOffset {
   readonly offset: number;
   /** Wall clock of the master that proposed the commit, ms. From cluster version 3 on. */
   readonly timestamp?: number;
-  /** Who has reset it. Like the next field, only with a timestamp; see `OffsetJump` in command.proto. */
+  /** Who has set it, unless a consumer. Like the next field, only with a timestamp; see `OffsetJump` in command.proto. */
   readonly by?: string;
-  /** It may be the first offset of a consumer that has not said where it began. */
+  /** Its sender can seek, or has not said where it began: it may have consumed the messages before the offset, or not. */
   readonly mayFollowConsumption?: boolean;
 }
 

@@ -92,7 +92,8 @@ export class ConsumerOffsetTable extends RowTable<Row> {
       apply: ({ commits, force }, tables) => {
         let reply: CommandReply = 'unchanged';
         for (const commit of commits) {
-          const leasedTo = force ? tables.leases.of(commit.group, commit.topic, commit.queueId)?.next : 0;
+          const jumps = force || commit.mayFollowConsumption === true;
+          const leasedTo = jumps ? tables.leases.of(commit.group, commit.topic, commit.queueId)?.next : 0;
           const change = isCurrent(commit, tables) ? this.commit(commit, force, leasedTo) : 'invalid';
           if (change !== 'unchanged') reply = change;
           if (change === 'changed' || change === 'unchanged') tables.leases.offsetStored(commit, force, this);
@@ -117,7 +118,7 @@ export class ConsumerOffsetTable extends RowTable<Row> {
     return this.#row(group, topic)?.startedAt;
   }
 
-  /** The last starts and resets of a group in a queue, oldest first. They explain why it has not received a message. */
+  /** The last jumps of a group in a queue, oldest first. They explain why it has not received a message. */
   jumpsOf(group: string, topic: string, queueId: number): readonly StoredJump[] {
     return this.#row(group, topic)?.jumps?.get(queueId) ?? [];
   }

@@ -11,10 +11,13 @@ const change: fc.Arbitrary<Change> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc
-      .tuple(group, topic, fc.nat(2), fc.nat(50), fc.boolean())
-      .map(([group, topic, queueId, offset, force]): Change => {
+      .tuple(group, topic, fc.nat(2), fc.nat(50), fc.boolean(), fc.boolean())
+      .map(([group, topic, queueId, offset, force, mayFollowConsumption]): Change => {
         return (table) =>
-          void table.commit({ group, topic, queueId, offset, timestamp: offset, by: group }, force);
+          void table.commit(
+            { group, topic, queueId, offset, timestamp: offset, by: group, mayFollowConsumption },
+            force,
+          );
       }),
   },
   {
@@ -94,7 +97,7 @@ test('a checkpoint contains the offsets as of its start, whatever changes while 
   );
 });
 
-test('only starts and resets from cluster version 3 are remembered, and only the last eight', (t) => {
+test('only jumps from cluster version 3 are remembered, and only the last eight', (t) => {
   const table = new ConsumerOffsetTable(() => 100);
   const place = { group: 'g', topic: 'T', queueId: 0 };
   const moves = (): string[] =>
@@ -111,6 +114,9 @@ test('only starts and resets from cluster version 3 are remembered, and only the
   ] as const)
     table.commit({ ...place, offset, timestamp: 1 }, force);
   t.deepEqual(moves(), ['1: 0-5', '0: 7-2']);
+  for (const offset of [3, 4, 5, 6, 7])
+    table.commit({ ...place, offset, timestamp: 1, mayFollowConsumption: offset !== 5 }, false);
+  t.deepEqual(moves().slice(2), ['3: 2-4', '3: 5-7'], 'successive commits of a consumer that can seek');
   for (let offset = 10; offset < 30; offset += 1) table.commit({ ...place, offset, timestamp: 1 }, true);
   t.deepEqual([moves().length, moves().at(-1)], [8, '0: 28-29']);
 });

@@ -1,12 +1,14 @@
 import { Buffer } from 'node:buffer';
 import {
+  createOffsetMsgId,
+  RequestCode,
   encodeHeartbeat,
   encodeSendHeaderV2,
   readRecords,
   tagSubscription,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { GROUP_STARTED_AT } from '@ledgermq/protocol/internal';
+import { decodeJourney, GROUP_STARTED_AT } from '@ledgermq/protocol/internal';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 import type { Operator } from './operator.ts';
 import type { Producer } from './producer.ts';
@@ -51,6 +53,8 @@ export class Consumer {
   readonly #positions = new Map<string, { offset: number; incarnation: number; groupIncarnation: number }>();
   /** Where an administrator has last moved the group, by topic. */
   readonly #resets = new Map<string, number>();
+  /** The id of the last message that it has received in queue 0, by topic. */
+  readonly #lastIds = new Map<string, string>();
   #subVersion = 100;
 
   constructor(group: string, ports: ConsumerPorts) {
@@ -70,6 +74,7 @@ export class Consumer {
         await this.#read(topic, queueId, handling);
         await this.#commit(topic, queueId, this.#positionIn(topic, queueId), NO_MISHAP);
       }
+      await this.#checkJumps(topic);
     }
   }
 
@@ -116,7 +121,9 @@ export class Consumer {
       queueId: '0',
       offset: String(end),
     };
+    const before = await cluster.ask(this.#session, this.#query(topic, 0));
     await operator.change({ code: 222, fields }, mishap);
+    model.wasReset(this.#group, topic, Number(before.answer.extFields['offset']), end);
     const { term } = cluster;
     model.moved(this.#group, topic, 0, end);
     this.#resets.set(topic, end);
@@ -124,6 +131,17 @@ export class Consumer {
     if (cachedFrom < end) await this.#commit(topic, 0, Math.min(cachedFrom + 1, end - 1), NO_MISHAP);
     // A master that has just restarted does not know that an offset was reset.
     if (cluster.term === term) await this.#expectOffset(topic, end, 'a reset is undone');
+  }
+
+  async #checkJumps(topic: string): Promise<void> {
+    const { cluster, model } = this.#ports;
+    const msgId = this.#lastIds.get(topic);
+    if (msgId === undefined || topic.startsWith('%RETRY%')) return;
+    const fields = { topic, msgId, consumerGroup: this.#group };
+    const { answer } = await cluster.ask(this.#session, { code: RequestCode.LEDGERMQ_GET_JOURNEY, fields });
+    expect(answer.code === 0, 'a message cannot be explained', textOf(answer));
+    const reading = decodeJourney(answer.body).copies.find(({ id }) => id === msgId)?.reading ?? null;
+    if (reading !== null) model.jumpsAre(this.#group, topic, reading.jumps);
   }
 
   /** The first offset of queue 0; null unless the member has a valid position there. */
@@ -180,6 +198,8 @@ export class Consumer {
       const { nextBeginOffset, minOffset, maxOffset } = answer.extFields;
       const records = answer.code === 0 ? [...readRecords(answer.body)] : [];
       for (const record of records) model.received(this.#group, record);
+      for (const { storeHost, physicalOffset } of queueId === 0 ? records.slice(-1) : [])
+        this.#lastIds.set(topic, createOffsetMsgId(storeHost.host, storeHost.port, physicalOffset));
       for (const record of records) if ((handling.fails -= 1) >= 0) await this.#sendBack(record, handling);
       this.#moveTo(topic, queueId, Number(nextBeginOffset));
       if (answer.code !== 19) continue;

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { MessageRecord } from '@ledgermq/protocol';
+import type { OffsetJump } from '@ledgermq/protocol/internal';
 
 /** The broker did something that a user may not expect. */
 export class Violation extends Error {
@@ -49,7 +50,11 @@ interface Debt {
   /** The offset from which it gets every message, by queue. Queues that are added later start at 0. */
   readonly from: Map<number, number>;
   readonly received: Set<string>;
+  /** How an administrator has moved it in queue 0, oldest first. */
+  readonly resets: { readonly from: number; readonly to: number }[];
 }
+
+const JUMPS_KEPT = 8;
 
 /**
  * What the users of a broker group may expect. It knows nothing of logs, timers or masters:
@@ -61,6 +66,7 @@ interface Debt {
  * - A message expires when it is older than the retention of its topic, not before, and never returns.
  * - A dead letter that was deleted never returns, and takes no other one with it.
  * - A consumer group receives every message from where it started, unless an administrator skips it.
+ * - Brokers remember the last resets of a group, and take no commit of a push consumer for a jump forwards.
  */
 export class ReferenceModel {
   readonly #deliveries: Delivery[] = [];
@@ -220,7 +226,7 @@ export class ReferenceModel {
     const ends = (this.#topics.get(topic) ?? []).flatMap((queue, queueId) => [
       [queueId, queue.length] as const,
     ]);
-    debts.set(topic, { from: new Map([...ends, ...from]), received: new Set() });
+    debts.set(topic, { from: new Map([...ends, ...from]), received: new Set(), resets: [] });
   }
 
   received(group: string, record: MessageRecord): void {
@@ -233,6 +239,22 @@ export class ReferenceModel {
     const debt = this.#debts.get(group)?.get(topic);
     debt?.from.set(queueId, offset);
     for (let at = offset; at < this.endOf(topic, queueId); at += 1) debt?.received.delete(`${queueId}/${at}`);
+  }
+
+  wasReset(group: string, topic: string, from: number, to: number): void {
+    if (from !== to) this.#debts.get(group)?.get(topic)?.resets.push({ from, to });
+  }
+
+  /** What a master says about queue 0, to explain a message. */
+  jumpsAre(group: string, topic: string, jumps: readonly OffsetJump[]): void {
+    const resets = this.#debts.get(group)?.get(topic)?.resets ?? [];
+    const reported = jumps.filter(({ by }) => by !== '');
+    const owed = jumps.length < JUMPS_KEPT ? resets : resets.slice(resets.length - reported.length);
+    const text = (moves: Debt['resets']): string => moves.map(({ from, to }) => `${from}-${to}`).join(' ');
+    const where = `${group} in ${topic}: ${JSON.stringify(jumps)}`;
+    expect(text(reported) === text(owed), 'a reset is forgotten or made up', `${where}, not ${text(owed)}`);
+    const leaps = jumps.slice(1).some(({ by, from, to }) => by === '' && from < to);
+    expect(!leaps, 'consumption is taken for a jump', where);
   }
 
   /** Must hold when a member has read a queue to its end. Retention may have deleted the messages before `minOffset`. */

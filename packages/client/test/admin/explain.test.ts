@@ -8,6 +8,7 @@ const READING: QueueReading = {
   ...{ committed: 9, readable: true, holder: null, ordered: false, handedOutTo: null, leased: false },
   ...{ lease: null, ahead: null, stalledMs: 0, jumps: [], jumpsComplete: true, filtersComplete: true },
   filters: [{ type: 'TAG', expression: '*', accepts: true }],
+  served: null,
 };
 const COPY: MessageCopy = {
   ...{ place: 'topic', id: 'A1', address: 100, queueId: 0, queueOffset: 5, storedAt: 1, failures: 0 },
@@ -59,6 +60,21 @@ test('after any consumption and resets, a message counts as handled only if the 
     }),
     { seed: 31, numRuns: 2_000 },
   );
+});
+
+test('a commit that may be a seek is judged by what the master has served', (t) => {
+  const state = (jump: Partial<OffsetJump>, more: Partial<QueueReading>, copy = {}): string => {
+    const jumps = [{ kind: 'commits', from: 1, to: 9, leasedTo: 0, at: 2, by: '', ...jump } as const];
+    return stateOf([journey([{ ...copy, reading: { ...READING, jumps, ...more } }])]);
+  };
+  const byServed = (jump: Partial<OffsetJump>): string[] =>
+    [true, false, null].map((served) => state(jump, { served }));
+  t.deepEqual(byServed({}), ['handled?', 'skipped', 'handled?']);
+  t.deepEqual(byServed({ by: 'User:ops' }), ['handled?', 'skipped', 'unknown']);
+  t.deepEqual(byServed({ kind: 'first-commit', from: 0 }), ['handled?', 'before-start', 'unknown']);
+  t.deepEqual([state({ leasedTo: 6 }, {}), state({ leasedTo: 5 }, {})], ['skipped?', 'skipped']);
+  t.is(state({}, { served: false, filters: [{ type: 'TAG', expression: 'a', accepts: false }] }), 'filtered');
+  t.is(state({}, { served: false }, { removed: 'expired' }), 'expired?');
 });
 
 test('an answer that rests on a missing fact says so', (t) => {

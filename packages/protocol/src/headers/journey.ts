@@ -106,7 +106,9 @@ export interface QueueReading {
   readonly ahead: { readonly queueOffset: number; readonly address: number } | null;
   /** See `HeldQueue`. */
   readonly stalledMs: number;
-  /** The last moves of the offset that were no consumption, oldest first. */
+  /** Whether a pull of the group has got the copy; null if the master cannot tell. */
+  readonly served: boolean | null;
+  /** The last moves of the offset that need not have been consumption, oldest first. */
   readonly jumps: readonly OffsetJump[];
   /** Whether there were no others since the copy was stored. */
   readonly jumpsComplete: boolean;
@@ -124,7 +126,7 @@ export interface CopyLease {
   readonly owner: string | null;
 }
 
-export const JUMP_KINDS = ['reset', 'start', 'first-commit'] as const;
+export const JUMP_KINDS = ['reset', 'start', 'first-commit', 'commits'] as const;
 
 /** A move of a group's offset in one queue. */
 export interface OffsetJump {
@@ -132,6 +134,7 @@ export interface OffsetJump {
    * - `reset`: by an administrator, or backwards by a consumer.
    * - `start`: the group began at `to`.
    * - `first-commit`: `to` is the first offset of a consumer that had not said where it began.
+   * - `commits`: forwards by a consumer that can seek, or by a tool.
    */
   readonly kind: (typeof JUMP_KINDS)[number];
   /** 0 if the group had no offset. */
@@ -159,7 +162,7 @@ const either =
 
 const reading = object({
   ...{ committed: orNull(natural), readable: flag, holder: orNull(text), ordered: flag },
-  ...{ handedOutTo: orNull(natural), leased: flag, stalledMs: natural },
+  ...{ handedOutTo: orNull(natural), leased: flag, stalledMs: natural, served: orNull(flag) },
   lease: orNull(
     object({
       ...{ attempts: natural, visibleAt: natural, owner: orNull(text) },

@@ -17,6 +17,7 @@ import {
   createPushConsumer,
 } from '@ledgermq/client/ports';
 import { createSimpleConsumer, createTransactionProducer, createWorker } from '@ledgermq/client/ports';
+import { RequestCode } from '@ledgermq/protocol';
 import { Applications, TOPIC, type Environment } from './applications.ts';
 import { GROUP, never } from './lease-programs.ts';
 
@@ -375,6 +376,52 @@ scenario('a lease that has run out waits for its next attempt', async (scene) =>
   await scene.expect(sent, 'waiting-for-retry', { attempt: 2, says: /lease ran out/ });
 });
 
+scenario(
+  'a message that a consumer seeks past, or that a tool commits past, is not handled',
+  async (scene, _t, apps) => {
+    const { options, ports } = scene.environment;
+    const read = async (seeks: boolean): Promise<void> => {
+      const reader = createLitePullConsumer(GROUP, { ...options, ...FIRST }, ports);
+      // Otherwise it would fetch the message before the seek.
+      reader.assign([queue]).pause([queue]);
+      await reader.start();
+      if (seeks) await reader.seek(queue, 'end');
+      reader.resume([queue]);
+      await scene.send('fine');
+      await reader.poll(3_000);
+      await reader.commit();
+      await reader.shutdown();
+    };
+    const polled = await scene.send('fine');
+    const queue = polled.messageQueue;
+    const body = Buffer.from('slaveReadEnable=false\n');
+    await scene.tools.cluster.call(queue.brokerName, RequestCode.UPDATE_BROKER_CONFIG, {}, { body });
+    await read(false);
+    // Its last pull may still wait, and would get the message.
+    await scene.sleep(35_000);
+    const sought = await scene.send('fine');
+    await read(true);
+    await scene.expect(polled, 'handled', { doubts: /can seek/ });
+    await scene.expect(sought, 'skipped', { says: /never delivered/ });
+
+    const passed = await scene.send('fine');
+    const commit = {
+      consumerGroup: GROUP,
+      topic: TOPIC,
+      queueId: '0',
+      commitOffset: `${passed.queueOffset + 1}`,
+    };
+    await scene.tools.cluster.call(queue.brokerName, RequestCode.UPDATE_CONSUMER_OFFSET, commit);
+    await scene.expect(passed, 'skipped', { says: /no member of billing/ });
+
+    apps.master().kill('kill');
+    await scene.sleep(10_000);
+    await scene.expect(sought, 'handled', { doubts: /can seek, and may have passed over it/ });
+    await scene.expect(passed, 'unknown', { says: /cannot tell whether a consumer had received it/ });
+  },
+  { nodes: 3 },
+);
+
 scenario('brokers say what they cannot know', async (scene) => {
   const { options, ports } = scene.environment;
   const sent = await scene.send('fine', { tags: 'paid' });
@@ -393,7 +440,7 @@ scenario('brokers say what they cannot know', async (scene) => {
   await reader.commit();
   await scene.sleep(COMMITTED);
   await scene.expect(sent, 'unknown', { group: 'screens', says: /broadcasting/ });
-  await scene.expect(sent, 'unknown', { group: 'reader', says: /did not say where it began/ });
+  await scene.expect(sent, 'handled', { group: 'reader', doubts: /was delivered, but .* can seek/ });
 
   for (const selector of [MessageSelector.bySql("TAGS = 'sent'"), MessageSelector.byTag('paid')]) {
     const worker = await scene.work(obey, { selector });

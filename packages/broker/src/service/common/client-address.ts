@@ -16,3 +16,8 @@ export function connectionAddress({ remoteHost }: Pick<CallerConnection, 'remote
 function plainAddress(host: string): string {
   return host.replace(/^::ffff:(?=\d+\.)/i, '');
 }
+
+/** Who has made a change: "User:NAME" or, without access control, an address. */
+export function authorOf(caller: Caller): string {
+  return caller.user === null ? clientAddressOf(caller) : `User:${caller.user.name}`;
+}

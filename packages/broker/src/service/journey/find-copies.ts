@@ -18,6 +18,7 @@ import type { Caller } from '../common/caller.ts';
 import { waitFor, type Operation } from '../common/operation.ts';
 import type { Refusal } from '../common/refusal.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
+import { keyOfAddress } from '../relocation/lease-copy-keys.ts';
 
 export interface FoundCopy {
   readonly place: CopyPlace;
@@ -35,8 +36,7 @@ export interface FoundCopies {
 }
 
 /** Of one topic. The newest one is found whatever its size. */
-const COPIES_MAX = 32;
-const BYTES_MAX = 1024 * 1024;
+const LIMITS = { begin: 0, end: Number.MAX_SAFE_INTEGER, countMax: 32, bytesMax: 1024 * 1024 } as const;
 
 /** The copy with an id that a broker assigned; null if this one did not, or if it is not part of the journey. */
 export function* namedCopy(
@@ -47,10 +47,26 @@ export function* namedCopy(
 ): Operation<FoundCopy | Refusal | null> {
   const id = (query.copyId ?? query.msgId).toUpperCase();
   const address = addressIn(id);
-  const found = address === null ? null : yield* records.find(address, caller);
-  if (found?.type !== 'found') return found?.type === 'refused' ? found : null;
-  const copy = copyOf(replica, found.record, query);
-  return copy?.id === id ? copy : null;
+  if (address === null) return null;
+  const found = yield* records.find(address, caller);
+  if (found.type === 'refused') return found;
+  const copies =
+    found.type === 'found'
+      ? [copyOf(replica, found.record, query)]
+      : yield* keptForLeases(replica, keyOfAddress(address), query);
+  return copies.find((copy) => copy?.id === id) ?? null;
+}
+
+/** Messages that were stored again, because they were on lease when their part of the log was to be deleted. */
+function* keptForLeases(replica: GroupPort, key: string, query: JourneyQuery): Operation<FoundCopy[]> {
+  if (replica.topics.get(SystemTopic.LEASED) === undefined) return [];
+  const unwrapped = (record: Buffer): FoundCopy | null => copyOf(replica, readRecord(record, 0).body, query);
+  const lookup = {
+    ...{ ...LIMITS, topic: SystemTopic.LEASED, key, uniqKeyOnly: false },
+    isHidden: (record: Buffer) => unwrapped(record) === null,
+  };
+  const found = yield* waitFor<KeyLookupResult | null>((done) => replica.keys.findByKey(lookup, done));
+  return (found?.records ?? []).flatMap((record) => unwrapped(record) ?? []);
 }
 
 /** The newest copies with a producer's id in all topics that a message passes, including those that readers no longer get. */
@@ -65,8 +81,7 @@ export function* copiesWithId(replica: GroupPort, key: string, query: JourneyQue
   let letterTopicDeleted = false;
   for (const topic of topics) {
     const lookup = {
-      ...{ topic, key, uniqKeyOnly: true, begin: 0, end: Number.MAX_SAFE_INTEGER },
-      ...{ countMax: COPIES_MAX, bytesMax: BYTES_MAX },
+      ...{ ...LIMITS, topic, key, uniqKeyOnly: true },
       isHidden: (record: Buffer) => copyOf(replica, record, query) === null,
       // The index still has the records of a deleted topic.
       onUnreadable: (address: number): void => {
@@ -78,6 +93,8 @@ export function* copiesWithId(replica: GroupPort, key: string, query: JourneyQue
     indexed &&= found !== null;
     copies.push(...(found?.records ?? []).flatMap((record) => copyOf(replica, record, query) ?? []));
   }
+  for (const kept of yield* keptForLeases(replica, key, query))
+    if (!copies.some(({ id }) => id === kept.id)) copies.push(kept);
   copies.sort((a, b) => a.message.physicalOffset - b.message.physicalOffset);
   return { copies, indexed, letterTopicDeleted };
 }

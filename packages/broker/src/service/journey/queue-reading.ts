@@ -42,10 +42,22 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
     lease: leased === undefined ? null : leaseOf(parts, leased, queueOffset),
     ahead: ahead === undefined ? null : { queueOffset: aheadOffset, address: ahead.address },
     stalledMs: held.stalledMs,
+    served: wasServed(parts, group, copy),
     ...jumpsOf(parts, group, copy),
     // Retries have passed the filter before.
     ...(copy.place === 'topic' ? filtersOf(parts, group, copy) : { filters: [], filtersComplete: true }),
   };
+}
+
+function wasServed(
+  { context: { replica, config }, commitRules }: ReadingParts,
+  group: string,
+  { message: { topic, queueId, queueOffset: offset, physicalOffset } }: FoundCopy,
+): boolean | null {
+  const served = commitRules.wasServed({ group, topic, queueId, offset }, physicalOffset);
+  // The slaves of a fixed master also serve pulls while they do not hear from it.
+  const othersServe = config.slaveReadEnable || replica.monitor.copyRules().mode !== 'raft';
+  return served === false && othersServe ? null : served;
 }
 
 function heldQueue(

@@ -2,6 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import { LRUCache } from 'lru-cache';
 import { isSystemGroup, retryTopicOf } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
+import { authorOf } from '../common/client-address.ts';
 import type { ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
 import { OffsetStalls } from './offset-stalls.ts';
 import { QueuePullers, type Puller } from './queue-pullers.ts';
@@ -76,6 +77,8 @@ export class OffsetCommitRules {
   readonly #starts: Map<string, number> = new Map();
   /** Queues for which a client has asked this master and found no stored offset. */
   readonly #queried = new LRUCache<string, true>({ maxSize: QUEUES_MAX, sizeCalculation: () => 1 });
+  /** The end of the log when this replica became master. It has seen all pulls of later messages. */
+  #masterFrom = 0;
 
   constructor({ replica, clock }: ServiceContext, parts: OffsetCommitParts) {
     this.#replica = replica;
@@ -206,11 +209,17 @@ export class OffsetCommitRules {
   }
 
   /** A consumer has received the messages before `nextOffset`, and may commit it. */
-  served(position: GroupQueue, nextOffset: number): void {
+  served(position: PullPosition, nextOffset: number): void {
     const queue = this.#keyOf(position);
-    this.#pullers.served(queue, nextOffset);
+    this.#pullers.served(queue, position.offset, nextOffset);
     const window = this.#windows.get(queue);
     if (window?.state === 'followed') widen(window, nextOffset);
+  }
+
+  /** Whether a master has served this message to a pull of the group; null if this one cannot tell. */
+  wasServed(place: ConsumerOffset, address: number): boolean | null {
+    const served = this.#pullers.wasServed(this.#keyOf(place), place.offset);
+    return served === false && address < this.#masterFrom ? null : served;
   }
 
   /** The last puller has received the messages before this offset; null if there is none, or it has yet to follow a reset. */
@@ -292,13 +301,18 @@ export class OffsetCommitRules {
     proposer.propose({ type: 'commitOffsets', commits: stamped, force }, settle);
   }
 
-  /** Proposes the offset of a client, after `judge`. */
-  proposeCommit(commit: ConsumerOffset, force: boolean, settle?: CommandSettled): void {
-    const { group, topic, queueId } = commit;
-    // Only for these groups does `begin` store the start before the first message is delivered.
-    const isUnannounced =
-      this.#replica.offsets.get(group, topic, queueId) === undefined && !this.#keepsOffsets(group);
-    this.propose([isUnannounced ? { ...commit, mayFollowConsumption: true } : commit], force, settle);
+  /** Proposes the offset of a client, after `judge`. @param caller null for the commit in a pull */
+  proposeCommit(
+    commit: ConsumerOffset,
+    force: boolean,
+    caller: Caller | null,
+    settle?: CommandSettled,
+  ): void {
+    const isTool = caller !== null && !this.#isConsumer(commit.group, caller);
+    // Only push consumers cannot seek, and only for them does `begin` store the start before the first message is delivered.
+    const mayLeap = isTool || !this.#keepsOffsets(commit.group);
+    const described = { ...commit, mayFollowConsumption: true, ...(isTool && { by: authorOf(caller) }) };
+    this.propose([mayLeap ? described : commit], force, settle);
   }
 
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
@@ -339,6 +353,7 @@ export class OffsetCommitRules {
     this.#stalls.clear();
     this.#starts.clear();
     this.#queried.clear();
+    this.#masterFrom = this.#replica.logRange().end;
   }
 
   /** Windows that follow from the replicated state are set when they are first needed, so they survive a change of master. */
@@ -404,7 +419,7 @@ export class OffsetCommitRules {
   #store(commit: ConsumerOffset, caller: Caller): void {
     const verdict = this.judge(commit, caller);
     if (verdict.type === 'store' && this.#isAdmitted(commit, caller))
-      this.proposeCommit(commit, verdict.force);
+      this.proposeCommit(commit, verdict.force, null);
   }
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {

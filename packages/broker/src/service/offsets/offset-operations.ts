@@ -87,7 +87,9 @@ export class OffsetOperations {
     if (admission.type === 'refused') return admission;
     if (admission.type === 'needless') return DONE;
     const { force } = verdict;
-    return resultOf(yield* waitFor<CommandOutcome>((done) => commitRules.proposeCommit(commit, force, done)));
+    return resultOf(
+      yield* waitFor<CommandOutcome>((done) => commitRules.proposeCommit(commit, force, caller, done)),
+    );
   }
 
   /** Resets the offsets of a group, with or without members, on behalf of an administrator. */

@@ -1,3 +1,5 @@
+import { ServedSpans } from './served-spans.ts';
+
 /** A client id, or the id of a connection whose client is known from heartbeats. */
 export type Puller = string | number;
 
@@ -6,6 +8,8 @@ interface LastPull {
   offset: number;
   /** The offset after the last message that it has received since, or `offset`. */
   servedTo: number;
+  /** To all its pullers. */
+  readonly spans: ServedSpans;
 }
 
 /** Maximum number of queues for which a potential new owner is remembered. */
@@ -24,6 +28,7 @@ export class QueuePullers {
   #older: Map<string, LastPull> = new Map();
   /** Clients that have pulled another client's queue once, from before the committed offset. */
   readonly #newcomers: Map<string, Puller> = new Map();
+  #hasDropped = false;
 
   /** Remembers at least half of `queuesMax` queues, counted per group. */
   constructor(queuesMax: number) {
@@ -50,16 +55,27 @@ export class QueuePullers {
       last.servedTo = offset;
       return;
     }
+    const spans = this.#older.get(queue)?.spans ?? new ServedSpans();
     if (this.#recent.size >= this.#generationMax) {
+      this.#hasDropped ||= this.#older.size > 0;
       this.#older = this.#recent;
       this.#recent = new Map();
     }
-    this.#recent.set(queue, { puller, offset, servedTo: offset });
+    this.#recent.set(queue, { puller, offset, servedTo: offset, spans });
   }
 
-  served(queue: string, nextOffset: number): void {
+  served(queue: string, offset: number, nextOffset: number): void {
     const last = this.#lastPull(queue);
-    if (last !== undefined) last.servedTo = nextOffset;
+    if (last === undefined) return;
+    last.servedTo = nextOffset;
+    last.spans.add(offset, nextOffset);
+  }
+
+  /** Whether a pull has got the message at this offset since `clear`; null if that is no longer known. */
+  wasServed(queue: string, offset: number): boolean | null {
+    const spans = this.#lastPull(queue)?.spans;
+    const served = spans === undefined ? false : spans.has(offset);
+    return served === false && this.#hasDropped ? null : served;
   }
 
   /** Null if no pull is known. */
@@ -80,6 +96,7 @@ export class QueuePullers {
     this.#recent.clear();
     this.#older.clear();
     this.#newcomers.clear();
+    this.#hasDropped = false;
   }
 
   #lastPull(queue: string): LastPull | undefined {

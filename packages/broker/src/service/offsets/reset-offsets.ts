@@ -1,6 +1,6 @@
 import type { TopicConfig } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
-import { clientAddressOf } from '../common/client-address.ts';
+import { authorOf } from '../common/client-address.ts';
 import { notDone, refused } from '../common/refusal.ts';
 import type { NotDone } from '../common/refusal.ts';
 import type { ConsumerOffset } from '../../machine/consumer-offsets.ts';
@@ -113,7 +113,7 @@ export function* storeOffsets(
   caller: Caller,
 ): Operation<OffsetsReset | NotDone> {
   const targets: ConsumerOffset[] = [];
-  const by = caller.user === null ? clientAddressOf(caller) : `User:${caller.user.name}`;
+  const by = authorOf(caller);
   for (const [topic, ofTopic] of groupBy(offsets, (offset) => offset.topic)) {
     const queueIds = ofTopic.map(({ queueId }) => queueId);
     const admission = offsetAdmission.admit(ofTopic[0].group, topic, queueIds, caller);

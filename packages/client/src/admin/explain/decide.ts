@@ -1,4 +1,4 @@
-import { ledgermq } from '../doctor/finding.ts';
+import { ledgermq, operand } from '../doctor/finding.ts';
 import { counted, listed } from '../doctor/words.ts';
 import type { Explanation } from './explanation.ts';
 import { copiesOf, isOfGroup, type Copy, type MessageFacts, type Verdict } from './facts.ts';
@@ -60,16 +60,15 @@ function lastCopy(copies: readonly Copy[], sent: Copy | undefined): Copy | undef
 function comesAgain({ reading, queueOffset }: Copy, time: number): boolean {
   if (reading === null) return false;
   const passage = passageOf(reading, queueOffset);
-  if (passage.type === 'pending') return reading.jumps.some(({ at, to }) => at > time && to <= queueOffset);
+  if (passage.type === 'pending')
+    return reading.jumps.some(({ kind, at, to }) => kind !== 'commits' && at > time && to <= queueOffset);
   return passage.type === 'consumed' && passage.since > time;
 }
 
 function withoutCopy({ topic, idPlace, journeys, missing }: MessageFacts): Verdict {
   const own = journeys.find(({ brokerName }) => brokerName === idPlace?.brokerName);
   if (idPlace !== null && own !== undefined && idPlace.address < own.logStart) {
-    const doubts = [
-      'Brokers do not record who had handled it by then. A group that had it on lease may still get it.',
-    ];
+    const doubts = ['Brokers do not record who had handled it by then.'];
     return {
       state: 'expired',
       answer: `${own.brokerName} has deleted the part of its log that this id points to.`,
@@ -185,7 +184,13 @@ function letterVerdict({ group }: MessageFacts, copy: Copy): Verdict {
     return { state: 'dead-letter', time, answer: `${answer} The letter ${since} since.` };
   }
   const remedy = 'Remove the cause, and resend it.';
-  return { state: 'dead-letter', time, answer, remedy, command: ledgermq('dlq', 'resend', group, id) };
+  return {
+    state: 'dead-letter',
+    time,
+    answer,
+    remedy,
+    command: ledgermq('dlq', 'resend', operand(group), operand(id)),
+  };
 }
 
 function missingText(missing: MessageFacts['missing']): string {

@@ -5,7 +5,7 @@ import type {
   OffsetJump,
   QueueReading,
 } from '@ledgermq/protocol/internal';
-import { ledgermq } from '../doctor/finding.ts';
+import { ledgermq, operand } from '../doctor/finding.ts';
 import { counted, roughly } from '../doctor/words.ts';
 import type { Copy, MessageFacts, Verdict } from './facts.ts';
 import { passageOf } from './passage.ts';
@@ -32,12 +32,13 @@ export function verdictInQueue(queued: Queued): Verdict {
     const answer = `${facts.group} is a broadcasting group. Each member keeps its own offsets, so brokers do not know who has got the message.`;
     return { state: 'unknown', answer };
   }
+  if (passage.type === 'leapt' && passage.jump.kind === 'commits') return passedOver(queued, passage.jump);
   // All consumers read a retry topic from its beginning.
   if (passage.type === 'leapt' && (copy.place === 'topic' || passage.jump.kind === 'reset'))
     return leapt(queued, passage.jump);
   if (reading.lease !== null) return leased(queued, reading.lease);
   if (copy.removed !== null) return expired(queued, passage.type !== 'pending');
-  if (passage.type !== 'pending') return consumed(queued);
+  if (passage.type !== 'pending') return consumed(queued, passage.type === 'consumed' && passage.maySeek);
   if (isRejected) return filtered(queued, filter, []);
   const isPulled = !reading.leased && copy.queueOffset < (reading.handedOutTo ?? 0);
   const waitsInClient = reading.ordered && reading.ahead !== null && reading.stalledMs > COMMIT_MS;
@@ -47,15 +48,16 @@ export function verdictInQueue(queued: Queued): Verdict {
 function leapt(queued: Queued, { kind, to, leasedTo, at, by }: OffsetJump): Verdict {
   const { facts, copy, reading } = queued;
   const { group } = facts;
-  if (kind === 'first-commit') {
+  if (kind === 'first-commit' && reading.served === null) {
     const answer = `The offset of ${group} is past it, but its consumer did not say where it began: it has handled the message, or started after it.`;
     return { state: 'unknown', answer, ...rewind(queued) };
   }
   const doubts = reading.jumpsComplete
     ? []
     : [`${group} may have got it before a reset that is no longer remembered.`];
-  if (kind === 'start') {
-    const answer = `${group} began to read ${queueText(copy)} ${when(copy, at)} at offset ${to}, after this message.`;
+  if (kind !== 'reset') {
+    const where = kind === 'start' ? ` at offset ${to}` : '';
+    const answer = `${group} began to read ${queueText(copy)} ${when(copy, at)}${where}, after this message.`;
     return { state: 'before-start', answer, time: at, doubts, ...rewind(queued) };
   }
   if (copy.queueOffset < leasedTo)
@@ -68,6 +70,25 @@ function leapt(queued: Queued, { kind, to, leasedTo, at, by }: OffsetJump): Verd
   return { state: 'skipped', answer, time: at, doubts, ...rewind(queued) };
 }
 
+/** A commit has moved the offset past a message that no pull is known to have got. */
+function passedOver(queued: Queued, { leasedTo, by }: OffsetJump): Verdict {
+  const { facts, copy, reading } = queued;
+  // Consumers also commit the start of a queue when retention has overtaken them.
+  if (copy.removed !== null) return expired(queued, true);
+  const who = by === '' ? `A consumer of ${facts.group}` : `${by}, which is no member of ${facts.group},`;
+  const act = `${who} has committed an offset past it`;
+  if (copy.queueOffset < leasedTo) {
+    const doubts = ['It had been handed out before that, and may have been acknowledged.'];
+    return { state: 'skipped', answer: `${act}.`, doubts, ...rewind(queued) };
+  }
+  if (reading.served === null && leasedTo === 0) {
+    const answer = `${act}. This master cannot tell whether a consumer had received it.`;
+    return { state: 'unknown', answer, ...rewind(queued) };
+  }
+  const answer = `${act}, although it was never delivered${by === '' ? ': the consumer has sought forward' : ''}.`;
+  return { state: 'skipped', answer, ...rewind(queued) };
+}
+
 function expired({ facts: { group }, copy }: Queued, isPassed: boolean): Verdict {
   if (copy.removed === 'deleted') return { state: 'expired', answer: 'It was deleted.' };
   if (!isPassed) return { state: 'expired', answer: `It expired before ${group} had finished it.` };
@@ -75,7 +96,7 @@ function expired({ facts: { group }, copy }: Queued, isPassed: boolean): Verdict
   return { state: 'expired', answer: `It has expired, and the offset of ${group} is past it.`, doubts };
 }
 
-function consumed(queued: Queued): Verdict {
+function consumed(queued: Queued, maySeek: boolean): Verdict {
   const { facts, copy, reading } = queued;
   const { group } = facts;
   const { filters, filtersComplete, jumpsComplete } = reading;
@@ -93,6 +114,12 @@ function consumed(queued: Queued): Verdict {
   if (!jumpsComplete)
     doubts.push(
       'A reset that is no longer remembered, or one before cluster version 3, may have skipped it.',
+    );
+  if (maySeek)
+    doubts.push(
+      reading.served === true
+        ? 'It was delivered, but the program that committed the offset can seek, and may have passed over it.'
+        : 'The consumer can seek, and may have passed over it. This master cannot tell whether it was delivered.',
     );
   const attempt = copy.place === 'retry' && !reading.leased ? copy.failures + 1 : null;
   const after =
@@ -112,7 +139,7 @@ function filtered(
   const isPassed = passageOf(reading, copy.queueOffset).type !== 'pending';
   return {
     state: 'filtered',
-    answer: `The ${type === 'TAG' ? 'tag' : type} filter of ${facts.group} rejects it: ${expression}`,
+    answer: `The ${type === 'TAG' ? 'tag' : type} filter of ${facts.group} rejects it. The filter is: ${expression}`,
     expression,
     doubts,
     remedy: `Change the filter${isPassed ? ', and then rewind the group' : ''}.`,
@@ -179,11 +206,15 @@ function obstacleOf({ facts, copy, reading, group }: Queued): Omit<Verdict, 'sta
     return {
       answer: 'The group is paused.',
       remedy: 'Resume the group.',
-      command: ledgermq('groups', 'update', facts.group, '--consume'),
+      command: ledgermq('groups', 'update', operand(facts.group), '--consume'),
     };
   if (!reading.readable) {
     const answer = `The configuration of the topic does not let consumers read ${queueText(copy)}.`;
-    return { answer, remedy: 'Make the queue readable.', command: ledgermq('topics', 'show', facts.topic) };
+    return {
+      answer,
+      remedy: 'Make the queue readable.',
+      command: ledgermq('topics', 'show', operand(facts.topic)),
+    };
   }
   if (group.subscribed) return null;
   const remedy = `Start a consumer of ${facts.group} that subscribes to ${facts.topic}.`;
@@ -200,7 +231,7 @@ function obstacleOf({ facts, copy, reading, group }: Queued): Omit<Verdict, 'sta
 
 function backlogOf({ facts, copy, reading }: Queued): Omit<Verdict, 'state'> {
   const { ahead, holder, ordered, stalledMs, handedOutTo } = reading;
-  const command = ledgermq('groups', 'show', facts.group);
+  const command = ledgermq('groups', 'show', operand(facts.group));
   if (!reading.leased && holder === null) {
     const doubts = ['A consumer that has it from an earlier master or from a slave is not known here.'];
     const remedy = 'Members divide the queues within 20 s. If this lasts, compare their subscriptions.';
@@ -234,6 +265,6 @@ function rewind({ facts, copy }: Queued): Pick<Verdict, 'remedy' | 'command'> {
   const place = ['-b', copy.broker.brokerName, '--queue', copy.queueId, '--to-offset', copy.queueOffset];
   return {
     remedy: 'Rewind the group in this queue. It then also gets the later messages again.',
-    command: ledgermq('groups', 'reset', facts.group, '-t', facts.topic, ...place),
+    command: ledgermq('groups', 'reset', operand(facts.group), '-t', facts.topic, ...place),
   };
 }
