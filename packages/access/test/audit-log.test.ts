@@ -113,3 +113,27 @@ test('the recent changes are limited in number and size, and say up to when some
     recent.add({ ...change, time, after: { text: 'x'.repeat(65_000) } });
   t.deepEqual([recent.list().changes.length, recent.list().droppedTo], [15, 2_005]);
 });
+
+test('a flood of changes pushes out neither those of other users nor those of other kinds', (t) => {
+  const recent = new RecentChanges();
+  const add = (time: number, user: string | null, request: string): void =>
+    recent.add({
+      time,
+      user,
+      request,
+      client: '',
+      resource: null,
+      outcome: 'done',
+      before: null,
+      after: null,
+    });
+  add(1, 'operator', 'END_TRANSACTION');
+  add(2, null, 'DELETE_TOPIC_IN_BROKER');
+  for (let time = 3; time <= 5_000; time += 1) add(time, time % 2 === 0 ? 'shop' : null, 'END_TRANSACTION');
+  const { changes, droppedTo } = recent.list();
+  t.deepEqual([changes.length, droppedTo], [1_000, 4_002]);
+  t.deepEqual(
+    changes.slice(0, 3).map(({ time }) => time),
+    [1, 2, 4_003],
+  );
+});

@@ -2,14 +2,29 @@ import type { AuditedChange, NodeChanges } from '@ledgermq/protocol/internal';
 
 export type KeptChanges = Omit<NodeChanges, 'nodeId'>;
 
+interface Kept {
+  readonly change: AuditedChange;
+  /** Its user and kind of request. */
+  readonly source: string;
+  readonly size: number;
+}
+
 export const CHANGES_MAX = 1_000;
 /** Of their JSON. */
 const CHARACTERS_MAX = 1_000_000;
+/** What a small change counts as, so that one limit bounds both. */
+const SIZE_MIN = CHARACTERS_MAX / CHANGES_MAX;
 
-/** The latest changes in the audit log of one server, for administrators who cannot read its files. */
+/**
+ * The latest changes in the audit log of one server, for administrators who cannot read its files. At the limit, the user and kind of
+ * request that take the most room lose their oldest change. So a producer that decides transactions, or a script that creates
+ * topics, does not push out the changes of others.
+ */
 export class RecentChanges {
-  readonly #kept: { readonly change: AuditedChange; readonly characters: number }[] = [];
-  #characters = 0;
+  readonly #kept: Kept[] = [];
+  /** By source. */
+  readonly #sizes: Map<string, number> = new Map();
+  #size = 0;
   #droppedTo: number | null = null;
   #onAdded: () => void = () => undefined;
 
@@ -30,13 +45,25 @@ export class RecentChanges {
   }
 
   #keep(change: AuditedChange): void {
-    const characters = JSON.stringify(change).length;
-    this.#kept.push({ change, characters });
-    this.#characters += characters;
-    while (this.#kept.length > CHANGES_MAX || this.#characters > CHARACTERS_MAX) {
-      const oldest = this.#kept.shift();
-      this.#characters -= oldest?.characters ?? 0;
-      this.#droppedTo = oldest?.change.time ?? null;
-    }
+    const source = `${change.request} ${change.user ?? ''}`;
+    const size = Math.max(SIZE_MIN, JSON.stringify(change).length);
+    this.#kept.push({ change, source, size });
+    this.#count(source, size);
+    while (this.#size > CHARACTERS_MAX) this.#dropOne();
+  }
+
+  #dropOne(): void {
+    const most = Math.max(...this.#sizes.values());
+    const at = this.#kept.findIndex(({ source }) => this.#sizes.get(source) === most);
+    const [{ change, source, size }] = this.#kept.splice(at, 1) as [Kept];
+    this.#count(source, -size);
+    this.#droppedTo = Math.max(this.#droppedTo ?? 0, change.time);
+  }
+
+  #count(source: string, size: number): void {
+    const sum = (this.#sizes.get(source) ?? 0) + size;
+    if (sum === 0) this.#sizes.delete(source);
+    else this.#sizes.set(source, sum);
+    this.#size += size;
   }
 }
