@@ -46,6 +46,7 @@ export * from './admin/group-summaries.ts';
 export * from './admin/reset-effect.ts';
 export * from './admin/single-leases.ts';
 export { counted } from './admin/doctor/words.ts';
+export { withGatewayConfirmed } from './admin/doctor/gather-gateway.ts';
 export { checkAvailability, hasFixedMaster } from './admin/doctor/availability.ts';
 export { checkGroup } from './admin/doctor/consumers.ts';
 export { problemOf } from './admin/doctor/asking.ts';

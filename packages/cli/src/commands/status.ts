@@ -1,6 +1,7 @@
 import {
   brokerStates,
   checkAvailability,
+  withGatewayConfirmed,
   checkKnownCluster,
   hasFixedMaster,
   knownCluster,
@@ -74,7 +75,8 @@ export function addStatus(program: ClusterCommand): void {
 
 async function status({ cluster }: Administration, options: ClusterOptions & BrokerSelection): Promise<void> {
   const names = await cluster.brokers(options);
-  const states = await brokerStates(cluster, names);
+  const asked = await brokerStates(cluster, names);
+  const states = await Promise.all(asked.map((state) => withGatewayConfirmed(cluster, state)));
   const isWhole = options.broker === undefined && options.cluster === undefined;
   const known = await knownCluster(cluster, isWhole ? states : []);
   states.push(...(await unregisteredBrokers(cluster, known, names)));

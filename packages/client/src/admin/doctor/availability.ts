@@ -102,7 +102,7 @@ function silence({ brokerName, replicas }: BrokerState, { nodeId, address, probl
     ({ role, disconnectedFrom }) => role !== 'none' && disconnectedFrom?.includes(nodeId) === false,
   );
   if (isConnected) {
-    const remedy = `open the network to that address; if nothing listens there, the log of ${nodeId} says why`;
+    const remedy = `if the process of ${nodeId} hangs, resume or restart it; otherwise open the network to that address, or see its log`;
     return {
       ...about,
       cause: `${nodeId} does not respond at ${address ?? 'its client port'}${detail}, although other members are connected to its node`,

@@ -13,6 +13,7 @@ import type { AdminPortFacts, BrokerFacts, ClusterFacts, MemberReport } from './
 import type { NameServerFacts, NodeCondition, ServerCertificate } from './facts.ts';
 import { CHECKS, type Check } from './finding.ts';
 import { askConsumers, OF_GROUPS } from './gather-consumers.ts';
+import { withGatewayConfirmed } from './gather-gateway.ts';
 
 /** Questions in other protocols than RocketMQ's. Each rejects if there is no answer within a few seconds. */
 export interface Probes {
@@ -139,7 +140,8 @@ async function askBroker(admin: Administration, asking: Asking, state: BrokerSta
     asking.skip([...OF_GROUPS, 'dead-letters', 'transactions'], name, 'it has no master');
   const transactions =
     state.master === null ? null : asking.ask(['transactions'], name, () => admin.transactions.summary(name));
-  return { state, reports: (await Promise.all(reports)).flat(), transactions: await transactions };
+  const confirmed = await withGatewayConfirmed(admin.cluster, state);
+  return { state: confirmed, reports: (await Promise.all(reports)).flat(), transactions: await transactions };
 }
 
 async function reportOf(cluster: Cluster, nodeId: string, address: string): Promise<MemberReport> {
