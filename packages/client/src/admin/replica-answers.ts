@@ -8,7 +8,7 @@ import {
   RequestCode,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { isHostPort, splitHostPort, type BrokerGroupView } from '@ledgermq/protocol/internal';
+import { BRIEF, isHostPort, splitHostPort, type BrokerGroupView } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { Cluster } from './cluster.ts';
 
@@ -118,7 +118,9 @@ function membersKnownTo({ address: source, facts }: Answered): [string, string][
 
 async function factsOf(cluster: Cluster, brokerName: string, address: string): Promise<Answered | Silent> {
   try {
-    const { code, remark, body } = await cluster.askServer(address, RequestCode.GET_BROKER_RUNTIME_INFO);
+    const { code, remark, body } = await cluster.askServer(address, RequestCode.GET_BROKER_RUNTIME_INFO, {
+      [BRIEF]: 'true',
+    });
     if (code !== ResponseCode.SUCCESS) return { address, problem: remark ?? `response code ${code}` };
     const facts = decodeKvTable(body);
     const served = facts.get('raftGroup') ?? brokerName;

@@ -7,6 +7,9 @@ import { parsedJson, shape, type Shape } from '../json/shape.ts';
 /** A field of a heartbeat that overrides `language`, whose later values older releases of RocketMQ read as null. */
 export const CLIENT_LANGUAGE = 'clientLanguage';
 
+/** With this field set to `true`, GET_BROKER_RUNTIME_INFO leaves out RocketMQ's statistics. Other brokers ignore it. */
+export const BRIEF = 'ledgermqBrief';
+
 /** The response to LEDGERMQ_GET_NODE_REPORT. */
 export interface NodeReport {
   /** The wall clock of the node, ms since 1970. */

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import {
   decodeSettingChanges,
   encodeDataVersion,
@@ -6,12 +7,13 @@ import {
   encodePropertiesText,
 } from '@ledgermq/protocol';
 import type { HaStatus } from '@ledgermq/protocol';
+import { BRIEF } from '@ledgermq/protocol/internal';
 import { changeSettings } from '../../service/change-settings.ts';
 import { DONE } from '../../service/common/refusal.ts';
 import { answering } from '../request/reply.ts';
 import { configurationTable } from './broker-facts.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
-import { runtimeInfo } from './runtime-info.ts';
+import { briefInfo, runtimeInfo } from './runtime-info.ts';
 import { perform } from '../../service/common/operation.ts';
 
 type Name =
@@ -38,7 +40,12 @@ export function brokerProcessors(parts: ProcessorParts): Processors<Name> {
         body: encodePropertiesText(table),
       };
     },
-    GET_BROKER_RUNTIME_INFO: () => ({ body: encodeKvTable(runtimeInfo(parts, bootTimestamp)) }),
+    GET_BROKER_RUNTIME_INFO: ({ extFields }) => ({
+      body:
+        extFields[BRIEF] === 'true'
+          ? Buffer.from(JSON.stringify({ table: briefInfo(parts, bootTimestamp) }))
+          : encodeKvTable(runtimeInfo(parts, bootTimestamp)),
+    }),
     GET_BROKER_HA_STATUS: () => ({ body: encodeHaStatus(haStatus(parts)) }),
     // The ConsumeQueue is shortened together with the log, and deleted together with its topic, so nothing is left to delete.
     CLEAN_EXPIRED_CONSUMEQUEUE: () => DONE,

@@ -105,6 +105,20 @@ export function runtimeInfo(parts: ProcessorParts, bootTimestamp: number): Map<s
   ]);
 }
 
+/** The part of `runtimeInfo` that our own tools read. It needs no statistics, so a console can ask for it several times a second. */
+export function briefInfo(parts: ProcessorParts, bootTimestamp: number): Record<string, string> {
+  const { monitor } = parts.group;
+  const { received } = monitor.traffic();
+  return {
+    bootTimestamp: String(bootTimestamp),
+    putMessageTimesTotal: String(received.messages),
+    putMessageSizeTotal: String(received.bytes),
+    msgGetTotalTodayNow: String(parts.service.traffic.days.pulled.now),
+    commitLogDiskRatio: monitor.storage().diskUsedRatio.toFixed(4),
+    ...memberFacts(parts),
+  };
+}
+
 /** clusterList subtracts these from each other. */
 function dailyCounts({ days }: TrafficStats, leading: boolean): [string, string][] {
   const counts = (name: string, { now, today, yesterday }: DayStarts): [string, number][] => [
