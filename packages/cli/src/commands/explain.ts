@@ -43,8 +43,10 @@ async function explain(
       return null;
     }
   };
+  let answers = 0;
   for await (const explanation of concurrently(groups, GROUPS_AT_ONCE, explained)) {
     if (explanation === null) continue;
+    answers += 1;
     if (json) printJson({ topic: located.topic, msgId: located.msgId, ...explanation });
     else for (const line of linesOf(explanation)) print(printable(line));
   }
@@ -53,6 +55,7 @@ async function explain(
     throw new CommandError(
       `no group is known to consume ${located.topic}; -g GROUP explains it for any group`,
     );
+  if (answers === 0) throw new CommandError(`you may read none of the groups that consume ${located.topic}`);
 }
 
 function linesOf({

@@ -6,6 +6,7 @@ import {
   sentTopicOf,
   type Administration,
 } from '@ledgermq/client/internal';
+import { CommandError } from '../errors.ts';
 import { limitOption } from '../options/common-options.ts';
 import { confirm } from '../screen/confirmation.ts';
 import { warn } from '../screen/output.ts';
@@ -51,7 +52,11 @@ export function addTimers(program: ClusterCommand): void {
     command.administer(async ({ messages, timers: waiting }, id: string, options: ConfirmOptions) => {
       const message = await messages.findByOffsetId(id);
       if (message === null)
-        throw new NotFoundError('message', id, `there is no message ${id} in this cluster`);
+        throw new NotFoundError(
+          'message',
+          id,
+          `no stored message has the id ${id}; \`ledgermq timers list\` prints the ids, which are not those of the producer`,
+        );
       if (action === 'cancel')
         await confirm(`Drop ${message.msgId} of ${sentTopicOf(message)}?`, options.yes);
       await waiting.end(message, action);
@@ -70,6 +75,9 @@ async function list(
 ): Promise<void> {
   const asking = askingAll(admin.cluster);
   const { total, timers } = await admin.timers.earliest(limit, asking);
+  const [gap] = asking.list;
+  if (gap !== undefined && asking.list.length >= (await admin.cluster.brokers()).length)
+    throw new CommandError(`no broker group has listed its timers; ${gap.source}: ${gap.reason}`);
   async function* rows(): AsyncGenerator<TimerRow> {
     const found = concurrently(timers, MESSAGES_AT_ONCE, async ({ brokerName, address, dueAt }) => {
       return { message: await admin.messages.at(brokerName, address), dueTimestamp: dueAt };
