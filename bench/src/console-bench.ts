@@ -9,17 +9,14 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { TOPIC } from './bench-cluster.ts';
-import { runSendLoad } from './cluster-load.ts';
 import { startDefaultCluster } from './default-cluster.ts';
+import { OpenPage, type Polls } from './open-page.ts';
 import { geometricMean, printCells, sum, type Verdict } from './report.ts';
 
 interface RunningConsole extends AsyncDisposable {
   readonly pid: number;
-  get(path: string): Promise<void>;
+  readonly get: (path: string) => Promise<void>;
 }
-
-/** The paths that a page polls, with their intervals in ms. */
-type Polls = Readonly<Record<string, number>>;
 
 const LEDGERMQ = fileURLToPath(new URL('../../../packages/cli/bin/ledgermq.mjs', import.meta.url));
 const TOPICS = 10_000;
@@ -28,10 +25,16 @@ const QUEUES = 4;
 const AT_ONCE = 256;
 const SCREEN_MS_MAX = 1_000;
 const SLOWDOWN_MAX = 0.03;
-/** As long as the figures of all groups are kept, so that each window reads them once. */
-const WINDOW_MS = 16_000;
+const IN_FLIGHT = 512;
+const WARM_UP_MS = 5_000;
+const TURN_MS = 200;
+/** The spread is that of blocks, because neighbouring turns are not independent. */
+const PAIRS_PER_BLOCK = 10;
+const BLOCKS_PER_ROUND = 8;
+/** Long enough to include each figure that the console keeps. */
+const WINDOW_MS = 32_000;
 const NOW: Polls = { findings: 5_000, overview: 2_000 };
-const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 400 };
+const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 1_000 };
 
 /** The screens of the console with 10,000 topics and 1,000 consumer groups, and what an open page costs. Linux only. */
 export async function benchConsole(directory: string, rounds: number, bodyBytes: number): Promise<Verdict[]> {
@@ -39,8 +42,9 @@ export async function benchConsole(directory: string, rounds: number, bodyBytes:
   try {
     const verdicts = [await timeScreens(cluster, await populate(cluster))];
     await using running = await startConsole(cluster);
-    verdicts.push(await timeSends(cluster, running, rounds, bodyBytes));
-    return [...verdicts, ...(await measureCost(cluster, running))];
+    // First, because the nodes go on working for a while after the sends.
+    verdicts.push(...(await measureCost(cluster, running)));
+    return [...verdicts, await timeSends(cluster, running, rounds, bodyBytes)];
   } finally {
     await cluster.stop();
   }
@@ -125,73 +129,81 @@ async function timeScreens(cluster: LocalCluster, id: string): Promise<Verdict> 
   };
 }
 
-/** Polls as a page does while `work` runs. */
-async function withPage<Result>(
-  running: RunningConsole,
-  polls: Polls,
-  work: Promise<Result>,
-): Promise<Result> {
-  const closed = new AbortController();
-  const polling = Object.entries(polls).map(async ([path, ms]) => {
-    while (!closed.signal.aborted) {
-      await running.get(path);
-      await delay(ms, undefined, { signal: closed.signal }).catch(() => undefined);
-    }
-  });
-  const [result] = await Promise.all([work.finally(() => closed.abort()), ...polling]);
-  return result;
-}
-
-/** Windows with and without the first screen take turns, because the speed of a shared machine drifts. */
+/**
+ * One producer sends throughout, while the cluster screen, which costs most, is opened and closed in short turns. So both sides see
+ * the same drift of the machine, and a random order keeps them out of step with periodic work. The console reads the figures of all groups
+ * by the clock, so the open turns bear twice their share of that.
+ */
 async function timeSends(
   { namesrvAddr }: LocalCluster,
   running: RunningConsole,
   rounds: number,
   bodyBytes: number,
 ): Promise<Verdict> {
-  const rate = async (polls: Polls, durationMs: number = WINDOW_MS): Promise<number> => {
-    const load = {
-      namesrvAddr,
-      topic: TOPIC,
-      inFlight: 512,
-      batch: false,
-      bodyBytes,
-      warmupMs: 300,
-      durationMs,
-    };
-    return (await withPage(running, polls, runSendLoad(load))).messagesPerSecond;
+  await using producer = new DefaultMQProducer('bench_producer', { namesrvAddr, batch: false });
+  const body = Buffer.alloc(bodyBytes, 'x');
+  const sends = { acknowledged: 0, ended: false };
+  const sending = Array.from({ length: IN_FLIGHT }, async () => {
+    for (; !sends.ended; sends.acknowledged += 1) await producer.send({ topic: TOPIC, body });
+  });
+  const page = new OpenPage(running.get, CLUSTER);
+  const measure = async (): Promise<number[]> => {
+    await page.stay(WARM_UP_MS);
+    const ratios: number[] = [];
+    while (ratios.length < rounds * BLOCKS_PER_ROUND) {
+      const [open, closed] = [
+        { count: 0, ms: 0 },
+        { count: 0, ms: 0 },
+      ];
+      for (let pair = 0; pair < PAIRS_PER_BLOCK; pair += 1) {
+        for (const side of Math.random() < 0.5 ? [open, closed] : [closed, open]) {
+          const [before, startedAt] = [sends.acknowledged, performance.now()];
+          await (side === open ? page.stay(TURN_MS) : delay(TURN_MS));
+          side.count += sends.acknowledged - before;
+          side.ms += performance.now() - startedAt;
+        }
+      }
+      ratios.push(open.count / open.ms / (closed.count / closed.ms));
+    }
+    return ratios;
   };
-  await rate(NOW, WINDOW_MS / 2);
-  const ratios: number[] = [];
-  for (let round = 0; round < rounds; round += 1) {
-    const opensFirst = round % 2 === 0;
-    const [first, second] = [await rate(opensFirst ? NOW : {}), await rate(opensFirst ? {} : NOW)];
-    ratios.push(opensFirst ? first / second : second / first);
-  }
+  const [ratios] = await Promise.all([measure().finally(() => (sends.ended = true)), ...sending]);
   const ratio = geometricMean(ratios);
+  const variance = sum(ratios.map((one) => Math.log(one / ratio) ** 2)) / (ratios.length - 1);
+  const margin = 2 * ratio * Math.sqrt(variance / ratios.length);
   return {
-    figure: 'send rate with an open console',
+    figure: 'send rate with the cluster screen open',
     asked: `>= ${1 - SLOWDOWN_MAX}x of that without`,
-    reached: `${ratio.toFixed(3)}x (rounds: ${ratios.map((one) => one.toFixed(2)).join(', ')})`,
+    reached: `${ratio.toFixed(3)}x ± ${margin.toFixed(3)} (two standard errors, ${ratios.length * PAIRS_PER_BLOCK} pairs of turns)`,
     met: ratio >= 1 - SLOWDOWN_MAX,
   };
 }
 
 /** The CPU time that a page adds is what it can take from sends at most, and is measured with much less noise than their rate. */
 async function measureCost(cluster: LocalCluster, running: RunningConsole): Promise<Verdict[]> {
-  const servers = [cluster.namesrv(0), ...cluster.layout.nodes.map(({ id }) => cluster.node(id))];
-  const seconds = (): number =>
-    sum([...servers, running].map(({ pid }) => cpuSeconds(pid ?? 0) ?? Number.NaN));
-  const share = async (polls: Polls): Promise<number> => {
+  const nodes = cluster.layout.nodes.map(({ id }) => cluster.node(id));
+  const parts = { console: [running], nodes, others: [cluster.namesrv(0), cluster.gateway ?? []].flat() };
+  const seconds = (): number[] =>
+    Object.values(parts).map((processes) =>
+      sum(processes.map(({ pid }) => cpuSeconds(pid ?? 0) ?? Number.NaN)),
+    );
+  const shares = async (polls: Polls, ms: number): Promise<number[]> => {
     const before = seconds();
-    await withPage(running, polls, delay(WINDOW_MS));
-    return (seconds() - before) / (WINDOW_MS / 1_000) / availableParallelism();
+    await new OpenPage(running.get, polls).stay(ms);
+    return seconds().map((after, at) => (after - (before[at] ?? 0)) / (ms / 1_000) / availableParallelism());
   };
-  const [now, replicas, idle] = [await share(NOW), await share(CLUSTER), await share({})];
-  return Object.entries({ first: now - idle, cluster: replicas - idle }).map(([screen, added]) => ({
-    figure: `CPU time of servers and console for the ${screen} screen`,
-    asked: `<= ${SLOWDOWN_MAX * 100} % of the machine`,
-    reached: `${(added * 100).toFixed(1)} %`,
-    met: added <= SLOWDOWN_MAX,
-  }));
+  await new OpenPage(running.get, CLUSTER).stay(WARM_UP_MS);
+  const screens = { first: await shares(NOW, WINDOW_MS), cluster: await shares(CLUSTER, WINDOW_MS) };
+  const idle = await shares({}, WINDOW_MS / 2);
+  const percent = (share: number): string => (share * 100).toFixed(1);
+  return Object.entries(screens).map(([screen, open]) => {
+    const added = open.map((share, at) => share - (idle[at] ?? 0));
+    const details = Object.keys(parts).map((name, at) => `${name} ${percent(added[at] ?? 0)}`);
+    return {
+      figure: `CPU time of servers and console for the ${screen} screen`,
+      asked: `<= ${SLOWDOWN_MAX * 100} % of the machine`,
+      reached: `${percent(sum(added))} % (${details.join(', ')})`,
+      met: sum(added) <= SLOWDOWN_MAX,
+    };
+  });
 }
