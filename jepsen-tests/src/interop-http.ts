@@ -61,7 +61,9 @@ async function check(program: string, { namesrvAddr }: LocalCluster, folder: str
       ...['run', `${url}/api/openapi.json`, '--auth', `${USER.accessKey}:${USER.secretKey}`],
       ...process.argv.slice(2),
     ];
-    const [code] = (await once(spawn(program, args, { cwd: folder, stdio: 'inherit' }), 'exit')) as [
+    const hooks = join(ROOT, 'jepsen-tests', 'http', 'hooks.py');
+    const env = { ...process.env, SCHEMATHESIS_HOOKS: hooks, PYTHONDONTWRITEBYTECODE: '1' };
+    const [code] = (await once(spawn(program, args, { cwd: folder, env, stdio: 'inherit' }), 'exit')) as [
       number | null,
     ];
     return code ?? 1;
