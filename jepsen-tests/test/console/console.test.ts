@@ -195,6 +195,46 @@ inBrowser('discarding spares the letters that fail after its preview', async (t)
   t.is((await up.run('dlq', 'list', 'shipping', '--json')).json.length, resent.length);
 });
 
+inBrowser(
+  'a topic is created, sent to and widened, a master is moved, and the changes are recorded',
+  async (t) => {
+    await page.goto('/#/topics');
+    await button('Create a topic').click();
+    await dialog().getByLabel('Name').fill('fresh');
+    await confirm('Create the topic');
+    await page.goto('/#/messages?topic=fresh&key=first');
+    await shown('No such message is stored');
+    await shop.post('topics/fresh/messages', { body: 'one', keys: ['first'] });
+    await button('Find').click();
+    await shown('first', page.getByRole('row'));
+
+    await page.goto('/#/topics/fresh');
+    await button('Send a message').click();
+    await dialog().getByLabel('Body').fill("it's two");
+    await button('With curl', dialog()).click();
+    await shown(`-d '{"body":"it'\\''s two"`, dialog());
+    await confirm('Send');
+    await figureIs('Messages', 2);
+    await button('Change queues').click();
+    await dialog().getByRole('spinbutton').fill('5');
+    await confirm('Change the queues');
+    await figureIs('Queues', 5);
+
+    await page.goto('/#/cluster');
+    await page.getByRole('button', { name: /^Choose the master|^Hand over/ }).click();
+    await confirm('Hand over');
+    for (const action of ['Drain', 'Undrain']) {
+      await button(`${action} n3`).click();
+      await confirm(`${action} the node`);
+    }
+    const changes = (await up.run('changes', '--json')).json.filter(
+      ({ user }) => user === up.superUser.accessKey,
+    );
+    const actions = changes.map(({ action }) => String(action)).join();
+    for (const action of [/create topic/, /change topic/, /transfer/, /drain/]) t.regex(actions, action);
+  },
+);
+
 inBrowser('a limited user sees what the policies allow, and is refused the rest', async (t) => {
   const [keys] = (await up.run('users', 'create', 'clerk', '--json')).json as unknown as [Keys];
   await up.run('acl', 'grant', 'clerk', 'Get', 'Topic:orders');
@@ -215,6 +255,10 @@ inBrowser('a limited user sees what the policies allow, and is refused the rest'
   await refusal.or(button('Delete the topic', clerk)).waitFor();
   await clerk.getByRole('button', { name: 'Delete the topic' }).press('Enter');
   t.regex((await refusal.textContent()) ?? '', /lacks a permission.*Delete/);
+
+  await up.run('acl', 'grant', 'clerk', 'Get', 'Cluster:*');
+  const refused = await clerk.request.post('api/v1/nodes/n3/drain');
+  t.is(refused.status(), 403, await refused.text());
 
   t.like((await up.run('topics', 'show', 'orders', '--json')).json, [{ topic: 'orders' }]);
   await clerk.close();

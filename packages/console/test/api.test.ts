@@ -1,5 +1,7 @@
 import type { LocalCluster } from '@ledgermq/cluster';
 import test from 'ava';
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
 import type * as Api from '../src/api/types.ts';
 import { startCluster, TestConsole, until } from './test-console.ts';
 
@@ -44,6 +46,10 @@ test.serial('a message is sent, received on lease, retried and acknowledged', as
   const first = await receive('post', 'mail', { max: 5 });
   t.like(first, [{ ...message, msgId, attempt: 1, brokerName: 'broker-b' }]);
   t.deepEqual(await receive('post', 'mail', { waitMs: 50 }), [], 'it is on lease');
+  const receipts = first.map(({ receipt }) => receipt);
+  t.like(await api.ok('POST /groups/post/topics/mail/settle?dryRun=true', { receipts }), {
+    effect: 'acknowledges 1 message of post',
+  });
   t.like(await api.ok('GET /groups/post'), { lag: 1, inFlight: 1 });
   t.deepEqual(await settle('post', 'mail', first, { action: 'retry', ms: 100 }), ['done']);
   const second = await receive('post', 'mail', { waitMs: 10_000 });
@@ -80,10 +86,26 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
   await api.ok('PATCH /groups/billing?dryRun=true', { paused: true });
   await api.ok('DELETE /groups/billing?dryRun=true');
   await api.ok('POST /topics?dryRun=true', { topic: 'never' });
+  t.like(await api.ok('POST /topics/never/messages?dryRun=true', { body: 'x' }), {
+    warnings: ['there is no topic never; the send creates it, if the brokers allow that'],
+  });
   t.is(await api.outcome('GET /topics/never'), 'not-found');
+  t.like(await api.ok('POST /topics/orders/messages?dryRun=true', { body: 'abc' }), {
+    effect: 'stores a new message of 3 bytes in orders, for billing',
+    msgId: undefined,
+  });
+  for (const group of ['billing', 'newcomer']) {
+    const path = `POST /groups/${group}/topics/orders/receive?dryRun=true`;
+    const { items, warnings } = await api.ok<Api.ReceivedMessages>(path, { max: 9 });
+    t.deepEqual([items, /has not consumed/.test(warnings.join())], [[], group === 'newcomer']);
+  }
+  t.is(await api.outcome('GET /groups/newcomer'), 'not-found');
+  t.like(await api.ok('POST /topics?dryRun=true', { topic: '-torders' }), {
+    command: 'ledgermq topics create --queues 8 -- -torders',
+  });
   const orders = await api.ok<Api.Topic>('GET /topics/orders');
   t.like({ ...orders, queues: orders.queues.length }, { queues: 4, groups: [{ group: 'billing', lag: 2 }] });
-  t.like(await api.ok('GET /groups/billing'), { paused: false, lag: 2 });
+  t.like(await api.ok('GET /groups/billing'), { paused: false, lag: 2, inFlight: 0 });
 
   t.like(await api.ok('POST /groups/billing/reset', toStart), {
     effect: 'billing consumes 3 messages again',
@@ -125,7 +147,7 @@ test.serial('bad requests get problem details', async (t) => {
     ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],
     ['GET /topics?limt=1', undefined, 400, /query.limt is unknown/],
     ['DELETE /topics/mail?dryRun=1', undefined, 400, /query.dryRun must be boolean/],
-    ['POST /topics/mail/messages?dryRun=true', { body: 'x' }, 400, /query.dryRun is unknown/],
+    ['POST /topics/mail/messages?dry=true', { body: 'x' }, 400, /query.dry is unknown/],
     ['GET /topics/%E0', undefined, 400, /url/],
     ['POST /topics', { topic: 'a b' }, 400, /body.topic must match/],
     ['POST /topics', { topic: 'a', queue: 1 }, 400, /body.queue is unknown/],
@@ -196,6 +218,28 @@ test.serial('a read-only console refuses every change, and shows its effect', as
   t.like(await readOnly.ok('DELETE /topics/mail?dryRun=true'), { messages: 1 });
 });
 
+test.serial('slow and idle clients lock nobody out', async (t) => {
+  await fill('quiet', 0);
+  const waiting = receive('patient', 'quiet', { waitMs: 20_000 });
+  await until(async () => (await api.outcome('GET /groups/patient')) === 'ok');
+  const { host, hostname, port } = new URL(api.url);
+  const slow = `POST /api/v1/session HTTP/1.1\r\nhost: ${host}\r\ncontent-type: application/json\r\ncontent-length: 99\r\n\r\n{`;
+  const sockets: Socket[] = [];
+  t.teardown(() => sockets.forEach((socket) => socket.destroy()));
+  for (const text of [slow, '']) {
+    for (let i = 0; i < 520; i += 1) {
+      const socket = connect(Number(port), hostname).on('error', () => undefined);
+      sockets.push(socket.resume());
+      await once(socket, 'connect');
+      socket.write(text);
+    }
+    await until(async () => sockets.filter(({ closed }) => !closed).length <= (text === slow ? 256 : 512));
+    t.is(await api.with({ connection: 'close' }).outcome('GET /topics/quiet'), 'ok');
+  }
+  await api.ok('POST /topics/quiet/messages', { body: 'x' });
+  t.is((await waiting).length, 1, 'a request that is executed keeps its place');
+});
+
 test.serial('while nodes hang or are down, the rest is shown, and a message is stored once', async (t) => {
   await fill('steady', 0);
   const state = (): Promise<Api.ClusterState> => api.ok('GET /cluster');
@@ -205,7 +249,9 @@ test.serial('while nodes hang or are down, the rest is shown, and a message is s
     /elect a new master of broker-a/,
   );
   const sending = api.ok('POST /topics/steady/messages', { body: 'once', brokerName: 'broker-a' });
-  const during = await state();
+  const [during, findings] = await Promise.all([state(), api.ok<Api.Findings>('GET /findings')]);
+  const checks = findings.items.map(({ check }) => check);
+  t.true(checks.length > 0 && !checks.includes('gateway'), `the gateway is not at fault: ${checks.join()}`);
   t.like(
     during.nodes.find(({ nodeId }) => nodeId === master),
     { reachable: false, process: 'paused' },

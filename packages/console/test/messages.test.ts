@@ -1,6 +1,8 @@
 import { DefaultMQProducer, TransactionMQProducer } from '@ledgermq/client';
-import type { LocalCluster } from '@ledgermq/cluster';
+import { layoutOnFreePorts, type LocalCluster } from '@ledgermq/cluster';
 import test from 'ava';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import type * as Api from '../src/api/types.ts';
 import { startCluster, TestConsole, until } from './test-console.ts';
 
@@ -21,7 +23,7 @@ test.after.always(async () => {
   await cluster.stop();
 });
 
-function send(topic: string, message: Partial<Api.NewMessage> = {}): Promise<Api.SentMessage> {
+function send(topic: string, message: Partial<Api.NewMessage> = {}): Promise<Required<Api.SentMessage>> {
   return api.ok(`POST /topics/${topic}/messages`, { body: 'x', ...message });
 }
 
@@ -213,4 +215,46 @@ test.serial('every change is listed, also after a restart of its node', async (t
   await api.ok('POST /nodes/n1/start');
   await until(async () => (await api.ask<Api.Changes>('GET /changes')).json.total > 1);
   t.deepEqual(await actions(), ['start node', ...made]);
+});
+
+test.serial('a dead letter is resent to its group with a corrected body, and only once', async (t) => {
+  await api.ok('POST /topics', { topic: 'typos', queues: 1 });
+  await api.ok('POST /topics/typos/messages', { body: 'wrong '.repeat(2_000), keys: ['k'] });
+  const receipts = (await receive('reader', 'typos', 1)).map(({ receipt }) => receipt);
+  await api.ok('POST /groups/reader/topics/typos/settle', { receipts, action: 'dead-letter' });
+  const ids = (await api.ok<Api.Letters>('GET /dead-letters/reader')).items.map(({ id }) => id);
+  const path = 'POST /dead-letters/reader/resend';
+  t.is(await api.outcome(path, { letters: {}, body: 'right' }), 'invalid-request');
+  t.like(await api.ok(path, { letters: { ids }, body: 'right' }), { resent: 1, command: null });
+  t.like(await api.ok(path, { letters: { ids }, body: 'again' }), { resent: 0, resentBefore: 1 });
+  t.like(await receive('reader', 'typos', 1), [{ body: 'right', keys: ['k'] }]);
+});
+
+test.serial('a console that cannot reach the cluster says so to other machines', async (t) => {
+  const [free] = (await layoutOnFreePorts({ nodes: 1, groups: 1, dataDir: '.' })).namesrvAddresses;
+  const lost = await TestConsole.start(cluster, { namesrvs: [free ?? ''] });
+  t.teardown(() => lost.close());
+  const { json } = await lost.with({ via: 'proxy' }).ask('GET /session');
+  t.regex(`${json.code}: ${json.detail}`, /^unavailable: the console cannot reach the cluster/);
+});
+
+test.serial('a change may take longer than a client may be silent', async (t) => {
+  const impatient = await TestConsole.start(cluster, { silenceMs: 300 });
+  t.teardown(() => impatient.close());
+  const path = 'POST /groups/patient/topics/mail/receive';
+  t.is(await impatient.outcome(path, { start: 'last', waitMs: 900 }), 'ok');
+  const { hostname, port } = new URL(impatient.url);
+  await once(connect(Number(port), hostname).resume(), 'close');
+});
+
+test.serial('a search without a topic says how many it has left out, and can go on', async (t) => {
+  const names = Array.from({ length: 256 }, (_, at) => `a-${at}`);
+  for (let at = 0; at < names.length; at += 64)
+    await Promise.all(names.slice(at, at + 64).map((topic) => api.ok('POST /topics', { topic, queues: 1 })));
+  await api.ok('POST /topics/mail/messages', { body: 'x', keys: ['far'] });
+  const { items, unsearchedTopics, next } = await api.ok<Api.FoundMessages>('GET /message-search?text=far');
+  t.true(items.length === 0 && unsearchedTopics > 0);
+  t.like(await api.ok(`GET /message-search?text=far&after=${next}`), {
+    ...{ items: [{ topic: 'mail' }], unsearchedTopics: 0, next: null },
+  });
 });

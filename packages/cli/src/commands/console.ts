@@ -96,7 +96,7 @@ async function run(options: Options): Promise<void> {
   stopWithNpm();
   const stopped = new Promise((resolve) => process.once('SIGINT', resolve).once('SIGTERM', resolve));
   print(
-    `the console of ${options.namesrv} is at ${url?.origin ?? server.url}${readOnly ? ', read-only' : ''}`,
+    `the console of ${options.namesrv} is at ${url?.href.replace(/\/$/, '') ?? server.url}${readOnly ? ', read-only' : ''}`,
   );
   await stopped;
   await server.close();

@@ -4,6 +4,7 @@ import {
   dlqTopicOf,
   RequestCode,
   ResponseCode,
+  SysFlag,
   retryTopicOf,
   type MessageQueue,
 } from '@ledgermq/protocol';
@@ -53,6 +54,8 @@ export interface ResendOptions {
   /** Also those that were resent before. */
   readonly force: boolean;
   readonly dryRun: boolean;
+  /** Is sent in place of the body of each letter. */
+  readonly body?: Buffer | undefined;
 }
 
 export type ResendResult = { readonly letter: StoredMessage } & (
@@ -184,7 +187,7 @@ export class DeadLetters {
     group: string,
     queues: readonly QueueRange[],
     selection: LetterSelection,
-    { rate, toTopic, force, dryRun }: ResendOptions,
+    { rate, toTopic, force, dryRun, body }: ResendOptions,
   ): AsyncGenerator<ResendResult> {
     const places = queues.map(({ queue }) => queue);
     if (!force) await this.#requireKeyIndex(brokersOf(places));
@@ -203,7 +206,7 @@ export class DeadLetters {
         if (resent !== null) return { letter, result: 'resent-before', timestamp: resent.storeTimestamp };
         if (dryRun) return { letter, result: 'would-be-resent' };
         try {
-          const newId = await sender.send(letter);
+          const newId = await sender.send(body === undefined ? letter : withBody(letter, body));
           lock?.resent(letter);
           return { letter, result: 'resent', newId };
         } catch (error) {
@@ -290,4 +293,9 @@ async function* resentOf(letters: AsyncIterable<CheckedLetter>): AsyncGenerator<
 /** Whether the topic has the dead letters of this group, or of any. */
 function isTopicOf(group: string | null, topic: string): boolean {
   return group === null ? topic.startsWith(DLQ_TOPIC_PREFIX) : topic === dlqTopicOf(group);
+}
+
+function withBody(letter: StoredMessage, body: Buffer): StoredMessage {
+  const sysFlag = letter.record.sysFlag & ~(SysFlag.COMPRESSED | SysFlag.COMPRESSION_MASK);
+  return { ...letter, record: { ...letter.record, sysFlag, body } };
 }

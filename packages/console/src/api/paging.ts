@@ -1,3 +1,5 @@
+import { shellWord } from '@ledgermq/platform/internal';
+
 const LIMIT = 50;
 /** The queues of a topic or group are not paged, but cut off. */
 export const QUEUES_SHOWN_MAX = 2_000;
@@ -14,4 +16,9 @@ export function pageOf<Item>(
 export function matching(search: string = ''): (name: string) => boolean {
   const part = search.toLowerCase();
   return (name) => part === '' || name.toLowerCase().includes(part);
+}
+
+/** A command that lists all, followed by what applies the `search` of the request. */
+export function narrowed(command: string, search: string | undefined): string {
+  return search === undefined || search === '' ? command : `${command} | grep -iF -e ${shellWord(search)}`;
 }

@@ -41,6 +41,8 @@ export interface Operation<
   readonly body?: Body;
   /** Default: 64 KiB. */
   readonly bodyBytesMax?: number;
+  /** Sends and receives, which come too often to read all figures again after each. */
+  readonly isTraffic?: true;
   /** Null for a download of JSON lines. */
   readonly answer: TObject | null;
 }

@@ -52,7 +52,7 @@ export class Gaps {
     brokers?: readonly string[],
   ): Promise<Value[]> {
     const results = (brokers ?? (await this.#cluster.brokers())).map(async (source) => {
-      const late = (): Error => new NoResponseError(`${source} does not respond`, { outcome: 'unavailable' });
+      const late = (): Error => new NoResponseError('no response', { outcome: 'unavailable' });
       try {
         return [await this.#impatience.wait(source, read(source), late)];
       } catch (error) {

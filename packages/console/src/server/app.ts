@@ -13,6 +13,7 @@ import { requireKnownHost, requireSameOrigin, SECURITY_HEADERS, type Arrival } f
 import { describeApi } from './openapi.ts';
 import type { ConsoleOptions } from './options.ts';
 import { addPage } from './page-files.ts';
+import type { Places } from './places.ts';
 import { detailsOf } from './problems.ts';
 import { readBody, readParameters } from './validation.ts';
 
@@ -23,7 +24,6 @@ export interface App {
 
 const API = '/api/v1';
 const BODY_BYTES_MAX = 65_536;
-const REQUESTS_MAX = 256;
 const METHODS = ['GET', 'POST', 'PATCH', 'DELETE'] as const;
 
 const SESSION = { path: '/session', answer: Session } as const;
@@ -35,7 +35,7 @@ const SESSION_OPERATIONS: readonly Operation[] = [
 
 export const OPERATIONS: readonly Operation[] = [...SESSION_OPERATIONS, ...ROUTES];
 
-export async function createApp(options: ConsoleOptions): Promise<App> {
+export async function createApp(options: ConsoleOptions, places: Places): Promise<App> {
   const entrance = new Entrance(options);
   const local = options.local === undefined ? null : new LocalNodes(options.local, options.log);
   const app = guardedServer(options);
@@ -54,6 +54,7 @@ export async function createApp(options: ConsoleOptions): Promise<App> {
         identities.set(request, await entrance.identify(arrivalOf(request)));
       },
       async handler(request, reply) {
+        places.execute(request.raw);
         const context = { readOnly: options.readOnly ?? false, nodes: { tasks: options.tasks, local } };
         await entrance.use(identities.get(request) ?? null, (caller) =>
           execute(route, { ...context, caller, log: options.log }, request, reply),
@@ -96,16 +97,11 @@ function guardedServer(options: ConsoleOptions): FastifyInstance {
   // Web pages can send plain text to any host without permission.
   app.removeContentTypeParser('text/plain');
   app.setErrorHandler(fail);
-  let open = 0;
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(SECURITY_HEADERS);
     requireKnownHost(arrivalOf(request), options);
     // Other sites may link to the page.
     if (request.routeOptions.url !== '/') requireSameOrigin(arrivalOf(request), options);
-    if (open >= REQUESTS_MAX) throw new Problem('too-many-requests', `${open} requests are in progress`);
-    if (reply.raw.closed) return;
-    open += 1;
-    reply.raw.once('close', () => (open -= 1));
     if (request.is404) throw missingRoute(app, request, reply);
   });
   return app;

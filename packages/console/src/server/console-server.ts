@@ -2,10 +2,11 @@ import { joinHostPort } from '@ledgermq/protocol/internal';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { inspect } from 'node:util';
 import type { App } from './app.ts';
 import type { ConsoleOptions } from './options.ts';
+import { Places } from './places.ts';
 
 export interface ConsoleServer {
   /** Such as `http://127.0.0.1:18090`. */
@@ -13,7 +14,7 @@ export interface ConsoleServer {
   close(): Promise<void>;
 }
 
-const CONNECTIONS_MAX = 512;
+const PLACES = { connections: 512, requests: 256 };
 const LIMITS = { maxHeaderSize: 16_384, headersTimeout: 10_000, requestTimeout: 30_000 };
 /** Also ends the download of a client that has stopped reading. */
 const SILENCE_MS = 120_000;
@@ -25,9 +26,11 @@ const SILENCE_MS = 120_000;
  */
 export async function startConsole(options: ConsoleOptions): Promise<ConsoleServer> {
   let app: Promise<App> | null = null;
+  const places = new Places(PLACES);
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
+    if (!places.arrived(request, response)) return;
     if (request.url === '/livez') return void response.end('ok\n');
-    app ??= import('./app.ts').then(({ createApp }) => createApp(options));
+    app ??= import('./app.ts').then(({ createApp }) => createApp(options, places));
     app.then(
       (loaded) => loaded.serve(request, response),
       (error: unknown) => {
@@ -40,8 +43,8 @@ export async function startConsole(options: ConsoleOptions): Promise<ConsoleServ
   const server: Server = https
     ? createSecureServer({ ...LIMITS, ...https }, serve)
     : createServer(LIMITS, serve);
-  server.maxConnections = CONNECTIONS_MAX;
-  server.timeout = SILENCE_MS;
+  server.on('connection', (socket: Socket) => places.connected(socket));
+  server.timeout = options.silenceMs ?? SILENCE_MS;
   await once(server.listen(listen), 'listening');
   const { port } = server.address() as AddressInfo;
   return {

@@ -1,4 +1,4 @@
-import { AccessDeniedException } from '@ledgermq/client/internal';
+import { AccessDeniedException, asError } from '@ledgermq/client/internal';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import { parse, serialize } from 'cookie';
 import type { Session } from '../api/schemas/session.ts';
@@ -7,6 +7,7 @@ import { Callers } from '../callers/callers.ts';
 import { Problem } from '../errors.ts';
 import { Attempts } from './attempts.ts';
 import {
+  allowsAnonymous,
   clientAddressOf,
   requireAnonymousAllowed,
   requireConfidential,
@@ -79,7 +80,10 @@ export class Entrance {
   /** Where anonymous requests are allowed, they are tried even if no server responds, because the cluster checks them anyway. */
   async #hasAccessControl(arrival: Arrival): Promise<boolean> {
     const hasKeys = this.#sessions.find(this.#tokenOf(arrival)) !== null || basicKeys(arrival) !== null;
-    const isProtected = await this.#callers.hasAccessControl().catch(() => hasKeys);
+    const isProtected = await this.#callers.hasAccessControl().catch((error: unknown) => {
+      if (hasKeys || allowsAnonymous(arrival, this.#options)) return hasKeys;
+      throw new Problem('unavailable', `the console cannot reach the cluster: ${asError(error).message}`);
+    });
     if (!isProtected) requireAnonymousAllowed(arrival, this.#options);
     return isProtected;
   }

@@ -43,14 +43,13 @@ export async function execute(
     reply.hijack();
   } finally {
     socket.setTimeout(timeout);
-    // Sends and receives come too often to read everything again.
-    if (changes && route.query?.properties['dryRun'] !== undefined) caller.forgetFigures();
+    if (changes && route.isTraffic !== true) caller.forgetFigures();
   }
 }
 
-/** A terminal may take a pasted control character as a key, which can end the quotes around it. */
+/** A terminal may take a pasted control character as a key, which can end the quotes around it. Bidirectional controls hide what is copied. */
 function safeCommand({ command = null }: { readonly command?: string | null }): string | null {
-  return command !== null && /\p{Cc}/u.test(command) ? null : command;
+  return command !== null && /[\p{Cc}\p{Bidi_Control}]/u.test(command) ? null : command;
 }
 
 /** A failure before the first line is a problem response. A later one breaks the connection, so that a part is not taken for all. */

@@ -37,8 +37,12 @@ export function requireSameOrigin({ headers }: Arrival, { url }: Rules): void {
     throw new Problem('foreign-request', 'requests from pages of other sites are not allowed');
 }
 
-export function requireAnonymousAllowed(arrival: Arrival, { allowAnonymous = false }: Rules): void {
-  if (allowAnonymous || isFromThisMachine(arrival)) return;
+export function allowsAnonymous(arrival: Arrival, { allowAnonymous = false }: Rules): boolean {
+  return allowAnonymous || isFromThisMachine(arrival);
+}
+
+export function requireAnonymousAllowed(arrival: Arrival, rules: Rules): void {
+  if (allowsAnonymous(arrival, rules)) return;
   throw new Problem(
     'foreign-request',
     'the cluster has no access control, so the console serves only its own machine; --allow-anonymous lets everyone in',

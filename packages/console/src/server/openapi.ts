@@ -45,7 +45,7 @@ function describeOperation({ id, summary, path, params, query, body, answer }: O
       required: requiredOf(body).length > 0,
       content: { 'application/json': { schema: body } },
     },
-    responses: { 200: { description: summary, content }, '4XX': problem, 503: problem },
+    responses: { 200: { description: summary, content }, '4XX': problem, 500: problem, 503: problem },
   };
 }
 

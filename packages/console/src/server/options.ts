@@ -11,6 +11,8 @@ export interface ConsoleOptions extends Omit<ClusterAddress, 'probes'> {
   readonly readOnly?: boolean;
   /** Serves other machines although the cluster has no access control. */
   readonly allowAnonymous?: boolean;
+  /** After this time without traffic a connection is closed, unless it waits for a change. Default: 2 minutes. */
+  readonly silenceMs?: number;
   readonly tasks: AdminPortTasks;
   /** The cluster, if this program runs it. */
   readonly local?: LocalCluster | undefined;

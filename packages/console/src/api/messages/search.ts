@@ -1,7 +1,8 @@
 import { AccessDeniedException, groupBy, mapConcurrently } from '@ledgermq/client/internal';
 import { SystemTopic } from '@ledgermq/protocol';
+import type { Static } from 'typebox';
 import type { Call } from '../route.ts';
-import type { MessageSummary } from '../schemas/messages.ts';
+import type { MessageSummary, SearchQuery } from '../schemas/messages.ts';
 import { summaryOf } from './summary.ts';
 
 /** The key index of a broker is by topic, so each one costs a request. */
@@ -13,20 +14,22 @@ const WAITING_TOPICS = [SystemTopic.TIMER, SystemTopic.SCHEDULE, SystemTopic.HAL
 /** The messages that have a text as their id or as a key. Those that have not arrived in their topic count if there are no others. */
 export async function searchMessages(
   call: Call,
-  text: string,
-  topic: string | undefined,
-): Promise<{ items: MessageSummary[]; unsearchedTopics: number }> {
+  { text, topic, after = '' }: Static<typeof SearchQuery>,
+): Promise<{ items: MessageSummary[]; unsearchedTopics: number; next: string | null }> {
   const { caller, gaps } = call;
   const copy = await caller.admin.messages.findByOffsetId(text, gaps);
-  if (copy !== null) return { items: [summaryOf(copy)], unsearchedTopics: 0 };
-  const topics = topic === undefined ? await caller.admin.topics.names() : [topic];
+  if (copy !== null) return { items: [summaryOf(copy)], unsearchedTopics: 0, next: null };
+  const topics =
+    topic === undefined ? (await caller.admin.topics.names()).filter((name) => name > after).sort() : [topic];
   let found = await withKey(call, text, topics.slice(0, TOPICS_MAX), topic !== undefined);
-  if (found.length === 0) {
+  if (found.length === 0 && after === '') {
     const waiting = await withKey(call, text, WAITING_TOPICS, false);
     const wanted = waiting.filter((one) => topic === undefined || one.topic === topic);
     found = [...groupBy(wanted, ({ msgId }) => msgId).values()].flatMap((copies) => copies.slice(0, 1));
   }
-  return { items: found.slice(0, FOUND_MAX), unsearchedTopics: Math.max(0, topics.length - TOPICS_MAX) };
+  const unsearchedTopics = Math.max(0, topics.length - TOPICS_MAX);
+  const next = unsearchedTopics === 0 ? null : (topics[TOPICS_MAX - 1] ?? null);
+  return { items: found.slice(0, FOUND_MAX), unsearchedTopics, next };
 }
 
 /** The newest first. @param isNamed whether a topic that the user may not read is an error */

@@ -4,20 +4,23 @@ import {
   failureLine,
   failureOf,
   ledgermq,
+  operand,
   letterJson,
   meets,
 } from '@ledgermq/client/internal';
 import type {
   LetterFilter as Filter,
   LetterSelection,
+  Operand,
   QueueRange,
   StoredMessage,
 } from '@ledgermq/client/internal';
 import { dlqTopicOf } from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';
-import { inTime, LIMIT, newestPage, rangesOf, timeCursorOf } from '../messages/newest-page.ts';
+import { Problem } from '../../errors.ts';
+import { LIMIT, newestPage, rangesOf, timeCursorOf } from '../messages/newest-page.ts';
 import { flagsOf, momentOf, summaryOf } from '../messages/summary.ts';
-import { matching, pageOf } from '../paging.ts';
+import { matching, narrowed, pageOf } from '../paging.ts';
 import { download, route, type Call, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import {
@@ -38,6 +41,10 @@ import {
 import { GroupPath } from '../schemas/groups.ts';
 
 const COUNTED_PER_QUEUE_MAX = 10_000;
+const COUNTING_MS = 3_000;
+const EDITED_BYTES_MAX = 2 * 1024 * 1024;
+/** Proxies end a request after a minute. */
+const QUICK_RESEND_SECONDS = 30;
 const REASONS_MAX = 100;
 const ERRORS_MAX = 5;
 
@@ -59,7 +66,7 @@ export const deadLetterRoutes: readonly Route[] = [
           letters: deadLetters,
           lastAt: lastLetterAt || null,
         }));
-      return { ...pageOf(groups, query), command: ledgermq('dlq', 'list') };
+      return { ...pageOf(groups, query), command: narrowed(ledgermq('dlq', 'list'), query.search) };
     },
   }),
   route({
@@ -84,7 +91,7 @@ export const deadLetterRoutes: readonly Route[] = [
         failedAt: failedAt(letter),
         resentAt: (await caller.admin.deadLetters.findResent(letter, group))?.storeTimestamp ?? null,
       }));
-      return { ...page, command: ledgermq('dlq', 'list', group, ...filterFlags(query)) };
+      return { ...page, command: ledgermq('dlq', 'list', operand(group), ...filterFlags(query)) };
     },
   }),
   route({
@@ -108,9 +115,10 @@ export const deadLetterRoutes: readonly Route[] = [
       const reasons = await reasonsIn(call, ranges);
       return {
         items: reasons.sort((a, b) => b.letters - a.letters).slice(0, REASONS_MAX),
+        reasons: reasons.length,
         counted: reasons.reduce((sum, { letters }) => sum + letters, 0),
         letters: stats.reduce((sum, { messages }) => sum + messages, 0),
-        command: ledgermq('dlq', 'list', params.group),
+        command: ledgermq('dlq', 'list', operand(params.group)),
       };
     },
   }),
@@ -142,11 +150,15 @@ export const deadLetterRoutes: readonly Route[] = [
     params: GroupPath,
     query: ChangeQuery,
     body: Resend,
+    bodyBytesMax: EDITED_BYTES_MAX,
     answer: ResendResult,
     async handle(call) {
       const { params, query, body, caller, signal } = call;
       const [{ group }, { dryRun = false }, { letters, toTopic = false, rate }] = [params, query, body];
-      const options = { dryRun, toTopic, force: false, ...(rate !== undefined && { rate }) };
+      const edited = body.body === undefined ? undefined : Buffer.from(body.body);
+      if (edited !== undefined && !('ids' in letters && letters.ids.length === 1))
+        throw new Problem('invalid-request', 'body needs the id of exactly one letter');
+      const options = { dryRun, toTopic, force: false, body: edited, ...(rate !== undefined && { rate }) };
       const counts = { resent: 0, resentBefore: 0, failed: 0 };
       const errors = new Set<string>();
       for await (const one of caller.admin.deadLetters.resend(
@@ -163,13 +175,22 @@ export const deadLetterRoutes: readonly Route[] = [
       }
       const before =
         counts.resentBefore === 0 ? '' : `, and leaves out ${counts.resentBefore} that were resent before`;
+      const failed = counts.failed === 0 ? '' : `; ${counts.failed} failed`;
+      const seconds = Math.round(counts.resent / (rate ?? Infinity));
+      const warnings = [
+        toTopic && 'all groups of these topics get them again',
+        dryRun &&
+          seconds > QUICK_RESEND_SECONDS &&
+          `this takes ${seconds} s, and stops if its connection ends, as at a reload; repeating it then sends the rest`,
+      ].filter((warning) => warning !== false);
       const selected = selectionWords(letters);
       const flags = flagsOf({ all: selected.length === 0, 'to-topic': toTopic, rate: rate?.toString() });
       return {
         ...{ dryRun, ...counts },
-        effect: `resends ${counted(counts.resent, 'dead letter')} to ${toTopic ? 'their topics' : group}${before}`,
-        warnings: [...(toTopic ? ['all groups of these topics get them again'] : []), ...errors],
-        command: ledgermq('dlq', 'resend', group, ...selected, ...flags),
+        effect: `resends ${counted(counts.resent, 'dead letter')}${edited === undefined ? '' : ' with another body'} to ${toTopic ? 'their topics' : group}${before}${failed}`,
+        warnings: [...warnings, ...errors],
+        command:
+          edited !== undefined ? null : ledgermq('dlq', 'resend', operand(group), ...selected, ...flags),
       };
     },
   }),
@@ -203,7 +224,7 @@ export const deadLetterRoutes: readonly Route[] = [
         command: ledgermq(
           'dlq',
           'delete',
-          group,
+          operand(group),
           ...selectionWords(letters),
           ...flagsOf({ resent: onlyResent }),
         ),
@@ -219,7 +240,9 @@ function allQueuesOf({ caller }: Call, group: string): Promise<QueueRange[]> {
 
 async function reasonsIn({ caller, signal }: Call, ranges: readonly QueueRange[]): Promise<LetterReason[]> {
   const reasons = new Map<string, LetterReason>();
-  await inTime(signal, async (limited) => {
+  const late = AbortSignal.timeout(COUNTING_MS);
+  const limited = AbortSignal.any([signal, late]);
+  try {
     for await (const letter of caller.admin.messages.read(ranges, { signal: limited })) {
       const [failure, at] = [failureLine(failureOf(letter)), failedAt(letter)];
       const { letters = 0, firstAt = at, lastAt = at } = reasons.get(failure) ?? {};
@@ -230,12 +253,14 @@ async function reasonsIn({ caller, signal }: Call, ranges: readonly QueueRange[]
         lastAt: Math.max(lastAt, at),
       });
     }
-  });
+  } catch (error) {
+    if (!late.aborted) throw error;
+  }
   return [...reasons.values()];
 }
 
-function selectionWords(selection: LetterSelection): readonly string[] {
-  return 'ids' in selection ? selection.ids : filterFlags(selection);
+function selectionWords(selection: LetterSelection): readonly (string | Operand)[] {
+  return 'ids' in selection ? selection.ids.map(operand) : filterFlags(selection);
 }
 
 function filterFlags({ reason, exact, key, since, until }: Filter): string[] {

@@ -6,12 +6,19 @@ import {
   groupActivity,
   groupBy,
 } from '@ledgermq/client/internal';
-import { ledgermq, onEach, resetTotals, resetWords, subscribedQueues } from '@ledgermq/client/internal';
+import {
+  ledgermq,
+  operand,
+  onEach,
+  resetTotals,
+  resetWords,
+  subscribedQueues,
+} from '@ledgermq/client/internal';
 import type { GroupActivity, GroupOnBroker, GroupQueue, GroupSummary } from '@ledgermq/client/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
-import { matching, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
+import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { Group, GroupChange, GroupPath, Groups, GroupsQuery, GroupUpdate } from '../schemas/groups.ts';
@@ -31,7 +38,7 @@ export const groupRoutes: readonly Route[] = [
       const found = value.filter(({ group, exists }) => exists && matches(group));
       const { items, total } = pageOf(query.sort === 'name' ? found : groupsByLag(found), query);
       const command = query.sort === 'name' ? ledgermq('groups', 'list') : ledgermq('lag');
-      return { items: items.map(summaryJson), total, time, command };
+      return { items: items.map(summaryJson), total, time, command: narrowed(command, query.search) };
     },
   }),
   route({
@@ -71,7 +78,7 @@ export const groupRoutes: readonly Route[] = [
         ...{ dryRun, group },
         effect: paused ? `delivers no messages to ${members}` : `delivers messages to ${members} again`,
         warnings: paused ? ['its messages wait, but may expire meanwhile'] : [],
-        command: ledgermq('groups', 'update', group, paused ? '--no-consume' : '--consume'),
+        command: ledgermq('groups', 'update', operand(group), paused ? '--no-consume' : '--consume'),
       };
     },
   }),
@@ -94,7 +101,7 @@ export const groupRoutes: readonly Route[] = [
         ...{ dryRun, group },
         effect: `deletes ${group}, its offsets and its retries; it has not consumed ${counted(lag, 'message')}`,
         warnings: members.length === 0 ? [] : [`${counted(members.length, 'member')} will create it again`],
-        command: ledgermq('groups', 'delete', group),
+        command: ledgermq('groups', 'delete', operand(group)),
       };
     },
   }),
@@ -129,7 +136,7 @@ export const groupRoutes: readonly Route[] = [
           fromOffset,
           toOffset,
         })),
-        command: ledgermq('groups', 'reset', group, '-t', topic, ...target),
+        command: ledgermq('groups', 'reset', operand(group), '-t', topic, ...target),
       };
     },
   }),
@@ -188,6 +195,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
     inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
+    passed: activity.queues.reduce((sum, { nextOffset }) => sum + nextOffset, 0),
     retries: places[0].config.retryMaxTimes,
     members: connections.map(({ clientId, clientAddr, language }) => ({
       ...{ clientId, address: clientAddr, language },
@@ -211,7 +219,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     findings: (found === null ? [] : checkGroup({ ...found, consumeEnable })).map(
       ({ severity, cause, remedy, command }) => ({ severity, cause, remedy, command }),
     ),
-    command: ledgermq('groups', 'show', group),
+    command: ledgermq('groups', 'show', operand(group)),
   };
 }
 

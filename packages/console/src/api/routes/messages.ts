@@ -4,6 +4,7 @@ import {
   FOUND_MAX,
   isOwnProperty,
   ledgermq,
+  operand,
   mapConcurrently,
 } from '@ledgermq/client/internal';
 import type { Static } from 'typebox';
@@ -37,8 +38,14 @@ export const messageRoutes: readonly Route[] = [
       const { topic, key, tag, since, until } = call.query;
       if (key !== undefined && tag !== undefined)
         throw new Problem('invalid-request', 'give either key or tag');
-      const flags = flagsOf({ key, tag, since: momentOf(since), until: momentOf(until) });
-      return { ...(await listed(call, call.query)), command: ledgermq('messages', 'list', topic, ...flags) };
+      const page = await listed(call, call.query);
+      // With `--since` the command begins at that time, and the page ends there.
+      const oldest = since === undefined || key !== undefined ? undefined : page.items.at(-1)?.storedAt;
+      const flags = flagsOf({
+        ...{ key, tag, since: momentOf(oldest ?? since), until: momentOf(until) },
+        limit: oldest === undefined ? undefined : String(page.items.length),
+      });
+      return { ...page, command: ledgermq('messages', 'list', operand(topic), ...flags) };
     },
   }),
   route({
@@ -49,9 +56,8 @@ export const messageRoutes: readonly Route[] = [
     query: SearchQuery,
     answer: FoundMessages,
     async handle(call) {
-      const { text, topic } = call.query;
-      const command = topic === undefined ? null : ledgermq('messages', 'list', topic, '--key', text);
-      return { ...(await searchMessages(call, text, topic)), command };
+      const found = await searchMessages(call, call.query);
+      return { ...found, command: searchCommand(call.query, found.items) };
     },
   }),
   route({
@@ -110,11 +116,23 @@ export const messageRoutes: readonly Route[] = [
       return {
         ...{ topic, msgId, total },
         items: explanations.flat(),
-        command: ledgermq('messages', 'explain', id, ...flagsOf({ topic, group: query.group })),
+        command: ledgermq('messages', 'explain', operand(id), ...flagsOf({ topic, group: query.group })),
       };
     },
   }),
 ];
+
+/** No command searches several topics, or the keys of messages that wait. */
+function searchCommand(
+  { text, topic }: Static<typeof SearchQuery>,
+  items: readonly MessageSummary[],
+): string | null {
+  const [first, second] = items;
+  if (first !== undefined && second === undefined) return ledgermq('messages', 'show', first.id);
+  const only = topic ?? first?.topic;
+  if (only === undefined || items.some(({ storedIn }) => storedIn !== only)) return null;
+  return ledgermq('messages', 'list', operand(only), '--key', text);
+}
 
 async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<Page<MessageSummary>> {
   const { caller, gaps } = call;

@@ -1,8 +1,10 @@
 import type { MessageQueue } from '@ledgermq/client';
 import {
   brokersOf,
+  counted,
   groupBy,
   ledgermq,
+  operand,
   onEach,
   ownProperties,
   receiveFrom,
@@ -15,12 +17,14 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Static } from 'typebox';
 import { Problem } from '../../errors.ts';
+import { previewReceive, previewSend } from '../messages/previews.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
+import { ChangeQuery } from '../schemas/common.ts';
 import { NewMessage, Receive, ReceivedMessages, SentMessage, Settle, Settled } from '../schemas/messaging.ts';
 import { SubscriptionPath, type ReceivedMessage as MessageJson } from '../schemas/messaging.ts';
 import { TopicPath } from '../schemas/topics.ts';
 
-type ReceiveCall = Call<Static<typeof SubscriptionPath>, undefined, Receive>;
+type ReceiveCall = Call<Static<typeof SubscriptionPath>, unknown, Receive>;
 
 const LEASE_MS = 30_000;
 /** A body of 4 MiB in base64, and its properties. */
@@ -33,6 +37,14 @@ const JOIN_MS_MAX = 250;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Longer bodies and lists are left out of the command. */
 const COMMAND_CHARS_MAX = 1_000;
+const TRAFFIC = { query: ChangeQuery, isTraffic: true } as const;
+const SETTLING: Readonly<Record<NonNullable<Settle['action']>, string>> = {
+  acknowledge: 'acknowledges',
+  retry: 'schedules another attempt for',
+  extend: 'extends the lease of',
+  release: 'gives back',
+  'dead-letter': 'makes a dead letter of each of',
+};
 
 export const messagingRoutes: readonly Route[] = [
   route({
@@ -41,15 +53,25 @@ export const messagingRoutes: readonly Route[] = [
     id: 'sendMessage',
     summary: 'Send a message; the response comes when a majority has it on disk',
     params: TopicPath,
+    ...TRAFFIC,
     body: NewMessage,
     bodyBytesMax: SEND_BYTES_MAX,
     answer: SentMessage,
-    async handle({ params: { topic }, body: message, caller, signal }) {
+    async handle(call) {
+      const { params, query, body: message, caller, signal } = call;
+      const [{ topic }, { dryRun = false }] = [params, query];
       const { body, encoding = 'utf8', tag, keys, properties, shardingKey, brokerName, delayMs } = message;
       if (encoding === 'base64' && !BASE64.test(body))
         throw new Problem('invalid-request', 'body is not base64');
       if (brokerName !== undefined && shardingKey !== undefined)
         throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
+      const size = counted(Buffer.byteLength(body, encoding), 'byte');
+      const effect = `stores a new ${(delayMs ?? 0) > 0 ? 'delayed ' : ''}message of ${size} in ${topic}`;
+      const change = { dryRun, effect, warnings: [], command: sendCommand(topic, message) };
+      if (dryRun) {
+        const { readers, warnings } = await previewSend(call, topic);
+        return { ...change, effect: effect + readers, warnings };
+      }
       const { messageQueue, msgId, offsetMsgId, queueOffset, sendStatus, attempts } =
         await caller.producer.send(
           {
@@ -69,7 +91,7 @@ export const messagingRoutes: readonly Route[] = [
         );
       return {
         ...{ msgId, offsetMsgId, brokerName: messageQueue.brokerName, queueId: messageQueue.queueId },
-        ...{ queueOffset, sendStatus, attempts, command: sendCommand(topic, message) },
+        ...{ queueOffset, sendStatus, attempts, ...change },
       };
     },
   }),
@@ -79,19 +101,41 @@ export const messagingRoutes: readonly Route[] = [
     id: 'receiveMessages',
     summary: 'Take messages on lease, as a member of a consumer group',
     params: SubscriptionPath,
+    ...TRAFFIC,
     body: Receive,
     answer: ReceivedMessages,
     async handle(call) {
-      const { params, body, caller, gaps, signal } = call;
+      const { params, query, body, caller, gaps, signal } = call;
       const found = await caller.cluster.routes.refresh(params.topic);
       if (found === null) throw gaps.notFound(`topic ${params.topic}`);
       const brokers = brokersOf(found.subscribeQueues);
+      const { dryRun = false } = query;
+      const effect = (messages: string): string =>
+        `takes ${messages} of ${params.topic} on lease for ${params.group}, for ${(body.leaseMs ?? LEASE_MS) / 1_000} s`;
+      if (dryRun) {
+        const warnings = await previewReceive(call, params, brokers);
+        if ((body.tags ?? '*') !== '*') warnings.push(`${params.group} skips the messages with other tags`);
+        return {
+          items: [],
+          dryRun,
+          effect: effect(`up to ${counted(body.max ?? 1, 'message')}`),
+          warnings,
+          command: null,
+        };
+      }
       const deadline = performance.now() + (body.waitMs ?? 0);
       // Requests that waited at all broker groups at once could take more than `max`.
       for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
         const items = await takeRound(call, brokers);
         const leftMs = deadline - performance.now();
-        if (items.length > 0 || leftMs <= 0 || signal.aborted) return { items, command: null };
+        if (items.length > 0 || leftMs <= 0 || signal.aborted)
+          return {
+            items,
+            dryRun,
+            effect: effect(counted(items.length, 'message')),
+            warnings: [],
+            command: null,
+          };
         await delay(Math.min(pauseMs, leftMs));
       }
     },
@@ -102,11 +146,13 @@ export const messagingRoutes: readonly Route[] = [
     id: 'settleMessages',
     summary: 'Acknowledge received messages, or retry them or extend their leases; may be repeated',
     params: SubscriptionPath,
+    ...TRAFFIC,
     body: Settle,
     bodyBytesMax: 512 * 1024,
     answer: Settled,
     async handle({
       params: { group, topic },
+      query: { dryRun = false },
       body: { receipts, action = 'acknowledge', error, ms },
       caller,
     }) {
@@ -116,11 +162,14 @@ export const messagingRoutes: readonly Route[] = [
       await onEach([...groupBy(leases, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
         if (!caller.cluster.hasSeen(brokerName) && !(await caller.cluster.brokers()).includes(brokerName))
           throw new Problem('not-found', 'a receipt names an unknown broker group');
+        if (dryRun) return;
         const settlements = own.map((lease) => ({ ...lease, action, ms: time, error }));
         const settled = await settleAt(caller.cluster, { brokerName, group, topic }, settlements);
         for (const [i, { at }] of own.entries()) results[at] = settled[i] ?? 'stale';
       });
-      return { results, command: null };
+      const count = dryRun ? receipts.length : results.filter((result) => result !== 'stale').length;
+      const effect = `${SETTLING[action]} ${counted(count, 'message')} of ${group}`;
+      return { results, dryRun, effect, warnings: [], command: null };
     },
   }),
 ];
@@ -201,7 +250,7 @@ function sendCommand(topic: string, message: NewMessage): string | null {
   const { body, encoding, tag, keys = [], properties = {}, shardingKey, delayMs } = message;
   if (encoding === 'base64' || body.length > COMMAND_CHARS_MAX || shardingKey !== undefined) return null;
   return ledgermq(
-    ...['send', topic, '--body', body],
+    ...['send', operand(topic), '--body', body],
     ...(tag === undefined ? [] : ['--tag', tag]),
     ...(keys.length === 0 ? [] : ['--keys', keys.join(' ')]),
     ...Object.entries(properties).flatMap(([name, value]) => ['--property', `${name}=${value}`]),

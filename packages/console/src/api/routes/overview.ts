@@ -24,10 +24,7 @@ const DIAGNOSIS: Figure<Diagnosis & { readonly groups: number }> = {
       probes: caller.probes,
       summaries: own.list.length === 0 ? groups?.value : undefined,
     };
-    let diagnosis = diagnose(await gatherFacts(caller.admin, options));
-    // A gateway holds requests during an election, which may take longer than the console waits.
-    if (diagnosis.findings.some(({ check }) => check === 'gateway'))
-      diagnosis = diagnose(await gatherFacts(caller.admin, options));
+    const diagnosis = diagnose(await gatherFacts(caller.admin, options));
     for (const { checks, subject, reason } of diagnosis.unchecked)
       gaps.add({ source: subject, reason: `${reason}; not checked: ${checks.join(', ')}` });
     return { ...diagnosis, groups: groups?.value.length ?? 0 };
@@ -77,7 +74,7 @@ export const overviewRoutes: readonly Route[] = [
         brokers: countersOf(survey.value),
         lag: isWhole ? all.reduce((sum, { lag }) => sum + lag, 0) : null,
         topics: topics?.value ?? null,
-        groups: all?.length ?? null,
+        groups: isWhole ? all.length : null,
         nodes: nodes.length,
         nodesUp: nodes.filter(({ reachable }) => reachable).length,
         mostBehind: (all ?? [])

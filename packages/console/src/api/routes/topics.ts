@@ -4,13 +4,14 @@ import {
   counted,
   groupActivity,
   ledgermq,
+  operand,
 } from '@ledgermq/client/internal';
 import { mapConcurrently, unlessRetiring } from '@ledgermq/client/internal';
 import type { TopicOnBroker, TopicStats } from '@ledgermq/client/internal';
 import { plainTopic, TopicPerm, validateTopic } from '@ledgermq/protocol';
 import { reserveTimeMs } from '@ledgermq/protocol/internal';
 import { Problem } from '../../errors.ts';
-import { matching, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
+import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
 import { route, type Call, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import {
@@ -53,7 +54,7 @@ export const topicRoutes: readonly Route[] = [
           ),
         ),
         total,
-        command: ledgermq('topics', 'list', ...flags),
+        command: narrowed(ledgermq('topics', 'list', ...flags), query.search),
       };
     },
   }),
@@ -81,7 +82,7 @@ export const topicRoutes: readonly Route[] = [
       return {
         ...{ dryRun, warnings: [], topic, messages: 0, groups: [] },
         effect: `creates ${topic} with ${counted(queues, 'queue')} in each of ${brokers.join(', ')}`,
-        command: ledgermq('topics', 'create', topic, '--queues', queues),
+        command: ledgermq('topics', 'create', operand(topic), '--queues', queues),
       };
     },
   }),
@@ -95,10 +96,10 @@ export const topicRoutes: readonly Route[] = [
     async handle(call) {
       const { topic } = call.params;
       const { places, stats, groups } = await readTopic(call, topic);
-      const { messages, lastMessageAt } = summaryOf(topic, stats);
+      const { messages, storedEver, lastMessageAt } = summaryOf(topic, stats);
       const queues = stats.flatMap((one) => one.queues).slice(0, QUEUES_SHOWN_MAX);
       return {
-        ...{ topic, messages: messages ?? 0, lastMessageAt },
+        ...{ topic, messages: messages ?? 0, storedEver: storedEver ?? 0, lastMessageAt },
         brokers: places.map(({ brokerName, config }) => ({
           brokerName,
           readQueues: config.readQueueNums,
@@ -115,7 +116,7 @@ export const topicRoutes: readonly Route[] = [
           }),
         ),
         groups: await readersOf(call, topic, groups, brokersOf(places)),
-        command: ledgermq('topics', 'show', topic),
+        command: ledgermq('topics', 'show', operand(topic)),
       };
     },
   }),
@@ -151,7 +152,7 @@ export const topicRoutes: readonly Route[] = [
       return {
         ...{ dryRun, warnings, topic, messages: messagesIn(stats), groups },
         effect: `gives ${topic} ${counted(queues, 'queue')} in each of ${brokersOf(places).join(', ')}`,
-        command: ledgermq('topics', 'update', topic, '--queues', queues),
+        command: ledgermq('topics', 'update', operand(topic), '--queues', queues),
       };
     },
   }),
@@ -174,7 +175,7 @@ export const topicRoutes: readonly Route[] = [
         ...{ dryRun, topic, messages, groups },
         effect: `deletes ${topic} with ${counted(messages, 'message')}, for good`,
         warnings: groups.length === 0 ? [] : [`it is used by ${counted(groups.length, 'consumer group')}`],
-        command: ledgermq('topics', 'delete', topic),
+        command: ledgermq('topics', 'delete', operand(topic)),
       };
     },
   }),
@@ -211,10 +212,12 @@ async function statsOfAll(
 }
 
 function summaryOf(topic: string, stats: readonly TopicStats[]): TopicSummary {
-  if (stats.length === 0) return { topic, queues: null, messages: null, lastMessageAt: null };
+  if (stats.length === 0)
+    return { topic, queues: null, messages: null, storedEver: null, lastMessageAt: null };
   const last = Math.max(...stats.map(({ lastUpdateTimestamp }) => lastUpdateTimestamp ?? 0));
   const queues = stats.reduce((sum, one) => sum + one.queues.length, 0);
-  return { topic, queues, messages: messagesIn(stats), lastMessageAt: last === 0 ? null : last };
+  const storedEver = stats.flatMap((one) => one.queues).reduce((sum, { maxOffset }) => sum + maxOffset, 0);
+  return { topic, queues, messages: messagesIn(stats), storedEver, lastMessageAt: last === 0 ? null : last };
 }
 
 function messagesIn(stats: readonly TopicStats[]): number {

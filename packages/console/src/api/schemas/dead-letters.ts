@@ -45,7 +45,8 @@ export type LetterReason = Static<typeof LetterReason>;
 
 export const LetterReasons = answer('LetterReasons', {
   items: Type.Array(LetterReason, { description: 'The 100 most frequent.' }),
-  counted: count('Letters that were read: at most the newest 10,000 of each queue.'),
+  reasons: count('Different failures among the letters that were read.'),
+  counted: count('Letters that were read in 3 s, from the newest 10,000 of each queue.'),
   letters: count('All letters of the group.'),
 });
 export type LetterReasons = Static<typeof LetterReasons>;
@@ -68,16 +69,14 @@ export const Letters = answer('Letters', {
 });
 export type Letters = Static<typeof Letters>;
 
-const Selection = Type.Union(
-  [
-    input({ ids: Type.Array(MessageId, { minItems: 1, maxItems: 200 }) }),
-    input({ ...FILTER, resent: Type.Optional(flag('Only those that were resent.')) }),
-  ],
-  { description: 'Ids, or a filter. `{}` selects all.' },
-);
+const Ids = input({ ids: Type.Array(MessageId, { minItems: 1, maxItems: 200 }) });
+const SELECTION = { description: 'Ids, or a filter. `{}` selects all.' };
 
 export const Resend = input({
-  letters: Selection,
+  letters: Type.Union([Ids, LetterFilter], SELECTION),
+  body: Type.Optional(
+    Type.String({ description: 'Is sent in place of the body. Only with one id.', minLength: 1 }),
+  ),
   rate: Type.Optional(
     Type.Integer({ description: 'Per second. Default: no limit.', minimum: 1, maximum: 100_000 }),
   ),
@@ -93,7 +92,12 @@ export const ResendResult = answer('ResendResult', {
 });
 export type ResendResult = Static<typeof ResendResult>;
 
-export const Discard = input({ letters: Selection });
+export const Discard = input({
+  letters: Type.Union(
+    [Ids, input({ ...FILTER, resent: Type.Optional(flag('Only those that were resent.')) })],
+    SELECTION,
+  ),
+});
 export type Discard = Static<typeof Discard>;
 
 export const DiscardResult = answer('DiscardResult', {

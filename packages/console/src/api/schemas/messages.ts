@@ -78,11 +78,13 @@ export type Messages = Static<typeof Messages>;
 export const SearchQuery = input({
   text: Type.String({ description: 'An id or a key.', minLength: 1, maxLength: 1_024 }),
   topic: Type.Optional(TopicName),
+  after: Type.Optional(TopicName),
 });
 
 export const FoundMessages = answer('FoundMessages', {
   items: Type.Array(MessageSummary, { description: 'The newest 50, the newest first.' }),
-  unsearchedTopics: count('Without `topic`, only the first 256 topics are searched.'),
+  unsearchedTopics: count('Without `topic`, one request searches 256 topics, in the order of their names.'),
+  next: nullable(text('As `after`, searches the next topics. Null if none is left.')),
 });
 export type FoundMessages = Static<typeof FoundMessages>;
 

@@ -1,5 +1,16 @@
 import Type, { type Static } from 'typebox';
-import { answer, BrokerName, count, GroupName, input, nullable, text, time, TopicName } from './common.ts';
+import {
+  answer,
+  BrokerName,
+  CHANGE,
+  count,
+  GroupName,
+  input,
+  nullable,
+  text,
+  time,
+  TopicName,
+} from './common.ts';
 
 const DAY_MS = 86_400_000;
 const Encoding = Type.Enum(['utf8', 'base64'], { description: 'Of `body`.' });
@@ -19,7 +30,7 @@ export const NewMessage = input({
 });
 export type NewMessage = Static<typeof NewMessage>;
 
-export const SentMessage = answer('SentMessage', {
+const Sent = Type.Object({
   msgId: Type.String(),
   offsetMsgId: text('The id of the stored copy.'),
   brokerName: Type.String(),
@@ -28,6 +39,9 @@ export const SentMessage = answer('SentMessage', {
   sendStatus: text('`SEND_OK`, unless a fixed master could not wait for its disk or its slave.'),
   attempts: count('More than one after a failover. The message is stored once.'),
 });
+
+/** A dry run has only the fields of a change. */
+export const SentMessage = answer('SentMessage', { ...Type.Partial(Sent).properties, ...CHANGE });
 export type SentMessage = Static<typeof SentMessage>;
 
 export const SubscriptionPath = input({ group: GroupName, topic: TopicName });
@@ -66,7 +80,10 @@ export const ReceivedMessage = Type.Object(
 );
 export type ReceivedMessage = Static<typeof ReceivedMessage>;
 
-export const ReceivedMessages = answer('ReceivedMessages', { items: Type.Array(ReceivedMessage) });
+export const ReceivedMessages = answer('ReceivedMessages', {
+  items: Type.Array(ReceivedMessage, { description: 'Empty in a dry run.' }),
+  ...CHANGE,
+});
 export type ReceivedMessages = Static<typeof ReceivedMessages>;
 
 export const Settle = input({
@@ -89,7 +106,9 @@ export type Settle = Static<typeof Settle>;
 
 export const Settled = answer('Settled', {
   results: Type.Array(Type.Enum(['done', 'dead-letter', 'stale']), {
-    description: 'For each receipt. `stale`: the lease had ended, and another consumer may have the message.',
+    description:
+      'For each receipt. `stale`: the lease had ended, and another consumer may have the message. Empty in a dry run.',
   }),
+  ...CHANGE,
 });
 export type Settled = Static<typeof Settled>;

@@ -11,11 +11,14 @@ export const TopicsQuery = input({
   namesOnly: Type.Optional(flag('Leave the figures null, which is faster.')),
 });
 
+const STORED_EVER = 'Including those that have expired, so its increase is the rate of the topic.';
+
 export const TopicSummary = Type.Object(
   {
     topic: Type.String(),
     queues: nullable(count('In all broker groups.')),
     messages: nullable(count('Stored messages.')),
+    storedEver: nullable(count(STORED_EVER)),
     lastMessageAt: nullable(time('When the newest message was stored.')),
   },
   { title: 'TopicSummary' },
@@ -51,6 +54,7 @@ export type TopicReader = Static<typeof TopicReader>;
 export const Topic = answer('Topic', {
   topic: Type.String(),
   messages: count('Stored messages.'),
+  storedEver: count(STORED_EVER),
   lastMessageAt: nullable(time('When the newest message was stored.')),
   brokers: Type.Array(
     Type.Object({

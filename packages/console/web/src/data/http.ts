@@ -15,8 +15,10 @@ export const API = 'api/v1/';
 /** Changes have no limit: resending many letters at a low rate takes long. */
 const READ_TIMEOUT_MS = 30_000;
 
-/** Tells the views when what they show is out of date: `changed` after a change, `refused` when the session has ended. */
+/** `outdated`: the views are to read again. `changed`: a change has ended. `refused`: the session has ended. */
 export const events = new EventTarget();
+
+const REQUESTS = new WeakMap<object, ApiRequest>();
 
 interface RequestOptions {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -54,7 +56,18 @@ export async function request<Answer>({ path, method = 'GET', body, signal }: Ap
   });
   if (response.status === 401 && path !== 'session') events.dispatchEvent(new Event('refused'));
   if (!response.ok) throw await problemOf(response);
-  return (response.status === 204 ? null : await response.json()) as Answer;
+  const answer = (await response.json()) as object;
+  REQUESTS.set(answer, { path, method, body });
+  return answer as Answer;
+}
+
+/** The request to which this is the answer. */
+export function requestOf(answer: object): ApiRequest | undefined {
+  return REQUESTS.get(answer);
+}
+
+export function readAgain(): void {
+  events.dispatchEvent(new Event('outdated'));
 }
 
 export interface Outcome {
@@ -65,5 +78,6 @@ export interface Outcome {
 
 /** Makes all views read again, and shows how a change has ended. */
 export function announceChange(outcome: Outcome): void {
+  readAgain();
   events.dispatchEvent(new CustomEvent('changed', { detail: outcome }));
 }

@@ -11,10 +11,13 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** A page that nobody sees puts no load on the cluster. */
+/** A page that nobody sees puts no load on the cluster. Also resolves when the signal aborts. */
 export async function whenVisible(signal: AbortSignal): Promise<void> {
-  if (!document.hidden) return;
-  await new Promise((resolve) =>
-    document.addEventListener('visibilitychange', resolve, { once: true, signal }),
-  );
+  if (!document.hidden || signal.aborted) return;
+  const ended = new AbortController();
+  await new Promise((resolve) => {
+    document.addEventListener('visibilitychange', resolve, { signal: ended.signal });
+    signal.addEventListener('abort', resolve, { signal: ended.signal });
+  });
+  ended.abort();
 }

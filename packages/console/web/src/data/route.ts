@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { readAgain } from './http.ts';
 
 /** The address of a view, such as `#/topics/orders?offset=50`. */
 export interface Route {
@@ -51,6 +52,8 @@ export function hrefWith(changes: Query): string {
   return href(path, { ...Object.fromEntries(query), ...changes });
 }
 
+/** To the present view, it reads that again. */
 export function go(address: string): void {
-  location.hash = address;
+  if (location.hash === address) readAgain();
+  else location.hash = address;
 }

@@ -19,7 +19,7 @@ interface Loaded<Data> {
 const USUAL_MS = 3000;
 
 /** Counts the occurrences of an event of the API. */
-function useEventCount(name: 'changed' | 'refused'): number {
+export function useEventCount(name: 'outdated' | 'refused'): number {
   const [count, setCount] = useState(0);
   useEffect(() => {
     const increase = (): void => setCount((before) => before + 1);
@@ -41,7 +41,7 @@ function isFinal({ status }: ApiError): boolean {
 export function useResource<Data>(
   path: string | null,
   everyMs: number | null = USUAL_MS,
-  event: 'changed' | 'refused' = 'changed',
+  event: 'outdated' | 'refused' = 'outdated',
 ): Resource<Data> {
   const [loaded, setLoaded] = useState<Loaded<Data>>({ path: null, data: null, error: null });
   const changes = useEventCount(event);

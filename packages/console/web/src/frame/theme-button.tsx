@@ -1,8 +1,9 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 
 const STORED = 'ledgermq-theme';
+const system = matchMedia('(prefers-color-scheme: dark)');
 const root = document.documentElement;
 
 /** Null in a browser that blocks the data of sites. */
@@ -22,11 +23,16 @@ export function restoreTheme(): void {
 
 function isDark(): boolean {
   const theme = root.dataset['theme'];
-  return theme === undefined ? matchMedia('(prefers-color-scheme: dark)').matches : theme === 'dark';
+  return theme === undefined ? system.matches : theme === 'dark';
 }
 
 export function ThemeButton(): VNode {
   const [dark, setDark] = useState(isDark);
+  useEffect(() => {
+    const follow = (): void => setDark(isDark());
+    system.addEventListener('change', follow);
+    return () => system.removeEventListener('change', follow);
+  }, []);
   function toggle(): void {
     const theme = isDark() ? 'light' : 'dark';
     root.dataset['theme'] = theme;

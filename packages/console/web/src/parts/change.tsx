@@ -25,6 +25,8 @@ interface ChangeProps<Effect> {
   /** Null while the fields are incomplete. */
   readonly change: ApiRequest | null;
   readonly details?: (effect: Effect) => ComponentChildren;
+  /** What to announce afterwards, if the change has more to say than its effect. */
+  readonly outcome?: (effect: Effect) => Outcome;
   readonly onDone?: (effect: Effect) => void;
   /** The fields. */
   readonly children?: ComponentChildren;
@@ -38,6 +40,8 @@ interface Preview<Effect> {
 }
 
 const TYPING_MS = 250;
+/** After a dry run that failed for now, as during an election. */
+const AGAIN_MS = 1500;
 
 /** The dry run of a change. Null until that of exactly this request has been answered. */
 function usePreview<Effect>(change: ApiRequest | null): Preview<Effect> | null {
@@ -48,13 +52,17 @@ function usePreview<Effect>(change: ApiRequest | null): Preview<Effect> | null {
     const stop = new AbortController();
     const { signal } = stop;
     const path = `${change.path}${change.path.includes('?') ? '&' : '?'}dryRun=true`;
-    void pause(preview === null ? 0 : TYPING_MS, signal)
-      .then(() => request<Effect>({ ...change, path, signal }))
-      .then(
+    const ask = async (afterMs: number): Promise<void> => {
+      await pause(afterMs, signal);
+      const answered = await request<Effect>({ ...change, path, signal }).then(
         (effect) => ({ about, effect, error: null }),
         (error: unknown) => ({ about, effect: null, error: asApiError(error) }),
-      )
-      .then((answered) => signal.aborted || setPreview(answered));
+      );
+      if (signal.aborted) return;
+      setPreview(answered);
+      if (answered.error?.status === 503 || answered.error?.status === 0) void ask(AGAIN_MS);
+    };
+    void ask(preview === null ? 0 : TYPING_MS);
     return () => stop.abort();
   }, [about]);
   return preview?.about === about ? preview : null;
@@ -78,6 +86,7 @@ export function ChangeDialog<Effect extends Change>({
   destructive = false,
   change,
   details,
+  outcome,
   onDone,
   onClose,
   children,
@@ -86,6 +95,7 @@ export function ChangeDialog<Effect extends Change>({
   const preview = usePreview<Effect>(change);
   const [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState<ApiError | null>(null);
+  useEffect(() => setFailure(null), [preview?.about]);
   const effect = preview?.effect ?? null;
   const error = preview?.error ?? failure;
   const isReady = effect !== null && !readOnly && !busy;
@@ -108,7 +118,7 @@ export function ChangeDialog<Effect extends Change>({
         onClose();
         onDone?.(done);
       }
-      announceChange(outcomeOf(title, done, effect));
+      announceChange(outcome?.(done) ?? outcomeOf(title, done, effect));
     } catch (thrown) {
       const failed = asApiError(thrown);
       if (!isOpen.current) announceChange({ tone: 'critical', title: failed.title, text: failed.message });
@@ -134,7 +144,7 @@ export function ChangeDialog<Effect extends Change>({
               {details?.(effect)}
               <Warnings warnings={effect.warnings} />
               <MissingFigures missing={effect.missing} />
-              <SameCommand command={effect.command} />
+              <SameCommand of={effect} />
             </>
           )}
         </div>

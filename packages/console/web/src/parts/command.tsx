@@ -1,5 +1,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { requestOf } from '../data/http.ts';
+import { useSession } from '../data/session.ts';
+import { curlOf } from '../text/curl.ts';
 import { Icon } from './icon.tsx';
 
 const COPIED_MS = 1500;
@@ -38,12 +41,26 @@ export function Command({ text }: { readonly text: string }): VNode {
   );
 }
 
-/** The command that does the same as a view or a change. */
-export function SameCommand({ command }: { readonly command: string | null | undefined }): VNode | null {
-  if (command === null || command === undefined) return null;
+/** The command, and the HTTP request, that do the same as a view or a change. */
+export function SameCommand({
+  of: answer,
+}: {
+  readonly of: { readonly command: string | null } | null;
+}): VNode | null {
+  const [wantsHttp, setWantsHttp] = useState(false);
+  const { user } = useSession();
+  if (answer === null) return null;
+  const [{ command }, http] = [answer, curlOf(requestOf(answer), user)];
+  const text = wantsHttp ? (http ?? command) : (command ?? http);
+  if (text === null) return null;
   return (
     <div class="same">
-      In a terminal <Command text={command} />
+      In a terminal <Command text={text} />
+      {command !== null && http !== null && (
+        <button type="button" class="quiet small" onClick={() => setWantsHttp(!wantsHttp)}>
+          {wantsHttp ? 'With ledgermq' : 'With curl'}
+        </button>
+      )}
     </div>
   );
 }

@@ -1,10 +1,14 @@
-import type { ComponentChildren, VNode } from 'preact';
+import { createContext, type ComponentChildren, type VNode } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { Missing } from '../data/api.ts';
 import type { ApiError } from '../data/http.ts';
 import { number } from '../text/format.ts';
 import { Command } from './command.tsx';
 
 const MISSING_SHOWN_MAX = 4;
+
+/** Whether the answer that is shown lacks figures. It then cannot tell that there is nothing. */
+export const IncompleteContext = createContext(false);
 
 /** A sentence of the server, in which backticks mark commands. It may begin with a name, so its case is kept. */
 export function Sentence({ text }: { readonly text: string }): VNode {
@@ -28,6 +32,13 @@ interface EmptyProps {
 }
 
 export function Empty({ title, command, children }: EmptyProps): VNode {
+  if (useContext(IncompleteContext))
+    return (
+      <div class="empty">
+        <strong>None is known</strong>
+        <p>The missing figures may have some.</p>
+      </div>
+    );
   return (
     <div class="empty">
       <strong>{title}</strong>
@@ -57,17 +68,20 @@ export function Failure({
 
 export function MissingFigures({ missing }: { readonly missing: readonly Missing[] }): VNode | null {
   if (missing.length === 0) return null;
+  const reasons = [...new Set(missing.map(({ reason }) => reason))];
+  const sourcesOf = (reason: string): string[] =>
+    missing.flatMap((gap) => (gap.reason === reason ? gap.source : []));
   return (
     <div class="notice warning missing">
       {' '}
       <strong>Some figures are missing</strong>
       <ul>
-        {missing.slice(0, MISSING_SHOWN_MAX).map(({ source, reason }) => (
+        {reasons.slice(0, MISSING_SHOWN_MAX).map((reason) => (
           <li>
-            {source}: <Sentence text={reason} />
+            {sourcesOf(reason).join(', ')}: <Sentence text={reason} />
           </li>
         ))}
-        {missing.length > MISSING_SHOWN_MAX && <li>and {number(missing.length - MISSING_SHOWN_MAX)} more</li>}
+        {reasons.length > MISSING_SHOWN_MAX && <li>and {number(reasons.length - MISSING_SHOWN_MAX)} more</li>}
       </ul>
     </div>
   );

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { Change, Changes } from '../../data/api.ts';
-import { locate, useRoute } from '../../data/route.ts';
+import { href, locate, useRoute } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { Badge, Card, Facts, Heading, type Fact } from '../../parts/layout.tsx';
@@ -9,14 +9,16 @@ import { Empty } from '../../parts/notices.tsx';
 import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
-import { Moment } from '../../parts/time.tsx';
+import { Ago, Moment } from '../../parts/time.tsx';
 import { capitalised, countOf, UNKNOWN } from '../../text/format.ts';
 import { merged, type MergedChange } from './merged.ts';
+import { differencesOf, summaryOf } from './summary.ts';
 
 const TONES = { done: 'good', accepted: 'info', rejected: 'critical', unknown: 'warning' } as const;
 
 function Resource({ resource }: Change): VNode {
-  const [, kind, name = ''] = /^(Topic|Group):(.+)$/.exec(resource ?? '') ?? [];
+  const [, kind, name = ''] = /^(Topic|Group|Node):(.+)$/.exec(resource ?? '') ?? [];
+  if (kind === 'Node') return <a href={href(['cluster'])}>{name.split('/')[0]}</a>;
   if (kind === 'Topic') return <TopicLink topic={name} />;
   return kind === 'Group' ? <GroupLink group={name} /> : <>{resource ?? UNKNOWN}</>;
 }
@@ -29,19 +31,20 @@ function Action({ action, outcome }: Change): VNode {
   );
 }
 
-function Details({ before, after, reason, request }: Change): VNode {
-  const differences = Object.keys({ ...before, ...after }).map((name) => {
-    const values = [before, after].flatMap((state) =>
-      state === null ? [] : [JSON.stringify(state[name] ?? null)],
-    );
-    return [name, values.join(' → ')] as const;
-  });
-  const line = reason ?? differences.map(([name, values]) => `${name} ${values}`).join(', ');
-  const facts = differences.map(([name, values]): Fact => [name, <code>{values}</code>]);
+function Details(change: Change): VNode {
+  const { time, reason, request } = change;
+  const facts = differencesOf(change).map(([name, values]): Fact => [name, <code>{values}</code>]);
   return (
     <details class="change">
-      <summary>{line || request}</summary>
-      <Facts facts={[['Reason', reason], ...facts, ['Request', <code>{request}</code>]]} />
+      <summary>{reason ?? (summaryOf(change) || 'details')}</summary>
+      <Facts
+        facts={[
+          ['Time', <Moment time={time} />],
+          ['Reason', reason],
+          ...facts,
+          ['Request', <code>{request}</code>],
+        ]}
+      />
     </details>
   );
 }
@@ -50,7 +53,9 @@ function Place({ brokerNames, nodeId }: MergedChange): VNode {
   const names = brokerNames.join(', ') || nodeId;
   return (
     <span class="muted" title={names}>
-      {brokerNames.length > 1 ? countOf(brokerNames.length, 'broker group') : names}
+      {brokerNames.length > 1
+        ? countOf(brokerNames.length, 'broker group')
+        : names.replace(/^(name server) .*/, '$1')}
     </span>
   );
 }
@@ -61,10 +66,7 @@ export function ChangesScreen(): VNode {
   return (
     <>
       <Heading title="Changes" about="Who changed what, from the audit logs of the nodes." />
-      <Card
-        title={changes.data === null ? 'Changes' : countOf(changes.data.total, 'entry', 'entries')}
-        aside={<Filter label="Action, name or user" />}
-      >
+      <Card title="Newest first" aside={<Filter label="Action, name or user" />}>
         <Shown resource={changes}>
           {({ items, total, completeSince }) => (
             <>
@@ -74,11 +76,14 @@ export function ChangesScreen(): VNode {
                   rows={merged(items)}
                   keyOf={(change) => JSON.stringify(change)}
                   columns={[
-                    { title: 'Time', cell: ({ time }) => <Moment time={time} /> },
+                    { title: 'Time', cell: ({ time }) => <Ago time={time} /> },
                     { title: 'Change', cell: Action },
                     { title: 'Of', cell: Resource },
                     { title: 'Details', kind: 'rest', cell: Details },
-                    { title: 'User', cell: ({ user }) => user ?? UNKNOWN },
+                    items.some(({ user }) => user !== null) && {
+                      title: 'User',
+                      cell: ({ user }) => user ?? UNKNOWN,
+                    },
                     {
                       title: 'From',
                       secondary: true,
@@ -98,7 +103,8 @@ export function ChangesScreen(): VNode {
               {completeSince !== null && (
                 <p class="pager">
                   <span>
-                    Complete since <Moment time={completeSince} />. Earlier changes are in the audit logs.
+                    Complete since <Moment time={completeSince} />. Of earlier changes, some are only in the
+                    audit logs.
                   </span>
                 </p>
               )}
@@ -106,7 +112,7 @@ export function ChangesScreen(): VNode {
           )}
         </Shown>
       </Card>
-      <SameCommand command={changes.data?.command} />
+      <SameCommand of={changes.data} />
     </>
   );
 }

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { ClusterState } from '../../data/api.ts';
 import { useSession } from '../../data/session.ts';
 import { useResource } from '../../data/use-resource.ts';
@@ -11,10 +12,22 @@ import { NodeCard } from './node-card.tsx';
 import { Timeline } from './timeline.tsx';
 import { TrafficCard } from './traffic-card.tsx';
 
-const CLUSTER_MS = 400;
+/** While test traffic runs or replicas follow a new master. */
+const LIVELY_MS = 400;
+const CALM_MS = 1000;
+const ELECTED_MS = 10_000;
 const COLOURS = 5;
 
-function Cluster({ cluster }: { readonly cluster: ClusterState }): VNode {
+interface ClusterProps {
+  readonly cluster: ClusterState;
+  readonly onTraffic: (runs: boolean) => void;
+}
+
+function hasJustElected({ time, brokers }: ClusterState): boolean {
+  return brokers.some(({ elections }) => time - (elections.at(-1)?.time ?? 0) < ELECTED_MS);
+}
+
+function Cluster({ cluster, onTraffic }: ClusterProps): VNode {
   const { local, readOnly } = useSession();
   const { nodes, brokers } = cluster;
   const colourOf = (id: string): string =>
@@ -34,7 +47,9 @@ function Cluster({ cluster }: { readonly cluster: ClusterState }): VNode {
     );
   return (
     <>
-      {local && !readOnly && <TrafficCard brokerNames={brokers.map(({ brokerName }) => brokerName)} />}
+      {local && !readOnly && (
+        <TrafficCard brokerNames={brokers.map(({ brokerName }) => brokerName)} onRunning={onTraffic} />
+      )}
       <ul class="tiles" aria-label="Nodes">
         {nodes.map((node) => (
           <NodeCard key={node.nodeId} node={node} colour={colourOf(node.nodeId)} brokers={brokers} />
@@ -51,17 +66,23 @@ function Cluster({ cluster }: { readonly cluster: ClusterState }): VNode {
 }
 
 export function ClusterScreen(): VNode {
-  const { data, error } = useResource<ClusterState>('cluster', CLUSTER_MS);
+  const [hasTraffic, setHasTraffic] = useState(false);
+  const [isUnsettled, setUnsettled] = useState(false);
+  const { data, error } = useResource<ClusterState>(
+    'cluster',
+    hasTraffic || isUnsettled ? LIVELY_MS : CALM_MS,
+  );
+  useEffect(() => setUnsettled(data !== null && hasJustElected(data)), [data]);
   return (
     <>
       <Heading title="Cluster">
         <LogLegend />
       </Heading>
       {error !== null && <Failure error={error} outdated={data !== null} />}
-      {data === null ? error === null && <Loading /> : <Cluster cluster={data} />}
+      {data === null ? error === null && <Loading /> : <Cluster cluster={data} onTraffic={setHasTraffic} />}
       {/* Below, so that the screen does not jump when a node fails. */}
       <MissingFigures missing={data?.missing ?? []} />
-      <SameCommand command={data?.command} />
+      <SameCommand of={data} />
     </>
   );
 }

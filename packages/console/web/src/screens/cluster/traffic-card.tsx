@@ -54,11 +54,17 @@ function Counters({ tally }: { readonly tally: Tally }): VNode {
   );
 }
 
-export function TrafficCard({ brokerNames }: { readonly brokerNames: readonly string[] }): VNode {
+interface TrafficProps {
+  readonly brokerNames: readonly string[];
+  readonly onRunning: (runs: boolean) => void;
+}
+
+export function TrafficCard({ brokerNames, onRunning }: TrafficProps): VNode {
   const [traffic, setTraffic] = useState<TestTraffic | null>(null);
   const [tally, setTally] = useState<Tally | null>(null);
   const [failure, setFailure] = useState<ApiError | null>(null);
   useEffect(() => () => traffic?.stop(), [traffic]);
+  useEffect(() => onRunning(traffic !== null), [traffic, onRunning]);
 
   function start(): void {
     const started = new TestTraffic(setTally);

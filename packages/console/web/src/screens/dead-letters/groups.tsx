@@ -54,7 +54,7 @@ export function LettersScreen(): VNode {
           }
         </Shown>
       </Card>
-      <SameCommand command={groups.data?.command} />
+      <SameCommand of={groups.data} />
     </>
   );
 }

@@ -1,12 +1,14 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Discard, Resend, ResendResult } from '../../data/api.ts';
+import type { Discard, Message, Resend, ResendResult } from '../../data/api.ts';
 import { locate } from '../../data/route.ts';
+import { useResource } from '../../data/use-resource.ts';
 import { ChangeButton, ChangeDialog } from '../../parts/change.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
 import { Choices, Field } from '../../parts/fields.tsx';
 import { Figure } from '../../parts/layout.tsx';
 import { number } from '../../text/format.ts';
+import { isEditable, isText } from '../messages/body.tsx';
 
 interface Selected {
   readonly group: string;
@@ -29,8 +31,12 @@ function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: (
   const [{ group, letters, what }] = useState(selected);
   const [target, setTarget] = useState<'group' | 'topic'>('group');
   const [rate, setRate] = useState('');
+  const id = 'ids' in letters ? letters.ids[0] : undefined;
+  const original = useResource<Message>(id === undefined ? null : locate(['messages', id]), null).data?.body;
+  const [edited, setEdited] = useState<string | null>(null);
   const body: Resend = {
     letters,
+    ...(edited === null || edited === original?.content ? {} : { body: edited }),
     toTopic: target === 'topic',
     ...(rate === '' ? {} : { rate: Number(rate) }),
   };
@@ -42,6 +48,16 @@ function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: (
       details={Counts}
       onClose={onClose}
     >
+      {original !== undefined && isText(original) && isEditable(original) && (
+        <Field label="Body, which you can correct">
+          <textarea
+            rows={6}
+            spellcheck={false}
+            value={edited ?? original.content}
+            onInput={(event) => setEdited(event.currentTarget.value)}
+          />
+        </Field>
+      )}
       <div class="fields">
         <Choices
           label="Recipients"

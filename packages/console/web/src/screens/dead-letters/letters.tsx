@@ -117,12 +117,15 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
     ...(key === null ? {} : { key }),
   };
   const reasons = useResource<LetterReasons>(locate(['dead-letters', group, 'reasons']), LETTERS_MS);
-  const until = Math.max(0, ...(reasons.data?.items ?? []).map(({ lastAt }) => lastAt)) + 1;
-  const any = (reasons.data?.letters ?? 0) > 0;
+  const newest = useResource<Letters>(locate(['dead-letters', group], { limit: 1 }), LETTERS_MS).data
+    ?.items[0];
   const letters = useResource<Letters>(
-    any ? locate(['dead-letters', group], { ...filter, cursor, limit: 25 }) : null,
+    locate(['dead-letters', group], { ...filter, cursor, limit: 25 }),
     LETTERS_MS,
   );
+  const any = newest !== undefined;
+  // No letter has failed later than the newest was stored.
+  const until = (newest?.storedAt ?? 0) + 1;
 
   return (
     <>
@@ -133,17 +136,19 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
         {any && <LetterActions group={group} letters={{ until }} what={`all letters of ${group}`} />}
       </Heading>
       <Shown resource={reasons}>
-        {({ items, counted, letters: all }) => (
+        {({ items, reasons: different, counted, letters: all }) => (
           <Card
             title="By reason"
             aside={
               <span class="muted">
-                {counted < all && `the newest ${number(counted)} of `}
+                {items.length < different &&
+                  `the ${items.length} most frequent of ${number(different)} reasons in `}
+                {counted < all && `${number(counted)} of `}
                 {countOf(all, 'letter')}
               </span>
             }
           >
-            {any ? (
+            {all > 0 ? (
               <Reasons group={group} reasons={items} />
             ) : (
               <Empty title="This group has no dead letters" />
@@ -158,6 +163,14 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
             <>
               {reason !== null && <a href={hrefWith({ reason: null, cursor: null })}>All reasons</a>}
               <Filter label="Filter by key" parameter="key" />
+              {key !== null && (letters.data?.items.length ?? 0) > 0 && (
+                <LetterActions
+                  small
+                  group={group}
+                  letters={{ ...filter, until }}
+                  what={`the letters with the key ${key}`}
+                />
+              )}
               <a class="button" download href={API + locate(['dead-letters', group, 'export'], filter)}>
                 Export
               </a>
@@ -178,7 +191,7 @@ export function GroupLettersScreen({ name: group }: { readonly name: string }): 
           </Shown>
         </Card>
       )}
-      <SameCommand command={(letters.data ?? reasons.data)?.command} />
+      <SameCommand of={letters.data ?? reasons.data} />
     </>
   );
 }

@@ -14,6 +14,7 @@ import { Shown } from '../../parts/shown.tsx';
 import { duration, number, UNKNOWN } from '../../text/format.ts';
 import { GroupQueues } from './group-queues.tsx';
 import { GroupState } from './group-table.tsx';
+import { GroupTrend } from './group-trend.tsx';
 import { ResetDialog } from './reset-dialog.tsx';
 
 function topicsOf({ topics, subscriptions }: Group): readonly string[] {
@@ -118,6 +119,7 @@ function Details({ group }: { readonly group: Group }): VNode {
           <FindingList findings={findings} />
         </Card>
       )}
+      {!group.broadcasting && <GroupTrend group={group} />}
       <div class="columns">
         <Card title="Subscriptions">
           <Subscriptions group={group} />
@@ -137,7 +139,7 @@ function Details({ group }: { readonly group: Group }): VNode {
           </Empty>
         )}
       </Card>
-      <SameCommand command={group.command} />
+      <SameCommand of={group} />
     </>
   );
 }

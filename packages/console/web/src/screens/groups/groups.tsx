@@ -50,7 +50,7 @@ export function GroupsScreen(): VNode {
           }
         </Shown>
       </Card>
-      <SameCommand command={groups.data?.command} />
+      <SameCommand of={groups.data} />
     </>
   );
 }

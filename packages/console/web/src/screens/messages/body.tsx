@@ -67,3 +67,8 @@ export function BodyCard({ body }: { readonly body: Body }): VNode {
     </Card>
   );
 }
+
+/** The page must have the body that consumers get. Gzip is the application's own, and the API has undone it. */
+export function isEditable({ truncated, kind, compression }: Body): boolean {
+  return !truncated && kind !== 'compressed' && compression !== 'gzip';
+}

@@ -6,7 +6,7 @@ import { Command, SameCommand } from '../../parts/command.tsx';
 import { submitting } from '../../parts/fields.tsx';
 import { Badge, Card, type Tone } from '../../parts/layout.tsx';
 import { GroupLink } from '../../parts/links.tsx';
-import { Empty, Sentence } from '../../parts/notices.tsx';
+import { Empty } from '../../parts/notices.tsx';
 import { Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { countOf } from '../../text/format.ts';
@@ -50,24 +50,18 @@ function Answer({
       </div>
       <div>
         <p>
-          <Sentence text={answer} />{' '}
+          {answer}{' '}
           {blockedBy !== null && (
             <a href={href(['messages', blockedBy], { topic })}>Open the message that blocks it</a>
           )}
           {state === 'dead-letter' && <a href={href(['dead-letters', group])}>Open the dead letters</a>}
         </p>
         {doubts.map((sentence) => (
-          <p class="muted">
-            <Sentence text={sentence} />
-          </p>
+          <p class="muted">{sentence}</p>
         ))}
         {(remedy ?? command) !== null && (
           <div class="row">
-            {remedy !== null && (
-              <p class="muted">
-                <Sentence text={remedy} />
-              </p>
-            )}
+            {remedy !== null && <p class="muted">{remedy}</p>}
             {command !== null && <Command text={command} />}
           </div>
         )}
@@ -129,7 +123,7 @@ export function ExplanationsCard({
             <Pager total={data.total} offset={offset} size={PAGE} />
             {data.command !== null && (
               <div class="pager">
-                <SameCommand command={data.command} />
+                <SameCommand of={data} />
               </div>
             )}
           </>

@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 import type { Step } from '../../data/api.ts';
-import { Sentence } from '../../parts/notices.tsx';
 import { Moment } from '../../parts/time.tsx';
 
 const TONES = {
@@ -20,9 +19,7 @@ export function Journey({ steps }: { readonly steps: readonly Step[] }): VNode {
         <li>
           <span class={`dot ${TONES[place]}`} />
           <Moment time={time} />
-          <span>
-            <Sentence text={text} />
-          </span>
+          <span>{text}</span>
         </li>
       ))}
     </ol>

@@ -9,7 +9,7 @@ import { TopicLink } from '../../parts/links.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Moment } from '../../parts/time.tsx';
 import { countOf, number } from '../../text/format.ts';
-import { BodyCard } from './body.tsx';
+import { BodyCard, isEditable } from './body.tsx';
 import { ExplanationsCard } from './explanations.tsx';
 import { Journey } from './journey.tsx';
 import { SendDialog } from './send-dialog.tsx';
@@ -55,11 +55,6 @@ function Properties({ message }: { readonly message: Message }): VNode {
   );
 }
 
-/** The page must have the body that consumers get. Gzip is the application's own, and the API has undone it. */
-function canBeCopied({ body }: Message): boolean {
-  return !body.truncated && body.kind !== 'compressed' && body.compression !== 'gzip';
-}
-
 export function MessageScreen({ name: id }: { readonly name: string }): VNode {
   const topic = useRoute().query.get('topic');
   const message = useResource<Message>(locate(['messages', id], { topic }), null);
@@ -70,7 +65,7 @@ export function MessageScreen({ name: id }: { readonly name: string }): VNode {
         title={data === null || data.keys.length === 0 ? (data?.msgId ?? id) : data.keys.join(' ')}
         parent={<a href={href(['messages'], { topic: data?.topic ?? topic })}>Messages</a>}
       >
-        {data !== null && canBeCopied(data) && (
+        {data !== null && isEditable(data.body) && (
           <DialogButton label="Edit and send a copy">
             {(close) => <SendDialog topic={data.topic} original={data} onClose={close} />}
           </DialogButton>
@@ -93,7 +88,7 @@ export function MessageScreen({ name: id }: { readonly name: string }): VNode {
                 </Card>
               </div>
             </div>
-            <SameCommand command={shown.command} />
+            <SameCommand of={shown} />
           </>
         )}
       </Shown>

@@ -1,53 +1,18 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { FoundMessages, Messages } from '../../data/api.ts';
-import { href, locate, useRoute, type Query } from '../../data/route.ts';
-import { useResource } from '../../data/use-resource.ts';
+import type { Messages } from '../../data/api.ts';
+import { locate, useRoute, type Query } from '../../data/route.ts';
+import { useEventCount, useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { Card, Heading } from '../../parts/layout.tsx';
 import { Empty } from '../../parts/notices.tsx';
 import { CursorPager } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
-import { countOf } from '../../text/format.ts';
+import { Found } from './found.tsx';
 import { MessageForm } from './message-form.tsx';
 import { MessageTable } from './message-table.tsx';
 
 const FOLLOW_MS = 1000;
-const MESSAGE_ID = /^[0-9a-f]{32,}$/i;
-
-function Found({ text, topic }: { readonly text: string; readonly topic: string | null }): VNode {
-  const found = useResource<FoundMessages>(locate(['message-search'], { text, topic }), null);
-  return (
-    <>
-      <Card title={`With the key or id ${text}`}>
-        <Shown resource={found}>
-          {({ items, unsearchedTopics }) => (
-            <>
-              {unsearchedTopics > 0 && (
-                <p class="notice warning">
-                  {countOf(unsearchedTopics, 'topic was', 'topics were')} not searched. Name the topic to
-                  search it.
-                </p>
-              )}
-              {items.length > 0 ? (
-                <MessageTable messages={items} withTopics />
-              ) : (
-                <Empty title="No such message is stored">
-                  A key must match whole and in its case. The message may also have expired, or never have
-                  been sent.{' '}
-                  {MESSAGE_ID.test(text) && (
-                    <a href={href(['messages', text], { topic })}>Ask what became of this id</a>
-                  )}
-                </Empty>
-              )}
-            </>
-          )}
-        </Shown>
-      </Card>
-      <SameCommand command={found.data?.command} />
-    </>
-  );
-}
 
 function Listed({ topic, query }: { readonly topic: string; readonly query: Query }): VNode {
   const [following, setFollowing] = useState(false);
@@ -78,14 +43,16 @@ function Listed({ topic, query }: { readonly topic: string; readonly query: Quer
           )}
         </Shown>
       </Card>
-      <SameCommand command={messages.data?.command} />
+      <SameCommand of={messages.data} />
     </>
   );
 }
 
 function Results({ query }: { readonly query: URLSearchParams }): VNode {
+  const searches = useEventCount('outdated');
   const [topic, key] = [query.get('topic'), query.get('key')];
-  if (key !== null && !query.has('since') && !query.has('until')) return <Found text={key} topic={topic} />;
+  if (key !== null && !query.has('since') && !query.has('until'))
+    return <Found key={`${searches} ${topic} ${key}`} text={key} topic={topic} />;
   if (topic !== null) return <Listed topic={topic} query={Object.fromEntries(query)} />;
   return (
     <div class="card">

@@ -87,7 +87,7 @@ export function NowScreen(): VNode {
           </>
         )}
       </Shown>
-      <SameCommand command={findings.data?.command} />
+      <SameCommand of={findings.data} />
     </>
   );
 }

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import type { Messages, Topic, TopicChange } from '../../data/api.ts';
 import { go, href, locate } from '../../data/route.ts';
+import { rateOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { ChangeButton } from '../../parts/change.tsx';
 import { SameCommand } from '../../parts/command.tsx';
@@ -11,14 +12,16 @@ import { Empty } from '../../parts/notices.tsx';
 import { PagedTable } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { duration, number, UNKNOWN } from '../../text/format.ts';
+import { duration, number, rate, UNKNOWN } from '../../text/format.ts';
 import { MessageTable } from '../messages/message-table.tsx';
 import { SendDialog } from '../messages/send-dialog.tsx';
 import { Affected, QueuesDialog } from './topic-dialogs.tsx';
 
 const LATEST = 8;
 
-function Figures({ topic: { messages, lastMessageAt, brokers } }: { readonly topic: Topic }): VNode {
+function Figures({ topic }: { readonly topic: Topic }): VNode {
+  const { messages, lastMessageAt, brokers } = topic;
+  const readings = useReadings(topic, ({ storedEver }) => [['stored', storedEver]]);
   /** A setting is that of each broker group, and they may differ. */
   const all = (of: (broker: Topic['brokers'][number]) => string): string =>
     [...new Set(brokers.map(of))].join(', ');
@@ -28,6 +31,7 @@ function Figures({ topic: { messages, lastMessageAt, brokers } }: { readonly top
   return (
     <dl class="card padded figures">
       <Figure label="Messages" value={number(messages)} />
+      <Figure label="Per second" value={rate(rateOf(readings, 'stored'))} />
       <Figure label="Last message" value={<Ago time={lastMessageAt} />} />
       <Figure label="Queues" value={number(brokers.reduce((sum, { writeQueues }) => sum + writeQueues, 0))} />
       <Figure
@@ -35,6 +39,9 @@ function Figures({ topic: { messages, lastMessageAt, brokers } }: { readonly top
         value={all(({ retentionMs }) => (retentionMs === null ? 'default' : duration(retentionMs)))}
       />
       <Figure label="Access" value={access} />
+      {brokers.some(({ type }) => type !== 'unspecified') && (
+        <Figure label="Type" value={all(({ type }) => type)} />
+      )}
     </dl>
   );
 }
@@ -135,7 +142,7 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
                 <Queues topic={shown} />
               </Card>
             </div>
-            <SameCommand command={shown.command} />
+            <SameCommand of={shown} />
           </>
         )}
       </Shown>

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import type { Topics } from '../../data/api.ts';
 import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
+import { rateOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
@@ -11,7 +12,7 @@ import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { countOf, number } from '../../text/format.ts';
+import { countOf, number, rate } from '../../text/format.ts';
 import { CreateTopicDialog } from './topic-dialogs.tsx';
 
 /** Each reading asks every broker group about every topic of the page. */
@@ -21,6 +22,9 @@ export function TopicsScreen(): VNode {
   const { query } = useRoute();
   const [offset, search, all] = [useOffset(), query.get('search'), query.has('all')];
   const topics = useResource<Topics>(locate(['topics'], { offset, search, all: all || null }), TOPICS_MS);
+  const readings = useReadings(topics.data, ({ items }) =>
+    items.map(({ topic, storedEver }) => [topic, storedEver] as const),
+  );
   return (
     <>
       <Heading title="Topics" about="Where producers send their messages.">
@@ -60,7 +64,13 @@ export function TopicsScreen(): VNode {
                     },
                     { title: 'Messages', kind: 'number', cell: ({ messages }) => number(messages) },
                     {
+                      title: 'Per second',
+                      kind: 'number',
+                      cell: ({ topic }) => rate(rateOf(readings, topic)),
+                    },
+                    {
                       title: 'Last message',
+                      secondary: true,
                       kind: 'number',
                       cell: (topic) => <Ago time={topic.lastMessageAt} />,
                     },
@@ -78,7 +88,7 @@ export function TopicsScreen(): VNode {
           }
         </Shown>
       </Card>
-      <SameCommand command={topics.data?.command} />
+      <SameCommand of={topics.data} />
     </>
   );
 }

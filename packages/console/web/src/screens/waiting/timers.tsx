@@ -81,7 +81,7 @@ export function TimersCard(): VNode {
           }
         </Shown>
       </Card>
-      <SameCommand command={timers.data?.command} />
+      <SameCommand of={timers.data} />
     </>
   );
 }

@@ -94,7 +94,7 @@ export function TransactionsCard(): VNode {
           )}
         </Shown>
       </Card>
-      <SameCommand command={data?.command} />
+      <SameCommand of={data} />
     </>
   );
 }

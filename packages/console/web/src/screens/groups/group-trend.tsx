@@ -1,0 +1,55 @@
+import type { VNode } from 'preact';
+import type { Group } from '../../data/api.ts';
+import { rateOf, slopeOf, useReadings, type Reading } from '../../data/trend.ts';
+import { Card } from '../../parts/layout.tsx';
+import { LineChart } from '../../parts/line-chart.tsx';
+import { duration, number, rate } from '../../text/format.ts';
+
+/** The lag of consumers that pull rises between their commits, although they keep up. */
+const KEEPS_UP_MS = 10_000;
+
+function outlookOf({ lag, oldestAgeMs }: Group, readings: readonly Reading[]): string {
+  if (lag === 0) return 'nothing waits';
+  if (oldestAgeMs < KEEPS_UP_MS) return 'only recent messages wait';
+  const slope = slopeOf(readings, 'lag');
+  if (slope === null) return 'messages not yet consumed';
+  if (slope < 0) return `clears in about ${duration((1000 * lag) / -slope)}`;
+  return slope === 0 ? 'does not fall' : `grows by ${rate(slope)} a second`;
+}
+
+/** Whether the group catches up. Like all charts, these begin when they are opened. */
+export function GroupTrend({ group }: { readonly group: Group }): VNode {
+  const readings = useReadings(group, ({ lag, passed }) =>
+    Object.entries({ lag, passed, arrived: lag + passed }),
+  );
+  const times = readings.map(({ time }) => time);
+  const rates = (name: string): (number | null)[] =>
+    readings.map((_, index) => rateOf(readings, name, index));
+  return (
+    <div class="columns">
+      <Card title="Traffic" aside={<span class="muted">messages per second</span>}>
+        <LineChart
+          times={times}
+          format={rate}
+          series={[
+            { name: 'Arriving', colour: 1, values: rates('arrived') },
+            { name: 'Consumed', colour: 2, values: rates('passed') },
+          ]}
+        />
+      </Card>
+      <Card title="Lag" aside={<span class="muted">{outlookOf(group, readings)}</span>}>
+        <LineChart
+          times={times}
+          format={number}
+          series={[
+            {
+              name: 'Not consumed',
+              colour: 3,
+              values: readings.map(({ counters }) => counters.get('lag') ?? null),
+            },
+          ]}
+        />
+      </Card>
+    </div>
+  );
+}
