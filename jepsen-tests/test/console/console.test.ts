@@ -231,7 +231,8 @@ inBrowser(
       ({ user }) => user === up.superUser.accessKey,
     );
     const actions = changes.map(({ action }) => String(action)).join();
-    for (const action of [/create topic/, /change topic/, /transfer/, /drain/]) t.regex(actions, action);
+    for (const action of [/create topic/, /change topic/, /transfer master/, /\bdrain node/, /undrain node/])
+      t.regex(actions, action);
   },
 );
 

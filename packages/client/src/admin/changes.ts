@@ -37,6 +37,16 @@ const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['END_TRANSACTION', 'decide transaction'],
   ['RESUME_CHECK_HALF_MESSAGE', 'check transaction again'],
   ['UPDATE_BROKER_CONFIG', 'change settings'],
+  ['POST /groups', 'create broker group'],
+  ['DELETE /groups/:brokerName', 'remove broker group'],
+  ['POST /groups/:brokerName/leader', 'transfer master'],
+  ['POST /groups/:brokerName/members', 'change members'],
+  ['POST /groups/:brokerName/mode', 'change mode'],
+  ['POST /groups/:brokerName/promotion', 'promote slave'],
+  ['POST /groups/:brokerName/recovery', 'recover broker group'],
+  ['POST /groups/:brokerName/state', 'change state of broker group'],
+  ['POST /groups/:brokerName/upgrade', 'raise cluster version'],
+  ['DELETE /nodes/:id', 'remove node'],
 ]);
 
 /** The latest administrative changes. Each is recorded by the node that was master then, or by a name server, so all are asked. */
@@ -130,11 +140,12 @@ function changeOf(nodeId: string, change: AuditedChange): ClusterChange {
   };
 }
 
-function actionOf({ request, resource, before }: AuditedChange): string {
+function actionOf({ request, resource, before, after }: AuditedChange): string {
   if (request.startsWith('UPDATE_AND_CREATE_'))
     return `${before === null ? 'create' : 'change'} ${resource?.startsWith('Topic:') === true ? 'topic' : 'group'}`;
   if (request === 'LEDGERMQ_ANNOUNCE_NODE_ACTION') return `${resource?.split('/').at(-1)} node`;
-  if (request.includes(' ')) return request;
+  if (request === 'POST /nodes/:id') return `${after?.['drained'] === false ? 'undrain' : 'drain'} node`;
+  if (request.includes(' ')) return ACTIONS.get(request) ?? request;
   return (
     ACTIONS.get(request) ??
     request

@@ -17,8 +17,8 @@ import { differencesOf, summaryOf } from './summary.ts';
 const TONES = { done: 'good', accepted: 'info', rejected: 'critical', unknown: 'warning' } as const;
 
 function Resource({ resource }: Change): VNode {
-  const [, kind, name = ''] = /^(Topic|Group|Node):(.+)$/.exec(resource ?? '') ?? [];
-  if (kind === 'Node') return <a href={href(['cluster'])}>{name.split('/')[0]}</a>;
+  const [, kind, name = ''] = /^(Topic|Group|Node|Broker):(.+)$/.exec(resource ?? '') ?? [];
+  if (kind === 'Node' || kind === 'Broker') return <a href={href(['cluster'])}>{name.split('/')[0]}</a>;
   if (kind === 'Topic') return <TopicLink topic={name} />;
   return kind === 'Group' ? <GroupLink group={name} /> : <>{resource ?? UNKNOWN}</>;
 }
