@@ -14,9 +14,9 @@ export const clientMutants: readonly Mutant[] = [
     name: 'new-id-for-each-attempt',
     breaks: 'a retry has another UNIQ_KEY than the first attempt',
     module: 'packages/client/dist/src/producer/send-frame.js',
-    find: 'const { sysFlag, bornTimestamp, flag } = message;',
+    find: 'const { sysFlag, flag, body } = message;',
     replace:
-      "const { sysFlag, bornTimestamp, flag, uniqKey } = message; message.attempts = (message.attempts ?? -1) + 1; if (message.attempts > 0) message = { ...message, properties: message.properties.replace(uniqKey, uniqKey.slice(0, -2) + String(message.attempts % 100).padStart(2, '0')) };",
+      "const { sysFlag, flag, body, uniqKey } = message; message.attempts = (message.attempts ?? -1) + 1; if (message.attempts > 0) message = { ...message, properties: message.properties.replace(uniqKey, uniqKey.slice(0, -2) + String(message.attempts % 100).padStart(2, '0')) };",
     expectedCheckers: ['duplicate'],
   },
   {
