@@ -28,6 +28,8 @@ export class DriverCycle {
   /** Entries to send to lagging followers in the next cycle. */
   #fetched: EntryFetch[] = [];
   #scheduled = false;
+  /** Something has happened since the last cycle began. */
+  #due = false;
   #running = false;
   #turns = 0;
   #readies = 0;
@@ -45,16 +47,19 @@ export class DriverCycle {
     return this.#readies;
   }
 
-  /** Runs a cycle at the end of the current event-loop iteration. */
+  /** Runs a cycle at the end of the current event-loop iteration, unless one runs before. */
   schedule(): void {
     const { clock, life } = this.#parts;
+    this.#due = true;
     if (this.#scheduled || !life.running) return;
     this.#scheduled = true;
-    clock.immediate(() => {
-      this.#scheduled = false;
-      this.turn(0);
-    });
+    clock.immediate(this.#endIteration);
   }
+
+  readonly #endIteration = (): void => {
+    this.#scheduled = false;
+    if (this.#due) this.turn(0);
+  };
 
   /**
    * An entry was loaded for a follower. It is never sent in the current cycle, even if it was in memory, because other work
@@ -75,6 +80,7 @@ export class DriverCycle {
     const { node, life, inbound, executor, exchange, onTurn } = this.#parts;
     if (!life.running) return;
     this.#running = true;
+    this.#due = false;
     this.#turns++;
     life.attempt(() => {
       inbound.handle();

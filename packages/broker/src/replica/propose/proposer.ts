@@ -8,6 +8,7 @@ import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
 import type { GroupProposer, Proposal, RecordWriter } from '../proposer-ports.ts';
 import { DeprecatedProposer } from './deprecated-proposer.ts';
 import { EntryBatch } from './entry-batch.ts';
+import { EntryPacing, type EntryWait } from './entry-pacing.ts';
 import type { CommandSettled, Refused, RefusalReason, SendSettled, SendsSettled } from '../outcome.ts';
 import { PutLatency } from '../../metrics/put-latency.ts';
 import { PendingEntries } from './pending-entries.ts';
@@ -61,14 +62,6 @@ const AVERAGE_SHARE = 1 / 8;
 const FRAME_ROUNDING = 512;
 /** Room for the commands that follow the records of a full entry. */
 const COMMANDS_ROOM_BYTES = 4096;
-/**
- * While at least this many records and commands wait for earlier entries, new ones are gathered until those are applied: an
- * entry costs several system calls on every replica, so that fewer and larger ones save CPU time. With less in flight the next
- * entry is proposed at once, which gives the lowest latency.
- */
-const GATHER_PENDING_MIN = 64;
-/** Maximum time to gather, in milliseconds. It limits what gathering adds to the latency over slow links. */
-const GATHER_MS_MAX = 10;
 
 const RAFT_REFUSALS: Record<Extract<ProposeResult, { type: 'refused' }>['reason'], RefusalReason> = {
   'not-leader': 'not-leader',
@@ -86,8 +79,8 @@ const RAFT_REFUSALS: Record<Extract<ProposeResult, { type: 'refused' }>['reason'
 const ignore = (): void => undefined;
 
 /**
- * Combines requests into log entries: those of one event-loop iteration, and those that arrive while an earlier entry is
- * being replicated. Each callback is called exactly once: immediately if the request is rejected, otherwise when its entry
+ * Combines requests into log entries: those of one event-loop iteration, and those that arrive while the entry waits
+ * (see EntryPacing). Each callback is called exactly once: immediately if the request is rejected, otherwise when its entry
  * has been applied or replaced, or has timed out.
  */
 export class Proposer extends DeprecatedProposer implements GroupProposer {
@@ -101,8 +94,10 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   #averageBytes = 0;
   #scheduled = false;
   #timer: TimerHandle | null = null;
-  /** Runs while a batch waits for an earlier entry. */
-  #gathering: TimerHandle | null = null;
+  readonly #pacing = new EntryPacing();
+  /** What the current entry waits for, and the timer that ends the wait. */
+  #wait: EntryWait = 'nothing';
+  #waitTimer: TimerHandle | null = null;
   #leading = false;
   #leader: string | null = null;
   #diskFull = false;
@@ -255,14 +250,21 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     const bytes = this.#gatheredBytes;
     this.#batch = null;
     this.#gatheredBytes = 0;
-    this.#endGathering();
+    this.#endWait();
     const frame = batch.finish();
     this.#averageBytes += (frame.length - this.#averageBytes) * AVERAGE_SHARE;
     const result = this.#propose(frame, batch);
     switch (result.type) {
       case 'appended': {
-        const deadline = this.#ports.clock.monotonic() + this.#config.proposalTimeoutMs;
-        this.pending.add(result.index, result.term, batch.waiters, bytes, deadline);
+        const now = this.#ports.clock.monotonic();
+        this.pending.add(
+          result.index,
+          result.term,
+          batch.waiters,
+          bytes,
+          now + this.#config.proposalTimeoutMs,
+        );
+        this.#pacing.proposed(this.pending.count, now);
         this.#armTimer(this.#config.proposalTimeoutMs);
         break;
       }
@@ -284,12 +286,14 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     this.pending.abandon('this replica stopped before the entry was applied');
     if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
     this.#timer = null;
-    this.#endGathering();
+    this.#endWait();
   }
 
-  /** To be called when entries were applied: a batch that waited for them is proposed at the end of this iteration. */
+  /** To be called when entries were applied: an entry that waited for them may be proposed at the end of this iteration. */
   entriesApplied(): void {
-    if (this.#gathering !== null && this.pending.count < GATHER_PENDING_MIN) this.#schedule();
+    if (this.pending.count === 0)
+      this.#pacing.drained(this.#batch?.waiters.count ?? 0, this.#ports.clock.monotonic());
+    if (this.#wait === 'earlier-entry') this.#schedule();
   }
 
   #addCommand(batch: EntryBatch, encoded: Uint8Array, settle: CommandSettled): void {
@@ -345,9 +349,8 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     if (this.#batch?.atomic === true) this.flush();
     const gathered = this.#batch?.bytes ?? 0;
     if (gathered > 0 && gathered + size > this.#config.batchBytesMax) {
-      this.flush();
       // Disk and followers can start with the full entry while this iteration collects further records.
-      this.#ports.startWork();
+      this.#flushAndStart();
     }
     this.#batch ??= new EntryBatch(this.#frameGuess(size), this.#ports.report);
     return this.#batch;
@@ -368,24 +371,36 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
-    this.#ports.clock.immediate(() => {
-      this.#scheduled = false;
-      if (this.pending.count < GATHER_PENDING_MIN || this.#batch?.atomic === true) this.flush();
-      else this.#gather();
-    });
+    this.#ports.clock.immediate(this.#endTurn);
   }
 
-  #gather(): void {
-    if (this.#batch === null || this.#gathering !== null) return;
-    this.#gathering = this.#ports.clock.setTimer(GATHER_MS_MAX, () => {
-      this.#gathering = null;
-      this.flush();
-    });
-  }
+  readonly #endTurn = (): void => {
+    this.#scheduled = false;
+    const batch = this.#batch;
+    if (batch === null) return;
+    const now = this.#ports.clock.monotonic();
+    const wait = batch.atomic
+      ? 'nothing'
+      : this.#pacing.waitsFor(batch.waiters.count, this.pending.count, now);
+    if (wait === 'nothing') {
+      this.#flushAndStart();
+    } else if (wait !== this.#wait) {
+      this.#endWait();
+      this.#wait = wait;
+      this.#waitTimer = this.#ports.clock.setTimer(this.#pacing.limitMs(wait, now), this.#flushAndStart);
+    }
+  };
 
-  #endGathering(): void {
-    if (this.#gathering !== null) this.#ports.clock.clearTimer(this.#gathering);
-    this.#gathering = null;
+  readonly #flushAndStart = (): void => {
+    this.#endWait();
+    this.flush();
+    this.#ports.startWork();
+  };
+
+  #endWait(): void {
+    if (this.#waitTimer !== null) this.#ports.clock.clearTimer(this.#waitTimer);
+    this.#waitTimer = null;
+    this.#wait = 'nothing';
   }
 
   /** One timer serves all deadlines. It runs only while entries are pending. */

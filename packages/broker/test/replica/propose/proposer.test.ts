@@ -128,7 +128,7 @@ test('an iteration above batchBytesMax is split, but never a batch', (t) => {
   fixture.clock.endTurn();
   const counts = fixture.log.entries.map(({ frame }) => frame.readUInt32BE(ENTRY_HEADER_BYTES) / size);
   t.deepEqual(counts, [3, 3, 1, 5]);
-  t.deepEqual(fixture.startedAfter, [1, 2, 3], 'a full entry does not wait for the end of the turn');
+  t.deepEqual(fixture.startedAfter, [1, 2, 3, 4], 'a full entry does not wait for the end of the turn');
 });
 
 test('commands are split by number and size', (t) => {
@@ -385,7 +385,7 @@ test('a proposal within a callback is part of the next entry', async (t) => {
   t.deepEqual(second, []);
 });
 
-test('with many sends in flight the next entry gathers until they are applied, for 10 ms at most', async (t) => {
+test('between distant members only many sends in flight make the next entry wait, for 10 ms at most', async (t) => {
   const fixture = new Fixture();
   const sendMany = (): void => {
     for (let i = 0; i < 64; i += 1) fixture.send({ topic: 'T' });
@@ -403,6 +403,62 @@ test('with many sends in flight the next entry gathers until they are applied, f
   t.is(fixture.log.entries.length, 2);
   fixture.clock.advance(1);
   t.is(fixture.log.entries.length, 3, 'the earlier entry is not applied, but time is up');
+});
+
+/** Sends in one iteration, and returns the number of entries that this has added. */
+function entriesAfterSending(fixture: Fixture, count: number): number {
+  const before = fixture.log.entries.length;
+  for (let i = 0; i < count; i += 1) fixture.send({ topic: 'T' });
+  fixture.clock.endTurn();
+  return fixture.log.entries.length - before;
+}
+
+async function commitAfter(fixture: Fixture, ms: number): Promise<void> {
+  fixture.clock.advance(ms);
+  await fixture.apply();
+  fixture.proposer.entriesApplied();
+  fixture.clock.endTurn();
+}
+
+test('one entry is in flight, unless every commit has taken more than 10 ms', async (t) => {
+  const fixture = new Fixture();
+  entriesAfterSending(fixture, 1);
+  await commitAfter(fixture, 11);
+  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 1]);
+  await commitAfter(fixture, 4);
+  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 0]);
+  await commitAfter(fixture, 4);
+  t.is(fixture.log.entries.length, 5, 'proposed once the earlier entry is applied');
+  await commitAfter(fixture, 50);
+  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 0]);
+  fixture.clock.advance(10);
+  t.is(fixture.log.entries.length, 7, 'the earlier entry is not applied, but time is up');
+});
+
+test('an entry waits for the callers of the last one, for half the time of its commit', async (t) => {
+  const fixture = new Fixture();
+  entriesAfterSending(fixture, 6);
+  await commitAfter(fixture, 8);
+  t.deepEqual([entriesAfterSending(fixture, 5), entriesAfterSending(fixture, 1)], [0, 1]);
+  entriesAfterSending(fixture, 2);
+  await commitAfter(fixture, 8);
+  t.is(entriesAfterSending(fixture, 5), 0, 'the two that waited do not replace any of the six');
+  fixture.clock.advance(3);
+  t.is(fixture.log.entries.length, 2);
+  fixture.clock.advance(1);
+  t.is(fixture.log.entries.length, 3);
+  await commitAfter(fixture, 8);
+  fixture.clock.advance(4);
+  t.is(entriesAfterSending(fixture, 1), 1, 'a later send does not wait');
+  await commitAfter(fixture, 8);
+  t.is(entriesAfterSending(fixture, 1), 1, 'nor does a lone caller');
+});
+
+test('an entry waits for 256 callers at most', async (t) => {
+  const fixture = new Fixture();
+  entriesAfterSending(fixture, 300);
+  await commitAfter(fixture, 8);
+  t.deepEqual([entriesAfterSending(fixture, 255), entriesAfterSending(fixture, 1)], [0, 1]);
 });
 
 test('the time until messages are applied is counted by minute', async (t) => {
