@@ -6,7 +6,9 @@ const EXPECTED_MIN = 4;
 const EXPECTED_MAX = 256;
 /** The part of a commit's duration for which its callers are expected back. */
 const RETURN_SHARE = 1 / 2;
-/** Where every commit takes longer than `WAIT_MS_MAX`, entries overlap while fewer records and commands are pending. */
+/** The members are distant after this many lightly loaded commits that took longer than `WAIT_MS_MAX`, until a faster one. */
+const SLOW_COMMITS_MIN = 8;
+/** Between distant members entries overlap while fewer records and commands are pending. */
 const OVERLAP_PENDING_MAX = 64;
 
 /** What the next entry waits for. */
@@ -15,8 +17,8 @@ export type EntryWait = 'nothing' | 'earlier-entry' | 'callers';
 /**
  * Decides when the next entry is proposed. An entry costs each replica as much as about a hundred messages, so a master has one in
  * flight and collects the next meanwhile. Callers that were answered together usually send again at once, and the next entry
- * briefly waits for them: otherwise they would split into groups that each wait for the entry of the other. A lone caller never
- * waits. Times are monotonic, in ms.
+ * briefly waits for them: otherwise they would split into groups that each wait for the entry of the other. A lone caller does not
+ * wait for itself. Times are monotonic, in ms.
  */
 export class EntryPacing {
   /** Time of the newest proposal; null if it was applied. */
@@ -25,8 +27,8 @@ export class EntryPacing {
   #inFlight = 0;
   #expected = 0;
   #expectedUntil = 0;
-  /** The fastest commit shows the delay of links and disks, without that of load. Null before the first. */
-  #fastestMs: number | null = null;
+  /** Since the last fast commit. Until the first one the members count as distant. */
+  #slowCommits = SLOW_COMMITS_MIN;
 
   /** @param pending records and commands in entries that are not applied, including this one */
   proposed(pending: number, now: number): void {
@@ -40,8 +42,10 @@ export class EntryPacing {
     if (this.#proposedAt === null) return;
     const commitMs = now - this.#proposedAt;
     this.#proposedAt = null;
-    this.#fastestMs = Math.min(this.#fastestMs ?? commitMs, commitMs);
     const callers = this.#inFlight + collected;
+    // Under load a slow commit says nothing about links and disks.
+    if (commitMs <= WAIT_MS_MAX) this.#slowCommits = 0;
+    else if (callers < EXPECTED_MIN) this.#slowCommits += 1;
     this.#expected = callers < EXPECTED_MIN || this.#distant ? 0 : Math.min(callers, EXPECTED_MAX);
     this.#expectedUntil = now + Math.min(commitMs * RETURN_SHARE, WAIT_MS_MAX);
   }
@@ -56,8 +60,7 @@ export class EntryPacing {
     return wait === 'callers' ? Math.round(this.#expectedUntil - now) : WAIT_MS_MAX;
   }
 
-  /** Until the first commit the members count as distant. */
   get #distant(): boolean {
-    return this.#fastestMs === null || this.#fastestMs > WAIT_MS_MAX;
+    return this.#slowCommits >= SLOW_COMMITS_MIN;
   }
 }

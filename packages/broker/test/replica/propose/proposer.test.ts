@@ -435,6 +435,21 @@ test('one entry is in flight, unless every commit has taken more than 10 ms', as
   t.is(fixture.log.entries.length, 7, 'the earlier entry is not applied, but time is up');
 });
 
+test('entries overlap again after eight slow commits, unless load explains them', async (t) => {
+  for (const [senders, entries] of [
+    [1, 1],
+    [4, 0],
+  ] as const) {
+    const fixture = new Fixture();
+    for (const ms of [1, 50, 50, 50, 50, 50, 50, 50, 50]) {
+      entriesAfterSending(fixture, senders);
+      await commitAfter(fixture, ms);
+    }
+    entriesAfterSending(fixture, senders);
+    t.is(entriesAfterSending(fixture, 1), entries);
+  }
+});
+
 test('an entry waits for the callers of the last one, for half the time of its commit', async (t) => {
   const fixture = new Fixture();
   entriesAfterSending(fixture, 6);
