@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { plainTopic, recordSize, SystemTopic, writeRecord, type MessageRecord } from '@ledgermq/protocol';
+import {
+  plainTopic,
+  readRecord,
+  recordSize,
+  SystemTopic,
+  writeRecord,
+  type MessageRecord,
+} from '@ledgermq/protocol';
 import type { CommandOf } from '../../machine/command.ts';
 import { HEAD, rowKey, type LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
@@ -9,6 +16,7 @@ import { LeasedMessages } from '../../replica/storage/leased-messages.ts';
 import { groupBy } from '../common/group-by.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { outcomeOfAll, proposeIn, writerOf } from '../delay/rewrite.ts';
+import { leaseCopyKeys } from './lease-copy-keys.ts';
 import type { WaitingKind } from './relocation.ts';
 
 interface Leased {
@@ -22,7 +30,6 @@ interface Leased {
 const FOUND_MAX = 5_000;
 /** Rows that count as one item of a duty's work. */
 const ROWS_PER_ITEM = 8;
-const NO_PROPERTIES: Buffer = Buffer.alloc(0);
 
 /** Creates the topic of the copies. */
 export const COPIES_TOPIC: Proposal = {
@@ -94,7 +101,7 @@ export function copyOf({ storeHost, clock }: ServiceContext, record: Buffer): Re
     queueOffset: 0,
     physicalOffset: 0,
     body: record,
-    properties: NO_PROPERTIES,
+    properties: leaseCopyKeys(readRecord(record, 0)),
   });
   return { ...writer, makesRoom: true };
 }

@@ -1,5 +1,8 @@
 import test from 'ava';
-import { SystemTopic } from '@ledgermq/protocol';
+import { createOffsetMsgId, readRecord, SystemTopic } from '@ledgermq/protocol';
+import { perform } from '../../../src/service/common/operation.ts';
+import type { Refusal } from '../../../src/service/common/refusal.ts';
+import { journeyOf, type JourneyFound } from '../../../src/service/journey/journey.ts';
 import type { LeasedMessage } from '../../../src/service/leases/lease-requests.ts';
 import { leaseCounts } from '../../../src/service/offsets/lease-counts.ts';
 import { BackupWorld } from '../../backup/backup-world.ts';
@@ -23,6 +26,15 @@ test('messages in flight, their retries and those behind them outlast the log, w
     t.true(live.logRange().end - live.logRange().start < 65_536);
     t.like(live.queues.bounds(SystemTopic.LEASED, 0), { minOffset: 5, maxOffset: 10 });
     t.deepEqual(leaseCounts(live, 'g', 'T', 0), { inFlight: 3, waitingForRetry: 1, acknowledgedAhead: 1 });
+  }
+  const { storeHost, physicalOffset } = readRecord(slow?.[0]?.record as Buffer, 0);
+  const id = createOffsetMsgId(storeHost.host, storeHost.port, physicalOffset);
+  for (const msgId of [id, 'id-3']) {
+    const found: (JourneyFound | Refusal)[] = [];
+    const query = { topic: 'T', msgId, consumerGroup: 'g' };
+    perform(journeyOf(await leases.master(), query, leases.caller()), (one) => found.push(one));
+    const copies = [{ id, place: 'topic', reading: { lease: { state: 'held' } } }];
+    t.like(await leases.result(found), { journey: { copies } }, `${msgId} still explains it`);
   }
   await leases.send(['k:3']);
   t.deepEqual(await leases.take(hour), []);
