@@ -31,8 +31,8 @@ const TURN_MS = 200;
 /** The spread is that of blocks, because neighbouring turns are not independent. */
 const PAIRS_PER_BLOCK = 10;
 const BLOCKS_PER_ROUND = 8;
-/** Long enough to include each figure that the console keeps. */
-const WINDOW_MS = 32_000;
+/** Nodes register all topics once in this time, so each window has the same share of that work. */
+const WINDOW_MS = 30_000;
 const NOW: Polls = { findings: 5_000, overview: 2_000 };
 const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 1_000 };
 
@@ -194,7 +194,7 @@ async function measureCost(cluster: LocalCluster, running: RunningConsole): Prom
   };
   await new OpenPage(running.get, CLUSTER).stay(WARM_UP_MS);
   const screens = { first: await shares(NOW, WINDOW_MS), cluster: await shares(CLUSTER, WINDOW_MS) };
-  const idle = await shares({}, WINDOW_MS / 2);
+  const idle = await shares({}, WINDOW_MS);
   const percent = (share: number): string => (share * 100).toFixed(1);
   return Object.entries(screens).map(([screen, open]) => {
     const added = open.map((share, at) => share - (idle[at] ?? 0));
