@@ -76,7 +76,10 @@ function withoutCopy({ topic, idPlace, journeys, missing }: MessageFacts): Verdi
     };
   }
   if (missing.length > 0)
-    return { state: 'unknown', answer: `The message was not found, but ${missingText(missing)}` };
+    return {
+      state: 'unknown',
+      answer: `No broker that could be asked has the message, and ${missingText(missing)}`,
+    };
   if (journeys.some(({ complete }) => !complete))
     return {
       state: 'unknown',

@@ -31,7 +31,8 @@ export class Reigns {
     const last = reigns.at(-1);
     if (master !== (last?.master ?? null) && now > (last?.from ?? 0)) {
       const term = replicas.find(({ nodeId }) => nodeId === master)?.term ?? null;
-      reigns.push({ from: now, master, term });
+      // Nodes of an earlier release do not say when the first master that this page sees was elected.
+      reigns.push({ from: now, master, term: last === undefined ? null : term });
     }
     return reigns.slice(-KEPT);
   }

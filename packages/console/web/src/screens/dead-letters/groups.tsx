@@ -18,7 +18,11 @@ export function LettersScreen(): VNode {
     <>
       <Heading title="Dead letters" about="Messages that a consumer group has given up on." />
       <Card
-        title={groups.data === null ? 'Groups' : countOf(groups.data.total, 'group')}
+        title={
+          groups.data === null || groups.data.missing.length > 0
+            ? 'Groups'
+            : countOf(groups.data.total, 'group')
+        }
         aside={<Filter label="Filter by name" />}
       >
         <Shown resource={groups}>

@@ -52,7 +52,11 @@ export function TimersCard(): VNode {
     <>
       <Card
         title="Delayed messages and retries"
-        aside={timers.data !== null && <span class="muted">{countOf(timers.data.total, 'message')}</span>}
+        aside={
+          timers.data?.missing.length === 0 && (
+            <span class="muted">{countOf(timers.data.total, 'message')}</span>
+          )
+        }
       >
         <Shown resource={timers}>
           {({ items, next, total, buckets }) =>
