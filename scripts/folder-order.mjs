@@ -40,6 +40,8 @@ const ORDER = {
   'client/admin': ['explain', 'doctor'],
   settings: ['program', 'rocketmq', 'broker', 'files', 'schema'],
   namesrv: ['processors', 'kv', 'routes'],
+  gateway: ['grpc', 'relay', 'members'],
+  'gateway/grpc': ['calls', 'messages', 'http2'],
   console: ['server', 'api', 'callers'],
   'console/api': ['routes', 'messages', 'schemas'],
   cli: ['commands', 'failover-demo', 'tasks', 'admin-ports', 'options', 'input', 'screen'],

@@ -15,12 +15,12 @@ import {
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import { messageOf } from '@ledgermq/settings/internal';
-import { ClientSession, type SessionClient, type SessionPorts } from './client-session.ts';
-import { GrpcPort, type GrpcOptions } from './grpc-port.ts';
-import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './local-client.ts';
-import { MasterFinder } from './master-finder.ts';
-import { RELAYED_FRAME_BYTES_MAX } from './node-link.ts';
-import { RelayBacklog } from './relay-backlog.ts';
+import { ClientSession, type SessionClient, type SessionPorts } from './relay/client-session.ts';
+import { GrpcPort, type GrpcOptions } from './grpc/grpc-port.ts';
+import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './relay/local-client.ts';
+import { MasterFinder } from './members/master-finder.ts';
+import { RELAYED_FRAME_BYTES_MAX } from './relay/node-link.ts';
+import { RelayBacklog } from './relay/relay-backlog.ts';
 
 /** One broker group behind a gateway. */
 export interface GatewayGroup {

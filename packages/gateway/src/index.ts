@@ -1,2 +1,2 @@
 export { Gateway, type GatewayGroup, type GatewayOptions } from './gateway.ts';
-export type { GrpcOptions } from './grpc-port.ts';
+export type { GrpcOptions } from './grpc/grpc-port.ts';

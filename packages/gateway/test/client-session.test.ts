@@ -1,7 +1,7 @@
 import test from 'ava';
 import { createRequest, encodeCommand, FrameDecoder, RequestCode } from '@ledgermq/protocol';
 import { writeProxyHeader, type Connection } from '@ledgermq/protocol/net';
-import { ClientSession } from '../src/client-session.ts';
+import { ClientSession } from '../src/relay/client-session.ts';
 import { FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import { Gateway } from '../src/gateway.ts';
-import { HeldRequests, type HeldRequest } from '../src/held-requests.ts';
+import { HeldRequests, type HeldRequest } from '../src/relay/held-requests.ts';
 
 const BYTES = Buffer.alloc(1);
 

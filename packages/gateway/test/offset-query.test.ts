@@ -8,7 +8,7 @@ import {
 } from '@ledgermq/protocol';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
-import { ClientSession } from '../src/client-session.ts';
+import { ClientSession } from '../src/relay/client-session.ts';
 import { answer, FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 

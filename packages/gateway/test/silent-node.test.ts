@@ -6,7 +6,7 @@ import { silentLogger } from '@ledgermq/platform';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, freePorts } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
-import { MasterFinder } from '../src/master-finder.ts';
+import { MasterFinder } from '../src/members/master-finder.ts';
 import { answer, FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 

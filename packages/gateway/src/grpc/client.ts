@@ -12,7 +12,7 @@ import {
   type SubscriptionData,
 } from '@ledgermq/protocol';
 import { CLIENT_LANGUAGE, type DeliveryPolicy } from '@ledgermq/protocol/internal';
-import { refusalOf, type ClientEnds, type LocalClient } from '../local-client.ts';
+import { refusalOf, type ClientEnds, type LocalClient } from '../relay/local-client.ts';
 import type { ClientId } from './client-ids.ts';
 import type { EndpointContext } from './context.ts';
 import type { Signal } from './waiting.ts';

@@ -2,17 +2,24 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import type { MemoryHolder, Rejection, SocketPort } from '@ledgermq/protocol/net';
-import type { ClientEnds } from '../local-client.ts';
+import type { ClientEnds } from '../relay/local-client.ts';
 import { Call } from './call.ts';
 import { GrpcClient } from './client.ts';
 import type { EndpointContext } from './context.ts';
-import { serveDirectly, type DirectCallPorts } from './direct-call.ts';
-import { cancelDeadline, divertStreams, http2ServerOf } from './library-internals.ts';
-import { MeteredCall } from './metered-call.ts';
-import { RequestMeter } from './request-meter.ts';
-import { FIELD_BYTES_MAX } from './request-size.ts';
-import { answerUnary, FREQUENT_CALLS, handlersOf, SERVICE, type CallOf, type Headers } from './service.ts';
-import { SocketStream } from './socket-stream.ts';
+import { serveDirectly, type DirectCallPorts } from './http2/direct-call.ts';
+import { cancelDeadline, divertStreams, http2ServerOf } from './http2/library-internals.ts';
+import { MeteredCall } from './http2/metered-call.ts';
+import { RequestMeter } from './http2/request-meter.ts';
+import { FIELD_BYTES_MAX } from './messages/request-size.ts';
+import {
+  answerUnary,
+  FREQUENT_CALLS,
+  handlersOf,
+  SERVICE,
+  type CallOf,
+  type Headers,
+} from './calls/service.ts';
+import { SocketStream } from './http2/socket-stream.ts';
 import { CallError, Code } from './status.ts';
 
 export interface ConnectionEvents {

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@ledgermq/platform';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
-import type { Relay } from '../local-client.ts';
+import type { Relay } from '../relay/local-client.ts';
 import type { ClientIds } from './client-ids.ts';
 import type { Placement } from './placement.ts';
 import type { Routes } from './routes.ts';

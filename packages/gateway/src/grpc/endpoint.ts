@@ -1,5 +1,5 @@
 import { RepeatingTimer, type SocketPort, type TlsAcceptor } from '@ledgermq/protocol/net';
-import type { ClientEnds } from '../local-client.ts';
+import type { ClientEnds } from '../relay/local-client.ts';
 import { ClientIds } from './client-ids.ts';
 import { GrpcConnection, type ConnectionEvents } from './connection.ts';
 import type { EndpointContext } from './context.ts';

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
 import { javaStringHash } from '@ledgermq/protocol';
-import type { Relay } from '../local-client.ts';
+import type { Relay } from '../relay/local-client.ts';
 import type { Route, RoutePart } from './routes.ts';
 import { CallError, Code } from './status.ts';
 

@@ -1,7 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import { RequestCode, ResponseCode, type ExtFields, type RemotingCommand } from '@ledgermq/protocol';
 import { decodeTopicQueues, type TopicQueues } from '@ledgermq/protocol/internal';
-import type { Relay } from '../local-client.ts';
+import type { Relay } from '../relay/local-client.ts';
 import { CallError, Code, errorOf } from './status.ts';
 import { Signal, within } from './waiting.ts';
 

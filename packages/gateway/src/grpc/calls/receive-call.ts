@@ -2,15 +2,15 @@ import { ProtocolError, sqlSubscription, tagSubscription } from '@ledgermq/proto
 import type { SubscriptionData } from '@ledgermq/protocol';
 import { RECEIVED_AT_ONCE_MAX, type ReceivedMessage } from '@ledgermq/protocol/internal';
 import { messageOf } from '@ledgermq/settings/internal';
-import type { Call } from './call.ts';
-import { deliveredMessageOf, isCompressed } from './delivered-message.ts';
-import { groupOf, messaging, msOf, timeOf, topicOf } from './fields.ts';
+import type { Call } from '../call.ts';
+import { deliveredMessageOf, isCompressed } from '../messages/delivered-message.ts';
+import { groupOf, messaging, msOf, timeOf, topicOf } from '../fields.ts';
 import { receiptHandleOf } from './receipt.ts';
 import { Reception, type Taken, type Wanted } from './reception.ts';
-import { missing } from './routes.ts';
+import { missing } from '../routes.ts';
 import { invisibleMsOf } from './settle-calls.ts';
-import { CallError, Code } from './status.ts';
-import { sleep, within, type Signal } from './waiting.ts';
+import { CallError, Code } from '../status.ts';
+import { sleep, within, type Signal } from '../waiting.ts';
 
 export interface Delivery {
   readonly messages: readonly messaging.Message.$Properties[];

@@ -1,8 +1,8 @@
 import { gunzipSync } from 'node:zlib';
 import { encodeProperties, MessageProperty, SysFlag, TRANSIENT_PROPERTY_PREFIX } from '@ledgermq/protocol';
-import { producerGroupOf } from './client.ts';
-import { bufferOf, messaging, msOf, topicOf } from './fields.ts';
-import { CallError, Code } from './status.ts';
+import { producerGroupOf } from '../client.ts';
+import { bufferOf, messaging, msOf, topicOf } from '../fields.ts';
+import { CallError, Code } from '../status.ts';
 
 /** A message of a gRPC client, in the form in which a remoting client would send it. */
 export interface SentMessage {

@@ -8,19 +8,19 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { messageOf } from '@ledgermq/settings/internal';
-import { Call } from './call.ts';
+import { Call } from '../call.ts';
 import { exchangeSettings, heartbeat, notifyClientTermination, transactionCheckOf } from './client-calls.ts';
-import type { Telemetry } from './client.ts';
-import type { EndpointContext } from './context.ts';
-import { bufferOf, messaging, timeOf } from './fields.ts';
+import type { Telemetry } from '../client.ts';
+import type { EndpointContext } from '../context.ts';
+import { bufferOf, messaging, timeOf } from '../fields.ts';
 import { endTransaction, recallMessage, sendMessage } from './producer-calls.ts';
 import { receiveMessage } from './receive-call.ts';
-import { checkRequestSize } from './request-size.ts';
+import { checkRequestSize } from '../messages/request-size.ts';
 import { queryAssignment, queryRoute } from './route-calls.ts';
-import { unsupported } from './sent-message.ts';
+import { unsupported } from '../messages/sent-message.ts';
 import { ackMessage, changeInvisibleDuration, forwardMessageToDeadLetterQueue } from './settle-calls.ts';
-import { CallError, Code, OK, type Status } from './status.ts';
-import { Signal } from './waiting.ts';
+import { CallError, Code, OK, type Status } from '../status.ts';
+import { Signal } from '../waiting.ts';
 
 interface Decoder<Message> {
   decode(bytes: Uint8Array): Message;

@@ -8,12 +8,12 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { decodeDeliveryPolicy, type DeliveryPolicy } from '@ledgermq/protocol/internal';
-import type { Call } from './call.ts';
-import { deliveredMessageOf } from './delivered-message.ts';
-import { groupOf, timeOf, topicOf, type messaging } from './fields.ts';
+import type { Call } from '../call.ts';
+import { deliveredMessageOf } from '../messages/delivered-message.ts';
+import { groupOf, timeOf, topicOf, type messaging } from '../fields.ts';
 import { transactionIdOf } from './producer-calls.ts';
 import { subscriptionOf, WAIT_MS } from './receive-call.ts';
-import { OK, statusOf } from './status.ts';
+import { OK, statusOf } from '../status.ts';
 
 /** A broker group that elects its master gets the request later. The client need not wait for that. */
 const ANSWER_MS_MAX = 1_000;

@@ -11,9 +11,9 @@ import {
   type ReceiveHeader,
   type Settlement,
 } from '@ledgermq/protocol/internal';
-import type { Call } from './call.ts';
-import { errorOf, isUnavailable } from './status.ts';
-import { sleep, within, type Signal } from './waiting.ts';
+import type { Call } from '../call.ts';
+import { errorOf, isUnavailable } from '../status.ts';
+import { sleep, within, type Signal } from '../waiting.ts';
 
 /** What a receive asks for. */
 export interface Wanted {

@@ -1,9 +1,9 @@
 import { INVISIBLE_MS_MAX, SETTLED_AT_ONCE_MAX, type Settlement } from '@ledgermq/protocol/internal';
 import { acknowledge } from './acknowledgements.ts';
-import type { Call } from './call.ts';
-import { groupOf, msOf, topicOf, type messaging } from './fields.ts';
+import type { Call } from '../call.ts';
+import { groupOf, msOf, topicOf, type messaging } from '../fields.ts';
 import { receiptOf, settle, type Receipt } from './receipt.ts';
-import { CallError, Code, commonStatus, OK, type Status } from './status.ts';
+import { CallError, Code, commonStatus, OK, type Status } from '../status.ts';
 
 const STALE: Status = {
   code: Code.INVALID_RECEIPT_HANDLE,

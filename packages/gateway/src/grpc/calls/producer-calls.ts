@@ -11,14 +11,14 @@ import {
   type RecallHandle,
 } from '@ledgermq/protocol';
 import { isExecuted, isUnknownOutcome } from '@ledgermq/protocol/internal';
-import type { Call } from './call.ts';
-import { producerGroupOf } from './client.ts';
-import { messaging, topicOf } from './fields.ts';
+import type { Call } from '../call.ts';
+import { producerGroupOf } from '../client.ts';
+import { messaging, topicOf } from '../fields.ts';
 import { acceptedTypes } from './route-calls.ts';
-import type { Route } from './routes.ts';
-import { sendFrameOf } from './send-frame.ts';
-import { sentMessageOf, type SentMessage } from './sent-message.ts';
-import { CallError, Code, commonStatus, OK, statusOf, type Status } from './status.ts';
+import type { Route } from '../routes.ts';
+import { sendFrameOf } from '../messages/send-frame.ts';
+import { sentMessageOf, type SentMessage } from '../messages/sent-message.ts';
+import { CallError, Code, commonStatus, OK, statusOf, type Status } from '../status.ts';
 
 const { Encoding, MessageType, Resolution, ResolutionSource } = messaging;
 const MESSAGES_MAX = 1_024;

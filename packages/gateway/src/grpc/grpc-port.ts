@@ -14,8 +14,8 @@ import type {
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import { messageOf } from '@ledgermq/settings/internal';
-import type { GrpcEndpoint } from './grpc/endpoint.ts';
-import type { ClientEnds, Relay } from './local-client.ts';
+import type { GrpcEndpoint } from './endpoint.ts';
+import type { ClientEnds, Relay } from '../relay/local-client.ts';
 
 export interface GrpcOptions {
   /** Port 0 selects a free one. While the port is taken, the gateway serves its other clients and keeps trying. */
@@ -189,9 +189,9 @@ export class GrpcPort {
   }
 
   async #load(): Promise<GrpcEndpoint> {
-    const { GrpcEndpoint } = await import('./grpc/endpoint.ts');
+    const { GrpcEndpoint } = await import('./endpoint.ts');
     const { tls, bodyBytesMax = BODY_BYTES_MAX } = this.#options;
-    const acceptor = tls ?? (await (await import('./grpc/own-certificate.ts')).ownTls(this.#ports.net.clock));
+    const acceptor = tls ?? (await (await import('./own-certificate.ts')).ownTls(this.#ports.net.clock));
     return new GrpcEndpoint(acceptor, {
       ...this.#ports,
       clock: this.#ports.net.clock,

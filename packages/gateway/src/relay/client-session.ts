@@ -25,7 +25,7 @@ import {
 } from '@ledgermq/protocol/internal';
 import type { Connection, MemoryBudget, NetPorts, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
-import type { HeaderWriter } from './client-address.ts';
+import type { HeaderWriter } from '../members/client-address.ts';
 import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink } from './node-link.ts';

@@ -1,7 +1,7 @@
-import type { Call } from './call.ts';
-import { groupOf, messaging, topicOf } from './fields.ts';
-import { missing, type RoutePart } from './routes.ts';
-import { CallError, Code, OK } from './status.ts';
+import type { Call } from '../call.ts';
+import { groupOf, messaging, topicOf } from '../fields.ts';
+import { missing, type RoutePart } from '../routes.ts';
+import { CallError, Code, OK } from '../status.ts';
 
 const { MessageType, Permission } = messaging;
 const ALL_TYPES = [MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION];

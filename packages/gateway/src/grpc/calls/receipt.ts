@@ -10,7 +10,7 @@ import {
   type Settlement,
   type SettleResult,
 } from '@ledgermq/protocol/internal';
-import type { Call } from './call.ts';
+import type { Call } from '../call.ts';
 
 /** What a receipt handle says. The gateway keeps nothing, so any gateway can take it. */
 export interface Receipt extends LeaseHandle {

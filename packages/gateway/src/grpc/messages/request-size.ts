@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs/minimal.js';
-import { CallError, Code } from './status.ts';
+import { CallError, Code } from '../status.ts';
 
 /** Bytes of a request besides the bodies of messages. Two bytes may become an object, so this limits the work of decoding. */
 export const FIELD_BYTES_MAX: number = 256 * 1024;

@@ -1,6 +1,6 @@
 import { FRAME_PREFIX_BYTES, PROTOCOL_VERSION, RequestCode, writeFramePrefix } from '@ledgermq/protocol';
 import type { ExtFields } from '@ledgermq/protocol';
-import { producerGroupOf } from './client.ts';
+import { producerGroupOf } from '../client.ts';
 import type { SentMessage } from './sent-message.ts';
 
 const HEADER_START = `{"code":${RequestCode.SEND_MESSAGE_V2},"extFields":{`;

@@ -8,7 +8,7 @@ import {
   type MessageRecord,
 } from '@ledgermq/protocol';
 import { joinHostPort } from '@ledgermq/protocol/internal';
-import { messaging, timeOf } from './fields.ts';
+import { messaging, timeOf } from '../fields.ts';
 import { isSystemProperty } from './sent-message.ts';
 
 const { DigestType, Encoding, MessageType } = messaging;

@@ -1,6 +1,6 @@
 import { SETTLED_AT_ONCE_MAX, type Settlement, type SettleResult } from '@ledgermq/protocol/internal';
-import type { Call } from './call.ts';
-import type { GrpcClient } from './client.ts';
+import type { Call } from '../call.ts';
+import type { GrpcClient } from '../client.ts';
 import { settle, type Receipt } from './receipt.ts';
 
 interface Batch {
