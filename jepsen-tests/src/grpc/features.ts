@@ -125,6 +125,8 @@ export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>>
     const arrivals = await pushed(application, name, 9);
     const of = (key: string): string[] => bodiesOf(arrivals.filter(({ tag }) => tag === key));
     assert.deepEqual([of('x'), of('y')], [['x1', 'fail-x', 'fail-x', 'fail-x', 'x2', 'x3'], sent.y]);
+    const [first, second] = arrivals.filter(({ body }) => body === 'fail-x') as [Arrival, Arrival];
+    assert.ok(second.atMs - first.atMs >= TWO_QUICK_RETRIES.retryPolicy.next[0] / 2, 'a retry did not wait');
     assert.deepEqual(await deadLetters(arrangement, name), ['fail-x']);
   },
 

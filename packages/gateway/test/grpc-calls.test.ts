@@ -192,3 +192,26 @@ test('a gzip body is not inflated before a master has accepted the client', asyn
   t.is(await producer.call('SendMessage', send), Code.FORBIDDEN);
   t.is(await producer.call('SendMessage', send), Code.MESSAGE_CORRUPTED);
 });
+
+test('a Node client that loses one of its connections gives back the last response on it', async (t) => {
+  const { node, sdk } = await world(t);
+  const [lost, kept] = [sdk(), sdk()];
+  for (const one of [lost, kept]) one.headers = { 'x-mq-language': 'HTTP' };
+  await kept.receive('kept');
+  await lost.receive('arrived');
+  await lost.receive('perhaps lost');
+  lost.session.destroy();
+  await node.until(() => node.of(SETTLE).length > 0);
+  await kept.call('Heartbeat', Buffer.alloc(0));
+  t.deepEqual(settlementsAt(node), ['retry 3']);
+});
+
+test('the Node SDK that takes seconds for milliseconds is told delays in that unit, and no other one', async (t) => {
+  const { sdk } = await world(t);
+  const initialOf = async (version: string): Promise<number> =>
+    Number(
+      (await sdk().telemetry({ language: 8, version })())?.backoffPolicy?.exponentialBackoff?.initial
+        ?.seconds,
+    );
+  t.deepEqual([await initialOf('1.0.8'), await initialOf('1.0.9')], [4_000, 4]);
+});

@@ -6,8 +6,8 @@ const SDK_ID_CHARS_MAX = 246;
 /** The id under which brokers know a client. */
 export interface ClientId {
   readonly text: string;
-  /** The connection no longer has this client. May be called again. */
-  release(): void;
+  /** The connection no longer has this client. Returns whether another one has the id. May be called again. */
+  release(): boolean;
 }
 
 /**
@@ -21,12 +21,13 @@ export class ClientIds {
   /** @param isShared whether the SDK uses several connections at once, which then have one id */
   take(sdkId: string, isShared: boolean): ClientId {
     const text = `${sdkId.slice(0, SDK_ID_CHARS_MAX)}@${randomBytes(4).toString('hex')}`;
-    if (!isShared) return { text, release: () => undefined };
+    if (!isShared) return { text, release: () => false };
     const shared = this.#shared.get(sdkId) ?? { text, holders: new Set() };
     const id: ClientId = {
       text: shared.text,
       release: () => {
         if (shared.holders.delete(id) && shared.holders.size === 0) this.#shared.delete(sdkId);
+        return shared.holders.size > 0;
       },
     };
     shared.holders.add(id);

@@ -62,7 +62,8 @@ export class GrpcClient {
   /** Of the client's consumer group, by broker name. */
   readonly policies: Map<string, { readonly policy: DeliveryPolicy; askedAt: number }> = new Map();
   /** How to give back the latest messages of a push consumer, by topic and broker name. */
-  readonly deliveries: Map<string, { readonly attemptId: string; release(): void }> = new Map();
+  readonly deliveries: Map<string, { readonly attemptId: string; release(counted?: boolean): void }> =
+    new Map();
   readonly #context: EndpointContext;
   readonly #id: ClientId;
   readonly #ends: ClientEnds;
@@ -224,8 +225,10 @@ export class GrpcClient {
   }
 
   close(): void {
+    // The owner of its messages lives on, and may not have got the latest. The attempt counts, as when an owner is gone.
+    if (this.#id.release()) for (const delivery of this.deliveries.values()) delivery.release(true);
+    this.deliveries.clear();
     this.#closed = true;
-    this.#id.release();
     this.endWaits();
     // Lets the receives that have just ended give back what they hold.
     this.#context.clock.immediate(() => this.#disconnect());

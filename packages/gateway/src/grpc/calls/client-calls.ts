@@ -22,6 +22,8 @@ const PRODUCER_BACKOFF = {
   maxAttempts: 3,
   exponentialBackoff: { initial: timeOf(10), max: timeOf(1_000), multiplier: 2 },
 };
+/** Versions of the Node SDK that wait as many milliseconds as a delay has seconds. */
+const SECONDS_AS_MS_IN: readonly string[] = ['1.0.8'];
 /** If no broker group has ever told. The brokers apply the real one. */
 const DEFAULT_POLICY: DeliveryPolicy = {
   ordered: false,
@@ -84,7 +86,7 @@ export async function exchangeSettings(
   client.toldPolicy = policy;
   return {
     ...common,
-    backoffPolicy: backoffOf(policy, client.language),
+    backoffPolicy: backoffOf(policy, client.language, userAgent?.version ?? ''),
     subscription: {
       group: { name: consumerGroup },
       subscriptions: entries,
@@ -111,6 +113,7 @@ async function policyOf(call: Call, consumerGroup: string): Promise<DeliveryPoli
 function backoffOf(
   { retries, retryPolicy }: DeliveryPolicy,
   language: string,
+  version: string,
 ): messaging.RetryPolicy.$Properties {
   const maxAttempts = Math.min(retries + 1, 0x7fffffff);
   // The Node SDK ignores a list of delays, and then makes one attempt only.
@@ -119,7 +122,10 @@ function backoffOf(
   const initial = retryDelayMs(retryPolicy, 0);
   const { max, multiplier } =
     retryPolicy.type === 'EXPONENTIAL' ? retryPolicy : { max: Math.max(...retryPolicy.next), multiplier: 2 };
-  return { maxAttempts, exponentialBackoff: { initial: timeOf(initial), max: timeOf(max), multiplier } };
+  const isMisread = language === 'NODE_JS' && SECONDS_AS_MS_IN.includes(version);
+  const told = (ms: number): messaging.Time.$Properties =>
+    timeOf(isMisread ? Math.min(ms, 0x7fffffff) * 1_000 : ms);
+  return { maxAttempts, exponentialBackoff: { initial: told(initial), max: told(max), multiplier } };
 }
 
 /** A CHECK_TRANSACTION_STATE as a command for the Telemetry stream. @throws Error if the message cannot be read */

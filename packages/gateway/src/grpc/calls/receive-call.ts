@@ -14,8 +14,8 @@ import { sleep, within, type Signal } from '../waiting.ts';
 
 export interface Delivery {
   readonly messages: readonly messaging.Message.$Properties[];
-  /** To be called if they do not reach the client. */
-  readonly release: () => void;
+  /** To be called if they do not reach the client. By default the attempt does not count. */
+  readonly release: (counted?: boolean) => void;
 }
 
 /** As in RocketMQ, the messages of a push consumer that lives are given up after this time. */
@@ -180,7 +180,12 @@ async function deliveryOf(call: Call, reception: Reception, wanted: Wanted, take
 }
 
 /** The function keeps the leases only, and not the messages. */
-function releaseOf(reception: Reception, source: string, delivered: readonly ReceivedMessage[]): () => void {
+function releaseOf(
+  reception: Reception,
+  source: string,
+  delivered: readonly ReceivedMessage[],
+): Delivery['release'] {
   const messages = delivered.map(({ queueId, queueOffset, lease }) => ({ queueId, queueOffset, lease }));
-  return () => void reception.giveBack({ source, messages });
+  return (counted = false) =>
+    void reception.giveBack({ source, messages }, { action: counted ? 'retry' : 'release', ms: 0 });
 }
