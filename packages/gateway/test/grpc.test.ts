@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect as connectHttp2, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
+import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { createServer, type AddressInfo } from 'node:net';
 import { deflateSync, gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
@@ -165,41 +165,6 @@ test('bad requests get a status, and the connection goes on', async (t) => {
     }),
     { numRuns: 50 },
   );
-});
-
-test('a send is served however its request is cut, and any other stream gets the status of gRPC for it', async (t) => {
-  const gateway = await gatewayWith(t, { bodyBytesMax: 1_000 });
-  const session = sessionTo(t, gateway);
-  const outcomeOf = async (name: string, pieces: readonly Buffer[]): Promise<unknown[]> => {
-    const stream = open(session, name);
-    let status: unknown;
-    for (const event of ['response', 'trailers'])
-      stream.on(event, (headers: IncomingHttpHeaders) => (status = headers['grpc-status']));
-    for (const piece of pieces) await new Promise((resolve) => stream.write(piece, resolve));
-    const bytes = Buffer.concat((await stream.end().toArray()) as Buffer[]);
-    return [status, bytes.length === 0 ? null : m.StatusResponse.decode(bytes.subarray(5)).status?.code];
-  };
-  const request = m.SendMessageRequest.encode({ messages: [messageWith({})] }).finish();
-  const whole = Buffer.concat([prefixOf(request.length), request]);
-  for (const cut of [1, 4, 5, 6, whole.length - 1]) {
-    const pieces = [whole.subarray(0, cut), whole.subarray(cut)];
-    t.deepEqual(await outcomeOf('SendMessage', pieces), ['0', Code.HA_NOT_AVAILABLE]);
-  }
-  // grpc-js serves the heartbeats.
-  for (const pieces of [
-    [],
-    [whole.subarray(0, 3)],
-    [whole.subarray(0, 9)],
-    [whole, whole],
-    [prefixOf(MIB)],
-  ]) {
-    const outcome = await outcomeOf('SendMessage', pieces);
-    t.not(outcome[0], '0');
-    t.deepEqual(outcome, await outcomeOf('Heartbeat', pieces));
-  }
-  t.deepEqual(Object.fromEntries(gateway.figures.grpc?.calls.get('SendMessage') ?? []), {
-    [Code.HA_NOT_AVAILABLE]: 5,
-  });
 });
 
 test('the request of a send counts as memory until its call ends or is cancelled', async (t) => {

@@ -1,24 +1,15 @@
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type Metadata } from '@grpc/grpc-js';
 import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import type { MemoryHolder, Rejection, SocketPort } from '@ledgermq/protocol/net';
 import type { ClientEnds } from '../relay/local-client.ts';
 import { Call } from './call.ts';
 import { GrpcClient } from './client.ts';
 import type { EndpointContext } from './context.ts';
-import { serveDirectly, type DirectCallPorts } from './http2/direct-call.ts';
-import { cancelDeadline, divertStreams, http2ServerOf } from './http2/library-internals.ts';
+import { cancelDeadline, detachWhenClosed, widenWindow } from './http2/library-internals.ts';
 import { MeteredCall } from './http2/metered-call.ts';
 import { RequestMeter } from './http2/request-meter.ts';
 import { FIELD_BYTES_MAX } from './messages/request-size.ts';
-import {
-  answerUnary,
-  FREQUENT_CALLS,
-  handlersOf,
-  SERVICE,
-  type CallOf,
-  type Headers,
-} from './calls/service.ts';
+import { handlersOf, SERVICE } from './calls/service.ts';
 import { SocketStream } from './http2/socket-stream.ts';
 import { CallError, Code } from './status.ts';
 
@@ -37,11 +28,6 @@ const CLIENT_ID_CHARS_MAX = 255;
 const MESSAGE_MS_MAX = 60_000;
 /** Smaller changes are not reported to the memory budget. */
 const UNCOUNTED_BYTES_MAX = 16_384;
-/**
- * What a client may send before it hears from the gateway. With the 64 KiB of HTTP/2, some 50 sends arrive per round trip, and the brokers
- * commit them in as small batches. grpc-js has an option for this only in its client.
- */
-const WINDOW_BYTES = 1024 * 1024;
 
 const HTTP2_OPTIONS = {
   'grpc.enable_channelz': 0,
@@ -62,10 +48,10 @@ export class GrpcConnection implements MemoryHolder {
   readonly #events: ConnectionEvents;
   readonly #server: Server;
   readonly #stream: SocketStream;
-  readonly #direct: DirectCallPorts;
   readonly #meter = new RequestMeter();
   readonly #clients = new Map<string, GrpcClient>();
   #hasCalled = false;
+  #isWide = false;
   /** Of the open calls, and of the clients. */
   #objectBytes = 0;
   #countedBytes = 0;
@@ -76,19 +62,23 @@ export class GrpcConnection implements MemoryHolder {
     this.#ends = ends;
     this.#events = events;
     this.#progressMs = context.clock.monotonic();
-    const requestBytesMax = context.bodyBytesMax + FIELD_BYTES_MAX;
-    this.#direct = { requestBytesMax, hold: this.#hold };
     this.#server = new Server({
       ...HTTP2_OPTIONS,
-      'grpc.max_receive_message_length': requestBytesMax,
+      'grpc.max_receive_message_length': context.bodyBytesMax + FIELD_BYTES_MAX,
       interceptors: [
         ({ requestStream }, call) => {
           if (requestStream) cancelDeadline(call);
+          if (!this.#isWide) widenWindow(call);
+          this.#isWide = true;
+          detachWhenClosed(call);
           return new MeteredCall(call, this.#hold);
         },
       ],
     });
-    this.#server.addService(SERVICE, handlersOf(context, this.#callOf));
+    this.#server.addService(
+      SERVICE,
+      handlersOf(context, (metadata, deadline) => this.#callOf(metadata, deadline)),
+    );
     this.#stream = new SocketStream(socket, (chunk) => this.#inspect(chunk));
     this.closed = new Promise((resolve) => {
       this.#stream.once('close', () => {
@@ -96,11 +86,7 @@ export class GrpcConnection implements MemoryHolder {
         resolve();
       });
     });
-    const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    const http2 = http2ServerOf(this.#server);
-    http2.on('session', (session) => session.setLocalWindowSize(WINDOW_BYTES));
-    divertStreams(http2, (stream, headers) => this.#takeFrequent(stream, headers));
-    injector.injectConnection(this.#stream);
+    this.#server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection(this.#stream);
   }
 
   get heldBytes(): number {
@@ -138,16 +124,6 @@ export class GrpcConnection implements MemoryHolder {
     this.#countHeld();
   };
 
-  #takeFrequent(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
-    const name = FREQUENT_CALLS.get(headers[':path'] ?? '');
-    const isGrpc = headers[':method'] === 'POST' && headers['content-type']?.startsWith('application/grpc');
-    if (name === undefined || isGrpc !== true) return false;
-    serveDirectly(stream, this.#direct, (request) =>
-      answerUnary(this.#context, this.#callOf, name, headers, request),
-    );
-    return true;
-  }
-
   #inspect(chunk: Buffer): void {
     this.#meter.read(chunk, this.#context.clock.monotonic());
     if (this.#meter.sawCompressed) this.#reject('frame', 'compressed gRPC calls are not supported');
@@ -161,8 +137,9 @@ export class GrpcConnection implements MemoryHolder {
     this.#context.memory.update(this);
   }
 
-  readonly #callOf: CallOf = (headers, deadline) => {
-    const id = firstOf(headers, 'x-mq-client-id');
+  /** @throws CallError */
+  #callOf(metadata: Metadata, deadline: Date | number): Call {
+    const id = firstOf(metadata, 'x-mq-client-id');
     if (id === '' || id.length > CLIENT_ID_CHARS_MAX)
       throw new CallError(
         Code.CLIENT_ID_REQUIRED,
@@ -175,16 +152,14 @@ export class GrpcConnection implements MemoryHolder {
     if (client === undefined) {
       if (this.#clients.size >= CLIENTS_MAX)
         throw new CallError(Code.TOO_MANY_REQUESTS, `${CLIENTS_MAX} clients use this connection already`);
-      client = new GrpcClient(this.#context, id, firstOf(headers, 'x-mq-language'), this.#ends, this.#hold);
+      client = new GrpcClient(this.#context, id, firstOf(metadata, 'x-mq-language'), this.#ends, this.#hold);
       this.#clients.set(id, client);
     }
-    const signature = grpcSignatureFields(
-      String(headers['authorization'] ?? ''),
-      firstOf(headers, 'x-mq-date-time'),
-    );
+    const [authorization] = metadata.get('authorization');
+    const signature = grpcSignatureFields(String(authorization ?? ''), firstOf(metadata, 'x-mq-date-time'));
     client.heard(signature);
     return new Call(this.#context, client, signature, Number(deadline) - this.#context.clock.now());
-  };
+  }
 
   #reject(why: Rejection, reason: string): void {
     if (!this.#stream.destroyed) this.#events.onRejected(why, reason);
@@ -200,8 +175,8 @@ export class GrpcConnection implements MemoryHolder {
 }
 
 /** The Go SDK repeats all metadata for each retry, and Node joins repeated values with commas. */
-function firstOf(headers: Headers, name: string): string {
-  const value = String(headers[name] ?? '');
+function firstOf(metadata: Metadata, name: string): string {
+  const value = String(metadata.get(name)[0] ?? '');
   const commaAt = value.indexOf(',');
   return commaAt < 0 ? value : value.slice(0, commaAt);
 }

@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { status as GrpcStatus } from '@grpc/grpc-js';
 import type {
   handleUnaryCall,
+  Metadata,
   ServerDuplexStream,
   ServerWritableStream,
   ServiceDefinition,
@@ -30,17 +31,11 @@ interface Encoder<Message> {
   encode(message: Message): { finish(): Uint8Array };
 }
 
-/** The metadata of a call, by name. */
-export type Headers = Readonly<Record<string, string | readonly string[] | Buffer | undefined>>;
-
 /** @throws CallError */
-export type CallOf = (headers: Headers, deadline: Date | number) => Call;
+type CallOf = (metadata: Metadata, deadline: Date | number) => Call;
 
-/** A call with one request and one response. */
-interface Unary {
-  readonly serve: (call: Call, request: Buffer) => Promise<messaging.StatusResponse.$Properties>;
-  readonly responseType: Encoder<messaging.StatusResponse.$Properties>;
-}
+/** Serves a call with one request and one response. */
+type Unary = (call: Call, request: Buffer) => Promise<{ readonly code: number; readonly response: Buffer }>;
 
 const m = messaging;
 const UNARY: Readonly<Record<string, Unary>> = {
@@ -62,25 +57,15 @@ const UNARY: Readonly<Record<string, Unary>> = {
     m.StatusResponse,
     forwardMessageToDeadLetterQueue,
   ),
-  SyncLiteSubscription: {
-    serve: () => Promise.reject(unsupported('lite topics')),
-    responseType: m.StatusResponse,
-  },
+  SyncLiteSubscription: () => Promise.reject(unsupported('lite topics')),
 };
-
-const PATH = '/apache.rocketmq.v2.MessagingService/';
-
-/** The calls that the SDKs make for each message, by their path. */
-export const FREQUENT_CALLS: ReadonlyMap<string, string> = new Map(
-  ['SendMessage', 'AckMessage'].map((name) => [PATH + name, name]),
-);
 
 /** Messages pass through grpc-js as bytes, so that their size is known before they are decoded. */
 export const SERVICE: ServiceDefinition = Object.fromEntries(
   [...Object.keys(UNARY), 'ReceiveMessage', 'Telemetry'].map((name) => {
     const same = (bytes: Buffer): Buffer => bytes;
     const method = {
-      path: PATH + name,
+      path: `/apache.rocketmq.v2.MessagingService/${name}`,
       requestStream: name === 'Telemetry',
       responseStream: !(name in UNARY),
       ...{
@@ -102,39 +87,26 @@ const UNREAD_BYTES_MAX = 1024 * 1024;
 /** The implementation of `SERVICE` for one connection. */
 export function handlersOf(context: EndpointContext, callOf: CallOf): UntypedServiceImplementation {
   const handlerOf =
-    (name: string): handleUnaryCall<Buffer, Buffer> =>
-    ({ metadata, request }, respond) =>
-      void answerUnary(context, callOf, name, metadata.getMap(), request).then((bytes) =>
-        respond(null, bytes),
-      );
+    (name: string, serve: Unary): handleUnaryCall<Buffer, Buffer> =>
+    (stream, respond) => {
+      const run = async (): ReturnType<Unary> =>
+        serve(callOf(stream.metadata, stream.getDeadline()), stream.request);
+      const finish = ({ code, response }: Awaited<ReturnType<Unary>>): void => {
+        context.count(name, code);
+        respond(null, response);
+      };
+      run().then(finish, (error: unknown) => {
+        // Every response has its status in the same field.
+        const status = statusOfThrown(context, error);
+        finish({ code: status.code, response: encoded(m.StatusResponse, { status }) });
+      });
+    };
   return {
-    ...Object.fromEntries(Object.keys(UNARY).map((name) => [name, handlerOf(name)])),
+    ...Object.fromEntries(Object.entries(UNARY).map(([name, serve]) => [name, handlerOf(name, serve)])),
     ReceiveMessage: (stream: ServerWritableStream<Buffer, Buffer[]>) =>
       void serveReceive(context, callOf, stream),
     Telemetry: (stream: ServerDuplexStream<Buffer, Buffer>) => serveTelemetry(context, callOf, stream),
   };
-}
-
-/** The response to a call with one request. None of them depends on its deadline. Never rejects. */
-export async function answerUnary(
-  context: EndpointContext,
-  callOf: CallOf,
-  name: string,
-  headers: Headers,
-  request: Buffer,
-): Promise<Buffer> {
-  try {
-    const { serve, responseType } = UNARY[name]!;
-    const response = await serve(callOf(headers, Infinity), request);
-    const bytes = encoded(responseType, response);
-    context.count(name, response.status?.code ?? Code.OK);
-    return bytes;
-  } catch (error) {
-    const status = statusOfThrown(context, error);
-    context.count(name, status.code);
-    // Every response has its status in the same field.
-    return encoded(m.StatusResponse, { status });
-  }
 }
 
 function unary<Request, Response extends messaging.StatusResponse.$Properties>(
@@ -142,7 +114,10 @@ function unary<Request, Response extends messaging.StatusResponse.$Properties>(
   responseType: Encoder<NoInfer<Response>>,
   serve: (call: Call, request: NoInfer<Request>) => Promise<Response>,
 ): Unary {
-  return { serve: (call, request) => serve(call, decoded(requestType, request)), responseType };
+  return async (call, request) => {
+    const response = await serve(call, decoded(requestType, request));
+    return { code: response.status?.code ?? Code.OK, response: encoded(responseType, response) };
+  };
 }
 
 async function serveReceive(
@@ -160,7 +135,7 @@ async function serveReceive(
     unlessSent?.();
   });
   try {
-    call = callOf(stream.metadata.getMap(), stream.getDeadline());
+    call = callOf(stream.metadata, stream.getDeadline());
     call.client.waits.add(ended);
     const delivery = await receiveMessage(call, decoded(m.ReceiveMessageRequest, stream.request), ended);
     messages = delivery.messages;
@@ -209,7 +184,7 @@ function serveTelemetry(
   };
   let call: Call;
   try {
-    call = callOf(stream.metadata.getMap(), Infinity);
+    call = callOf(stream.metadata, Infinity);
   } catch (error) {
     return fail(error);
   }

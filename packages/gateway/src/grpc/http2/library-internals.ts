@@ -1,5 +1,5 @@
-import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
-import type { Server, ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import type { Http2Stream } from 'node:http2';
+import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
 
 /**
  * Leaves the deadline of a call to its client. The Java SDK gives its Telemetry stream 60 years, which grpc-js cuts to 32 bits of
@@ -10,21 +10,30 @@ export function cancelDeadline(call: ServerInterceptingCallInterface): void {
   clearTimeout(deadlineTimer ?? undefined);
 }
 
-/** The HTTP/2 server of the only connection injector. */
-export function http2ServerOf(server: Server): Http2Server {
-  const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };
-  const [http2] = http2Servers.keys();
-  if (http2 === undefined) throw new Error('the gRPC server has no connection injector');
-  return http2;
+/**
+ * Lets go of a call whose stream has closed. Node keeps the streams of a connection in a `Map`, which carries closed ones into the old
+ * generation (see `PendingTable`), with all that their listeners refer to.
+ */
+export function detachWhenClosed(call: ServerInterceptingCallInterface): void {
+  streamOf(call).on('close', detach);
 }
 
-/** @param take sees each stream first; grpc-js gets those for which it returns false */
-export function divertStreams(
-  http2: Http2Server,
-  take: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => boolean,
-): void {
-  const listeners = http2.listeners('stream') as ((...args: Parameters<typeof take>) => void)[];
-  http2.removeAllListeners('stream').on('stream', (stream: ServerHttp2Stream, headers) => {
-    if (!take(stream, headers)) for (const listener of listeners) listener(stream, headers);
-  });
+function detach(this: Http2Stream): void {
+  this.removeAllListeners('data').removeAllListeners('end').removeAllListeners('close');
+}
+
+function streamOf(call: ServerInterceptingCallInterface): Http2Stream {
+  return (call as unknown as { readonly stream: Http2Stream }).stream;
+}
+
+/** What a client may send on a connection before it hears from the gateway. */
+const WINDOW_BYTES = 1024 * 1024;
+
+/**
+ * With the 64 KiB of HTTP/2, some 50 sends arrive per round trip, and the brokers commit them in as small batches. grpc-js has an option
+ * for this only in its client.
+ */
+export function widenWindow(call: ServerInterceptingCallInterface): void {
+  const { session } = streamOf(call);
+  if (session?.destroyed === false) session.setLocalWindowSize(WINDOW_BYTES);
 }

@@ -3,7 +3,7 @@ import { ServerInterceptingCall, type ServerInterceptingCallInterface } from '@g
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 
 /** The objects of an open call. */
-export const CALL_BYTES = 8_192;
+const CALL_BYTES = 8_192;
 
 /**
  * Reports the memory of a call: its latest request, and the responses that its client has not read. Messages are buffers here. A list

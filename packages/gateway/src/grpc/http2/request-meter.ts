@@ -4,7 +4,7 @@ const FRAME_HEADER_BYTES = 9;
 const FrameType = { DATA: 0, RST_STREAM: 3 } as const;
 const PADDED = 8;
 /** Before each gRPC message: whether it is compressed, and its length. */
-export const PREFIX_BYTES = 5;
+const PREFIX_BYTES = 5;
 /** The library keeps every piece of a message as an object of its own. */
 const PIECE_BYTES = 128;
 
