@@ -6,13 +6,18 @@ import {
   decodeSettlements,
   encodeDeliveryPolicy,
   encodeTopicQueues,
+  NOT_LEADER,
   RECEIVED_LEASE_BYTES,
   writeReceivedLease,
 } from '@ledgermq/protocol/internal';
+import { ClientIds } from '../src/grpc/client-ids.ts';
+import { GrpcClient } from '../src/grpc/client.ts';
+import type { EndpointContext } from '../src/grpc/context.ts';
 import { messaging as m } from '../src/grpc/fields.ts';
 import { Code } from '../src/grpc/status.ts';
 import { Gateway } from '../src/index.ts';
 import { answer, FakeNode, type Received } from './fake-node.ts';
+import { TestClock } from './test-clock.ts';
 
 const {
   LEDGERMQ_GET_DELIVERY_POLICY: POLICY,
@@ -193,17 +198,37 @@ test('a gzip body is not inflated before a master has accepted the client', asyn
   t.is(await producer.call('SendMessage', send), Code.MESSAGE_CORRUPTED);
 });
 
-test('a Node client that loses one of its connections gives back the last response on it', async (t) => {
-  const { node, sdk } = await world(t);
+test('a Node client that loses one of its connections gives back the last response on it, also during an election', async (t) => {
+  const { node, sdk } = await world(t, {
+    [SETTLE]: (request, count) =>
+      count === 1
+        ? answer(request, ResponseCode.SERVICE_NOT_AVAILABLE, { extFields: { [NOT_LEADER]: 'true' } })
+        : answer(request),
+  });
   const [lost, kept] = [sdk(), sdk()];
   for (const one of [lost, kept]) one.headers = { 'x-mq-language': 'HTTP' };
   await kept.receive('kept');
   await lost.receive('arrived');
   await lost.receive('perhaps lost');
   lost.session.destroy();
-  await node.until(() => node.of(SETTLE).length > 0);
+  await node.until(() => node.of(SETTLE).length === 2);
   await kept.call('Heartbeat', Buffer.alloc(0));
-  t.deepEqual(settlementsAt(node), ['retry 3']);
+  t.deepEqual(settlementsAt(node), ['release 3', 'release 3']);
+});
+
+test('a Node client that falls silent on one of its connections gives back the last response on it', (t) => {
+  const context = { clientIds: new ClientIds(), clock: new TestClock() } as unknown as EndpointContext;
+  const ends = { remoteHost: host, remotePort: 1, localAddress: `${host}:2` };
+  const released: string[] = [];
+  const clients = ['silent', 'last'].map((attemptId) => {
+    const client = new GrpcClient(context, 'client', 'HTTP', ends, () => undefined);
+    const release = (): Promise<void> => Promise.resolve(void released.push(attemptId));
+    client.deliveries.set('T broker-a', { attemptId, release });
+    return client;
+  });
+  for (const client of clients) t.true(client.expire(70_000));
+  // The brokers see that the last one is gone.
+  t.deepEqual(released, ['silent']);
 });
 
 test('the Node SDK that takes seconds for milliseconds is told delays in that unit, and no other one', async (t) => {

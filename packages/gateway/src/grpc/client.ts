@@ -15,7 +15,7 @@ import { CLIENT_LANGUAGE, type DeliveryPolicy } from '@ledgermq/protocol/interna
 import { refusalOf, type ClientEnds, type LocalClient } from '../relay/local-client.ts';
 import type { ClientId } from './client-ids.ts';
 import type { EndpointContext } from './context.ts';
-import type { Signal } from './waiting.ts';
+import { within, type Signal } from './waiting.ts';
 
 /** The open Telemetry stream of a client. */
 export interface Telemetry {
@@ -34,6 +34,8 @@ const LANGUAGE_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 /** The heartbeats of the Rust SDK are 30 s apart. */
 const SILENCE_MS_MAX = 65_000;
+/** Longer than a request waits for a master. */
+const GIVE_BACK_MS_MAX = 5_000;
 /** Topics that are reported to the brokers, which allow no more in a heartbeat. */
 const TOPICS_MAX = 999;
 /** Estimates of memory: a client, each topic that it reports, and each character of a filter, which may be split into tags. */
@@ -62,8 +64,7 @@ export class GrpcClient {
   /** Of the client's consumer group, by broker name. */
   readonly policies: Map<string, { readonly policy: DeliveryPolicy; askedAt: number }> = new Map();
   /** How to give back the latest messages of a push consumer, by topic and broker name. */
-  readonly deliveries: Map<string, { readonly attemptId: string; release(counted?: boolean): void }> =
-    new Map();
+  readonly deliveries: Map<string, { readonly attemptId: string; release(): Promise<void> }> = new Map();
   readonly #context: EndpointContext;
   readonly #id: ClientId;
   readonly #ends: ClientEnds;
@@ -216,22 +217,26 @@ export class GrpcClient {
   /** Disconnects a client that has stopped or is silent, so that others get its messages. Returns whether it can be forgotten. */
   expire(nowMs: number): boolean {
     if (nowMs - this.#heardAt <= SILENCE_MS_MAX) return false;
-    this.#closed = this.#telemetry === null;
-    this.#disconnect();
-    if (!this.#closed) return false;
+    if (this.#telemetry !== null) {
+      this.#disconnect();
+      return false;
+    }
+    this.close();
     this.#weigh();
-    this.#id.release();
     return true;
   }
 
   close(): void {
-    // The owner of its messages lives on, and may not have got the latest. The attempt counts, as when an owner is gone.
-    if (this.#id.release()) for (const delivery of this.deliveries.values()) delivery.release(true);
+    // If the owner of its messages lives on in another connection, it may not have got the latest.
+    const givenBack = this.#id.release() ? Array.from(this.deliveries.values(), (one) => one.release()) : [];
     this.deliveries.clear();
     this.#closed = true;
     this.endWaits();
-    // Lets the receives that have just ended give back what they hold.
-    this.#context.clock.immediate(() => this.#disconnect());
+    const { clock } = this.#context;
+    // The next iteration lets the receives that have just ended give back what they hold.
+    const disconnect = (): void => clock.immediate(() => this.#disconnect());
+    if (givenBack.length === 0) disconnect();
+    else void within(clock, GIVE_BACK_MS_MAX, Promise.all(givenBack)).then(disconnect);
   }
 
   #weigh(): void {

@@ -14,8 +14,8 @@ import { sleep, within, type Signal } from '../waiting.ts';
 
 export interface Delivery {
   readonly messages: readonly messaging.Message.$Properties[];
-  /** To be called if they do not reach the client. By default the attempt does not count. */
-  readonly release: (counted?: boolean) => void;
+  /** To be called if they do not reach the client. The attempt does not count. Never rejects. */
+  readonly release: () => Promise<void>;
 }
 
 /** As in RocketMQ, the messages of a push consumer that lives are given up after this time. */
@@ -32,7 +32,7 @@ const PAUSE_MS = 1_000;
 const DELIVERED_BYTES_MAX = 8 * 1024 * 1024;
 const EXPRESSION_CHARS_MAX = 16_384;
 const DELIVERIES_MAX = 4_096;
-const NOTHING: Delivery = { messages: [], release: () => undefined };
+const NOTHING: Delivery = { messages: [], release: () => Promise.resolve() };
 
 /** @throws CallError */
 export function subscriptionOf(
@@ -80,7 +80,7 @@ export async function receiveMessage(
   const key = `${topic} ${named}`;
   const previous = client.deliveries.get(key);
   client.deliveries.delete(key);
-  if (previous !== undefined && previous.attemptId === request.attemptId) previous.release();
+  if (previous !== undefined && previous.attemptId === request.attemptId) void previous.release();
 
   const sources = await within(clock, timeMs, sourcesOf(call, wanted, named));
   const reception = new Reception(call, wanted, ended);
@@ -186,6 +186,5 @@ function releaseOf(
   delivered: readonly ReceivedMessage[],
 ): Delivery['release'] {
   const messages = delivered.map(({ queueId, queueOffset, lease }) => ({ queueId, queueOffset, lease }));
-  return (counted = false) =>
-    void reception.giveBack({ source, messages }, { action: counted ? 'retry' : 'release', ms: 0 });
+  return () => reception.giveBack({ source, messages });
 }

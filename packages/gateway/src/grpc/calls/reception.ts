@@ -94,7 +94,7 @@ export class Reception {
   /** Never rejects. If the broker cannot be told, the messages become visible after their time. */
   async giveBack(
     { source, messages }: { readonly source: string; readonly messages: readonly Lease[] },
-    change: Pick<Settlement, 'action' | 'ms' | 'error'> = { action: 'release' },
+    change: Pick<Settlement, 'action' | 'error'> = { action: 'release' },
   ): Promise<void> {
     if (messages.length === 0) return;
     const { group, subscription } = this.#wanted;

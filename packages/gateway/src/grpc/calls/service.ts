@@ -140,7 +140,7 @@ async function serveReceive(
     const delivery = await receiveMessage(call, decoded(m.ReceiveMessageRequest, stream.request), ended);
     messages = delivery.messages;
     status = messages.length === 0 ? NO_MESSAGE : OK;
-    unlessSent = delivery.release;
+    unlessSent = () => void delivery.release();
   } catch (error) {
     status = statusOfThrown(context, error);
   }
