@@ -78,6 +78,7 @@ export * from './net/http-origin.ts';
 export * from './headers/cluster-view.ts';
 export * from './headers/group-summaries.ts';
 export { parsedJson, shape, type Shape } from './json/shape.ts';
+export * from './headers/details.ts';
 export * from './headers/diagnostics.ts';
 export * from './headers/history.ts';
 export * from './headers/journey.ts';

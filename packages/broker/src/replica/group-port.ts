@@ -111,6 +111,8 @@ export interface ReplicaStorage {
   readonly diskState: DiskState;
   /** Written to the log, but not synced yet. */
   readonly unsyncedBytes: number;
+  /** The syncs of the log since the start, by the upper bounds of their durations in ms; the last count has none. */
+  readonly syncs?: { readonly bounds: readonly number[]; readonly counts: readonly number[] };
 }
 
 export interface FollowerProgress {

@@ -71,7 +71,7 @@ export class ReplicaMonitor implements HostedMonitorPort {
   }
 
   storage(): ReplicaStorage {
-    const { diskGuard, store } = this.#parts;
+    const { diskGuard, store, counters } = this.#parts;
     const end = store.log.endAddress();
     return {
       earliestStoreTime: this.#earliest.storeTime(),
@@ -80,6 +80,7 @@ export class ReplicaMonitor implements HostedMonitorPort {
       diskFreeBytes: Math.round(diskGuard.totalBytes * (1 - diskGuard.usedRatio)),
       diskState: this.#diskState(),
       unsyncedBytes: end - (store.log.positionAt(store.log.durableIndex)?.address ?? end),
+      syncs: counters.logSyncMs,
     };
   }
 

@@ -1,5 +1,6 @@
 import { encodeConsumeStatsHeader, isRetryTopic, RequestCode, type MessageQueue } from '@ledgermq/protocol';
-import { decodeGroupQueues, type HeldQueue } from '@ledgermq/protocol/internal';
+import { decodeGroupDetails, decodeGroupQueues, DETAILS_FIELD } from '@ledgermq/protocol/internal';
+import type { GroupDetails, GroupQueues, HeldQueue } from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from './cluster.ts';
 import { pull, type MessageFilter } from './queue-reader.ts';
 import { storedMessage, type StoredMessage } from './stored-message.ts';
@@ -34,6 +35,32 @@ export async function groupActivity(
   const answers = await cluster.query(brokers, request, (body, brokerName) => [
     { ...decodeGroupQueues(body), brokerName },
   ]);
+  return activityOf(group, answers);
+}
+
+/** As `groupActivity`, with the details of each broker; null for one that does not tell them. */
+export async function detailedGroupActivity(
+  cluster: Cluster,
+  group: string,
+  brokers: Brokers,
+): Promise<GroupActivity & { readonly details: ReadonlyMap<string, GroupDetails | null> }> {
+  const header = {
+    ...encodeConsumeStatsHeader({ consumerGroup: group, topics: [] }),
+    [DETAILS_FIELD]: 'true',
+  };
+  const details = new Map<string, GroupDetails | null>();
+  const request = { code: RequestCode.LEDGERMQ_GET_GROUP_QUEUES, header };
+  const answers = await cluster.query(brokers, request, (body, brokerName) => {
+    details.set(brokerName, decodeGroupDetails(body));
+    return [{ ...decodeGroupQueues(body), brokerName }];
+  });
+  return { ...activityOf(group, answers), details };
+}
+
+function activityOf(
+  group: string,
+  answers: readonly (GroupQueues & { readonly brokerName: string })[],
+): GroupActivity {
   const queues = answers.flatMap(({ brokerName, queues: own }) => own.map((one) => ({ brokerName, ...one })));
   queues.sort(
     (a, b) =>

@@ -18,7 +18,12 @@ import {
   type TopicConfig,
   type TopicQueueStats,
 } from '@ledgermq/protocol';
-import { DELETED_LETTERS_FIELD } from '@ledgermq/protocol/internal';
+import {
+  decodeTopicDetails,
+  DELETED_LETTERS_FIELD,
+  DETAILS_FIELD,
+  type TopicDetails,
+} from '@ledgermq/protocol/internal';
 import { TOPIC_TABLE } from '@ledgermq/protocol/internal';
 import { groupBy } from '../network/group-by.ts';
 import type { Brokers, Cluster } from './cluster.ts';
@@ -37,6 +42,11 @@ export interface TopicStats {
   readonly messages: number;
   /** Store time of the newest message; null if there is none. */
   readonly lastUpdateTimestamp: number | null;
+}
+
+export interface DetailedTopicStats extends TopicStats {
+  /** For each broker that has the topic; null if it does not tell. */
+  readonly details: readonly (TopicDetails | null)[];
 }
 
 /** Each cluster has a topic for replies, named after it. */
@@ -88,14 +98,22 @@ export class Topics {
 
   /** Brokers without the topic are skipped. */
   async stats(topic: string, brokers?: Brokers): Promise<TopicStats> {
+    const { queues, messages, lastUpdateTimestamp } = await this.detailedStats(topic, brokers, false);
+    return { queues, messages, lastUpdateTimestamp };
+  }
+
+  /** As `stats`, with what takes a broker longer to find. */
+  async detailedStats(topic: string, brokers?: Brokers, wanted: boolean = true): Promise<DetailedTopicStats> {
+    const details: (TopicDetails | null)[] = [];
     const request = {
       code: RequestCode.GET_TOPIC_STATS_INFO,
-      header: { topic },
+      header: { topic, ...(wanted && { [DETAILS_FIELD]: 'true' }) },
       absent: ResponseCode.TOPIC_NOT_EXIST,
     };
     let deleted = 0;
     const queues = await this.#cluster.query(brokers, request, (body, _, fields) => {
       deleted += Number(fields[DELETED_LETTERS_FIELD] ?? 0);
+      if (wanted) details.push(decodeTopicDetails(fields));
       return decodeTopicStats(body).queues;
     });
     queues.sort(
@@ -104,7 +122,7 @@ export class Topics {
     const last = queues.reduce((latest, { lastUpdateTimestamp }) => Math.max(latest, lastUpdateTimestamp), 0);
     const messages =
       queues.reduce((sum, { minOffset, maxOffset }) => sum + maxOffset - minOffset, 0) - deleted;
-    return { queues, messages, lastUpdateTimestamp: last === 0 ? null : last };
+    return { queues, messages, lastUpdateTimestamp: last === 0 ? null : last, details };
   }
 
   /** The groups that consume a topic, or have offsets in it. */

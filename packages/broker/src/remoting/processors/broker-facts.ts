@@ -1,5 +1,11 @@
 import { isAnyAddress, MASTER_ID } from '@ledgermq/protocol';
-import { joinHostPort, LEADERS_FACT } from '@ledgermq/protocol/internal';
+import {
+  joinHostPort,
+  LEADERS_FACT,
+  OPERATIONS_FACT,
+  SYNCS_FACT,
+  type LongOperation,
+} from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
@@ -9,13 +15,14 @@ import type { GroupMode } from '../../replica/copy-policy.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { sharedIdsText } from '../../service/sessions/shared-client-ids.ts';
 import { conflictsText } from '../../service/sessions/subscription-conflicts.ts';
-import { workText } from '../../replica/progress-watch.ts';
+import { workText, type WorkProgress } from '../../replica/progress-watch.ts';
 import type { ProcessorParts } from './processor.ts';
 
 /** The state of this replica, with names that no RocketMQ key has. `ledgermq status` reads it. */
 export function memberFacts(parts: ProcessorParts): Readonly<Record<string, string>> {
   const { service, group, config, memberAddresses, groupAddress } = parts;
   const storage = group.monitor.storage();
+  const { bounds = [], counts = [] } = storage.syncs ?? {};
   const status = group.status();
   const { setAsideCount, setAside } = service.setAside();
   const { voters, votersOutgoing, learners } = status.configuration;
@@ -52,9 +59,19 @@ export function memberFacts(parts: ProcessorParts): Readonly<Record<string, stri
     setAsideCount: String(setAsideCount),
     setAside: JSON.stringify(setAside),
     longWork: workText(group.monitor.longWork()),
+    [OPERATIONS_FACT]: JSON.stringify(group.monitor.longWork().map(operationOf)),
+    [SYNCS_FACT]: JSON.stringify(
+      counts.flatMap((count, at) => (count > 0 ? [[bounds[at] ?? 0, count]] : [])),
+    ),
     sharedClientIds: sharedIdsText(service.sharedIds.list()),
     subscriptionConflicts: conflictsText(service.conflicts.list()),
   };
+}
+
+/** What is unknown is left out: mqadmin's output must not contain the word null. */
+function operationOf({ work, member, percent, bytesLeft, bytesPerSecond }: WorkProgress): LongOperation {
+  const msLeft = bytesPerSecond ? Math.round((1_000 * bytesLeft) / bytesPerSecond) : undefined;
+  return { work, member: member ?? undefined, percent, msLeft };
 }
 
 /** Where `ledgermq` reaches the admin port; empty if the system selects the port. */

@@ -23,6 +23,7 @@ import {
 import type { ClientConnectionInfo } from '@ledgermq/protocol';
 import {
   CLIENT_LANGUAGE,
+  CLIENT_PROTOCOL,
   decodeAssignmentQuery,
   encodeAssignments,
   joinProducerTable,
@@ -57,6 +58,7 @@ type Name =
 
 /** Producers that are encoded in one event-loop iteration. */
 const PRODUCERS_PER_TURN = 2_000;
+const PROTOCOL_LENGTH_MAX = 64;
 
 /** The sessions and queue locks of clients, and what administrators ask about clients. */
 export function clientProcessors({ service, group: { groups }, clock }: ProcessorParts): Processors<Name> {
@@ -67,6 +69,7 @@ export function clientProcessors({ service, group: { groups }, clock }: Processo
         connection: context.connection,
         language: knownLanguage(extFields[CLIENT_LANGUAGE] ?? language),
         version,
+        protocol: protocolOf(extFields[CLIENT_PROTOCOL]),
         access: context.admission ?? undefined,
       };
       return sessions.heartbeat(decodeHeartbeat(body), sender, context);
@@ -177,6 +180,11 @@ function* producerTable(clients: ClientRegistry, wallOffset: number): Generator<
     yield;
   }
   return { body: joinProducerTable(texts) };
+}
+
+/** It is kept with each membership, so a long one is ignored. */
+function protocolOf(field: string | undefined): string | undefined {
+  return (field?.length ?? 0) > PROTOCOL_LENGTH_MAX ? undefined : field;
 }
 
 function connectionOf({ clientId, connection, language, version }: ClientEntry): ClientConnectionInfo {

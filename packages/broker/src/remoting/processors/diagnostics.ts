@@ -1,11 +1,13 @@
 import { decodeConsumeStatsHeader, isLoopback, readOffset, readOptionalBoolean } from '@ledgermq/protocol';
 import { encodeDiagnostics, type GroupQueues, type OpenTransactions } from '@ledgermq/protocol/internal';
 import { encodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
+import { DETAILS_FIELD, type GroupDetails } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import { sharedSettings } from '../../config/shared-settings.ts';
 import { isExposed } from '../../config/trust-config.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { QueueStatistics } from '../../service/offsets/queue-statistics.ts';
+import { groupDetails } from '../../service/sessions/group-details.ts';
 import { groupSummaries } from '../../service/sessions/group-summaries.ts';
 import { queueHolders } from '../../service/sessions/queue-holders.ts';
 import { openTransactions } from '../../service/transaction/open-transactions.ts';
@@ -56,7 +58,11 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
       const consumed = topics.length > 0 ? topics : group.offsets.topicsOf(consumerGroup);
       const queues = statistics.consumedQueues(consumerGroup, consumed);
       if (queues.length > QUEUES_MAX) return TOO_MANY_QUEUES;
-      return answerInTurns(clock, context, encoded(queueHolders(service, consumerGroup, queues)));
+      const held = queueHolders(service, consumerGroup, queues);
+      const steps = readOptionalBoolean(extFields, DETAILS_FIELD)
+        ? withDetails(held, groupDetails(service, consumerGroup, queues))
+        : held;
+      return answerInTurns(clock, context, encoded(steps));
     },
     LEDGERMQ_LIST_TRANSACTIONS({ extFields }, context) {
       const page = {
@@ -71,6 +77,13 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
 
 function* summaryReply(steps: Generator<void, GroupSummaryPage>): Generator<void, Reply> {
   return { body: encodeGroupSummaries(yield* steps) };
+}
+
+function* withDetails(
+  queues: Generator<void, GroupQueues>,
+  details: Generator<void, GroupDetails>,
+): Generator<void, GroupQueues & { readonly details: GroupDetails }> {
+  return { ...(yield* queues), details: yield* details };
 }
 
 function* encoded(steps: Generator<void, GroupQueues | OpenTransactions>): Generator<void, Reply> {

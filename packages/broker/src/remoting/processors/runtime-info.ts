@@ -109,11 +109,14 @@ export function runtimeInfo(parts: ProcessorParts, bootTimestamp: number): Map<s
 export function briefInfo(parts: ProcessorParts, bootTimestamp: number): Record<string, string> {
   const { monitor } = parts.group;
   const { received } = monitor.traffic();
+  const { start, end } = parts.group.logRange();
   return {
     bootTimestamp: String(bootTimestamp),
     putMessageTimesTotal: String(received.messages),
     putMessageSizeTotal: String(received.bytes),
     msgGetTotalTodayNow: String(parts.service.traffic.days.pulled.now),
+    commitLogMinOffset: String(start),
+    commitLogMaxOffset: String(end),
     commitLogDiskRatio: monitor.storage().diskUsedRatio.toFixed(4),
     ...memberFacts(parts),
   };

@@ -15,16 +15,18 @@ import {
   joinTopicStats,
   queueTimeSpanText,
   readBoolean,
+  readOptionalBoolean,
   readText,
   topicQueueStatsText,
 } from '@ledgermq/protocol';
-import { DELETED_LETTERS_FIELD } from '@ledgermq/protocol/internal';
+import { DELETED_LETTERS_FIELD, DETAILS_FIELD, type TopicDetails } from '@ledgermq/protocol/internal';
 import type { BrokerStatsItem } from '@ledgermq/protocol';
 import { perSecond, type WindowName } from '../../metrics/traffic-history.ts';
 import type { TrafficStats, TrafficWithin } from '../../metrics/traffic-stats.ts';
 import { QUEUES_MAX, QueueStatistics } from '../../service/offsets/queue-statistics.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { deletedLettersIn } from '../../service/topics/deleted-letters.ts';
+import { topicDetails } from '../../service/topics/topic-details.ts';
 import { answerInTurns, type Reply } from '../request/reply.ts';
 import { BODY_BYTES_MAX } from './config-tables.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
@@ -64,7 +66,12 @@ export function statisticsProcessors({
         (parts) => joinTopicStats(parts, statistics.sendRate(topic)),
         deleted === 0 ? {} : { [DELETED_LETTERS_FIELD]: String(deleted) },
       );
-      return answerInTurns(clock, context, table);
+      const isDetailed = readOptionalBoolean(extFields, DETAILS_FIELD) ?? false;
+      return answerInTurns(
+        clock,
+        context,
+        isDetailed ? withDetails(table, topicDetails(group, config)) : table,
+      );
     },
     GET_CONSUME_STATS({ extFields }, context) {
       const { consumerGroup, topics } = decodeConsumeStatsHeader(extFields);
@@ -121,6 +128,15 @@ export function statisticsProcessors({
       return { body: encodeBrokerStats(stats) };
     },
   };
+}
+
+function* withDetails(
+  table: Generator<void, Reply>,
+  details: Generator<void, TopicDetails>,
+): Generator<void, Reply> {
+  const reply = yield* table;
+  if (!('extFields' in reply)) return reply;
+  return { ...reply, extFields: { ...reply.extFields, [DETAILS_FIELD]: JSON.stringify(yield* details) } };
 }
 
 function* brokerTable(

@@ -1,11 +1,13 @@
 import type { ConsumerData, HeartbeatData, SubscriptionData } from '@ledgermq/protocol';
-import type { ClientAccess, ClientConnection } from '../common/caller.ts';
+import type { Caller, ClientAccess, ClientConnection } from '../common/caller.ts';
 
 /** The connection of a heartbeat, and the client data in its request header. */
 export interface HeartbeatSender {
   readonly connection: ClientConnection;
   readonly language: string;
   readonly version: number;
+  /** See `CLIENT_PROTOCOL`; missing for the remoting protocol. */
+  readonly protocol?: string | undefined;
   /** Missing while access control is off. */
   readonly access?: ClientAccess | undefined;
 }
@@ -54,6 +56,8 @@ interface ConsumerGroup {
   subscribedBy: Map<string, string>;
   /** The previous subscription of another member, which is restored when that client leaves. */
   displaced: Map<string, Displaced>;
+  /** Monotonic time of the last acknowledgement, by connection. */
+  acknowledgedAt: WeakMap<object, number>;
 }
 
 interface Displaced {
@@ -136,6 +140,16 @@ export class ClientRegistry {
       if (connection.id === connectionId) return clientId;
     }
     return null;
+  }
+
+  /** A request acknowledges leases of a group, or moves its offset forward. */
+  acknowledged(group: string, { connection, arrivedAt }: Pick<Caller, 'connection' | 'arrivedAt'>): void {
+    this.#consumers.get(group)?.acknowledgedAt.set(connection, arrivedAt);
+  }
+
+  /** Monotonic time of the last such request on a connection; null if there was none. */
+  acknowledgedAt(group: string, connection: ClientConnection): number | null {
+    return this.#consumers.get(group)?.acknowledgedAt.get(connection) ?? null;
   }
 
   /**
@@ -227,6 +241,7 @@ export class ClientRegistry {
         subscriptions: new Map(),
         subscribedBy: new Map(),
         displaced: new Map(),
+        acknowledgedAt: new WeakMap(),
       };
       this.#consumers.set(beat.groupName, group);
     }

@@ -93,6 +93,7 @@ export class LeaseService implements LeaseOperations {
     const config = replica.groups.get(group);
     if (config === undefined) return { type: 'settled', results: settlements.map(() => 'stale') };
     this.#heard(group, caller.clientId, caller);
+    if (settlements.some(acknowledges)) this.#parts.clients.acknowledged(group, caller);
     const result = yield* settleLeases(replica, this.#parts, config, settlements, caller);
     let woken: string | null = null;
     for (const { topic } of settlements) if (topic !== woken) this.#lineOf(group, (woken = topic))?.wake();
@@ -268,6 +269,10 @@ export class LeaseService implements LeaseOperations {
     this.#scheduled = this.#due.size > 0;
     if (this.#scheduled) clock.immediate(() => this.#serve());
   }
+}
+
+function acknowledges({ action }: Settlement): boolean {
+  return action.type === 'acknowledge';
 }
 
 function removeFrom(index: Map<string, Map<string, Line>>, key: string, innerKey: string): void {

@@ -176,6 +176,7 @@ export class OffsetCommitRules {
     const endsWindow = isOutside || window === undefined || window.state === 'followed';
     if (stored === undefined || offset > stored) {
       if (endsWindow) this.#windows.delete(queue);
+      if (stored !== undefined) this.#parts.clients.acknowledged(group, caller);
       return { type: 'store', force: false };
     }
     if (stored <= maxOffset && !this.#mayGoBack(group, queue, caller)) return { type: 'outdated' };

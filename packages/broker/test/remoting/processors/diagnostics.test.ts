@@ -1,7 +1,13 @@
 import test from 'ava';
 import { Buffer } from 'node:buffer';
-import { RequestCode } from '@ledgermq/protocol';
+import { decodeKvTable, RequestCode } from '@ledgermq/protocol';
 import { decodeGroupQueues, decodeNodeReport, decodeOpenTransactions } from '@ledgermq/protocol/internal';
+import {
+  decodeGroupDetails,
+  decodeOperations,
+  decodeTopicDetails,
+  OPERATIONS_FACT,
+} from '@ledgermq/protocol/internal';
 import { decodeGroupSummaries, type GroupSummaryPage } from '@ledgermq/protocol/internal';
 import type { HeldQueue, NodeReport, OpenTransactions } from '@ledgermq/protocol/internal';
 import { RecordingConnection } from '../../recording-connection.ts';
@@ -105,6 +111,51 @@ test('a queue stalls while its offset stands, and not because its messages are o
   fixture.lead('n2', 2);
   fixture.lead('n1', 3);
   t.deepEqual(each(fixture, 'stalledMs'), [0, 0, 0], 'a new master has seen no commits');
+});
+
+test('only a member that moves an offset forward has acknowledged', (t) => {
+  const fixture = backlog();
+  const [one, other] = [new Member(fixture, 'one'), new Member(fixture, 'other')];
+  one.commit(0, 0);
+  other.commit(1, 0);
+  one.commit(0, 2);
+  fixture.clock.advance(7_000);
+  one.commit(0, 2);
+  const ask = (more: object): Buffer =>
+    fixture.ask(RequestCode.LEDGERMQ_GET_GROUP_QUEUES, { consumerGroup: 'g', ...more }).body;
+  t.deepEqual(decodeGroupDetails(ask({ details: 'true' }))?.members, [
+    { clientId: 'one', protocol: null, acknowledgedMsAgo: 7_000 },
+    { clientId: 'other', protocol: null, acknowledgedMsAgo: null },
+  ]);
+  t.is(decodeGroupDetails(ask({})), null);
+});
+
+test('the size of a topic is exact for short queues, and an estimate for long ones', (t) => {
+  const fixture = backlog();
+  const read = () =>
+    decodeTopicDetails(
+      fixture.ask(RequestCode.GET_TOPIC_STATS_INFO, { topic: 'T', details: 'true' }).extFields,
+    );
+  const [{ bytes = NaN } = {}] = fixture.group.queues.entries('T', 0, 0, 1);
+  const oldestAt = fixture.group.queues.storeTimestampAt('T', 0, 0);
+  t.deepEqual(read(), { bytes: 9 * bytes, estimated: false, oldestAt, type: 'UNSPECIFIED' });
+  for (let i = 0; i < 40; i += 1) fixture.send({ properties: '', queueId: 1 });
+  t.like(read(), { bytes: 49 * bytes, estimated: true, oldestAt });
+});
+
+test('a long operation has a time left once it has a rate, and no fact has the word null', (t) => {
+  const fixture = new ServerFixture();
+  const longWork = () => [
+    { work: 'follower', member: 'n2', percent: 25, bytesLeft: 3_000, bytesPerSecond: 200 },
+    { work: 'replay', member: null, percent: 0, bytesLeft: 3_000, bytesPerSecond: null },
+  ];
+  Object.defineProperty(fixture.group, 'monitor', { value: { ...fixture.group.monitor, longWork } });
+  const facts = decodeKvTable(fixture.ask(RequestCode.GET_BROKER_RUNTIME_INFO, {}).body);
+  t.deepEqual(decodeOperations(facts.get(OPERATIONS_FACT)), [
+    { work: 'follower', member: 'n2', percent: 25, msLeft: 15_000 },
+    { work: 'replay', percent: 0 },
+  ]);
+  t.notRegex([...facts.values()].join(), /null/);
 });
 
 function summaries(fixture: ServerFixture, after: string): GroupSummaryPage {

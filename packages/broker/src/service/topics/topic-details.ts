@@ -1,0 +1,33 @@
+import type { TopicConfig } from '@ledgermq/protocol';
+import type { TopicDetails } from '@ledgermq/protocol/internal';
+import type { GroupPort } from '../../replica/group-port.ts';
+
+/** Queues that are visited in one event-loop iteration. Their positions may have to be read from files. */
+const QUEUES_PER_TURN = 64;
+/** Of a longer queue, this many messages at its start and as many at its end stand for all. */
+const SAMPLE = 16;
+
+/** No table counts the bytes of a topic, because every send and every expiry would have to update it. They are estimated here. */
+export function* topicDetails(
+  { queues }: Pick<GroupPort, 'queues'>,
+  { topicName: topic, readQueueNums, writeQueueNums, attributes }: TopicConfig,
+): Generator<void, TopicDetails> {
+  let bytes = 0;
+  let estimated = false;
+  let oldestAt: number | null = null;
+  for (let queueId = 0; queueId < Math.max(readQueueNums, writeQueueNums); queueId += 1) {
+    if (queueId > 0 && queueId % QUEUES_PER_TURN === 0) yield;
+    const { minOffset = 0, maxOffset = 0 } = queues.bounds(topic, queueId) ?? {};
+    const count = maxOffset - minOffset;
+    if (count === 0) continue;
+    const sample =
+      count <= 2 * SAMPLE
+        ? queues.entries(topic, queueId, minOffset, count)
+        : [minOffset, maxOffset - SAMPLE].flatMap((from) => queues.entries(topic, queueId, from, SAMPLE));
+    bytes += (count * sample.reduce((sum, entry) => sum + entry.bytes, 0)) / Math.max(1, sample.length);
+    estimated ||= sample.length < count;
+    const storedAt = queues.storeTimestampAt(topic, queueId, minOffset);
+    if (storedAt !== null) oldestAt = Math.min(oldestAt ?? Infinity, Math.floor(storedAt));
+  }
+  return { bytes: Math.round(bytes), estimated, oldestAt, type: attributes['message.type'] ?? 'UNSPECIFIED' };
+}
