@@ -5,12 +5,11 @@ import { CommandError } from '../errors.ts';
 import { parseNames } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
-import { settingRisks } from '../tasks/nodes/differing-settings.ts';
 import { planDrain, planResume } from '../tasks/nodes/drain-plan.ts';
 import { planAdd, planRemove, planReplace } from '../tasks/nodes/membership-plan.ts';
 import type { NodePlan } from '../tasks/nodes/node-plan.ts';
-import { stepOf } from '../tasks/nodes/node-steps.ts';
 import { overviewOf, rowsOf, type NodeRow, type Overview } from '../tasks/nodes/overview.ts';
+import { preparePlan } from '../tasks/nodes/prepared-plan.ts';
 import { runTask, type TaskOptions, type TaskResult } from '../tasks/task.ts';
 import type { ClusterCommand, ClusterOptions } from './cluster-command.ts';
 
@@ -145,19 +144,8 @@ function resume(admin: Administration, nodeId: string, options: Options): Promis
 
 async function run({ cluster }: Administration, options: Options, task: NodeTask): Promise<void> {
   const { title, leaving = [] } = task;
-  const { state, statuses, ports } = await readClusterState(await AdminPorts.find(cluster, options));
-  const overview = overviewOf(state, statuses);
-  const planned = task.plan(overview);
-  const plan = {
-    ...planned,
-    risks: [...planned.risks, ...(await settingRisks({ ports, statuses }, overview, planned))],
-  };
-  // Each question to a machine that is gone takes until its timeout.
-  const responding = ports.at(statuses.map(({ address }) => address));
-  const staying = ports.at(
-    statuses.flatMap(({ nodeId, address }) => (leaving.includes(nodeId) ? [] : [address])),
-  );
-  const steps = plan.actions.map((action) => stepOf(action, responding, staying));
+  const ports = await AdminPorts.find(cluster, options);
+  const { plan, steps } = await preparePlan(ports, (overview) => task.plan(overview), leaving);
   const question = plan.risks.length === 0 ? null : `Really ${title}?`;
   // A risk needs confirmation also if nothing is left to do, because a script may stop the node next.
   if (question !== null && steps.length === 0 && !options.dryRun && !options.yes)
