@@ -1,3 +1,4 @@
+import { DefaultMQProducer } from '@ledgermq/client';
 import type { LocalCluster } from '@ledgermq/cluster';
 import test from 'ava';
 import { once } from 'node:events';
@@ -142,6 +143,68 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
   }
 });
 
+test.serial(
+  'a topic tells its size, its senders and fields of its messages, and a group its attempts',
+  async (t) => {
+    await fill('parcels', 0);
+    await using producer = new DefaultMQProducer('depot', {
+      namesrvAddr: cluster.namesrvAddr,
+      logger: false,
+    });
+    const body = `{"pad":"${'x'.repeat(1_000)}","to":{"zip":9007199254740993}}`;
+    for (let i = 0; i < 3; i += 1) await producer.send({ topic: 'parcels', body });
+    const { size, oldestMessageAt } = await api.ok<Api.Topic>('GET /topics/parcels');
+    const overhead = (size?.bytes ?? 0) / 3 - body.length;
+    t.true(overhead > 0 && overhead < 400, `${overhead} bytes beside the body`);
+    const { items } = await api.ok<Api.MessageFields>('GET /topics/parcels/fields?paths=to.zip,none');
+    t.deepEqual(items[0]?.fields, ['9007199254740993', null]);
+    t.is(items[2]?.storedAt, oldestMessageAt ?? NaN);
+    t.like(await api.ok('GET /topics?search=parcels'), {
+      items: [{ size: { ...size, estimated: false }, oldestMessageAt, type: 'unspecified' }],
+    });
+    // A producer is known by name after its first heartbeat.
+    const senders = await until(async () => {
+      const found = await api.ok<Api.Senders>('GET /topics/parcels/senders');
+      return found.items.every(({ clientId }) => clientId !== null) && found;
+    });
+    t.like(senders, { sampled: 3, items: [{ producerGroups: ['depot'] }], missing: [] });
+
+    const taken = await receive('vans', 'parcels', { max: 3 });
+    await settle('vans', 'parcels', taken.slice(0, 1), { action: 'retry', ms: 0 });
+    await receive('vans', 'parcels', { max: 1, waitMs: 10_000 });
+    await settle('vans', 'parcels', taken.slice(1, 2), { action: 'retry', ms: 600_000 });
+    t.like(await api.ok('GET /groups/vans/deliveries'), {
+      attempts: [
+        { attempt: 1, inFlight: 1, waitingForRetry: 1 },
+        { attempt: 2, inFlight: 1, waitingForRetry: 0 },
+      ],
+      missing: [],
+    });
+    const { brokers } = await api.ok<Api.ClusterState>('GET /cluster');
+    for (const { logBytes, syncs, operations } of brokers.flatMap(({ replicas }) => replicas))
+      t.deepEqual([(logBytes ?? 0) > 0, syncs !== null, operations], [true, true, []]);
+    for (const path of ['/groups/vans', '/topics/parcels']) await api.ok(`DELETE ${path}`);
+  },
+);
+
+test.serial('a console that does not run the nodes tells how to start a new one', async (t) => {
+  const nodes = [1, 2, 3].map((n) => ({ id: `n${n}`, peerAddress: `10.0.0.${n}:40911`, up: n !== 2 }));
+  const alone = await TestConsole.start(
+    cluster,
+    { local: undefined },
+    { nodes: () => Promise.resolve(nodes) },
+  );
+  t.teardown(() => alone.close());
+  const { steps } = await alone.ok<Api.Joining>('GET /new-nodes/n4?host=10.0.0.4');
+  t.deepEqual(JSON.parse(steps[1]?.code ?? ''), {
+    nodeId: 'n4',
+    brokerIP1: '10.0.0.4',
+    join: '10.0.0.1:40911;10.0.0.3:40911',
+  });
+  t.like(await alone.ok('GET /new-nodes/n3'), { joined: true });
+  t.is(await alone.outcome('POST /nodes/n4/start'), 'refused');
+});
+
 test.serial('bad requests get problem details', async (t) => {
   const cases: readonly (readonly [string, unknown, number, RegExp])[] = [
     ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],
@@ -158,6 +221,7 @@ test.serial('bad requests get problem details', async (t) => {
     ['POST /groups/post/topics/none/receive', {}, 404, /no topic none/],
     ['POST /groups/post/topics/mail/settle', { receipts: ['0.0.1.eg'] }, 404, /unknown broker group/],
     ['POST /nodes/n9/kill', undefined, 404, /no node n9/],
+    ['POST /nodes/logs/start', undefined, 404, /a name such as n4/],
     ['PUT /topics', undefined, 405, /GET, POST/],
     ['GET /none', undefined, 404, /openapi.json/],
   ];

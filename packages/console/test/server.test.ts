@@ -1,4 +1,8 @@
 import test from 'ava';
+import { jsonFields } from '../src/api/messages/json-fields.ts';
+import { endsOf } from '../src/api/messages/sample.ts';
+import { memberDetails } from '../src/api/routes/group-details.ts';
+import { ReplicaLoads } from '../src/callers/replica-load.ts';
 import { Kept } from '../src/callers/kept.ts';
 import { Attempts } from '../src/server/attempts.ts';
 import {
@@ -65,4 +69,67 @@ test('a figure is read once for many, and not kept if a change came while it was
   kept.forget();
   t.deepEqual(await before, [1, 1]);
   t.deepEqual([await kept.get(), await kept.get()], [2, 2]);
+});
+
+test('fields of JSON are taken as they are written, also from the beginning of a body', (t) => {
+  const json = '{"a":{"b":[1,{"c":"x\\",}"},[]]},"c":1e400,"\\u00e4":{},"cut":"abc';
+  const paths = ['a.b.0', 'a.b.1.c', 'a.b.2', 'a.b.1', 'c', 'ä', 'b', 'cut'];
+  t.deepEqual(jsonFields(json, paths), ['1', '"x\\",}"', '[]', '{"c":"x\\",}"}', '1e400', '{}', null, null]);
+});
+
+test('a sample reads at most 50 messages, however many queues there are', (t) => {
+  const sampled = (lengths: readonly number[]): number[] =>
+    endsOf(
+      lengths.map((to, queueId) => ({ queue: { topic: 'T', brokerName: 'b', queueId }, from: 0, to })),
+    ).map(({ from, to }) => to - from);
+  t.deepEqual(sampled([0, 3, 1_000]), [25, 3]);
+  t.deepEqual(
+    sampled(Array.from({ length: 1_024 }, () => 100)),
+    Array.from({ length: 50 }, () => 1),
+  );
+  t.deepEqual(sampled([0]), []);
+});
+
+test('the percentile of syncs forgets slow ones after two minutes, and begins anew after a restart', (t) => {
+  const loads = new ReplicaLoads();
+  const at = (time: number, facts: Readonly<Record<string, string>>) => {
+    const answered = [{ address: 'a:1', facts: new Map(Object.entries({ nodeId: 'n1', ...facts })) }];
+    const rest = {
+      clusterName: 'c',
+      registered: [],
+      groupAddress: null,
+      memberAddresses: new Map(),
+      silent: [],
+    };
+    return loads.of({ brokerName: 'b', answered, ...rest }, time).get('n1');
+  };
+  t.deepEqual(at(0, { logSyncCounts: '[[1,98],[250,2]]' })?.syncs, {
+    count: 100,
+    p99MsMax: 250,
+    since: null,
+  });
+  t.deepEqual(at(60_000, { logSyncCounts: '[[1,197],[250,3]]' })?.syncs, {
+    count: 100,
+    p99MsMax: 1,
+    since: 0,
+  });
+  const restarted = at(61_000, { bootTimestamp: '1', logSyncCounts: '[[0,1]]' });
+  t.deepEqual(restarted?.syncs, { count: 1, p99MsMax: null, since: null });
+  t.deepEqual(at(62_000, {}), { logBytes: null, operations: null, syncs: null }, 'an earlier release');
+});
+
+test('a member has the version of its gRPC library, or that of its remoting protocol', (t) => {
+  const members = [
+    { clientId: 'a', protocol: 'grpc 5.0.7', acknowledgedMsAgo: null },
+    { clientId: 'b', protocol: null, acknowledgedMsAgo: null },
+  ];
+  const of = memberDetails([{ members, attempts: [], inFlight: [] }]);
+  t.like(
+    ['a', 'b', 'c'].map((clientId) => of({ clientId, clientAddr: '', language: 'JAVA', version: 409 })),
+    [
+      { protocol: 'grpc', version: '5.0.7' },
+      { protocol: 'remoting', version: '4.9.8' },
+      { protocol: null, version: '4.9.8' },
+    ],
+  );
 });

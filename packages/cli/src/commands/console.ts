@@ -29,7 +29,7 @@ export function addConsole(program: Command): void {
   const namesrv = new Option('-n, --namesrv <host:port;...>', 'name servers');
   const token = new Option(
     '--admin-token <token>',
-    'adminToken of the nodes, for moving masters in a cluster without access control',
+    'adminToken of the nodes, for changing masters and members in a cluster without access control',
   );
   const command = program
     .command('console')

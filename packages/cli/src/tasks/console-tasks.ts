@@ -6,20 +6,37 @@ import { probesWith } from '../admin-ports/probes.ts';
 import { planTransfer } from '../admin-ports/transfer.ts';
 import { CommandError } from '../errors.ts';
 import { planDrain, planResume } from './nodes/drain-plan.ts';
-import { stepOf } from './nodes/node-steps.ts';
-import { overviewOf } from './nodes/overview.ts';
+import { planAdd, planReplace } from './nodes/membership-plan.ts';
+import type { NodePlan } from './nodes/node-plan.ts';
+import { overviewOf, type Overview } from './nodes/overview.ts';
+import { preparePlan } from './nodes/prepared-plan.ts';
 
 /** How admin ports refuse a user. */
 const FORBIDDEN = /User:\S+ needs \S+ on Cluster:/;
 
 /**
- * `ledgermq transfer` and `nodes drain` for the console.
+ * `ledgermq transfer` and `ledgermq nodes` for the console.
  *
  * @param adminToken only for a cluster without access control: a user must not get its rights
  */
 export function consoleTasks(tls: Cluster['ports']['tls'], adminToken?: string): AdminPortTasks {
   const portsOf = (cluster: Cluster): Promise<AdminPorts> =>
     AdminPorts.find(cluster, cluster.credentials === null && adminToken ? { adminToken } : {});
+  const change = (
+    cluster: Cluster,
+    planOf: (overview: Overview) => NodePlan,
+    leaving?: readonly string[],
+  ): Promise<PlannedChange> =>
+    withProblems(async () => {
+      const { plan, steps } = await preparePlan(await portsOf(cluster), planOf, leaving);
+      return {
+        steps: steps.map(({ description }) => description),
+        warnings: [...plan.warnings, ...plan.risks],
+        async run(signal) {
+          for (const step of steps) await step.run(() => signal?.throwIfAborted());
+        },
+      };
+    });
   return {
     probes: probesWith(tls),
     transfer: (cluster, brokerName, to) =>
@@ -29,28 +46,21 @@ export function consoleTasks(tls: Cluster['ports']['tls'], adminToken?: string):
         return { steps: transfer.from === to ? [] : [step], warnings: [], run: () => transfer.run() };
       }),
     drain: (cluster, nodeId, drained) =>
-      withProblems(async () => {
-        const { state, statuses, ports } = await readClusterState(await portsOf(cluster));
-        const { actions, warnings, risks } = (drained ? planDrain : planResume)(
-          overviewOf(state, statuses),
-          nodeId,
-        );
-        const responding = ports.at(statuses.map(({ address }) => address));
-        const steps = actions.map((action) => stepOf(action, responding, responding));
-        return {
-          steps: steps.map(({ description }) => description),
-          warnings: [...warnings, ...risks],
-          async run() {
-            for (const step of steps) await step.run(() => undefined);
-          },
-        };
-      }),
+      change(cluster, (overview) => (drained ? planDrain : planResume)(overview, nodeId)),
+    addMember: (cluster, nodeId, replaces) =>
+      replaces === null
+        ? change(cluster, (overview) => planAdd(overview, [nodeId]))
+        : change(cluster, (overview) => planReplace(overview, replaces, nodeId), [replaces]),
+    async nodes(cluster) {
+      const { state, statuses } = await portsOf(cluster).then(readClusterState).catch(asProblem);
+      return overviewOf(state, statuses).nodes;
+    },
   };
 }
 
 async function withProblems(plan: () => Promise<PlannedChange>): Promise<PlannedChange> {
   const planned = await plan().catch(asProblem);
-  return { ...planned, run: () => planned.run().catch(asProblem) };
+  return { ...planned, run: (signal) => planned.run(signal).catch(asProblem) };
 }
 
 function asProblem(error: unknown): never {

@@ -2,10 +2,13 @@ import type { Route } from './route.ts';
 import { changeRoutes } from './routes/changes.ts';
 import { clusterRoutes } from './routes/cluster.ts';
 import { deadLetterRoutes } from './routes/dead-letters.ts';
+import { groupDetailRoutes } from './routes/group-details.ts';
 import { groupRoutes } from './routes/groups.ts';
+import { membershipRoutes } from './routes/membership.ts';
 import { messageRoutes } from './routes/messages.ts';
 import { messagingRoutes } from './routes/messaging.ts';
 import { overviewRoutes } from './routes/overview.ts';
+import { topicDetailRoutes } from './routes/topic-details.ts';
 import { topicRoutes } from './routes/topics.ts';
 import { waitingRoutes } from './routes/waiting.ts';
 
@@ -13,8 +16,11 @@ import { waitingRoutes } from './routes/waiting.ts';
 export const ROUTES: readonly Route[] = [
   ...overviewRoutes,
   ...clusterRoutes,
+  ...membershipRoutes,
   ...topicRoutes,
+  ...topicDetailRoutes,
   ...groupRoutes,
+  ...groupDetailRoutes,
   ...messagingRoutes,
   ...messageRoutes,
   ...deadLetterRoutes,

@@ -1,7 +1,9 @@
 // The types of all requests and responses, for the page.
 export type * from './schemas/cluster.ts';
 export type * from './schemas/common.ts';
+export type * from './schemas/details.ts';
 export type * from './schemas/groups.ts';
+export type * from './schemas/membership.ts';
 export type * from './schemas/messaging.ts';
 export type * from './schemas/overview.ts';
 export type * from './schemas/session.ts';

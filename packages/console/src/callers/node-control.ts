@@ -1,12 +1,13 @@
 import type { Cluster, Probes } from '@ledgermq/client/internal';
 import type { LocalNodes } from './local-nodes.ts';
 
-/** A change of masters that was found possible. */
+/** A change of masters or members that was found possible. */
 export interface PlannedChange {
   /** In the imperative; empty if there is nothing to do. */
   readonly steps: readonly string[];
   readonly warnings: readonly string[];
-  run(): Promise<void>;
+  /** @param signal ends the wait for a node that catches up */
+  run(signal?: AbortSignal): Promise<void>;
 }
 
 /** The commands that use the admin ports of the nodes, with the keys of `cluster`. They reject with a `Problem` or an `MQError`. */
@@ -14,6 +15,11 @@ export interface AdminPortTasks {
   readonly probes: Probes;
   transfer(cluster: Cluster, brokerName: string, to: string): Promise<PlannedChange>;
   drain(cluster: Cluster, nodeId: string, drained: boolean): Promise<PlannedChange>;
+  addMember(cluster: Cluster, nodeId: string, replaces: string | null): Promise<PlannedChange>;
+  /** `up`: whether its admin port responds. */
+  nodes(
+    cluster: Cluster,
+  ): Promise<readonly { readonly id: string; readonly peerAddress: string | null; readonly up: boolean }[]>;
 }
 
 /** What the program that runs the console lets it do with nodes. */

@@ -2,22 +2,35 @@ import { askReplicas, brokerStateOf, groupSummariesOn, joinedSummaries } from '@
 import { knownCluster } from '@ledgermq/client/internal';
 import type { BrokerState, GroupSummary, KnownCluster, ReplicaAnswers } from '@ledgermq/client/internal';
 import type { Caller, Figure } from './caller.ts';
+import { ReplicaLoads, type ReplicaLoad } from './replica-load.ts';
 
 export interface Survey {
-  readonly brokers: readonly { readonly state: BrokerState; readonly answers: ReplicaAnswers }[];
+  readonly brokers: readonly {
+    readonly state: BrokerState;
+    readonly answers: ReplicaAnswers;
+    /** By node. */
+    readonly loads: ReadonlyMap<string, ReplicaLoad>;
+  }[];
   readonly known: KnownCluster;
 }
 
 /** What the nodes said last, for the time when none responds. */
 const LAST_KNOWN = new WeakMap<Caller, { readonly known: KnownCluster; readonly at: number }>();
 const KNOWN_MS = 5_000;
+const LOADS = new WeakMap<Caller, ReplicaLoads>();
 
 /** The state of every replica, as `ledgermq status` reads it. */
 export const SURVEY: Figure<Survey> = {
   freshMs: ({ brokers }) => 100 * Math.max(2, brokers.length),
   async read(caller, gaps) {
     const { cluster } = caller;
-    const withState = (answers: ReplicaAnswers) => ({ answers, state: brokerStateOf(answers) });
+    const loads = LOADS.get(caller) ?? new ReplicaLoads();
+    LOADS.set(caller, loads);
+    const withState = (answers: ReplicaAnswers) => ({
+      answers,
+      state: brokerStateOf(answers),
+      loads: loads.of(answers, Date.now()),
+    });
     const names = [...(await cluster.info()).brokerAddrTable.keys()];
     const registered = (await Promise.all(names.map((name) => askReplicas(cluster, name)))).map(withState);
     const known = await knownTo(

@@ -2,11 +2,12 @@ import { electionsOf, ledgermq, type BrokerState } from '@ledgermq/client/intern
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import type { LocalNodes, ProcessAction } from '../../callers/local-nodes.ts';
 import type { PlannedChange } from '../../callers/node-control.ts';
+import type { ReplicaLoad } from '../../callers/replica-load.ts';
 import { expireKnownCluster, SURVEY, type Survey } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { BrokerPath, ClusterChange, ClusterState, NodeActionPath, Transfer } from '../schemas/cluster.ts';
-import type { BrokerGroup, ClusterNode } from '../schemas/cluster.ts';
+import type { BrokerGroup, ClusterNode, Replica } from '../schemas/cluster.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 
 const SIGNALS = { kill: 'KILL', pause: 'STOP', resume: 'CONT' } as const;
@@ -27,8 +28,8 @@ export const clusterRoutes: readonly Route[] = [
     async handle({ caller, gaps, nodes: { local } }) {
       const { value, time } = await caller.figure(SURVEY, gaps);
       const nodes = nodesOf(value, local);
-      for (const { nodeId, reachable } of nodes)
-        if (!reachable) gaps.add({ source: nodeId, reason: 'it does not respond' });
+      for (const { nodeId, reachable, spare } of nodes)
+        if (!reachable && !spare) gaps.add({ source: nodeId, reason: 'it does not respond' });
       return { time, nodes, brokers: value.brokers.map(brokerJson), command: ledgermq('status') };
     },
   }),
@@ -72,6 +73,7 @@ export const clusterRoutes: readonly Route[] = [
 
 export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): ClusterNode[] {
   const replicas = brokers.flatMap(({ state }) => state.replicas);
+  const members = new Set(known.groups.flatMap((group) => group.members.map(({ id }) => id)));
   const ids = new Set([...known.nodes.map(({ id }) => id), ...replicas.map(({ nodeId }) => nodeId)]);
   return [...(ids.size === 0 ? (local?.ids ?? []) : ids)].sort().map((nodeId) => {
     const node = known.nodes.find(({ id }) => id === nodeId);
@@ -80,6 +82,7 @@ export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): C
       nodeId,
       address: responding?.adminAddress ?? null,
       reachable: responding !== undefined,
+      spare: node !== undefined && !replicas.some((one) => one.nodeId === nodeId) && !members.has(nodeId),
       drained: node?.drained ?? false,
       release: responding?.release ?? null,
       process: local?.stateOf(nodeId) ?? null,
@@ -87,7 +90,7 @@ export function nodesOf({ brokers, known }: Survey, local: LocalNodes | null): C
   });
 }
 
-function brokerJson({ state, answers }: Survey['brokers'][number]): BrokerGroup {
+function brokerJson({ state, answers, loads }: Survey['brokers'][number]): BrokerGroup {
   const { brokerName, mode, master, failuresTolerated, voters } = state;
   return {
     ...{ brokerName, mode, master, failuresTolerated },
@@ -95,13 +98,37 @@ function brokerJson({ state, answers }: Survey['brokers'][number]): BrokerGroup 
       const { nodeId, role, term, lastIndex, commitIndex, appliedIndex, lag, diskUsedRatio, work, problem } =
         replica;
       const indexes = { term, lastIndex, commitIndex, appliedIndex, lag };
-      return { nodeId, role, voter: voters.includes(nodeId), ...indexes, diskUsedRatio, work, problem };
+      const load = loadJson(loads.get(nodeId));
+      return {
+        nodeId,
+        role,
+        voter: voters.includes(nodeId),
+        ...indexes,
+        diskUsedRatio,
+        work,
+        ...load,
+        problem,
+      };
     }),
     elections: electionsOf(answers).map(({ term, master: winner, at }) => ({
       term,
       master: winner,
       time: at,
     })),
+  };
+}
+
+function loadJson(load: ReplicaLoad | undefined): Pick<Replica, 'logBytes' | 'syncs' | 'operations'> {
+  const { logBytes = null, syncs = null, operations = null } = load ?? {};
+  return {
+    ...{ logBytes, syncs },
+    operations:
+      operations?.map(({ work, member = null, percent, msLeft = null }) => ({
+        work,
+        member,
+        percent,
+        msLeft,
+      })) ?? null,
   };
 }
 
@@ -122,14 +149,21 @@ async function actOnProcess(
   if (local === null)
     throw new Problem('refused', `only the console of \`ledgermq up\` can ${action} a node`);
   const survey = dryRun || action === 'kill' || action === 'pause' ? await caller.figure(SURVEY, gaps) : null;
-  if (local.stateOf(node) === null) throw new Problem('not-found', `\`ledgermq up\` runs no node ${node}`);
-  const pid = local.pidOf(node);
+  const isNew = local.stateOf(node) === null;
+  if (isNew && action !== 'start') throw new Problem('not-found', `\`ledgermq up\` runs no node ${node}`);
+  if (isNew) local.requireNew(node);
+  const pid = isNew ? null : local.pidOf(node);
   const states = action === 'kill' || action === 'pause' ? (survey?.value.brokers ?? []) : [];
   const led = states.filter(({ state }) => state.master === node && !needs(state, node));
   if (!dryRun) {
     const announcement = createRequest(RequestCode.LEDGERMQ_ANNOUNCE_NODE_ACTION, { node, action });
     await caller.cluster.nameServers.request(announcement);
     await local.act(node, action, caller.user);
+    if (isNew) expireKnownCluster(caller);
+  }
+  if (isNew) {
+    const effect = `${node} starts on this machine and joins the cluster, without replicas`;
+    return { dryRun, effect, warnings: local.warningsAbout(node, true), command: null };
   }
   const names = led.map(({ state }) => state.brokerName).join(', ');
   return {

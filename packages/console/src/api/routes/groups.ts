@@ -2,8 +2,8 @@ import {
   brokersOf,
   checkGroup,
   counted,
+  detailedGroupActivity,
   dividesQueues,
-  groupActivity,
   groupBy,
 } from '@ledgermq/client/internal';
 import {
@@ -23,6 +23,7 @@ import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { Group, GroupChange, GroupPath, Groups, GroupsQuery, GroupUpdate } from '../schemas/groups.ts';
 import { Reset, ResetResult, type GroupSummary as SummaryJson } from '../schemas/groups.ts';
+import { memberDetails } from './group-details.ts';
 
 export const groupRoutes: readonly Route[] = [
   route({
@@ -184,12 +185,13 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
   const brokers = brokersOf(places);
   const [{ connections, subscriptions }, found] = await Promise.all([
     caller.admin.groups.members(group, brokers),
-    gaps.optional('queues', () => groupActivity(caller.cluster, group, brokers)),
+    gaps.optional('queues', () => detailedGroupActivity(caller.cluster, group, brokers)),
   ]);
   const activity: GroupActivity = found ?? { group, members: [], broadcasting: false, queues: [] };
   const consumeEnable = places.every(({ config }) => config.consumeEnable);
   const held =
     found && dividesQueues(found) ? groupBy(subscribedQueues(found), ({ holder }) => holder ?? '') : null;
+  const detailsOf = memberDetails(found?.details.values() ?? []);
   const queues = activity.queues.filter(({ topic, lag }) => !isRetryTopic(topic) || lag > 0);
   return {
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
@@ -197,9 +199,10 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
     passed: activity.queues.reduce((sum, { nextOffset }) => sum + nextOffset, 0),
     retries: places[0].config.retryMaxTimes,
-    members: connections.map(({ clientId, clientAddr, language }) => ({
-      ...{ clientId, address: clientAddr, language },
-      queues: held && (held.get(clientId)?.length ?? 0),
+    members: connections.map((member) => ({
+      ...{ clientId: member.clientId, address: member.clientAddr, language: member.language },
+      ...detailsOf(member),
+      queues: held && (held.get(member.clientId)?.length ?? 0),
     })),
     subscriptions: subscriptions
       .filter(({ topic }) => !isRetryTopic(topic))

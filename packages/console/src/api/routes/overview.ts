@@ -66,7 +66,7 @@ export const overviewRoutes: readonly Route[] = [
         gaps.optional('topics', () => caller.figure(TOPIC_COUNT, gaps)),
       ]);
       const all = groups && groupsByLag(groups.value.filter(({ exists }) => exists));
-      const nodes = nodesOf(survey.value, local);
+      const nodes = nodesOf(survey.value, local).filter(({ spare }) => !spare);
       // A part of the lag would look as if consumers had caught up.
       const isWhole = all !== null && groups?.gaps.list.length === 0;
       return {

@@ -7,7 +7,7 @@ import {
   operand,
 } from '@ledgermq/client/internal';
 import { mapConcurrently, unlessRetiring } from '@ledgermq/client/internal';
-import type { TopicOnBroker, TopicStats } from '@ledgermq/client/internal';
+import type { TopicOnBroker, DetailedTopicStats } from '@ledgermq/client/internal';
 import { plainTopic, TopicPerm, validateTopic } from '@ledgermq/protocol';
 import { reserveTimeMs } from '@ledgermq/protocol/internal';
 import { Problem } from '../../errors.ts';
@@ -49,6 +49,7 @@ export const topicRoutes: readonly Route[] = [
       return {
         items: items.map((topic, at) =>
           summaryOf(
+            call,
             topic,
             stats.flatMap((ofBroker) => ofBroker[at] ?? []),
           ),
@@ -96,10 +97,11 @@ export const topicRoutes: readonly Route[] = [
     async handle(call) {
       const { topic } = call.params;
       const { places, stats, groups } = await readTopic(call, topic);
-      const { messages, storedEver, lastMessageAt } = summaryOf(topic, stats);
+      const { messages, storedEver, lastMessageAt } = summaryOf(call, topic, stats);
       const queues = stats.flatMap((one) => one.queues).slice(0, QUEUES_SHOWN_MAX);
       return {
         ...{ topic, messages: messages ?? 0, storedEver: storedEver ?? 0, lastMessageAt },
+        ...detailsOf(call, stats),
         brokers: places.map(({ brokerName, config }) => ({
           brokerName,
           readQueues: config.readQueueNums,
@@ -185,10 +187,14 @@ export const topicRoutes: readonly Route[] = [
 async function readTopic(
   { caller, gaps }: Call,
   topic: string,
-): Promise<{ places: TopicOnBroker[]; stats: TopicStats[]; groups: string[] }> {
+): Promise<{ places: TopicOnBroker[]; stats: DetailedTopicStats[]; groups: string[] }> {
   const { topics } = caller.admin;
   const found = await gaps.fromBrokers((name) =>
-    Promise.all([topics.find(topic, [name]), topics.stats(topic, [name]), topics.consumers(topic, [name])]),
+    Promise.all([
+      topics.find(topic, [name]),
+      topics.detailedStats(topic, [name]),
+      topics.consumers(topic, [name]),
+    ]),
   );
   const places = found.flatMap(([own]) => own);
   if (places.length === 0) throw gaps.notFound(`topic ${topic}`);
@@ -200,27 +206,60 @@ async function readTopic(
 async function statsOfAll(
   { caller, gaps }: Call,
   topics: readonly string[],
-): Promise<(TopicStats | null)[][]> {
+): Promise<(DetailedTopicStats | null)[][]> {
   const refused = (error: unknown): null => {
     unlessDenied(error);
     gaps.add({ source: 'some topics', reason: 'their figures need the permission Get' });
     return null;
   };
-  const ofBroker = (name: string): Promise<(TopicStats | null)[]> =>
-    mapConcurrently(topics, AT_ONCE, (topic) => caller.admin.topics.stats(topic, [name]).catch(refused));
+  const ofBroker = (name: string): Promise<(DetailedTopicStats | null)[]> =>
+    mapConcurrently(topics, AT_ONCE, (topic) =>
+      caller.admin.topics.detailedStats(topic, [name]).catch(refused),
+    );
   return (await gaps.optional('brokers', () => gaps.fromBrokers(ofBroker))) ?? [];
 }
 
-function summaryOf(topic: string, stats: readonly TopicStats[]): TopicSummary {
+function summaryOf(call: Call, topic: string, stats: readonly DetailedTopicStats[]): TopicSummary {
+  const details = detailsOf(call, stats);
   if (stats.length === 0)
-    return { topic, queues: null, messages: null, storedEver: null, lastMessageAt: null };
+    return { topic, queues: null, messages: null, storedEver: null, lastMessageAt: null, ...details };
   const last = Math.max(...stats.map(({ lastUpdateTimestamp }) => lastUpdateTimestamp ?? 0));
   const queues = stats.reduce((sum, one) => sum + one.queues.length, 0);
   const storedEver = stats.flatMap((one) => one.queues).reduce((sum, { maxOffset }) => sum + maxOffset, 0);
-  return { topic, queues, messages: messagesIn(stats), storedEver, lastMessageAt: last === 0 ? null : last };
+  return {
+    topic,
+    queues,
+    messages: messagesIn(stats),
+    storedEver,
+    lastMessageAt: last === 0 ? null : last,
+    ...details,
+  };
 }
 
-function messagesIn(stats: readonly TopicStats[]): number {
+function detailsOf(
+  { gaps }: Call,
+  stats: readonly DetailedTopicStats[],
+): Pick<TopicSummary, 'size' | 'oldestMessageAt' | 'type'> {
+  const all = stats.flatMap(({ details }) => details);
+  const told = all.filter((one) => one !== null);
+  if (told.length < all.length)
+    gaps.add({
+      source: 'size, oldest message and type',
+      reason: 'a node of an earlier release does not tell them',
+    });
+  if (told.length === 0 || told.length < all.length) return { size: null, oldestMessageAt: null, type: null };
+  const times = told.flatMap(({ oldestAt }) => oldestAt ?? []);
+  return {
+    size: {
+      bytes: told.reduce((sum, { bytes }) => sum + bytes, 0),
+      estimated: told.some(({ estimated }) => estimated),
+    },
+    oldestMessageAt: times.length === 0 ? null : Math.min(...times),
+    type: [...new Set(told.map(({ type }) => type.toLowerCase()))].join(', '),
+  };
+}
+
+function messagesIn(stats: readonly DetailedTopicStats[]): number {
   return stats.reduce((sum, { messages }) => sum + messages, 0);
 }
 

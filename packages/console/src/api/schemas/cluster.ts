@@ -1,6 +1,17 @@
 import Type, { type Static } from 'typebox';
 import { answer, BrokerName, CHANGE, count, flag, input, NodeId, nullable, text, time } from './common.ts';
 
+export const LongOperation = Type.Object(
+  {
+    work: text('`replay`, `key-index`, `follower`, `snapshot-out` or `snapshot-in`.'),
+    member: nullable(text('The other node involved.')),
+    percent: count('It can fall, if the goal moves.'),
+    msLeft: nullable(count('At the rate of the last 5 s; null without progress in them.')),
+  },
+  { title: 'LongOperation' },
+);
+export type LongOperation = Static<typeof LongOperation>;
+
 export const Replica = Type.Object(
   {
     nodeId: Type.String(),
@@ -17,6 +28,22 @@ export const Replica = Type.Object(
     lag: nullable(count('Entries by which it is behind the master.')),
     diskUsedRatio: nullable(Type.Number({ description: 'From 0 to 1.' })),
     work: text('Long operations in progress; empty if there are none.'),
+    operations: nullable(
+      Type.Array(LongOperation, { description: 'The same; null if the node does not tell.' }),
+    ),
+    logBytes: nullable(count('Size of its log.')),
+    syncs: nullable(
+      Type.Object(
+        {
+          count: count('Syncs of its log.'),
+          p99MsMax: nullable(
+            Type.Number({ description: '99 % of them took no longer. Null without syncs, and above 5 s.' }),
+          ),
+          since: nullable(time('Up to three minutes ago; null for the start of the replica.')),
+        },
+        { description: 'Null if the node does not tell.' },
+      ),
+    ),
     problem: nullable(text('Why it does not respond.')),
   },
   { title: 'Replica' },
@@ -47,6 +74,7 @@ export const ClusterNode = Type.Object(
     nodeId: Type.String(),
     address: nullable(text('That of its admin port.')),
     reachable: flag('Whether one of its replicas responds.'),
+    spare: flag('Whether it has no replicas, as after it has joined.'),
     drained: Type.Boolean(),
     release: nullable(Type.String()),
     process: nullable(
@@ -71,7 +99,8 @@ export type Transfer = Static<typeof Transfer>;
 export const NodeActionPath = input({
   node: NodeId,
   action: Type.Enum(['drain', 'undrain', 'kill', 'start', 'pause', 'resume'], {
-    description: 'The last four act on the process, and only in the console of `ledgermq up`.',
+    description:
+      'The last four act on the process, and only in the console of `ledgermq up`, where `start` also takes a new name such as n4.',
   }),
 });
 export type NodeAction = Static<typeof NodeActionPath>['action'];

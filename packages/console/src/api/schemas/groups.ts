@@ -57,6 +57,13 @@ export const GroupMember = Type.Object(
     clientId: Type.String(),
     address: Type.String(),
     language: Type.String(),
+    protocol: nullable(Type.Enum(['remoting', 'grpc'], { description: 'Null if the brokers do not tell.' })),
+    version: nullable(
+      text('That of a gRPC library, or the release of RocketMQ that a remoting client claims.'),
+    ),
+    acknowledgedAt: nullable(
+      time('Its last acknowledgement, or commit of a later offset, that a present master has seen.'),
+    ),
     queues: nullable(count('Queues that it holds; null if members share them.')),
   },
   { title: 'GroupMember' },

@@ -13,6 +13,18 @@ export const TopicsQuery = input({
 
 const STORED_EVER = 'Including those that have expired, so its increase is the rate of the topic.';
 
+/** Null if a broker group does not tell them. */
+const DETAILS = {
+  size: nullable(
+    Type.Object({
+      bytes: count('Of its messages in one replica, with their headers.'),
+      estimated: flag('Whether that was computed from the first and last 16 messages of some queue.'),
+    }),
+  ),
+  oldestMessageAt: nullable(time('When the oldest message was stored.')),
+  type: nullable(text('The messages that gRPC clients may send, such as `fifo` or `unspecified`.')),
+};
+
 export const TopicSummary = Type.Object(
   {
     topic: Type.String(),
@@ -20,6 +32,7 @@ export const TopicSummary = Type.Object(
     messages: nullable(count('Stored messages.')),
     storedEver: nullable(count(STORED_EVER)),
     lastMessageAt: nullable(time('When the newest message was stored.')),
+    ...DETAILS,
   },
   { title: 'TopicSummary' },
 );
@@ -56,6 +69,7 @@ export const Topic = answer('Topic', {
   messages: count('Stored messages.'),
   storedEver: count(STORED_EVER),
   lastMessageAt: nullable(time('When the newest message was stored.')),
+  ...DETAILS,
   brokers: Type.Array(
     Type.Object({
       brokerName: Type.String(),
