@@ -1,4 +1,5 @@
 // The tests share one cluster and one page, and run in this order.
+import { Worker } from '@ledgermq/client';
 import test, { type ExecutionContext } from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { findChromium, launch, scrollsSideways, seriousFindings } from './browser.ts';
@@ -29,8 +30,12 @@ const up = new SecureUp();
 const mishaps: string[] = [];
 let browser: Browser | undefined;
 let page: Page;
+/** That of a limited user. */
+let clerk: Page;
 let shop: Shop;
 let resent: Received[];
+/** Ends the consumer that hangs. */
+let stopPrinting = (): Promise<void> => Promise.resolve();
 
 async function newPage(): Promise<Page> {
   if (browser === undefined) throw new Error('the browser has not started');
@@ -92,9 +97,26 @@ test.before(async () => {
   await page.getByRole('navigation').waitFor();
   shop = new Shop(page.request);
   await shop.fill(up);
+  await startPrinting();
 });
 
+/** A consumer that hangs on its first message. The tests that run meanwhile let its queue stand. */
+async function startPrinting(): Promise<void> {
+  await shop.post('topics', { topic: 'labels', queues: 1 });
+  const worker = new Worker('printing', { ...up.clientOptions, logger: false });
+  const jam = new Promise<void>((resolve) => {
+    stopPrinting = () => {
+      resolve();
+      return worker.shutdown();
+    };
+  });
+  worker.subscribe('labels', async ({ keys }) => (String(keys) === 'jammed' ? jam : undefined));
+  await worker.start();
+  await shop.post('topics/labels/messages', { body: 'label', keys: ['jammed'] });
+}
+
 test.after.always(async () => {
+  await stopPrinting();
   await browser?.close();
   await up.stop();
 });
@@ -196,6 +218,31 @@ inBrowser('discarding spares the letters that fail after its preview', async (t)
 });
 
 inBrowser(
+  'a group shows which consumer hangs on which message, and a topic fields of its messages',
+  async (t) => {
+    await page.goto('/#/groups/printing');
+    await shown('none seen');
+    await shop.post('topics/labels/messages', { body: 'label', keys: ['printed'] });
+    const consumer = page.getByRole('group', { name: 'Consumers' }).getByRole('cell');
+    const unfinished = page.getByRole('group', { name: 'Unfinished messages' }).getByRole('cell');
+    await unfinished.first().waitFor();
+    await consumer.filter({ hasText: /just now| ago/ }).waitFor();
+    const [clientId, , language, protocol] = await consumer.allTextContents();
+    t.deepEqual((await unfinished.allTextContents()).slice(0, 2), ['jammed', clientId]);
+    t.deepEqual([language, protocol], ['NODE_JS', 'remoting']);
+    t.deepEqual(await seriousFindings(page), []);
+    await stopPrinting();
+
+    await page.goto('/#/topics/orders');
+    await page.getByLabel('JSON fields').fill('id, note');
+    await page.getByRole('columnheader', { name: 'note' }).waitFor();
+    await page.reload();
+    await page.getByRole('cell', { name: LARGE_ID, exact: true }).first().waitFor();
+    t.is(await page.locator('main img, main b').count(), 0);
+  },
+);
+
+inBrowser(
   'a topic is created, sent to and widened, a master is moved, and the changes are recorded',
   async (t) => {
     await page.goto('/#/topics');
@@ -239,7 +286,7 @@ inBrowser(
 inBrowser('a limited user sees what the policies allow, and is refused the rest', async (t) => {
   const [keys] = (await up.run('users', 'create', 'clerk', '--json')).json as unknown as [Keys];
   await up.run('acl', 'grant', 'clerk', 'Get', 'Topic:orders');
-  const clerk = await newPage();
+  clerk = await newPage();
 
   await signIn(clerk, { ...keys, secretKey: 'not the key' });
   await clerk.getByRole('alert').waitFor();
@@ -260,9 +307,12 @@ inBrowser('a limited user sees what the policies allow, and is refused the rest'
   await up.run('acl', 'grant', 'clerk', 'Get', 'Cluster:*');
   const refused = await clerk.request.post('api/v1/nodes/n3/drain');
   t.is(refused.status(), 403, await refused.text());
+  const unstarted = await clerk.request.post('api/v1/nodes/n4/start');
+  t.is(unstarted.status(), 403, await unstarted.text());
+  t.is((await clerk.request.get('api/v1/topics/orders/fields?paths=id')).status(), 403, 'bodies need Sub');
 
   t.like((await up.run('topics', 'show', 'orders', '--json')).json, [{ topic: 'orders' }]);
-  await clerk.close();
+  await clerk.goto('about:blank');
 });
 
 inBrowser('a killed master is replaced, while sent and received stay equal', async (t) => {
@@ -297,4 +347,32 @@ inBrowser('a killed master is replaced, while sent and received stay equal', asy
   await button(`Start ${killed}`).click();
   await confirm('Start the node');
   await shown('survives 1 failure');
+});
+
+inBrowser('a new node is started and takes the place of another, and that is recorded', async (t) => {
+  await button('Add or replace a node').click();
+  await shown('does not start n4', dialog());
+  await confirm('Start the node');
+  await shown('no replicas', page.getByLabel('Node n4'));
+
+  const data = { node: 'n4', replaces: 'n3' };
+  const refused = await clerk.request.post('api/v1/members', { data });
+  t.is(refused.status(), 403, await refused.text());
+
+  await button('Add or replace a node').click();
+  await dialog().getByLabel('In place of').selectOption('n3');
+  await shown('ledgermq nodes replace n3 n4', dialog());
+  t.deepEqual(await seriousFindings(page), []);
+  await confirm('Replace the node');
+  await page.getByLabel('Node n3').waitFor({ state: 'detached' });
+  await shown(/fsync p99 ≤/, page.locator('.replica', { hasText: 'n4' }));
+  t.deepEqual((await up.run('members', '--json')).json.map(({ nodeId }) => String(nodeId)).sort(), [
+    'n1',
+    'n2',
+    'n4',
+  ]);
+  const changes = (await up.run('changes', '--json')).json.filter(
+    ({ user }) => user === up.superUser.accessKey,
+  );
+  t.regex(changes.map(({ action }) => String(action)).join(), /members/);
 });

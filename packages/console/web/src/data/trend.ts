@@ -1,5 +1,6 @@
 import { useRef } from 'preact/hooks';
 import type { Missing } from './api.ts';
+import { isPartial } from './partial.ts';
 
 /** The counters of one answer, by name. */
 export interface Reading {
@@ -26,7 +27,7 @@ export function useReadings<Data extends { readonly missing: readonly Missing[] 
   if (data === null || data === kept.data) return kept.readings;
   kept.data = data;
   const time = Date.now();
-  if (data.missing.length === 0 && time - (kept.readings.at(-1)?.time ?? 0) >= APART_MS_MIN) {
+  if (!isPartial(data) && time - (kept.readings.at(-1)?.time ?? 0) >= APART_MS_MIN) {
     const recent = kept.readings.filter((reading) => reading.time > time - KEPT_MS);
     kept.readings = [...recent, { time, counters: new Map(countersOf(data)) }];
   }

@@ -26,9 +26,20 @@ export function countOf(count: number, noun: string, plural: string = `${noun}s`
   return `${number(count)} ${count === 1 ? noun : plural}`;
 }
 
+/** A sum that lacks a part is only a lower bound, and tells nothing if it is 0. */
+export function sum(
+  value: number | null,
+  partial: boolean,
+  format: (value: number) => string = number,
+): string {
+  if (value === null || (partial && value === 0)) return UNKNOWN;
+  return `${partial ? '≥ ' : ''}${format(value)}`;
+}
+
 export function bytes(size: number): string {
   if (size < 1024) return `${size} B`;
-  return size < 1024 ** 2 ? `${(size / 1024).toFixed(1)} KiB` : `${(size / 1024 ** 2).toFixed(1)} MiB`;
+  const power = Math.min(4, Math.floor(Math.log2(size) / 10));
+  return `${(size / 1024 ** power).toFixed(1)} ${'KMGT'.charAt(power - 1)}iB`;
 }
 
 export function duration(ms: number | null | undefined): string {

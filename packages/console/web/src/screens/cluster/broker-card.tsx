@@ -8,6 +8,7 @@ import { Choices } from '../../parts/fields.tsx';
 import { Badge, Card } from '../../parts/layout.tsx';
 import { countOf, number } from '../../text/format.ts';
 import { CELLS, LogStrip, windowStart, type LogEnd } from './log-strip.tsx';
+import { ReplicaLoad } from './replica-load.tsx';
 
 const TONES = {
   master: 'info',
@@ -24,7 +25,7 @@ interface ReplicaProps {
 }
 
 function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
-  const { nodeId, role, term, lastIndex, commitIndex, lag, work, problem } = replica;
+  const { nodeId, role, term, lastIndex, commitIndex, lag, problem } = replica;
   /** A replica that does not respond keeps its last known log, which the others then leave behind. */
   const known = useRef<LogEnd | null>(null);
   if (lastIndex !== null && commitIndex !== null) known.current = { lastIndex, commitIndex };
@@ -53,7 +54,7 @@ function ReplicaRow({ replica, first, elects }: ReplicaProps): VNode {
       </div>
       <LogStrip first={first} log={log ?? { lastIndex: 0, commitIndex: 0 }} />
       {(lag ?? 0) > CELLS && <p class="detail">{countOf(lag ?? 0, 'entry', 'entries')} behind the master</p>}
-      {work !== '' && <p class="detail">{work}</p>}
+      <ReplicaLoad replica={replica} />
     </li>
   );
 }

@@ -4,10 +4,12 @@ import type { ClusterState } from '../../data/api.ts';
 import { useSession } from '../../data/session.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
+import { DialogButton } from '../../parts/dialog.tsx';
 import { Heading } from '../../parts/layout.tsx';
 import { Empty, Failure, Loading, MissingFigures } from '../../parts/notices.tsx';
 import { BrokerCard } from './broker-card.tsx';
 import { LogLegend } from './log-strip.tsx';
+import { MemberDialog } from './member-dialog.tsx';
 import { NodeCard } from './node-card.tsx';
 import { Timeline } from './timeline.tsx';
 import { TrafficCard } from './traffic-card.tsx';
@@ -77,6 +79,11 @@ export function ClusterScreen(): VNode {
     <>
       <Heading title="Cluster">
         <LogLegend />
+        {data !== null && (
+          <DialogButton label="Add or replace a node">
+            {(close) => <MemberDialog nodes={data.nodes} onClose={close} />}
+          </DialogButton>
+        )}
       </Heading>
       {error !== null && <Failure error={error} outdated={data !== null} />}
       {data === null ? error === null && <Loading /> : <Cluster cluster={data} onTraffic={setHasTraffic} />}

@@ -7,9 +7,10 @@ import { capitalised, countOf } from '../../text/format.ts';
 
 const ACTIONS = { running: ['kill', 'pause'], paused: ['kill', 'resume'], killed: ['start'] } as const;
 
-function stateOf({ process, reachable, drained }: ClusterNode): readonly [Tone, string] {
+function stateOf({ process, reachable, spare, drained }: ClusterNode): readonly [Tone, string] {
   if (process === 'killed') return ['critical', 'killed'];
   if (process === 'paused') return ['warning', 'paused'];
+  if (spare) return ['neutral', 'no replicas'];
   if (!reachable) return ['critical', 'no response'];
   return drained ? ['info', 'drained'] : ['good', 'up'];
 }

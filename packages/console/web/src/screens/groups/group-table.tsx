@@ -5,7 +5,7 @@ import { Amount } from '../../parts/amount.tsx';
 import { Badge } from '../../parts/layout.tsx';
 import { GroupLink } from '../../parts/links.tsx';
 import { Table } from '../../parts/table.tsx';
-import { countOf, duration, number, UNKNOWN } from '../../text/format.ts';
+import { countOf, duration, sum, UNKNOWN } from '../../text/format.ts';
 
 type Activity = Pick<GroupSummary, 'paused' | 'members' | 'lag'>;
 
@@ -15,7 +15,14 @@ export function GroupState({ paused, members, lag }: Activity): VNode {
   return <Badge tone={lag > 0 ? 'warning' : 'neutral'}>no consumers</Badge>;
 }
 
-export function GroupTable({ groups }: { readonly groups: readonly GroupSummary[] }): VNode {
+interface GroupTableProps {
+  readonly groups: readonly GroupSummary[];
+  /** Whether the figures of some broker group are missing. */
+  readonly partial: boolean;
+  readonly clears?: (group: GroupSummary) => string;
+}
+
+export function GroupTable({ groups, partial, clears }: GroupTableProps): VNode {
   const longest = Math.max(...groups.map(({ lag }) => lag));
   return (
     <Table
@@ -30,26 +37,47 @@ export function GroupTable({ groups }: { readonly groups: readonly GroupSummary[
           title: 'Lag',
           kind: 'number',
           cell: ({ lag, broadcasting }) =>
-            broadcasting ? <span class="muted">broadcast</span> : <Amount value={lag} of={longest} />,
+            broadcasting ? (
+              <span class="muted">broadcast</span>
+            ) : partial ? (
+              sum(lag, partial)
+            ) : (
+              <Amount value={lag} of={longest} />
+            ),
         },
         {
           title: 'Oldest',
           kind: 'number',
           cell: ({ lag, oldestAgeMs }) => (lag > 0 ? duration(oldestAgeMs) : UNKNOWN),
         },
-        { title: 'In flight', kind: 'number', secondary: true, cell: ({ inFlight }) => number(inFlight) },
+        clears !== undefined && {
+          title: 'Clears at',
+          kind: 'number',
+          secondary: true,
+          cell: partial ? () => UNKNOWN : clears,
+        },
+        {
+          title: 'In flight',
+          kind: 'number',
+          secondary: true,
+          cell: ({ inFlight }) => sum(inFlight, partial),
+        },
         {
           title: 'To retry',
           kind: 'number',
           secondary: true,
-          cell: (group) => number(group.waitingForRetry),
+          cell: (group) => sum(group.waitingForRetry, partial),
         },
         {
           title: 'Dead letters',
           kind: 'number',
           secondary: true,
           cell: ({ group, deadLetters }) =>
-            deadLetters > 0 ? <a href={href(['dead-letters', group])}>{number(deadLetters)}</a> : '0',
+            deadLetters > 0 ? (
+              <a href={href(['dead-letters', group])}>{sum(deadLetters, partial)}</a>
+            ) : (
+              sum(0, partial)
+            ),
         },
       ]}
     />

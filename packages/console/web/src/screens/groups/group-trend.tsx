@@ -4,11 +4,10 @@ import { rateOf, slopeOf, useReadings, type Reading } from '../../data/trend.ts'
 import { Card } from '../../parts/layout.tsx';
 import { LineChart } from '../../parts/line-chart.tsx';
 import { duration, number, rate } from '../../text/format.ts';
+import { KEEPS_UP_MS } from './clearing.ts';
 
-/** The lag of consumers that pull rises between their commits, although they keep up. */
-const KEEPS_UP_MS = 10_000;
-
-function outlookOf({ lag, oldestAgeMs }: Group, readings: readonly Reading[]): string {
+function outlookOf({ lag, oldestAgeMs, missing }: Group, readings: readonly Reading[]): string {
+  if (missing.length > 0) return 'figures are missing';
   if (lag === 0) return 'nothing waits';
   if (oldestAgeMs < KEEPS_UP_MS) return 'only recent messages wait';
   const slope = slopeOf(readings, 'lag');

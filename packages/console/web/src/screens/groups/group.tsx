@@ -1,6 +1,8 @@
 import type { VNode } from 'preact';
-import type { Group, GroupUpdate } from '../../data/api.ts';
+import type { Deliveries, Group, GroupUpdate } from '../../data/api.ts';
+import { isPartial } from '../../data/partial.ts';
 import { go, href, locate } from '../../data/route.ts';
+import { slopeOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { ChangeButton } from '../../parts/change.tsx';
 import { SameCommand } from '../../parts/command.tsx';
@@ -11,11 +13,17 @@ import { TopicLink } from '../../parts/links.tsx';
 import { Empty } from '../../parts/notices.tsx';
 import { PagedTable } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
-import { duration, number, UNKNOWN } from '../../text/format.ts';
+import { duration, number, sum, UNKNOWN } from '../../text/format.ts';
+import { clearsAt } from './clearing.ts';
+import { AttemptsCard, UnfinishedCard } from './group-deliveries.tsx';
+import { GroupMembers } from './group-members.tsx';
 import { GroupQueues } from './group-queues.tsx';
 import { GroupState } from './group-table.tsx';
 import { GroupTrend } from './group-trend.tsx';
 import { ResetDialog } from './reset-dialog.tsx';
+
+/** Each reading fetches messages. */
+const DELIVERIES_MS = 10_000;
 
 function topicsOf({ topics, subscriptions }: Group): readonly string[] {
   return [...new Set([...topics, ...subscriptions].map(({ topic }) => topic))];
@@ -79,39 +87,20 @@ function Subscriptions({ group }: { readonly group: Group }): VNode {
   );
 }
 
-function Members({ group: { members } }: { readonly group: Group }): VNode {
-  if (members.length === 0)
-    return <Empty title="None is connected">Messages wait until a consumer starts.</Empty>;
-  return (
-    <PagedTable
-      label="Consumers"
-      size={6}
-      rows={members}
-      keyOf={({ clientId, address }) => `${clientId} ${address}`}
-      columns={[
-        { title: 'Client', kind: 'rest', cell: ({ clientId }) => <span title={clientId}>{clientId}</span> },
-        { title: 'Address', secondary: true, cell: ({ address }) => address },
-        { title: 'Language', cell: ({ language }) => language },
-        {
-          title: 'Queues',
-          kind: 'number',
-          cell: ({ queues }) => (queues === null ? 'shared' : number(queues)),
-        },
-      ]}
-    />
-  );
-}
-
 function Details({ group }: { readonly group: Group }): VNode {
   const { lag, findings, queues } = group;
+  const partial = isPartial(group);
+  const readings = useReadings(group, () => [['lag', lag]]);
+  const deliveries = useResource<Deliveries>(locate(['groups', group.group, 'deliveries']), DELIVERIES_MS);
   return (
     <>
       <dl class="card padded figures">
         <Figure label="State" value={<GroupState {...group} members={group.members.length} />} />
-        <Figure label="Lag" value={group.broadcasting ? UNKNOWN : number(lag)} />
+        <Figure label="Lag" value={group.broadcasting ? UNKNOWN : sum(lag, partial)} />
         <Figure label="Oldest waiting" value={lag > 0 ? duration(group.oldestAgeMs) : UNKNOWN} />
-        <Figure label="In flight" value={number(group.inFlight)} />
-        <Figure label="To retry" value={number(group.waitingForRetry)} />
+        <Figure label="Clears at" value={partial ? UNKNOWN : clearsAt(group, slopeOf(readings, 'lag'))} />
+        <Figure label="In flight" value={sum(group.inFlight, partial)} />
+        <Figure label="To retry" value={sum(group.waitingForRetry, partial)} />
         <Figure label="Retries allowed" value={number(group.retries)} />
       </dl>
       {findings.length > 0 && (
@@ -119,15 +108,17 @@ function Details({ group }: { readonly group: Group }): VNode {
           <FindingList findings={findings} />
         </Card>
       )}
+      <UnfinishedCard deliveries={deliveries} />
       {!group.broadcasting && <GroupTrend group={group} />}
       <div class="columns">
         <Card title="Subscriptions">
           <Subscriptions group={group} />
         </Card>
-        <Card title="Consumers">
-          <Members group={group} />
-        </Card>
+        <AttemptsCard deliveries={deliveries} />
       </div>
+      <Card title="Consumers">
+        <GroupMembers members={group.members} />
+      </Card>
       <Card title="Queues">
         {queues.length > 0 ? (
           <GroupQueues queues={queues} />

@@ -1,6 +1,9 @@
 import type { VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
 import type { Groups } from '../../data/api.ts';
+import { isPartial } from '../../data/partial.ts';
 import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
+import { slopeOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { Card, Heading } from '../../parts/layout.tsx';
@@ -8,17 +11,25 @@ import { Empty } from '../../parts/notices.tsx';
 import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { countOf } from '../../text/format.ts';
+import { clearsAt } from './clearing.ts';
 import { GroupTable } from './group-table.tsx';
 
 export function GroupsScreen(): VNode {
   const { query } = useRoute();
   const [offset, search, sort] = [useOffset(), query.get('search'), query.get('sort')];
   const groups = useResource<Groups>(locate(['groups'], { offset, search, sort }));
+  // With many groups, several answers have the same figures.
+  const fresh = useMemo(() => groups.data, [groups.data?.time]);
+  const readings = useReadings(fresh, ({ items }) => items.map(({ group, lag }) => [group, lag] as const));
   return (
     <>
       <Heading title="Groups" about="Consumer groups, and how far each is behind." />
       <Card
-        title={groups.data === null ? 'Groups' : countOf(groups.data.total, 'group')}
+        title={
+          groups.data === null || groups.data.missing.length > 0
+            ? 'Groups'
+            : countOf(groups.data.total, 'group')
+        }
         aside={
           <>
             <Filter label="Filter by name" />
@@ -34,10 +45,14 @@ export function GroupsScreen(): VNode {
         }
       >
         <Shown resource={groups}>
-          {({ items, total }) =>
+          {({ items, total, missing }) =>
             total > 0 ? (
               <>
-                <GroupTable groups={items} />
+                <GroupTable
+                  groups={items}
+                  partial={isPartial({ missing })}
+                  clears={(one) => clearsAt(one, slopeOf(readings, one.group))}
+                />
                 <Pager total={total} offset={offset} />
               </>
             ) : search === null ? (

@@ -79,7 +79,7 @@ export function NowScreen(): VNode {
             <Charts />
             <Card title="Furthest behind" aside={<a href={href(['groups'])}>All groups</a>}>
               {data.mostBehind.length > 0 ? (
-                <GroupTable groups={data.mostBehind} />
+                <GroupTable groups={data.mostBehind} partial={data.lag === null} />
               ) : (
                 <Empty title="No group is behind" />
               )}

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
-import type { Messages, Topic, TopicChange } from '../../data/api.ts';
+import type { Topic, TopicChange } from '../../data/api.ts';
+import { isPartial } from '../../data/partial.ts';
 import { go, href, locate } from '../../data/route.ts';
 import { rateOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
@@ -12,15 +13,16 @@ import { Empty } from '../../parts/notices.tsx';
 import { PagedTable } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { duration, number, rate, UNKNOWN } from '../../text/format.ts';
-import { MessageTable } from '../messages/message-table.tsx';
+import { duration, number, rate, sum, UNKNOWN } from '../../text/format.ts';
 import { SendDialog } from '../messages/send-dialog.tsx';
+import { LatestMessages } from './latest-messages.tsx';
+import { SendersCard } from './senders.tsx';
+import { sizeOf } from './size.ts';
 import { Affected, QueuesDialog } from './topic-dialogs.tsx';
-
-const LATEST = 8;
 
 function Figures({ topic }: { readonly topic: Topic }): VNode {
   const { messages, lastMessageAt, brokers } = topic;
+  const partial = isPartial(topic);
   const readings = useReadings(topic, ({ storedEver }) => [['stored', storedEver]]);
   /** A setting is that of each broker group, and they may differ. */
   const all = (of: (broker: Topic['brokers'][number]) => string): string =>
@@ -30,10 +32,18 @@ function Figures({ topic }: { readonly topic: Topic }): VNode {
   );
   return (
     <dl class="card padded figures">
-      <Figure label="Messages" value={number(messages)} />
-      <Figure label="Per second" value={rate(rateOf(readings, 'stored'))} />
+      <Figure label="Messages" value={sum(messages, partial)} />
+      <Figure label="Size" value={sizeOf(topic, partial)} />
+      <Figure label="Per second" value={partial ? UNKNOWN : rate(rateOf(readings, 'stored'))} />
+      <Figure label="Oldest message" value={<Ago time={topic.oldestMessageAt} />} />
       <Figure label="Last message" value={<Ago time={lastMessageAt} />} />
-      <Figure label="Queues" value={number(brokers.reduce((sum, { writeQueues }) => sum + writeQueues, 0))} />
+      <Figure
+        label="Queues"
+        value={sum(
+          brokers.reduce((total, { writeQueues }) => total + writeQueues, 0),
+          partial,
+        )}
+      />
       <Figure
         label="Retention"
         value={all(({ retentionMs }) => (retentionMs === null ? 'default' : duration(retentionMs)))}
@@ -94,9 +104,6 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
   const path = locate(['topics', name]);
   const topic = useResource<Topic>(path);
   const { data } = topic;
-  const latest = useResource<Messages>(
-    data === null ? null : locate(['messages'], { topic: name, limit: LATEST }),
-  );
   return (
     <>
       <Heading title={name} parent={<a href={href(['topics'])}>Topics</a>}>
@@ -124,16 +131,8 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
         {(shown) => (
           <>
             <Figures topic={shown} />
-            <Card
-              title="Latest messages"
-              aside={<a href={href(['messages'], { topic: name })}>Browse all</a>}
-            >
-              <Shown resource={latest}>
-                {({ items }) =>
-                  items.length > 0 ? <MessageTable messages={items} /> : <Empty title="None is stored" />
-                }
-              </Shown>
-            </Card>
+            <LatestMessages topic={name} />
+            <SendersCard topic={name} />
             <div class="columns">
               <Card title="Consumer groups">
                 <Readers topic={shown} />

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { Topics } from '../../data/api.ts';
+import { isPartial } from '../../data/partial.ts';
 import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
 import { rateOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
@@ -12,7 +13,8 @@ import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { countOf, number, rate } from '../../text/format.ts';
+import { countOf, rate, sum, UNKNOWN } from '../../text/format.ts';
+import { sizeOf } from './size.ts';
 import { CreateTopicDialog } from './topic-dialogs.tsx';
 
 /** Each reading asks every broker group about every topic of the page. */
@@ -22,6 +24,7 @@ export function TopicsScreen(): VNode {
   const { query } = useRoute();
   const [offset, search, all] = [useOffset(), query.get('search'), query.has('all')];
   const topics = useResource<Topics>(locate(['topics'], { offset, search, all: all || null }), TOPICS_MS);
+  const partial = topics.data !== null && isPartial(topics.data);
   const readings = useReadings(topics.data, ({ items }) =>
     items.map(({ topic, storedEver }) => [topic, storedEver] as const),
   );
@@ -57,16 +60,34 @@ export function TopicsScreen(): VNode {
                   columns={[
                     { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
                     {
+                      title: 'Type',
+                      secondary: true,
+                      cell: ({ type }) =>
+                        type === 'unspecified' ? <span class="muted">any</span> : (type ?? UNKNOWN),
+                    },
+                    {
                       title: 'Queues',
                       kind: 'number',
                       secondary: true,
-                      cell: ({ queues }) => number(queues),
+                      cell: ({ queues }) => sum(queues, partial),
                     },
-                    { title: 'Messages', kind: 'number', cell: ({ messages }) => number(messages) },
+                    { title: 'Messages', kind: 'number', cell: ({ messages }) => sum(messages, partial) },
+                    {
+                      title: 'Size',
+                      kind: 'number',
+                      secondary: true,
+                      cell: (topic) => sizeOf(topic, partial),
+                    },
                     {
                       title: 'Per second',
                       kind: 'number',
-                      cell: ({ topic }) => rate(rateOf(readings, topic)),
+                      cell: ({ topic }) => (partial ? UNKNOWN : rate(rateOf(readings, topic))),
+                    },
+                    {
+                      title: 'Oldest message',
+                      secondary: true,
+                      kind: 'number',
+                      cell: (topic) => <Ago time={topic.oldestMessageAt} />,
                     },
                     {
                       title: 'Last message',
