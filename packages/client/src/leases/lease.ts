@@ -14,6 +14,8 @@ export class Lease implements CallSource {
   expiresAt: number;
   /** Whether it may be much older than its response, because the request was repeated. */
   mayBeOlder = false;
+  /** How the application of a `SimpleConsumer` has settled it. */
+  ending: SettleAction | null = null;
   readonly #id: number;
   readonly #settler: Settler;
   #lost: AbortController | null = null;

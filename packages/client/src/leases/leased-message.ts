@@ -1,5 +1,6 @@
 import type { SettleAction } from '@ledgermq/protocol/internal';
 import { MessageExt } from '../message/message-ext.ts';
+import type { Lease } from './lease.ts';
 
 /** A message of a `SimpleConsumer`. Unless one of its methods is called within `leaseTime`, it is delivered again. */
 export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
@@ -25,42 +26,45 @@ export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
 
 /** `ms` is undefined for the default. */
 export type Settle = (
+  lease: Lease,
   action: Exclude<SettleAction, 'release'>,
   ms: number | undefined,
   error: unknown,
 ) => Promise<void>;
 
 /** Connects a message to its lease before the application gets it. */
-export let connectMessage: (message: MessageExt, settle: Settle) => LeasedMessage;
+export let connectMessage: (lease: Lease, settle: Settle) => LeasedMessage;
 
 export class SettlingMessage extends MessageExt implements LeasedMessage {
   static {
-    connectMessage = (message, settle) => {
-      const own = message as SettlingMessage;
+    connectMessage = (lease, settle) => {
+      const own = lease.message as SettlingMessage;
+      own.#lease = lease;
       own.#settle = settle;
       return own;
     };
   }
 
+  #lease!: Lease;
   #settle!: Settle;
 
   ack(): Promise<void> {
-    return this.#settle('acknowledge', undefined, null);
+    return this.#settle(this.#lease, 'acknowledge', undefined, null);
   }
 
   retryIn(ms: number, error: unknown = null): Promise<void> {
-    return this.#settle('retry', ms, error);
+    return this.#settle(this.#lease, 'retry', ms, error);
   }
 
   retry(error: unknown = null): Promise<void> {
-    return this.#settle('retry', undefined, error);
+    return this.#settle(this.#lease, 'retry', undefined, error);
   }
 
   deadLetter(error: unknown = null): Promise<void> {
-    return this.#settle('dead-letter', undefined, error);
+    return this.#settle(this.#lease, 'dead-letter', undefined, error);
   }
 
   extend(ms?: number): Promise<void> {
-    return this.#settle('extend', ms, null);
+    return this.#settle(this.#lease, 'extend', ms, null);
   }
 }

@@ -3,9 +3,10 @@ import { INVISIBLE_MS_MAX } from '@ledgermq/protocol/internal';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { atDeadline } from '../network/deadline.ts';
-import { badOptions, shutDownError, type MQClientException } from '../network/errors.ts';
+import { badOptions, shutDownError } from '../network/errors.ts';
 import { leaseLost, type Lease } from './lease.ts';
 import { connectMessage, type LeasedMessage, type Settle } from './leased-message.ts';
+import type { Settled } from './settler.ts';
 
 export interface OpenLeasesPorts {
   readonly clock: Clock;
@@ -16,7 +17,7 @@ export interface OpenLeasesPorts {
 /** The messages that the application of a `SimpleConsumer` has received and not yet settled. */
 export class OpenLeases {
   readonly #ports: OpenLeasesPorts;
-  readonly #open: Map<MessageExt<unknown>, Lease> = new Map();
+  readonly #open: Set<Lease> = new Set();
   /** Messages for which a shutdown does not wait. */
   readonly #left: WeakSet<MessageExt<unknown>> = new WeakSet();
   #prunedAt = -Infinity;
@@ -28,31 +29,14 @@ export class OpenLeases {
   }
 
   get size(): number {
-    this.#forgetExpired();
+    this.#forgetExpired(this.#ports.clock.monotonic());
     return this.#open.size;
   }
 
   open(lease: Lease): LeasedMessage {
-    this.#forgetExpired();
-    this.#open.set(lease.message, lease);
-    let ending: string | null = null;
-    return connectMessage(lease.message, async (action, ms, error) => {
-      if (this.#closed) throw shutDownError();
-      requireTime(action, ms);
-      if (ending !== null && ending !== action)
-        throw badOptions(`the message ${lease.message.msgId} is already settled (${ending})`);
-      if (action !== 'extend') ending = action;
-      try {
-        await this.#settle(lease, action, ms, error);
-      } catch (failure) {
-        // The application may settle it in another way.
-        if (action !== 'extend' && (failure as MQClientException).code !== 'ERR_MQ_LEASE_LOST') {
-          ending = null;
-          this.#open.set(lease.message, lease);
-        }
-        throw failure;
-      }
-    });
+    this.#forgetExpired(lease.receivedAt);
+    this.#open.add(lease);
+    return connectMessage(lease, this.#settle);
   }
 
   /** The loop that had this message has ended. It can still be settled. */
@@ -68,7 +52,7 @@ export class OpenLeases {
       const stopTimer = atDeadline(clock, clock.monotonic() + graceMs, resolve);
       this.#onChange = () => {
         const now = clock.monotonic();
-        for (const [message, { expiresAt }] of this.#open)
+        for (const { message, expiresAt } of this.#open)
           if (!this.#left.has(message) && expiresAt > now) return;
         stopTimer();
         resolve();
@@ -80,35 +64,49 @@ export class OpenLeases {
     this.#open.clear();
   }
 
-  #settle(lease: Lease, ...[action, given, error]: Parameters<Settle>): Promise<void> {
-    const { clock, leaseTime, onDeadLetter } = this.#ports;
-    const ms = action === 'extend' ? (given ?? leaseTime) : given;
-    const failure = { error, retryAfterMs: ms ?? null, final: action === 'dead-letter' };
-    const askedAt = clock.monotonic();
-    if (action !== 'extend') this.#open.delete(lease.message);
-    const settled = new Promise<void>((resolve, reject) => {
-      const onResult = (result: string | Error): void => {
-        if (result instanceof Error || result === 'stale') {
-          reject(result instanceof Error ? result : leaseLost(lease));
-          return;
+  /** One promise and one callback per message: a batch has thousands. */
+  readonly #settle: Settle = (lease, action, given, error) =>
+    new Promise<void>((resolve, reject) => {
+      const { clock, leaseTime, onDeadLetter } = this.#ports;
+      if (this.#closed) throw shutDownError();
+      requireTime(action, given);
+      if (lease.ending !== null && lease.ending !== action)
+        throw badOptions(`the message ${lease.message.msgId} is already settled (${lease.ending})`);
+      const isExtension = action === 'extend';
+      const ms = isExtension ? (given ?? leaseTime) : given;
+      const extendedTo = isExtension ? clock.monotonic() + (ms ?? 0) : 0;
+      const failure =
+        action === 'acknowledge'
+          ? null
+          : { error, retryAfterMs: ms ?? null, final: action === 'dead-letter' };
+      const onResult: Settled = (result) => {
+        if (result === 'stale') return reject(leaseLost(lease));
+        if (typeof result !== 'string') {
+          if (!isExtension) this.#reopen(lease);
+          return reject(result);
         }
-        if (action === 'extend') lease.expiresAt = askedAt + (ms ?? 0);
-        if (result === 'dead-letter') onDeadLetter(lease.message, failure);
-        resolve();
+        if (isExtension) lease.expiresAt = extendedTo;
+        if (result === 'dead-letter' && failure !== null) onDeadLetter(lease.message, failure);
+        return resolve();
       };
-      lease.settle(action, onResult, ms, summaryOfFailure(failure) ?? undefined);
+      lease.settle(action, onResult, ms, (failure && summaryOfFailure(failure)) ?? undefined);
+      if (isExtension) return;
+      lease.ending = action;
+      this.#open.delete(lease);
+      this.#onChange?.();
     });
-    this.#onChange?.();
-    return settled;
+
+  /** Its settlement has failed, so the application may settle it in another way. */
+  #reopen(lease: Lease): void {
+    lease.ending = null;
+    this.#open.add(lease);
   }
 
   /** Limits the memory for messages that the application never settles. */
-  #forgetExpired(): void {
-    const { clock, leaseTime } = this.#ports;
-    const now = clock.monotonic();
-    if (now - this.#prunedAt < leaseTime) return;
+  #forgetExpired(now: number): void {
+    if (now - this.#prunedAt < this.#ports.leaseTime) return;
     this.#prunedAt = now;
-    for (const [message, { expiresAt }] of this.#open) if (expiresAt <= now) this.#open.delete(message);
+    for (const lease of this.#open) if (lease.expiresAt <= now) this.#open.delete(lease);
   }
 }
 

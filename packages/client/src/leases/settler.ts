@@ -86,8 +86,9 @@ export class Settler {
         'leases could not be settled, so their messages may be delivered again',
       );
     }
-    for (const [at, { settled, message }] of entries.entries())
-      settled?.(results instanceof Error ? results : (results[at] as SettleResult), message);
+    entries.forEach(({ settled, message }, at) =>
+      settled?.(Array.isArray(results) ? (results[at] as SettleResult) : results, message),
+    );
     this.#flush();
     this.#ports.onSettled();
   }

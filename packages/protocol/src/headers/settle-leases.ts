@@ -119,17 +119,23 @@ export function decodeSettlements(body: Buffer): Settlement[] {
 
 /** The body of the response with code 0: one byte for each lease, in the order of the request. */
 export function encodeSettleResults(results: readonly SettleResult[]): Buffer {
-  return Buffer.from(results.map((result) => RESULTS.indexOf(result)));
+  const body = Buffer.alloc(results.length);
+  results.forEach((result, at) => {
+    if (result !== RESULTS[0]) body[at] = RESULTS.indexOf(result);
+  });
+  return body;
 }
 
 /** @param count leases in the request @throws ProtocolError BODY_INVALID */
 export function decodeSettleResults(body: Buffer, count: number): SettleResult[] {
   if (body.length !== count) throw invalid(`the response has ${body.length} results for ${count}`);
-  return Array.from(body, (code) => {
-    const result = RESULTS[code];
-    if (result === undefined) throw invalid(`${code} is not a result`);
-    return result;
-  });
+  const results: SettleResult[] = [];
+  for (let at = 0; at < count; at += 1) {
+    const result = RESULTS[body[at] as number];
+    if (result === undefined) throw invalid(`${body[at]} is not a result`);
+    results.push(result);
+  }
+  return results;
 }
 
 function invalid(why: string): ProtocolError {

@@ -17,6 +17,13 @@ const GROWTH = 1.5;
 const SLOTS_PER_ROW_MAX = 2.5;
 const SLOTS_MIN = 8;
 
+/** What the rows of one take have in common. */
+export interface Holder {
+  readonly lease: number;
+  readonly owner: number;
+  readonly visibleAt: number;
+}
+
 /**
  * The unacknowledged messages of one group in one queue, by ascending offset, in one typed array. A row is addressed by its slot,
  * which is valid until `open` or `tidy` is called. Removed rows leave unused slots.
@@ -166,6 +173,18 @@ export class LeaseRows {
     this.#words[slot * WORDS + STATE] = USED;
   }
 
+  /** Fills a slot from `open` with a message that is handed out. */
+  putHeld(slot: number, offset: number, key: number, attempts: number, holder: Holder): void {
+    const words = this.#words;
+    this.#doubles[slot * DOUBLES + OFFSET] = offset;
+    this.schedule(slot, holder.visibleAt);
+    words[slot * WORDS + KEY] = key;
+    words[slot * WORDS + OWNER] = holder.owner;
+    words[slot * WORDS + LEASE] = holder.lease;
+    words[slot * WORDS + STATE] = Math.min(attempts, ATTEMPTS_MAX) * 4 + USED + HELD;
+    this.#heldCount += 1;
+  }
+
   assign(slot: number, lease: number, attempts: number, held: boolean): void {
     this.#heldCount += Number(held) - Number(this.isHeld(slot));
     this.#words[slot * WORDS + LEASE] = lease;
@@ -208,8 +227,9 @@ export class LeaseRows {
   #rebuild(rows: number): void {
     const doubles = new Float64Array(Math.max(SLOTS_MIN, Math.ceil(rows * GROWTH)) * DOUBLES);
     const words = new Uint32Array(doubles.buffer);
-    let at = 0;
-    for (let slot = this.#start; slot < this.#end; slot += 1) {
+    const hasGaps = this.#end - this.#start > this.#count;
+    if (!hasGaps) words.set(this.#words.subarray(this.#start * WORDS, this.#end * WORDS));
+    for (let slot = this.#start, at = 0; hasGaps && slot < this.#end; slot += 1) {
       if (!this.isUsed(slot)) continue;
       for (let field = 0; field < WORDS; field += 1) words[at + field] = this.#word(slot, field);
       at += WORDS;

@@ -17,7 +17,16 @@ import {
 } from '../table.ts';
 import { DroppedQueues } from './dropped-queues.ts';
 import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
-import { blockOf, HEAD, LeasedQueue, parseRowKey, rowKey, type GroupQueue } from './leased-queue.ts';
+import type { Holder, LeaseRows } from './lease-rows.ts';
+import {
+  blockOf,
+  HEAD,
+  isInBlock,
+  LeasedQueue,
+  parseRowKey,
+  rowKey,
+  type GroupQueue,
+} from './leased-queue.ts';
 
 type Row = ledgermq.machine.LeaseRow;
 type Take = CommandOf<'takeLeases'>;
@@ -227,7 +236,8 @@ export class LeaseTable extends RowTable<Row> {
     const known = this.of(group, topic, queueId);
     const stored = offsets.get(group, topic, queueId);
     if (to > from && from !== (known?.next ?? stored ?? 0)) return 'unchanged';
-    const old = to > from ? part.offsets.filter((offset) => offset < from) : part.offsets;
+    const firstNew = to > from ? part.offsets.findIndex((offset) => offset >= from) : -1;
+    const old = firstNew < 0 ? part.offsets : part.offsets.slice(0, firstNew);
     if (!old.every((offset) => mayTakeAgain(known, offset, lease, time))) return 'unchanged';
     if (known === undefined && to === from) return 'unchanged';
     const added = part.offsets.length - old.length;
@@ -241,21 +251,20 @@ export class LeaseTable extends RowTable<Row> {
     const { rows } = queue;
     for (const offset of part.offsets) this.#willChange(queue, offset);
     if (to > from) queue.next = to;
-    const opened = added === 0 ? 0 : rows.open(from, added);
-    for (let i = old.length; i < part.offsets.length; i += 1)
-      rows.put(opened + i - old.length, part.offsets[i] as number, part.keys[i] ?? 0);
-    this.#countRows(queue, added);
-    const owner = this.#owners.retain(group, take.owner, attempts.filter((attempt) => attempt > 0).length);
-    part.offsets.forEach((offset, i) => {
-      const slot = i < old.length ? rows.find(offset) : opened + i - old.length;
+    let handedOut = 0;
+    for (const attempt of attempts) if (attempt > 0) handedOut += 1;
+    const owner = this.#owners.retain(group, take.owner, handedOut);
+    old.forEach((offset, i) => {
+      const slot = rows.find(offset);
       const attempt = attempts[i] as number;
-      // The late repetition of a take must not undo an extension.
-      const earliest = i < old.length ? rows.visibleAt(slot) : 0;
-      rows.schedule(slot, attempt === 0 ? earliest : Math.max(earliest, take.visibleAt));
       if (attempt === 0) return;
+      // The late repetition of a take must not undo an extension.
+      rows.schedule(slot, Math.max(rows.visibleAt(slot), take.visibleAt));
       rows.assign(slot, lease, attempt, true);
       this.#changeOwner(queue, slot, owner);
     });
+    if (added > 0) addRows(rows, part, old.length, { lease, owner, visibleAt: take.visibleAt });
+    this.#countRows(queue, added);
     this.#storeFloor(queue, offsets);
     return 'changed';
   }
@@ -275,6 +284,7 @@ export class LeaseTable extends RowTable<Row> {
     const queue = this.of(group, part.topic, part.queueId);
     if (queue === undefined) return false;
     const { rows } = queue;
+    const countBefore = rows.count;
     let changed = false;
     part.offsets.forEach((offset, i) => {
       const slot = rows.find(offset);
@@ -288,6 +298,7 @@ export class LeaseTable extends RowTable<Row> {
       else if (ending === LeaseEnding.EXTEND) rows.schedule(slot, visibleAt);
       else this.#release(queue, slot, visibleAt, ending === LeaseEnding.RELEASE);
     });
+    this.#countRows(queue, rows.count - countBefore);
     this.#storeFloor(queue, offsets);
     return changed;
   }
@@ -342,11 +353,11 @@ export class LeaseTable extends RowTable<Row> {
     this.#changeOwner(queue, slot, 0);
   }
 
+  /** `#countRows` must follow. */
   #remove(queue: LeasedQueue, slot: number): void {
     this.#changeOwner(queue, slot, 0);
     queue.copies?.delete(queue.rows.offset(slot));
     queue.rows.remove(slot);
-    this.#countRows(queue, -1);
   }
 
   #removeBefore(queue: LeasedQueue, offset: number): void {
@@ -354,6 +365,7 @@ export class LeaseTable extends RowTable<Row> {
     while (rows.count > 0 && queue.floor < offset) {
       this.#willChange(queue, queue.floor);
       this.#remove(queue, rows.start);
+      this.#countRows(queue, -1);
     }
   }
 
@@ -376,8 +388,9 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   #willChange(queue: LeasedQueue, offset: number): void {
+    const announced = this.#announced;
+    if (announced?.queue === queue && isInBlock(offset, announced.block)) return;
     const block = blockOf(offset);
-    if (this.#announced?.queue === queue && this.#announced.block === block) return;
     this.#announced = { queue, block };
     this.willChangeLazily(rowKey(queue, block), () => {
       const preserved = (this.#dropped.former(queue) ?? queue).preserve(block);
@@ -423,6 +436,26 @@ export class LeaseTable extends RowTable<Row> {
     const groups = this.#byTopic.get(topic) as Set<string>;
     groups.delete(group);
     if (groups.size === 0) this.#byTopic.delete(topic);
+  }
+}
+
+/** Adds a row for each offset of a take from this position on. */
+function addRows(
+  rows: LeaseRows,
+  { from, offsets, attempts, keys }: TakenQueue,
+  first: number,
+  holder: Holder,
+): void {
+  let slot = rows.open(from, offsets.length - first);
+  for (let i = first; i < offsets.length; i += 1, slot += 1) {
+    const offset = offsets[i] as number;
+    const attempt = attempts[i] as number;
+    const key = i < keys.length ? (keys[i] as number) : 0;
+    if (attempt > 0) rows.putHeld(slot, offset, key, attempt, holder);
+    else {
+      rows.put(slot, offset, key);
+      rows.schedule(slot, 0);
+    }
   }
 }
 

@@ -34,6 +34,10 @@ export function blockOf(offset: number): number {
   return offset - (offset % BLOCK_OFFSETS);
 }
 
+export function isInBlock(offset: number, block: number): boolean {
+  return offset >= block && offset < block + BLOCK_OFFSETS;
+}
+
 /** The key of a row of the state database. */
 export function rowKey({ group, topic, queueId }: GroupQueue, block: number): string {
   return `${queueId}/${block}/${pairKey(group, topic)}`;

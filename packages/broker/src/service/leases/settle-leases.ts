@@ -1,5 +1,6 @@
 import { retryDelayMs, retryTopicOf } from '@ledgermq/protocol';
 import { LeaseEnding, type SettledQueue } from '../../machine/leases/lease-table.ts';
+import type { LeasedQueue } from '../../machine/leases/leased-queue.ts';
 import type { GroupPort, SubscriptionGroupView } from '../../replica/group-port.ts';
 import type { Caller } from '../common/caller.ts';
 import { perform, proposed, resultOf, type Operation } from '../common/operation.ts';
@@ -63,8 +64,8 @@ export function* settleLeases(
   const queues: Part[] = [];
   const work: Operation<Done | NotDone>[] = [];
   const results = settlements.map((): SettlementResult | null => null);
-  const judge = (settlement: Settlement): SettlementResult =>
-    resultIn(replica, group, settlement.retry ? retryTopic : settlement.topic, settlement);
+  const judge = (settlement: Settlement, states = new SettledQueues(replica, group)): SettlementResult =>
+    resultIn(states.of(settlement), settlement);
 
   function* bury(at: number, topic: string, failure: LetterFailure): Operation<Done | NotDone> {
     const settlement = settlements[at] as Settlement;
@@ -103,21 +104,23 @@ export function* settleLeases(
     const time = replica.timers.stamp();
     const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues }));
     if (result.type !== 'done') return result;
-    listed.forEach((at) => (results[at] = judge(settlements[at] as Settlement)));
+    const after = new SettledQueues(replica, group);
+    listed.forEach((at) => (results[at] = judge(settlements[at] as Settlement, after)));
     return DONE;
   }
 
   const listed: number[] = [];
   const floors = new Map<Part, number | undefined>();
+  const before = new SettledQueues(replica, group);
   // V8 optimizes a loop in a generator late.
   settlements.forEach((settlement, at) => {
     const { queueId, offset, lease, action } = settlement;
     const topic = settlement.retry ? retryTopic : settlement.topic;
-    const rows = replica.tables.leases.of(group, topic, queueId)?.rows;
+    const rows = before.of(settlement).queue?.rows;
     const slot = lease >= LEASE_ID_MIN ? (rows?.find(offset) ?? -1) : -1;
     // The answer to a take follows its entry, so no entry under way can make a handle valid.
     if (rows === undefined || slot < 0 || rows.lease(slot) !== lease) {
-      results[at] = judge(settlement);
+      results[at] = judge(settlement, before);
       return;
     }
     const failure = failureOf(action, rows.attempts(slot), config);
@@ -162,21 +165,41 @@ function* all(operations: readonly Operation<Done | NotDone>[]): Operation<NotDo
   return results.find((result) => result.type !== 'done') ?? null;
 }
 
-function resultIn(
-  { tables, offsets }: GroupPort,
-  group: string,
-  topic: string,
-  { queueId, offset, lease, action }: Settlement,
-): SettlementResult {
+interface QueueState extends Pick<Settlement, 'topic' | 'retry' | 'queueId'> {
+  readonly queue: LeasedQueue | undefined;
+  /** The next offset to hand out. */
+  readonly next: number;
+}
+
+/** Looks up each queue once for consecutive settlements. Valid until the next entry is applied. */
+class SettledQueues {
+  readonly #replica: GroupPort;
+  readonly #group: string;
+  #last: QueueState | null = null;
+
+  constructor(replica: GroupPort, group: string) {
+    this.#replica = replica;
+    this.#group = group;
+  }
+
+  of({ topic, retry, queueId }: Settlement): QueueState {
+    const last = this.#last;
+    if (last?.queueId === queueId && last.topic === topic && last.retry === retry) return last;
+    const name = retry ? retryTopicOf(this.#group) : topic;
+    const queue = this.#replica.tables.leases.of(this.#group, name, queueId);
+    const next = queue?.next ?? this.#replica.offsets.get(this.#group, name, queueId) ?? 0;
+    return (this.#last = { topic, retry, queueId, queue, next });
+  }
+}
+
+function resultIn({ queue, next }: QueueState, { offset, lease, action }: Settlement): SettlementResult {
   if (lease < LEASE_ID_MIN || !Number.isInteger(offset) || offset < 0) return 'stale';
-  const queue = tables.leases.of(group, topic, queueId);
   const slot = queue?.rows.find(offset) ?? -1;
   if (queue !== undefined && slot >= 0) {
     const valid = queue.rows.lease(slot) === lease && (action.type !== 'extend' || queue.rows.isHeld(slot));
     return valid ? 'done' : 'stale';
   }
-  const acknowledged = offset < (queue?.next ?? offsets.get(group, topic, queueId) ?? 0);
-  return acknowledged && action.type !== 'extend' ? 'done' : 'stale';
+  return offset < next && action.type !== 'extend' ? 'done' : 'stale';
 }
 
 /** Null unless the action makes the message a dead letter. */
