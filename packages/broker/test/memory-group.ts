@@ -244,6 +244,10 @@ export class MemoryGroup implements GroupPort, ProposalScript {
     return this.#log.end - this.behindBytes;
   }
 
+  completeFrom(): number {
+    return this.#log.start;
+  }
+
   logRange(): LogRange {
     return { start: this.#log.start, end: this.#log.end, appliedEnd: this.appliedEnd };
   }

@@ -183,6 +183,8 @@ export interface GroupPort {
   logRange(): LogRange;
   /** Equals `logRange().appliedEnd`. Separate because every send needs it. */
   readonly appliedEnd: number;
+  /** This replica can read every message from this log address on. */
+  completeFrom(): number;
   /** The wall time with which store times are compared when a topic expires messages: that of the slowest member. */
   expiryTime(): number;
   /** Deletes expired messages now, whatever the hour. Never rejects. */

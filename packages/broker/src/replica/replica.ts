@@ -332,6 +332,10 @@ export class GroupReplica implements HostedReplica {
     return { start: log.startAddress(), end: log.endAddress(), appliedEnd: this.#applier.appliedEnd };
   }
 
+  completeFrom(): number {
+    return this.#retention.completeFrom();
+  }
+
   expiryTime(): number {
     return this.#retention.expiryTime();
   }

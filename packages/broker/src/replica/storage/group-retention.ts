@@ -34,6 +34,8 @@ const LOOK_MS = 1_000;
 const SEARCH_MS = 10_000;
 /** How long a leader that lacks waiting messages tries to hand over before it serves without them, ms. */
 const HANDOVER_MS = 3_000;
+const LEASES_AWAITED =
+  'leased messages wait for members that may have them: make one of them master, or give the messages up by removing these members or resetting the group';
 
 /**
  * What the members tell each other about the waiting messages in their logs.
@@ -55,6 +57,7 @@ export class GroupRetention {
   #keptFrom = 0;
   #missing = false;
   #declinesForLeases = false;
+  #awaitsLeases = false;
   /** Address of the first waiting message, as of `#searchedAt`. */
   #first = 0;
   #searchedAt = -Infinity;
@@ -78,11 +81,22 @@ export class GroupRetention {
     return Math.max(heldUpTo(), ...asked.filter((address) => address <= appliedEnd()));
   }
 
-  /** No member has deleted the log from this address on, or wants to. A take of an earlier message needs a copy. */
+  /**
+   * This member and a majority have the log from this address on, and no member is waiting to delete it. A take of an earlier message
+   * needs a copy. A minority with less log asks for copies instead, so that a backlog is not written twice for it.
+   */
   get safeFrom(): number {
-    const { others, deletingTo, appliedEnd } = this.#ports;
-    const deleted = others().map((id) => this.#reportOf(id)?.logDeletedTo ?? 0);
-    return Math.max(this.heldLogTo, deletingTo(), ...deleted.filter((address) => address <= appliedEnd()));
+    const { others, heldUpTo, deletingTo, appliedEnd } = this.#ports;
+    const known = (address: number): number => (address <= appliedEnd() ? address : 0);
+    const deleted = [deletingTo()];
+    let held = heldUpTo();
+    for (const id of others()) {
+      const { logDeletedTo = 0, logHeldTo = 0, leasesMissingBefore = 0 } = this.#reportOf(id) ?? {};
+      deleted.push(known(logDeletedTo));
+      if (logHeldTo > leasesMissingBefore) held = Math.max(held, known(logHeldTo));
+    }
+    deleted.sort((one, other) => one - other);
+    return Math.max(held, deletingTo(), deleted[deleted.length >>> 1] ?? 0);
   }
 
   /** On a leader: whether no member has the leased messages that it lacks. False while a member is silent. */
@@ -179,6 +193,9 @@ export class GroupRetention {
     // A leader that declined for a silent member would hand over back and forth with one that lacks as much.
     const declines =
       before > 0 && (role === 'leader' ? others().some((id) => hasMore(id, Infinity)) : hasMore(leader, 0));
+    const awaited = role === 'leader' && before > 0 ? others().filter((id) => hasMore(id, 0)) : [];
+    if (awaited.length > 0 && !this.#awaitsLeases) logger.warn(LEASES_AWAITED, { members: awaited.join() });
+    this.#awaitsLeases = awaited.length > 0;
     if (declines === this.#declinesForLeases) return;
     this.#declinesForLeases = declines;
     consensus().setDataMissing(declines || this.#missing);

@@ -7,6 +7,7 @@ import type { QueueEntry, QueueReader } from '../read-ports.ts';
 export interface LeasedMessagesPorts {
   readonly tables: Pick<Tables, 'topics' | 'deletedLetters' | 'leases'>;
   readonly queues: Pick<QueueReader, 'bounds' | 'entries'>;
+  completeFrom(): number;
 }
 
 /** A record in a queue. In `SystemTopic.LEASED`, the record of the message is its body. */
@@ -29,13 +30,17 @@ export class LeasedMessages {
   readonly #queue: LeasedQueue;
   readonly #minCopy: number;
   readonly #expiredBefore: number;
+  /** Whether all messages of the topic that this replica cannot read have expired. */
+  readonly #deletedExpired: boolean;
   readonly #deleted: DeletedOffsets | undefined;
 
-  constructor({ tables, queues }: LeasedMessagesPorts, queue: LeasedQueue) {
+  constructor(ports: LeasedMessagesPorts, queue: LeasedQueue) {
+    const { tables, queues } = ports;
     const { topic, queueId, copies } = queue;
     const ofTopic = tables.topics.topic(topic)?.queues;
     const number = ofTopic?.get(queueId)?.number;
     this.#expiredBefore = ofTopic?.expiredBefore ?? 0;
+    this.#deletedExpired = this.#expiredBefore > 0 && this.#expiredBefore >= ports.completeFrom();
     this.#queues = queues;
     this.#queue = queue;
     this.minOffset = queues.bounds(topic, queueId)?.minOffset ?? 0;
@@ -110,18 +115,19 @@ export class LeasedMessages {
     for (const copy of copies?.values() ?? []) if (copy < this.#minCopy) return true;
     for (let slot = rows.start, end = rows.seek(this.minOffset); slot < end; slot += 1) {
       const offset = rows.offset(slot);
-      // If this one has only expired, the index has all later ones too.
+      // If this one has only expired, no later one is missing.
       if (this.#isKept(slot) && copies?.has(offset) !== true && this.#deleted?.has(offset) !== true)
         return !this.#hasExpired(offset);
     }
     return false;
   }
 
-  /** False also if this replica no longer knows its address. */
+  /** False also if this replica cannot tell. */
   #hasExpired(offset: number): boolean {
     const { topic, queueId, copies } = this.#queue;
     if (this.#expiredBefore === 0 || copies?.has(offset) === true) return false;
-    return (this.#queues.entries(topic, queueId, offset, 1)[0]?.address ?? Infinity) < this.#expiredBefore;
+    const [entry] = this.#queues.entries(topic, queueId, offset, 1);
+    return entry === undefined ? this.#deletedExpired : entry.address < this.#expiredBefore;
   }
 
   /** Takes pass over what a retry topic has for other topics, which the group may never take. */

@@ -36,6 +36,7 @@ export interface ReplicaRetention {
   readonly membersWall: SlowestWallClock;
   /** See `GroupPort`. */
   readonly expiryTime: () => number;
+  readonly completeFrom: () => number;
 }
 
 /** How long the wall clock of another member counts for `expiryTime`, at least. */
@@ -61,7 +62,9 @@ export function replicaRetention(
   const { log, snapshots, state } = store;
   const appliedEnd = (): number => applied().appliedEnd;
   const waiting = new WaitingLog({ log, state, machine, appliedEnd });
-  const leased = new LeasedLog({ tables: machine, queues }, clock);
+  // After a rebuild the ConsumeQueue starts at a snapshot, which may be later than the log does.
+  const completeFrom = (): number => Math.max(log.startAddress(), snapshots.list()[0]?.position.address ?? 0);
+  const leased = new LeasedLog({ tables: machine, queues, completeFrom }, clock);
   const census = new WaitingCensus({
     state,
     leased,
@@ -75,8 +78,7 @@ export function replicaRetention(
   const missingLeases = new MissingLeases({
     leased,
     leaseCount: () => machine.leases.count,
-    // After a rebuild the ConsumeQueue starts at a snapshot, which may be later than the log does.
-    completeFrom: () => Math.max(log.startAddress(), snapshots.list()[0]?.position.address ?? 0),
+    completeFrom,
     clock,
     faults,
   });
@@ -122,5 +124,5 @@ export function replicaRetention(
   const membersWall = new SlowestWallClock(clock);
   const expiryTime = (): number =>
     Math.min(slowestWall.now(reservedMs(rules)), membersWall.now(MEMBER_CLOCK_MS));
-  return { log: retention, group, slowestWall, membersWall, expiryTime };
+  return { log: retention, group, slowestWall, membersWall, expiryTime, completeFrom };
 }

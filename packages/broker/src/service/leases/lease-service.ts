@@ -186,6 +186,7 @@ export class LeaseService implements LeaseOperations {
       settle,
       until,
       ended: false,
+      orphaned: false,
       paused: false,
       poll: {
         connection: caller.connection,

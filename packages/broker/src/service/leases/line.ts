@@ -125,7 +125,11 @@ export class Line {
   }
 
   cancelOwner(owner: string): void {
-    for (const waiter of this.#waiters) if (waiter.request.owner === owner) this.#cancel(waiter);
+    for (const waiter of this.#waiters) {
+      if (waiter.request.owner !== owner) continue;
+      waiter.orphaned = true;
+      this.#cancel(waiter);
+    }
   }
 
   /** Runs a round, unless one is under way. */
@@ -313,7 +317,8 @@ export class Line {
     }
     perform<Copies | NotDone>(storeCopies(this.#context, group, endangered), (copies) => {
       if (copies.type === 'copies') {
-        this.#proposeTakes(plans, groupIncarnation);
+        for (const [waiter, plan] of plans) if (waiter.orphaned) this.#finish(waiter, plan, null);
+        this.#proposeTakes(new Map([...plans].filter(([waiter]) => !waiter.orphaned)), groupIncarnation);
         for (const command of copies.commands) this.#context.replica.proposer.propose(command);
       } else for (const [waiter, plan] of plans) this.#finish(waiter, plan, copies);
     });

@@ -9,7 +9,7 @@ import { COPIES_TOPIC, copyOf } from '../relocation/waiting-leases.ts';
 import type { LeasedMessage } from './lease-requests.ts';
 import type { PlannedQueue, TakePlan } from './take-plan.ts';
 
-/** Planned messages of one queue that a member has deleted, or is about to delete, and that have no copy. */
+/** Planned messages of one queue that precede `safeFrom` and that have no copy. */
 export interface Endangered {
   readonly queue: PlannedQueue;
   readonly messages: readonly LeasedMessage[];
@@ -54,8 +54,11 @@ export function* storeCopies(
 ): Operation<Copies | NotDone> {
   const { replica } = context;
   if (replica.tables.topics.get(SystemTopic.LEASED) === undefined) {
-    const created = resultOf(yield* proposed(replica, COPIES_TOPIC));
-    if (created.type !== 'done') return created;
+    const created = yield* proposed(replica, COPIES_TOPIC);
+    // At `topicsMax` the leases keep the log instead.
+    if (created.type === 'refused' && created.reason === 'table-full')
+      return { type: 'copies', commands: [] };
+    if (created.type !== 'applied') return notDone(created);
   }
   const outcomes = yield* waitForAll(
     endangered.flatMap(({ messages }) => messages),
@@ -85,6 +88,7 @@ export function* copyTaken(
 ): Operation<Done | NotDone> {
   const copies = yield* storeCopies(context, group, endangered);
   if (copies.type !== 'copies') return copies;
+  if (copies.commands.length === 0) return DONE;
   const outcomes = yield* waitForAll(copies.commands, (command, done: (outcome: CommandOutcome) => void) =>
     context.replica.proposer.propose(command, done),
   );

@@ -18,6 +18,8 @@ export interface Waiter {
   readonly poll: LongPoll;
   /** Its time is over, or it was cancelled, while its entry was under way or before its first round. */
   ended: boolean;
+  /** Its owner has left, so a take that is proposed now would follow the release of the owner's messages. */
+  orphaned: boolean;
   /** It waits until its connection can take more. */
   paused: boolean;
 }

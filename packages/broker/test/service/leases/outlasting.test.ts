@@ -1,5 +1,6 @@
 import test from 'ava';
 import { createOffsetMsgId, readRecord, SystemTopic } from '@ledgermq/protocol';
+import { TopicTable } from '../../../src/machine/topics.ts';
 import { perform } from '../../../src/service/common/operation.ts';
 import type { Refusal } from '../../../src/service/common/refusal.ts';
 import { journeyOf, type JourneyFound } from '../../../src/service/journey/journey.ts';
@@ -162,6 +163,79 @@ test('a take of a message that the followers have deleted gives it to them', asy
   t.deepEqual(await restOfKey(leases), ['k:1', 'k:2']);
 });
 
+test('a backlog is not written again for a minority that has deleted it', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  const master = await leases.cluster.leader();
+  await deleteOldest(leases, leases.cluster.members.filter((member) => member !== master).slice(1));
+  await leases.cluster.pass(1_000);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  t.is(master.live.queues.bounds(SystemTopic.LEASED, 0), null);
+  await leases.cluster.pass(6_000);
+  t.is(master.live.queues.bounds(SystemTopic.LEASED, 0)?.maxOffset, 2, 'it asks for what stays leased');
+});
+
+/** A take of `k:1` needs a copy. */
+async function withEndangeredMessage(): Promise<LeaseCluster> {
+  const leases = await LeaseCluster.start();
+  await leases.send(['k:1']);
+  const { live } = await leases.cluster.leader();
+  Object.defineProperty(live.timers, 'safeFrom', { value: live.appliedEnd });
+  return leases;
+}
+
+/** The copy is stored after `meanwhile`. */
+async function takeWithSlowCopy(leases: LeaseCluster, meanwhile: () => Promise<void>): Promise<string[]> {
+  const { proposer } = (await leases.cluster.leader()).live;
+  const append = proposer.appendMessage.bind(proposer);
+  const copies: Parameters<typeof append>[] = [];
+  proposer.appendMessage = (...call) => void copies.push(call);
+  const results = await leases.begin({ owner: 'c1' });
+  const copy = await leases.result(copies);
+  proposer.appendMessage = append;
+  await meanwhile();
+  append(...copy);
+  const result = await leases.result(results);
+  return result.type === 'taken' ? bodiesOf(result.messages) : [result.type];
+}
+
+test('an owner that leaves while the copies of its take are stored gets nothing', async (t) => {
+  const leases = await withEndangeredMessage();
+  const leave = async (): Promise<void> => (await leases.master()).leases.ownerLeft('g', 'c1');
+  t.deepEqual(await takeWithSlowCopy(leases, leave), []);
+  t.deepEqual(await leases.bodies(), ['k:1']);
+});
+
+test('a take whose time ends while its copies are stored gets its messages', async (t) => {
+  const leases = await withEndangeredMessage();
+  t.deepEqual(await takeWithSlowCopy(leases, () => leases.cluster.pass(4_000)), ['k:1']);
+});
+
+test('takes go on without copies when the topic of the copies cannot be created', async (t) => {
+  const leases = await withEndangeredMessage();
+  for (const { live } of leases.cluster.members) {
+    const { topics } = live.tables;
+    const judge: typeof TopicTable.prototype.judge = (config, creation) =>
+      config.topicName === SystemTopic.LEASED
+        ? 'limit-exceeded'
+        : TopicTable.prototype.judge.call(topics, config, creation);
+    Object.assign(topics, { judge });
+  }
+  t.deepEqual(await leases.bodies(), ['k:1']);
+  t.is((await leases.cluster.leader()).live.topics.get(SystemTopic.LEASED), undefined);
+});
+
+test('an expired message is not missing when the master alone has deleted it', async (t) => {
+  const leases = await withOldMessages(['k:1']);
+  const master = await leases.cluster.leader();
+  await leases.take({ order: 'key', invisibleMs: 8_000 });
+  await leases.change({ type: 'expireMessages', topicName: 'T', before: master.live.appliedEnd });
+  await deleteOldest(leases, [master]);
+  await leases.send(['k:2']);
+  await leases.cluster.pass(14_000);
+  t.is((await leases.cluster.leader()).id, master.id);
+  t.deepEqual(await leases.bodies(KEYED), ['k:2']);
+});
+
 /** Only the master has the messages that it has handed out, and does not know that. */
 async function takenFromMasterOnly(): Promise<{ leases: LeaseCluster; taken: readonly LeasedMessage[] }> {
   const leases = await withOldMessages(['k:1', 'k:2']);
@@ -176,10 +250,16 @@ async function takenFromMasterOnly(): Promise<{ leases: LeaseCluster; taken: rea
 
 test('a master that lacks a leased message keeps its lease and its order until a member that has it is back', async (t) => {
   const { leases, taken } = await takenFromMasterOnly();
+  // Only earlier messages of the topic have expired.
+  await leases.change({ type: 'expireMessages', topicName: 'T', before: 1 });
   await leases.killMaster(async () => {
     await leases.send(['k:3', 'other']);
     t.deepEqual(await leases.settle(taken, REJECT), ['done']);
-    await leases.cluster.pass(25_000);
+    await leases.cluster.pass(15_000);
+    const { warnings } = await leases.cluster.leader();
+    t.regex(warnings.splice(0).join(), /leased messages wait for members that may have them/);
+    await leases.cluster.pass(10_000);
+    t.deepEqual(warnings, [], 'the warning is not repeated');
     t.deepEqual(await leases.take({ order: 'queue' }), []);
     const others = await leases.take(KEYED);
     t.deepEqual(bodiesOf(others), ['other']);
