@@ -44,6 +44,10 @@ export class MemoryLog implements ReadableLog {
     return target.subarray(0, bytes);
   }
 
+  copy(address: number, bytes: number, target: Buffer, at: number): void {
+    this.read(address, bytes, target.subarray(at));
+  }
+
   inMemory(address: number): boolean {
     return address >= this.warmAddress;
   }

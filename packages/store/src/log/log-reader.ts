@@ -84,35 +84,34 @@ export class LogReader {
   }
 
   /**
-   * Fills `target`, starting at a log address. Data from a file is verified together with the whole entry that contains it.
+   * Copies a range of the log to `target` at `at`. Data from a file is verified together with the whole entry that contains it.
    * Corrupt data causes LOG_CORRUPT and is never returned.
    */
-  read(address: number, bytes: number, target: Buffer): Buffer {
+  copy(address: number, bytes: number, target: Buffer, at: number): void {
     if (this.#cache.holds(address, bytes)) {
-      this.#cache.copy(address, bytes, target, 0);
+      this.#cache.copy(address, bytes, target, at);
       this.#metrics.tailHits.add(1);
       this.#metrics.tailHitBytes.add(bytes);
-      return target;
+      return;
     }
     this.#metrics.tailMisses.add(1);
     if (address < this.#segments.start.address) {
       throw outside('LOG_COMPACTED', `address ${address} is before the start of the log`);
     }
     for (let done = 0; done < bytes;) {
-      const copied = this.#copyHeld(address + done, target.subarray(done, bytes));
+      const copied = this.#copyHeld(address + done, bytes - done, target, at + done);
       if (copied > 0) {
         done += copied;
         continue;
       }
       const entry = this.#verifiedEntryAt(address + done);
       const from = address + done - entry.address;
-      done += entry.frame.copy(target, done, from, Math.min(entry.frame.length, from + bytes - done));
+      done += entry.frame.copy(target, at + done, from, Math.min(entry.frame.length, from + bytes - done));
     }
-    return target;
   }
 
   /**
-   * Whether `read` of this range, which must be within one entry, needs no file access. Throws LOG_CORRUPT if it is known
+   * Whether `copy` of this range, which must be within one entry, needs no file access. Throws LOG_CORRUPT if it is known
    * to be damaged.
    */
   inMemory(address: number, bytes: number): boolean {
@@ -132,10 +131,10 @@ export class LogReader {
   }
 
   /** Copies the part that is in memory, starting at `address`. Returns the number of bytes. */
-  #copyHeld(address: number, target: Buffer): number {
-    if (!this.#cache.holds(address, target.length)) return this.cold.copy(address, target);
-    this.#cache.copy(address, target.length, target, 0);
-    return target.length;
+  #copyHeld(address: number, bytes: number, target: Buffer, at: number): number {
+    if (!this.#cache.holds(address, bytes)) return this.cold.copy(address, bytes, target, at);
+    this.#cache.copy(address, bytes, target, at);
+    return bytes;
   }
 
   #verifiedEntryAt(address: number): Entry {
@@ -157,7 +156,7 @@ export class LogReader {
     return entry;
   }
 
-  /** Like `read`, but without verification: for callers that verify the data themselves. */
+  /** Like `copy`, but without verification: for callers that verify the data themselves. */
   #readRaw(address: number, bytes: number, target: Buffer): Buffer {
     if (target.length < bytes) throw new RangeError(`${bytes} bytes do not fit into ${target.length}`);
     if (this.#cache.holds(address, bytes)) {

@@ -156,9 +156,16 @@ export class SegmentLog implements LogStorage {
    * `target`.
    */
   read(address: number, bytes: number, target: Buffer = Buffer.allocUnsafe(bytes)): Buffer {
+    this.copy(address, bytes, target, 0);
+    return target.subarray(0, bytes);
+  }
+
+  /** Like `read`, to `target` at `at`. */
+  copy(address: number, bytes: number, target: Buffer, at: number): void {
     this.#requireOpen();
-    if (target.length < bytes) throw new RangeError(`${bytes} bytes do not fit into ${target.length}`);
-    return this.#noting(() => this.#parts.reader.read(address, bytes, target.subarray(0, bytes)));
+    if (target.length - at < bytes)
+      throw new RangeError(`${bytes} bytes do not fit into ${target.length - at}`);
+    this.#noting(() => this.#parts.reader.copy(address, bytes, target, at));
   }
 
   /** A view of recently appended data, without a copy. */

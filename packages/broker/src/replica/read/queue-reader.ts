@@ -20,7 +20,10 @@ export interface QueueReaderPorts {
   /** The current ConsumeQueue. Installing a snapshot replaces the object. */
   readonly consumeQueues: () => ConsumeQueueStore;
   readonly starts: QueueStarts;
-  readonly log: Pick<SegmentLog, 'read' | 'startAddress' | 'tail' | 'tailAddress' | 'inMemory' | 'fetch'>;
+  readonly log: Pick<
+    SegmentLog,
+    'read' | 'copy' | 'startAddress' | 'tail' | 'tailAddress' | 'inMemory' | 'fetch'
+  >;
   /** Nothing at or beyond this log address may be read. */
   readonly appliedEnd: () => number;
 }
@@ -83,7 +86,9 @@ export class IndexedQueueReader implements QueueReader, TimeReader, RecordReader
     for (let scanned = 0; scanned < UNITS_SCANNED_MAX && !selection.full;) {
       // Some tools take a response without messages for the end of the queue.
       if (deleted !== undefined) offset = deleted.nextKept(offset);
-      const wanted = Math.min(UNITS_PER_STEP, UNITS_SCANNED_MAX - scanned);
+      // Without a filter nearly every entry is taken. One more shows that the selection is full.
+      const useful = limits.filter === null ? limits.countMax - selection.count + 1 : UNITS_PER_STEP;
+      const wanted = Math.min(useful, UNITS_PER_STEP, UNITS_SCANNED_MAX - scanned);
       const count = this.#ports.consumeQueues().read(queue.number, offset, wanted, this.#units);
       if (count === 0) break;
       const taken = selection.take(this.#units, count, offset, deleted);
@@ -228,7 +233,7 @@ export class IndexedQueueReader implements QueueReader, TimeReader, RecordReader
         end += sizes[next] ?? 0;
         next += 1;
       }
-      this.#ports.log.read(start, end - start, target.subarray(at, at + end - start));
+      this.#ports.log.copy(start, end - start, target, at);
       at += end - start;
       first = next;
     }

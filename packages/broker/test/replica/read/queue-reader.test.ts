@@ -66,6 +66,8 @@ class Fixture {
           done(null);
         },
         read: (address, bytes, target = Buffer.alloc(bytes)) => this.#read(address, bytes, target),
+        copy: (address, bytes, target, at) =>
+          void this.#read(address, bytes, target.subarray(at, at + bytes)),
       },
       appliedEnd: () => this.appliedEnd,
     });

@@ -82,13 +82,13 @@ export class ColdReader {
   }
 
   /** Copies data from a single block, starting at `address`. Returns the number of bytes. Throws LOG_CORRUPT as above. */
-  copy(address: number, target: Buffer): number {
+  copy(address: number, bytesMax: number, target: Buffer, at: number): number {
     const block = this.blockAt(address);
     if (block === null) return 0;
-    const bytes = Math.min(target.length, block.end - address);
+    const bytes = Math.min(bytesMax, block.end - address);
     requireSound(block, address, bytes);
     this.#metrics.coldHits.add(1);
-    return block.bytes.copy(target, 0, address - block.start, address - block.start + bytes);
+    return block.bytes.copy(target, at, address - block.start, address - block.start + bytes);
   }
 
   /** As `SegmentLog.fetch`. */
