@@ -285,6 +285,7 @@ export class GroupService {
     this.leases.stop();
     this.longPolls.stop();
     this.cold.stop();
+    this.commitRules.stop();
   }
 
   /** @param ended whether the client closed the connection normally */

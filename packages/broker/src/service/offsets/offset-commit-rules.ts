@@ -5,6 +5,7 @@ import type { Caller } from '../common/caller.ts';
 import { authorOf } from '../common/client-address.ts';
 import type { ClientRegistry, ConsumerGroupView } from '../clients/client-registry.ts';
 import { OffsetStalls } from './offset-stalls.ts';
+import { PacedCommits } from './paced-commits.ts';
 import { QueuePullers, type Puller } from './queue-pullers.ts';
 import { notDone, type NotDone } from '../common/refusal.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
@@ -73,6 +74,7 @@ export class OffsetCommitRules {
   readonly #windows: OffsetWindows = new OffsetWindows(QUEUES_MAX);
   readonly #replaced: ReplacedTopics;
   readonly #stalls: OffsetStalls;
+  readonly #paced: PacedCommits;
   /** Offsets of first pulls that are not stored yet, by queue. */
   readonly #starts: Map<string, number> = new Map();
   /** Queues for which a client has asked this master and found no stored offset. */
@@ -86,6 +88,7 @@ export class OffsetCommitRules {
     this.#parts = parts;
     this.#replaced = new ReplacedTopics(replica.topics);
     this.#stalls = new OffsetStalls(clock, QUEUES_MAX);
+    this.#paced = new PacedCommits(clock, COMMITS_PER_COMMAND, (due) => this.#proposeHeld(due));
   }
 
   /** Differs for a topic that was deleted and created again; undefined if the topic is not stored. */
@@ -160,15 +163,18 @@ export class OffsetCommitRules {
 
   judge(commit: ConsumerOffset, caller: Caller): CommitVerdict {
     const { group, topic, queueId, offset } = commit;
+    const queue = this.#keyOf(commit);
     const maxOffset = this.#endOf(topic, queueId);
     if (offset > maxOffset) return { type: 'beyond-end', maxOffset };
     const stored = this.#replica.offsets.get(group, topic, queueId);
-    if (stored === offset) return { type: 'unchanged' };
+    if (stored === offset) {
+      this.#paced.drop(queue);
+      return { type: 'unchanged' };
+    }
     if (this.#isLockedOut(group, topic, queueId, caller)) return { type: 'outdated' };
     // A member that has pulled before would take back what was acknowledged since.
     if (offset < (stored ?? 0) && this.#isLeased(commit) && this.#isConsumer(group, caller))
       return { type: 'outdated' };
-    const queue = this.#keyOf(commit);
     const window = this.#windowOf(commit, queue, stored);
     const isOutside = window !== undefined && !allows(window, offset);
     if (isOutside && this.#isConsumer(group, caller)) return { type: 'outdated' };
@@ -201,7 +207,8 @@ export class OffsetCommitRules {
       window.state = 'followed';
       widen(window, offset);
     }
-    if (commitOffset !== null) this.#store({ group, topic, queueId, offset: commitOffset }, caller);
+    if (commitOffset !== null)
+      this.#store({ group, topic, queueId, offset: commitOffset }, queue, stored, caller);
     // Slaves may serve the next pulls, so this window could not grow with them.
     if (window?.cause === 'promotion' || window?.cause === 'leases') this.#windows.delete(queue);
     const puller = caller.clientId ?? caller.connection.id;
@@ -298,7 +305,11 @@ export class OffsetCommitRules {
         ? { ...commit, timestamp }
         : { group, topic, queueId, offset };
     });
-    for (const commit of commits) this.#stalls.moved(this.#keyOf(commit));
+    for (const commit of commits) {
+      const queue = this.#keyOf(commit);
+      this.#stalls.moved(queue);
+      this.#paced.drop(queue);
+    }
     proposer.propose({ type: 'commitOffsets', commits: stamped, force }, settle);
   }
 
@@ -309,11 +320,15 @@ export class OffsetCommitRules {
     caller: Caller | null,
     settle?: CommandSettled,
   ): void {
+    this.propose([this.#described(commit, caller)], force, settle);
+  }
+
+  #described(commit: ConsumerOffset, caller: Caller | null): ConsumerOffset {
     const isTool = caller !== null && !this.#isConsumer(commit.group, caller);
     // Only push consumers cannot seek, and only for them does `begin` store the start before the first message is delivered.
     const mayLeap = isTool || !this.#keepsOffsets(commit.group);
     const described = { ...commit, mayFollowConsumption: true, ...(isTool && { by: authorOf(caller) }) };
-    this.propose([mayLeap ? described : commit], force, settle);
+    return mayLeap ? described : commit;
   }
 
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
@@ -347,8 +362,13 @@ export class OffsetCommitRules {
     }
   }
 
+  stop(): void {
+    this.#paced.clear();
+  }
+
   /** Called when this replica becomes master or is no longer master. */
   clear(): void {
+    this.#paced.clear();
     this.#pullers.clear();
     this.#windows.clear();
     this.#stalls.clear();
@@ -417,10 +437,22 @@ export class OffsetCommitRules {
   }
 
   /** The outcome is ignored, because the next pull or commit of this queue repeats the offset. */
-  #store(commit: ConsumerOffset, caller: Caller): void {
+  #store(commit: ConsumerOffset, queue: string, stored: number | undefined, caller: Caller): void {
     const verdict = this.judge(commit, caller);
-    if (verdict.type === 'store' && this.#isAdmitted(commit, caller))
-      this.proposeCommit(commit, verdict.force, null);
+    if (verdict.type !== 'store') return;
+    const advances = stored !== undefined && !verdict.force;
+    if (advances && this.#paced.hold(queue, this.#described(commit, null))) return;
+    if (this.#isAdmitted(commit, caller)) this.proposeCommit(commit, verdict.force, null);
+  }
+
+  /** Leaves out the commits whose topic or group has been deleted meanwhile. */
+  #proposeHeld(due: ReadonlyMap<string, ConsumerOffset>): void {
+    const { offsets } = this.#replica;
+    const commits = [...due].flatMap(([queue, commit]) => {
+      const isStored = offsets.get(commit.group, commit.topic, commit.queueId) !== undefined;
+      return isStored && queue === this.#keyOf(commit) ? [commit] : [];
+    });
+    if (commits.length > 0) this.propose(commits, false);
   }
 
   #isAdmitted({ group, topic, queueId }: ConsumerOffset, caller: Caller): boolean {

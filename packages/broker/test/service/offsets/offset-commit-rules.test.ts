@@ -1,4 +1,5 @@
 import test from 'ava';
+import { COMMIT_PACE_MS } from '../../../src/service/offsets/paced-commits.ts';
 import { ServerFixture, pullFields } from '../../server-fixture.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
 
@@ -53,6 +54,51 @@ test('a pull with a commit beyond the end succeeds without the commit', (t) => {
     const connection = member(fixture, 'c1');
     t.is(after(fixture, 11, { sysFlag: String(COMMIT), commitOffset }, connection), 10);
     t.is(connection.written.findLast(({ flag }) => (flag & 1) === 1)?.code, 0);
+  }
+});
+
+/** Pulls have committed 11, 12 and 13 in quick succession. */
+function hurried(): { fixture: ServerFixture; connection: RecordingConnection } {
+  const fixture = consumed();
+  const connection = member(fixture, 'c1');
+  for (const commitOffset of ['11', '12', '13'])
+    after(fixture, 11, { sysFlag: String(COMMIT), commitOffset }, connection);
+  return { fixture, connection };
+}
+
+test('of the commits of pulls in quick succession the first is stored at once, and the last after a pause', (t) => {
+  const { fixture, connection } = hurried();
+  t.is(fixture.group.offsetTable.get('g|T|0'), 11);
+  fixture.clock.advance(COMMIT_PACE_MS);
+  t.is(fixture.group.offsetTable.get('g|T|0'), 13);
+  fixture.clock.advance(COMMIT_PACE_MS);
+  t.is(after(fixture, 11, { sysFlag: String(COMMIT), commitOffset: '14' }, connection), 14);
+});
+
+test('a commit that is held back does not undo what follows it', (t) => {
+  const cases: Record<string, [(all: ReturnType<typeof hurried>) => unknown, number | undefined]> = {
+    'a seek back': [({ fixture, connection }) => after(fixture, 15, { commitOffset: '5' }, connection), 5],
+    'a seek to the stored offset': [
+      ({ fixture, connection }) => after(fixture, 15, { commitOffset: '11' }, connection),
+      11,
+    ],
+    'a commit that is rejected': [({ fixture }) => after(fixture, 15, { commitOffset: '1000' }), 13],
+    'a reset': [
+      ({ fixture }) => fixture.request(222, { group: 'g', topic: 'T', timestamp: '0', isForce: 'true' }),
+      0,
+    ],
+    'the deletion of the group': [
+      ({ fixture }) => fixture.request(207, { groupName: 'g', cleanOffset: 'true' }),
+      undefined,
+    ],
+    'another term as master': [({ fixture }) => [fixture.lead('n2'), fixture.lead('n1', 3)], 11],
+  };
+  for (const [name, [follow, expected]] of Object.entries(cases)) {
+    const all = hurried();
+    follow(all);
+    all.fixture.clock.endTurn();
+    all.fixture.clock.advance(COMMIT_PACE_MS);
+    t.is(all.fixture.group.offsetTable.get('g|T|0'), expected, name);
   }
 });
 
