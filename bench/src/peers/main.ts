@@ -10,7 +10,7 @@ import { machine, printVerdicts, writeReport } from '../report.ts';
 import { rotated } from '../turns.ts';
 import { JavaClient, ownClient, PEERS_PROJECT, type Client } from './clients.ts';
 import { judge } from './goals.ts';
-import { LOAD_NAMES, LOADS, type LoadName, type Timing } from './loads.ts';
+import { LOAD_NAMES, LOADS, type Load, type LoadName, type Timing } from './loads.ts';
 import { plot } from './plot.ts';
 import { rampAfterKill, rampAfterStart, type Ramp } from './ramps.ts';
 import { printResults, summarize } from './results.ts';
@@ -66,7 +66,7 @@ const args = new Command('bench:peers')
     'of LedgerMQ: java, own (default: java, and both for one-group-async)',
     listOf(['java', 'own']),
   )
-  .option('--warmup <seconds>', 'load on each system before the rounds', notNegative, 50)
+  .option('--warmup <seconds>', 'load on each system before the rounds, with its backlog', notNegative, 70)
   .option('--rounds <n>', 'rounds that count', positive, 3)
   .option('--seconds <n>', 'duration of a turn; twice as long for latencies', positive, 2)
   .option('--node-arguments <text>', 'options of Node.js for the nodes of LedgerMQ, such as --cpu-prof')
@@ -78,6 +78,11 @@ const args = new Command('bench:peers')
   .opts<Arguments>();
 
 const LEAD_IN_MS = 500;
+/** Long loads that no goal needs. They run only if `--loads` names them. */
+const SPARED: Partial<Record<SystemName, readonly Load['action'][]>> = {
+  'one-group': ['latency'],
+  'rocketmq-async': ['backlog', 'latency'],
+};
 const loads = LOAD_NAMES.filter((name) => args.loads.includes(name));
 const measurements: Measurement[] = [];
 const ramps: Ramp[] = [];
@@ -91,12 +96,12 @@ function cellsOf(system: System, java: JavaClient): Cell[] {
   const usual = system.name === 'one-group-async' ? ['java', 'own'] : ['java'];
   const names = SYSTEMS[system.name].product === 'LedgerMQ' ? (args.clients ?? usual) : ['java'];
   const clients = names.map((name): Client => (name === 'own' ? ownClient : java));
-  // No goal needs these, and they take the longest.
-  const spared = (load: LoadName): boolean =>
-    system.name === 'one-group' && args.systems.includes('default') && LOADS[load].action === 'latency';
+  const spared = args.loads === ALL_LOADS ? (SPARED[system.name] ?? []) : [];
   return loads.flatMap((load) =>
     clients.flatMap((client) =>
-      spared(load) ? [] : client.variants(LOADS[load]).map((variant) => ({ system, client, load, variant })),
+      spared.includes(LOADS[load].action)
+        ? []
+        : client.variants(LOADS[load]).map((variant) => ({ system, client, load, variant })),
     ),
   );
 }
@@ -112,15 +117,28 @@ async function runTurn(stage: Stage, title: string, cell: Cell, timing: Timing):
   return turn;
 }
 
-/** The systems go through their loads in turns, each until it has had its time. Short turns let every load occur. */
-async function warmUp(stage: Stage, cells: readonly Cell[]): Promise<void> {
-  const systems = [...new Set(cells.map(({ system }) => system))];
-  const plans = systems.map((system) => ({
-    own: cells.filter((cell) => cell.system === system),
-    leftMs: args.warmup * 1000,
-  }));
-  for (let step = 0; plans.some(({ leftMs }) => leftMs > 0); step++) {
-    for (const plan of plans.filter(({ leftMs }) => leftMs > 0)) {
+/** Each system stores its backlog, and then they go through their loads in turns, each until it has had its time. */
+async function warmUp(
+  stage: Stage,
+  cells: readonly Cell[],
+  javaFor: (name: SystemName) => JavaClient,
+): Promise<void> {
+  const plans: { readonly own: readonly Cell[]; leftMs: number }[] = [];
+  for (const system of new Set(cells.map((cell) => cell.system))) {
+    const own = cells.filter((cell) => cell.system === system);
+    const startedAt = performance.now();
+    if (own.some(({ load }) => load === 'backlog')) {
+      console.log(`${process.uptime().toFixed(0)} s, ${system.name} stores the backlog`);
+      stage.give(system, javaFor(system.name));
+      await javaFor(system.name).fillBacklog(system.address);
+    }
+    plans.push({ own, leftMs: args.warmup * 1000 - (performance.now() - startedAt) });
+  }
+  // However slow a system is, each of its loads is warmed up once.
+  const unfinished = (step: number): typeof plans =>
+    plans.filter(({ own, leftMs }) => leftMs > 0 || step < own.length);
+  for (let step = 0; unfinished(step).length > 0; step++) {
+    for (const plan of unfinished(step)) {
       const startedAt = performance.now();
       for (const cell of rotated(plan.own, step).slice(0, 1))
         await runTurn(stage, 'warm-up', cell, { leadInMs: 0, ms: 2000 });
@@ -158,12 +176,8 @@ async function runPart(
     for (const system of systems)
       console.log(`${system.name}: ${[...system.pids()].map(([name, pid]) => `${name} ${pid}`).join(', ')}`);
     using stage = new Stage(directory, systems, [...new Set(names.map(javaFor))]);
-    for (const system of loads.includes('backlog') ? systems : []) {
-      stage.give(system, javaFor(system.name));
-      await javaFor(system.name).fillBacklog(system.address);
-    }
     const cells = systems.flatMap((system) => cellsOf(system, javaFor(system.name)));
-    await warmUp(stage, cells);
+    await warmUp(stage, cells, javaFor);
     for (let round = 0; round < args.rounds; round++) {
       for (const load of loads) {
         for (const cell of rotated(

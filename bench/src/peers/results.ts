@@ -2,6 +2,9 @@ import { median, printCells, sum } from '../report.ts';
 import { LOADS } from './loads.ts';
 import type { Measurement } from './stage.ts';
 
+/** From the first round to the last; a smaller rise may be noise. */
+const RISE_MAX = 1.25;
+
 /** The medians over the rounds of one system, client and load. */
 export interface Result extends Pick<
   Measurement,
@@ -40,6 +43,13 @@ export function printResults(results: readonly Result[]): void {
   ]);
   const header = ['load', 'system', 'client', 'msg/s', 'least', 'most', 'p50 ms', 'p99 ms', 'p99.9 ms'];
   printCells([[...header, 'brokers us', 'other servers us', 'client us', 'failed'], ...rows], 3);
+  for (const { load, system, client } of results.filter(isRising))
+    console.log(`still getting faster, so --warmup may be too short: ${load}, ${system}, ${client}`);
+}
+
+function isRising({ rates }: Result): boolean {
+  const [first = 0, last = 0] = [rates[0], rates.at(-1)];
+  return last > RISE_MAX * first && rates.every((rate, at) => rate >= (rates[at - 1] ?? 0));
 }
 
 type Some<Item> = [Item, ...Item[]];
