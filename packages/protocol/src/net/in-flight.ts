@@ -22,7 +22,7 @@ export interface Requester {
 
 /** A request that waits for its response. */
 export interface Waiter {
-  readonly requester: Requester;
+  requester: Requester;
   /** Monotonic time in milliseconds. */
   readonly deadlineMs: number;
   /** Sequence number of the request's frame in the write queue. */
@@ -32,6 +32,15 @@ export interface Waiter {
 }
 
 const OPAQUE_MAX = 0x7fffffff;
+/**
+ * Replaces the requester of a request that has its response. V8 keeps the former tables of a long-lived Map, with their entries, until
+ * the next full collection. Through the requester these would keep every response in memory, and so cause full collections.
+ */
+const ANSWERED: Requester = {
+  encode: () => Buffer.alloc(0),
+  onResponse: () => undefined,
+  onFailure: () => undefined,
+};
 
 /**
  * The pending requests of one connection, by opaque. Each side numbers its own requests, so they do not conflict with the
@@ -121,7 +130,9 @@ export class InFlight {
   }
 }
 
-function settle({ requester }: Waiter, frame: Frame, decoded: RemotingCommand | null): void {
+function settle(waiter: Waiter, frame: Frame, decoded: RemotingCommand | null): void {
+  const { requester } = waiter;
+  waiter.requester = ANSWERED;
   try {
     requester.onResponse(frame, decoded);
   } catch (error) {
