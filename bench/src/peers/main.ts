@@ -83,6 +83,8 @@ const SPARED: Partial<Record<SystemName, readonly Load['action'][]>> = {
   'one-group': ['latency'],
   'rocketmq-async': ['backlog', 'latency'],
 };
+/** Too few messages to get code compiled, so they are warmed up only once. */
+const LIGHT: readonly LoadName[] = ['send-1', 'latency-1000'];
 const loads = LOAD_NAMES.filter((name) => args.loads.includes(name));
 const measurements: Measurement[] = [];
 const ramps: Ramp[] = [];
@@ -140,7 +142,9 @@ async function warmUp(
   for (let step = 0; unfinished(step).length > 0; step++) {
     for (const plan of unfinished(step)) {
       const startedAt = performance.now();
-      for (const cell of rotated(plan.own, step).slice(0, 1))
+      const heavy = plan.own.filter(({ load }) => !LIGHT.includes(load));
+      const choice = step < plan.own.length || heavy.length === 0 ? plan.own : heavy;
+      for (const cell of rotated(choice, step).slice(0, 1))
         await runTurn(stage, 'warm-up', cell, { leadInMs: 0, ms: 2000 });
       plan.leftMs -= performance.now() - startedAt;
     }
@@ -195,7 +199,7 @@ async function runPart(
   }
 }
 
-async function run(directory: string): Promise<void> {
+async function runParts(directory: string): Promise<void> {
   await using stock = new JavaClient(directory, 'RocketMQ');
   for (const fsync of [true, false]) {
     const names = SYSTEM_NAMES.filter((name) => args.systems.includes(name) && SYSTEMS[name].fsync === fsync);
@@ -203,6 +207,14 @@ async function run(directory: string): Promise<void> {
     await using kafka = names.includes('kafka') ? new JavaClient(directory, 'Kafka') : null;
     await runPart(join(directory, 'data'), names, (name) => (name === 'kafka' ? kafka : null) ?? stock);
   }
+}
+
+/** If a part fails, what was measured before is still reported. */
+function run(directory: string): Promise<void> {
+  return runParts(directory).finally(report);
+}
+
+function report(): void {
   const results = summarize(measurements);
   const verdicts = judge(results, ramps);
   console.log('');
