@@ -98,6 +98,8 @@ export class OffsetCommitRules {
 
   /** Called on every replica when the members or subscriptions of a group have changed. */
   membersChanged(members: ConsumerGroupView): void {
+    // Whoever takes over a queue is about to ask for its offset.
+    this.#paced.flush();
     this.#stalls.online(members);
     for (const topic of members.subscriptions.keys()) this.#replaced.used(members, topic);
   }
@@ -447,10 +449,12 @@ export class OffsetCommitRules {
 
   /** Leaves out the commits whose topic or group has been deleted meanwhile. */
   #proposeHeld(due: ReadonlyMap<string, ConsumerOffset>): void {
-    const { offsets } = this.#replica;
+    const { offsets, groups } = this.#replica;
     const commits = [...due].flatMap(([queue, commit]) => {
       const isStored = offsets.get(commit.group, commit.topic, commit.queueId) !== undefined;
-      return isStored && queue === this.#keyOf(commit) ? [commit] : [];
+      return isStored && groups.get(commit.group) !== undefined && queue === this.#keyOf(commit)
+        ? [commit]
+        : [];
     });
     if (commits.length > 0) this.propose(commits, false);
   }

@@ -38,6 +38,13 @@ export class PacedCommits {
     if (this.#busy.has(queue)) this.#busy.set(queue, null);
   }
 
+  /** Proposes at once what is held. */
+  flush(): void {
+    if (this.#timer === null) return;
+    this.#clock.clearTimer(this.#timer);
+    this.#release();
+  }
+
   clear(): void {
     this.#busy.clear();
     if (this.#timer !== null) this.#clock.clearTimer(this.#timer);

@@ -61,6 +61,7 @@ test('a pull with a commit beyond the end succeeds without the commit', (t) => {
 function hurried(): { fixture: ServerFixture; connection: RecordingConnection } {
   const fixture = consumed();
   const connection = member(fixture, 'c1');
+  member(fixture, 'c2');
   for (const commitOffset of ['11', '12', '13'])
     after(fixture, 11, { sysFlag: String(COMMIT), commitOffset }, connection);
   return { fixture, connection };
@@ -73,6 +74,22 @@ test('of the commits of pulls in quick succession the first is stored at once, a
   t.is(fixture.group.offsetTable.get('g|T|0'), 13);
   fixture.clock.advance(COMMIT_PACE_MS);
   t.is(after(fixture, 11, { sysFlag: String(COMMIT), commitOffset: '14' }, connection), 14);
+});
+
+test('the member that takes over a queue is told the last commit of a member that has crashed', (t) => {
+  const { fixture, connection } = hurried();
+  fixture.server.onClose(connection);
+  fixture.clock.endTurn();
+  t.is(fixture.ask(14, place).extFields['offset'], '13');
+});
+
+test('commits that are held back still tell that a consumer which can seek may have skipped messages', (t) => {
+  const fixture = consumed();
+  const subscription = { sysFlag: String(COMMIT | SUBSCRIPTION), subscription: '*' };
+  for (const commitOffset of ['11', '12', '19']) after(fixture, 11, { ...subscription, commitOffset });
+  fixture.clock.advance(COMMIT_PACE_MS);
+  const last = fixture.group.tables.offsets.jumpsOf('g', 'T', 0).at(-1);
+  t.deepEqual([last?.from, last?.to], [10, 19]);
 });
 
 test('a commit that is held back does not undo what follows it', (t) => {
@@ -91,6 +108,11 @@ test('a commit that is held back does not undo what follows it', (t) => {
       ({ fixture }) => fixture.request(207, { groupName: 'g', cleanOffset: 'true' }),
       undefined,
     ],
+    'the deletion of the group without its offsets': [
+      ({ fixture }) => fixture.request(207, { groupName: 'g', cleanOffset: 'false' }),
+      11,
+    ],
+    'the deletion of the topic': [({ fixture }) => fixture.request(215, { topic: 'T' }), undefined],
     'another term as master': [({ fixture }) => [fixture.lead('n2'), fixture.lead('n1', 3)], 11],
   };
   for (const [name, [follow, expected]] of Object.entries(cases)) {
