@@ -101,6 +101,7 @@ async function readOnce(namesrvAddr: string, ms: number, window: LoadWindow): Pr
   await using consumer = new DefaultMQPushConsumer(`reader${process.hrtime.bigint()}`, {
     namesrvAddr,
     consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
+    pullBatchSize: 256,
   });
   let received = 0;
   let openedAt = 0;
