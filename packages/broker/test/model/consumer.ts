@@ -43,7 +43,7 @@ const PULLS_MAX = 200;
 
 /**
  * The only member of a consumer group. Like RocketMQ's clients it keeps its position in each queue in memory, and learns of
- * no deletion. The group `go` subscribes by tags and hashes their bytes, as the Go client does.
+ * no deletion. The group `go` subscribes by tags and hashes their bytes, and commits with its pulls, as the Go client does.
  */
 export class Consumer {
   readonly #group: string;
@@ -71,7 +71,7 @@ export class Consumer {
     for (const topic of [...TOPICS, retryTopic]) {
       const queues = await this.#assign(topic);
       for (let queueId = 0; queueId < queues; queueId += 1) {
-        await this.#read(topic, queueId, handling);
+        await this.#read(topic, queueId, handling, this.#group === 'go');
         await this.#commit(topic, queueId, this.#positionIn(topic, queueId), NO_MISHAP);
       }
       await this.#checkJumps(topic);
@@ -111,7 +111,7 @@ export class Consumer {
     if ((await this.#startOf(topic)) === null) return;
     const cachedFrom = this.#positionIn(topic, 0);
     await this.#commit(topic, 0, cachedFrom, NO_MISHAP);
-    await this.#read(topic, 0, { fails: 0, level: 1, mishap: NO_MISHAP });
+    await this.#read(topic, 0, { fails: 0, level: 1, mishap: NO_MISHAP }, false);
     const end = this.#positionIn(topic, 0);
     const fields = {
       topic,
@@ -187,12 +187,12 @@ export class Consumer {
     return Number((await cluster.ask(this.#session, request)).answer.extFields['offset']);
   }
 
-  async #read(topic: string, queueId: number, handling: Handling): Promise<void> {
+  async #read(topic: string, queueId: number, handling: Handling, commits: boolean): Promise<void> {
     const { cluster, model } = this.#ports;
     for (let pulls = 0; pulls < PULLS_MAX; pulls += 1) {
       const { answer } = await cluster.ask(
         this.#session,
-        this.#pull(topic, queueId, this.#positionIn(topic, queueId)),
+        this.#pull(topic, queueId, this.#positionIn(topic, queueId), commits),
       );
       expect([0, 19, 20, 21].includes(answer.code), 'a pull fails', textOf(answer));
       const { nextBeginOffset, minOffset, maxOffset } = answer.extFields;
@@ -305,8 +305,9 @@ export class Consumer {
     return { code: 14, fields };
   }
 
-  #pull(topic: string, queueId: number, offset: number): Request {
-    const place = { topic, queueId: String(queueId), queueOffset: String(offset) };
+  #pull(topic: string, queueId: number, offset: number, commits = false): Request {
+    const commit = commits && offset > 0 && { sysFlag: '1', commitOffset: String(offset) };
+    const place = { topic, queueId: String(queueId), queueOffset: String(offset), ...commit };
     return {
       code: 11,
       fields: pullFields({ ...place, consumerGroup: this.#group, subVersion: String(this.#subVersion) }),

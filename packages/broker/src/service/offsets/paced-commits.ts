@@ -6,7 +6,7 @@ export const COMMIT_PACE_MS = 100;
 
 /**
  * Thins out the commits that come with pulls, which would otherwise cost an entry and a sync on every replica for each pull. The first
- * commit of a queue passes. While more follow, only the latest of each interval is proposed, together with those of other queues.
+ * commit after a pause passes. While more follow, each interval has one entry, with the latest commit of each queue.
  *
  * Nobody waits for these commits, and clients repeat them, so one that is held may always be dropped.
  */
@@ -14,8 +14,8 @@ export class PacedCommits {
   readonly #clock: Clock;
   readonly #queuesMax: number;
   readonly #propose: (due: ReadonlyMap<string, ConsumerOffset>) => void;
-  /** The queues that have had a commit in this interval or the one before, with the commit that is held. */
-  readonly #busy: Map<string, ConsumerOffset | null> = new Map();
+  #held: Map<string, ConsumerOffset> = new Map();
+  /** Null in a pause. */
   #timer: TimerHandle | null = null;
 
   /** @param queuesMax the commits of further queues pass */
@@ -27,15 +27,15 @@ export class PacedCommits {
 
   /** False if the caller has to propose the commit itself. */
   hold(queue: string, commit: ConsumerOffset): boolean {
-    const isBusy = this.#busy.has(queue);
-    if (isBusy || this.#busy.size < this.#queuesMax) this.#busy.set(queue, isBusy ? commit : null);
+    const holds = this.#timer !== null && (this.#held.size < this.#queuesMax || this.#held.has(queue));
+    if (holds) this.#held.set(queue, commit);
     this.#timer ??= this.#clock.setTimer(COMMIT_PACE_MS, () => this.#release());
-    return isBusy;
+    return holds;
   }
 
   /** A commit that is held must not follow a later one, which may move the offset back. */
   drop(queue: string): void {
-    if (this.#busy.has(queue)) this.#busy.set(queue, null);
+    this.#held.delete(queue);
   }
 
   /** Proposes at once what is held. */
@@ -46,20 +46,14 @@ export class PacedCommits {
   }
 
   clear(): void {
-    this.#busy.clear();
+    this.#held.clear();
     if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
     this.#timer = null;
   }
 
   #release(): void {
-    const due = new Map<string, ConsumerOffset>();
-    for (const [queue, commit] of this.#busy) {
-      if (commit === null) this.#busy.delete(queue);
-      else {
-        due.set(queue, commit);
-        this.#busy.set(queue, null);
-      }
-    }
+    const due = this.#held;
+    this.#held = new Map();
     this.#timer = due.size === 0 ? null : this.#clock.setTimer(COMMIT_PACE_MS, () => this.#release());
     if (due.size > 0) this.#propose(due);
   }

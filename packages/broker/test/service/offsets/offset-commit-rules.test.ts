@@ -76,6 +76,18 @@ test('of the commits of pulls in quick succession the first is stored at once, a
   t.is(after(fixture, 11, { sysFlag: String(COMMIT), commitOffset: '14' }, connection), 14);
 });
 
+test('the held commits of all queues share one entry', (t) => {
+  const { fixture, connection } = hurried();
+  const { group } = fixture;
+  fixture.send({ queueId: 1, properties: '' });
+  group.offsetTable.set('g|T|1', 0);
+  const before = group.proposalCount;
+  after(fixture, 11, { sysFlag: String(COMMIT), queueId: '1', commitOffset: '1' }, connection);
+  fixture.clock.advance(COMMIT_PACE_MS);
+  t.deepEqual([group.offsetTable.get('g|T|0'), group.offsetTable.get('g|T|1')], [13, 1]);
+  t.is(group.proposalCount - before, 1);
+});
+
 test('the member that takes over a queue is told the last commit of a member that has crashed', (t) => {
   const { fixture, connection } = hurried();
   fixture.server.onClose(connection);
