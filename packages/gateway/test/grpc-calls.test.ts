@@ -185,6 +185,15 @@ test('settings are answered with the signature of the latest call, and with the 
   );
 });
 
+test('heartbeats name the protocol and the version of the SDK', async (t) => {
+  const { node, sdk } = await world(t);
+  const consumer = sdk();
+  consumer.headers = { 'x-mq-client-version': '5.0.7' };
+  await consumer.telemetry()();
+  await node.until(() => node.of(RequestCode.HEART_BEAT).length > 0);
+  t.is(node.of(RequestCode.HEART_BEAT)[0]?.command.extFields['clientProtocol'], 'grpc 5.0.7');
+});
+
 test('a gzip body is not inflated before a master has accepted the client', async (t) => {
   const { sdk } = await world(t, {
     [QUEUES]: (request, count) =>

@@ -11,7 +11,7 @@ import {
   type RemotingCommand,
   type SubscriptionData,
 } from '@ledgermq/protocol';
-import { CLIENT_LANGUAGE, type DeliveryPolicy } from '@ledgermq/protocol/internal';
+import { CLIENT_LANGUAGE, CLIENT_PROTOCOL, type DeliveryPolicy } from '@ledgermq/protocol/internal';
 import { refusalOf, type ClientEnds, type LocalClient } from '../relay/local-client.ts';
 import type { ClientId } from './client-ids.ts';
 import type { EndpointContext } from './context.ts';
@@ -55,6 +55,8 @@ export function producerGroupOf(topic: string): string {
 export class GrpcClient {
   /** Of its latest call. That of its Telemetry stream grows too old. */
   signature: ExtFields = {};
+  /** Of its SDK; empty if it names none. */
+  version: string = '';
   /** What its settings were last answered with. */
   toldPolicy: DeliveryPolicy | null = null;
   /** The attempt ids of a push consumer's refused takes, by topic and broker name. An earlier attempt of them may hold messages. */
@@ -283,7 +285,8 @@ export class GrpcClient {
       heartbeatFingerprint: 0,
       withoutSub: false,
     });
-    return createRequest(RequestCode.HEART_BEAT, { [CLIENT_LANGUAGE]: this.#language, ...signature }, body);
+    const about = { [CLIENT_LANGUAGE]: this.#language, [CLIENT_PROTOCOL]: `grpc ${this.version}`.trim() };
+    return createRequest(RequestCode.HEART_BEAT, { ...about, ...signature }, body);
   }
 
   #unregister(

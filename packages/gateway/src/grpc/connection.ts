@@ -153,6 +153,7 @@ export class GrpcConnection implements MemoryHolder {
       if (this.#clients.size >= CLIENTS_MAX)
         throw new CallError(Code.TOO_MANY_REQUESTS, `${CLIENTS_MAX} clients use this connection already`);
       client = new GrpcClient(this.#context, id, firstOf(metadata, 'x-mq-language'), this.#ends, this.#hold);
+      client.version = /^[\w.+-]{1,32}/.exec(firstOf(metadata, 'x-mq-client-version'))?.[0] ?? '';
       this.#clients.set(id, client);
     }
     const [authorization] = metadata.get('authorization');
