@@ -167,7 +167,7 @@ test.serial(
       const found = await api.ok<Api.Senders>('GET /topics/parcels/senders');
       return found.items.every(({ clientId }) => clientId !== null) && found;
     });
-    t.like(senders, { sampled: 3, items: [{ producerGroups: ['depot'] }], missing: [] });
+    t.like(senders, { sampled: 3, items: [{ producerGroups: ['depot'], messages: 3 }], missing: [] });
 
     const taken = await receive('vans', 'parcels', { max: 3 });
     await settle('vans', 'parcels', taken.slice(0, 1), { action: 'retry', ms: 0 });
@@ -180,6 +180,8 @@ test.serial(
       ],
       missing: [],
     });
+    await settle('vans', 'parcels', taken.slice(2));
+    t.like(await api.ok('GET /groups/vans'), { lag: 2, passed: 1 });
     const { brokers } = await api.ok<Api.ClusterState>('GET /cluster');
     for (const { logBytes, syncs, operations } of brokers.flatMap(({ replicas }) => replicas))
       t.deepEqual([(logBytes ?? 0) > 0, syncs !== null, operations], [true, true, []]);

@@ -123,7 +123,7 @@ test('a member has the version of its gRPC library, or that of its remoting prot
     { clientId: 'a', protocol: 'grpc 5.0.7', acknowledgedMsAgo: null },
     { clientId: 'b', protocol: null, acknowledgedMsAgo: null },
   ];
-  const of = memberDetails([{ members, attempts: [], inFlight: [] }]);
+  const of = memberDetails([{ arrived: 0, members, attempts: [], inFlight: [] }]);
   t.like(
     ['a', 'b', 'c'].map((clientId) => of({ clientId, clientAddr: '', language: 'JAVA', version: 409 })),
     [

@@ -30,10 +30,12 @@ export interface TopicDetails {
 
 /** A consumer group in one broker group. */
 export interface GroupDetails {
+  /** The sum of the end offsets of its queues. */
+  readonly arrived: number;
   readonly members: readonly MemberDetails[];
   /** The leased messages, by the number of their deliveries so far. */
   readonly attempts: readonly AttemptCounts[];
-  /** Of each queue that has messages in flight, the first of them. */
+  /** Of each queue, the first leased message, if it is in flight. A later one may have been taken a moment ago. */
   readonly inFlight: readonly FirstInFlight[];
 }
 
@@ -72,6 +74,7 @@ export interface LongOperation {
 const { text, flag, natural, orNull, list, object } = shape;
 const isTopic = object({ bytes: natural, estimated: flag, oldestAt: orNull(natural), type: text });
 const isGroup = object({
+  arrived: natural,
   members: list(object({ clientId: text, protocol: orNull(text), acknowledgedMsAgo: orNull(natural) })),
   attempts: list(object({ attempt: natural, inFlight: natural, waitingForRetry: natural })),
   inFlight: list(

@@ -5,6 +5,8 @@ import type { ServiceContext } from '../common/service-context.ts';
 
 /** Leased messages that are visited in one event-loop iteration, besides the rest of their queue. */
 const ROWS_PER_TURN = 100_000;
+/** What a queue counts as by itself: its bounds may have to be read from files. */
+const ROWS_PER_QUEUE = 400;
 /** Later attempts are counted as this one. */
 const ATTEMPT_MAX = 100;
 
@@ -20,16 +22,19 @@ export function* groupDetails(
   const attempts = new Map<number, { attempt: number; inFlight: number; waitingForRetry: number }>();
   const inFlight: FirstInFlight[] = [];
   let visited = 0;
+  let arrived = 0;
   for (const { topic, queueId } of queues) {
+    visited += ROWS_PER_QUEUE;
     if (visited >= ROWS_PER_TURN) {
       visited = 0;
       yield;
     }
+    arrived += replica.queues.bounds(topic, queueId)?.maxOffset ?? 0;
     const queue = replica.tables.leases.of(group, topic, queueId);
     if (queue === undefined) continue;
     const { rows } = queue;
     const now = replica.timers.now();
-    let isFirst = true;
+    let leased = 0;
     visited += rows.end - rows.start;
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       // As in `leaseCounts`.
@@ -39,8 +44,8 @@ export function* groupDetails(
       attempts.set(attempt, counts);
       const endsInMs = rows.isHeld(slot) ? Math.ceil(rows.visibleAt(slot) - now) : 0;
       counts[endsInMs > 0 ? 'inFlight' : 'waitingForRetry'] += 1;
-      if (endsInMs <= 0 || !isFirst) continue;
-      isFirst = false;
+      leased += 1;
+      if (endsInMs <= 0 || leased > 1) continue;
       const offset = rows.offset(slot);
       const owner = queue.list(offset, 1)[0]?.owner ?? null;
       inFlight.push({ topic, queueId, offset, owner, attempt: rows.attempts(slot), endsInMs });
@@ -51,5 +56,5 @@ export function* groupDetails(
     const acknowledgedMsAgo = at === null ? null : Math.max(0, Math.round(clock.monotonic() - at));
     return { clientId: member.clientId, protocol: member.protocol ?? null, acknowledgedMsAgo };
   });
-  return { members, attempts: [...attempts.values()], inFlight };
+  return { arrived, members, attempts: [...attempts.values()], inFlight };
 }

@@ -16,6 +16,7 @@ import {
 } from '@ledgermq/client/internal';
 import type { GroupActivity, GroupOnBroker, GroupQueue, GroupSummary } from '@ledgermq/client/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
+import type { GroupDetails } from '@ledgermq/protocol/internal';
 import { GROUPS } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
 import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
@@ -197,7 +198,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
     inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
-    passed: activity.queues.reduce((sum, { nextOffset }) => sum + nextOffset, 0),
+    passed: passedBy(activity.queues, [...(found?.details.values() ?? [])]),
     retries: places[0].config.retryMaxTimes,
     members: connections.map((member) => ({
       ...{ clientId: member.clientId, address: member.clientAddr, language: member.language },
@@ -224,6 +225,12 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     ),
     command: ledgermq('groups', 'show', operand(group)),
   };
+}
+
+/** With leases, the offset of a queue stands at a message that fails, while later ones are acknowledged. */
+function passedBy(queues: readonly GroupQueue[], details: readonly (GroupDetails | null)[]): number {
+  if (details.includes(null)) return queues.reduce((sum, { nextOffset }) => sum + nextOffset, 0);
+  return Math.max(0, details.reduce((sum, own) => sum + (own?.arrived ?? 0), 0) - lagOf(queues).lag);
 }
 
 function lagOf(queues: readonly GroupQueue[]): { lag: number; oldestAgeMs: number } {

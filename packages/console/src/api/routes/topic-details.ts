@@ -32,13 +32,13 @@ export const topicDetailRoutes: readonly Route[] = [
         sample.length === 0
           ? null
           : await gaps.optional('names of producers', () => caller.figure(PRODUCERS, gaps));
-      const items = Array.from(
-        groupBy(sample, ({ bornHost }) => bornHost),
-        ([address, own]) => ({
-          ...{ address, clientId: null, producerGroups: [], ...connected?.value.get(address) },
-          ...{ messages: own.length, lastAt: Math.max(...own.map(({ storedAt }) => storedAt)) },
-        }),
-      );
+      // A client has a connection to each broker group.
+      const senders = groupBy(sample, ({ bornHost }) => connected?.value.get(bornHost)?.clientId ?? bornHost);
+      const items = Array.from(senders.values(), (own) => {
+        const { bornHost: address, storedAt } = own.reduce((a, b) => (b.storedAt > a.storedAt ? b : a));
+        const { clientId = null, producerGroups = [] } = connected?.value.get(address) ?? {};
+        return { address, clientId, producerGroups, messages: own.length, lastAt: storedAt };
+      });
       return { items: items.sort((a, b) => b.messages - a.messages), sampled: sample.length, command: null };
     },
   }),

@@ -4,7 +4,7 @@ import { SUMMARY } from './messages.ts';
 
 export const Sender = Type.Object(
   {
-    address: text('Of the connection on which the messages arrived.'),
+    address: text('Of the connection on which the newest of its messages arrived.'),
     clientId: nullable(text('Null unless a producer with this address is connected now.')),
     producerGroups: Type.Array(Type.String(), {
       description: 'Those of that client, which may send elsewhere too.',
@@ -85,7 +85,7 @@ export type Attempt = Static<typeof Attempt>;
 export const Deliveries = answer('Deliveries', {
   unfinished: Type.Array(Unfinished, {
     description:
-      'The first message in flight of each queue that has stood for 10 s; at most 12, the longest first.',
+      'The message at which each queue has stood for 10 s, unless it waits for a retry; at most 12, the longest first.',
   }),
   stalledQueues: count('The number of all such queues.'),
   attempts: Type.Array(Attempt),

@@ -72,7 +72,9 @@ export type GroupMember = Static<typeof GroupMember>;
 
 export const Group = answer('Group', {
   ...FIGURES,
-  passed: count('The sum of its offsets. Its increase is the rate at which it consumes.'),
+  passed: count(
+    'The messages that it is done with, or began after. Its increase is the rate at which it consumes.',
+  ),
   retries: nullable(count('Attempts after the first, before a message becomes a dead letter.')),
   members: Type.Array(GroupMember),
   subscriptions: Type.Array(Type.Object({ topic: Type.String(), expression: Type.String() })),
