@@ -19,6 +19,7 @@ const BREAK_MS = 40_000;
 export function useReadings<Data extends { readonly missing: readonly Missing[] }>(
   data: Data | null,
   countersOf: (data: Data) => Iterable<readonly [string, number | null]>,
+  unrelated: readonly string[] = [],
 ): readonly Reading[] {
   const kept = useRef<{ data: Data | null; readings: readonly Reading[] }>({
     data: null,
@@ -27,7 +28,7 @@ export function useReadings<Data extends { readonly missing: readonly Missing[] 
   if (data === null || data === kept.data) return kept.readings;
   kept.data = data;
   const time = Date.now();
-  if (!isPartial(data) && time - (kept.readings.at(-1)?.time ?? 0) >= APART_MS_MIN) {
+  if (!isPartial(data, unrelated) && time - (kept.readings.at(-1)?.time ?? 0) >= APART_MS_MIN) {
     const recent = kept.readings.filter((reading) => reading.time > time - KEPT_MS);
     kept.readings = [...recent, { time, counters: new Map(countersOf(data)) }];
   }

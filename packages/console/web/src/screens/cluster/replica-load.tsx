@@ -16,7 +16,7 @@ function textOf({ work, member, percent, msLeft }: LongOperation): string {
 }
 
 function Syncs({ syncs }: Pick<Replica, 'syncs'>): VNode {
-  if (syncs === null) return <>fsync p99 missing</>;
+  if (syncs === null) return <>fsync p99 {UNKNOWN}</>;
   const { count, p99MsMax, since } = syncs;
   return (
     <span title={`${countOf(count, 'sync')} since ${since === null ? 'its start' : timeOfDay(since)}`}>

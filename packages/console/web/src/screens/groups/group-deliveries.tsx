@@ -8,7 +8,7 @@ import { PagedTable } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { countOf, duration, number, UNKNOWN } from '../../text/format.ts';
+import { countOf, duration, number } from '../../text/format.ts';
 
 interface Props {
   readonly deliveries: Resource<Deliveries>;
@@ -73,7 +73,6 @@ function Attempts({ attempts }: { readonly attempts: readonly Attempt[] }): VNod
   if (attempts.length === 0)
     return <Empty title="Nothing is on lease, and nothing was retried in the last hour" />;
   const leases = attempts.some(({ inFlight, waitingForRetry }) => inFlight + waitingForRetry > 0);
-  const count = (value: number): string => (value === 0 ? UNKNOWN : number(value));
   return (
     <PagedTable
       label="Attempts"
@@ -82,12 +81,12 @@ function Attempts({ attempts }: { readonly attempts: readonly Attempt[] }): VNod
       keyOf={({ attempt }) => String(attempt)}
       columns={[
         { title: 'Attempt', cell: ({ attempt }) => number(attempt) },
-        leases && { title: 'In flight', kind: 'number', cell: ({ inFlight }) => count(inFlight) },
-        leases && { title: 'Failed, to retry', kind: 'number', cell: (row) => count(row.waitingForRetry) },
+        leases && { title: 'In flight', kind: 'number', cell: ({ inFlight }) => number(inFlight) },
+        leases && { title: 'Failed, to retry', kind: 'number', cell: (row) => number(row.waitingForRetry) },
         attempts.some(({ retried }) => retried > 0) && {
           title: 'Of the latest retries',
           kind: 'number',
-          cell: ({ retried }) => count(retried),
+          cell: ({ retried }) => number(retried),
         },
       ]}
     />

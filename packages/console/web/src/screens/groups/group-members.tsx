@@ -29,7 +29,7 @@ export function GroupMembers({ members }: { readonly members: readonly GroupMemb
         {
           title: 'Queues',
           kind: 'number',
-          cell: ({ queues }) => (queues === null ? 'shared' : number(queues)),
+          cell: ({ queues, protocol }) => (queues === null && protocol !== null ? 'shared' : number(queues)),
         },
         {
           title: 'Acknowledged',

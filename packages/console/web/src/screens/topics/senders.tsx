@@ -31,13 +31,8 @@ export function SendersCard({ topic }: { readonly topic: string }): VNode {
               rows={items}
               keyOf={({ address }) => address}
               columns={[
-                { title: 'Address', cell: ({ address }) => address },
-                {
-                  title: 'Client',
-                  kind: 'rest',
-                  secondary: true,
-                  cell: ({ clientId }) => clientId ?? <span class="muted">not known</span>,
-                },
+                { title: 'Client', kind: 'rest', cell: ({ clientId, address }) => clientId ?? address },
+                { title: 'Address', secondary: true, cell: ({ address }) => address },
                 {
                   title: 'Its producer groups',
                   secondary: true,

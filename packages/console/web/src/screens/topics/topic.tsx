@@ -2,12 +2,13 @@ import type { VNode } from 'preact';
 import type { Topic, TopicChange } from '../../data/api.ts';
 import { isPartial } from '../../data/partial.ts';
 import { go, href, locate } from '../../data/route.ts';
-import { rateOf, useReadings } from '../../data/trend.ts';
+import { rateOf, useReadings, type Reading } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { ChangeButton } from '../../parts/change.tsx';
 import { SameCommand } from '../../parts/command.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
 import { Card, Figure, Heading } from '../../parts/layout.tsx';
+import { LineChart } from '../../parts/line-chart.tsx';
 import { GroupLink } from '../../parts/links.tsx';
 import { Empty } from '../../parts/notices.tsx';
 import { PagedTable } from '../../parts/paging.tsx';
@@ -20,10 +21,32 @@ import { SendersCard } from './senders.tsx';
 import { sizeOf } from './size.ts';
 import { Affected, QueuesDialog } from './topic-dialogs.tsx';
 
-function Figures({ topic }: { readonly topic: Topic }): VNode {
+function readersOf(topic: Topic | null): string[] {
+  return topic?.groups.map(({ group }) => group) ?? [];
+}
+
+function Traffic({ readings }: { readonly readings: readonly Reading[] }): VNode {
+  const values = readings.map((_, index) => rateOf(readings, 'stored', index));
+  return (
+    <Card title="Traffic" aside={<span class="muted">messages per second</span>}>
+      <LineChart
+        times={readings.map(({ time }) => time)}
+        format={rate}
+        series={[{ name: 'Stored', colour: 1, values }]}
+      />
+    </Card>
+  );
+}
+
+function Figures({
+  topic,
+  readings,
+}: {
+  readonly topic: Topic;
+  readonly readings: readonly Reading[];
+}): VNode {
   const { messages, lastMessageAt, brokers } = topic;
-  const partial = isPartial(topic);
-  const readings = useReadings(topic, ({ storedEver }) => [['stored', storedEver]]);
+  const partial = isPartial(topic, readersOf(topic));
   /** A setting is that of each broker group, and they may differ. */
   const all = (of: (broker: Topic['brokers'][number]) => string): string =>
     [...new Set(brokers.map(of))].join(', ');
@@ -104,6 +127,7 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
   const path = locate(['topics', name]);
   const topic = useResource<Topic>(path);
   const { data } = topic;
+  const readings = useReadings(data, ({ storedEver }) => [['stored', storedEver]], readersOf(data));
   return (
     <>
       <Heading title={name} parent={<a href={href(['topics'])}>Topics</a>}>
@@ -130,17 +154,18 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
       <Shown resource={topic}>
         {(shown) => (
           <>
-            <Figures topic={shown} />
-            <LatestMessages topic={name} />
-            <SendersCard topic={name} />
+            <Figures topic={shown} readings={readings} />
             <div class="columns">
+              <Traffic readings={readings} />
               <Card title="Consumer groups">
                 <Readers topic={shown} />
               </Card>
-              <Card title="Queues">
-                <Queues topic={shown} />
-              </Card>
             </div>
+            <LatestMessages topic={name} />
+            <SendersCard topic={name} />
+            <Card title="Queues">
+              <Queues topic={shown} />
+            </Card>
             <SameCommand of={shown} />
           </>
         )}

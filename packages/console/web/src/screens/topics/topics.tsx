@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { Topics } from '../../data/api.ts';
 import { isPartial } from '../../data/partial.ts';
 import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
@@ -19,11 +20,19 @@ import { CreateTopicDialog } from './topic-dialogs.tsx';
 
 /** Each reading asks every broker group about every topic of the page. */
 const TOPICS_MS = 10_000;
+/** A rate needs two readings, so the second comes early. */
+const SECOND_MS = 2_000;
 
 export function TopicsScreen(): VNode {
   const { query } = useRoute();
   const [offset, search, all] = [useOffset(), query.get('search'), query.has('all')];
-  const topics = useResource<Topics>(locate(['topics'], { offset, search, all: all || null }), TOPICS_MS);
+  const [everyMs, setEveryMs] = useState<number | null>(null);
+  const topics = useResource<Topics>(locate(['topics'], { offset, search, all: all || null }), everyMs);
+  const isLoaded = topics.data !== null;
+  useEffect(() => {
+    const timer = isLoaded ? setTimeout(() => setEveryMs(TOPICS_MS), SECOND_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [isLoaded]);
   const partial = topics.data !== null && isPartial(topics.data);
   const readings = useReadings(topics.data, ({ items }) =>
     items.map(({ topic, storedEver }) => [topic, storedEver] as const),

@@ -4,7 +4,7 @@ import { duration, number } from '../../text/format.ts';
 
 function labelOf(withinMs: number | null): string {
   if (withinMs === null) return 'later';
-  return withinMs === 0 ? 'overdue' : `within ${duration(withinMs)}`;
+  return withinMs === 0 ? 'overdue' : `within ${duration(withinMs).replaceAll(' ', '\u00a0')}`;
 }
 
 export function DueChart({ buckets }: Pick<Timers, 'buckets'>): VNode {
