@@ -1,5 +1,6 @@
 import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { pairKey } from '../../machine/table.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { Caller, CallerConnection } from '../common/caller.ts';
 import { perform, type Operation } from '../common/operation.ts';
@@ -23,6 +24,7 @@ import type {
 import { Line, type LineParts } from './line.ts';
 import { lostLeases } from './lost-leases.ts';
 import { OwnerWatch } from './owner-watch.ts';
+import { RecentAttempts } from './recent-attempts.ts';
 import { settleLeases, settlementFault } from './settle-leases.ts';
 import { accessFault, takeFault } from './take-rules.ts';
 import { AVAILABLE, FIRST_ROUND_MS_MAX, type Waiter } from './waiter.ts';
@@ -48,6 +50,7 @@ export class LeaseService implements LeaseOperations {
   readonly #byTopic = new Map<string, Map<string, Line>>();
   readonly #byGroup = new Map<string, Map<string, Line>>();
   readonly #due = new Set<Line>();
+  readonly #attempts = new RecentAttempts();
   #scheduled = false;
   #leaseIds = { term: -1, last: 0 };
 
@@ -166,7 +169,7 @@ export class LeaseService implements LeaseOperations {
   }
 
   #enter(request: TakeRequest, watches: boolean, caller: Caller, settle: Settle<Taken | NotDone>): void {
-    const { group, topic, expression } = request;
+    const { group, topic, expression, attemptId } = request;
     const { filters, idleGroups, longPolls } = this.#parts;
     const refusal = accessFault(this.#context, this.#parts, request) ?? this.#queueFault(request);
     const wanted = { group, topic, expression: expression ?? { type: '', text: '*' }, subVersion: 0 };
@@ -178,14 +181,18 @@ export class LeaseService implements LeaseOperations {
     const now = this.#context.clock.monotonic();
     const until = caller.arrivedAt + Math.min(request.holdMs, leaseRequestLimits.holdMsMax);
     const { filter } = found;
+    const attemptKey = attemptId === null ? '' : pairKey(pairKey(group, topic), attemptId);
+    const isKnown = attemptKey !== '' && !watches && this.#attempts.note(attemptKey);
     const waiter: Waiter = {
       request,
+      attemptKey,
       watches,
       filter,
       caller,
       settle,
       until,
-      ended: false,
+      // The client's repetition may have overtaken this copy, whose response nobody then reads.
+      ended: isKnown && caller.forwardedFor !== null,
       orphaned: false,
       paused: false,
       poll: {

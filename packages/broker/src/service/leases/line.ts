@@ -1,7 +1,6 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { retryTopicOf } from '@ledgermq/protocol';
 import { LeaseEnding } from '../../machine/leases/lease-table.ts';
-import { pairKey } from '../../machine/table.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { perform } from '../common/operation.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
@@ -332,7 +331,7 @@ export class Line {
       const { owner, invisibleMs } = waiter.request;
       const { rules, queues } = plan;
       if (owner !== null) this.#parts.owners.heard(group, owner, waiter.caller);
-      const attemptKey = plan.count > 0 ? this.#attemptKeyOf(waiter) : '';
+      const attemptKey = plan.count > 0 ? waiter.attemptKey : '';
       const holder = { group, groupIncarnation, lease: rules.lease, owner: owner ?? '', attemptKey };
       proposer.propose(
         { type: 'takeLeases', ...holder, time, visibleAt: time + invisibleMs, queues },
@@ -402,13 +401,8 @@ export class Line {
     return caller.abandoned || (!ended && !this.#parts.longPolls.holds(poll));
   }
 
-  #earlierLease(waiter: Waiter): number | undefined {
-    const key = this.#attemptKeyOf(waiter);
-    return key === '' ? undefined : this.#context.replica.tables.leases.leaseOfAttempt(key);
-  }
-
-  #attemptKeyOf({ request: { attemptId } }: Waiter): string {
-    return attemptId === null ? '' : pairKey(pairKey(this.group, this.topic), attemptId);
+  #earlierLease({ attemptKey }: Waiter): number | undefined {
+    return attemptKey === '' ? undefined : this.#context.replica.tables.leases.leaseOfAttempt(attemptKey);
   }
 
   /** Whether it may be the repetition of a take that has messages. Only a round can tell. */
@@ -432,7 +426,9 @@ export class Line {
     const { caller, settle } = waiter;
     if (!this.#remove(waiter)) return;
     const isLate = result === NOT_MASTER && this.#usedAt - caller.arrivedAt >= FORWARDED_MS_MAX;
-    settling(settle, () => settle(isLate ? NOTHING : result));
+    // After an empty answer nobody would ask for the messages of an earlier attempt.
+    const isEmpty = isLate && this.#earlierLease(waiter) === undefined;
+    settling(settle, () => settle(isEmpty ? NOTHING : result));
   }
 
   /** Returns false if it was removed before. */

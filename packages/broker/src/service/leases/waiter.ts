@@ -7,6 +7,8 @@ import type { Taken, TakeRequest } from './lease-requests.ts';
 /** A take or a watch that has no answer yet. */
 export interface Waiter {
   readonly request: TakeRequest;
+  /** Its attempt id with its group and topic; empty if it has none. */
+  readonly attemptKey: string;
   /** A watch is answered with `AVAILABLE` instead of messages. */
   readonly watches: boolean;
   readonly filter: MessageFilter | null;
@@ -16,7 +18,7 @@ export interface Waiter {
   readonly until: number;
   /** Its place among the long polls, which limit and end the wait. */
   readonly poll: LongPoll;
-  /** Its time is over, or it was cancelled, while its entry was under way or before its first round. */
+  /** It gets no new messages, but is answered only when its entry is applied, or a round has looked for those of an earlier attempt. */
   ended: boolean;
   /** Its owner has left, so a take that is proposed now would follow the release of the owner's messages. */
   orphaned: boolean;

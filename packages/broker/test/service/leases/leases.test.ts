@@ -3,8 +3,8 @@ import type { PullResult } from '../../../src/service/pull/pull-request.ts';
 import { decodeProperties } from '@ledgermq/protocol';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
-import type { NotDone } from '../../../src/service/common/refusal.ts';
-import type { Watched } from '../../../src/service/leases/lease-requests.ts';
+import { NOT_MASTER, type NotDone } from '../../../src/service/common/refusal.ts';
+import type { LeasedMessage, Watched } from '../../../src/service/leases/lease-requests.ts';
 import { KEYED_LEASES_MAX } from '../../../src/service/leases/queue-offer.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
@@ -87,6 +87,33 @@ test('a cancellation right behind a repeated take leaves it its messages, and gi
     t.deepEqual(await leases.result(results), { type: 'taken', messages });
   }
   t.deepEqual(await leases.bodies(), ['b']);
+});
+
+test('a forwarded take that its repetition has overtaken hides no message', async (t) => {
+  const leases = await LeaseCluster.start();
+  const overtaken = (attemptId: string): Promise<readonly LeasedMessage[]> =>
+    leases.take({ attemptId, holdMs: 20_000 }, leases.caller(undefined, '10.0.0.9:5000'));
+  t.deepEqual(await leases.bodies({ attemptId: 'empty' }), []);
+  await leases.send(['a', 'b']);
+  t.deepEqual(await overtaken('empty'), []);
+  const taken = await leases.take({ attemptId: 'served', countMax: 1 });
+  t.deepEqual(await overtaken('served'), taken);
+  await leases.settle(taken, ACK);
+  t.deepEqual(await overtaken('served'), []);
+  t.deepEqual(bodiesOf(await overtaken('first to arrive')), ['b']);
+});
+
+test('a repeated take that has messages is not answered as empty when its master is deposed', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.send(['a']);
+  await leases.take({ attemptId: 'x' });
+  const { id, live } = await leases.cluster.leader();
+  live.queues.read = () => ({ type: 'cold', bytes: 1, addresses: [0] });
+  live.queues.fetch = () => undefined;
+  const results = await leases.begin({ attemptId: 'x', holdMs: 20_000 });
+  await leases.cluster.pass(1_500);
+  leases.cluster.cut(id);
+  t.is(await leases.result(results), NOT_MASTER);
 });
 
 test('a repeated take whose messages cannot be read in time is not answered as if it had none', async (t) => {
