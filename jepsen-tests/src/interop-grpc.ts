@@ -1,11 +1,13 @@
 /** `npm run interop:grpc`: RocketMQ's gRPC SDKs with their default settings, through the gateway of a cluster of real processes. */
 import { parseArgs } from 'node:util';
+import { earlierBuild } from './chaos/nodes/earlier-build.ts';
 import { optionsOrExit } from './chaos/run/command-line.ts';
 import { LackingError } from './grpc/application.ts';
 import { Arrangement } from './grpc/arrangement.ts';
 import { masterKills, problemOf, RETIREMENT, runUnderLoad, type Disturbance } from './grpc/disturbances.ts';
-import { FEATURES } from './grpc/features.ts';
+import { FEATURES, type Feature } from './grpc/features.ts';
 import { install, SDKS, type Sdk } from './grpc/sdks.ts';
+import { receivesEarlierMessage, upgradedFrom } from './grpc/upgrade.ts';
 import { startTestCluster, type TestClusterOptions } from './test-cluster.ts';
 
 /** All features run in each of these clusters. All have users. */
@@ -14,22 +16,33 @@ const SETUPS: Readonly<Record<string, TestClusterOptions>> = {
   secure: { secured: true },
   fixed: { mode: 'classic-sync' },
 };
-const PARTS = [...Object.keys(SETUPS), 'retirement', 'kills'];
+const PARTS = [...Object.keys(SETUPS), 'upgrade', 'retirement', 'kills'];
 
 const USAGE = `npm run interop:grpc -- [options]
 Installs RocketMQ's gRPC SDKs, and runs these parts with all of them:
   default, secure, fixed  every feature: with default settings, with TLS enforced, and with fixed masters
+  upgrade                 every feature but users, after a rolling upgrade; only with --from
   retirement, kills       sends and receives while a broker group retires, and while masters are killed
   --only NAMES   of ${SDKS.map(({ name }) => name).join(', ')}, separated by commas; default: all whose languages are installed
   --parts NAMES  separated by commas; default: all
-  --kills N      masters to kill; default 100`;
+  --kills N      masters to kill; default 100
+  --from BUILD   the revision, or built checkout, from which to upgrade`;
 
 const CLUSTER = { gateway: true, grpc: true } as const;
+const QUICK_CHECKS = { transactionTimeOut: 1_000, transactionCheckInterval: 1_000 };
 
-function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; parts: readonly string[] } {
+interface Options {
+  readonly sdks: readonly Sdk[];
+  readonly kills: number;
+  readonly parts: readonly string[];
+  readonly from: string | undefined;
+}
+
+function readOptions(args: string[]): Options {
   const options = {
     only: { type: 'string' },
     parts: { type: 'string' },
+    from: { type: 'string' },
     kills: { type: 'string', default: '100' },
   } as const;
   const { values } = parseArgs({ args, options });
@@ -41,7 +54,9 @@ function readOptions(args: string[]): { sdks: readonly Sdk[]; kills: number; par
   });
   const parts = values.parts?.split(',') ?? PARTS;
   for (const part of parts) if (!PARTS.includes(part)) throw new Error(`--parts: there is no part "${part}"`);
-  return { sdks: named ?? SDKS, kills: Number(values.kills), parts };
+  if (values.parts !== undefined && parts.includes('upgrade') !== (values.from !== undefined))
+    throw new Error('--parts: the part "upgrade" and --from need each other');
+  return { sdks: named ?? SDKS, kills: Number(values.kills), parts, from: values.from };
 }
 
 function report({ name, version }: Sdk, what: string, problem: string | null): void {
@@ -51,14 +66,33 @@ function report({ name, version }: Sdk, what: string, problem: string | null): v
   if (problem !== null) process.exitCode = 1;
 }
 
-async function runFeatures(sdks: readonly Sdk[], part: string, setup: TestClusterOptions): Promise<void> {
-  const broker = { transactionTimeOut: 1_000, transactionCheckInterval: 1_000 };
+async function runSetup(sdks: readonly Sdk[], part: string, setup: TestClusterOptions): Promise<void> {
   await using arrangement = new Arrangement(
-    await startTestCluster({ ...CLUSTER, ...setup, accessControl: true, broker }),
+    await startTestCluster({ ...CLUSTER, ...setup, accessControl: true, broker: QUICK_CHECKS }),
   );
+  await runFeatures(sdks, part, arrangement, FEATURES);
+}
+
+/** An upgrade does not turn access control on. */
+async function runUpgraded(sdks: readonly Sdk[], from: string): Promise<void> {
+  using earlier = earlierBuild(from);
+  await using arrangement = await upgradedFrom(earlier.root, { ...CLUSTER, broker: QUICK_CHECKS });
+  const features = Object.entries(FEATURES).filter(([title]) => title !== 'users and policies');
+  await runFeatures(sdks, 'upgrade', arrangement, {
+    'a message of the earlier build is received': receivesEarlierMessage,
+    ...Object.fromEntries(features),
+  });
+}
+
+async function runFeatures(
+  sdks: readonly Sdk[],
+  part: string,
+  arrangement: Arrangement,
+  features: Readonly<Record<string, Feature>>,
+): Promise<void> {
   const runAll = async (sdk: Sdk): Promise<void> => {
     await using application = arrangement.start(sdk);
-    for (const [i, [title, feature]] of Object.entries(FEATURES).entries()) {
+    for (const [i, [title, feature]] of Object.entries(features).entries()) {
       try {
         await feature({ sdk, arrangement, application, name: `${sdk.name}-${i}` });
         report(sdk, `${part}: ${title}`, null);
@@ -80,13 +114,14 @@ async function runDisturbed(sdks: readonly Sdk[], disturbance: Disturbance): Pro
   }
 }
 
-const { sdks: wanted, kills, parts } = optionsOrExit(USAGE, readOptions);
+const { sdks: wanted, kills, parts, from } = optionsOrExit(USAGE, readOptions);
 const sdks = wanted.filter((sdk) => sdk.isAvailable());
 for (const sdk of wanted) {
   if (sdks.includes(sdk)) install(sdk);
   else console.log(`skipped ${sdk.name}: its language is not installed`);
 }
 for (const [part, setup] of Object.entries(SETUPS))
-  if (parts.includes(part)) await runFeatures(sdks, part, setup);
+  if (parts.includes(part)) await runSetup(sdks, part, setup);
+if (from !== undefined) await runUpgraded(sdks, from);
 if (parts.includes('retirement')) await runDisturbed(sdks, RETIREMENT);
 if (parts.includes('kills') && kills > 0) await runDisturbed(sdks, masterKills(kills));

@@ -31,6 +31,7 @@ export interface TestClusterOptions {
   /** Default: `secured`. */
   readonly accessControl?: boolean;
   readonly broker?: Readonly<Record<string, unknown>>;
+  readonly nodeModulePath?: NonNullable<LocalClusterOptions['nodeModulePath']>;
 }
 
 /** Settings with which a master that stalls for less than 10 s stays master. A killed one is still replaced at once. */
@@ -59,6 +60,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   const cluster = new LocalCluster({
     ...{ layout, dataDir, flushDiskType },
     broker: options.preferredLeaders === false ? { ...unpreferred, ...broker } : broker,
+    ...(options.nodeModulePath && { nodeModulePath: options.nodeModulePath }),
     ephemeral: true,
     tls: options.tls ?? secured,
     accessControl: options.accessControl ?? secured,

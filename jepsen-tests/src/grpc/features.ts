@@ -17,6 +17,9 @@ export interface Stage {
   readonly name: string;
 }
 
+/** Throws if it does not work. */
+export type Feature = (stage: Stage) => Promise<void>;
+
 const TWO_QUICK_RETRIES = { retryMaxTimes: 2, retryPolicy: { type: 'CUSTOMIZED', next: [1_000] } } as const;
 const RECEIVES_MAX = 6;
 
@@ -40,8 +43,8 @@ async function deadLetters({ cluster, admin }: Arrangement, group: string): Prom
   return storedPayloads(cluster, topic);
 }
 
-/** What each SDK must be able to do. A feature throws if it does not work. */
-export const FEATURES: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
+/** What each SDK must be able to do. */
+export const FEATURES: Readonly<Record<string, Feature>> = {
   async 'quick start: send to a new topic, then receive and acknowledge'({ application, name }) {
     await application.run('producer', name);
     const [messageId] = await application.run('send', name, 'hello', 'greeting', '', '');

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { DefaultMQProducer } from '@ledgermq/client';
+import { clientOptions, startTestCluster, waitForCatchUp, waitForMasters } from '../test-cluster.ts';
+import type { TestClusterOptions } from '../test-cluster.ts';
+import { Arrangement } from './arrangement.ts';
+import type { Feature } from './features.ts';
+
+const TOPIC = 'before-the-upgrade';
+const BODY = 'stored by the earlier build';
+
+/**
+ * Starts the nodes of an earlier build, stores a message, and upgrades them one after the other. The gateway and the name server are
+ * those of this build throughout.
+ */
+export async function upgradedFrom(root: string, options: TestClusterOptions): Promise<Arrangement> {
+  let program = join(root, 'packages/broker/dist/program/main.js');
+  const cluster = await startTestCluster({ ...options, nodeModulePath: () => program });
+  const arrangement = new Arrangement(cluster);
+  try {
+    {
+      await using producer = new DefaultMQProducer(TOPIC, clientOptions(cluster));
+      await producer.send({ topic: TOPIC, body: BODY });
+    }
+    await assert.rejects(arrangement.ledgermq('upgrade', 'finalize'), 'the earlier build needs no upgrade');
+    program = fileURLToPath(import.meta.resolve('@ledgermq/broker/main'));
+    for (const { id } of cluster.layout.nodes) {
+      await cluster.node(id).stop();
+      await cluster.startNode(id);
+      await waitForMasters(cluster);
+      await waitForCatchUp(cluster);
+    }
+    await arrangement.ledgermq('upgrade', 'finalize');
+    return arrangement;
+  } catch (error) {
+    await arrangement[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** For the cluster of `upgradedFrom`. */
+export const receivesEarlierMessage: Feature = async ({ application, name }) => {
+  await application.run('simple', name, TOPIC, 'TAG', '*');
+  const [arrival] = await application.receive(30);
+  assert.equal(arrival?.body, BODY);
+  await application.run('ack', BODY);
+};
