@@ -228,6 +228,10 @@ export class MemoryGroup implements GroupPort, ProposalScript {
       copyRules: (): CopyRules => this.rules,
       memberVersions: () => ({}),
       longWork: (): WorkProgress[] => [],
+      *appliedEntry(): Generator<void, null> {
+        yield;
+        return null;
+      },
     };
   }
 

@@ -9,13 +9,14 @@ export * from './admin/timers.ts';
 export type * from './admin/explain/explainer.ts';
 export * from './admin/concurrently.ts';
 export * from './admin/errors.ts';
+export * from './admin/lookups.ts';
 export * from './admin/message-json.ts';
 export * from './admin/message-mover.ts';
 export * from './admin/queue-follower.ts';
 export * from './admin/replica-states.ts';
 export * from './admin/stored-message.ts';
 export { FOUND_MAX } from './admin/messages.ts';
-export { pull as pullQueue, readQueue } from './admin/queue-reader.ts';
+export { offsetAt, pull as pullQueue, readQueue } from './admin/queue-reader.ts';
 export { ResendLock } from './admin/resend-lock.ts';
 export type * from './admin/dead-letters.ts';
 export {

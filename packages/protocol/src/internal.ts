@@ -82,6 +82,7 @@ export * from './headers/details.ts';
 export * from './headers/diagnostics.ts';
 export * from './headers/history.ts';
 export * from './headers/journey.ts';
+export * from './headers/lookups.ts';
 export * from './headers/timers.ts';
 export { knownLanguage } from './frame/language.ts';
 export * from './headers/delete-letters.ts';

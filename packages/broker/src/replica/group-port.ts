@@ -1,3 +1,4 @@
+import type { AppliedEntry, EntryPlace } from '@ledgermq/protocol/internal';
 import type { RaftStatus } from '@ledgermq/raft';
 import type { Faults } from '../metrics/faults.ts';
 import type { Incarnations } from '../machine/incarnation.ts';
@@ -138,6 +139,8 @@ export interface MonitorPort {
   memberVersions(): Readonly<Record<string, number>>;
   /** Long operations that were running at the last check. */
   longWork(): readonly WorkProgress[];
+  /** Null unless the log has it and it is applied. Each step may read from a file. */
+  appliedEntry(place: EntryPlace): Generator<void, AppliedEntry | null>;
 }
 
 /** Settings that an administrator changed while the brokers run. */

@@ -1,3 +1,4 @@
+import type { AppliedEntry, EntryPlace } from '@ledgermq/protocol/internal';
 import type { LogIndex, RaftDriver } from '@ledgermq/raft';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { replicaFigures } from '../metrics/replica-figures.ts';
@@ -12,6 +13,7 @@ import type { MemberReports } from './member-reports.ts';
 import type { OtherMembers } from './other-members.ts';
 import type { GroupHorizon } from './group-horizon.ts';
 import type { ProgressWatch, WorkMeasure, WorkProgress } from './progress-watch.ts';
+import { appliedEntry } from './read/applied-entry.ts';
 import { EarliestMessage } from './read/earliest-message.ts';
 import type { KeyIndexer } from './read/key-indexer.ts';
 import { LatestMessage } from './read/latest-message.ts';
@@ -98,6 +100,10 @@ export class ReplicaMonitor implements HostedMonitorPort {
 
   longWork(): readonly WorkProgress[] {
     return this.#parts.progress.current();
+  }
+
+  appliedEntry(place: EntryPlace): Generator<void, AppliedEntry | null> {
+    return appliedEntry(this.#parts.store.log, this.#parts.applier.appliedIndex, place);
   }
 
   /** Progress of all unfinished operations, as log addresses, for the `ProgressWatch`. */

@@ -229,6 +229,8 @@ function administration(): Sample[] {
     sample(RequestCode.LEDGERMQ_LIST_TRANSACTIONS, [GET_C], { from: '0', count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_TIMERS, [GET_C], { count: '1' }),
     sample(RequestCode.LEDGERMQ_LIST_CHANGES, [GET_C]),
+    sample(RequestCode.LEDGERMQ_GET_LOG_ENTRY, [GET_C], { index: '1' }),
+    sample(RequestCode.LEDGERMQ_FIND_CLIENTS, [GET_C], { text: 'a' }),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T], { topic: 'T', msgId: 'A' }),
     sample(RequestCode.LEDGERMQ_GET_JOURNEY, [READ_T, 'Sub,Get Group:g'], {
       topic: 'T',

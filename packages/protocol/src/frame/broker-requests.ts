@@ -374,6 +374,8 @@ const RULES = {
   UPDATE_BROKER_CONFIG: { place: 'proposals', repeat: 'safe', needs: [['Update', 'cluster']] },
   GET_BROKER_CONFIG: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   GET_BROKER_RUNTIME_INFO: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
+  LEDGERMQ_GET_LOG_ENTRY: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
+  LEDGERMQ_FIND_CLIENTS: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
   LEDGERMQ_GET_NODE_REPORT: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   LEDGERMQ_LIST_CHANGES: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },
   GET_BROKER_HA_STATUS: { place: 'any-replica', repeat: 'safe', needs: [['Get', 'cluster']] },

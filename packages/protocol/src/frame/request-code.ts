@@ -218,6 +218,10 @@ export const RequestCode = {
   LEDGERMQ_END_TIMER: 32_187,
   /** LedgerMQ only: the latest changes in the audit log of a node or name server; see history.ts. */
   LEDGERMQ_LIST_CHANGES: 32_188,
+  /** LedgerMQ only: an applied log entry of one replica, by its index or by an address in it; see lookups.ts. */
+  LEDGERMQ_GET_LOG_ENTRY: 32_200,
+  /** LedgerMQ only: the connected clients whose id or address contains a text. */
+  LEDGERMQ_FIND_CLIENTS: 32_201,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

@@ -6,6 +6,7 @@ import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
 import { inspectionProcessors } from './inspection.ts';
 import { leaseProcessors } from './leases.ts';
+import { lookupProcessors } from './lookups.ts';
 import { messageProcessors } from './messages.ts';
 import { offsetProcessors } from './offsets.ts';
 import { popProcessors } from './pop.ts';
@@ -40,6 +41,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...statisticsProcessors(parts),
     ...diagnosticProcessors(parts),
     ...inspectionProcessors(parts),
+    ...lookupProcessors(parts),
     ...brokerProcessors(parts),
     ...retirementProcessors(parts),
     ...clusterProcessors(parts),
