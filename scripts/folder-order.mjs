@@ -42,7 +42,7 @@ const ORDER = {
   namesrv: ['processors', 'kv', 'routes'],
   gateway: ['grpc', 'relay', 'members'],
   'gateway/grpc': ['calls', 'messages', 'http2'],
-  console: ['server', 'api', 'callers'],
+  console: ['server', 'api', 'callers', 'display'],
   'console/api': ['routes', 'messages', 'schemas'],
   cli: ['commands', 'failover-demo', 'tasks', 'admin-ports', 'options', 'input', 'screen'],
   checker: [

@@ -36,7 +36,7 @@ test.before(async () => {
   admin = new Administration(new Cluster(cluster.layout.namesrvAddresses, undefined, ROOT));
   for (const { accessKey, secretKey } of [SHOP, VIEWER])
     await admin.users.create(accessKey, { password: secretKey });
-  await grant('shop', ['Pub', 'Sub', 'Get'], 'Topic:orders', 'Group:shop');
+  await grant('shop', ['Pub', 'Sub', 'Get'], 'Topic:orders', 'Group:shop', 'Group:TOOLS_CONSUMER');
   await grant('viewer', ['Get'], '*');
   for (const topic of ['orders', 'salaries']) await nobody.as(ROOT).ok('POST /topics', { topic });
 });
@@ -61,6 +61,9 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
   for (const line of ['GET /overview', 'GET /findings', 'GET /groups', 'GET /cluster'])
     await nobody.as(ROOT).ok(line);
   const message = { body: 'x' };
+  const { offsetMsgId: salary } = await nobody
+    .as(ROOT)
+    .ok<Api.SentMessage>('POST /topics/salaries/messages', message);
   await nobody.as(ROOT).ok('POST /groups/other-team/topics/orders/receive', {});
   for (const [line, body, outcome] of [
     ['POST /topics/orders/messages', message, 'ok'],
@@ -72,6 +75,12 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
     ['GET /messages/A1/explanations?topic=orders&group=payroll', undefined, 'forbidden'],
     ['GET /messages?topic=salaries&key=k', undefined, 'forbidden'],
     ['GET /messages/A1/explanations?topic=orders', undefined, 'ok'],
+    ['GET /message-scan?topic=orders&condition=n%3D1', undefined, 'ok'],
+    ['GET /message-scan?topic=salaries', undefined, 'forbidden'],
+    [`GET /messages/${salary}/receipt`, undefined, 'forbidden'],
+    ['POST /topics/orders/messages', { ...message, copyOf: salary }, 'forbidden'],
+    ['GET /log-entries/1', undefined, 'forbidden'],
+    ['GET /clients?search=1', undefined, 'forbidden'],
     ['GET /timers', undefined, 'forbidden'],
     ['GET /changes', undefined, 'forbidden'],
     ['POST /topics/salaries/messages', message, 'forbidden'],
@@ -93,6 +102,18 @@ test.serial('a user can do what its policies allow, and nothing else', async (t)
       { topic: 'orders', messages: 1 },
       { topic: 'salaries', messages: null },
     ],
+  });
+  const [order] = (await shop.ok<Api.Messages>('GET /messages?topic=orders')).items;
+  t.like(await shop.ok(`GET /messages/${order?.id}/receipt`), {
+    entry: null,
+    missing: [{ source: 'the log entry' }],
+  });
+
+  const { entry } = await nobody.as(ROOT).ok<Api.Receipt>(`GET /messages/${salary}/receipt`);
+  await grant('shop', ['Get'], 'Cluster:*');
+  t.like(await shop.ok(`GET /log-entries/${entry?.index}`), {
+    items: [{ records: 1, messages: { length: 0 } }],
+    missing: [{ source: 'topics that you may not read' }],
   });
   await shop.ok('DELETE /session');
   t.is(await shop.outcome('GET /topics'), 'sign-in-required');

@@ -3,6 +3,9 @@ import { layoutOnFreePorts, type LocalCluster } from '@ledgermq/cluster';
 import test from 'ava';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { createHash } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
+import { SCAN_LIMITS } from '../src/api/messages/scan.ts';
 import type * as Api from '../src/api/types.ts';
 import { startCluster, TestConsole, until } from './test-console.ts';
 
@@ -27,12 +30,17 @@ function send(topic: string, message: Partial<Api.NewMessage> = {}): Promise<Req
   return api.ok(`POST /topics/${topic}/messages`, { body: 'x', ...message });
 }
 
-async function receive(group: string, topic: string, count: number): Promise<Api.ReceivedMessage[]> {
+async function receive(
+  group: string,
+  topic: string,
+  count: number,
+  from: TestConsole = api,
+): Promise<Api.ReceivedMessage[]> {
   const all: Api.ReceivedMessage[] = [];
   return until(async () => {
     const wish = { max: 100, waitMs: 200 };
     all.push(
-      ...(await api.ok<Api.ReceivedMessages>(`POST /groups/${group}/topics/${topic}/receive`, wish)).items,
+      ...(await from.ok<Api.ReceivedMessages>(`POST /groups/${group}/topics/${topic}/receive`, wish)).items,
     );
     return all.length >= count && all;
   });
@@ -68,7 +76,7 @@ test.serial('a message is found by its key or either id, shown and explained', a
   t.like(message, { ...summary, journey: [{ place: 'topic' }] });
   t.deepEqual(
     message.properties.filter(({ system }) => !system),
-    [{ name: 'p', value: '<b>', system: false }],
+    [{ name: 'p', value: '<b>', system: false, masked: false }],
   );
   t.is(await api.outcome(`GET /messages/${msgId}`), 'not-found');
   t.is(await api.outcome(`GET /messages/${msgId}?topic=mail`), 'not-found');
@@ -100,6 +108,65 @@ test.serial('pages list every message once, although many have the same store ti
   t.is((await allPages('GET /messages?topic=bulk&tag=rare&limit=20')).length, 50);
   t.deepEqual(await allPages('GET /messages?topic=bulk&until=1000'), []);
   t.is(await api.outcome('GET /messages?topic=none'), 'not-found');
+});
+
+test.serial(
+  'a scan finds each message that meets an SQL92 condition once, and says how far it got',
+  async (t) => {
+    await using producer = new DefaultMQProducer('shop', { namesrvAddr: cluster.namesrvAddr, logger: false });
+    for (let n = 0; n < 900; n += 100) {
+      const numbers = Array.from({ length: 100 }, (_, i) => String(n + i));
+      await Promise.all(
+        numbers.map((one) => producer.send({ topic: 'bulk', body: one, properties: { n: one } })),
+      );
+    }
+    const line = (condition: string): string =>
+      `GET /message-scan?topic=bulk&condition=${encodeURIComponent(condition)}`;
+    const found = await allPages<Api.ScannedMessage>(`${line('n < 40 OR n >= 860')}&limit=9`);
+    t.deepEqual(
+      found.map(({ properties }) => Number(properties['n'])).sort((a, b) => a - b),
+      Array.from({ length: 80 }, (_, i) => (i < 40 ? i : 820 + i)),
+    );
+    t.true(found.every(({ storedAt }, at) => storedAt <= (found[at - 1]?.storedAt ?? Infinity)));
+    t.like(await api.ok(line('n = 1000')), { items: [], examined: 1_050, backTo: null, next: null });
+    const first = await api.ok<Api.ScannedMessages>(`${line('n >= 0')}&limit=5`);
+    t.true(first.examined < 900, 'it stops when the page is full');
+    t.is(first.backTo, first.items[4]?.storedAt ?? 0);
+
+    const { messages } = SCAN_LIMITS;
+    t.teardown(() => void (SCAN_LIMITS.messages = messages));
+    SCAN_LIMITS.messages = 1;
+    const bounded = await api.ok<Api.ScannedMessages>(line('n = 0'));
+    t.deepEqual([bounded.items, bounded.next], [[], `${(bounded.backTo ?? 0) - 1}.0`]);
+    t.is((await allPages(line('n >= 0 AND n < 10'))).length, 10);
+    t.is(await api.outcome('GET /message-scan?topic=pay&condition=n%3D%3D'), 'invalid-request');
+  },
+);
+
+test.serial('a receipt names the log entry of a message, and that index leads back to it', async (t) => {
+  const { offsetMsgId: id, brokerName } = await send('orders', { body: 'paid' });
+  const { entry, bodySha256 } = await api.ok<Api.Receipt>(`GET /messages/${id}/receipt`);
+  t.is(bodySha256, createHash('sha256').update('paid').digest('hex'));
+  t.like(entry, { brokerName, replicas: [{ nodeId: 'n1', state: 'same' }] });
+  const { items } = await api.ok<Api.LogEntries>(`GET /log-entries/${entry?.index}`);
+  t.like(
+    items.find((one) => one.brokerName === brokerName),
+    { ...entry, kind: 'data', records: 1, messages: [{ id }] },
+  );
+  t.like(await api.ok('GET /log-entries/999999999'), { items: [], missing: [] });
+});
+
+test.serial('clients are found by their id or address, and brokers by their address', async (t) => {
+  const options = { namesrvAddr: cluster.namesrvAddr, logger: false, instanceName: 'Till-7' } as const;
+  await using producer = new DefaultMQProducer('tills', options);
+  await producer.send({ topic: 'orders', body: 'x' });
+  const find = (search = ''): Promise<Api.Clients> =>
+    api.ok(`GET /clients?search=${encodeURIComponent(search)}`);
+  const client = await until(async () => (await find('till-7')).items[0]);
+  t.like(client, { role: 'producer', group: 'tills' });
+  t.like((await find(client.addresses[0])).items, [{ clientId: client.clientId }]);
+  t.is((await find('127.0.0.1')).servers.length, 2);
+  t.like(await find('nobody'), { items: [], servers: [], more: false });
 });
 
 test.serial('dead letters are resent once by their reason, exported and discarded', async (t) => {
@@ -257,4 +324,59 @@ test.serial('a search without a topic says how many it has left out, and can go 
   t.like(await api.ok(`GET /message-search?text=far&after=${next}`), {
     ...{ items: [{ topic: 'mail' }], unsearchedTopics: 0, next: null },
   });
+});
+
+test.serial('no response has a masked value, and copies and corrected letters keep it', async (t) => {
+  const masking = await TestConsole.start(cluster, { mask: ['card'] });
+  t.teardown(() => masking.close());
+  await api.ok('POST /topics', { topic: 'cards', queues: 1 });
+  const [body, properties] = ['{"card":"SECRET","n":1}', { card: 'SECRET' }];
+  const { offsetMsgId: id } = await send('cards', { body, properties, keys: ['m'] });
+  await send('cards', { body: gzipSync(body).toString('base64'), encoding: 'base64' });
+  await send('cards', { body, delayMs: HOUR });
+  const shown = '{"card":"***masked-1***","n":1}';
+  const take = async (from: TestConsole, count: number, action: string): Promise<Api.ReceivedMessage[]> => {
+    const items = await receive('tills', 'cards', count, from);
+    await api.ok('POST /groups/tills/topics/cards/settle', {
+      receipts: items.map(({ receipt }) => receipt),
+      action,
+    });
+    return items;
+  };
+  const seen = { body: shown, masked: true };
+  t.like(await take(masking, 2, 'dead-letter'), [seen, seen]);
+  const receipt = await masking.ok<Api.Receipt>(`GET /messages/${id}/receipt`);
+  t.is(receipt.bodySha256, null);
+  for (const path of [
+    ...[
+      `messages/${id}`,
+      'messages?topic=cards',
+      'messages?topic=cards&key=m',
+      'message-search?text=m&topic=cards',
+    ],
+    ...['message-scan?topic=cards&bodies=true', `log-entries/${receipt.entry?.index}`, 'timers'],
+    ...['dead-letters/tills', 'dead-letters/tills/export', 'topics/cards/fields?paths=card'],
+  ]) {
+    const { text } = await masking.ask(`GET /${path}`);
+    t.true(text.includes('***masked-1***') && !/SECRET|H4sI/.test(text), `${path}: ${text}`);
+  }
+  t.notRegex((await masking.ask('GET /dead-letters/tills/export')).text, /"body(Base64)?"/);
+  const scanned = (condition: string) =>
+    masking.ask(`GET /message-scan?topic=cards&condition=${encodeURIComponent(condition)}`);
+  for (const condition of ["card='S'", "/* it's */ card > 'S'", "-- it's\ncard > 'S'", '--card > 1'])
+    t.regex((await scanned(condition)).text, /card is masked/, condition);
+  t.is((await scanned("kind = 'card'")).status, 200);
+
+  const copy = { body: shown.replace('1}', '2}'), properties: { card: '***masked***' } };
+  for (const refused of [copy, { ...copy, body: 'x' }, { body: shown }])
+    t.is(await masking.outcome('POST /topics/cards/messages', refused), 'invalid-request');
+  t.like(await masking.ok('POST /topics/cards/messages', { ...copy, copyOf: id }), { command: null });
+  t.like(await take(api, 1, 'acknowledge'), [{ body: '{"card":"SECRET","n":2}', properties }]);
+
+  const [letter] = (await masking.ok<Api.Letters>('GET /dead-letters/tills?key=m')).items;
+  const resend = { letters: { ids: [letter?.id] }, body: shown.replace('1}', '3}') };
+  t.is(await api.outcome('POST /dead-letters/tills/resend', resend), 'invalid-request');
+  t.like(await masking.ok('POST /dead-letters/tills/resend', resend), { resent: 1 });
+  t.like(await masking.ok('POST /dead-letters/tills/resend', resend), { resent: 0, resentBefore: 1 });
+  t.like(await take(api, 1, 'acknowledge'), [{ body: '{"card":"SECRET","n":3}', properties }]);
 });

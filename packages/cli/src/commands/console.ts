@@ -1,9 +1,11 @@
 import { asError, portsWithTls } from '@ledgermq/client/internal';
 import { consolePortFrom, type LocalCluster } from '@ledgermq/cluster';
-import { startConsole, type ConsoleServer } from '@ledgermq/console/internal';
+import { protobufTypes, startConsole } from '@ledgermq/console/internal';
+import type { ConsoleOptions, ConsoleServer } from '@ledgermq/console/internal';
 import { isHostPort, splitHostPort } from '@ledgermq/protocol/internal';
 import { readTextFile } from '@ledgermq/settings/internal';
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { readFile } from 'node:fs/promises';
 import process from 'node:process';
 import { CommandError, UsageError } from '../errors.ts';
 import { examples } from '../options/common-options.ts';
@@ -23,6 +25,9 @@ interface Options extends SecurityOptions {
   readonly readOnly: boolean;
   readonly allowAnonymous: boolean;
   readonly adminToken?: string;
+  readonly mask?: readonly string[];
+  readonly protobuf?: ReadonlyMap<string, string>;
+  readonly protobufDescriptors?: string;
 }
 
 export function addConsole(program: Command): void {
@@ -47,6 +52,13 @@ export function addConsole(program: Command): void {
     .option('--https-key <file>', 'and this private key')
     .option('--read-only', 'refuse all changes, sends and receives', false)
     .option('--allow-anonymous', 'serve other machines although the cluster has no access control', false)
+    .option('--mask <name,...>', 'hide the values of these JSON fields and properties; repeatable', parseMask)
+    .option(
+      '--protobuf <topic=type>',
+      'decode the bodies of a topic as this message; repeatable',
+      parseBodyType,
+    )
+    .option('--protobuf-descriptors <file>', 'these types, from `protoc --include_imports -o FILE`')
     .addOption(token.env('LEDGERMQ_ADMIN_TOKEN'))
     .addHelpText(
       'after',
@@ -82,12 +94,14 @@ async function run(options: Options): Promise<void> {
     throw new UsageError('give both --https-cert and --https-key, or neither');
   const namesrvs = parseAddresses(options.namesrv);
   const ports = portsOf(options);
+  const display = { mask: options.mask, bodyTypes: await bodyTypesOf(options) };
   const start = async (): Promise<ConsoleServer> =>
     startConsole({
       ...{ namesrvs, ports, listen: splitHostPort(listen), url, readOnly, allowAnonymous, log: warn },
       https:
         httpsCert && httpsKey ? { cert: readTextFile(httpsCert), key: readTextFile(httpsKey) } : undefined,
       tasks: consoleTasks(ports.tls, options.adminToken),
+      ...display,
     });
   const server = await start().catch((error: unknown) => {
     throw new CommandError(`cannot serve at ${listen}: ${asError(error).message}`);
@@ -100,6 +114,35 @@ async function run(options: Options): Promise<void> {
   );
   await stopped;
   await server.close();
+}
+
+async function bodyTypesOf({
+  protobuf,
+  protobufDescriptors: file,
+}: Options): Promise<ConsoleOptions['bodyTypes']> {
+  if (protobuf === undefined && file === undefined) return undefined;
+  if (protobuf === undefined || file === undefined)
+    throw new UsageError('give both --protobuf and --protobuf-descriptors, or neither');
+  try {
+    return await protobufTypes(await readFile(file), protobuf);
+  } catch (error) {
+    throw new CommandError(`cannot use ${file}: ${asError(error).message}`);
+  }
+}
+
+function parseMask(text: string, before: readonly string[] = []): string[] {
+  const names = text.split(',').map((name) => name.trim());
+  // These would match no field, and so hide nothing.
+  if (names.some((name) => !/[^_-]/.test(name) || /["\\]|^\$\./.test(name) || name.length > 64))
+    throw new InvalidArgumentError('expected names of fields, such as password,cardNumber.');
+  return [...before, ...names];
+}
+
+function parseBodyType(text: string, before: ReadonlyMap<string, string> = new Map()): Map<string, string> {
+  const [, topic, type] = /^([^=]+)=([\w.]+)$/.exec(text) ?? [];
+  if (topic === undefined || type === undefined)
+    throw new InvalidArgumentError('expected a topic and a message type, such as orders=shop.Order.');
+  return new Map([...before, [topic, type]]);
 }
 
 function parseListen(text: string): string {

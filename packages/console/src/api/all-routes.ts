@@ -4,6 +4,7 @@ import { clusterRoutes } from './routes/cluster.ts';
 import { deadLetterRoutes } from './routes/dead-letters.ts';
 import { groupDetailRoutes } from './routes/group-details.ts';
 import { groupRoutes } from './routes/groups.ts';
+import { lookupRoutes } from './routes/lookups.ts';
 import { membershipRoutes } from './routes/membership.ts';
 import { messageRoutes } from './routes/messages.ts';
 import { messagingRoutes } from './routes/messaging.ts';
@@ -23,6 +24,7 @@ export const ROUTES: readonly Route[] = [
   ...groupDetailRoutes,
   ...messagingRoutes,
   ...messageRoutes,
+  ...lookupRoutes,
   ...deadLetterRoutes,
   ...waitingRoutes,
   ...changeRoutes,

@@ -2,6 +2,7 @@ import type { Static, TObject } from 'typebox';
 import type { Caller } from '../callers/caller.ts';
 import type { Gaps } from '../callers/gaps.ts';
 import type { NodeControl } from '../callers/node-control.ts';
+import type { Display } from '../display/display.ts';
 
 type Of<Schema> = Schema extends TObject ? Static<Schema> : undefined;
 type Frozen<Value> = Value extends object ? { readonly [Key in keyof Value]: Frozen<Value[Key]> } : Value;
@@ -16,6 +17,7 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   readonly body: Body;
   /** Reaches the cluster with the keys of the user. */
   readonly caller: Caller;
+  readonly display: Display;
   /** Becomes `missing` in the response. */
   readonly gaps: Gaps;
   readonly nodes: NodeControl;

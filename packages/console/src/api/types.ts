@@ -10,5 +10,6 @@ export type * from './schemas/session.ts';
 export type * from './schemas/topics.ts';
 export type * from './schemas/changes.ts';
 export type * from './schemas/dead-letters.ts';
+export type * from './schemas/lookups.ts';
 export type * from './schemas/messages.ts';
 export type * from './schemas/waiting.ts';

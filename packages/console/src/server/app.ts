@@ -6,6 +6,7 @@ import { ROUTES } from '../api/all-routes.ts';
 import type { Operation } from '../api/route.ts';
 import { Session, SignIn } from '../api/schemas/session.ts';
 import { LocalNodes } from '../callers/local-nodes.ts';
+import { displayOf } from '../display/display.ts';
 import { Problem } from '../errors.ts';
 import { Entrance } from './entrance.ts';
 import { execute } from './execute.ts';
@@ -38,6 +39,7 @@ export const OPERATIONS: readonly Operation[] = [...SESSION_OPERATIONS, ...ROUTE
 export async function createApp(options: ConsoleOptions, places: Places): Promise<App> {
   const entrance = new Entrance(options);
   const local = options.local === undefined ? null : new LocalNodes(options.local, options.log);
+  const display = displayOf(options);
   const app = guardedServer(options);
   const description = JSON.stringify(describeApi(OPERATIONS, entrance.cookieName));
   app.get('/api/openapi.json', (_request, reply) => reply.type('application/json').send(description));
@@ -57,7 +59,7 @@ export async function createApp(options: ConsoleOptions, places: Places): Promis
         places.execute(request.raw);
         const context = { readOnly: options.readOnly ?? false, nodes: { tasks: options.tasks, local } };
         await entrance.use(identities.get(request) ?? null, (caller) =>
-          execute(route, { ...context, caller, log: options.log }, request, reply),
+          execute(route, { ...context, caller, display, log: options.log }, request, reply),
         );
         return reply;
       },

@@ -6,7 +6,7 @@ import { Problem } from '../errors.ts';
 import { detailsOf } from './problems.ts';
 import { readBody, readParameters } from './validation.ts';
 
-interface Context extends Pick<Call, 'caller' | 'nodes'> {
+interface Context extends Pick<Call, 'caller' | 'display' | 'nodes'> {
   readonly readOnly: boolean;
   readonly log: (line: string) => void;
 }
@@ -14,7 +14,7 @@ interface Context extends Pick<Call, 'caller' | 'nodes'> {
 /** Checks a request against the schemas of its route, calls that, and sends its result. */
 export async function execute(
   route: Route,
-  { caller, nodes, readOnly, log }: Context,
+  { caller, display, nodes, readOnly, log }: Context,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<void> {
@@ -33,7 +33,16 @@ export async function execute(
   const { timeout = 0 } = socket;
   if (changes) socket.setTimeout(0);
   try {
-    const result = await route.handle({ params, query, body, caller, gaps, nodes, signal: gone.signal });
+    const result = await route.handle({
+      params,
+      query,
+      body,
+      caller,
+      display,
+      gaps,
+      nodes,
+      signal: gone.signal,
+    });
     if (route.answer === null) return await sendFile(result as Download, reply, log);
     gaps.add(...caller.cluster.gaps());
     reply.send({ ...result, command: safeCommand(result), missing: gaps.list });

@@ -1,8 +1,9 @@
 import type { LocalCluster } from '@ledgermq/cluster';
 import type { ClusterAddress } from '../callers/caller.ts';
 import type { AdminPortTasks } from '../callers/node-control.ts';
+import type { DisplayOptions } from '../display/display.ts';
 
-export interface ConsoleOptions extends Omit<ClusterAddress, 'probes'> {
+export interface ConsoleOptions extends Omit<ClusterAddress, 'probes'>, DisplayOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** The address under which people reach it, if that is another: a name, or a proxy. */
   readonly url?: URL | undefined;

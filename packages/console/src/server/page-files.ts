@@ -11,6 +11,9 @@ const TYPES: Readonly<Record<string, string>> = {
   '.txt': 'text/plain; charset=utf-8',
 };
 
+/** For the worker that runs a user's condition. A worker has the policy of its own response, not that of its page. */
+const CONDITION_POLICY = "default-src 'none'; script-src 'unsafe-eval'";
+
 /** Adds a route for each file of the built page, so no request names a path on disk. */
 export function addPage(app: FastifyInstance): void {
   // By the name of the package, because this module may be part of a bundle.
@@ -26,6 +29,8 @@ export function addPage(app: FastifyInstance): void {
     const caching = path.startsWith('/assets/') ? 'public, max-age=31536000, immutable' : 'no-cache';
     app.get(path, (request, reply) => {
       reply.type(type).headers({ 'cache-control': caching, vary: 'accept-encoding' });
+      if (path.startsWith('/assets/condition-worker-'))
+        reply.header('content-security-policy', CONDITION_POLICY);
       if (compressed === null || !/\bgzip\b/.test(request.headers['accept-encoding'] ?? ''))
         return reply.send(plain);
       return reply.header('content-encoding', 'gzip').send(compressed);

@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
 import { SysFlag, type MessageRecord } from '@ledgermq/protocol';
 import { decompressWithin, parsedJson } from '@ledgermq/protocol/internal';
+import type { Display } from '../../display/display.ts';
+import type { BodyType } from '../../display/protobuf.ts';
 import type { Body } from '../schemas/messages.ts';
 
 export interface BodyLimits {
@@ -9,10 +11,14 @@ export interface BodyLimits {
   readonly inflatedBytes: number;
   /** Of the part that is returned. */
   readonly shownBytes: number;
+  /** Of a protobuf body, which is decoded in one step. */
+  readonly decodedBytes: number;
 }
 
-export const PREVIEW: BodyLimits = { inflatedBytes: 262_144, shownBytes: 200 };
-export const WHOLE: BodyLimits = { inflatedBytes: 4_194_304, shownBytes: 1_048_576 };
+export const PREVIEW: BodyLimits = { inflatedBytes: 262_144, shownBytes: 200, decodedBytes: 16_384 };
+export const SCANNED: BodyLimits = { inflatedBytes: 262_144, shownBytes: 65_536, decodedBytes: 65_536 };
+export const WHOLE: BodyLimits = { inflatedBytes: 4_194_304, shownBytes: 1_048_576, decodedBytes: 262_144 };
+export const UNCUT: BodyLimits = { ...WHOLE, shownBytes: Infinity };
 
 /** A larger body that begins and ends like JSON is taken for it. */
 const PARSED_BYTES_MAX = 65_536;
@@ -25,14 +31,18 @@ const COMPRESSIONS: ReadonlyMap<number, Body['compression']> = new Map([
 /** Control characters other than white space and escape. */
 const NO_TEXT = /[\u0000-\u0008\u000e-\u001a\u001c-\u001f]/;
 
-/** Recognises a body. It undoes the compression of the client library and, within that, gzip by the application. */
-export function bodyOf(
-  { body: stored, sysFlag }: Pick<MessageRecord, 'body' | 'sysFlag'>,
-  limits: BodyLimits,
-): Body {
+type Stored = Pick<MessageRecord, 'body' | 'sysFlag'>;
+
+interface Inflated extends Pick<Body, 'compression'> {
+  readonly bytes: Buffer;
+  /** False if it is damaged or too large. */
+  readonly isPlain: boolean;
+}
+
+/** Undoes the compression of the client library and, within that, gzip by the application. */
+export function inflated({ body, sysFlag }: Stored, limits: BodyLimits): Inflated {
   let compression: Body['compression'] = null;
-  let bytes = stored;
-  let kind: Body['kind'];
+  let bytes = body;
   try {
     if ((sysFlag & SysFlag.COMPRESSED) !== 0) {
       compression = COMPRESSIONS.get(sysFlag & SysFlag.COMPRESSION_MASK) ?? null;
@@ -42,23 +52,52 @@ export function bodyOf(
       compression = 'gzip';
       bytes = gunzipSync(bytes, { maxOutputLength: limits.inflatedBytes });
     }
-    kind = kindOf(bytes);
+    return { bytes, compression, isPlain: true };
   } catch {
-    kind = 'compressed';
+    return { bytes, compression, isPlain: false };
   }
+}
+
+/** Recognises a body of a topic, decodes it and masks it. */
+export function bodyOf(
+  stored: Stored,
+  limits: BodyLimits,
+  { mask, bodyTypes }: Display,
+  topic: string,
+): Body {
+  const { bytes: plain, compression, isPlain } = inflated(stored, limits);
+  const found = isPlain ? kindOf(plain) : 'compressed';
+  const type = found === 'json' || found === 'compressed' ? undefined : bodyTypes.get(topic);
+  const { json = null, protobuf = null } = type === undefined ? {} : decoded(plain, type, limits);
+  const kind = json === null ? found : 'json';
+  const about = { kind, compression, storedBytes: stored.body.length, bytes: plain.length, protobuf };
+  // Bytes that cannot be read may have the values that are to be hidden.
+  if (!mask.isEmpty && (!isPlain || (type !== undefined && json === null)))
+    return { ...about, content: '', truncated: true, masked: true };
+  const bytes = json ?? plain;
   const isText = kind === 'json' || kind === 'text';
   let end = Math.min(bytes.length, limits.shownBytes);
   // Not in the middle of a character.
   while (isText && ((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
-  const content = bytes.toString(isText ? 'utf8' : 'base64', 0, end);
-  return {
-    kind,
-    compression,
-    storedBytes: stored.length,
-    bytes: bytes.length,
-    content,
-    truncated: end < bytes.length,
-  };
+  const part = bytes.subarray(0, end);
+  const shown = mask.body(part);
+  const content = shown.toString(isText ? 'utf8' : 'base64');
+  return { ...about, content, truncated: end < bytes.length, masked: shown !== part };
+}
+
+function decoded(
+  bytes: Buffer,
+  type: BodyType,
+  { decodedBytes }: BodyLimits,
+): { readonly json: Buffer | null; readonly protobuf: Body['protobuf'] } {
+  const failed = (problem: string) => ({ json: null, protobuf: { type: type.name, problem } });
+  if (bytes.length > decodedBytes) return failed(`it has more than ${decodedBytes} bytes`);
+  try {
+    return { json: Buffer.from(type.decode(bytes)), protobuf: { type: type.name, problem: null } };
+  } catch {
+    // The error may quote a value.
+    return failed('it is damaged, nested too deeply, or of another type');
+  }
 }
 
 function kindOf(bytes: Buffer): Body['kind'] {

@@ -18,7 +18,7 @@ export async function searchMessages(
 ): Promise<{ items: MessageSummary[]; unsearchedTopics: number; next: string | null }> {
   const { caller, gaps } = call;
   const copy = await caller.admin.messages.findByOffsetId(text, gaps);
-  if (copy !== null) return { items: [summaryOf(copy)], unsearchedTopics: 0, next: null };
+  if (copy !== null) return { items: [summaryOf(copy, call.display)], unsearchedTopics: 0, next: null };
   const topics =
     topic === undefined ? (await caller.admin.topics.names()).filter((name) => name > after).sort() : [topic];
   let found = await withKey(call, text, topics.slice(0, TOPICS_MAX), topic !== undefined);
@@ -34,7 +34,7 @@ export async function searchMessages(
 
 /** The newest first. @param isNamed whether a topic that the user may not read is an error */
 async function withKey(
-  { caller, gaps }: Call,
+  { caller, display, gaps }: Call,
   key: string,
   topics: readonly string[],
   isNamed: boolean,
@@ -43,7 +43,7 @@ async function withKey(
     mapConcurrently(topics, TOPICS_AT_ONCE, async (topic) => {
       try {
         const messages = await caller.admin.messages.findByKey({ topic, key, uniqueKey: false }, [name]);
-        return messages.map((message) => summaryOf(message));
+        return messages.map((message) => summaryOf(message, display));
       } catch (error) {
         if (isNamed || !(error instanceof AccessDeniedException)) throw error;
         gaps.add({ source: 'topics that you may not read', reason: error.message });

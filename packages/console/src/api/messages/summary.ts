@@ -1,15 +1,24 @@
 import { sentTopicOf, type StoredMessage } from '@ledgermq/client/internal';
+import type { Display } from '../../display/display.ts';
 import type { MessageSummary } from '../schemas/messages.ts';
 import { bodyOf, PREVIEW, type BodyLimits } from './body.ts';
 
-/** It keeps no reference to the record, so a page of large messages takes little memory. */
-export function summaryOf(message: StoredMessage, limits: BodyLimits = PREVIEW): MessageSummary {
+export function copyOf(message: StoredMessage): Omit<MessageSummary, 'body'> {
   const { offsetMsgId: id, msgId, topic: storedIn, brokerName, queueId, queueOffset } = message;
   return {
     ...{ id, msgId, topic: sentTopicOf(message), storedIn, brokerName, queueId, queueOffset },
     ...{ storedAt: message.storeTimestamp, tag: message.tags, keys: [...message.keys] },
-    body: bodyOf(message.record, limits),
   };
+}
+
+/** It keeps no reference to the record, so a page of large messages takes little memory. */
+export function summaryOf(
+  message: StoredMessage,
+  display: Display,
+  limits: BodyLimits = PREVIEW,
+): MessageSummary {
+  const copy = copyOf(message);
+  return { ...copy, body: bodyOf(message.record, limits, display, copy.topic) };
 }
 
 /** The options of a command for those values that are given. */

@@ -5,7 +5,6 @@ import {
   failureOf,
   ledgermq,
   operand,
-  letterJson,
   meets,
 } from '@ledgermq/client/internal';
 import type {
@@ -18,6 +17,7 @@ import type {
 import { dlqTopicOf } from '@ledgermq/protocol';
 import { GROUPS } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
+import { exportedLetter, restoredBody } from '../messages/masking.ts';
 import { LIMIT, newestPage, rangesOf, timeCursorOf } from '../messages/newest-page.ts';
 import { flagsOf, momentOf, summaryOf } from '../messages/summary.ts';
 import { matching, narrowed, pageOf } from '../paging.ts';
@@ -86,7 +86,7 @@ export const deadLetterRoutes: readonly Route[] = [
       const ranges = await rangesOf(call, dlqTopicOf(group), query.since, until);
       const where = (letter: StoredMessage): boolean => meets(letter, query);
       const page = await newestPage(call, ranges, { cursor, limit, where }, async (letter) => ({
-        ...summaryOf(letter),
+        ...summaryOf(letter, call.display),
         failure: failureLine(failureOf(letter)),
         failedAt: failedAt(letter),
         resentAt: (await caller.admin.deadLetters.findResent(letter, group))?.storeTimestamp ?? null,
@@ -137,7 +137,7 @@ export const deadLetterRoutes: readonly Route[] = [
         query,
       );
       async function* lines(): AsyncGenerator<object> {
-        for await (const letter of letters) yield letterJson(letter, params.group);
+        for await (const letter of letters) yield exportedLetter(letter, params.group, call.display);
       }
       return { fileName: `${params.group}-dead-letters.jsonl`, lines: lines() };
     },
@@ -155,9 +155,7 @@ export const deadLetterRoutes: readonly Route[] = [
     async handle(call) {
       const { params, query, body, caller, signal } = call;
       const [{ group }, { dryRun = false }, { letters, toTopic = false, rate }] = [params, query, body];
-      const edited = body.body === undefined ? undefined : Buffer.from(body.body);
-      if (edited !== undefined && !('ids' in letters && letters.ids.length === 1))
-        throw new Problem('invalid-request', 'body needs the id of exactly one letter');
+      const edited = body.body === undefined ? undefined : await editedBody(call, group, letters, body.body);
       const options = { dryRun, toTopic, force: false, body: edited, ...(rate !== undefined && { rate }) };
       const counts = { resent: 0, resentBefore: 0, failed: 0 };
       const errors = new Set<string>();
@@ -232,6 +230,18 @@ export const deadLetterRoutes: readonly Route[] = [
     },
   }),
 ];
+
+async function editedBody(
+  { caller, display }: Call,
+  group: string,
+  letters: LetterSelection,
+  body: string,
+): Promise<Buffer> {
+  const [id, another] = 'ids' in letters ? letters.ids : [];
+  if (id === undefined || another !== undefined)
+    throw new Problem('invalid-request', 'body needs the id of exactly one letter');
+  return restoredBody(display, Buffer.from(body), await caller.admin.deadLetters.require(id, group));
+}
 
 /** A change or an export must not leave out a broker group. */
 function allQueuesOf({ caller }: Call, group: string): Promise<QueueRange[]> {

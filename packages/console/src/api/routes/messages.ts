@@ -8,6 +8,7 @@ import {
   mapConcurrently,
 } from '@ledgermq/client/internal';
 import type { Static } from 'typebox';
+import { MASKED_PROPERTY } from '../../display/mask.ts';
 import { Problem } from '../../errors.ts';
 import { WHOLE } from '../messages/body.ts';
 import { LIMIT, newestPage, pageAfter, rangesOf, timeCursorOf, type Page } from '../messages/newest-page.ts';
@@ -68,20 +69,20 @@ export const messageRoutes: readonly Route[] = [
     params: MessagePath,
     query: MessageQuery,
     answer: Message,
-    async handle({ params: { id }, query, caller, gaps }) {
+    async handle({ params: { id }, query, caller, display, gaps }) {
       const { explainer } = caller.admin;
       const located = await explainer.locate(id, query.topic, gaps);
       const { steps, message } = await explainer.journey(located, gaps);
       if (message === null) throw gaps.notFound(`message ${id} in ${located.topic}`);
       const { bornTimestamp: bornAt, bornHost, shardingKey, reconsumeTimes } = message;
       return {
-        ...summaryOf(message, WHOLE),
+        ...summaryOf(message, display, WHOLE),
         ...{ bornAt, bornHost, shardingKey, failures: Math.max(0, reconsumeTimes), journey: steps },
-        properties: Array.from(message.properties, ([name, value]) => ({
-          name,
-          value,
-          system: !isOwnProperty(name),
-        })),
+        properties: Array.from(message.properties, ([name, value]) => {
+          const system = !isOwnProperty(name);
+          const masked = !system && display.mask.covers(name);
+          return { name, value: masked ? MASKED_PROPERTY : value, system, masked };
+        }),
         command: ledgermq('messages', 'show', message.offsetMsgId),
       };
     },
@@ -143,7 +144,7 @@ async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<
     const ranges = await rangesOf(call, topic, since, until);
     if (ranges.length === 0) throw gaps.notFound(`topic ${topic}`);
     const filter = tag === undefined ? undefined : ({ type: 'TAG', expression: tag } as const);
-    return newestPage(call, ranges, { cursor, limit, filter }, (message) => summaryOf(message));
+    return newestPage(call, ranges, { cursor, limit, filter }, (message) => summaryOf(message, call.display));
   }
   const lookup = {
     topic,
@@ -153,7 +154,7 @@ async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<
     end: until === undefined ? undefined : until - 1,
   };
   const found = await gaps.fromBrokers((name) => caller.admin.messages.findByKey(lookup, [name]));
-  const items = found.flatMap((own) => own.toReversed().map((message) => summaryOf(message)));
+  const items = found.flatMap((own) => own.toReversed().map((message) => summaryOf(message, call.display)));
   // Beyond this number a broker may have left out newer messages than another has returned.
   const size = Math.max(1, Math.min(limit, FOUND_MAX - 1 - cursor.shown));
   return pageAfter(

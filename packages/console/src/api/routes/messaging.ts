@@ -6,7 +6,6 @@ import {
   ledgermq,
   operand,
   onEach,
-  ownProperties,
   receiveFrom,
   settleAt,
 } from '@ledgermq/client/internal';
@@ -16,7 +15,9 @@ import { isUtf8 } from 'node:buffer';
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Static } from 'typebox';
+import type { Display } from '../../display/display.ts';
 import { Problem } from '../../errors.ts';
+import { contentOf, restoredContent } from '../messages/masking.ts';
 import { previewReceive, previewSend } from '../messages/previews.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
@@ -60,14 +61,17 @@ export const messagingRoutes: readonly Route[] = [
     async handle(call) {
       const { params, query, body: message, caller, signal } = call;
       const [{ topic }, { dryRun = false }] = [params, query];
-      const { body, encoding = 'utf8', tag, keys, properties, shardingKey, brokerName, delayMs } = message;
+      const { body, encoding = 'utf8', tag, keys, shardingKey, brokerName, delayMs } = message;
       if (encoding === 'base64' && !BASE64.test(body))
         throw new Problem('invalid-request', 'body is not base64');
       if (brokerName !== undefined && shardingKey !== undefined)
         throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
-      const size = counted(Buffer.byteLength(body, encoding), 'byte');
+      const { isRestored, ...content } = await restoredContent(call, message);
+      const size = counted(content.body.length, 'byte');
       const effect = `stores a new ${(delayMs ?? 0) > 0 ? 'delayed ' : ''}message of ${size} in ${topic}`;
-      const change = { dryRun, effect, warnings: [], command: sendCommand(topic, message) };
+      // The command would store the masks.
+      const command = isRestored ? null : sendCommand(topic, message);
+      const change = { dryRun, effect, warnings: [], command };
       if (dryRun) {
         const { readers, warnings } = await previewSend(call, topic);
         return { ...change, effect: effect + readers, warnings };
@@ -76,10 +80,9 @@ export const messagingRoutes: readonly Route[] = [
         await caller.producer.send(
           {
             topic,
-            body: Buffer.from(body, encoding),
+            ...content,
             tags: tag,
             keys,
-            properties,
             shardingKey,
             delayTimeMs: delayMs,
           },
@@ -202,7 +205,7 @@ async function takeRound(call: ReceiveCall, brokers: readonly string[]): Promise
     const surplus: ReceivedMessage[] = [];
     for (const message of signal.aborted ? [] : (taken ?? [])) {
       // Bodies grow when they are decompressed.
-      const item = bytes < RECEIVED_BYTES_MAX ? messageJson(message, brokerName) : null;
+      const item = bytes < RECEIVED_BYTES_MAX ? messageJson(message, brokerName, call.display) : null;
       if (item === null) surplus.push(message);
       else items.push(item);
       bytes += item?.body?.length ?? 0;
@@ -218,16 +221,19 @@ async function takeRound(call: ReceiveCall, brokers: readonly string[]): Promise
 function messageJson(
   { record, attempt, lease, queueId, queueOffset }: ReceivedMessage,
   brokerName: string,
+  display: Display,
 ): Result<MessageJson> {
   const message = storedMessage(record, brokerName);
-  const { msgId, storeTimestamp, tags, keys, body } = message;
+  const { msgId, storeTimestamp, tags, keys } = message;
+  const { body, properties, masked } = contentOf(message, display);
   const encoding = body === null || isUtf8(body) ? 'utf8' : 'base64';
   return {
     receipt: [queueId, queueOffset, lease, Buffer.from(brokerName).toString('base64url')].join('.'),
     ...{ attempt, msgId, brokerName, queueId, queueOffset, storedAt: storeTimestamp, tag: tags, keys },
-    properties: Object.fromEntries(ownProperties(message)),
+    properties,
     body: body?.toString(encoding) ?? null,
     encoding,
+    masked,
   };
 }
 

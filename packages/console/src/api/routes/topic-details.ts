@@ -1,6 +1,6 @@
 import { groupBy, ledgermq, operand, type QueueRange } from '@ledgermq/client/internal';
 import { PRODUCERS } from '../../callers/producers.ts';
-import { PREVIEW } from '../messages/body.ts';
+import { SCANNED } from '../messages/body.ts';
 import { jsonFields } from '../messages/json-fields.ts';
 import { newestPage, rangesOf, timeCursorOf } from '../messages/newest-page.ts';
 import { sampleOf } from '../messages/sample.ts';
@@ -10,7 +10,6 @@ import { FieldsQuery, MessageFields, Senders } from '../schemas/details.ts';
 import { TopicPath } from '../schemas/topics.ts';
 
 const LATEST = 8;
-const SEARCHED = { ...PREVIEW, shownBytes: 65_536 };
 
 /** What the newest messages of a topic tell about it. */
 export const topicDetailRoutes: readonly Route[] = [
@@ -55,8 +54,11 @@ export const topicDetailRoutes: readonly Route[] = [
       const paths = call.query.paths.split(',').map((path) => path.trim());
       const page = { cursor: timeCursorOf(undefined), limit };
       const { items } = await newestPage(call, await queuesOf(call, topic), page, (message) => {
-        const { kind, content } = summaryOf(message, SEARCHED).body;
-        return { ...summaryOf(message), fields: jsonFields(kind === 'json' ? content : '', paths) };
+        const { kind, content } = summaryOf(message, call.display, SCANNED).body;
+        return {
+          ...summaryOf(message, call.display),
+          fields: jsonFields(kind === 'json' ? content : '', paths),
+        };
       });
       return {
         paths,

@@ -106,7 +106,7 @@ export const waitingRoutes: readonly Route[] = [
       const { total, counts, timers } = await caller.admin.timers.earliest(to, gaps);
       return {
         items: await described(call, timers.slice(from), (message, { dueAt }) => {
-          return { ...summaryOf(message), dueAt, retryOf: retriedGroupOf(message) };
+          return { ...summaryOf(message, call.display), dueAt, retryOf: retriedGroupOf(message) };
         }),
         next: to < Math.min(total, TIMERS_LISTED_MAX) ? String(to) : null,
         total,
@@ -151,7 +151,13 @@ export const waitingRoutes: readonly Route[] = [
       return {
         items: await described(call, listed.slice(0, limit), (message, { checks }) => {
           const producerGroup = message.properties.get(MessageProperty.PRODUCER_GROUP) ?? '';
-          return { ...summaryOf(message), state, producerGroup, bornAt: message.bornTimestamp, checks };
+          return {
+            ...summaryOf(message, call.display),
+            state,
+            producerGroup,
+            bornAt: message.bornTimestamp,
+            checks,
+          };
         }),
         next: after === undefined ? null : `${after.at}.${after.address}`,
         open: pages.reduce((sum, { count }) => sum + count, 0),

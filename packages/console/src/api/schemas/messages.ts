@@ -37,12 +37,22 @@ export const Body = Type.Object(
     bytes: count('Size after decompression.'),
     content: text('The text or, for the last two kinds, base64.'),
     truncated: flag('Whether `content` is only the beginning.'),
+    masked: flag(
+      'Whether `content` has masks. It is empty if the masked values cannot be told from the others.',
+    ),
+    protobuf: nullable(
+      Type.Object(
+        { type: text('The message type of its topic.'), problem: nullable(text('Why it is not decoded.')) },
+        { description: 'Without a problem, `content` is ProtoJSON.' },
+      ),
+    ),
   },
   { title: 'Body' },
 );
 export type Body = Static<typeof Body>;
 
-export const SUMMARY = {
+/** A stored copy, without its body. */
+export const COPY = {
   id: text('Of this stored copy: its offsetMsgId.'),
   msgId: text('The id that the producer assigned, which all copies share.'),
   topic: text('To which it was sent.'),
@@ -53,8 +63,8 @@ export const SUMMARY = {
   storedAt: time('When this copy was stored.'),
   tag: nullable(Type.String()),
   keys: Type.Array(Type.String()),
-  body: Body,
 };
+export const SUMMARY = { ...COPY, body: Body };
 
 /** Its body is cut at 200 characters. */
 export const MessageSummary = Type.Object(SUMMARY, { title: 'MessageSummary' });
@@ -109,6 +119,7 @@ const Property = Type.Object({
   name: Type.String(),
   value: Type.String(),
   system: flag('Whether a client library or a broker has set it.'),
+  masked: flag('Whether `value` is a mask.'),
 });
 
 export const Message = answer('Message', {

@@ -4,6 +4,7 @@ import {
   BrokerName,
   CHANGE,
   count,
+  flag,
   GroupName,
   input,
   nullable,
@@ -11,6 +12,7 @@ import {
   time,
   TopicName,
 } from './common.ts';
+import { MessageId } from './messages.ts';
 
 const DAY_MS = 86_400_000;
 const Encoding = Type.Enum(['utf8', 'base64'], { description: 'Of `body`.' });
@@ -27,6 +29,12 @@ export const NewMessage = input({
   shardingKey: Type.Optional(word('Messages with the same one go to the same queue, in order.')),
   brokerName: Type.Optional(BrokerName),
   delayMs: ms('Deliver it after this time.', 0, 366 * DAY_MS),
+  copyOf: Type.Optional(
+    Type.String({
+      ...MessageId,
+      description: 'The `id` of the stored message whose values replace the masks.',
+    }),
+  ),
 });
 export type NewMessage = Static<typeof NewMessage>;
 
@@ -73,8 +81,9 @@ export const ReceivedMessage = Type.Object(
     tag: nullable(Type.String()),
     keys: Type.Array(Type.String()),
     properties: Type.Record(Type.String(), Type.String()),
-    body: nullable(text('Null if it cannot be decompressed.')),
+    body: nullable(text('Null if it cannot be decompressed, or cannot be masked.')),
     encoding: Encoding,
+    masked: flag('Whether the console has masked values in the body or the properties.'),
   },
   { title: 'ReceivedMessage' },
 );

@@ -1,0 +1,65 @@
+import { letterJson, ownProperties, sentTopicOf, type StoredMessage } from '@ledgermq/client/internal';
+import { isUtf8 } from 'node:buffer';
+import type { Display } from '../../display/display.ts';
+import type { Call } from '../route.ts';
+import type { NewMessage } from '../schemas/messaging.ts';
+import { bodyOf, inflated, UNCUT } from './body.ts';
+
+/** The content of a message for a program. */
+export interface Content {
+  /** Null if it cannot be decompressed, or cannot be masked. */
+  readonly body: Buffer | null;
+  readonly properties: Record<string, string>;
+  readonly masked: boolean;
+}
+
+/** A body without masked values keeps its bytes. One with them is decompressed and decoded, as it is shown. */
+export function contentOf(message: StoredMessage, display: Display): Content {
+  const { mask } = display;
+  const own = ownProperties(message);
+  const properties = Object.fromEntries(own.map(([name, value]) => [name, mask.property(name, value)]));
+  const shown = mask.isEmpty ? null : bodyOf(message.record, UNCUT, display, sentTopicOf(message));
+  if (shown?.masked !== true)
+    return { body: message.body, properties, masked: own.some(([name]) => mask.covers(name)) };
+  const isText = shown.kind === 'json' || shown.kind === 'text';
+  const body = shown.truncated ? null : Buffer.from(shown.content, isText ? 'utf8' : 'base64');
+  return { body, properties, masked: true };
+}
+
+/** A masked letter has its body under another name, so that `ledgermq send` refuses the line. */
+export function exportedLetter(letter: StoredMessage, group: string, display: Display): object {
+  const { body, properties, masked } = contentOf(letter, display);
+  if (!masked) return letterJson(letter, group);
+  const name = body === null || isUtf8(body) ? 'maskedBody' : 'maskedBodyBase64';
+  return {
+    ...letterJson(letter, group),
+    ...{ properties, body: undefined, bodyBase64: undefined },
+    [name]: body?.toString(name === 'maskedBody' ? 'utf8' : 'base64') ?? null,
+  };
+}
+
+/** The body to store for an edit of a message. @throws Problem if it would have a mask. */
+export function restoredBody({ mask }: Display, edited: Buffer, original: StoredMessage | null): Buffer {
+  return mask.restoredBody(edited, original && inflated(original.record, UNCUT).bytes);
+}
+
+/** The content to store for a new message. @throws Problem if it would have a mask. */
+export async function restoredContent(
+  { caller, gaps, display }: Call,
+  { body, encoding = 'utf8', properties = {}, copyOf }: NewMessage,
+): Promise<{ body: Buffer; properties: Record<string, string>; isRestored: boolean }> {
+  const given = Buffer.from(body, encoding);
+  if (copyOf === undefined && display.mask.isEmpty) return { body: given, properties, isRestored: false };
+  const original = copyOf === undefined ? null : await caller.admin.messages.findByOffsetId(copyOf);
+  if (copyOf !== undefined && original === null) throw gaps.notFound(`message ${copyOf}`);
+  const restored = restoredBody(display, given, original);
+  const entries = Object.entries(properties).map(
+    ([name, value]) =>
+      [name, display.mask.restoredProperty(name, value, original?.properties.get(name))] as const,
+  );
+  return {
+    body: restored,
+    properties: Object.fromEntries(entries),
+    isRestored: restored !== given || entries.some(([name, value]) => value !== properties[name]),
+  };
+}
