@@ -1,6 +1,7 @@
 // The tests share one cluster and one page, and run in this order.
 import { Worker } from '@ledgermq/client';
 import test, { type ExecutionContext } from 'ava';
+import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { findChromium, launch, scrollsSideways, seriousFindings } from './browser.ts';
 import { SecureUp, type Keys } from './secure-up.ts';
@@ -18,6 +19,7 @@ const VIEWS = {
   groups: 'billing',
   'groups/billing': 'Subscriptions',
   'messages?topic=orders': 'order-6',
+  'messages?topic=orders&condition=note+IS+NOT+NULL': 'Examined 6 messages',
   'dead-letters': 'shipping',
   'dead-letters/shipping': 'order-6',
   waiting: 'half-1',
@@ -146,6 +148,58 @@ inBrowser('the keyboard finds a message by its key, and its page explains it for
 
   await page.reload();
   await shown('filtered out');
+});
+
+inBrowser('a view is saved as a file without scripts, and a receipt leads to the log entry', async (t) => {
+  const downloaded = async (control: Locator): Promise<string> => {
+    const [download] = await Promise.all([page.waitForEvent('download'), control.press('Enter')]);
+    return readFileSync(await download.path(), 'utf8');
+  };
+  const html = await downloaded(button('Save view'));
+  const saved = await page.context().browser()?.newPage({ offline: true });
+  await saved?.setContent(html);
+  t.true((await saved?.getByLabel('Content').textContent())?.includes(MARKUP));
+  t.is(await saved?.locator('script, link, img, b, button, [href]').count(), 0);
+  await saved?.close();
+
+  const { entry } = JSON.parse(await downloaded(page.getByRole('link', { name: 'Receipt' }))) as {
+    entry: { index: number; replicas: { state: string }[] };
+  };
+  t.deepEqual(
+    entry.replicas.map(({ state }) => state),
+    ['same', 'same', 'same'],
+  );
+  await page.getByRole('combobox', { name: 'Search' }).fill(String(entry.index));
+  await page.getByRole('option', { name: /log index$/ }).click();
+  await shown('order-3');
+  t.deepEqual(await seriousFindings(page), []);
+
+  await page.getByRole('combobox', { name: 'Search' }).fill('127.0.0.1');
+  await page.keyboard.press('Enter');
+  await shown('Connected clients');
+  await shown('broker-a');
+  t.deepEqual(await seriousFindings(page), []);
+});
+
+inBrowser('a JavaScript condition runs only when it is submitted, and has no network', async (t) => {
+  const script = "body.note.includes('bold') && keys[0] === 'order-4'";
+  await page.goto(`/#/messages?topic=orders&script=${encodeURIComponent(script)}`);
+  await shown('This address has JavaScript in it');
+  await button('Find').click();
+  await shown('Examined 6 messages, back to the oldest');
+  t.deepEqual(await page.getByRole('row').getByRole('link').allTextContents(), ['order-4']);
+
+  const field = page.getByLabel('JavaScript on the body');
+  await field.fill('1 +');
+  await field.press('Enter');
+  await shown('SyntaxError', page.getByRole('alert'));
+  await field.fill(
+    "((request) => (request.open('GET', '/livez', false), request.send(), true))(new XMLHttpRequest())",
+  );
+  await field.press('Enter');
+  await shown('The script has failed for 6 messages');
+  // The browser reports what it has blocked.
+  mishaps.splice(0);
 });
 
 for (const [colorScheme, size] of [

@@ -5,6 +5,7 @@ import { useSession } from '../data/session.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Badge } from '../parts/layout.tsx';
 import { Brand } from './brand.tsx';
+import { SaveView } from './save-view.tsx';
 import { SCREENS } from './screens.tsx';
 import { ThemeButton } from './theme-button.tsx';
 
@@ -45,6 +46,7 @@ export function Navigation({
           <Icon name="code" />
           HTTP API
         </a>
+        <SaveView />
         <ThemeButton />
         {user !== null && (
           <button type="button" class="quiet" onClick={signOut}>

@@ -7,6 +7,8 @@ import { LettersScreen } from '../screens/dead-letters/groups.tsx';
 import { GroupLettersScreen } from '../screens/dead-letters/letters.tsx';
 import { GroupScreen } from '../screens/groups/group.tsx';
 import { GroupsScreen } from '../screens/groups/groups.tsx';
+import { ClientsScreen } from '../screens/lookups/clients.tsx';
+import { LogEntriesScreen } from '../screens/lookups/log-entries.tsx';
 import { MessageScreen } from '../screens/messages/message.tsx';
 import { MessagesScreen } from '../screens/messages/messages.tsx';
 import { NowScreen } from '../screens/now/now.tsx';
@@ -41,8 +43,14 @@ export const SCREENS: readonly Screen[] = [
   { path: 'changes', title: 'Changes', icon: 'changes', All: ChangesScreen },
 ];
 
+/** Views to which only the search field leads. */
+const LOOKUPS: readonly Partial<Screen>[] = [
+  { path: 'clients', One: ClientsScreen },
+  { path: 'log', One: LogEntriesScreen },
+];
+
 export function viewOf([first = '', name]: readonly string[]): VNode {
-  const { All, One } = SCREENS.find(({ path }) => path === first) ?? {};
+  const { All, One } = [...SCREENS, ...LOOKUPS].find(({ path }) => path === first) ?? {};
   if (name === undefined && All !== undefined) return <All />;
   if (name !== undefined && One !== undefined) return <One name={name} />;
   return <Heading title="There is no such page" about="Choose a screen, or press / to search." />;

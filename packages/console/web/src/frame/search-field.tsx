@@ -64,7 +64,7 @@ export function SearchField(): VNode {
         aria-expanded={isOpen}
         aria-controls="suggestions"
         aria-activedescendant={isOpen ? `suggestion-${active}` : undefined}
-        placeholder="Topic, group, message id or key"
+        placeholder="Topic, group, key, id, client or log index"
         autocomplete="off"
         spellcheck={false}
         maxLength={255}

@@ -8,7 +8,7 @@ import { DialogButton } from '../../parts/dialog.tsx';
 import { Choices, Field } from '../../parts/fields.tsx';
 import { Figure } from '../../parts/layout.tsx';
 import { number } from '../../text/format.ts';
-import { isEditable, isText } from '../messages/body.tsx';
+import { isEditable, isText, MaskHint } from '../messages/body.tsx';
 
 interface Selected {
   readonly group: string;
@@ -58,6 +58,7 @@ function ResendDialog({ onClose, ...selected }: Selected & { readonly onClose: (
           />
         </Field>
       )}
+      {original?.masked === true && isEditable(original) && <MaskHint />}
       <div class="fields">
         <Choices
           label="Recipients"

@@ -5,17 +5,21 @@ import { go, href, locate } from '../../data/route.ts';
 import { useResource, useSettled } from '../../data/use-resource.ts';
 import { Field, submitting } from '../../parts/fields.tsx';
 import { localTime } from '../../text/format.ts';
+import { allowScript } from './condition.ts';
 
 const SUGGESTED_TOPICS = 12;
 
 function find(field: (name: string) => string): void {
   const text = (name: string): string => field(name).trim();
   const time = (name: string): number | null => (field(name) === '' ? null : new Date(field(name)).getTime());
+  allowScript(text('script'));
   go(
     href(['messages'], {
       topic: text('topic'),
       key: text('key'),
       tag: text('tag'),
+      condition: text('condition'),
+      script: text('script'),
       since: time('since'),
       until: time('until'),
     }),
@@ -26,6 +30,10 @@ function find(field: (name: string) => string): void {
 export function MessageForm({ query }: { readonly query: URLSearchParams }): VNode {
   const [topic, setTopic] = useState(query.get('topic') ?? '');
   const [key, setKey] = useState(query.get('key') ?? '');
+  const [conditions, setConditions] = useState({
+    condition: query.get('condition') ?? '',
+    script: query.get('script') ?? '',
+  });
   const search = useSettled(topic.trim());
   const topics = useResource<Topics>(
     locate(['topics'], { search, namesOnly: true, limit: SUGGESTED_TOPICS }),
@@ -45,6 +53,19 @@ export function MessageForm({ query }: { readonly query: URLSearchParams }): VNo
       </Field>
     );
   };
+  const conditionField = (name: keyof typeof conditions, label: string, example: string): VNode => (
+    <Field label={label}>
+      <input
+        name={name}
+        class="condition"
+        placeholder={example}
+        spellcheck={false}
+        disabled={topic === '' || key !== ''}
+        value={conditions[name]}
+        onInput={(event) => setConditions({ ...conditions, [name]: event.currentTarget.value })}
+      />
+    </Field>
+  );
   return (
     <form class="card padded fields" aria-label="Find messages" onSubmit={submitting(find)}>
       <Field label="Topic">
@@ -69,12 +90,14 @@ export function MessageForm({ query }: { readonly query: URLSearchParams }): VNo
         <input
           name="tag"
           placeholder="paid || sent"
-          disabled={topic === '' || key !== ''}
+          disabled={topic === '' || key + conditions.condition + conditions.script !== ''}
           defaultValue={query.get('tag') ?? ''}
         />
       </Field>
       {timeField('since', 'Stored from')}
       {timeField('until', 'Stored before')}
+      {conditionField('condition', 'SQL92 on properties', "region = 'eu' AND TAGS = 'paid'")}
+      {conditionField('script', 'JavaScript on the body', 'body.amount > 100')}
       <button class="primary">Find</button>
     </form>
   );

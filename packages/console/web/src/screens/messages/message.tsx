@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { Message } from '../../data/api.ts';
+import { API } from '../../data/http.ts';
 import { href, locate, useRoute } from '../../data/route.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
@@ -65,6 +66,15 @@ export function MessageScreen({ name: id }: { readonly name: string }): VNode {
         title={data === null || data.keys.length === 0 ? (data?.msgId ?? id) : data.keys.join(' ')}
         parent={<a href={href(['messages'], { topic: data?.topic ?? topic })}>Messages</a>}
       >
+        {data !== null && (
+          <a
+            class="button"
+            download={`receipt-${data.id}.json`}
+            href={API + locate(['messages', data.id, 'receipt'], { topic })}
+          >
+            Receipt
+          </a>
+        )}
         {data !== null && isEditable(data.body) && (
           <DialogButton label="Edit and send a copy">
             {(close) => <SendDialog topic={data.topic} original={data} onClose={close} />}

@@ -11,6 +11,7 @@ import { Shown } from '../../parts/shown.tsx';
 import { Found } from './found.tsx';
 import { MessageForm } from './message-form.tsx';
 import { MessageTable } from './message-table.tsx';
+import { Scanned } from './scanned.tsx';
 
 const FOLLOW_MS = 1000;
 
@@ -53,6 +54,8 @@ function Results({ query }: { readonly query: URLSearchParams }): VNode {
   const [topic, key] = [query.get('topic'), query.get('key')];
   if (key !== null && !query.has('since') && !query.has('until'))
     return <Found key={`${searches} ${topic} ${key}`} text={key} topic={topic} />;
+  if (topic !== null && (query.has('condition') || query.has('script')))
+    return <Scanned key={`${searches} ${query.toString()}`} query={query} />;
   if (topic !== null) return <Listed topic={topic} query={Object.fromEntries(query)} />;
   return (
     <div class="card">

@@ -5,7 +5,7 @@ import type { Outcome } from '../../data/http.ts';
 import { locate } from '../../data/route.ts';
 import { ChangeDialog } from '../../parts/change.tsx';
 import { Field } from '../../parts/fields.tsx';
-import { isText } from './body.tsx';
+import { isText, MaskHint } from './body.tsx';
 
 interface SendProps {
   readonly topic: string;
@@ -14,13 +14,14 @@ interface SendProps {
   readonly onClose: () => void;
 }
 
-function inheritedFrom({ properties, shardingKey, body }: Message): Partial<NewMessage> {
+function inheritedFrom({ id, properties, shardingKey, body }: Message): Partial<NewMessage> {
   return {
     properties: Object.fromEntries(
       properties.flatMap(({ name, value, system }) => (system ? [] : [[name, value]])),
     ),
     encoding: isText(body) ? 'utf8' : 'base64',
     ...(shardingKey === null ? {} : { shardingKey }),
+    ...(body.masked || properties.some(({ masked }) => masked) ? { copyOf: id } : {}),
   };
 }
 
@@ -64,6 +65,7 @@ export function SendDialog({ topic, original, onClose }: SendProps): VNode {
       <Field label={original === undefined || isText(original.body) ? 'Body' : 'Body, in base64'}>
         <textarea rows={6} required spellcheck={false} {...bound('body')} />
       </Field>
+      {original?.body.masked === true && <MaskHint />}
       <div class="fields">
         <Field label="Tag">
           <input {...bound('tag')} />
