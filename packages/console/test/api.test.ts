@@ -141,6 +141,14 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
     await api.ok(`DELETE ${path}`);
     t.is(await api.outcome(`GET ${path}`), 'not-found');
   }
+  const actionsOn = async (name: string): Promise<string[]> => {
+    const changes = await api.ok<Api.Changes>(`GET /changes?limit=200&search=${name}`);
+    return [...new Set(changes.items.map(({ action }) => action))].sort();
+  };
+  t.deepEqual(
+    [await actionsOn('topic:orders'), await actionsOn('group:billing'), await actionsOn('topic:never')],
+    [['change topic', 'create topic', 'delete topic'], ['change group', 'delete group', 'reset offsets'], []],
+  );
 });
 
 test.serial(
