@@ -11,6 +11,7 @@ import {
   requireConfidential,
   type Arrival,
 } from '../src/server/guards.ts';
+import { describeApi } from '../src/server/openapi.ts';
 import { SESSION_MS, Sessions } from '../src/server/sessions.ts';
 
 const ELSEWHERE: Arrival = { headers: { host: '127.0.0.1:18090' }, remoteAddress: '192.0.2.1' };
@@ -132,4 +133,12 @@ test('a member has the version of its gRPC library, or that of its remoting prot
       { protocol: null, version: '4.9.8' },
     ],
   );
+});
+
+test('the description of the API leads below the path of a proxy', (t) => {
+  for (const [address, url] of [
+    ['https://mq.example', '/api'],
+    ['https://mq.example/ops/mq/', '/ops/mq/api'],
+  ] as const)
+    t.like(describeApi([], 'session', new URL(address)), { servers: [{ url }] });
 });

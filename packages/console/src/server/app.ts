@@ -41,7 +41,7 @@ export async function createApp(options: ConsoleOptions, places: Places): Promis
   const local = options.local === undefined ? null : new LocalNodes(options.local, options.log);
   const display = displayOf(options);
   const app = guardedServer(options);
-  const description = JSON.stringify(describeApi(OPERATIONS, entrance.cookieName));
+  const description = JSON.stringify(describeApi(OPERATIONS, entrance.cookieName, options.url));
   app.get('/api/openapi.json', (_request, reply) => reply.type('application/json').send(description));
   addPage(app);
   addSession(app, entrance);

@@ -9,7 +9,7 @@ const PROBLEM = {
 };
 
 /** The description of the API in OpenAPI 3.1, whose schemas are JSON Schema, as those of the routes are. */
-export function describeApi(operations: readonly Operation[], cookieName: string): object {
+export function describeApi(operations: readonly Operation[], cookieName: string, url?: URL): object {
   const paths: Record<string, Record<string, object>> = {};
   for (const operation of operations) {
     const path = `/v1${operation.path.replaceAll(/:(\w+)/g, '{$1}')}`;
@@ -19,7 +19,8 @@ export function describeApi(operations: readonly Operation[], cookieName: string
   return {
     openapi: '3.1.0',
     info: { title: 'LedgerMQ', version: VERSION, license: { name: 'Apache-2.0', identifier: 'Apache-2.0' } },
-    servers: [{ url: '/api' }],
+    // A proxy may serve the console below a path.
+    servers: [{ url: `${url?.pathname.replace(/\/$/, '') ?? ''}/api` }],
     security: [{ keys: [] }, { session: [] }, {}],
     paths: withReferences(paths, schemas),
     components: {
