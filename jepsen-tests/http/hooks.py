@@ -1,5 +1,8 @@
 """What Schemathesis cannot learn from the description of the API."""
 
+import re
+from urllib.parse import unquote
+
 import schemathesis
 from schemathesis.generation.meta import TestPhase
 
@@ -13,3 +16,12 @@ def before_call(ctx, case, kwargs):
     in_sequence = case.meta is not None and case.meta.phase.name == TestPhase.STATEFUL
     if in_sequence and case.query and case.query.get("dryRun") in (True, "true", ["true"], [True]):
         case.query["dryRun"] = "false"
+
+
+@schemathesis.hook
+def filter_case(ctx, case):
+    """It takes `%EB` in a generated name for an escape, sends another character for it, and still expects that the name is valid."""
+    if case.meta is None or not case.meta.generation.mode.is_positive:
+        return True
+    names = [value for key, value in (case.path_parameters or {}).items() if key in ("topic", "group")]
+    return all(re.fullmatch(r"[%|\w-]+", unquote(name), re.ASCII) for name in names)
