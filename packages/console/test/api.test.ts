@@ -215,6 +215,20 @@ test.serial('a console that does not run the nodes tells how to start a new one'
   t.is(await alone.outcome('POST /nodes/n4/start'), 'refused');
 });
 
+test.serial('a change of members is refused while another one runs', async (t) => {
+  const ends: (() => void)[] = [];
+  const run = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
+  const addMember = () => Promise.resolve({ steps: ['add it'], warnings: [], run });
+  const slow = await TestConsole.start(cluster, { local: undefined }, { addMember });
+  t.teardown(() => slow.close());
+  const first = slow.ok('POST /members', { node: 'n4' });
+  await until(() => Promise.resolve(ends.length > 0));
+  t.is(await slow.outcome('POST /members?dryRun=true', { node: 'n5' }), 'refused');
+  ends[0]?.();
+  await first;
+  t.like(await slow.ok('POST /members?dryRun=true', { node: 'n5' }), { effect: 'add it' });
+});
+
 test.serial('bad requests get problem details', async (t) => {
   const cases: readonly (readonly [string, unknown, number, RegExp])[] = [
     ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],

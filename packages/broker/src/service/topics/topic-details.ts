@@ -3,7 +3,7 @@ import type { TopicDetails } from '@ledgermq/protocol/internal';
 import type { GroupPort } from '../../replica/group-port.ts';
 
 /** Queues that are visited in one event-loop iteration. Their positions may have to be read from files. */
-const QUEUES_PER_TURN = 64;
+const QUEUES_PER_TURN = 8;
 /** Of a longer queue, this many messages at its start and as many at its end stand for all. */
 const SAMPLE = 16;
 

@@ -27,9 +27,8 @@ export const groupDetailRoutes: readonly Route[] = [
     async handle(call) {
       const { params, caller, gaps } = call;
       const { group } = params;
-      const brokers = brokersOf(
-        (await gaps.fromBrokers((name) => caller.admin.groups.get(group, [name]))).flat(),
-      );
+      const places = (await gaps.fromBrokers((name) => caller.admin.groups.get(group, [name]))).flat();
+      const brokers = brokersOf(places);
       if (brokers.length === 0) throw gaps.notFound(`consumer group ${group}`);
       const [activity, { subscriptions }, retried] = await Promise.all([
         gaps.optional('queues', () => detailedGroupActivity(caller.cluster, group, brokers)),
@@ -44,9 +43,13 @@ export const groupDetailRoutes: readonly Route[] = [
       );
       const firstOf = (queue: GroupQueue): FirstInFlight | undefined =>
         firsts.get(keyOf(queue.brokerName, queue));
+      // Otherwise an offset stands although nobody has its message.
+      const pulls = places.every(({ config }) => config.consumeEnable) && activity?.broadcasting !== true;
       const stalled = queues
         .filter(
-          (queue) => queue.stalledMs >= STALLED_MS && (queue.leases === null || firstOf(queue) !== undefined),
+          (queue) =>
+            queue.stalledMs >= STALLED_MS &&
+            ((pulls && queue.leases === null) || firstOf(queue) !== undefined),
         )
         .sort((a, b) => b.stalledMs - a.stalledMs);
       return {

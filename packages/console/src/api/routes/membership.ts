@@ -1,11 +1,14 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import { expireKnownCluster } from '../../callers/survey.ts';
+import { Problem } from '../../errors.ts';
 import { route, type Route } from '../route.ts';
 import { ClusterChange } from '../schemas/cluster.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { Joining, JoiningQuery, NewMember, NewNodePath } from '../schemas/membership.ts';
 
 const DIRECTORY = '/etc/ledgermq';
+/** The consoles that are changing members. A plan names all members, so the one that ends last would undo another. */
+const CHANGING = new WeakSet<object>();
 
 export const membershipRoutes: readonly Route[] = [
   route({
@@ -58,9 +61,19 @@ export const membershipRoutes: readonly Route[] = [
     body: NewMember,
     answer: ClusterChange,
     async handle({ query: { dryRun = false }, body: { node, replaces }, caller, nodes, signal }) {
+      const wasChanging = CHANGING.has(nodes.tasks);
       const plan = await nodes.tasks.addMember(caller.cluster, node, replaces ?? null);
-      if (!dryRun) await plan.run(signal).finally(() => expireKnownCluster(caller));
-      const lasting = `${node} first gets all messages; if the page is closed before that, the change stops, and repeating it continues`;
+      if (wasChanging || CHANGING.has(nodes.tasks))
+        throw new Problem('refused', 'another change of members is in progress; wait until it has ended');
+      if (!dryRun) {
+        CHANGING.add(nodes.tasks);
+        await plan.run(signal).finally(() => {
+          CHANGING.delete(nodes.tasks);
+          expireKnownCluster(caller);
+        });
+      }
+      const left = replaces === undefined ? '' : ` with ${replaces} drained`;
+      const lasting = `${node} first gets all messages; if the page is closed before that, the change stops${left}, and repeating it continues`;
       return {
         dryRun,
         effect: plan.steps.join(', then ') || 'nothing to do',

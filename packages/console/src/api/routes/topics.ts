@@ -27,6 +27,8 @@ import type { TopicReader, TopicSummary } from '../schemas/topics.ts';
 
 const QUEUES = 8;
 const AT_ONCE = 50;
+/** Each request reads index files in the event loop of a master. */
+const STATS_AT_ONCE = 8;
 const READERS_MAX = 100;
 
 export const topicRoutes: readonly Route[] = [
@@ -213,7 +215,7 @@ async function statsOfAll(
     return null;
   };
   const ofBroker = (name: string): Promise<(DetailedTopicStats | null)[]> =>
-    mapConcurrently(topics, AT_ONCE, (topic) =>
+    mapConcurrently(topics, STATS_AT_ONCE, (topic) =>
       caller.admin.topics.detailedStats(topic, [name]).catch(refused),
     );
   return (await gaps.optional('brokers', () => gaps.fromBrokers(ofBroker))) ?? [];

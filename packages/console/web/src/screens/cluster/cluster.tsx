@@ -81,7 +81,7 @@ export function ClusterScreen(): VNode {
         <LogLegend />
         {data !== null && (
           <DialogButton label="Add or replace a node">
-            {(close) => <MemberDialog nodes={data.nodes} onClose={close} />}
+            {(close) => <MemberDialog nodes={data.nodes} brokers={data.brokers} onClose={close} />}
           </DialogButton>
         )}
       </Heading>

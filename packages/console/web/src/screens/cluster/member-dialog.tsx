@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ClusterNode, Joining, NewMember } from '../../data/api.ts';
+import type { BrokerGroup, ClusterNode, Joining, NewMember } from '../../data/api.ts';
 import { locate } from '../../data/route.ts';
 import { useSession } from '../../data/session.ts';
 import { useResource, useSettled } from '../../data/use-resource.ts';
@@ -11,11 +11,16 @@ import { Failure, Sentence } from '../../parts/notices.tsx';
 
 interface Props {
   readonly nodes: readonly ClusterNode[];
+  readonly brokers: readonly BrokerGroup[];
   readonly onClose: () => void;
 }
 
-/** A node that waits for replicas, or else the next name of the usual kind. */
-function proposedName(nodes: readonly ClusterNode[]): string {
+/** A node whose change was interrupted, or one that waits for replicas, or else the next name of the usual kind. */
+function proposedName(nodes: Props['nodes'], brokers: Props['brokers']): string {
+  const learner = brokers
+    .flatMap(({ mode, replicas }) => (mode === 'raft' ? replicas : []))
+    .find(({ role }) => role === 'learner');
+  if (learner !== undefined) return learner.nodeId;
   const numbers = nodes.map(({ nodeId }) => Number(/^n(\d{1,2})$/.exec(nodeId)?.[1] ?? 0));
   return nodes.find(({ spare }) => spare)?.nodeId ?? `n${Math.max(nodes.length, ...numbers) + 1}`;
 }
@@ -42,9 +47,9 @@ function Steps({ node, steps }: { readonly node: string } & Pick<Joining, 'steps
 }
 
 /** Leads through the start of a new node, and then gives it replicas. */
-export function MemberDialog({ nodes, onClose }: Props): VNode {
+export function MemberDialog({ nodes, brokers, onClose }: Props): VNode {
   const { local } = useSession();
-  const [node, setNode] = useState(proposedName(nodes));
+  const [node, setNode] = useState(proposedName(nodes, brokers));
   const [host, setHost] = useState('');
   const [replaces, setReplaces] = useState('');
   const path = node === '' ? null : locate(['new-nodes', node], { host });
