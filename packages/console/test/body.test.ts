@@ -1,3 +1,4 @@
+import type { StoredMessage } from '@ledgermq/client/internal';
 import { SysFlag } from '@ledgermq/protocol';
 import test from 'ava';
 import fc from 'fast-check';
@@ -5,6 +6,7 @@ import { deflateSync, gzipSync } from 'node:zlib';
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { bodyOf, PREVIEW, WHOLE } from '../src/api/messages/body.ts';
+import { contentOf } from '../src/api/messages/masking.ts';
 import { displayOf } from '../src/display/display.ts';
 import { Mask } from '../src/display/mask.ts';
 import { protobufTypes } from '../src/display/protobuf.ts';
@@ -60,6 +62,9 @@ test('a masked value is hidden in damaged, escaped and nested JSON, and comes ba
     ['{"a":"x, "cardNumber":"4111', '{"a":"x, "cardNumber":"M-1"'],
     ['{"p":"{\\"cardNumber\\":\\"4111\\",\\"a\\":1}"}', '{"p":"{\\"cardNumber\\":\\"M-1\\",\\"a\\":1}"}'],
     ['{"p":"\\"卡\\":\\"4","卡":"\\",1"}', '{"p":"\\"卡\\":\\"M-1\\"","卡":"M-2"}'],
+    ['{"cardNumber":"4111, "卡":"Main St 5, Berlin"}', '{"cardNumber":"M-1"'],
+    ['{"cardNumber":"4"1,11"}', '{"cardNumber":"M-1"'],
+    ['{"卡":{"a":"4"1}"},"b":1}', '{"卡":"M-1"'],
     ['{"a":"cardNumber","cardNumbers":1}', '{"a":"cardNumber","cardNumbers":1}'],
   ] as const) {
     const masked = MASK.body(Buffer.from(body));
@@ -85,7 +90,7 @@ test('masking any JSON hides exactly the values with the name', (t) => {
       const hidden = (name: string, one: unknown): unknown =>
         name === '卡' ? `***masked-${++masks}***` : one;
       t.is(MASK.body(body).toString(), JSON.stringify(json, hidden, indent));
-      t.deepEqual(MASK.restoredBody(MASK.body(body), body), body);
+      t.is(String(MASK.restoredBody(Buffer.from(` ${String(MASK.body(body))}`), body)), ` ${String(body)}`);
     }),
   );
 });
@@ -104,6 +109,25 @@ test('an edit may move, drop or replace masks, but no mask is stored', (t) => {
     t.throws(() => restored(edited), { code: 'invalid-request' }, edited);
 });
 
+test('an edit does not get back damage that a mask hides', (t) => {
+  const edit = (body: string, added: string): string => {
+    const original = Buffer.from(body);
+    return String(MASK.restoredBody(Buffer.concat([MASK.body(original), Buffer.from(added)]), original));
+  };
+  for (const body of ['{"卡":"4111', '{"卡":"4111" "amount":5}'])
+    t.throws(() => edit(body, '}'), { message: /hides is damaged/ }, body);
+  const nested = JSON.stringify({ p: JSON.stringify({ 卡: '4"1' }) });
+  t.is(edit(nested.slice(0, -1), '}'), nested);
+});
+
+test('a name with dots also masks its last part', (t) => {
+  const mask = new Mask(['user.password']);
+  t.deepEqual(
+    ['user.password', 'password', 'user'].map((name) => mask.covers(name)),
+    [true, true, false],
+  );
+});
+
 test('protobuf is decoded and masked; what cannot be read is hidden while there are masks', async (t) => {
   const proto = 'message Order { int64 id = 1; string card_number = 2; Order next = 3; }';
   const { root } = protobuf.parse(`syntax = "proto3"; package shop; ${proto}`, { keepCase: true });
@@ -119,6 +143,14 @@ test('protobuf is decoded and masked; what cannot be read is hidden while there 
     protobuf: { type: 'shop.Order', problem: null },
   });
   t.is(shown(order, ['card_number']).content, '{"id":"9007199254740993","cardNumber":"***masked-1***"}');
+
+  const newer = Buffer.from(protobuf.Writer.create().uint32(8).int32(7).uint32(34).string('4111').finish());
+  const message = { topic: 't', properties: new Map(), body: newer, record: { body: newer, sysFlag: 0 } };
+  const { body, masked } = contentOf(
+    message as unknown as StoredMessage,
+    displayOf({ bodyTypes, mask: ['pin'] }),
+  );
+  t.deepEqual([String(body), masked], ['{"id":"7"}', true], 'a field that the descriptor lacks');
 
   let deep = order;
   for (let level = 0; level < 200; level += 1)

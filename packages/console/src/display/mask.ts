@@ -25,7 +25,8 @@ export class Mask {
   readonly #names: ReadonlySet<string>;
 
   constructor(names: readonly string[] = []) {
-    this.#names = new Set(names.map(plainName));
+    // `user.password` may be the name of a property, or be meant as a path.
+    this.#names = new Set(names.flatMap((name) => [name, name.split('.').at(-1) || name]).map(plainName));
   }
 
   get isEmpty(): boolean {
@@ -53,6 +54,7 @@ export class Mask {
   restoredBody(edited: Buffer, original: Buffer | null): Buffer {
     const text = edited.toString('latin1');
     if (!ANY_MASK.test(text)) return edited;
+    if (original !== null && edited.equals(this.body(original))) return original;
     const source = original?.toString('latin1') ?? '';
     const unused: (Span | undefined)[] = this.#spansIn(source);
     const restored = replaced(text, this.#spansIn(text), ({ name, from, to, quote }) => {
@@ -62,7 +64,11 @@ export class Mask {
       if (span?.name !== name || span.quote !== quote) return value;
       // Repeating a mask must not multiply a large value.
       unused[at] = undefined;
-      return source.slice(span.from, span.to);
+      const hidden = source.slice(span.from, span.to);
+      // The editor has not seen this damage, and would store it again.
+      if (!isOneValue(hidden, quote))
+        throw new Problem('invalid-request', `what mask ${at + 1} hides is damaged JSON; replace the mask`);
+      return hidden;
     });
     if (ANY_MASK.test(restored.toString('latin1'))) throw unrestorable('the body');
     return restored;
@@ -99,6 +105,17 @@ function unrestorable(what: string): Problem {
     'invalid-request',
     `${what} has a mask whose value is not known; leave each mask once, unchanged and under its name, in a copy of its message, or replace it`,
   );
+}
+
+function isOneValue(text: string, quote: string): boolean {
+  try {
+    let json = text;
+    for (let length = quote.length; length > 1; length /= 2) json = JSON.parse(`"${json}"`) as string;
+    JSON.parse(json);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** `card_number`, `cardNumber` and `Card-Number` are one name. */
@@ -144,7 +161,10 @@ function valueEnd(text: string, from: number, escapes: number): number {
       const before = backslashesBefore(text, at);
       // The string around this level ends.
       if (before % (escapes + 1) !== escapes) return at - (before % (escapes + 1));
-      if (before % (2 * escapes + 2) === escapes) inString = !inString;
+      if (before % (2 * escapes + 2) !== escapes) continue;
+      // After a missing or stray quote, nothing tells where the value ends.
+      if (inString && !mayFollowString(text, valueStart(text, at + 1), depth, escapes)) return text.length;
+      inString = !inString;
     } else if (inString) continue;
     else if (character === '{' || character === '[') depth += 1;
     else if (character === '}' || character === ']') {
@@ -153,4 +173,13 @@ function valueEnd(text: string, from: number, escapes: number): number {
     } else if (depth === 0 && (character === ',' || character === '\n')) return at;
   }
   return text.length;
+}
+
+function mayFollowString(text: string, at: number, depth: number, escapes: number): boolean {
+  let end = at;
+  while (text.charCodeAt(end) === BACKSLASH) end += 1;
+  const next = text[end];
+  // Only as the end of the string around this level.
+  if (next === '"') return end - at < escapes;
+  return next === undefined || (end === at && (depth > 0 ? ',}]:' : ',}]').includes(next));
 }

@@ -13,13 +13,14 @@ export interface Content {
   readonly masked: boolean;
 }
 
-/** A body without masked values keeps its bytes. One with them is decompressed and decoded, as it is shown. */
+/** A body keeps its bytes unless it may have masked values. It is then decompressed and decoded, as it is shown. */
 export function contentOf(message: StoredMessage, display: Display): Content {
   const { mask } = display;
   const own = ownProperties(message);
   const properties = Object.fromEntries(own.map(([name, value]) => [name, mask.property(name, value)]));
   const shown = mask.isEmpty ? null : bodyOf(message.record, UNCUT, display, sentTopicOf(message));
-  if (shown?.masked !== true)
+  // Protobuf may have fields that its descriptor lacks, and that the mask has therefore not seen.
+  if (shown === null || (!shown.masked && shown.protobuf === null))
     return { body: message.body, properties, masked: own.some(([name]) => mask.covers(name)) };
   const isText = shown.kind === 'json' || shown.kind === 'text';
   const body = shown.truncated ? null : Buffer.from(shown.content, isText ? 'utf8' : 'base64');
