@@ -13,6 +13,7 @@ import { AccessDeniedException } from '../network/access-denied.ts';
 import { askingAll, type BrokerAsking } from './broker-asking.ts';
 import type { Brokers, Cluster } from './cluster.ts';
 import { mapConcurrently } from './concurrently.ts';
+import { refusalBy } from './errors.ts';
 import { offsetIn, QUEUES_AT_ONCE, readInOrder } from './queue-reader.ts';
 import type { QueuePosition, QueueRange, ReadOptions } from './queue-reader.ts';
 import { storedMessage, type StoredMessage } from './stored-message.ts';
@@ -93,11 +94,14 @@ export class Messages {
     return broker === undefined ? null : { brokerName: broker.brokerName, address: place.offset };
   }
 
-  /** The message at a log address; null if there is none. */
+  /** The message at a log address; null if there is none. @throws MQBrokerException if the broker is busy or cannot read it. */
   async at(brokerName: string, address: number): Promise<StoredMessage | null> {
     const header = { offset: String(address) };
     const answer = await this.#cluster.askBroker(brokerName, RequestCode.VIEW_MESSAGE_BY_ID, header);
-    const [record] = answer.code === ResponseCode.SUCCESS ? readRecords(answer.body) : [];
+    // RocketMQ has no response code for this.
+    if (answer.remark?.includes('can not find message') === true) return null;
+    if (answer.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, answer);
+    const [record] = readRecords(answer.body);
     return record === undefined ? null : storedMessage(record, brokerName);
   }
 

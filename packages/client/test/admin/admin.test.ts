@@ -1,7 +1,10 @@
 import { ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { DefaultMQAdmin, MQError } from '../../src/index.ts';
+import { Cluster } from '../../src/admin/cluster.ts';
+import { Messages } from '../../src/admin/messages.ts';
 import { planQueues } from '../../src/admin/queue-plan.ts';
+import { Topics } from '../../src/admin/topics.ts';
 import { onlyGroup, startFakeCluster } from '../fake-cluster.ts';
 
 function queuesOf(
@@ -79,4 +82,16 @@ test('a broker that cannot serve a request is quoted, and not said to be silent'
     message: /^[\w-]+: .* the disk is full$/,
   });
   t.like(error, { outcome: 'unavailable' });
+});
+
+test('a message that its broker cannot return is not taken for one that has expired', async (t) => {
+  const fake = await startFakeCluster(t);
+  const group = onlyGroup(fake);
+  using cluster = new Cluster([fake.namesrvAddr]);
+  const messages = new Messages(cluster, new Topics(cluster));
+  let remark = 'can not find message by the offset, 64';
+  group.intervene = () => ({ type: 'answer', code: ResponseCode.SYSTEM_ERROR, remark });
+  t.is(await messages.at(group.brokerName, 64), null);
+  remark = 'the log is damaged at this address';
+  await t.throwsAsync(messages.at(group.brokerName, 64), { message: /the log is damaged/ });
 });

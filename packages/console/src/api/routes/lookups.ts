@@ -1,11 +1,5 @@
 import { AccessDeniedException, clientsOn, entryOnReplicas, groupBy } from '@ledgermq/client/internal';
-import {
-  foundMessageAt,
-  mapConcurrently,
-  MQError,
-  ownProperties,
-  pullQueue,
-} from '@ledgermq/client/internal';
+import { mapConcurrently, MQError, ownProperties, pullQueue } from '@ledgermq/client/internal';
 import type { MessageFilter, QueueRange, StoredMessage } from '@ledgermq/client/internal';
 import { ResponseCode } from '@ledgermq/protocol';
 import { CLIENTS_FOUND_MAX, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol/internal';
@@ -170,7 +164,7 @@ async function messagesAt<Item>(
   const items = await mapConcurrently(places, READS_AT_ONCE, async ({ brokerName, address }) => {
     signal.throwIfAborted();
     try {
-      const message = await foundMessageAt(caller.cluster, brokerName, address);
+      const message = await caller.admin.messages.at(brokerName, address);
       return message === null ? [] : [itemOf(message)];
     } catch (error) {
       if (!(error instanceof AccessDeniedException)) throw error;
