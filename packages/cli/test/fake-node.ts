@@ -70,7 +70,7 @@ export class FakeNode {
   }
 
   #status(): object {
-    for (const [id, lag] of this.#lags) this.#lags.set(id, Math.max(0, lag - 500));
+    for (const [id, lag] of this.#lags) this.#lags.set(id, Math.max(0, lag - 400));
     const { voters, learners } = this.members;
     const followers = [...voters, ...learners]
       .filter((id) => id !== this.leader)

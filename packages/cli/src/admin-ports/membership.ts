@@ -11,6 +11,12 @@ export interface Membership {
   readonly learners: readonly string[];
 }
 
+/** A wish is a whole list, so it holds only for the members that it was made from. */
+export interface MembershipChange {
+  readonly from: Membership;
+  readonly wish: Membership;
+}
+
 /** Transient rejections. */
 const PASSING: ReadonlySet<string> = new Set([
   'not-leader',
@@ -45,22 +51,41 @@ export function redundancyLost(before: Membership, after: Membership): string | 
  * the broker never depends on a node without them.
  *
  * @param onWait called with the number of missing entries of a learner
+ * @throws CommandError if someone else changes the members meanwhile
  */
 export async function changeMembership(
   ports: AdminPorts,
   brokerName: string,
-  wish: Membership,
+  { from, wish }: MembershipChange,
   onWait: (node: string, lag: number) => void,
 ): Promise<void> {
   const { status } = await ports.masterOf(brokerName);
+  const joining = wish.voters.filter((id) => roleIn(from, id) === null);
+  const learning = { voters: from.voters, learners: [...from.learners, ...joining] };
+  requireBetween(brokerName, status, [from, learning, wish]);
   const added = wish.voters.filter((id) => !status.voters.includes(id));
   const strangers = added.filter((id) => !status.learners.includes(id));
   if (strangers.length > 0) {
     const learners = [...status.learners, ...strangers];
     await apply(ports, brokerName, { voters: status.voters, learners });
   }
-  for (const id of added) await waitForLearner(ports, brokerName, id, (lag) => onWait(id, lag));
+  const check = (now: Membership): void => requireBetween(brokerName, now, [learning, wish]);
+  for (const id of added) await waitForLearner(ports, brokerName, id, (lag) => onWait(id, lag), check);
   await apply(ports, brokerName, wish);
+}
+
+function roleIn({ voters, learners }: Membership, id: string): 'voter' | 'learner' | null {
+  if (voters.includes(id)) return 'voter';
+  return learners.includes(id) ? 'learner' : null;
+}
+
+/** Throws unless each node has the role that it has at one of these stages. */
+function requireBetween(brokerName: string, now: Membership, stages: readonly Membership[]): void {
+  const ids = [now, ...stages].flatMap(({ voters, learners }) => [...voters, ...learners]);
+  if (ids.every((id) => stages.some((stage) => roleIn(stage, id) === roleIn(now, id)))) return;
+  throw new CommandError(
+    `the members of ${brokerName} were changed meanwhile, and are now: ${membersText(now, false)}; repeat the change if it is still wanted`,
+  );
 }
 
 /**
@@ -115,9 +140,11 @@ async function waitForLearner(
   brokerName: string,
   id: string,
   onWait: (lag: number) => void,
+  check?: (members: Membership) => void,
 ): Promise<void> {
   await poll(Infinity, async () => {
     const { status } = await waitForMaster(ports, brokerName);
+    check?.(status);
     if ((status.memberVersions?.[id] ?? Infinity) < (status.clusterVersion ?? 0))
       throw refusalOf(brokerName, 'node-outdated');
     const lag = lagOf(status, id);

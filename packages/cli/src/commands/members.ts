@@ -96,7 +96,7 @@ async function members(
   const lost = redundancyLost(status, wish);
   if (lost !== null) await confirm(`${brokerName}: ${lost}. Change its members?`, options.yes);
   let printedAt = Number.NEGATIVE_INFINITY;
-  await changeMembership(ports, brokerName, wish, (node, lag) => {
+  await changeMembership(ports, brokerName, { from: status, wish }, (node, lag) => {
     if (performance.now() - printedAt < PROGRESS_MS) return;
     printedAt = performance.now();
     warn(`${catchUpText(node, lag)} (after Ctrl-C, the same command continues)`);

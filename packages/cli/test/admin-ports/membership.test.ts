@@ -1,6 +1,8 @@
 import test from 'ava';
+import { AdminPorts } from '../../src/admin-ports/admin-ports.ts';
 import { authorizationFor } from '../../src/admin-ports/authorization.ts';
-import { redundancyLost } from '../../src/admin-ports/membership.ts';
+import { changeMembership, redundancyLost } from '../../src/admin-ports/membership.ts';
+import { FakeNode } from '../fake-node.ts';
 
 const three = { voters: ['n1', 'n2', 'n3'], learners: [] };
 
@@ -28,4 +30,35 @@ test('the token comes first, and a secret key never goes to another machine in p
   t.deepEqual(authorizationFor('[::1]:18081', { ...plain, token: 'token' }), {
     authorization: 'Bearer token',
   });
+});
+
+for (const [name, other] of [
+  ['adds a voter', { voters: ['n1', 'n2', 'n3', 'n5'], learners: ['n4'] }],
+  ['removes its learner', three],
+  ['removes a voter', { voters: ['n1', 'n3'], learners: ['n4'] }],
+] as const) {
+  test(`a change of members stops when someone else ${name} meanwhile`, async (t) => {
+    const node = new FakeNode();
+    await node.start();
+    t.teardown(() => node.stop());
+    const change = { from: three, wish: { voters: ['n1', 'n2', 'n4'], learners: [] } };
+    const ports = new AdminPorts([node.address], undefined);
+    const changing = changeMembership(ports, 'broker-a', change, () => (node.members = other));
+    await t.throwsAsync(changing, { message: /changed meanwhile/ });
+    t.is(node.members, other);
+  });
+}
+
+test('a change of members that was planned for other members changes nothing', async (t) => {
+  const node = new FakeNode();
+  await node.start();
+  t.teardown(() => node.stop());
+  node.members = { ...three, learners: ['n5'] };
+  const change = { from: three, wish: { voters: ['n1', 'n2'], learners: [] } };
+  const ports = new AdminPorts([node.address], undefined);
+  await t.throwsAsync(
+    changeMembership(ports, 'broker-a', change, () => undefined),
+    { message: /learners n5/ },
+  );
+  t.deepEqual(node.orders, []);
 });

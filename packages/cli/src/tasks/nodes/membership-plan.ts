@@ -96,7 +96,8 @@ function planMembers(overview: Overview, wishOf: (group: GroupOverview) => Membe
     const wish = wishOf(group);
     if (isSame(group, wish)) continue;
     requireQuorum(overview, group, wish);
-    actions.push({ type: 'members', brokerName, wish, fixed });
+    const from = { voters: group.voters, learners: group.learners };
+    actions.push({ type: 'members', brokerName, from, wish, fixed });
     const lost = redundancyLost(group, wish);
     const count = wish.voters.length;
     if (lost !== null) risks.push(`${brokerName}: ${lost}`);

@@ -9,6 +9,7 @@ export type NodeAction =
   | {
       readonly type: 'members';
       readonly brokerName: string;
+      readonly from: Membership;
       readonly wish: Membership;
       readonly fixed: boolean;
     }

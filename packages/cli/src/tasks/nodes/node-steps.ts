@@ -26,9 +26,7 @@ export function stepOf(action: NodeAction, ports: AdminPorts, staying: AdminPort
       return {
         description: `give ${action.brokerName} the ${membersText(action.wish, action.fixed)}`,
         run: (progress) =>
-          changeMembership(ports, action.brokerName, action.wish, (node, lag) =>
-            progress(catchUpText(node, lag)),
-          ),
+          changeMembership(ports, action.brokerName, action, (node, lag) => progress(catchUpText(node, lag))),
       };
     case 'prefer':
       return {
