@@ -1,11 +1,13 @@
 import { rmSync } from 'node:fs';
-import { NO_MASTER, pickOne, rolesOf, type FaultPlanner } from './fault.ts';
+import type { ChaosCluster } from '../run/chaos-cluster.ts';
+import { NO_MASTER, pickOne, rolesOf, type Fault, type FaultPlanner } from './fault.ts';
 
 export const transferLeadership: FaultPlanner = async (cluster, scheduled) => {
   const roles = await rolesOf(cluster, scheduled);
   if (roles === null) return NO_MASTER;
   const { group, master } = roles;
   const to = pickOne(roles.followers, scheduled.pick);
+  if (cluster.isSlave(group, to)) return promotion(cluster, group, master, to);
   let accepted = false;
   return {
     targets: [master, to],
@@ -22,6 +24,23 @@ export const transferLeadership: FaultPlanner = async (cluster, scheduled) => {
     },
   };
 };
+
+/** The old master is promoted in turn at the end, because workloads rely on the configured roles. */
+function promotion(cluster: ChaosCluster, group: string, master: string, to: string): Fault {
+  let promoted = false;
+  return {
+    targets: [master, to],
+    detail: { group, to },
+    async begin() {
+      promoted = await cluster.promote(group, to);
+    },
+    async end() {
+      const returned = await cluster.promote(group, master);
+      const text = `${to} was ${promoted ? '' : 'not '}promoted in ${group}, and ${master} ${returned ? 'is' : 'is not'} master again`;
+      return { effective: promoted && returned, text };
+    },
+  };
+}
 
 /** A machine is removed from all groups, and a new one without data takes its place. */
 export const replaceMember: FaultPlanner = async (cluster, scheduled) => {

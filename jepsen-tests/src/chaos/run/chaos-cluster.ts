@@ -284,6 +284,18 @@ export class ChaosCluster {
     });
   }
 
+  /** Has a running fixed master hand its role to a slave, as `ledgermq promote` does. Returns false if that takes too long. */
+  promote(group: string, slave: string): Promise<boolean> {
+    const members = { voters: [slave], learners: this.nodes.filter((id) => id !== slave) };
+    return isTrueWithin(CAUGHT_UP_MS_MAX, async () => {
+      const master = await this.masterOf(group);
+      if (master === slave) return true;
+      const node = this.layout.nodes.find(({ id }) => id === master);
+      if (node !== undefined) await this.#ask(node, `/groups/${group}/members`, members);
+      return false;
+    });
+  }
+
   /** Switches groups with a fixed master to elected masters. Returns whether all have completed the change. */
   async electMasters(): Promise<boolean> {
     return isTrueWithin(CAUGHT_UP_MS_MAX, async () => {
