@@ -29,6 +29,27 @@ class Story {
     return this;
   }
 
+  fill(id: string, outcome: 'ok' | 'info' = 'ok'): this {
+    this.#recorder.invoke('fill', { topic: 'D', id })[outcome]([]);
+    return this;
+  }
+
+  /** The message is the first of its incarnation. */
+  take(id: string): this {
+    this.#recorder.invoke('take', { topic: 'D' }).ok([[0, id]]);
+    return this;
+  }
+
+  acknowledgeDeleted(result: 'done' | 'stale'): this {
+    this.#recorder.invoke('ack-deleted', { topic: 'D' }).ok([[0, result]]);
+    return this;
+  }
+
+  drop(outcome: 'ok' | 'fail' | 'info' = 'ok'): this {
+    this.#recorder.invoke('drop', { topic: 'D' })[outcome]([]);
+    return this;
+  }
+
   anomalies(): string[] {
     return [...checkHistory(this.#recorder.records).leases.counts.keys()];
   }
@@ -66,4 +87,30 @@ test('a failed message holds back those of its key only', (t) => {
   const next = (key: string): string[] =>
     new Story().deliver(0, 0, 'fail', 'a').deliver(1, 0, 'ok', key).deliver(0, 1, 'ok', 'a').anomalies();
   t.deepEqual([next('a'), next('b')], [['key-overtaken'], []]);
+});
+
+test('only a deletion that succeeded forbids handing out the messages of its topic', (t) => {
+  const after = (outcome: 'ok' | 'fail' | 'info'): string[] =>
+    new Story().fill('old').take('old').drop(outcome).take('old').anomalies();
+  t.deepEqual([after('ok'), after('fail'), after('info')], [['outlived-deletion'], [], []]);
+});
+
+test('a send with an unknown outcome may arrive in a later incarnation, but only in one', (t) => {
+  const story = new Story().fill('late', 'info').drop().take('late').drop();
+  t.deepEqual(story.anomalies(), []);
+  t.deepEqual(story.take('late').anomalies(), ['outlived-deletion']);
+});
+
+test('a handle of a deleted topic must not settle a new message, whatever the broker answers', (t) => {
+  const after = (result: 'done' | 'stale'): Story =>
+    new Story().fill('old').take('old').drop().fill('new').take('new').acknowledgeDeleted(result);
+  t.deepEqual(after('stale').take('new').drop().anomalies(), []);
+  t.deepEqual(after('done').anomalies(), ['outlived-deletion']);
+  t.deepEqual(after('stale').drop().anomalies(), ['unseen']);
+});
+
+test('a new topic must hand out its messages, unless an earlier deletion may have arrived late', (t) => {
+  const after = (outcome: 'fail' | 'info'): string[] =>
+    new Story().drop(outcome).drop().fill('new').drop().anomalies();
+  t.deepEqual([after('fail'), after('info')], [['unseen'], []]);
 });

@@ -354,6 +354,15 @@ export const plants: Readonly<Record<AnomalyType, Plant>> = {
       ['deliver', second, null],
       ['deliver', { ...first, times: 1 }, null],
     ]),
+  'outlived-deletion': (run) =>
+    insert(
+      run,
+      operations([
+        ['fill', { topic: 'deleted', id: 'old' }, null],
+        ['drop', { topic: 'deleted' }, null],
+        ['take', { topic: 'deleted' }, [[0, 'old']]],
+      ]),
+    ),
   'precommitted-read'(run, pick) {
     const message = pickOf(entriesOf(run, TRANSACTIONS), pick);
     const isDecision = ({ f, value }: HistoryRecord): boolean =>

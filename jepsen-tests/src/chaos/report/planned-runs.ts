@@ -28,6 +28,16 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
     args: '--client go --faults kill-master,kill-follower,kill-all,pause-master,isolate-master,partition-halves,power-loss,leadership-transfer --pace 2 --time 3m --seed 1',
   },
   {
+    name: 'leases',
+    title: 'leases with deletions, elected masters',
+    args: '--workload leases --faults kill-master --time 60s --seed 1',
+  },
+  {
+    name: 'leases-classic',
+    title: 'leases with deletions, fixed SYNC_MASTER and promotions',
+    args: '--workload leases --mode classic-sync --faults leadership-transfer --time 60s --seed 1',
+  },
+  {
     name: 'upgrade',
     title: 'rolling upgrade',
     args: '--from 71521bbc --faults rolling-upgrade,kill-master --time 2m --seed 1',

@@ -65,6 +65,7 @@ function verdicts(runs: readonly Titled<ChaosResult>[]): string {
   return `## Verdicts
 
 All workloads run at the same time, while all kinds of faults take turns, unless the [command](#commands) selects some.
+The workload \`leases\` deletes topics and groups only when it runs alone.
 ASYNC_FLUSH runs without \`power-loss\`, in which it loses acknowledged messages by design.
 
 ${table(head, rows)}${allowed.length === 0 ? '' : `\n${allowed.join('')}`}`;

@@ -14,7 +14,7 @@ import { LEDGERMQ, LedgerMqLibrary } from '../clients/ledgermq-library.ts';
 import { buildOfficialClient, officialRecoveryMs } from '../clients/official-clients.ts';
 import { OfficialLibrary } from '../clients/official-library.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { createWorkload, FUNCTIONS } from '../workloads/workloads.ts';
+import { createWorkload, functionsOf } from '../workloads/workloads.ts';
 import { ChaosCluster } from './chaos-cluster.ts';
 import { FinalState } from './final-state.ts';
 import { HistoryFile } from './history-file.ts';
@@ -78,12 +78,14 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
     const watch = new NodeWatch(cluster, recorder);
     const errors: unknown[] = [];
     const clients = openLibrary(program, cluster.namesrvAddr, (error) => errors.push(error));
+    const isAlone = options.workloads.length === 1;
     const ports = {
       cluster,
       clients,
       recorder,
       random: new SeededRandom(options.seed).stream('workloads'),
-      pace: options.pace * (options.workloads.length === 1 ? 1 : SHARED_PACE),
+      isAlone,
+      pace: options.pace * (isAlone ? 1 : SHARED_PACE),
       onError: (error: unknown) => errors.push(error),
     };
     const workloads = options.workloads.map((name) => ({ name, workload: createWorkload(name, ports) }));
@@ -175,7 +177,7 @@ function describeRun(
       acknowledgedPerSecond: (ACKNOWLEDGED_PER_SECOND * groups) / options.pace,
       faultsPerKind: kinds.length === 0 ? 0 : Math.min(...counts),
       recoveryMs: officialClient === null ? RECOVERY_MS_MAX : officialRecoveryMs(officialClient),
-      functions: [...new Set(workloads.flatMap((name) => FUNCTIONS[name]))],
+      functions: functionsOf(workloads),
     },
   });
 }

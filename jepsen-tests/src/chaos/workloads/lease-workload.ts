@@ -5,6 +5,7 @@ import { LeaseClients } from '../clients/lease-clients.ts';
 import { LedgerMqLibrary } from '../clients/ledgermq-library.ts';
 import { ClientLoops } from './client-loops.ts';
 import { recordDelayedSend } from './delay-workload.ts';
+import { DeletedTopic } from './deleted-topic.ts';
 import { RecordedConsumers } from './recorded-consumers.ts';
 import { recordSend } from './recorded-send.ts';
 import { RecordedTransactions } from './recorded-transactions.ts';
@@ -24,7 +25,8 @@ const MEMBER_STAYS_MS = 10_000;
 
 /**
  * A group with more members than queues consumes keyed, delayed and transactional messages. It pulls at first, and changes over to
- * leases as soon as the cluster has them, which may be after an upgrade. It always uses our client.
+ * leases as soon as the cluster has them, which may be after an upgrade. It always uses our client. If no other workload runs,
+ * each broker group also has a `DeletedTopic` from then on.
  */
 export class LeaseWorkload implements Workload {
   readonly topics: readonly string[] = [TOPIC];
@@ -35,6 +37,7 @@ export class LeaseWorkload implements Workload {
   readonly #members: RecordedConsumers;
   readonly #producer: Producer;
   readonly #transactions: RecordedTransactions;
+  readonly #deleted: readonly DeletedTopic[];
   #ids = 0;
   #acknowledged = 0;
   #changedAt = 0;
@@ -48,6 +51,7 @@ export class LeaseWorkload implements Workload {
     this.#producer = library.producer(`${TOPIC}-producers`);
     this.#transactions = new RecordedTransactions({ recorder, clients: library }, `${GROUP}_producers`);
     this.#clients = new LeaseClients({ namesrvAddr, recorder, onError });
+    this.#deleted = ports.isAlone ? cluster.groups.map((name) => new DeletedTopic(ports, name)) : [];
     this.#members = new RecordedConsumers({
       ...{ recorder, clients: this.#clients, group: GROUP, topic: TOPIC, members: MEMBERS },
       fails: (id, times) =>
@@ -72,6 +76,10 @@ export class LeaseWorkload implements Workload {
       const id = `leasedtransaction-${++transactions}`;
       if ((await this.#transactions.send(TOPIC, id)) === 'commit') this.#expect(id);
     });
+    for (const topic of this.#deleted)
+      this.#loops.add(SEND_PAUSE_MS, async () => {
+        if (this.#clients.leasing) await topic.round();
+      });
     this.#changedAt = performance.now();
     this.#loops.add(SEND_PAUSE_MS, () => this.#changeMembers());
   }
@@ -81,6 +89,7 @@ export class LeaseWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
+    for (const topic of this.#deleted) topic.close();
     await this.#members.finish();
     await Promise.all([this.#producer.shutdown(), this.#transactions.shutdown()]);
   }

@@ -12,6 +12,8 @@ export interface WorkloadPorts {
   readonly random: SeededRandom;
   /** Multiplier for all pauses between operations. */
   readonly pace: number;
+  /** Whether no other workload runs. */
+  readonly isAlone: boolean;
   /** Called when an error shows a defect of the workload itself. */
   readonly onError: (error: unknown) => void;
 }

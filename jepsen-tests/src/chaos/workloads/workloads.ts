@@ -1,4 +1,5 @@
 import { DelayWorkload } from './delay-workload.ts';
+import { DELETION_FUNCTIONS } from './deleted-topic.ts';
 import { LeaseWorkload } from './lease-workload.ts';
 import { LogWorkload } from './log-workload.ts';
 import { OrderedWorkload } from './ordered-workload.ts';
@@ -29,8 +30,13 @@ export function createWorkload(name: WorkloadName, ports: WorkloadPorts): Worklo
   return new WORKLOADS[name](ports);
 }
 
-/** What each workload must have recorded; otherwise its checks prove nothing. */
-export const FUNCTIONS: Readonly<Record<WorkloadName, readonly string[]>> = {
+/** What a run of these workloads must have recorded; otherwise its checks prove nothing. */
+export function functionsOf(names: readonly WorkloadName[]): string[] {
+  const deletions = names.length === 1 && names[0] === 'leases' ? DELETION_FUNCTIONS : [];
+  return [...new Set(names.flatMap((name) => FUNCTIONS[name])), ...deletions];
+}
+
+const FUNCTIONS: Readonly<Record<WorkloadName, readonly string[]>> = {
   log: ['send', 'pull', 'max-offset'],
   push: ['send', 'deliver', 'final-offset'],
   ordered: ['send', 'consume'],

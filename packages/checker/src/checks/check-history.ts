@@ -1,5 +1,6 @@
 import { checkTimers, type TimerStatistics } from '../deferred/check-timers.ts';
 import { checkTransactions } from '../deferred/check-transactions.ts';
+import { checkDeletions } from '../delivery/check-deletions.ts';
 import { checkDeliveries, type DeliveryVerdict } from '../delivery/check-deliveries.ts';
 import { checkLeases } from '../delivery/check-leases.ts';
 import { collectHistory, type History } from '../history/history.ts';
@@ -75,7 +76,10 @@ export function checkHistory(
     [...workloads].flatMap(([topic, workload]) => (done.has(workload) ? [topic] : [])),
   );
   const deliveries = checkDeliveries(collected, { caughtUp, allowed });
-  const leases = deferred('leases', allowed, (anomalies) => checkLeases(collected, anomalies));
+  const leases = deferred('leases', allowed, (anomalies) => {
+    checkDeletions(operations, anomalies);
+    return checkLeases(collected, anomalies);
+  });
   const transactions = deferred('transactions', allowed, (anomalies) =>
     checkTransactions(collected, caughtUp, anomalies),
   );

@@ -42,6 +42,8 @@ const OTHER_ANOMALY_TYPES = [
   'acknowledged-redelivered',
   'leased-early',
   'key-overtaken',
+  // Topics that are created again: checkDeletions.
+  'outlived-deletion',
   // Transactions and delivery times: checkTransactions, checkTimers.
   'precommitted-read',
   'lost-transaction',

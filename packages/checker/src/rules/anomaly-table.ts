@@ -89,6 +89,11 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
     LOSS,
   ),
   'key-overtaken': rule('a message was handed out before an earlier one of its key was consumed', null, LOSS),
+  'outlived-deletion': rule(
+    'a message of a deleted topic was handed out, or its handle settled a new message',
+    null,
+    LOSS,
+  ),
   'precommitted-read': rule(
     'a transactional message was visible before it was committed',
     'precommitted-read',
