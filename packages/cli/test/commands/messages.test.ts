@@ -125,6 +125,10 @@ test('a dead letter is resent once, to its group only', async (t) => {
     explained.stdout,
     new RegExp(`^billing: dead-letter\\n[^]* ledgermq dlq resend billing ${id}$`, 'm'),
   );
+  t.regex(
+    (await cluster.run(['messages', 'explain', '8', '-t', 'invoices', '-g', 'billing'])).stdout,
+    /8 is not the id of a message[^]* ledgermq messages list invoices --key 8$/m,
+  );
   t.like(await cluster.run(['dlq', 'resend', 'billing', msgId]), { code: 0 });
   t.regex(
     (await cluster.run(['changes', '--search', 'billing'])).stdout,

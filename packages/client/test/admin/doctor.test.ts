@@ -327,7 +327,7 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     group(0, [{ lag: 1_200, oldestAgeMs: 600_000 }]),
     /^warning no-consumers g: .* 1,200 messages waiting for up to 10 min/,
   ],
-  'consumers restart': [group(0, [{ lag: 5, oldestAgeMs: 9_000 }]), /^info no-consumers g/],
+  'consumers restart': [group(0, [{ lag: 5, oldestAgeMs: 9_000 }]), /^info no-consumers g.* groups show g$/],
   'a group is switched off': [
     group(1, [{}], { consumeEnable: false, group: 'a b' }),
     /groups update 'a b' --consume$/,

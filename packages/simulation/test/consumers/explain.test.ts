@@ -222,7 +222,7 @@ for (const kind of ['pull', 'work'] as const) {
       master.kill('kill');
       await sleep(10_000);
       await scene.expect(skipped, 'skipped', { doubts: /If the group pulls/ });
-      await scene.expect(handled, 'handled', { doubts: /seen no filter/ });
+      await scene.expect(handled, 'handled', { doubts: /assumes that .* had no filter/ });
       t.is(
         (await admin.explain(skipped.offsetMsgId, GROUP)).state,
         'skipped',

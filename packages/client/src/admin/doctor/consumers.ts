@@ -32,8 +32,9 @@ export function withoutConsumers({
     const command = ledgermq('groups', 'update', operand(group), '--consume');
     return { ...about, cause: `the group is switched off${waiting}`, remedy: 'switch it on', command };
   }
-  const remedy = 'start its consumers, or delete the group if nothing needs it any more';
-  const command = ledgermq('groups', 'delete', operand(group));
+  const remedy =
+    'see what waits for it; then start its consumers, or delete the group if nothing needs it any more';
+  const command = ledgermq('groups', 'show', operand(group));
   return { ...about, cause: `no member is connected${waiting}`, remedy, command };
 }
 

@@ -4,7 +4,7 @@ import type { Explanation } from './explanation.ts';
 import { copiesOf, isOfGroup, type Copy, type MessageFacts, type Verdict } from './facts.ts';
 import { verdictInQueue } from './in-queue.ts';
 import { passageOf } from './passage.ts';
-import { failureText, stepOf, when } from './words.ts';
+import { failureText, looksLikeId, stepOf, when } from './words.ts';
 
 const NOTHING = { doubts: [], remedy: null, command: null, time: null, attempt: null, client: null } as const;
 
@@ -65,7 +65,7 @@ function comesAgain({ reading, queueOffset }: Copy, time: number): boolean {
   return passage.type === 'consumed' && passage.since > time;
 }
 
-function withoutCopy({ topic, idPlace, journeys, missing }: MessageFacts): Verdict {
+function withoutCopy({ id, topic, idPlace, journeys, missing }: MessageFacts): Verdict {
   const own = journeys.find(({ brokerName }) => brokerName === idPlace?.brokerName);
   if (idPlace !== null && own !== undefined && idPlace.address < own.logStart) {
     const doubts = ['Brokers do not record who had handled it by then.'];
@@ -84,6 +84,13 @@ function withoutCopy({ topic, idPlace, journeys, missing }: MessageFacts): Verdi
     return {
       state: 'unknown',
       answer: 'The message was not found, but a broker is still building its key index.',
+    };
+  if (!looksLikeId(id))
+    return {
+      state: 'unknown',
+      answer: `${id} is not the id of a message in ${topic}. Clients make ids of 32 or more hexadecimal digits.`,
+      remedy: 'If it is a key, find the ids of the messages that have it.',
+      command: ledgermq('messages', 'list', operand(topic), '--key', id),
     };
   const answer = `No broker has a message with this id in ${topic}. It was never stored there, or it has expired and is gone.`;
   return { state: 'unknown', answer };

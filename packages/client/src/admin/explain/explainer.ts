@@ -9,7 +9,7 @@ import type { Topics } from '../topics.ts';
 import { decide } from './decide.ts';
 import type { Explanation, JourneyStep } from './explanation.ts';
 import { copiesOf, type BrokerJourney, type MessageFacts } from './facts.ts';
-import { stepOf } from './words.ts';
+import { looksLikeId, stepOf } from './words.ts';
 
 /** A message, as far as it is known before the brokers are asked about a group. */
 export interface LocatedMessage extends Pick<MessageFacts, 'id' | 'idPlace' | 'topic'> {
@@ -42,10 +42,13 @@ export class Explainer {
     if (topic !== undefined) return { id, idPlace: await this.#messages.placeOf(id), topic, msgId: id, copy };
     const [gap] = asking.list;
     const cause = gap === undefined ? '' : ` (${gap.source} is missing: ${gap.reason})`;
+    const asKey = looksLikeId(id)
+      ? ''
+      : '; if it is a key, `ledgermq messages list TOPIC --key KEY` prints the ids';
     throw new NotFoundError(
       'message',
       id,
-      `no stored copy has the id ${id}${cause}; if a producer gave this id or the message may have expired, name its topic`,
+      `no stored copy has the id ${id}${cause}; if a producer gave this id or the message may have expired, name its topic${asKey}`,
     );
   }
 

@@ -103,7 +103,9 @@ function consumed(queued: Queued, maySeek: boolean): Verdict {
   const doubts: string[] = [];
   const rejecting = filters.findLast(({ accepts }) => !accepts);
   if (copy.place === 'topic' && filters.length === 0)
-    doubts.push(`This master has seen no filter of ${group}, so a filter may have rejected it.`);
+    doubts.push(
+      `This assumes that ${group} had no filter that leaves it out: a master knows only the filters used since it took over.`,
+    );
   else if (!filtersComplete)
     doubts.push(`This assumes that ${group} had the same filter before, which this master has not seen.`);
   if (rejecting !== undefined) {

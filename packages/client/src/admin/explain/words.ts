@@ -39,3 +39,8 @@ function stepText(copy: Copy): string {
       return `became a dead letter (${failureText(copy)})`;
   }
 }
+
+/** Whether it has the form that client libraries and brokers give to ids. A producer can also choose any other. */
+export function looksLikeId(text: string): boolean {
+  return /^[\dA-F]{32,}$/i.test(text);
+}
