@@ -88,6 +88,7 @@ test.serial('a change tells its effect first, and a dry run changes nothing', as
   await api.ok('DELETE /groups/billing?dryRun=true');
   await api.ok('POST /topics?dryRun=true', { topic: 'never' });
   t.like(await api.ok('POST /topics/never/messages?dryRun=true', { body: 'x' }), {
+    effect: 'creates the topic never, and stores a new message of 1 byte in it',
     warnings: ['there is no topic never; the send creates it, if the brokers allow that'],
   });
   t.is(await api.outcome('GET /topics/never'), 'not-found');
@@ -232,12 +233,14 @@ test.serial('a change of members is refused while another one runs', async (t) =
 test.serial('bad requests get problem details', async (t) => {
   const cases: readonly (readonly [string, unknown, number, RegExp])[] = [
     ['GET /topics?limit=0', undefined, 400, /query.limit must be >= 1/],
-    ['GET /topics?limt=1', undefined, 400, /query.limt is unknown/],
+    ['GET /topics?limt=1', undefined, 400, /query.limt is unknown \(valid here: .*limit/],
     ['DELETE /topics/mail?dryRun=1', undefined, 400, /query.dryRun must be boolean/],
     ['POST /topics/mail/messages?dry=true', { body: 'x' }, 400, /query.dry is unknown/],
     ['GET /topics/%E0', undefined, 400, /url/],
-    ['POST /topics', { topic: 'a b' }, 400, /body.topic must match/],
-    ['POST /topics', { topic: 'a', queue: 1 }, 400, /body.queue is unknown/],
+    ['POST /topics', { topic: 'a b' }, 400, /body.topic has the wrong form. Letters .* Example: "orders"$/],
+    ['POST /topics', { topic: 'a', queue: 1 }, 400, /body.queue is unknown \(valid here: topic, queues\)$/],
+    ['POST /topics/mail/messages', { body: { order: 7 } }, 400, /body.body must be a string. Send JSON as/],
+    ['POST /groups/post/topics/mail/settle', { receipts: ['x'] }, 400, /form. The `receipt` of a received/],
     ['POST /topics', { topic: 'mail' }, 409, /exists already/],
     ['POST /topics', { topic: 'a'.repeat(70_000) }, 413, /too large/],
     ['POST /topics/mail/messages', { body: 'x', properties: { KEYS: '1' } }, 400, /KEYS/],
@@ -255,6 +258,19 @@ test.serial('bad requests get problem details', async (t) => {
     t.regex(response.json.detail, detail);
     t.regex(response.headers['content-type'] ?? '', /^application\/problem\+json/);
   }
+  const form = api.with({ 'content-type': 'application/x-www-form-urlencoded' });
+  t.regex((await form.ask('POST /topics', { topic: 'a' })).json.detail, /content-type: application\/json/);
+});
+
+test.serial('a send that creates its topic says so', async (t) => {
+  const send = (): Promise<Api.SentMessage> => api.ok('POST /topics/ordrs/messages', { body: 'x' });
+  t.like(await send(), {
+    effect: 'creates the topic ordrs, and stores a new message of 1 byte in it',
+    warnings: ['there was no topic ordrs; check the name, because the send has created it'],
+  });
+  const { effect, warnings } = await send();
+  t.deepEqual([effect, warnings], ['stores a new message of 1 byte in ordrs', []]);
+  await api.ok('DELETE /topics/ordrs');
 });
 
 test.serial('pages of other sites, other names and other machines are refused', async (t) => {

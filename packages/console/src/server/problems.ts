@@ -7,6 +7,11 @@ import { Problem, PROBLEMS, type ProblemCode } from '../errors.ts';
 /** A detail may quote the request. */
 const DETAIL_CHARS_MAX = 1_000;
 const ABSENT: readonly unknown[] = [ResponseCode.TOPIC_NOT_EXIST, ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST];
+/** In place of messages that tell too much, or nothing. */
+const DETAILS: Partial<Record<ProblemCode, string>> = {
+  internal: 'see the output of the console',
+  'unsupported-media-type': "send the body as JSON, and say so: curl -H 'content-type: application/json'",
+};
 
 /** @param changes whether the request may have changed something */
 export function detailsOf(error: unknown, changes: boolean): ProblemDetails {
@@ -14,7 +19,7 @@ export function detailsOf(error: unknown, changes: boolean): ProblemDetails {
   const found = codeOf(cause);
   const code = found === 'unknown-outcome' && !changes ? 'unavailable' : found;
   const [status, title] = PROBLEMS[code];
-  const detail = code === 'internal' ? 'see the output of the console' : (cause as Error).message;
+  const detail = DETAILS[code] ?? (cause as Error).message;
   return {
     type: `urn:ledgermq:problem:${code}`,
     code,

@@ -4,6 +4,9 @@ import { Problem } from '../errors.ts';
 
 interface Described {
   readonly type?: string;
+  readonly description?: string;
+  readonly examples?: readonly unknown[];
+  readonly properties?: Readonly<Record<string, Described>>;
   readonly items?: Described;
   readonly anyOf?: readonly Described[];
 }
@@ -23,7 +26,8 @@ export function readParameters(
 ): unknown {
   const fields = (schema?.properties ?? {}) as Readonly<Record<string, Described>>;
   const entries = Object.entries(texts as object).map(([name, text]: [string, unknown]) => {
-    if (!Object.hasOwn(fields, name)) throw new Problem('invalid-request', `${where}.${name} is unknown`);
+    if (!Object.hasOwn(fields, name))
+      throw new Problem('invalid-request', unknownField(`${where}.${name}`, fields));
     return [name, converted(fields[name] ?? {}, text)];
   });
   return schema && checked(where, schema, Object.fromEntries(entries));
@@ -43,8 +47,14 @@ function checked(where: string, schema: TObject, value: unknown): unknown {
   if (isValid) return value;
   const faults = errors.flatMap((error) => {
     const path = where + error.instancePath.replaceAll('/', '.');
+    const field = partOf(schema, error.schemaPath);
     if (error.keyword === 'additionalProperties')
-      return error.params.additionalProperties.map((name) => `${path}.${name} is unknown`);
+      return error.params.additionalProperties.map((name) =>
+        unknownField(`${path}.${name}`, field.properties),
+      );
+    if (error.keyword === 'pattern') return `${path} has the wrong form${hintOf(field)}`;
+    if (error.keyword === 'type' && field.type === 'string')
+      return `${path} must be a string${hintOf(field)}`;
     if (error.keyword === 'enum') return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
     return error.keyword === 'boolean' || error.keyword === 'anyOf' ? [] : `${path} ${error.message}`;
   });
@@ -52,4 +62,23 @@ function checked(where: string, schema: TObject, value: unknown): unknown {
     'invalid-request',
     faults.slice(0, FAULTS_SHOWN_MAX).join('; ') || `${where} is not valid`,
   );
+}
+
+/** @param pointer such as `#/properties/receipts/items` */
+function partOf(schema: TObject, pointer: string): Described {
+  let part: object = schema;
+  for (const name of pointer.split('/').slice(1)) part = Object(Reflect.get(part, name)) as object;
+  return part;
+}
+
+function unknownField(path: string, fields: object = {}): string {
+  return `${path} is unknown (valid here: ${Object.keys(fields).join(', ') || 'none'})`;
+}
+
+function hintOf({ description, examples = [] }: Described): string {
+  const hints = [
+    description ?? [],
+    examples.slice(0, 1).map((one) => `Example: ${JSON.stringify(one)}`),
+  ].flat();
+  return hints.length === 0 ? '' : `. ${hints.join(' ')}`;
 }

@@ -1,26 +1,39 @@
 import { brokersOf, counted } from '@ledgermq/client/internal';
 import { isSystemGroup, validateTopic } from '@ledgermq/protocol';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Call } from '../route.ts';
 
 const NAMED_MAX = 5;
+const RECHECK_MS_MAX = 100;
+
+/** Whether a name server says that there is no such topic. A send to a known topic does not depend on its answer. */
+export function isNewTopic({ caller: { cluster } }: Call, topic: string): Promise<boolean> {
+  const asking = cluster.routes.refresh(topic).then(
+    (route) => route === null,
+    () => false,
+  );
+  if (cluster.routes.peek(topic) === null) return asking;
+  return Promise.race([asking, delay(RECHECK_MS_MAX, false, { ref: false })]);
+}
 
 /** What a dry run adds to the effect of a send: who would get the message. */
 export async function previewSend(
   call: Call,
   topic: string,
-): Promise<{ readers: string; warnings: string[] }> {
+): Promise<{ isNew: boolean; readers: string; warnings: string[] }> {
   validateTopic(topic);
   const route = await call.caller.cluster.routes.refresh(topic);
   if (route === null)
     return {
+      isNew: true,
       readers: '',
       warnings: [`there is no topic ${topic}; the send creates it, if the brokers allow that`],
     };
   const groups = await consumersOf(call, topic, brokersOf(route.subscribeQueues));
   if (groups === null || groups.length === 0)
-    return { readers: '', warnings: groups === null ? [] : [`no group consumes ${topic} yet`] };
+    return { isNew: false, readers: '', warnings: groups === null ? [] : [`no group consumes ${topic} yet`] };
   const readers = groups.length > NAMED_MAX ? counted(groups.length, 'consumer group') : groups.join(', ');
-  return { readers: `, for ${readers}`, warnings: [] };
+  return { isNew: false, readers: `, for ${readers}`, warnings: [] };
 }
 
 /** The warnings of a dry run of a receive. */

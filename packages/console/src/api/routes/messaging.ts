@@ -18,7 +18,7 @@ import type { Static } from 'typebox';
 import type { Display } from '../../display/display.ts';
 import { Problem } from '../../errors.ts';
 import { contentOf, restoredContent } from '../messages/masking.ts';
-import { previewReceive, previewSend } from '../messages/previews.ts';
+import { isNewTopic, previewReceive, previewSend } from '../messages/previews.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { NewMessage, Receive, ReceivedMessages, SentMessage, Settle, Settled } from '../schemas/messaging.ts';
@@ -68,14 +68,19 @@ export const messagingRoutes: readonly Route[] = [
         throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
       const { isRestored, ...content } = await restoredContent(call, message);
       const size = counted(content.body.length, 'byte');
-      const effect = `stores a new ${(delayMs ?? 0) > 0 ? 'delayed ' : ''}message of ${size} in ${topic}`;
+      const stores = `stores a new ${(delayMs ?? 0) > 0 ? 'delayed ' : ''}message of ${size}`;
+      const effect = (isNew: boolean): string =>
+        isNew ? `creates the topic ${topic}, and ${stores} in it` : `${stores} in ${topic}`;
       // The command would store the masks.
       const command = isRestored ? null : sendCommand(topic, message);
-      const change = { dryRun, effect, warnings: [], command };
       if (dryRun) {
-        const { readers, warnings } = await previewSend(call, topic);
-        return { ...change, effect: effect + readers, warnings };
+        const { isNew, readers, warnings } = await previewSend(call, topic);
+        return { dryRun, effect: effect(isNew) + readers, warnings, command };
       }
+      const isNew = await isNewTopic(call, topic);
+      const warnings = isNew
+        ? [`there was no topic ${topic}; check the name, because the send has created it`]
+        : [];
       const { messageQueue, msgId, offsetMsgId, queueOffset, sendStatus, attempts } =
         await caller.producer.send(
           {
@@ -94,7 +99,7 @@ export const messagingRoutes: readonly Route[] = [
         );
       return {
         ...{ msgId, offsetMsgId, brokerName: messageQueue.brokerName, queueId: messageQueue.queueId },
-        ...{ queueOffset, sendStatus, attempts, ...change },
+        ...{ queueOffset, sendStatus, attempts, dryRun, effect: effect(isNew), warnings, command },
       };
     },
   }),

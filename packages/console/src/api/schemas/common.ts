@@ -15,9 +15,12 @@ export const nullable = <Schema extends TSchema>(schema: Schema) => Type.Union([
 export const input = <Fields extends TProperties>(fields: Fields): TObject<Fields> =>
   Type.Object(fields, { additionalProperties: false });
 
-const NAME = '^[%|a-zA-Z0-9_-]+$';
-export const TopicName = Type.String({ pattern: NAME, maxLength: 255, examples: ['orders'] });
-export const GroupName = Type.String({ pattern: NAME, maxLength: 255, examples: ['billing'] });
+const NAME = {
+  description: 'Letters from A to Z, digits, and the characters `_-%|`.',
+  pattern: '^[%|a-zA-Z0-9_-]+$',
+};
+export const TopicName = Type.String({ ...NAME, maxLength: 255, examples: ['orders'] });
+export const GroupName = Type.String({ ...NAME, maxLength: 255, examples: ['billing'] });
 export const BrokerName = Type.String({ minLength: 1, maxLength: 255, examples: ['broker-a'] });
 export const NodeId = Type.String({ minLength: 1, maxLength: 255, examples: ['n1'] });
 

@@ -1,7 +1,12 @@
 import Type, { type Static } from 'typebox';
 import { answer, flag, input, NodeId, nullable, text } from './common.ts';
 
-const NewNodeId = Type.String({ pattern: '^[A-Za-z0-9][A-Za-z0-9._-]*$', maxLength: 64, examples: ['n4'] });
+const NewNodeId = Type.String({
+  description: 'Letters, digits, and after the first of them `._-`.',
+  pattern: '^[A-Za-z0-9][A-Za-z0-9._-]*$',
+  maxLength: 64,
+  examples: ['n4'],
+});
 
 export const NewNodePath = input({ node: NewNodeId });
 

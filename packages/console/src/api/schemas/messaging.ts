@@ -21,7 +21,11 @@ const ms = (description: string, minimum: number, maximum: number) =>
   Type.Optional(Type.Integer({ description, minimum, maximum }));
 
 export const NewMessage = input({
-  body: Type.String({ minLength: 1, examples: ['{"order":7}'] }),
+  body: Type.String({
+    description: 'Send JSON as a string, with its quotes escaped.',
+    minLength: 1,
+    examples: ['{"order":7}'],
+  }),
   encoding: Type.Optional(Encoding),
   tag: Type.Optional(word('By which consumers can filter.')),
   keys: Type.Optional(Type.Array(word('By which the message can be found.'), { maxItems: 32 })),
@@ -98,6 +102,7 @@ export type ReceivedMessages = Static<typeof ReceivedMessages>;
 export const Settle = input({
   receipts: Type.Array(
     Type.String({
+      description: 'The `receipt` of a received message, unchanged.',
       pattern: '^[0-9]{1,9}\\.[0-9]{1,15}\\.[0-9]{1,16}\\.[A-Za-z0-9_-]{1,340}$',
       examples: ['0.0.1.YnJva2VyLWE'],
     }),
