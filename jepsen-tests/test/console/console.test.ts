@@ -187,6 +187,7 @@ inBrowser('a JavaScript condition runs only when it is submitted, and has no net
   await shown('This address has JavaScript in it');
   await button('Find').click();
   await shown('Examined 6 messages, back to the oldest');
+  await shown('give the tag in SQL92');
   t.deepEqual(await page.getByRole('row').getByRole('link').allTextContents(), ['order-4']);
 
   const field = page.getByLabel('JavaScript on the body');
@@ -218,6 +219,7 @@ for (const [colorScheme, size] of [
         await page.getByLabel('Loading').first().waitFor({ state: 'detached' });
         t.deepEqual(await seriousFindings(page), [], address);
         t.false(await scrollsSideways(page), address);
+        t.true(await page.getByRole('link', { name: 'HTTP API' }).first().isVisible(), address);
         t.deepEqual(await page.getByRole('alert').allTextContents(), [], address);
       }
     },
@@ -231,7 +233,7 @@ inBrowser('rewinding a group shows its effect first, repeats the messages and is
   await figureIs('Consumed again', 0);
   await dialog().getByLabel('To the oldest message').check();
   await figureIs('Consumed again', ORDERS);
-  await shown('ledgermq groups reset billing', dialog());
+  await shown(/^NAMESRV_ADDR=127\.0\.0\.1:\d+ npx ledgermq groups reset billing/, dialog());
   t.deepEqual(await seriousFindings(page), []);
   t.deepEqual(
     (await up.run('lag', 'billing', '--json')).json.map(({ lag }) => lag),
@@ -254,6 +256,8 @@ inBrowser('dead letters with one reason are resent, and only once', async (t) =>
   await confirm('Resend');
   resent = await shop.receive('shipping', 2);
   t.deepEqual(resent.flatMap(({ keys }) => keys).sort(), ['order-1', 'order-2']);
+
+  await page.getByRole('cell', { name: 'yes', exact: true }).nth(1).waitFor();
 
   await resend.click();
   await figureIs('Left out: resent before', 2);
@@ -389,7 +393,7 @@ inBrowser('a killed master is replaced, while sent and received stay equal', asy
   await button(`Kill ${killed}`).click();
   await confirm('Kill the node');
   await shown(new RegExp(`won term \\d+, after ${killed}`));
-  await shown('survives no failure');
+  await shown('next failure may stop it');
   t.not(await masters.textContent(), killed);
   await sendsMore();
   t.deepEqual(await seriousFindings(page), []);

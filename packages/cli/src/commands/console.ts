@@ -3,7 +3,7 @@ import { consolePortFrom, type LocalCluster } from '@ledgermq/cluster';
 import { protobufTypes, startConsole } from '@ledgermq/console/internal';
 import type { ConsoleOptions, ConsoleServer } from '@ledgermq/console/internal';
 import { isHostPort, splitHostPort } from '@ledgermq/protocol/internal';
-import { readTextFile } from '@ledgermq/settings/internal';
+import { readTextFile, shellWord } from '@ledgermq/settings/internal';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { readFile } from 'node:fs/promises';
 import process from 'node:process';
@@ -30,6 +30,8 @@ interface Options extends SecurityOptions {
   readonly protobufDescriptors?: string;
 }
 
+const DEFAULT_NAMESRV = '127.0.0.1:9876';
+
 export function addConsole(program: Command): void {
   const namesrv = new Option('-n, --namesrv <host:port;...>', 'name servers');
   const token = new Option(
@@ -41,7 +43,7 @@ export function addConsole(program: Command): void {
     .description(
       'run the web console and the HTTP API in the foreground; people sign in as users of the cluster',
     )
-    .addOption(namesrv.env('NAMESRV_ADDR').default('127.0.0.1:9876'))
+    .addOption(namesrv.env('NAMESRV_ADDR').default(DEFAULT_NAMESRV))
     .option('--listen <host:port>', 'its address', parseListen, '127.0.0.1:18090')
     .option(
       '--url <url>',
@@ -80,11 +82,17 @@ export async function startLocalConsole(
   const port = consolePortFrom(namesrvPort);
   const ports = portsWithTls(cluster.clientTls);
   const reach = { namesrvs: cluster.layout.namesrvAddresses, ports, tasks: consoleTasks(ports.tls) };
-  return startConsole({ ...reach, listen: { host: '127.0.0.1', port }, local: cluster, log }).catch(
-    (error: unknown) =>
-      (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-        ? `off, because port ${port} is taken; --port moves it, and \`ledgermq console\` runs it elsewhere`
-        : `off: ${asError(error).message}`,
+  const commandPrefix = prefixOf(cluster.namesrvAddr, 'npx ledgermq');
+  return startConsole({
+    ...reach,
+    listen: { host: '127.0.0.1', port },
+    commandPrefix,
+    local: cluster,
+    log,
+  }).catch((error: unknown) =>
+    (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+      ? `off, because port ${port} is taken; --port moves it, and \`ledgermq console\` runs it elsewhere`
+      : `off: ${asError(error).message}`,
   );
 }
 
@@ -95,12 +103,16 @@ async function run(options: Options): Promise<void> {
   const namesrvs = parseAddresses(options.namesrv);
   const ports = portsOf(options);
   const display = { mask: options.mask, bodyTypes: await bodyTypesOf(options) };
+  // People on other machines may have another installation, and other addresses for the name servers.
+  const isForThisMachine = url === undefined && /^(127\.[\d.]+|localhost|\[::1\]):/.test(listen);
+  const program = process.env['npm_command'] === undefined ? 'ledgermq' : 'npx ledgermq';
   const start = async (): Promise<ConsoleServer> =>
     startConsole({
       ...{ namesrvs, ports, listen: splitHostPort(listen), url, readOnly, allowAnonymous, log: warn },
       https:
         httpsCert && httpsKey ? { cert: readTextFile(httpsCert), key: readTextFile(httpsKey) } : undefined,
       tasks: consoleTasks(ports.tls, options.adminToken),
+      commandPrefix: isForThisMachine ? prefixOf(options.namesrv, program) : undefined,
       ...display,
     });
   const server = await start().catch((error: unknown) => {
@@ -114,6 +126,11 @@ async function run(options: Options): Promise<void> {
   );
   await stopped;
   await server.close();
+}
+
+/** A variable, unlike `-n`, has the same place in every command, and those without a cluster accept it too. */
+function prefixOf(namesrv: string, program: string): string {
+  return namesrv === DEFAULT_NAMESRV ? program : `NAMESRV_ADDR=${shellWord(namesrv)} ${program}`;
 }
 
 async function bodyTypesOf({

@@ -18,6 +18,7 @@ import type { ConsoleOptions } from './options.ts';
 import { SESSION_MS, Sessions } from './sessions.ts';
 
 const NAME_CHARS_MAX = 255;
+const PROGRAM = 'ledgermq';
 const now = (): number => performance.now();
 
 /** Finds out who sends a request: by the cookie of a session, by HTTP Basic, or nobody if the cluster has no access control. */
@@ -116,6 +117,7 @@ export class Entrance {
       return {
         ...this.#signedOut(credentials !== null),
         user: caller.user,
+        commandPrefix: this.#options.commandPrefix ?? PROGRAM,
         mayReadCluster: await this.#callers.mayReadCluster(caller),
         clusterName: [...(info?.clusterAddrTable.keys() ?? [])].sort().join(', ') || null,
       };
@@ -124,7 +126,7 @@ export class Entrance {
 
   #signedOut(signInRequired: boolean): Session {
     const { readOnly = false, local } = this.#options;
-    const about = { signInRequired, readOnly, local: local !== undefined };
+    const about = { signInRequired, readOnly, local: local !== undefined, commandPrefix: PROGRAM };
     return { user: null, ...about, mayReadCluster: false, clusterName: null, missing: [], command: null };
   }
 

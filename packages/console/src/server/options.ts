@@ -14,6 +14,8 @@ export interface ConsoleOptions extends Omit<ClusterAddress, 'probes'>, DisplayO
   readonly allowAnonymous?: boolean;
   /** After this time without traffic a connection is closed, unless it waits for a change. Default: 2 minutes. */
   readonly silenceMs?: number;
+  /** What people type in place of `ledgermq` to reach this cluster. */
+  readonly commandPrefix?: string | undefined;
   readonly tasks: AdminPortTasks;
   /** The cluster, if this program runs it. */
   readonly local?: LocalCluster | undefined;

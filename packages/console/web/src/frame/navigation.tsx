@@ -42,7 +42,7 @@ export function Navigation({
       </nav>
       <div class="side-end">
         {readOnly && <Badge tone="info">read-only</Badge>}
-        <a class="button quiet secondary" href="api/openapi.json">
+        <a class="button quiet" href="api/openapi.json">
           <Icon name="code" />
           HTTP API
         </a>

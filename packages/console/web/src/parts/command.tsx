@@ -7,7 +7,15 @@ import { Icon } from './icon.tsx';
 
 const COPIED_MS = 1500;
 
-export function Command({ text }: { readonly text: string }): VNode {
+interface CommandProps {
+  readonly text: string;
+  /** For what is typed on another machine. */
+  readonly verbatim?: boolean;
+}
+
+export function Command({ text: plain, verbatim = false }: CommandProps): VNode {
+  const { commandPrefix } = useSession();
+  const text = verbatim ? plain : plain.replace(/^ledgermq(?= )/, () => commandPrefix);
   const code = useRef<HTMLElement>(null);
   const [copied, setCopied] = useState(false);
   useEffect(() => {

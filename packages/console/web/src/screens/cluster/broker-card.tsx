@@ -105,7 +105,7 @@ function TransferDialog({
 
 function Health({ broker: { master, failuresTolerated } }: { readonly broker: BrokerGroup }): VNode {
   if (master === null) return <Badge tone="critical">no master</Badge>;
-  if (failuresTolerated === 0) return <Badge tone="warning">survives no failure</Badge>;
+  if (failuresTolerated === 0) return <Badge tone="warning">next failure may stop it</Badge>;
   return <Badge tone="good">survives {countOf(failuresTolerated, 'failure')}</Badge>;
 }
 

@@ -35,7 +35,7 @@ function Steps({ node, steps }: { readonly node: string } & Pick<Joining, 'steps
               {steps.length > 1 && `${at + 1}. `}
               <Sentence text={text} />
             </p>
-            {code !== null && <Command text={code} />}
+            {code !== null && <Command text={code} verbatim />}
           </li>
         ))}
       </ol>

@@ -86,11 +86,11 @@ function LetterTable({
         {
           title: 'Failed',
           kind: 'number',
-          cell: ({ failedAt, resentAt }) => (
-            <>
-              {resentAt !== null && <Badge tone="good">resent</Badge>} <Ago time={failedAt} />
-            </>
-          ),
+          cell: ({ failedAt }) => <Ago time={failedAt} />,
+        },
+        {
+          title: 'Resent',
+          cell: ({ resentAt }) => (resentAt === null ? 'no' : <Badge tone="good">yes</Badge>),
         },
         {
           title: 'Actions',

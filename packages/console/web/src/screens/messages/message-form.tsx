@@ -26,6 +26,13 @@ function find(field: (name: string) => string): void {
   );
 }
 
+/** Why some fields are disabled. */
+function limitOf(topic: string, key: string, hasCondition: boolean): string | null {
+  if (topic === '') return 'Name a topic to search by tag, time or condition.';
+  if (key !== '') return 'Clear the key to search by tag or condition.';
+  return hasCondition ? 'Beside a condition, give the tag in SQL92, as TAGS.' : null;
+}
+
 /** Edits the parameters of the address. */
 export function MessageForm({ query }: { readonly query: URLSearchParams }): VNode {
   const [topic, setTopic] = useState(query.get('topic') ?? '');
@@ -39,6 +46,7 @@ export function MessageForm({ query }: { readonly query: URLSearchParams }): VNo
     locate(['topics'], { search, namesOnly: true, limit: SUGGESTED_TOPICS }),
     null,
   );
+  const limit = limitOf(topic, key, conditions.condition + conditions.script !== '');
   const timeField = (name: string, label: string): VNode => {
     const time = Number(query.get(name));
     return (
@@ -99,6 +107,7 @@ export function MessageForm({ query }: { readonly query: URLSearchParams }): VNo
       {conditionField('condition', 'SQL92 on properties', "region = 'eu' AND TAGS = 'paid'")}
       {conditionField('script', 'JavaScript on the body', 'body.amount > 100')}
       <button class="primary">Find</button>
+      {limit !== null && <p class="muted fields-note">{limit}</p>}
     </form>
   );
 }
