@@ -10,7 +10,7 @@ const TURNS = /-turn\.test\.js$/;
 const MEMORY = /memoryUsage\(\)\.rss/;
 /** These use sockets, timers or processes. */
 const REAL_TIME =
-  /networkSuite|socket-(cluster|node)|fake-(cluster|name-server)|consumer-fixture|\/src\/net\/|node:(child_process|http|net|timers)|setTimeout\(/;
+  /networkSuite|SystemClock|socket-(cluster|node)|fake-(cluster|name-server)|consumer-fixture|\/src\/net\/|node:(child_process|http|net|timers)|setTimeout\(/;
 /** Everything in these packages runs in virtual time. Some tests start programs that do as well. */
 const VIRTUAL_TIME = /packages.(checker|raft|simulation)$/;
 /** Hooks would apply to all tests of a combined file. */
