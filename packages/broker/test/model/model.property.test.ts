@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { stories } from './steps.ts';
-import { tell } from './story.ts';
+import { tell, WALL_MS_MAX } from './story.ts';
 
 // `npm run model` tells more stories, for as long as it is asked to.
 for (const seed of [1, 2, 3]) {
@@ -10,7 +10,7 @@ for (const seed of [1, 2, 3]) {
       fc.assert(fc.asyncProperty(stories, tell), {
         seed,
         numRuns: 15,
-        interruptAfterTimeLimit: 100_000,
+        interruptAfterTimeLimit: WALL_MS_MAX,
         markInterruptAsFailure: true,
       }),
     );

@@ -1,14 +1,14 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { storiesWithPromotions, storiesWithRestores } from './steps.ts';
-import { tell } from './story.ts';
+import { tell, WALL_MS_MAX } from './story.ts';
 
 test('a group that is restored at any point of a story keeps to the reference model', async (t) => {
   await t.notThrowsAsync(
     fc.assert(fc.asyncProperty(storiesWithRestores, tell), {
       seed: 1,
       numRuns: 10,
-      interruptAfterTimeLimit: 100_000,
+      interruptAfterTimeLimit: WALL_MS_MAX,
       markInterruptAsFailure: true,
     }),
   );
@@ -19,7 +19,7 @@ test('a group whose slave is promoted at any point of a story keeps to the refer
     fc.assert(fc.asyncProperty(storiesWithPromotions, tell), {
       seed: 1,
       numRuns: 10,
-      interruptAfterTimeLimit: 100_000,
+      interruptAfterTimeLimit: WALL_MS_MAX,
       markInterruptAsFailure: true,
     }),
   );

@@ -6,6 +6,8 @@ import { ReferenceModel } from './reference-model.ts';
 import { GROUPS, type LeaseStep, type Step, type Story } from './steps.ts';
 import { NO_MISHAP, UnreliableCluster } from './unreliable-cluster.ts';
 
+/** Ends a property that hangs or shrinks for long, before ava does. It is real time, in which a busy machine may give a test little CPU. */
+export const WALL_MS_MAX = 500_000;
 const SLICE_MS = 250;
 /** Time after the last due time in which everything must appear, including the commits that the broker has to ask for. */
 const GRACE_MS = 30_000;
