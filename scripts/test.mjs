@@ -45,7 +45,7 @@ const OPERATIONS = readdirSync(OPERATIONS_FOLDER)
   .map((name) => join(OPERATIONS_FOLDER, name));
 /** Tests of whole clusters that take the most CPU time. */
 const LONG = Object.entries({
-  simulation: [
+  'packages/simulation': [
     'checks/vote-checks',
     'cli/run-set',
     'consumers/explain',
@@ -64,7 +64,7 @@ const LONG = Object.entries({
     'secured-run',
     'topology/topology',
   ],
-  broker: [
+  'packages/broker': [
     'access/access-table',
     'backup/backup',
     'backup/restore',
@@ -86,19 +86,35 @@ const LONG = Object.entries({
     'model/model.property',
     'model/restore.property',
   ],
-  cli: [
+  'packages/cli': [
+    'commands/clients-text',
+    'commands/messages',
     'commands/secure',
+    'commands/topics-and-groups',
+    'commands/up',
     'examples',
     'fixed-master',
+    'gateway-trust',
+    'ipv6',
     'properties-to-raft',
     'rocketmq-files',
     'secrets',
     'tls-rollout',
     'users-in-groups',
   ],
-  testing: ['credentials', 'tls', 'worker'],
+  'packages/console': ['access', 'messages'],
+  'packages/testing': ['credentials', 'tls', 'worker'],
+  'jepsen-tests': [
+    'ali-ons',
+    'client-features',
+    'consumer-kinds',
+    'large-messages',
+    'many-topics',
+    'paused-master',
+    'two-clusters',
+  ],
 }).flatMap(([workspace, names]) =>
-  names.map((name) => join(root, 'packages', workspace, 'dist', 'test', `${name}.test.js`)),
+  names.map((name) => join(root, workspace, 'dist', 'test', `${name}.test.js`)),
 );
 const LOGS = join(root, 'node_modules', '.test-logs');
 const REAL_TIME_RUNS = 3;
