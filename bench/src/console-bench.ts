@@ -34,7 +34,7 @@ const BLOCKS_PER_ROUND = 8;
 /** Nodes register all topics once in this time, so each window has the same share of that work. */
 const WINDOW_MS = 30_000;
 const NOW: Polls = { findings: 5_000, overview: 2_000 };
-const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 1_000 };
+const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 2_000 };
 
 /** The screens of the console with 10,000 topics and 1,000 consumer groups, and what an open page costs. Linux only. */
 export async function benchConsole(directory: string, rounds: number, bodyBytes: number): Promise<Verdict[]> {

@@ -67,13 +67,13 @@ async function knownTo(caller: Caller, states: readonly BrokerState[]): Promise<
 
 /** All consumer groups. The more there are, the less often they are read, so the cost for the brokers stays the same. */
 export const GROUPS: Figure<readonly GroupSummary[]> = {
-  freshMs: (groups) => 1_000 + 15 * groups.length,
+  freshMs: (groups) => 1_000 + 30 * groups.length,
   async read({ cluster }, gaps) {
     return joinedSummaries((await gaps.fromBrokers((name) => groupSummariesOn(cluster, name))).flat());
   },
 };
 
 export const TOPIC_COUNT: Figure<number> = {
-  freshMs: (count) => 2_000 + 3 * count,
+  freshMs: (count) => 2_000 + 6 * count,
   read: async ({ admin }) => (await admin.topics.names()).length,
 };

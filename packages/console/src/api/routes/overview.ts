@@ -14,7 +14,7 @@ const MOST_BEHIND = 5;
 const OF_GROUPS: readonly Check[] = ['no-consumers', 'stuck-queue', 'idle-members'];
 
 const DIAGNOSIS: Figure<Diagnosis & { readonly groups: number }> = {
-  freshMs: ({ groups }) => 3_000 + 15 * groups,
+  freshMs: ({ groups }) => 3_000 + 30 * groups,
   async read(caller, gaps) {
     const own = caller.newGaps();
     const groups = await own.optional('consumer groups', () => caller.figure(GROUPS, own));

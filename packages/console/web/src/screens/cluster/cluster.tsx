@@ -16,7 +16,7 @@ import { TrafficCard } from './traffic-card.tsx';
 
 /** While test traffic runs or replicas follow a new master. */
 const LIVELY_MS = 400;
-const CALM_MS = 1000;
+const CALM_MS = 2000;
 const ELECTED_MS = 10_000;
 const COLOURS = 5;
 
