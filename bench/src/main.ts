@@ -48,7 +48,7 @@ const PARTS = {
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
   latency: 'time from a send to its listener',
   idle: 'CPU time of `ledgermq up`, and of 30 broker groups, without clients; takes two minutes',
-  console: 'the screens of the console with 10,000 topics, and sends while it is open; takes four minutes',
+  console: 'the screens of the console with 10,000 topics, and sends while it is open; takes six minutes',
   timers: 'lateness, memory and cost of delayed messages; takes eight minutes',
 };
 
@@ -274,7 +274,7 @@ async function benchModes(dir: string): Promise<void> {
 }
 
 async function benchSecured(directory: string): Promise<void> {
-  const options = { directory, rounds, warmupMs: WARMUP_MS, durationMs, bodyBytes: BODY_BYTES };
+  const options = { directory, rounds, durationMs, bodyBytes: BODY_BYTES };
   const { verdicts, rows } = await benchSecurity(options);
   report.extra['security'] = rows;
   report.verdicts.push(...verdicts);

@@ -12,12 +12,11 @@ import { runSendLoad } from './cluster-load.ts';
 import { CostMeter, type LoadCost } from './cost-meter.ts';
 import { geometricMean, printCells, sum, type Verdict } from './report.ts';
 import { runStockLoad } from './stock-client.ts';
-import { figures, inTurns, rotated, type Figures } from './turns.ts';
+import { figures, inTurns, rotated, type Figures, type Timing } from './turns.ts';
 
 export interface SecurityOptions {
   readonly directory: string;
   readonly rounds: number;
-  readonly warmupMs: number;
   readonly durationMs: number;
   readonly bodyBytes: number;
 }
@@ -38,8 +37,8 @@ const SETUPS: readonly Setup[] = [
 const CLIENTS = ['own', 'own, batched', 'stock'] as const;
 type Client = (typeof CLIENTS)[number];
 const IN_FLIGHT = 512;
-/** A new cluster needs this long under load until its functions are compiled and its rate is steady. */
-const COMPILING_MS = 10_000;
+/** A cluster needs this long until its functions are compiled and its rate is steady, and again when another client takes other paths. */
+const COMPILING_MS = 8_000;
 const READY_MS_MAX = 10_000;
 const SENDER: Credentials = { accessKey: 'bench-producer', secretKey: randomUUID() };
 
@@ -69,7 +68,7 @@ export async function benchSecurity(
 
 /** Uses new processes, because their speed depends on when they start and on when their functions are compiled. */
 async function measureRound(round: number, options: SecurityOptions): Promise<RoundCosts> {
-  const { directory, bodyBytes } = options;
+  const { directory, durationMs, bodyBytes } = options;
   const clusters = new Map<Setup, LocalCluster>();
   try {
     for (const setup of rotated(SETUPS, round)) {
@@ -78,13 +77,13 @@ async function measureRound(round: number, options: SecurityOptions): Promise<Ro
       await cluster.start();
       await prepare(cluster);
     }
-    for (const [setup, cluster] of clusters)
-      await measure(cluster, setup, CLIENTS[0], { warmupMs: 0, durationMs: COMPILING_MS, bodyBytes });
     const inOrder = [...clusters].toSorted(([one], [other]) => SETUPS.indexOf(one) - SETUPS.indexOf(other));
     const costs = new Map<Client, LoadCost[]>();
     for (const client of CLIENTS) {
-      const measured = await inTurns(inOrder, options, ([setup, cluster], timing) =>
-        measure(cluster, setup, client, { ...timing, bodyBytes }),
+      const measured = await inTurns(
+        inOrder,
+        { warmupMs: COMPILING_MS, durationMs },
+        ([setup, cluster], timing) => measure(cluster, setup, client, { ...timing, bodyBytes }),
       );
       costs.set(client, measured);
     }
@@ -151,7 +150,7 @@ async function measure(
   cluster: LocalCluster,
   setup: Setup,
   client: Client,
-  { warmupMs, durationMs, bodyBytes }: Pick<SecurityOptions, 'warmupMs' | 'durationMs' | 'bodyBytes'>,
+  { warmupMs, durationMs, bodyBytes }: Timing & Pick<SecurityOptions, 'bodyBytes'>,
 ): Promise<LoadCost> {
   const window = new CostMeter(cluster, cpuSeconds);
   const load = { inFlight: IN_FLIGHT, bodyBytes, warmupMs, durationMs, window };
