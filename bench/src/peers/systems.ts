@@ -125,6 +125,8 @@ async function startRocketMQ(name: SystemName, { directory }: Surroundings): Pro
     brokerNotActiveTimeoutMillis: SUSPENSION_MS_MAX,
     haMaxTimeSlaveNotCatchup: SUSPENSION_MS_MAX,
     haHousekeepingInterval: SUSPENSION_MS_MAX,
+    // A request that a suspension interrupts times out, and the controller takes a closed connection for a lost master.
+    clientCloseSocketIfTimeout: false,
   };
   await Promise.all([0, 1, 2].map((ordinal) => servers.startBroker(ordinal, broker)));
   for (const topic of Object.values(TOPICS)) await createTopicAndGroup(NAMESRV, topic, QUEUES);
