@@ -5,5 +5,6 @@ export { decodeText, isUtf16, withoutMark } from './file-text.ts';
 export { isHostPort, joinHostPort, normalHostPort, splitHostPort } from './host-port.ts';
 export { editDistance } from './nearest-name.ts';
 export { printable, printableLines, shellWord } from './printable.ts';
+export { shapeKeeper } from './shape-keeper.ts';
 export { startTimer, stopTimer } from './timers.ts';
 export { certificatesIn, pemOf, privateKeyIn, requirePair } from './pem.ts';

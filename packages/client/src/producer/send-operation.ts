@@ -1,4 +1,5 @@
 import type { Random } from '@ledgermq/platform';
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import {
   decodeCommand,
   ResponseCode,
@@ -80,6 +81,8 @@ const MIB = 1024 * 1024;
 /** An error lists only the last attempts, because it is usually logged. */
 const ATTEMPTS_LISTED_MAX = 10;
 
+const keepShape = shapeKeeper();
+
 /**
  * Sends a frame to a broker group, with as many attempts as its deadline allows. While an earlier attempt may have stored
  * the messages, retries go to the same group, which deduplicates them. Only messages that were certainly not stored may go
@@ -124,6 +127,7 @@ export class SendOperation implements AttemptOwner {
     sends: readonly PendingSend[],
     maybeStored: boolean = false,
   ) {
+    keepShape(this);
     this.#ports = ports;
     this.#queue = queue;
     this.#sends = sends;

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { User } from '@ledgermq/access/internal';
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import {
   createResponse,
   encodeCommand,
@@ -38,6 +39,8 @@ export interface ForwardedRequest {
 
 /** Decides whether and when a response is sent. It may respond otherwise instead. */
 export type ResponseGate = (code: number, remark: string | null, send: () => void) => void;
+
+const keepShape = shapeKeeper();
 
 /**
  * A request in RocketMQ's remoting protocol. It is answered at most once; further responses are ignored.
@@ -78,6 +81,7 @@ export class RequestContext implements Caller {
     forwarded: ForwardedRequest | null = null,
     clientId: string | null = null,
   ) {
+    keepShape(this);
     this.#group = group;
     this.#proposalsBefore = group.proposalCount;
     this.connection = connection;

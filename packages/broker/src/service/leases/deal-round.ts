@@ -1,3 +1,4 @@
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf, TopicPerm } from '@ledgermq/protocol';
 import type { GroupQueue } from '../../machine/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
@@ -19,6 +20,8 @@ export interface RoundPorts extends Pick<Round, 'replica' | 'reader' | 'topic' |
   /** Messages that `nodeLeasesMax` still allows. */
   readonly nodeRoom: number;
 }
+
+const keepShape = shapeKeeper();
 
 /** Chooses the messages for the waiting takes of one group in one topic. It lasts for one event-loop iteration. */
 export class DealRound implements Round {
@@ -43,6 +46,7 @@ export class DealRound implements Round {
   #bytes = 0;
 
   constructor({ replica, reader, group, topic, turn, nodeRoom, exhausted }: RoundPorts) {
+    keepShape(this);
     const { leases } = replica.tables;
     this.replica = replica;
     this.reader = reader;

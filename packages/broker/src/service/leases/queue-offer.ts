@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import {
   findProperty,
   locateRecord,
@@ -57,6 +58,8 @@ export interface Round {
   exhausted(place: GroupQueue, offset: number, lease: number): void;
 }
 
+const keepShape = shapeKeeper();
+
 /**
  * Deals out the messages of one queue to the takes of one round: first those that are visible again, then new ones. It starts from
  * the applied state and remembers what it has dealt out.
@@ -83,6 +86,7 @@ export class QueueOffer {
 
   /** @param onlyOld whether to deal out no new messages */
   constructor(round: Round, place: GroupQueue, onlyOld: boolean) {
+    keepShape(this);
     const { tables, offsets, queues, topics } = round.replica;
     const { group, topic, queueId } = place;
     const leased = tables.leases.of(group, topic, queueId);
