@@ -2,7 +2,7 @@
 const SIZING_OBJECTS = 7;
 
 /**
- * For a class with more than 15 fields whose objects die young. Its constructor passes `this` to the returned function.
+ * For a class with more than 15 fields whose objects may all be gone at times. Its constructor passes `this` to the returned function.
  *
  * V8 takes the size of the objects from the shapes that are still alive. If the first objects came slowly and were all collected, it
  * leaves no room for fields, and every later object of the process is a dictionary, which takes 30 times as long to create. So the

@@ -5,10 +5,13 @@ import test from 'ava';
 import { createRequest } from '@ledgermq/protocol';
 import { RequestContext } from '../../src/remoting/request/request-context.ts';
 
-// It has its own file, because it needs the first requests of a process.
-test('requests stay fast objects after a slow start, and the first ones are not kept', async (t) => {
+// A file with a hook runs alone, and this test needs the first requests of a process.
+test.before(() => {
   setFlagsFromString('--expose-gc');
   setFlagsFromString('--allow-natives-syntax');
+});
+
+test('requests stay fast objects after a slow start, and the first ones are not kept', async (t) => {
   const collect = runInNewContext('gc') as () => void;
   const isFast = runInNewContext('(object) => %HasFastProperties(object)') as (object: object) => boolean;
   const request = () =>

@@ -1,3 +1,4 @@
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import {
   createRequest,
   decodeCommand,
@@ -48,6 +49,8 @@ export function producerGroupOf(topic: string): string {
   return topic.slice(0, GROUP_LENGTH_MAX);
 }
 
+const keepShape = shapeKeeper();
+
 /**
  * One gRPC client, which is one remoting client for each broker group. What its heartbeats say is learnt from its settings, and
  * from its calls: several SDKs do not send their settings again after they have reconnected.
@@ -92,6 +95,7 @@ export class GrpcClient {
     ends: ClientEnds,
     hold: (bytes: number) => void,
   ) {
+    keepShape(this);
     this.#hold = hold;
     this.#context = context;
     this.#ends = ends;

@@ -1,5 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { joinHostPort, shapeKeeper } from '@ledgermq/platform/internal';
 import { asOneway, decodeCommand, encodeCommand } from '../frame/command.ts';
 import type { RemotingCommand } from '../frame/command.ts';
 import { checkFrameSize, type Frame } from '../frame/frame.ts';
@@ -46,6 +46,8 @@ const TIMER_LATE_MS = 50;
 const RECEIVING_MS_MAX = 3_000;
 /** Time to send the last responses after a clean close. */
 const CLOSE_LINGER_MS = 1_000;
+
+const keepShape = shapeKeeper();
 
 /**
  * A connection that carries commands in both directions, and the table of our own pending requests.
@@ -95,6 +97,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
     handler: ConnectionHandler,
     net: NetPorts = nodeNet,
   ) {
+    keepShape(this);
     this.id = net.turn.nextConnectionId();
     this.#socket = socket;
     this.#net = net;

@@ -1,4 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import { FRAME_PREFIX_BYTES, frameBytes, FrameDecoder } from '../frame/frame.ts';
 import type { Frame } from '../frame/frame.ts';
 import type { ConnectionOptions } from './connection-options.ts';
@@ -23,6 +24,8 @@ export interface IntakeOwner {
 const READ_BYTES_MAX = 256 * 1024;
 /** Approximate memory of a waiting task. */
 const TASK_BYTES = 1_024;
+
+const keepShape = shapeKeeper();
 
 /**
  * The reading side of a connection. It decodes frames, stops reading while the peer does not read its responses, and can
@@ -62,6 +65,7 @@ export class Intake implements Resumable, Reader {
     net: NetPorts,
     owner: IntakeOwner,
   ) {
+    keepShape(this);
     const { headerBytesMax } = peerLimits ?? {};
     this.#socket = socket;
     this.#net = net;

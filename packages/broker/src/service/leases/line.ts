@@ -1,4 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
+import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
 import { LeaseEnding } from '../../machine/leases/lease-table.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
@@ -51,6 +52,8 @@ export interface LineParts extends LeaseParts {
   readonly ended: (line: Line) => void;
 }
 
+const keepShape = shapeKeeper();
+
 /**
  * The takes of one group in one topic, in order of arrival. They are served in rounds: a round chooses messages for as many takes as
  * it can, and the next one begins when its entry is applied. So every choice rests on the applied state.
@@ -77,6 +80,7 @@ export class Line {
   #limit: string | null = null;
 
   constructor(context: ServiceContext, parts: LineParts, group: string, topic: string) {
+    keepShape(this);
     this.group = group;
     this.topic = topic;
     this.#context = context;
