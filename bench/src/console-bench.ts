@@ -35,6 +35,7 @@ const PAIRS_PER_BLOCK = 10;
 const BLOCKS_PER_ROUND = 16;
 /** Nodes register all topics once in this time, so each window has the same share of that work. */
 const WINDOW_MS = 30_000;
+const NOW: Polls = { findings: 5_000, overview: 2_000 };
 const CLUSTER: Polls = { findings: 5_000, overview: 5_000, cluster: 2_000 };
 
 /** The screens of the console with 10,000 topics and 1,000 consumer groups, and what an open page costs. Linux only. */
@@ -44,7 +45,7 @@ export async function benchConsole(directory: string, rounds: number, bodyBytes:
     const verdicts = [await timeScreens(cluster, await populate(cluster))];
     await using running = await startConsole(cluster);
     // First, because the nodes go on working for a while after the sends.
-    verdicts.push(await measureCost(cluster, running));
+    verdicts.push(...(await measureCost(cluster, running)));
     return [...verdicts, await timeSends(cluster, running, rounds, bodyBytes)];
   } finally {
     await cluster.stop();
@@ -183,7 +184,7 @@ async function timeSends(
 }
 
 /** The CPU time that a page adds is what it can take from sends at most, and is measured with much less noise than their rate. */
-async function measureCost(cluster: LocalCluster, running: RunningConsole): Promise<Verdict> {
+async function measureCost(cluster: LocalCluster, running: RunningConsole): Promise<Verdict[]> {
   const nodes = cluster.layout.nodes.map(({ id }) => cluster.node(id));
   const parts = { console: [running], nodes, others: [cluster.namesrv(0), cluster.gateway ?? []].flat() };
   const seconds = (): number[] =>
@@ -196,18 +197,20 @@ async function measureCost(cluster: LocalCluster, running: RunningConsole): Prom
     return seconds().map((after, at) => (after - (before[at] ?? 0)) / (ms / 1_000) / availableParallelism());
   };
   await new OpenPage(running.get, CLUSTER).stay(WARM_UP_MS);
-  // The work of idle nodes changes with their age, so the open page is measured between two windows without it.
+  // The work of idle nodes changes with their age, so the lower of two windows counts.
   const before = await shares({}, WINDOW_MS);
-  const open = await shares(CLUSTER, WINDOW_MS);
+  const screens = { first: await shares(NOW, WINDOW_MS), cluster: await shares(CLUSTER, WINDOW_MS) };
   const after = await shares({}, WINDOW_MS);
-  const added = open.map((share, at) => share - ((before[at] ?? 0) + (after[at] ?? 0)) / 2);
+  const idle = sum(before) < sum(after) ? before : after;
   const percent = (share: number): string => (share * 100).toFixed(1);
-  const details = Object.keys(parts).map((name, at) => `${name} ${percent(added[at] ?? 0)}`);
-  const idle = `without it ${percent(sum(before))} % before and ${percent(sum(after))} % after`;
-  return {
-    figure: 'CPU time that the cluster screen adds to servers and console',
-    asked: `<= ${SLOWDOWN_MAX * 100} % of the machine`,
-    reached: `${percent(sum(added))} % (${details.join(', ')}; ${idle})`,
-    met: sum(added) <= SLOWDOWN_MAX,
-  };
+  return Object.entries(screens).map(([screen, open]) => {
+    const added = open.map((share, at) => share - (idle[at] ?? 0));
+    const details = Object.keys(parts).map((name, at) => `${name} ${percent(added[at] ?? 0)}`);
+    return {
+      figure: `CPU time of servers and console for the ${screen} screen`,
+      asked: `<= ${SLOWDOWN_MAX * 100} % of the machine`,
+      reached: `${percent(sum(added))} % (${details.join(', ')})`,
+      met: sum(added) <= SLOWDOWN_MAX,
+    };
+  });
 }

@@ -274,7 +274,7 @@ async function benchModes(dir: string): Promise<void> {
 }
 
 async function benchSecured(directory: string): Promise<void> {
-  const options = { directory, rounds, durationMs, bodyBytes: BODY_BYTES };
+  const options = { directory, rounds, warmupMs: WARMUP_MS, durationMs, bodyBytes: BODY_BYTES };
   const { verdicts, rows } = await benchSecurity(options);
   report.extra['security'] = rows;
   report.verdicts.push(...verdicts);

@@ -17,6 +17,7 @@ import { figures, inTurns, rotated, type Figures, type Timing } from './turns.ts
 export interface SecurityOptions {
   readonly directory: string;
   readonly rounds: number;
+  readonly warmupMs: number;
   readonly durationMs: number;
   readonly bodyBytes: number;
 }
@@ -38,7 +39,7 @@ const CLIENTS = ['own', 'own, batched', 'stock'] as const;
 type Client = (typeof CLIENTS)[number];
 const IN_FLIGHT = 512;
 /** A cluster needs this long until its functions are compiled and its rate is steady, and again when another client takes other paths. */
-const COMPILING_MS = 8_000;
+const COMPILING_MS = 6_000;
 const READY_MS_MAX = 10_000;
 const SENDER: Credentials = { accessKey: 'bench-producer', secretKey: randomUUID() };
 
@@ -68,7 +69,7 @@ export async function benchSecurity(
 
 /** Uses new processes, because their speed depends on when they start and on when their functions are compiled. */
 async function measureRound(round: number, options: SecurityOptions): Promise<RoundCosts> {
-  const { directory, durationMs, bodyBytes } = options;
+  const { directory, bodyBytes } = options;
   const clusters = new Map<Setup, LocalCluster>();
   try {
     for (const setup of rotated(SETUPS, round)) {
@@ -80,10 +81,10 @@ async function measureRound(round: number, options: SecurityOptions): Promise<Ro
     const inOrder = [...clusters].toSorted(([one], [other]) => SETUPS.indexOf(one) - SETUPS.indexOf(other));
     const costs = new Map<Client, LoadCost[]>();
     for (const client of CLIENTS) {
-      const measured = await inTurns(
-        inOrder,
-        { warmupMs: COMPILING_MS, durationMs },
-        ([setup, cluster], timing) => measure(cluster, setup, client, { ...timing, bodyBytes }),
+      for (const [setup, cluster] of clusters)
+        await measure(cluster, setup, client, { warmupMs: 0, durationMs: COMPILING_MS, bodyBytes });
+      const measured = await inTurns(inOrder, options, ([setup, cluster], timing) =>
+        measure(cluster, setup, client, { ...timing, bodyBytes }),
       );
       costs.set(client, measured);
     }
