@@ -27,7 +27,11 @@ export async function buildRevision(
   else await run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], tree, signal);
   const generate = join(tree, 'scripts', 'generate.mjs');
   if (existsSync(generate)) await run(process.execPath, [generate], tree, signal);
-  await run(process.execPath, [join(tree, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], tree, signal);
+  // A revision that has both packages compiles only with the first.
+  const compiler = existsSync(join(tree, 'node_modules', 'typescript-compiler'))
+    ? 'typescript-compiler'
+    : 'typescript';
+  await run(process.execPath, [join(tree, 'node_modules', compiler, 'bin', 'tsc'), '-b'], tree, signal);
   const bundle = join(tree, 'scripts', 'bundle.mjs');
   if (existsSync(bundle)) await run(process.execPath, [bundle], tree, signal);
   return placeLoadProgram(tree, directory);
