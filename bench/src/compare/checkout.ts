@@ -27,7 +27,7 @@ export async function buildRevision(
   else await run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], tree, signal);
   const generate = join(tree, 'scripts', 'generate.mjs');
   if (existsSync(generate)) await run(process.execPath, [generate], tree, signal);
-  // A revision that has both packages compiles only with the first.
+  // Later revisions build only with `typescript-compiler`.
   const compiler = existsSync(join(tree, 'node_modules', 'typescript-compiler'))
     ? 'typescript-compiler'
     : 'typescript';
