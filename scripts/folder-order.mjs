@@ -14,6 +14,7 @@ const ORDER = {
   raft: ['driver', 'snapshot', 'leadership', 'core', 'repair', 'membership', 'ports', 'wire'],
   store: ['state', 'key-index', 'votes', 'snapshot', 'log', 'dedup', 'timers', 'consume-queue', 'disk'],
   broker: ['backup', 'node', 'remoting', 'service', 'cluster', 'config', 'replica', 'metrics', 'machine'],
+  'broker/node': ['threads', 'admin', 'verification'],
   'broker/remoting': ['access', 'audit', 'quotas', 'processors', 'registration', 'request'],
   'broker/service': [
     'journey',

@@ -22,6 +22,7 @@ import {
   runProgram,
   stackOf,
   standardLog,
+  usableCores,
   warnOfSettings,
   type Server,
 } from '@ledgermq/settings/internal';
@@ -32,10 +33,13 @@ import { defaultMemoryBudget, memoryPlanOf } from './config/memory-plan.ts';
 import type { UserFiles } from './config/user-config.ts';
 import { BrokerError } from './errors.ts';
 import { ProcessLogger } from './node/admin/process-logger.ts';
+import { ChangesFile } from './node/changes-file.ts';
 import { claimDataDirectory, requirePlainNames } from './node/node-identity.ts';
 import { RaftReplicaHost } from './node/raft-replica-host.ts';
 import { lineageIn } from './node/restore-mark.ts';
 import { nodeTls, withSecretFile } from './node/security-files.ts';
+import { readUserFiles } from './node/user-files.ts';
+import { groupThreadSetup, runGroupThread, spawnGroupThread } from './thread-program.ts';
 
 /** Space that a start needs for each group, whose state database rewrites its latest changes when it opens. */
 const BALLAST_BYTES_PER_GROUP = 2 * 1024 * 1024;
@@ -48,8 +52,6 @@ interface LoadedConfig {
   /** Why the node cannot keep its disk from filling up, for whoever started it. */
   readonly diskWarnings: readonly string[];
 }
-import { ChangesFile } from './node/changes-file.ts';
-import { readUserFiles } from './node/user-files.ts';
 
 /**
  * Reads the file given by -c or LEDGERMQ_CONFIG. If only name servers are given (-n), the node is a broker with RocketMQ's
@@ -180,11 +182,15 @@ function describe(error: unknown): Record<string, unknown> {
 export interface BrokerProgramPorts {
   readonly clock: Clock;
   readonly disk: Disk;
+  /** The module that calls `runBrokerProgram`; each group thread runs it too. Without it, all groups run in the main thread. */
+  readonly module?: URL;
 }
 
 /** Runs a node with the configuration from the command line until the process is told to stop. */
 export async function runBrokerProgram(ports: BrokerProgramPorts): Promise<void> {
-  await runProgram({
+  const setup = groupThreadSetup();
+  if (setup !== null) return runGroupThread(setup, ports.clock, ports.disk);
+  return runProgram({
     // After a disk failure or a broken invariant, data in memory must not be served or written any more.
     create: (fatal) =>
       createNode(loadConfig(ports.disk), ports, (error) => fatal('fatal error, shutting down', error)),
@@ -194,7 +200,7 @@ export async function runBrokerProgram(ports: BrokerProgramPorts): Promise<void>
 
 function createNode(
   { config, diskWarnings }: LoadedConfig,
-  { clock, disk }: BrokerProgramPorts,
+  { clock, disk, module }: BrokerProgramPorts,
   onFatal: (error: unknown) => void,
 ): Server {
   const loggers = new ProcessLogger(config.logLevel, config.nodeId);
@@ -228,6 +234,12 @@ function createNode(
     userFiles: loadUserFiles(config),
     auditFile,
     recentChanges,
+    threads: module && {
+      cores: usableCores(),
+      spawn: (setup, onLost) => spawnGroupThread(module, setup, onLost),
+      peers: replicas.peers,
+      log: (line) => standardLog().write(line),
+    },
   });
   const ballast = new Ballast(disk, config.dataDir, {
     bytes: BALLAST_BYTES_PER_GROUP * (groupsOf(config).length || JOINED_GROUPS),

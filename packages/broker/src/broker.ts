@@ -1,51 +1,37 @@
 import { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
 import type { Clock, Random } from '@ledgermq/platform';
 import { refusalLog, type TlsMetric } from '@ledgermq/protocol/internal/tls';
-import { ClientPlaces, MemoryBudget, nodeNet, type NetPorts } from '@ledgermq/protocol/net';
-import { SendBacklog } from '@ledgermq/protocol/internal';
+import { nodeNet, type NetPorts } from '@ledgermq/protocol/net';
+import { parseHostPort } from '@ledgermq/settings';
 import type { AuditFile } from '@ledgermq/settings/internal';
 import { AdminHttp } from './node/admin/admin-http.ts';
-import type { BrokerStatus } from './node/admin/broker-status.ts';
+import type { BrokerStatus, GroupStatus } from './node/admin/broker-status.ts';
 import type { LoggerFactory } from './node/admin/process-logger.ts';
 import { NodeCluster } from './cluster/node-cluster.ts';
-import { groupsOf, type BrokerConfig } from './config/config.ts';
-import { descriptorBudget } from './config/descriptor-budget.ts';
-import { memoryPlanOf } from './config/memory-plan.ts';
-import { adminAddressOf, announcementOf } from './config/node-announcement.ts';
+import type { BrokerConfig } from './config/config.ts';
+import { groupThreadsOf } from './config/group-threads.ts';
+import { adminAddressOf } from './config/node-announcement.ts';
 import { replicasMaxOf } from './config/replica-room.ts';
 import { userConfigOf, type UserFiles } from './config/user-config.ts';
 import { BrokerError } from './errors.ts';
 import { ClusterVersion } from './machine/cluster-version.ts';
-import { ClientCounters } from './metrics/client-counters.ts';
 import { Faults } from './metrics/faults.ts';
 import { MetricsPage } from './metrics/metrics-page.ts';
 import type { NamesrvRegistrationOptions } from './remoting/registration/namesrv-registration.ts';
-import { measureGroup } from './node/measure-group.ts';
 import { ClusterAdministration } from './node/cluster-administration.ts';
-import { NodeAdministration } from './node/node-administration.ts';
-import { SharedPings } from './node/shared-pings.ts';
-import type { NodeParts } from './node/node-parts.ts';
+import { LocalGroups } from './node/local-groups.ts';
+import type { NodeGroups } from './node/node-groups.ts';
+import type { GivenParts } from './node/node-parts.ts';
 import type { ReplicaHost } from './node/replica-host.ts';
-import { ReplicaSet } from './node/replica-set.ts';
-import type { RunningGroup } from './node/running-group.ts';
 import { strayGroupsIn } from './node/stray-groups.ts';
+import { ThreadedGroups, type ThreadPorts } from './node/threads/threaded-groups.ts';
 import { userExchange } from './node/user-exchange.ts';
 import type { UserExchange } from './remoting/registration/user-exchange.ts';
 import { NodeUsers } from './service/users/node-users.ts';
-import { ColdReadThrottle } from './service/pull/cold-read-throttle.ts';
 import { RELEASE } from './metrics/release.ts';
 import type { GroupAdministration } from './replica/group-administration.ts';
-import type { HostedReplica } from './replica/hosted-replica.ts';
 import type { NodeAnnouncement } from './replica/peers/node-announcement.ts';
-import { ClusterMembership } from './remoting/cluster-membership.ts';
-import { ForwardConnections } from './remoting/forward-connections.ts';
-import { ReplicaAddresses } from './remoting/replica-addresses.ts';
-import {
-  connectionOptionsOf,
-  MESSAGE_BYTES_MAX,
-  serverLimits,
-  type ServerLimits,
-} from './remoting/server-limits.ts';
+import type { ServerLimits } from './remoting/server-limits.ts';
 
 export interface BrokerOptions {
   readonly loggers: LoggerFactory;
@@ -64,7 +50,7 @@ export interface BrokerOptions {
   /** Added to the metrics of the node. */
   readonly tlsMetrics?: readonly TlsMetric[];
   /** The certificates in use, for `ledgermq doctor`. */
-  readonly certificates?: NodeParts['certificates'];
+  readonly certificates?: GivenParts['certificates'];
   /** Hour of the day, local time, from the wall clock in ms; default: UTC. */
   readonly localHour?: (now: number) => number;
   /** Required if the configuration names such files. */
@@ -73,6 +59,8 @@ export interface BrokerOptions {
   readonly auditFile?: Pick<AuditFile, 'write' | 'waiting' | 'dropped'> | undefined;
   /** Where the node keeps its latest administrative changes. Default: in memory only. */
   readonly recentChanges?: RecentChanges;
+  /** Without them, all groups run in this thread. */
+  readonly threads?: ThreadPorts | undefined;
   /** Whether to serve HTTP on `adminListen`. Default: true. */
   readonly admin?: boolean;
   /** Replaces constants; for tests. */
@@ -88,23 +76,25 @@ export interface BrokerReady {
   readonly listenPorts: Readonly<Record<string, number>>;
 }
 
-const FORWARD_CONNECT_TIMEOUT_MS = 500;
-/** Time that gateways and load balancers get to notice a new master before the old one closes its connections. */
-const REDIRECTION_MS = 500;
-
 /**
  * A node of the cluster, with one replica of each broker group to which it belongs. Creates, starts and stops the
  * parts, and contains no rules of its own.
  */
 export class Broker {
-  /** The operations of the admin port. */
+  /** The operations of the admin port. `groups` reaches only groups that run in this thread. */
   readonly administration: { readonly cluster: ClusterAdministration; readonly groups: GroupAdministration };
   readonly #config: BrokerConfig;
   readonly #options: BrokerOptions;
-  readonly #node: NodeParts;
-  readonly #replicas: ReplicaSet;
+  readonly #cluster: NodeCluster;
+  readonly #users: NodeUsers;
+  /** Has no groups if there are `#threads`. */
+  readonly #local: LocalGroups;
   readonly #admin: AdminHttp | null;
   readonly #startedAt: number;
+  /** The latest announcement of each node, for threads that start after it. */
+  readonly #announced: Map<string, NodeAnnouncement> = new Map();
+  #threads: ThreadedGroups | null = null;
+  #threadCount = 1;
   #userExchange: UserExchange | null = null;
   #strayGroups: readonly string[] = [];
   #starting: Promise<BrokerReady> | null = null;
@@ -116,15 +106,28 @@ export class Broker {
   constructor(config: BrokerConfig, options: BrokerOptions) {
     if ((config.tls?.mode ?? 'disabled') !== 'disabled' && options.net?.tlsAcceptor === undefined)
       throw new BrokerError('CONFIG_INVALID', 'the setting tls needs ports with TLS');
+    const { clock, random, loggers, replicas } = options;
     this.#config = config;
     this.#options = options;
-    this.#startedAt = options.clock.now();
-    this.#node = this.#createParts();
-    this.#replicas = new ReplicaSet(this.#node, (error) => this.#fatal(error));
-    const { cluster, addresses } = this.#node;
+    this.#startedAt = clock.now();
+    this.#cluster = new NodeCluster(config, {
+      cluster: replicas.clusterPorts ?? null,
+      clock,
+      random,
+      logger: loggers.component('cluster'),
+      outdatedGroups: () => this.#groups.outdated(),
+      onChange: () => this.#groups.follow(),
+    });
+    const logger = loggers.component('users');
+    this.#users = new NodeUsers({ ...userConfigOf(config, options.userFiles), clock, random, logger });
+    this.#local = new LocalGroups(this.#parts(), {
+      ...options,
+      threads: 1,
+      onFatal: (error) => this.#fatal(error),
+    });
     this.administration = {
-      cluster: new ClusterAdministration(cluster),
-      groups: new NodeAdministration(cluster, addresses, (brokerName) => this.#replicaOf(brokerName)),
+      cluster: new ClusterAdministration(this.#cluster),
+      groups: this.#local.administration,
     };
     this.#admin = options.admin === false ? null : this.#createAdmin();
   }
@@ -140,233 +143,176 @@ export class Broker {
     return this.#stopping;
   }
 
+  /** Groups in other threads are as they were at the start, or at the last request to the admin port. */
   status(): BrokerStatus {
+    const { groups, isOpening, obstacles, pullsGivingWay } = this.#groups.report();
     return {
       nodeId: this.#config.nodeId,
       brokerClusterName: this.#config.brokerClusterName,
       release: RELEASE,
       supportedClusterVersion: ClusterVersion.CURRENT,
       startedAt: this.#startedAt,
-      started: this.#started && !this.#replicas.isOpening,
-      notReady: [...this.#node.cluster.obstacles, ...this.#replicas.obstacles],
+      started: this.#started && !isOpening,
+      notReady: [...this.#cluster.obstacles, ...obstacles],
       strayGroups: this.#strayGroups,
-      pullsGivingWay: this.#node.coldReadThrottle.waiting,
-      groups: this.#groups.map((group) => ({ ...group.status(), founding: this.#isFounding(group) })),
+      pullsGivingWay,
+      groupThreads: this.#threadCount,
+      groups: groups.map((group) => ({ ...group, founding: this.#isFounding(group, groups) })),
     };
+  }
+
+  get #groups(): NodeGroups {
+    return this.#threads ?? this.#local;
   }
 
   async #start(): Promise<BrokerReady> {
     const { nodeId, limits } = this.#config;
-    const { clients } = this.#node.descriptors;
-    if (clients < limits.connectionsMax) {
-      this.#options.loggers
-        .component('node')
-        .warn('the limit of open files (ulimit -n) allows fewer clients than configured', { clients });
-    }
-    const { cluster, loggers } = this.#node;
+    const { replicas, loggers, hostMemoryBytes, descriptorsMax } = this.#options;
+    const { clients } = this.#local.parts.descriptors;
+    const logger = loggers.component('node');
+    if (clients < limits.connectionsMax)
+      logger.warn('the limit of open files (ulimit -n) allows fewer clients than configured', { clients });
+    const cluster = this.#cluster;
     cluster.load();
-    await this.#options.replicas.start((id, node) => this.#nodeConnected(id, node));
+    await replicas.start((id, node) => {
+      this.#announced.set(id, node);
+      this.#groups.nodeConnected(id, node);
+    });
     // Opening the replicas can take long. Probes must be able to distinguish this from a blocked process.
     const adminPort = (await this.#admin?.start()) ?? 0;
     this.#requireWanted();
     await cluster.enter({
       adminAddress: adminPort === 0 ? null : adminAddressOf(this.#config, adminPort),
-      replicasMax: replicasMaxOf(this.#config, this.#options.hostMemoryBytes, this.#options.descriptorsMax),
+      replicasMax: replicasMaxOf(this.#config, hostMemoryBytes, descriptorsMax),
     });
-    const files = this.#options.replicas.clusterPorts?.files;
-    if (files !== undefined)
-      this.#strayGroups = strayGroupsIn(files, cluster.topology, loggers.component('node'));
-    // A node that has joined knows the name servers only now.
-    this.#userExchange = userExchange({ ...this.#node, config: cluster.state.config });
-    await this.#replicas.open();
+    this.#requireWanted();
+    const files = replicas.clusterPorts?.files;
+    if (files !== undefined) this.#strayGroups = strayGroupsIn(files, cluster.topology, logger);
+    // A node that has joined knows the name servers and the number of groups only now.
+    this.#userExchange = userExchange({ ...this.#local.parts, config: cluster.state.config }, this.#users);
+    this.#startThreads();
+    await this.#groups.open();
     this.#requireWanted();
     this.#userExchange.start();
-    this.#replicas.start();
-    this.#follow();
+    await this.#groups.start();
     this.#started = true;
-    return {
-      nodeId,
-      adminPort,
-      listenPorts: Object.fromEntries(this.#groups.map(({ config, port }) => [config.brokerName, port])),
-    };
+    const ports = this.#groups.report().groups.map(({ brokerName, listenAddress }) => {
+      return [brokerName, parseHostPort(listenAddress)?.port ?? 0] as const;
+    });
+    return { nodeId, adminPort, listenPorts: Object.fromEntries(ports) };
   }
 
-  /** Transfers leadership first, while requests are still served: this node forwards them to the new masters. */
+  #startThreads(): void {
+    const { threads, loggers, auditFile, replicas } = this.#options;
+    if (threads === undefined) return;
+    const { state, topology } = this.#cluster;
+    const count = groupThreadsOf(this.#config, threads.cores, state.hosted.length || topology.groups.length);
+    if (count < this.#config.groupThreads)
+      loggers
+        .component('node')
+        .warn('the memory allows fewer groupThreads than configured', { threads: count });
+    if (count === 1) return;
+    this.#threadCount = count;
+    this.#threads = new ThreadedGroups(count, {
+      ...threads,
+      cluster: this.#cluster,
+      users: this.#users,
+      changes: this.#local.parts.changes,
+      audit: (line) => auditFile?.write(line),
+      restoreId: () => replicas.restoreId,
+      onFatal: (error) => this.#fatal(error),
+    });
+    this.#threads.follow();
+    for (const [id, node] of this.#announced) this.#threads.nodeConnected(id, node);
+  }
+
   async #stop(): Promise<void> {
     this.#stopped = true;
-    this.#node.cluster.abort();
-    this.#replicas.abort();
+    this.#cluster.abort();
+    this.#groups.abort();
     await this.#starting?.catch(() => null);
-    await this.#replicas.settled();
-    if (this.#started) await this.#resign();
+    await this.#groups.resign();
     await this.#admin?.stop();
-    this.#node.coldReadThrottle.stop();
-    await this.#replicas.stop();
-    await this.#node.cluster.stop();
+    await this.#groups.stop();
+    await this.#cluster.stop();
     this.#userExchange?.stop();
-    this.#node.audit.flush();
-    await this.#node.forwards.stop();
+    this.#local.parts.audit.flush();
     await this.#options.replicas.stop();
   }
 
-  /** Clients that connect through the group address get time to reach the new master. */
-  async #resign(): Promise<void> {
-    const led = this.#groups.filter(({ replica }) => replica.leadership.current().leading);
-    await Promise.all(led.map(({ replica }) => replica.resign()));
-    const left = led.some(
-      ({ config, replica }) => config.advertisedAddress !== null && !replica.leadership.current().leading,
-    );
-    if (!left) return;
-    await new Promise<void>((resolve) => {
-      this.#options.clock.setTimer(REDIRECTION_MS, resolve);
-    });
-  }
-
-  #createParts(): NodeParts {
-    const { loggers, clock, random, replicas, net = nodeNet, localHour, registration } = this.#options;
-    const config = this.#config;
-    const descriptors = descriptorBudget(config, this.#options.descriptorsMax);
-    const plan = memoryPlanOf(config, this.#options.hostMemoryBytes);
-    const limits = {
-      ...serverLimits,
-      backlogBytesMin: Math.min(serverLimits.backlogBytesMin, plan.backlogBytes),
-      backlogBytesMax: plan.backlogBytes,
-      readAheadBytesMax: plan.group.readAheadBytes,
-      ...config.limits,
-      ...this.#options.limits,
-    };
-    // Not `maxMessageSize`: a larger send needs a response, and a stored message may be from a time when it was higher.
-    const connectionOptions = connectionOptionsOf(limits, MESSAGE_BYTES_MAX);
-    const addresses = new ReplicaAddresses(config);
-    const own = announcementOf(config);
-    if (own !== null) addresses.learn(config.nodeId, own);
-    const membership = new ClusterMembership(config, random, addresses);
-    const memory = new MemoryBudget(plan.clientBytes);
-    const changes = this.#options.recentChanges ?? new RecentChanges();
+  #parts(): GivenParts {
+    const { loggers, clock, random, replicas, localHour, registration, certificates } = this.#options;
+    const { net = nodeNet, recentChanges: changes = new RecentChanges(), auditFile } = this.#options;
     const audit = new AuditLog({
-      recent: changes,
-      logger: loggers.component('audit'),
-      file: this.#options.auditFile,
-      node: config.nodeId,
-      clock,
-    });
-    const refusals = new RefusalLog(audit);
-    const backlogBytes = (): number => this.#groups.reduce((sum, { server }) => sum + server.backlogBytes, 0);
-    const messagesPut = (): number =>
-      this.#started
-        ? this.#groups.reduce((sum, { replica }) => sum + replica.monitor.traffic().messagesPut, 0)
-        : 0;
-    const forwards = new ForwardConnections(
-      {
-        ...connectionOptions,
-        // All requests that waited for a master may be sent at once.
-        writeBufferBytesMax: Math.max(limits.writeBufferBytesMax, limits.parkedBytesMax),
-        peerFrames: {
-          frameBytesMax: connectionOptions.frameBytesMax,
-          headerBytesMax: limits.headerBytesMax,
+      recent: {
+        add: (change) => {
+          changes.add(change);
+          this.#threads?.changed(change);
         },
-        connectTimeoutMs: FORWARD_CONNECT_TIMEOUT_MS,
-        introduce: (connection, address) => membership.introduceToReplica(connection, address),
       },
-      net,
-    );
-    const cluster = new NodeCluster(config, {
-      cluster: replicas.clusterPorts ?? null,
+      logger: loggers.component('audit'),
+      file: auditFile,
+      node: this.#config.nodeId,
       clock,
-      random,
-      logger: loggers.component('cluster'),
-      outdatedGroups: () =>
-        this.#groups
-          .filter(
-            ({ replica }) =>
-              replica.clusterVersion < ClusterVersion.CURRENT && replica.status().lastIndex > 0,
-          )
-          .map(({ replica }) => replica.brokerName),
-      onChange: () => this.#follow(),
     });
     return {
-      config,
-      cluster,
-      namesrvPings: new SharedPings(),
+      config: this.#config,
+      cluster: this.#cluster,
       loggers,
       clock,
       random,
       replicas,
       net,
       localHour,
-      limits,
       registration,
-      connectionOptions,
-      addresses,
-      membership,
-      users: new NodeUsers({
-        ...userConfigOf(config, this.#options.userFiles),
-        clock,
-        random,
-        logger: loggers.component('users'),
-      }),
-      forwards,
-      coldReadThrottle: new ColdReadThrottle(clock, messagesPut, limits),
-      memory,
-      leaseCount: () => this.#groups.reduce((sum, { replica }) => sum + replica.tables.leases.count, 0),
-      descriptors,
-      clientPlaces: new ClientPlaces(descriptors.clients),
-      backlog: new SendBacklog(limits, groupsOf(config).length, backlogBytes),
-      clients: new ClientCounters(memory, config.authenticationEnabled ? refusals : null),
-      refusals,
+      users: this.#users,
+      refusals: new RefusalLog(audit),
       audit,
       changes,
-      certificates: this.#options.certificates,
+      certificates,
     };
   }
 
   #createAdmin(): AdminHttp {
-    const { config, cluster, clients, clock, users, refusals, audit } = this.#node;
+    const { config, clients, clock, refusals, audit, descriptors, net, loggers } = this.#local.parts;
+    const { state } = this.#cluster;
+    const hasThreads = (): boolean => this.#threads !== null;
     return new AdminHttp(config, {
-      users: users.directory,
+      users: this.#users.directory,
       refusals,
       audit,
+      refresh: async () => this.#threads?.refresh(),
       status: () => this.status(),
+      otherHeapsBytes: () => this.#threads?.heapUsedBytes ?? 0,
       failed: () => this.#failed,
-      connectionsMax: this.#node.descriptors.admin,
-      tlsAcceptor: this.#node.net.tlsAcceptor,
-      onRefused: refusalLog(this.#options.loggers.component('admin'), clock, 'admin'),
-      faults: new Faults(this.#options.loggers.component('admin'), clock),
-      backup: {
-        state: cluster.state,
-        sourceOf: (brokerName) => this.#replicaOf(brokerName)?.backupSource?.() ?? null,
-        throttle: this.#node.coldReadThrottle,
-        clock,
-      },
-      isMaster: (brokerName) => this.#isMaster(brokerName),
+      connectionsMax: descriptors.admin,
+      tlsAcceptor: net.tlsAcceptor,
+      onRefused: refusalLog(loggers.component('admin'), clock, 'admin'),
+      faults: new Faults(loggers.component('admin'), clock),
+      backup: { state, readerOf: (brokerName) => this.#groups.backupOf(brokerName) },
+      isMaster: (brokerName) => this.#groups.isMaster(brokerName),
       onlyGroup: () => {
-        const [first, ...others] = cluster.state.hosted;
+        const [first, ...others] = state.hosted;
         return first === undefined || others.length > 0 ? null : first.brokerName;
       },
-      administration: this.administration.groups,
+      give: (order) => this.#groups.give(order),
       cluster: this.administration.cluster,
       metrics: new MetricsPage({
+        ...this.#local.sources,
         cluster: config.brokerClusterName,
         nodeId: config.nodeId,
-        replicas: () =>
-          this.#groups.map(({ replica: { brokerName, storeCounters, monitor } }) => {
-            return { brokerName, storeCounters, storeFigures: () => monitor.storeFigures() };
-          }),
-        groups: () => this.#groups.map(measureGroup),
-        clusterVersions: () => this.#groups.map(({ replica }) => replica),
-        sendDeduplication: () =>
-          this.#groups.flatMap(({ server, replica: { brokerName } }) =>
-            Array.from(server.sendDeduplication, ([topic, count]) => ({ brokerName, topic, count })),
-          ),
-        subscriptionConflicts: () =>
-          this.#groups.flatMap(({ server, replica: { brokerName } }) =>
-            server.subscriptionConflicts().map((conflict) => ({ brokerName, ...conflict })),
-          ),
-        failures: () =>
-          this.#groups.map(({ server, replica: { brokerName, faults } }) => {
-            return { brokerName, errors: faults.counts(), setAsideCount: server.setAside().setAsideCount };
-          }),
+        parts: () => this.#threads?.pageParts() ?? Promise.resolve([]),
+        disks: () => this.#groups.disks(),
         clients,
+        memory: {
+          get used() {
+            return clients.memory.used;
+          },
+          // Group threads add their own limits.
+          get bytesMax() {
+            return hasThreads() ? 0 : clients.memory.bytesMax;
+          },
+        },
         auditFile: this.#options.auditFile,
         tls: this.#options.tlsMetrics ?? [],
         clock,
@@ -374,59 +320,17 @@ export class Broker {
     });
   }
 
-  get #groups(): readonly RunningGroup[] {
-    return this.#replicas.running;
-  }
-
-  /** The cluster's state has changed. */
-  #follow(): void {
-    const { cluster, addresses, clientPlaces, backlog } = this.#node;
-    const { config, hosted } = cluster.state;
-    addresses.follow(config);
-    clientPlaces.resize(descriptorBudget(config, this.#options.descriptorsMax).clients);
-    backlog.divide(hosted.length);
-    this.#replicas.follow();
-  }
-
   /** A node that has lost its disk has only blank replicas too, but learns that their groups have had members. */
-  #isFounding({ replica }: RunningGroup): boolean {
-    const { topology } = this.#node.cluster;
-    const isNew =
-      replica.status().memberState === 'blank' && topology.group(replica.brokerName)?.reported === null;
+  #isFounding({ brokerName, memberState }: GroupStatus, all: readonly GroupStatus[]): boolean {
+    const { topology } = this.#cluster;
+    const isNew = memberState === 'blank' && topology.group(brokerName)?.reported === null;
     const othersRun =
-      topology.groups.some(({ reported }) => reported !== null) ||
-      this.#groups.some((other) => other.replica.status().lastIndex > 0);
+      topology.groups.some(({ reported }) => reported !== null) || all.some(({ lastIndex }) => lastIndex > 0);
     return isNew && othersRun;
-  }
-
-  #replicaOf(brokerName: string): HostedReplica | null {
-    return this.#groups.find(({ config }) => config.brokerName === brokerName)?.replica ?? null;
-  }
-
-  #nodeConnected(nodeId: string, node: NodeAnnouncement): void {
-    this.#node.addresses.learn(nodeId, node);
-    for (const group of this.#groups) {
-      if (Object.hasOwn(node.replicas, group.config.brokerName)) group.nodeAnnounced(nodeId);
-    }
   }
 
   #requireWanted(): void {
     if (this.#stopped) throw new BrokerError('STOPPED', 'the node was stopped before it was ready');
-  }
-
-  /**
-   * Whether this node is master of the group, confirmed by a quorum after the call; null if the node does not host the
-   * group.
-   */
-  #isMaster(brokerName: string): Promise<boolean> | null {
-    const replica = this.#replicaOf(brokerName);
-    if (replica !== null) {
-      return new Promise((resolve) => {
-        replica.leadership.confirm(resolve);
-      });
-    }
-    const isStarting = this.#node.cluster.state.hosted.some((group) => group.brokerName === brokerName);
-    return isStarting ? Promise.resolve(false) : null;
   }
 
   #fatal(error: Error): void {

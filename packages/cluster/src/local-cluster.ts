@@ -4,7 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { freePorts, isPortFree, type TlsOptions } from '@ledgermq/protocol/net';
 import { freeClientPorts, joinHostPort, reclaimPort, splitHostPort } from '@ledgermq/protocol/internal';
 import { describeFault, namesrvOption, readBrokerSettings } from '@ledgermq/settings';
-import { readCredentialsFile, replaceFile, type Keys } from '@ledgermq/settings/internal';
+import {
+  defaultGroupThreads,
+  readCredentialsFile,
+  replaceFile,
+  usableCores,
+  type Keys,
+} from '@ledgermq/settings/internal';
 import { certificateFilesIn, createCertificates, type CertificateFiles } from './certificates.ts';
 import {
   addressesOf,
@@ -273,8 +279,12 @@ export class LocalCluster {
 
   #nodeProcess(node: NodeLayout): ServerProcess {
     const { nodeArguments = [], nodeModulePath } = this.#options;
+    const { nodes, groups } = this.layout;
+    // The nodes share the cores. The file may be read by an earlier release, which does not know the setting.
+    const threads = defaultGroupThreads(usableCores() / nodes.length, groups.length);
     return new ServerProcess({
       name: node.id,
+      env: { LEDGERMQ_GROUP_THREADS: process.env['LEDGERMQ_GROUP_THREADS'] || String(threads) },
       modulePath: () =>
         nodeModulePath?.(node.id) ?? fileURLToPath(import.meta.resolve('@ledgermq/broker/main')),
       args: ['--config', this.#configFile(node)],

@@ -18,11 +18,21 @@ export function addProcessMetrics(metrics: SampledMetrics, clock: MetricsClock):
     'Start of the process, since 1970.',
     () => performance.timeOrigin / 1_000,
   );
-  add(
+  addThreadMetrics(metrics, clock);
+}
+
+/** The event loop of this thread. Threads besides the main one have a `number`. */
+export function addThreadMetrics(metrics: SampledMetrics, clock: MetricsClock, number?: number): void {
+  metrics.add(
     'counter',
     'ledgermq_event_loop_busy_seconds_total',
-    'Time in which the event loop was not waiting for input.',
-    () => performance.eventLoopUtilization().active / 1_000,
+    'Time in which the event loop was not waiting for input. The group threads of a node have the label thread.',
+    () => [
+      [
+        number === undefined ? {} : { thread: String(number) },
+        performance.eventLoopUtilization().active / 1_000,
+      ],
+    ],
   );
   const delay = new EventLoopDelay(clock);
   metrics.before(() => delay.watch());

@@ -22,6 +22,9 @@ interface Line {
   readonly value: number;
 }
 
+/** The samples of another thread, by metric. Addends are added to the samples with the same labels. */
+export type PagePart = ReadonlyMap<string, { readonly text: string; readonly addends: readonly Line[] }>;
+
 interface Family {
   readonly name: string;
   readonly lines: () => Iterable<Line>;
@@ -39,6 +42,7 @@ export class SampledMetrics {
   readonly #preparations: (() => void | Promise<void>)[] = [];
   /** What the library formats next. */
   #lines: Line[] = [];
+  #others: () => Promise<readonly PagePart[]> = () => Promise.resolve([]);
   #making: Promise<string> | null = null;
   #madeAt = -Infinity;
 
@@ -72,6 +76,33 @@ export class SampledMetrics {
     });
   }
 
+  /** Every page also has these parts, as far as their metrics are added here too. */
+  include(parts: () => Promise<readonly PagePart[]>): void {
+    this.#others = parts;
+  }
+
+  /**
+   * The samples for the page of another thread. Only one call may be in progress.
+   *
+   * @param isUnique whether no other thread can have a sample with these labels
+   */
+  async part(isUnique: (labels: Labels) => boolean): Promise<PagePart> {
+    await this.#prepare();
+    const turns = new Turns(this.#clock);
+    const part = new Map<string, { text: string; addends: Line[] }>();
+    for (const { name, lines } of this.#families) {
+      const addends: Line[] = [];
+      const unique = function* (): Generator<Line> {
+        for (const line of lines()) {
+          if (isUnique(line.labels)) yield line;
+          else addends.push(line);
+        }
+      };
+      part.set(name, { text: (await this.#portions(name, unique(), turns)).join('\n'), addends });
+    }
+    return part;
+  }
+
   /** Concurrent requests get the same page. */
   text(): Promise<string> {
     this.#making ??= this.#make().finally(() => {
@@ -92,25 +123,46 @@ export class SampledMetrics {
     const clock = this.#clock;
     const pauseMs = this.#madeAt + PAGE_PAUSE_MS - clock.monotonic();
     if (pauseMs > 0) await new Promise<void>((resolve) => clock.setTimer(pauseMs, resolve));
-    await Promise.all(this.#preparations.map(async (prepare) => prepare()));
+    const [others] = await Promise.all([this.#others(), this.#prepare()]);
     const turns = new Turns(clock);
-    const parts: string[] = [];
+    const texts: string[] = [];
     for (const { name, lines } of this.#families) {
-      const head = await this.#format(name, []);
-      parts.push(head);
-      for (const some of inPortions(lines())) {
-        parts.push((await this.#format(name, some)).slice(head.length + 1));
-        if (turns.isOver) await turns.next();
-      }
-      parts.push('');
+      const shares = others.flatMap((part) => part.get(name) ?? []);
+      const addends = shares.flatMap((share) => share.addends);
+      const own = addends.length === 0 ? lines() : summed([...lines(), ...addends]);
+      texts.push(await this.#format(name, []), ...(await this.#portions(name, own, turns)));
+      texts.push(...shares.flatMap(({ text }) => (text === '' ? [] : text)), '');
     }
-    return parts.join('\n');
+    return texts.join('\n');
+  }
+
+  async #prepare(): Promise<void> {
+    await Promise.all(this.#preparations.map(async (prepare) => prepare()));
+  }
+
+  async #portions(name: string, lines: Iterable<Line>, turns: Turns): Promise<string[]> {
+    const head = await this.#format(name, []);
+    const texts: string[] = [];
+    for (const some of inPortions(lines)) {
+      texts.push((await this.#format(name, some)).slice(head.length + 1));
+      if (turns.isOver) await turns.next();
+    }
+    return texts;
   }
 
   #format(name: string, lines: Line[]): Promise<string> {
     this.#lines = lines;
     return this.#registry.getSingleMetricAsString(name);
   }
+}
+
+function summed(lines: readonly Line[]): Iterable<Line> {
+  const sums = new Map<string, Line>();
+  for (const line of lines) {
+    const key = JSON.stringify([line.metricName, line.labels]);
+    sums.set(key, { ...line, value: line.value + (sums.get(key)?.value ?? 0) });
+  }
+  return sums.values();
 }
 
 function* inPortions(lines: Iterable<Line>): Generator<Line[]> {

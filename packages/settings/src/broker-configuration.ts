@@ -16,7 +16,7 @@ export interface BrokerSources {
   readonly file: ConfigurationFile | null;
   /** Name servers given on the command line, which have priority over the file. */
   readonly namesrvAddr: string | null;
-  /** `NAMESRV_ADDR` and `LEDGERMQ_NODE_ID` replace settings that the file does not have. */
+  /** `NAMESRV_ADDR`, `LEDGERMQ_NODE_ID` and `LEDGERMQ_GROUP_THREADS` replace settings that the file does not have. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly machine: Machine;
   /** The size of the disk with a directory, in bytes; null if it is unknown. Some defaults are lower on a small disk. */
@@ -94,12 +94,13 @@ export function readBrokerConfiguration({
 function completed(
   value: unknown,
   namesrvAddr: string | null,
-  { NAMESRV_ADDR, LEDGERMQ_NODE_ID }: BrokerSources['environment'],
+  { NAMESRV_ADDR, LEDGERMQ_NODE_ID, LEDGERMQ_GROUP_THREADS: threads = '' }: BrokerSources['environment'],
 ): unknown {
   if (!isObject(value)) return value;
   return {
     ...(NAMESRV_ADDR === undefined ? {} : { namesrvAddr: NAMESRV_ADDR }),
     ...(LEDGERMQ_NODE_ID === undefined ? {} : { nodeId: LEDGERMQ_NODE_ID }),
+    ...(threads === '' ? {} : { groupThreads: /^\d+$/.test(threads) ? Number(threads) : threads }),
     ...value,
     ...(namesrvAddr === null ? {} : { namesrvAddr }),
   };

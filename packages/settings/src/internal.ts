@@ -2,7 +2,8 @@
 export { AuditFile } from './program/audit-file.ts';
 export { descriptorLimit } from './program/descriptor-limit.ts';
 export { adaptedLogger } from './program/log-adapter.ts';
-export { standardLog } from './program/log-output.ts';
+export { defaultGroupThreads, usableCores } from './program/group-threads.ts';
+export { LOG_WAITING_BYTES_MAX, LogOutput, standardLog } from './program/log-output.ts';
 export * from './program/program.ts';
 export { replaceFile } from './program/replace-file.ts';
 export {

@@ -1,16 +1,24 @@
 /**
  * A broker node whose clock and disk fail on request: the shipped program with other Clock and Disk ports. The disk remembers what was not
  * synced, so that a power failure can be simulated; a killed process leaves its files as they are. Takes the arguments of the broker, and
- * commands over its IPC channel.
+ * commands over its IPC channel. Each group thread runs this module too, with a clock and a disk of its own.
  */
 import { runBrokerProgram } from '@ledgermq/broker/program';
 import { SystemClock } from '@ledgermq/platform';
 import { SeededRandom } from '@ledgermq/simulation';
 import { NodeDisk } from '@ledgermq/store';
 import { FaultyNodeDisk } from '@ledgermq/store/testing';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { isOrder, type NodeOrder, type NodeReport, type ReportMessage } from './node-orders.ts';
+import { BroadcastChannel, isMainThread, threadId } from 'node:worker_threads';
+import {
+  isOrder,
+  type NodeOrder,
+  type NodeReport,
+  type OrderMessage,
+  type ReportMessage,
+} from './node-orders.ts';
 
 class ShiftedClock extends SystemClock {
   offsetMs = 0;
@@ -30,14 +38,14 @@ const root = dataDirectory();
 const attic = `${root}-attic`;
 mkdirSync(root, { recursive: true });
 // The data that an earlier process could have restored after a power failure.
-rmSync(attic, { recursive: true, force: true });
+if (isMainThread) rmSync(attic, { recursive: true, force: true });
 
 let slowSyncs = 0;
 const clock = new ShiftedClock();
 const disk = new FaultyNodeDisk({
   base: new NodeDisk(),
   root,
-  attic,
+  attic: `${attic}/${threadId}`,
   syncsBase: false,
   schedule: (complete) => setImmediate(complete),
   sleep: {
@@ -73,16 +81,45 @@ function execute(order: NodeOrder): void {
       return;
     case 'lose-power':
       disk.crash(order.mode, new SeededRandom(order.seed));
-      process.kill(process.pid, 'SIGKILL');
   }
 }
 
-process.on('message', (message) => {
-  if (!isOrder(message)) return;
-  execute(message.order);
-  const report: NodeReport = { now: clock.now(), freeBytes: disk.freeBytes(root), slowSyncs };
-  const answer: ReportMessage = { chaosOrder: message.chaosOrder, report };
-  process.send?.(answer);
-});
+/** Orders to the group threads, and in return the number of each one's slow syncs. */
+const threads = new BroadcastChannel('chaos orders');
+threads.unref();
 
-await runBrokerProgram({ clock, disk });
+function obeyMainThread(): void {
+  threads.addEventListener('message', (event) => {
+    const { data } = event as Event & { data: NodeOrder | number };
+    if (typeof data === 'number') return;
+    execute(data);
+    threads.postMessage(slowSyncs);
+    if (data.type === 'lose-power') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  });
+}
+
+function obeyHarness(): void {
+  let threadCount = 0;
+  process.on('worker', () => (threadCount += 1));
+  const obey = async ({ chaosOrder, order }: OrderMessage): Promise<void> => {
+    let slowSyncsOfThreads = 0;
+    threads.postMessage(order);
+    for (let left = threadCount; left > 0; left -= 1) {
+      const [{ data }] = (await once(threads, 'message')) as [{ data: number }];
+      slowSyncsOfThreads += data;
+    }
+    execute(order);
+    if (order.type === 'lose-power') process.kill(process.pid, 'SIGKILL');
+    const freeBytes = disk.freeBytes(root);
+    const report: NodeReport = { now: clock.now(), freeBytes, slowSyncs: slowSyncs + slowSyncsOfThreads };
+    process.send?.({ chaosOrder, report } satisfies ReportMessage);
+  };
+  let obeyed = Promise.resolve();
+  process.on('message', (message) => {
+    if (isOrder(message)) obeyed = obeyed.then(() => obey(message));
+  });
+}
+
+if (isMainThread) obeyHarness();
+else obeyMainThread();
+await runBrokerProgram({ clock, disk, module: new URL(import.meta.url) });

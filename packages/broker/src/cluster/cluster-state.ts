@@ -91,7 +91,7 @@ export class ClusterState {
 
   /** A stamp above all that this node knows. */
   nextStamp(): number {
-    return Math.max(Math.floor(this.#ports.clock.now()), this.#facts.version + 1);
+    return this.#facts.nextStamp(this.#ports.clock.now());
   }
 
   state(statements: readonly Statement[]): void {

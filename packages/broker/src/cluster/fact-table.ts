@@ -14,6 +14,11 @@ export class FactTable {
     return this.#version;
   }
 
+  /** A stamp above all that this table has kept. */
+  nextStamp(now: number): number {
+    return Math.max(Math.floor(now), this.#version + 1);
+  }
+
   get<Kind extends Fact['kind']>(kind: Kind, name: string, node?: string): FactOf<Kind> | undefined {
     return this.#facts.get(keyOf(kind, name, node)) as FactOf<Kind> | undefined;
   }

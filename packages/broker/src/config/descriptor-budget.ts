@@ -17,6 +17,8 @@ export interface DescriptorBudget {
 const PROCESS = 48;
 /** Besides segments: 13 snapshots, the derived state (twice while a snapshot is installed), key index, votes, directories. */
 const PER_REPLICA = 44;
+/** The event loop of a group thread. */
+const PER_THREAD = 8;
 const MEMBERS_MAX = 9;
 const PORT_MAX = 256;
 const SEGMENTS = { least: 8, most: 64 };
@@ -39,6 +41,11 @@ export function descriptorBudget(config: BrokerConfig, limit: number = Infinity)
   const reserved = PROCESS + admin + peers + config.peers.length + replicas;
   // Replicas rarely need all of theirs, so that a limit which is too low still lets a few clients in.
   return { clients: Math.max(limit - reserved, share(16, 1, Infinity)), admin, peers, segments };
+}
+
+/** The connections of clients to all replicas of one thread. */
+export function clientsOfThread({ clients }: DescriptorBudget, threads: number): number {
+  return threads === 1 ? clients : Math.max(1, Math.floor(clients / threads) - PER_THREAD);
 }
 
 /** The number of replicas that leave a quarter of the descriptors to clients, if each has as many members as possible. */

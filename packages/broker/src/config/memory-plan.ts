@@ -14,6 +14,9 @@ const WINDOW_MESSAGES_MIN = 2 ** 14;
 /** The smallest caches and window of a group, and its key index. */
 const GROUP_BYTES_MIN = 8 * MIB;
 
+/** Room for the largest frames. */
+export const CLIENT_BYTES_MIN: number = 40 * MIB;
+
 /** How a node divides its memory budget. */
 export interface MemoryPlan {
   /** Unread responses, incomplete frames and waiting requests of all clients. */
@@ -64,7 +67,7 @@ export function memoryPlanOf(
   const budget = config.memoryBudgetBytes || defaultBytes;
   const ofGroup = (budget - RUNTIME_BYTES) / 4 / Math.max(1, groupsOf(config).length);
   return {
-    clientBytes: config.limits.memoryBytesMax || between(budget / 8, 40 * MIB, 1024 * MIB),
+    clientBytes: config.limits.memoryBytesMax || between(budget / 8, CLIENT_BYTES_MIN, 1024 * MIB),
     backlogBytes: between(budget / 32, 8 * MIB, 128 * MIB),
     heapGrowthPercent: between((400 * budget) / (512 * MIB), 200, 400),
     windowMessages: windowWithin((ofGroup * 3) / 2, config.store.deduplicationWindowMax),

@@ -18,6 +18,7 @@ const OF_ONE_NODE: ReadonlySet<string> = new Set([
   'adminToken',
   'logLevel',
   'memoryBudgetBytes',
+  'groupThreads',
   'initAuthenticationUser',
   'limits.memoryBytesMax',
   'advertisedBase',

@@ -33,11 +33,18 @@ export function userConfigOf(config: BrokerConfig, files?: UserFiles): UserConfi
       'CONFIG_INVALID',
       'only the broker program reads credentialKeyFile, initAuthenticationUserFile and aclFile',
     );
-  const { clusterSecret } = config;
   return {
-    keys: files?.keys ?? (clusterSecret === null ? null : new CredentialKeys(clusterSecret)),
+    keys: credentialKeysOf(config, files?.keys ?? null),
     initialUsers: [...superUsersOf(config), ...(files?.importedUsers ?? [])],
   };
+}
+
+/** @param ofFile those of `credentialKeyFile` */
+export function credentialKeysOf(
+  { clusterSecret }: BrokerConfig,
+  ofFile: CredentialKeys | null,
+): CredentialKeys | null {
+  return ofFile ?? (clusterSecret === null ? null : new CredentialKeys(clusterSecret));
 }
 
 function superUsersOf(config: BrokerConfig): InitialUser[] {

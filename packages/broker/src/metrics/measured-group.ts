@@ -12,6 +12,12 @@ export interface FollowerFigures {
   readonly inSync: boolean;
 }
 
+/** The disk of a replica. */
+export interface Disk {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
 /** The current state of a replica in its broker group. */
 export interface MeasuredGroup {
   readonly brokerName: string;
@@ -22,8 +28,6 @@ export interface MeasuredGroup {
   /** Empty unless it is master. */
   readonly followers: readonly FollowerFigures[];
   readonly connections: number;
-  /** Null before the disk has been measured. */
-  readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | null;
   readonly counters: MessageCounters;
   /** See `MasterSurvey.figures`. */
   survey(): Generator<void, MasterFigures | null>;

@@ -2,18 +2,20 @@ import {
   addClientMetrics,
   addProcessMetrics,
   addRefusalMetric,
+  addThreadMetrics,
   SampledMetrics,
   type Labels,
+  type PagePart,
 } from '@ledgermq/metrics/internal';
 import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { ClientCounters } from './client-counters.ts';
 import type { Buckets, MemoryCounter } from './counters.ts';
-import { byGroup, type MeasuredGroup } from './measured-group.ts';
+import { byGroup, type Disk, type MeasuredGroup } from './measured-group.ts';
 import { addMessageMetrics } from './message-metrics.ts';
 import type { PacedClock } from './paced-value.ts';
 import { RELEASE } from './release.ts';
-import { addReplicationMetrics } from './replication-metrics.ts';
+import { addDiskMetrics, addReplicationMetrics } from './replication-metrics.ts';
 import type { StoreCounters } from './store-counters.ts';
 import type { StoreFigures } from './store-figures.ts';
 
@@ -23,21 +25,32 @@ export interface MeasuredReplica {
   storeFigures(): Promise<StoreFigures>;
 }
 
-export interface MetricsPageOptions {
-  readonly cluster: string;
-  readonly nodeId: string;
+/** The replicas of one thread. */
+export interface GroupSources {
+  readonly replicas: () => readonly MeasuredReplica[];
+  readonly groups?: () => readonly MeasuredGroup[];
   readonly clusterVersions?: () => readonly {
     readonly brokerName: string;
     readonly clusterVersion: number;
   }[];
-  readonly replicas: () => readonly MeasuredReplica[];
-  readonly groups?: () => readonly MeasuredGroup[];
-  readonly clients: ClientCounters;
-  readonly auditFile?: { readonly waiting: number; readonly dropped: number } | undefined;
-  readonly tls?: readonly TlsMetric[];
   readonly sendDeduplication?: () => readonly RepeatedSendCount[];
   readonly subscriptionConflicts?: () => readonly ConflictingMembers[];
   readonly failures?: () => readonly ReplicaFailures[];
+}
+
+export interface MetricsPageOptions extends GroupSources {
+  readonly cluster: string;
+  readonly nodeId: string;
+  /** The number of a group thread. Its page is a part of the node's, without what the process has only once. */
+  readonly thread?: number;
+  /** Those of the group threads. */
+  readonly parts?: () => Promise<readonly PagePart[]>;
+  readonly disks?: () => readonly Disk[];
+  readonly clients: ClientCounters;
+  /** Replaces that of `clients`. */
+  readonly memory?: ClientCounters['memory'];
+  readonly auditFile?: { readonly waiting: number; readonly dropped: number } | undefined;
+  readonly tls?: readonly TlsMetric[];
   readonly clock: PacedClock;
 }
 
@@ -190,7 +203,7 @@ export class MetricsPage {
 
   constructor(options: MetricsPageOptions) {
     this.#options = options;
-    const { cluster, nodeId, clock } = options;
+    const { cluster, nodeId, clock, thread, parts, disks = () => [] } = options;
     const metrics = new SampledMetrics({ cluster, node_type: 'broker', node_id: nodeId }, clock);
     this.#metrics = metrics;
     metrics.before(() => this.#measure());
@@ -198,8 +211,15 @@ export class MetricsPage {
     addMessageMetrics(metrics, () => this.#groups, clock);
     this.#addStore();
     this.#addGroups();
+    this.#addClients();
+    if (thread !== undefined) {
+      addThreadMetrics(metrics, clock, thread);
+      return;
+    }
     this.#addNode();
+    addDiskMetrics(metrics, disks);
     addProcessMetrics(metrics, clock);
+    if (parts !== undefined) metrics.include(parts);
   }
 
   get contentType(): string {
@@ -209,6 +229,11 @@ export class MetricsPage {
   /** Concurrent requests get the same page. */
   text(): Promise<string> {
     return this.#metrics.text();
+  }
+
+  /** The samples of a group thread. Only one call may be in progress. */
+  part(): Promise<PagePart> {
+    return this.#metrics.part((labels) => 'broker_name' in labels);
   }
 
   async #measure(): Promise<void> {
@@ -299,20 +324,32 @@ export class MetricsPage {
     );
   }
 
-  /** Metrics of the whole node, shared by its replicas. */
-  #addNode(): void {
+  #addClients(): void {
     const metrics = this.#metrics;
+    const { thread, tls = [] } = this.#options;
     const { memory, cutOff, refusals, overQuota } = this.#options.clients;
     addClientMetrics(metrics, {
-      memory,
+      memory: this.#options.memory ?? memory,
       connections: byGroup(
         () => this.#groups,
         ({ connections }) => [[{}, connections]],
       ),
       cutOff: () => cutOff.cases.map(({ words: [reason], counter }) => [{ reason }, counter.value]),
-      tls: this.#options.tls ?? [],
+      // The gauges describe files, which all threads share.
+      tls: tls.filter(({ type }) => thread === undefined || type === 'counter'),
     });
     addRefusalMetric(metrics, refusals);
+    metrics.add(
+      'counter',
+      'ledgermq_quota_exceeded_total',
+      'Requests beyond a quota of their user, by quota and outcome. The log names the user.',
+      () =>
+        overQuota.cases.map(({ words: [quota, outcome], counter }) => [{ quota, outcome }, counter.value]),
+    );
+  }
+
+  #addNode(): void {
+    const metrics = this.#metrics;
     const { auditFile } = this.#options;
     metrics.add(
       'gauge',
@@ -325,13 +362,6 @@ export class MetricsPage {
       'ledgermq_audit_entries_dropped_total',
       'Entries that are missing in auditLogFile because too many waited.',
       () => [[{}, auditFile?.dropped ?? 0]],
-    );
-    metrics.add(
-      'counter',
-      'ledgermq_quota_exceeded_total',
-      'Requests beyond a quota of their user, by quota and outcome. The log names the user.',
-      () =>
-        overQuota.cases.map(({ words: [quota, outcome], counter }) => [{ quota, outcome }, counter.value]),
     );
     metrics.add('gauge', 'ledgermq_build_info', 'Is 1; the label says which release the node runs.', () => [
       [{ release: RELEASE }, 1],

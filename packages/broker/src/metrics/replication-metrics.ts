@@ -1,7 +1,7 @@
 import type { Labels, SampledMetrics } from '@ledgermq/metrics/internal';
-import { byGroup, ROLES, type FollowerFigures, type MeasuredGroup } from './measured-group.ts';
+import { byGroup, ROLES, type Disk, type FollowerFigures, type MeasuredGroup } from './measured-group.ts';
 
-/** Roles, elections, the progress of followers, and the disk. */
+/** Roles, elections and the progress of followers. */
 export function addReplicationMetrics(metrics: SampledMetrics, groups: () => readonly MeasuredGroup[]): void {
   const gauge = (name: string, help: string, of: (group: MeasuredGroup) => [Labels, number][]): void =>
     metrics.add('gauge', name, help, byGroup(groups, of));
@@ -37,12 +37,13 @@ export function addReplicationMetrics(metrics: SampledMetrics, groups: () => rea
     'Is 1 while a member responds to the master and is nearly caught up.',
     ({ inSync }) => Number(inSync),
   );
+}
 
+export function addDiskMetrics(metrics: SampledMetrics, all: () => readonly Disk[]): void {
   const ofDisk = (name: string, help: string, field: 'freeBytes' | 'totalBytes'): void =>
     metrics.add('gauge', name, help, () => {
       // All replicas of a node are in its data directory. If that spans several disks, the fullest one counts.
-      const disks = groups().flatMap(({ disk }) => disk ?? []);
-      disks.sort((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes);
+      const disks = all().toSorted((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes);
       return disks.slice(0, 1).map((disk) => [{}, disk[field]]);
     });
   ofDisk('ledgermq_disk_free_bytes', 'Free space on the disk of the data directory.', 'freeBytes');

@@ -1,13 +1,42 @@
 import type { RaftStatus } from '@ledgermq/raft';
-import type { FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
+import type { Disk, FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
+import type { GroupSources } from '../metrics/metrics-page.ts';
 import type { HostedReplica } from '../replica/hosted-replica.ts';
 import type { RunningGroup } from './running-group.ts';
 
-/** The current state of a replica, for the metrics of its node. */
-export function measureGroup({ replica, server, connections }: RunningGroup): MeasuredGroup {
+/** The current state of replicas, for the metrics of their node. */
+export function groupSources(running: () => readonly RunningGroup[]): GroupSources {
+  return {
+    replicas: () =>
+      running().map(({ replica: { brokerName, storeCounters, monitor } }) => {
+        return { brokerName, storeCounters, storeFigures: () => monitor.storeFigures() };
+      }),
+    groups: () => running().map(measureGroup),
+    clusterVersions: () => running().map(({ replica }) => replica),
+    sendDeduplication: () =>
+      running().flatMap(({ server, replica: { brokerName } }) =>
+        Array.from(server.sendDeduplication, ([topic, count]) => ({ brokerName, topic, count })),
+      ),
+    subscriptionConflicts: () =>
+      running().flatMap(({ server, replica: { brokerName } }) =>
+        server.subscriptionConflicts().map((conflict) => ({ brokerName, ...conflict })),
+      ),
+    failures: () =>
+      running().map(({ server, replica: { brokerName, faults } }) => {
+        return { brokerName, errors: faults.counts(), setAsideCount: server.setAside().setAsideCount };
+      }),
+  };
+}
+
+/** Null before it has been measured. */
+export function diskOf({ monitor }: HostedReplica): Disk | null {
+  const { diskFreeBytes: freeBytes, diskTotalBytes: totalBytes } = monitor.storage();
+  return totalBytes === 0 ? null : { freeBytes, totalBytes };
+}
+
+function measureGroup({ replica, server, connections }: RunningGroup): MeasuredGroup {
   const status = replica.status();
   const { leading } = replica.leadership.current();
-  const { diskFreeBytes: freeBytes, diskTotalBytes: totalBytes } = replica.monitor.storage();
   return {
     brokerName: replica.brokerName,
     role: roleOf(status),
@@ -16,7 +45,6 @@ export function measureGroup({ replica, server, connections }: RunningGroup): Me
     voters: status.configuration.voters.length,
     followers: leading ? followersOf(replica, status) : [],
     connections,
-    disk: totalBytes === 0 ? null : { freeBytes, totalBytes },
     counters: server.counters,
     survey: () => server.survey(),
   };

@@ -1,6 +1,5 @@
 import { roomFault } from '../cluster/changes.ts';
 import { clusterLimits } from '../cluster/fact.ts';
-import type { NodeCluster } from '../cluster/node-cluster.ts';
 import type { GroupMode } from '../replica/copy-policy.ts';
 import type {
   AdministrationAnswer,
@@ -10,16 +9,17 @@ import type {
 import type { HostedReplica } from '../replica/hosted-replica.ts';
 import { admissionFault } from '../remoting/member-admission.ts';
 import type { ReplicaAddresses } from '../remoting/replica-addresses.ts';
+import type { GroupsCluster } from './node-parts.ts';
 
 /** Passes an operator's requests to the replicas of this node, if their group can have the requested members. */
 export class NodeAdministration implements GroupAdministration {
-  readonly #cluster: NodeCluster;
+  readonly #cluster: GroupsCluster;
   readonly #addresses: Pick<ReplicaAddresses, 'addresses'>;
   readonly #replicaOf: (brokerName: string) => HostedReplica | null;
 
   /** @param replicaOf the running replica of a group; null if there is none */
   constructor(
-    cluster: NodeCluster,
+    cluster: GroupsCluster,
     addresses: Pick<ReplicaAddresses, 'addresses'>,
     replicaOf: (brokerName: string) => HostedReplica | null,
   ) {

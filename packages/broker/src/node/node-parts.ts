@@ -1,7 +1,8 @@
-import type { AuditLog, RecentChanges, Refusals } from '@ledgermq/access/internal';
+import type { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
 import type { Clock, Random } from '@ledgermq/platform';
 import type { ClientPlaces, ConnectionOptions, MemoryBudget, NetPorts } from '@ledgermq/protocol/net';
 import type { CertificateState, SendBacklog } from '@ledgermq/protocol/internal';
+import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { NodeCluster } from '../cluster/node-cluster.ts';
 import type { DescriptorBudget } from '../config/descriptor-budget.ts';
 import type { LoggerFactory } from './admin/process-logger.ts';
@@ -9,7 +10,7 @@ import type { BrokerConfig } from '../config/config.ts';
 import type { ClientCounters } from '../metrics/client-counters.ts';
 import type { NamesrvRegistrationOptions } from '../remoting/registration/namesrv-registration.ts';
 import type { ColdReadThrottle } from '../service/pull/cold-read-throttle.ts';
-import type { NodeUsers } from '../service/users/node-users.ts';
+import type { GroupUsers } from '../service/users/node-users.ts';
 import type { ClusterMembership } from '../remoting/cluster-membership.ts';
 import type { ForwardConnections } from '../remoting/forward-connections.ts';
 import type { ReplicaAddresses } from '../remoting/replica-addresses.ts';
@@ -17,25 +18,38 @@ import type { ServerLimits } from '../remoting/server-limits.ts';
 import type { ReplicaHost } from './replica-host.ts';
 import type { SharedPings } from './shared-pings.ts';
 
-/** What the groups of a node share. */
-export interface NodeParts {
+/** What the groups need of `NodeCluster`. */
+export interface GroupsCluster extends Pick<NodeCluster, 'topology' | 'knowsItsPast' | 'upgradeFault'> {
+  readonly state: Pick<ClusterState, 'topology' | 'config' | 'hosted' | 'state'>;
+}
+
+/** What the groups of a thread get from their node. */
+export interface GivenParts {
   readonly config: BrokerConfig;
-  readonly cluster: NodeCluster;
+  readonly cluster: GroupsCluster;
   readonly loggers: LoggerFactory;
   readonly clock: Clock;
   readonly random: Random;
-  readonly replicas: ReplicaHost;
+  readonly replicas: Pick<ReplicaHost, 'open' | 'leave' | 'locate' | 'restoreId'>;
   readonly net: NetPorts;
   /** Hour of the day, local time, from the wall clock in ms; default: UTC. */
   readonly localHour?: ((now: number) => number) | undefined;
-  readonly limits: ServerLimits;
   /** Replaces constants; for tests. */
   readonly registration?: Partial<NamesrvRegistrationOptions> | undefined;
+  readonly users: GroupUsers;
+  readonly refusals: RefusalLog;
+  readonly audit: AuditLog;
+  readonly changes: RecentChanges;
+  readonly certificates?: (() => readonly CertificateState[]) | undefined;
+}
+
+/** What the groups of a thread share. */
+export interface NodeParts extends GivenParts {
+  readonly limits: ServerLimits;
   readonly connectionOptions: ConnectionOptions;
   readonly namesrvPings: SharedPings;
   readonly addresses: ReplicaAddresses;
   readonly membership: ClusterMembership;
-  readonly users: NodeUsers;
   readonly forwards: ForwardConnections;
   readonly coldReadThrottle: ColdReadThrottle;
   readonly memory: MemoryBudget;
@@ -43,10 +57,6 @@ export interface NodeParts {
   readonly leaseCount: () => number;
   readonly backlog: SendBacklog;
   readonly clients: ClientCounters;
-  readonly refusals: Refusals;
-  readonly audit: AuditLog;
-  readonly changes: RecentChanges;
-  readonly certificates?: (() => readonly CertificateState[]) | undefined;
   readonly descriptors: DescriptorBudget;
   /** The connection slots of all replicas together. */
   readonly clientPlaces: ClientPlaces;

@@ -3,14 +3,15 @@ import { addressesIn } from '@ledgermq/settings';
 import { secretOf } from '../config/trust-config.ts';
 import { UserExchange } from '../remoting/registration/user-exchange.ts';
 import type { UserLinkPorts } from '../remoting/registration/user-link.ts';
+import type { NodeUsers } from '../service/users/node-users.ts';
 import { openNamesrv } from './group-registration.ts';
 import type { NodeParts } from './node-parts.ts';
 
 const PROOF_TIMEOUT_MS = 1_000;
 
 /** Connects the users of a node to the name servers. Without a cluster secret anyone could pose as one, so there is no exchange. */
-export function userExchange(node: NodeParts): UserExchange {
-  const { config, users, clock, random, loggers } = node;
+export function userExchange(node: NodeParts, users: NodeUsers): UserExchange {
+  const { config, clock, random, loggers } = node;
   const secret = secretOf(config);
   const subject = { service: 'namesrv', cluster: config.brokerClusterName, caller: config.nodeId } as const;
   const connect: UserLinkPorts['connect'] = (callee, onClose, onFrames) =>

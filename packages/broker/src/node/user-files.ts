@@ -36,12 +36,12 @@ export function readUserFiles(
       else imported.set(user.name, user);
     }
   }
-  const file = config.credentialKeyFile;
-  const keys =
-    file === null
-      ? null
-      : orInvalid(file, 'credentialKeyFile', () => new CredentialKeys(readSecretFile(file)));
-  return { keys, importedUsers: [...imported.values()] };
+  return { keys: readKeyFile(config), importedUsers: [...imported.values()] };
+}
+
+export function readKeyFile({ credentialKeyFile: file }: BrokerConfig): CredentialKeys | null {
+  if (file === null) return null;
+  return orInvalid(file, 'credentialKeyFile', () => new CredentialKeys(readSecretFile(file)));
 }
 
 function superUserIn(file: string): InitialUser {

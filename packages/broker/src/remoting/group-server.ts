@@ -24,7 +24,7 @@ import { isRepeatableSend } from '../service/send/retries/repeatable-send.ts';
 import type { SharedClientId } from '../service/sessions/shared-client-ids.ts';
 import { memberText, type SubscriptionConflict } from '../service/sessions/subscription-conflicts.ts';
 import type { TopicAnnouncer } from '../service/topics/topic-auto-creation.ts';
-import { NodeUsers } from '../service/users/node-users.ts';
+import { NodeUsers, type GroupUsers } from '../service/users/node-users.ts';
 import { AccessControl } from './access/access-control.ts';
 import { RequestAudit } from './audit/request-audit.ts';
 import { Dispatcher, type DispatchConnection } from './dispatcher.ts';
@@ -51,29 +51,29 @@ export interface GroupServerPorts {
   /** Default: as configured. */
   readonly clusterView?: () => ClusterView;
   readonly proofs: ClusterProofs;
-  /** Shared by all groups of this process. Default: a log for this group alone. */
+  /** Shared by all groups of this thread. Default: a log for this group alone. */
   readonly refusals?: Refusals;
-  /** Shared by all groups of this process. Default: one that writes to `logger`. */
+  /** Shared by all groups of this thread. Default: one that writes to `logger`. */
   readonly audit?: AuditLog;
   /** Those of `audit`. */
   readonly changes?: RecentChanges;
-  /** Shared by all groups of this process. Default: nothing is counted. */
+  /** Shared by all groups of this thread. Default: nothing is counted. */
   readonly quotaEvents?: QuotaEvents;
   /** Those of this process. Default: none. */
   readonly certificates?: ProcessorParts['certificates'] | undefined;
   readonly announcer: TopicAnnouncer;
   /** Whether the group is `retiring` in the state of the cluster. Default: never. */
   readonly retiring?: () => boolean;
-  /** Shared by all groups of this process. */
+  /** Shared by all groups of this thread. */
   readonly coldReadThrottle: ColdReadThrottle;
-  /** Shared by all groups of this process. */
+  /** Shared by all groups of this thread. */
   readonly memory: MemoryBudget;
-  /** Leased messages in all groups of this process. Default: those of this group. */
+  /** Leased messages in all groups of this thread. Default: those of this group. */
   readonly nodeLeases?: () => number;
-  /** Shared by all groups of this process. Default: one for this group alone. */
+  /** Shared by all groups of this thread. Default: one for this group alone. */
   readonly backlog?: SendBacklog;
-  /** Shared by all groups of this process. Default: those of this replica alone. */
-  readonly users?: NodeUsers;
+  /** Shared by all groups of this thread. Default: those of this replica alone. */
+  readonly users?: GroupUsers;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -31,3 +31,15 @@ export interface GroupAdministration {
   /** Raises the cluster version of a group whose members all support a later one. */
   finalizeUpgrade(brokerName: string): AdministrationAnswer;
 }
+
+/** A call of `GroupAdministration` as data: the name of the method, and its arguments. */
+export type GroupOrder = {
+  [Name in keyof GroupAdministration]: readonly [Name, ...Parameters<GroupAdministration[Name]>];
+}[keyof GroupAdministration];
+
+export function giveOrder(
+  administration: GroupAdministration,
+  [name, ...rest]: GroupOrder,
+): AdministrationAnswer {
+  return (administration[name] as (...all: typeof rest) => AdministrationAnswer)(...rest);
+}

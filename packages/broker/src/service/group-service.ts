@@ -60,7 +60,7 @@ import { TopicOperations } from './topics/topic-operations.ts';
 import { EndTransactionOperation } from './transaction/end-transaction.ts';
 import { ProducerChecks } from './transaction/producer-checks.ts';
 import { TransactionChecks } from './transaction/transaction-checks.ts';
-import type { NodeUsers } from './users/node-users.ts';
+import type { GroupUsers } from './users/node-users.ts';
 import { UserTableReader } from './users/table-reader.ts';
 import { UserTableWriter } from './users/table-writer.ts';
 import { UserOperations } from './users/user-operations.ts';
@@ -88,7 +88,7 @@ export interface GroupServicePorts {
   readonly memory: MemoryBudget;
   /** See `LeaseParts`. Default: those of this replica. */
   readonly nodeLeases?: (() => number) | undefined;
-  readonly users: NodeUsers;
+  readonly users: GroupUsers;
   readonly limits: ServiceLimits;
   readonly localHour?: ((now: number) => number) | undefined;
 }

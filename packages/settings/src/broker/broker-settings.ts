@@ -150,6 +150,13 @@ const node = {
     description:
       'Memory of this node, from which it sizes the [caches and buffers](limits.md#memory) of all its groups. At least 256 MiB. 0 for the limit of its container, or else half of the physical memory.',
   }),
+  groupThreads: integer({
+    default: 0,
+    minimum: 0,
+    maximum: 64,
+    description:
+      'Number of [threads](limits.md#threads) among which this node divides its groups. 0 for one per group, but fewer than the cores and at most 8. The environment variable `LEDGERMQ_GROUP_THREADS` sets the default.',
+  }),
   auditLogFile: optional(
     text({
       description:

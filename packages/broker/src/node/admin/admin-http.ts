@@ -9,7 +9,7 @@ import type { TlsAcceptor } from '@ledgermq/protocol/net';
 import { parseHostPort, Type, type SettingsOf } from '@ledgermq/settings';
 import type { BrokerConfig } from '../../config/config.ts';
 import { BrokerError } from '../../errors.ts';
-import type { AdministrationAnswer, GroupAdministration } from '../../replica/group-administration.ts';
+import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
 import type { Faults } from '../../metrics/faults.ts';
 import type { MetricsPage } from '../../metrics/metrics-page.ts';
 import { AdminAccess, type AdminRefusal, type AdminRequest } from './admin-access.ts';
@@ -31,10 +31,14 @@ export interface AdminHttpPorts extends ProbePorts {
   readonly users: UserDirectory;
   readonly refusals: Refusals;
   readonly audit: Pick<AuditLog, 'change' | 'refusal'>;
-  readonly administration: GroupAdministration;
+  readonly give: (order: GroupOrder) => AdministrationAnswer | Promise<AdministrationAnswer>;
+  /** Brings `status` up to date. Every request waits for it, so a probe gets no response while any thread is blocked. */
+  readonly refresh?: () => Promise<void>;
   readonly cluster: ClusterRoutePorts['cluster'];
   readonly metrics: Pick<MetricsPage, 'text' | 'contentType'>;
   readonly faults?: Faults;
+  /** Used heap of the group threads. */
+  readonly otherHeapsBytes?: () => number;
   /** Default: no routes for backups. */
   readonly backup?: BackupPorts;
   /** Default: 256. */
@@ -74,7 +78,7 @@ interface GroupPath {
 type GroupState = Pick<GroupStatus, 'leader' | 'mode' | 'voters' | 'learners' | 'clusterVersion'>;
 
 interface Order<Body> {
-  readonly give: (brokerName: string, body: Body) => AdministrationAnswer;
+  readonly order: (brokerName: string, body: Body) => GroupOrder;
   /** For the audit log: an order completes after its response. */
   readonly aim: (body: Body) => Partial<GroupState>;
 }
@@ -123,6 +127,7 @@ export class AdminHttp {
     });
     const { users, refusals, audit } = this.#ports;
     this.#guard(server, new AdminAuthority(this.#config, { access, users, refusals, audit }));
+    server.addHook('preHandler', async () => this.#ports.refresh?.());
     addProbes(server, this.#ports);
     this.#addReports(server);
     this.#addOrders(server);
@@ -178,7 +183,8 @@ export class AdminHttp {
     server.get('/status', { config: { rule: 'status' } }, (request, reply) => {
       const whole = this.#ports.status();
       const status = this.#operatorOf(request).restricted === true ? withoutDetails(whole) : whole;
-      return reply.send({ ...status, heapUsedBytes: getHeapStatistics().used_heap_size });
+      const heapUsedBytes = getHeapStatistics().used_heap_size + (this.#ports.otherHeapsBytes?.() ?? 0);
+      return reply.send({ ...status, heapUsedBytes });
     });
   }
 
@@ -189,29 +195,28 @@ export class AdminHttp {
   }
 
   #addOrders(server: FastifyInstance): void {
-    const { administration } = this.#ports;
     this.#addOrder(server, 'leader', transferBody, {
-      give: (group, { to }) => administration.transferLeadership(group, to),
+      order: (group, { to }) => ['transferLeadership', group, to],
       aim: ({ to }) => ({ leader: to }),
     });
     this.#addOrder(server, 'promotion', Type.Object({}), {
-      give: (group) => administration.promote(group),
+      order: (group) => ['promote', group],
       aim: () => ({ leader: this.#config.nodeId }),
     });
     this.#addOrder(server, 'recovery', Type.Object({}), {
-      give: (group) => administration.recover(group),
+      order: (group) => ['recover', group],
       aim: () => ({ leader: this.#config.nodeId, voters: [this.#config.nodeId], learners: [] }),
     });
     this.#addOrder(server, 'upgrade', Type.Object({}), {
-      give: (group) => administration.finalizeUpgrade(group),
+      order: (group) => ['finalizeUpgrade', group],
       aim: () => ({ clusterVersion: this.#ports.status().supportedClusterVersion }),
     });
     this.#addOrder(server, 'mode', modeBody, {
-      give: (group, { mode }) => administration.changeMode(group, mode),
+      order: (group, { mode }) => ['changeMode', group, mode],
       aim: ({ mode }) => ({ mode }),
     });
     this.#addOrder(server, 'members', membersBody, {
-      give: (group, wish) => administration.changeMembers(group, wish),
+      order: (group, wish) => ['changeMembers', group, wish],
       aim: (wish) => wish,
     });
   }
@@ -221,15 +226,15 @@ export class AdminHttp {
     server: FastifyInstance,
     name: string,
     schema: Schema,
-    { give, aim }: Order<SettingsOf<Schema>>,
+    { order, aim }: Order<SettingsOf<Schema>>,
   ): void {
     const options = { config: { rule: 'change' }, ...withBody(schema) } as const;
-    server.post<{ Params: GroupPath }>(`/groups/:brokerName/${name}`, options, (request, reply) => {
+    server.post<{ Params: GroupPath }>(`/groups/:brokerName/${name}`, options, async (request, reply) => {
       const operator = this.#operatorOf(request);
       const { brokerName } = request.params;
       const body = request.body as SettingsOf<Schema>;
       const before = this.#stateOf(brokerName);
-      const answer = give(brokerName, body);
+      const answer = await this.#ports.give(order(brokerName, body));
       this.#ports.audit.change({
         ...operator,
         request: routeOf(request),

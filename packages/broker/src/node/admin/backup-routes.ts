@@ -1,15 +1,13 @@
 import type { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
 import type { AuditLog } from '@ledgermq/access/internal';
-import type { Clock } from '@ledgermq/platform';
 import { addressesIn } from '@ledgermq/settings';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterState } from '../../cluster/cluster-state.ts';
 import type { GroupDefinition } from '../../cluster/fact.ts';
 import type { KnownGroup } from '../../cluster/topology.ts';
 import type { Faults } from '../../metrics/faults.ts';
-import type { BackupOffer, BackupSource } from '../../replica/backup-source.ts';
-import type { ColdReadThrottle } from '../../service/pull/cold-read-throttle.ts';
+import type { BackupOffer } from '../../replica/backup-source.ts';
 import type { Operator } from './admin-authority.ts';
 
 /** What the cluster's state says about a group. */
@@ -31,12 +29,20 @@ export interface NodeOffer extends BackupOffer {
   readonly retired: readonly string[];
 }
 
+/** Entries of the log, or the snapshot after an entry. */
+export type BackupRange = { readonly first: number; readonly last: number } | { readonly index: number };
+export type NoBackup = 'unknown-group' | 'not-held';
+
+/** See `BackupSource`. */
+export interface BackupReader {
+  /** Undefined if the replica does not run. */
+  offer(): Promise<BackupOffer | null | undefined>;
+  read(range: BackupRange): Promise<AsyncIterable<Buffer> | NoBackup>;
+}
+
 export interface BackupPorts {
   readonly state: Pick<ClusterState, 'config' | 'topology'>;
-  /** Null unless this node runs a replica of the group. */
-  readonly sourceOf: (brokerName: string) => Pick<BackupSource, keyof BackupSource> | null;
-  readonly throttle: Pick<ColdReadThrottle, 'take' | 'wait'>;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly readerOf: (brokerName: string) => BackupReader | null;
 }
 
 export interface BackupRoutesPorts extends BackupPorts {
@@ -49,8 +55,6 @@ export interface BackupRoutesPorts extends BackupPorts {
 const TRANSFERS_MAX = 4;
 /** A reader that takes no data for this long loses its connection, ms. */
 const STALLED_MS = 60_000;
-/** Pause while the throttle has no place for another reader, ms. */
-const CROWDED_MS = 100;
 
 type BackupRequest = FastifyRequest<{
   Params: { readonly brokerName: string };
@@ -71,17 +75,15 @@ export class BackupRoutes {
     const path = '/groups/:brokerName/backup';
     server.get(path, options, (request: BackupRequest, reply) => this.#offer(request, reply));
     server.get(`${path}/entries`, options, (request: BackupRequest, reply) =>
-      this.#transfer(request, reply, ['first', 'last'], (source, [first = 0, last = 0]) =>
-        source.entries(first, last),
-      ),
+      this.#transfer(request, reply, ['first', 'last'], ([first = 0, last = 0]) => ({ first, last })),
     );
     server.get(`${path}/snapshot`, options, (request: BackupRequest, reply) =>
-      this.#transfer(request, reply, ['index'], (source, [index = 0]) => source.snapshot(index)),
+      this.#transfer(request, reply, ['index'], ([index = 0]) => ({ index })),
     );
   }
 
-  #offer({ params }: BackupRequest, reply: FastifyReply): FastifyReply {
-    const offer = this.#ports.sourceOf(params.brokerName)?.offer();
+  async #offer({ params }: BackupRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const offer = await this.#ports.readerOf(params.brokerName)?.offer();
     const { config, topology } = this.#ports.state;
     const group = topology.group(params.brokerName);
     if (offer === undefined || group === undefined) return refuse(reply, 404, 'unknown-group');
@@ -103,24 +105,24 @@ export class BackupRoutes {
   }
 
   /** @param names of the indexes in the query */
-  #transfer(
+  async #transfer(
     request: BackupRequest,
     reply: FastifyReply,
     names: readonly string[],
-    open: (source: Pick<BackupSource, keyof BackupSource>, indexes: number[]) => AsyncIterable<Buffer> | null,
-  ): FastifyReply {
-    const { sourceOf, audit, operatorOf } = this.#ports;
+    rangeOf: (indexes: number[]) => BackupRange,
+  ): Promise<FastifyReply> {
+    const { readerOf, audit, operatorOf } = this.#ports;
     const { brokerName } = request.params;
     const given = names.map((name) => request.query[name]);
     if (!given.every((text) => typeof text === 'string' && /^\d{1,15}$/.test(text)))
       return refuse(reply, 400, 'invalid-query', `the query needs ${names.join(' and ')}, as whole numbers`);
-    const source = sourceOf(brokerName);
-    if (source === null) return refuse(reply, 404, 'unknown-group');
+    const range = rangeOf(given.map(Number));
+    const content = (await readerOf(brokerName)?.read(range)) ?? 'unknown-group';
+    if (content === 'unknown-group') return refuse(reply, 404, content);
     if (this.#transfers >= TRANSFERS_MAX)
       return refuse(reply, 429, 'too-many-backups', `this node serves ${TRANSFERS_MAX} transfers already`);
-    const indexes = given.map(Number);
-    const content = open(source, indexes);
-    if (content === null) return refuse(reply, 409, 'not-held', 'this replica does not have that data now');
+    if (content === 'not-held')
+      return refuse(reply, 409, content, 'this replica does not have that data now');
     audit.change({
       ...operatorOf(request),
       request: `GET ${request.routeOptions.url ?? ''}`,
@@ -128,28 +130,19 @@ export class BackupRoutes {
       resource: `Broker:${brokerName}`,
       outcome: 'accepted',
       before: null,
-      after: Object.fromEntries(names.map((name, at) => [name, indexes[at] ?? 0])),
+      after: range,
     });
-    const stream = Readable.from(this.#paced(content, brokerName), { objectMode: false });
+    const stream = Readable.from(this.#reported(content, brokerName), { objectMode: false });
     this.#transfers += 1;
     stream.once('close', () => (this.#transfers -= 1));
     reply.raw.setTimeout(STALLED_MS, () => reply.raw.destroy());
     return reply.type('application/octet-stream').send(stream);
   }
 
-  /** Gives way to sends, like a consumer of old messages. */
-  async *#paced(content: AsyncIterable<Buffer>, brokerName: string): AsyncGenerator<Buffer> {
-    const { throttle, clock, faults } = this.#ports;
+  async *#reported(content: AsyncIterable<Buffer>, brokerName: string): AsyncGenerator<Buffer> {
+    const { faults } = this.#ports;
     try {
-      for await (const part of content) {
-        const { length: bytes } = part;
-        if (!throttle.take(bytes)) {
-          await new Promise<void>((resume) => {
-            if (!throttle.wait({ connection: this, bytes, resume })) clock.setTimer(CROWDED_MS, resume);
-          });
-        }
-        yield part;
-      }
+      yield* content;
     } catch (error) {
       // The response has begun, so the reader only sees that it ends early.
       if (isOfStore(error)) faults?.report('admin', 'cannot read for a backup', error, { group: brokerName });

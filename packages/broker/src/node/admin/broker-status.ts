@@ -67,6 +67,8 @@ export interface BrokerStatus {
   readonly notReady?: readonly string[];
   /** Directories with the data of groups that neither the file nor the cluster knows. */
   readonly strayGroups?: readonly string[];
+  /** The number of threads that run the groups; see the setting `groupThreads`. */
+  readonly groupThreads?: number;
   readonly groups: readonly GroupStatus[];
 }
 

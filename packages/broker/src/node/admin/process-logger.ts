@@ -9,12 +9,16 @@ export interface LoggerFactory {
   component(name: string, fields?: LogFields): Logger;
 }
 
-/** Writes JSON lines to standard output. */
+/** Writes JSON lines to standard output, or to `output`. */
 export class ProcessLogger implements LoggerFactory {
   readonly #root: PinoLogger;
 
-  constructor(level: BrokerConfig['logLevel'], node: string) {
-    this.#root = pino({ level, base: { node } }, standardLog());
+  constructor(
+    level: BrokerConfig['logLevel'],
+    node: string,
+    output: { write(line: string): void } = standardLog(),
+  ) {
+    this.#root = pino({ level, base: { node } }, output);
   }
 
   component(name: string, fields: LogFields = {}): Logger {

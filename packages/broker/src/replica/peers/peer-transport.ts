@@ -63,6 +63,9 @@ export interface PeerEvents {
   peerClosed(peer: string): void;
 }
 
+/** What a replica needs of the connections. */
+export type GroupPeers = Pick<PeerTransport, 'join' | 'leave' | 'versionOf'>;
+
 /**
  * Connections to the other nodes, shared by all groups of this node. Each node sends on the connection that it opened,
  * and receives on those that the others opened. The operating system closes the sockets of a killed process, so a
@@ -87,6 +90,7 @@ export class PeerTransport implements PeerLinks {
   #directory: PeerDirectory | null = null;
   #started = false;
   #onNode: NodeListener = () => undefined;
+  #onVersions: (versions: ReadonlyMap<string, number>) => void = () => undefined;
   #server: ServerPort | null = null;
   #stopped = false;
 
@@ -184,6 +188,12 @@ export class PeerTransport implements PeerLinks {
     return this.#versions.get(nodeId) ?? null;
   }
 
+  /** `listener` is called now, after each handshake before the messages of that node, and when a node is dropped. */
+  watchVersions(listener: (versions: ReadonlyMap<string, number>) => void): void {
+    this.#onVersions = listener;
+    listener(this.#versions);
+  }
+
   /** Connects to a node whose address is not configured. */
   locate(nodeId: string, address: string): void {
     const target = parseHostPort(address);
@@ -207,7 +217,7 @@ export class PeerTransport implements PeerLinks {
     this.#outgoing.get(nodeId)?.stop();
     this.#outgoing.delete(nodeId);
     this.#followed.delete(nodeId);
-    this.#versions.delete(nodeId);
+    if (this.#versions.delete(nodeId)) this.#onVersions(this.#versions);
     this.#inbound.get(nodeId)?.socket.destroy();
     this.#gone(nodeId);
   }
@@ -348,6 +358,7 @@ export class PeerTransport implements PeerLinks {
         `node ${peer} is connected from another address; each node needs its own nodeId or brokerId`,
       );
     this.#versions.set(peer, supports);
+    this.#onVersions(this.#versions);
     if (self !== null) this.locate(peer, self.peerAddress);
     if (node !== null) {
       this.locate(peer, node.peerAddress);

@@ -31,7 +31,7 @@ const RESUMED_BYTES_MAX = 4 * 1024 * 1024;
 /**
  * Limits reads of old messages so that they do not slow down sends. While many messages are sent, all pulls that need
  * data older than the tail cache share a limit in bytes per second, in order of arrival. Otherwise they are not
- * limited. One instance serves all replicas of a process, because they share the event loop.
+ * limited. One instance serves all replicas of a thread, because they share the event loop.
  *
  * A read may exceed the remaining capacity. Later reads then wait until the excess has been recovered.
  */
@@ -48,7 +48,7 @@ export class ColdReadThrottle {
   #pressing = false;
   #timer: TimerHandle | null = null;
 
-  /** @param sent returns the number of messages sent to this process so far */
+  /** @param sent returns the number of messages sent to this thread so far */
   constructor(clock: Clock, sent: () => number, options: ColdReadThrottleOptions) {
     this.#clock = clock;
     this.#sent = sent;

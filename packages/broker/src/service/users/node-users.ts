@@ -27,6 +27,9 @@ export interface NodeUsersPorts extends UserConfig {
   readonly logger: Logger;
 }
 
+/** What a broker group needs of the users of its node. */
+export type GroupUsers = Pick<NodeUsers, 'store' | 'directory' | 'awaitsTable' | 'spread' | 'tableIsCurrent'>;
+
 const ALONE: UserSpreading = { hearing: 'no-users', spread: (done) => done() };
 
 /**

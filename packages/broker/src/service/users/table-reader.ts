@@ -2,14 +2,14 @@ import type { RecordFeed } from '@ledgermq/access/internal';
 import type { TimerHandle } from '@ledgermq/platform';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { ServiceContext } from '../common/service-context.ts';
-import type { NodeUsers } from './node-users.ts';
+import type { GroupUsers } from './node-users.ts';
 
 const CATCH_UP_CHECK_MS = 50;
 
 /** Merges the user table of one replica into the users of its node, and reports when the replica has caught up. */
 export class UserTableReader {
   readonly #context: ServiceContext;
-  readonly #node: NodeUsers;
+  readonly #node: GroupUsers;
   readonly #feed: RecordFeed;
   #timer: TimerHandle | null = null;
   /** The end of the log when a master was first known. */
@@ -17,7 +17,7 @@ export class UserTableReader {
   #scheduled = false;
   #stopped = false;
 
-  constructor(context: ServiceContext, node: NodeUsers) {
+  constructor(context: ServiceContext, node: GroupUsers) {
     this.#context = context;
     this.#node = node;
     this.#feed = context.replica.tables.users.records.feed(() => this.#readSoon());

@@ -6,7 +6,7 @@ import { clientAddressOf } from '../common/client-address.ts';
 import { proposed, waitFor, type Operation } from '../common/operation.ts';
 import { needsUpgrade, notDone, refused, type NotDone, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
-import type { NodeUsers } from './node-users.ts';
+import type { GroupUsers } from './node-users.ts';
 
 /** A change that was requested here and is stored. Both users contain secrets. */
 export interface UserChanged {
@@ -28,13 +28,13 @@ export function accessRefusal(error: unknown): Refusal {
 
 /** Changes users and their policies at the master of one group. */
 export class UserOperations {
-  readonly node: NodeUsers;
+  readonly node: GroupUsers;
   readonly #context: ServiceContext;
   readonly #isAdministrator: (host: string) => boolean;
   /** Each change is checked against the result of the one before. Null while none runs. */
   #waiting: (() => void)[] | null = null;
 
-  constructor(context: ServiceContext, node: NodeUsers) {
+  constructor(context: ServiceContext, node: GroupUsers) {
     this.node = node;
     this.#context = context;
     this.#isAdministrator = addressList(context.config.adminFrom);

@@ -17,6 +17,7 @@ import { AdminAuthority } from '../../../src/node/admin/admin-authority.ts';
 import { AdminHttp, type AdminHttpPorts } from '../../../src/node/admin/admin-http.ts';
 import type { BrokerStatus, GroupStatus } from '../../../src/node/admin/broker-status.ts';
 import { brokerConfig } from '../../broker-config.ts';
+import { giveOrder, type GroupAdministration } from '../../../src/replica/group-administration.ts';
 import { ask, type HttpAnswer, type HttpQuestion } from './http-answer.ts';
 
 const TOKEN = 'a-token-that-nobody-guesses';
@@ -92,6 +93,32 @@ async function startAdmin(
     orders.push(order);
     return Promise.resolve(null);
   };
+  const administration: GroupAdministration = {
+    transferLeadership: (brokerName, to) => {
+      orders.push({ brokerName, to });
+      return { type: 'accepted' };
+    },
+    changeMembers: (brokerName, wish) => {
+      orders.push({ brokerName, ...wish });
+      return { type: 'accepted' };
+    },
+    promote: (brokerName) => {
+      orders.push({ brokerName, promotion: true });
+      return { type: 'accepted' };
+    },
+    recover: (brokerName) => {
+      orders.push({ brokerName, recovery: true });
+      return { type: 'accepted' };
+    },
+    finalizeUpgrade: (brokerName) => {
+      orders.push({ brokerName, upgrade: true });
+      return { type: 'accepted' };
+    },
+    changeMode: (brokerName, mode) => {
+      orders.push({ brokerName, mode });
+      return { type: 'accepted' };
+    },
+  };
   const server = new AdminHttp(brokerConfig(settings), {
     users: USERS,
     refusals: new RefusalLog(audit),
@@ -114,32 +141,7 @@ async function startAdmin(
       changeGroup: ordered,
       removeGroup: ordered,
     },
-    administration: {
-      transferLeadership: (brokerName, to) => {
-        orders.push({ brokerName, to });
-        return { type: 'accepted' };
-      },
-      changeMembers: (brokerName, wish) => {
-        orders.push({ brokerName, ...wish });
-        return { type: 'accepted' };
-      },
-      promote: (brokerName) => {
-        orders.push({ brokerName, promotion: true });
-        return { type: 'accepted' };
-      },
-      recover: (brokerName) => {
-        orders.push({ brokerName, recovery: true });
-        return { type: 'accepted' };
-      },
-      finalizeUpgrade: (brokerName) => {
-        orders.push({ brokerName, upgrade: true });
-        return { type: 'accepted' };
-      },
-      changeMode: (brokerName, mode) => {
-        orders.push({ brokerName, mode });
-        return { type: 'accepted' };
-      },
-    },
+    give: (order) => giveOrder(administration, order),
     ...ports,
   });
   const port = await server.start();

@@ -1,0 +1,35 @@
+import type { Buffer } from 'node:buffer';
+import type { Clock } from '@ledgermq/platform';
+import type { BackupSource } from '../replica/backup-source.ts';
+import type { ColdReadThrottle } from '../service/pull/cold-read-throttle.ts';
+import type { BackupReader } from './admin/backup-routes.ts';
+
+/** Pause while the throttle has no place for another reader, ms. */
+const CROWDED_MS = 100;
+
+/** A backup gives way to sends, like a consumer of old messages. */
+export function pacedBackup(
+  source: Pick<BackupSource, keyof BackupSource>,
+  throttle: Pick<ColdReadThrottle, 'take' | 'wait'>,
+  clock: Pick<Clock, 'setTimer'>,
+): BackupReader {
+  async function* paced(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const part of content) {
+      const { length: bytes } = part;
+      if (!throttle.take(bytes)) {
+        await new Promise<void>((resume) => {
+          if (!throttle.wait({ connection: source, bytes, resume })) clock.setTimer(CROWDED_MS, resume);
+        });
+      }
+      yield part;
+    }
+  }
+  return {
+    offer: () => Promise.resolve(source.offer()),
+    read(range) {
+      const content =
+        'index' in range ? source.snapshot(range.index) : source.entries(range.first, range.last);
+      return Promise.resolve(content === null ? 'not-held' : paced(content));
+    },
+  };
+}

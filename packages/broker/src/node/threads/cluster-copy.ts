@@ -1,0 +1,44 @@
+import type { Clock } from '@ledgermq/platform';
+import { FactTable } from '../../cluster/fact-table.ts';
+import type { Fact, Statement } from '../../cluster/fact.ts';
+import { Topology, type KnownGroup } from '../../cluster/topology.ts';
+import type { BrokerConfig } from '../../config/config.ts';
+import type { ClusterNews } from './thread-calls.ts';
+
+/** A group thread's copy of `ClusterState`. It stamps its own statements, so a late one counts as that of a late node does. */
+export class ClusterCopy {
+  topology: Topology;
+  config: BrokerConfig;
+  hosted: readonly KnownGroup[] = [];
+  knowsItsPast = false;
+  readonly #facts = new FactTable();
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #tell: (facts: readonly Fact[]) => void;
+
+  /** @param tell passes facts to the main thread */
+  constructor(file: BrokerConfig, clock: Pick<Clock, 'now'>, tell: (facts: readonly Fact[]) => void) {
+    this.#clock = clock;
+    this.#tell = tell;
+    this.topology = new Topology(file, this.#facts);
+    this.config = file;
+  }
+
+  follow({ facts, config, hosted, knowsItsPast }: ClusterNews): void {
+    this.#merge(facts);
+    this.config = config;
+    this.hosted = hosted.flatMap((brokerName) => this.topology.group(brokerName) ?? []);
+    this.knowsItsPast = knowsItsPast;
+  }
+
+  state(statements: readonly Statement[]): void {
+    const stamp = this.#facts.nextStamp(this.#clock.now());
+    const news = this.#merge(statements.map((statement) => ({ ...statement, stamp })));
+    if (news.length > 0) this.#tell(news);
+  }
+
+  #merge(facts: readonly Fact[]): Fact[] {
+    const news = this.#facts.merge(facts);
+    if (news.length > 0) this.topology = new Topology(this.topology.file, this.#facts);
+    return news;
+  }
+}

@@ -1,0 +1,240 @@
+import type { Buffer } from 'node:buffer';
+import { getHeapStatistics } from 'node:v8';
+import { AuditLog, RecentChanges, RefusalLog, type CredentialKeys } from '@ledgermq/access/internal';
+import type { TimerHandle } from '@ledgermq/platform';
+import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
+import type { BirpcReturn } from 'birpc';
+import { MetricsPage } from '../../metrics/metrics-page.ts';
+import type { GroupPeers, PeerEvents } from '../../replica/peers/peer-transport.ts';
+import type { BackupRange, NoBackup } from '../admin/backup-routes.ts';
+import type { LoggerFactory } from '../admin/process-logger.ts';
+import { LocalGroups, type LocalGroupsOptions } from '../local-groups.ts';
+import type { GivenParts, GroupsCluster } from '../node-parts.ts';
+import { ReplicaOpener, type ReplicaOpenerPorts } from '../replica-opener.ts';
+import { ClusterCopy } from './cluster-copy.ts';
+import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-calls.ts';
+import { plainError, ThreadLink, type ThreadPort } from './thread-link.ts';
+import { ThreadUsers } from './thread-users.ts';
+
+export interface GroupThreadPorts extends Omit<ReplicaOpenerPorts, 'loggers'> {
+  /** To the main thread. */
+  readonly port: ThreadPort;
+  /** @param write resolves when the main thread has taken the line */
+  readonly loggers: (write: (line: string) => Promise<void>) => LoggerFactory;
+  readonly keys: CredentialKeys | null;
+  readonly certificates?: GivenParts['certificates'];
+  readonly tlsMetrics?: readonly TlsMetric[];
+  readonly limits?: LocalGroupsOptions['limits'];
+  /** Ends this thread at once. */
+  readonly halt: () => void;
+}
+
+/** A group changes its cluster version in the state machine, which raises no event for it. */
+const OUTDATED_CHECK_MS = 500;
+
+/** Runs some broker groups of a node, as the main thread tells it. */
+export class GroupThread {
+  readonly #setup: ThreadSetup;
+  readonly #ports: GroupThreadPorts;
+  readonly #link: ThreadLink<MainThreadCalls, GroupThreadCalls>;
+  readonly #main: BirpcReturn<MainThreadCalls, GroupThreadCalls>;
+  readonly #cluster: ClusterCopy;
+  readonly #users: ThreadUsers;
+  readonly #changes = new RecentChanges();
+  readonly #groups: LocalGroups;
+  readonly #page: MetricsPage;
+  readonly #channels = new Map<string, PeerEvents>();
+  readonly #transfers = new Map<number, AsyncIterator<Buffer>>();
+  #transfersOpened = 0;
+  #versions: ReadonlyMap<string, number> = new Map();
+  #restoreId: string | undefined;
+  /** As of the latest order; nothing else reads it. */
+  #upgradeFault: string | null = null;
+  #outdated = '';
+  #outdatedCheck: TimerHandle | null = null;
+
+  constructor(setup: ThreadSetup, ports: GroupThreadPorts) {
+    const { config, threads, number } = setup;
+    const { port, clock, random, keys, descriptorsMax, limits, tlsMetrics = [] } = ports;
+    this.#setup = setup;
+    this.#ports = ports;
+    this.#link = new ThreadLink({
+      port,
+      memory: setup.pipeMemory,
+      end: 1,
+      functions: this.#functions(),
+      onFrame: ({ group, from, messages }) => this.#channels.get(group)?.receive(from, messages),
+    });
+    this.#main = this.#link.remote;
+    this.#cluster = new ClusterCopy(config, clock, (facts) => void this.#main.learn(facts));
+    this.#users = new ThreadUsers(keys, random, this.#main);
+    this.#changes.resume(setup.changes, () => undefined);
+    const onFatal = (error: Error): void => this.fail(error);
+    this.#groups = new LocalGroups(this.#parts(), { threads, descriptorsMax, limits, onFatal });
+    this.#page = new MetricsPage({
+      ...this.#groups.sources,
+      cluster: config.brokerClusterName,
+      nodeId: config.nodeId,
+      thread: number,
+      clients: this.#groups.parts.clients,
+      tls: tlsMetrics,
+      clock,
+    });
+  }
+
+  /** Stops serving at once, and ends the node. */
+  fail(error: unknown): void {
+    void this.#main.fail(plainError(error));
+    this.#ports.halt();
+  }
+
+  #functions(): GroupThreadCalls {
+    return {
+      open: () => this.#groups.open(),
+      start: () => {
+        this.#groups.start();
+        this.#checkOutdated();
+      },
+      follow: (news) => {
+        this.#cluster.follow(news);
+        this.#groups.follow();
+      },
+      nodeConnected: (nodeId, node) => this.#groups.nodeConnected(nodeId, node),
+      abort: () => this.#groups.abort(),
+      resign: () => this.#groups.resign(),
+      stop: async () => {
+        if (this.#outdatedCheck !== null) this.#ports.clock.clearTimer(this.#outdatedCheck);
+        await this.#groups.stop();
+        this.#groups.parts.audit.flush();
+      },
+      report: () => {
+        this.#tellOutdated();
+        return {
+          ...this.#groups.report(),
+          disks: this.#groups.disks(),
+          heapUsedBytes: getHeapStatistics().used_heap_size,
+        };
+      },
+      pagePart: () => this.#page.part(),
+      isMaster: (brokerName) => this.#groups.isMaster(brokerName) ?? Promise.resolve(false),
+      give: (order, upgradeFault) => {
+        this.#upgradeFault = upgradeFault;
+        return this.#groups.give(order);
+      },
+      backupOffer: async (brokerName) => this.#groups.backupOf(brokerName)?.offer(),
+      openBackup: (brokerName, range) => this.#openBackup(brokerName, range),
+      readBackup: async (transfer) => {
+        const next = await this.#transfers.get(transfer)?.next();
+        // A clone would contain all memory of which the part is a view.
+        return next === undefined || next.done === true ? null : new Uint8Array(next.value);
+      },
+      closeBackup: async (transfer) => {
+        const parts = this.#transfers.get(transfer);
+        this.#transfers.delete(transfer);
+        await parts?.return?.();
+      },
+      introduced: (versions, restoreId) => {
+        this.#versions = versions;
+        this.#restoreId = restoreId;
+      },
+      peerChanged: (channel, peer, open) => {
+        if (open) this.#channels.get(channel)?.peerOpened(peer);
+        else this.#channels.get(channel)?.peerClosed(peer);
+      },
+      mergeUsers: (records, ready) => this.#users.merge(records, ready),
+      changed: (change) => this.#changes.add(change),
+    };
+  }
+
+  #parts(): GivenParts {
+    const { config } = this.#setup;
+    const { clock, random, net, localHour, certificates } = this.#ports;
+    const main = this.#main;
+    const loggers = this.#ports.loggers((line) => main.log(line));
+    const audit = new AuditLog({
+      recent: {
+        add: (change) => {
+          this.#changes.add(change);
+          void main.changed(change);
+        },
+      },
+      logger: loggers.component('audit'),
+      file: config.auditLogFile === null ? undefined : { write: (line) => void main.audit(line) },
+      node: config.nodeId,
+      clock,
+    });
+    const opener = new ReplicaOpener(config, { ...this.#ports, loggers }, this.#peers());
+    const restoreId = (): string | undefined => this.#restoreId;
+    return {
+      config,
+      cluster: this.#groupsCluster(),
+      loggers,
+      clock,
+      random,
+      net,
+      localHour,
+      certificates,
+      replicas: {
+        open: (...opening) => opener.open(...opening),
+        leave: (brokerName, incarnation) => opener.leave(brokerName, incarnation),
+        locate: (nodeId, address) => void main.locate(nodeId, address),
+        get restoreId() {
+          return restoreId();
+        },
+      },
+      users: this.#users,
+      audit,
+      refusals: new RefusalLog(audit),
+      changes: this.#changes,
+    };
+  }
+
+  #groupsCluster(): GroupsCluster {
+    const state = this.#cluster;
+    return {
+      state,
+      get topology() {
+        return state.topology;
+      },
+      get knowsItsPast() {
+        return state.knowsItsPast;
+      },
+      upgradeFault: () => this.#upgradeFault,
+    };
+  }
+
+  #peers(): GroupPeers {
+    const { nodeId } = this.#setup.config;
+    return {
+      join: (channel, events) => {
+        this.#channels.set(channel, events);
+        void this.#main.join(channel);
+        return { send: (to, messages) => this.#link.send(channel, nodeId, to, messages) };
+      },
+      leave: (channel) => {
+        this.#channels.delete(channel);
+        void this.#main.leave(channel);
+      },
+      versionOf: (id) => this.#versions.get(id) ?? null,
+    };
+  }
+
+  async #openBackup(brokerName: string, range: BackupRange): Promise<number | NoBackup> {
+    const content = (await this.#groups.backupOf(brokerName)?.read(range)) ?? 'unknown-group';
+    if (typeof content === 'string') return content;
+    this.#transfersOpened += 1;
+    this.#transfers.set(this.#transfersOpened, content[Symbol.asyncIterator]());
+    return this.#transfersOpened;
+  }
+
+  #checkOutdated(): void {
+    this.#tellOutdated();
+    this.#outdatedCheck = this.#ports.clock.setTimer(OUTDATED_CHECK_MS, () => this.#checkOutdated());
+  }
+
+  #tellOutdated(): void {
+    const groups = this.#groups.outdated();
+    if (groups.join() !== this.#outdated) void this.#main.outdated(groups);
+    this.#outdated = groups.join();
+  }
+}

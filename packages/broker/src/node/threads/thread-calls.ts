@@ -1,0 +1,90 @@
+import type { KeptChanges, UserRecord } from '@ledgermq/access/internal';
+import type { PagePart } from '@ledgermq/metrics/internal';
+import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { Fact } from '../../cluster/fact.ts';
+import type { BrokerConfig } from '../../config/config.ts';
+import type { Disk } from '../../metrics/measured-group.ts';
+import type { BackupOffer } from '../../replica/backup-source.ts';
+import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
+import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
+import type { BackupRange, NoBackup } from '../admin/backup-routes.ts';
+import type { GroupsReport } from '../node-groups.ts';
+import type { PlainError } from './thread-link.ts';
+
+/** What a group thread starts with. */
+export interface ThreadSetup {
+  /** From 1. */
+  readonly number: number;
+  readonly threads: number;
+  /** The node's file, with this thread's part of the memory. */
+  readonly config: BrokerConfig;
+  readonly changes: KeptChanges;
+  /** See `FramePipe`. */
+  readonly pipeMemory: SharedArrayBuffer;
+}
+
+/** The cluster's state, as a group thread needs it. */
+export interface ClusterNews {
+  readonly facts: readonly Fact[];
+  /** Like that of `ThreadSetup`, with the current nodes and groups. */
+  readonly config: BrokerConfig;
+  /** The groups whose replicas this thread must have open. */
+  readonly hosted: readonly string[];
+  readonly knowsItsPast: boolean;
+}
+
+export interface ThreadReport extends GroupsReport {
+  readonly disks: readonly Disk[];
+  readonly heapUsedBytes: number;
+}
+
+/** What the main thread calls in a group thread. Functions without a comment are those of `NodeGroups`. */
+export interface GroupThreadCalls {
+  open(): Promise<void>;
+  start(): void;
+  follow(news: ClusterNews): void;
+  nodeConnected(nodeId: string, node: NodeAnnouncement): void;
+  abort(): void;
+  resign(): Promise<void>;
+  stop(): Promise<void>;
+  report(): ThreadReport;
+  pagePart(): Promise<PagePart>;
+  isMaster(brokerName: string): Promise<boolean>;
+  give(order: GroupOrder, upgradeFault: string | null): AdministrationAnswer;
+  backupOffer(brokerName: string): Promise<BackupOffer | null | undefined>;
+  /** Returns the number of the transfer, which must be closed. */
+  openBackup(brokerName: string, range: BackupRange): Promise<number | NoBackup>;
+  /** Null after the last part. */
+  readBackup(transfer: number): Promise<Uint8Array | null>;
+  closeBackup(transfer: number): Promise<void>;
+  /** What handshakes with other nodes have established. */
+  introduced(versions: ReadonlyMap<string, number>, restoreId: string | undefined): void;
+  /** A connection to another node has opened or closed; see `PeerEvents`. */
+  peerChanged(channel: string, peer: string, open: boolean): void;
+  /** @param ready whether the users are complete with these records */
+  mergeUsers(records: readonly UserRecord[], ready: boolean): void;
+  /** Another thread has audited a change. */
+  changed(change: AuditedChange): void;
+}
+
+/** What a group thread calls in the main thread. */
+export interface MainThreadCalls {
+  /** The thread has ended. */
+  fail(error: PlainError): void;
+  log(line: string): void;
+  /** A line for `auditLogFile`. */
+  audit(line: string): void;
+  changed(change: AuditedChange): void;
+  learn(facts: readonly Fact[]): void;
+  /** See `NodeGroups.outdated`. */
+  outdated(groups: readonly string[]): void;
+  /** These three are those of `PeerTransport`. */
+  join(channel: string): void;
+  leave(channel: string): void;
+  locate(nodeId: string, address: string): void;
+  mergeUsers(records: readonly UserRecord[]): void;
+  /** See `NodeUsers`. Returns `awaitsTable`. */
+  tableIsCurrent(maySeed: boolean): boolean;
+  /** Resolves when the other threads, nodes and name servers have the users. */
+  spreadUsers(): Promise<void>;
+}

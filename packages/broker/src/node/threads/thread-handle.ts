@@ -1,0 +1,130 @@
+import { Buffer } from 'node:buffer';
+import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { Transport } from '@ledgermq/raft';
+import type { BirpcReturn } from 'birpc';
+import type { ClusterState } from '../../cluster/cluster-state.ts';
+import { BrokerError } from '../../errors.ts';
+import type { PeerTransport } from '../../replica/peers/peer-transport.ts';
+import type { NodeUsers } from '../../service/users/node-users.ts';
+import type { BackupRange, BackupReader } from '../admin/backup-routes.ts';
+import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-calls.ts';
+import { errorFrom, ThreadLink, type ThreadPort } from './thread-link.ts';
+import { UserFeed } from './user-feed.ts';
+
+/** A thread that runs a `GroupThread`. */
+export interface SpawnedThread {
+  readonly port: ThreadPort;
+  terminate(): Promise<unknown>;
+}
+
+/** What the main thread does for a group thread. */
+export interface ThreadServices {
+  readonly peers: Pick<PeerTransport, 'join' | 'leave' | 'locate'>;
+  readonly state: Pick<ClusterState, 'learn'>;
+  readonly users: NodeUsers;
+  readonly log: (line: string) => void;
+  readonly audit: (line: string) => void;
+  readonly changed: (change: AuditedChange) => void;
+  readonly spreadUsers: () => Promise<void>;
+  readonly onFatal: (error: Error) => void;
+}
+
+/** The main thread's end of one group thread. It relays the messages of that thread's groups to and from the other nodes. */
+export class ThreadHandle {
+  readonly calls: BirpcReturn<GroupThreadCalls, MainThreadCalls>;
+  readonly users: UserFeed;
+  /** See `NodeGroups.outdated`. */
+  outdated: readonly string[] = [];
+  readonly #nodeId: string;
+  readonly #thread: SpawnedThread;
+  readonly #services: ThreadServices;
+  readonly #link: ThreadLink<GroupThreadCalls, MainThreadCalls>;
+  readonly #channels = new Map<string, Transport>();
+
+  constructor({ config, pipeMemory }: ThreadSetup, thread: SpawnedThread, services: ThreadServices) {
+    this.#nodeId = config.nodeId;
+    this.#thread = thread;
+    this.#services = services;
+    this.#link = new ThreadLink({
+      port: thread.port,
+      memory: pipeMemory,
+      end: 0,
+      functions: this.#functions(),
+      onFrame: ({ group, to, messages }) => this.#channels.get(group)?.send(to, messages),
+    });
+    this.calls = this.#link.remote;
+    const { store } = services.users;
+    this.users = new UserFeed(store, (records, last) => this.calls.mergeUsers(records, last && store.ready));
+  }
+
+  async stop(): Promise<void> {
+    await this.calls.stop();
+    for (const channel of this.#channels.keys()) this.#services.peers.leave(channel);
+    await this.#thread.terminate();
+  }
+
+  backupOf(brokerName: string): BackupReader {
+    return {
+      offer: () => this.calls.backupOffer(brokerName),
+      read: async (range) => {
+        const transfer = await this.calls.openBackup(brokerName, range);
+        if (typeof transfer === 'string') return transfer;
+        // The reader may never begin, and then nothing would close the transfer.
+        await this.calls.closeBackup(transfer);
+        return this.#read(brokerName, range);
+      },
+    };
+  }
+
+  async *#read(brokerName: string, range: BackupRange): AsyncGenerator<Buffer> {
+    const transfer = await this.calls.openBackup(brokerName, range);
+    if (typeof transfer === 'string')
+      throw new BrokerError('STORE_FAILED', 'the replica no longer has the data');
+    try {
+      for (;;) {
+        const part = await this.calls.readBackup(transfer);
+        if (part === null) return;
+        yield Buffer.from(part.buffer, part.byteOffset, part.length);
+      }
+    } finally {
+      await this.calls.closeBackup(transfer);
+    }
+  }
+
+  #functions(): MainThreadCalls {
+    const { peers, state, users, log, audit, changed, spreadUsers, onFatal } = this.#services;
+    return {
+      fail: (error) => onFatal(errorFrom(error)),
+      log,
+      audit,
+      changed,
+      spreadUsers,
+      learn: (facts) => state.learn(facts, null),
+      outdated: (groups) => {
+        this.outdated = groups;
+      },
+      join: (channel) => this.#join(channel),
+      leave: (channel) => {
+        this.#channels.delete(channel);
+        peers.leave(channel);
+      },
+      locate: (nodeId, address) => peers.locate(nodeId, address),
+      mergeUsers: (records) => {
+        for (const record of records) users.store.merge(record);
+      },
+      tableIsCurrent: (maySeed) => {
+        users.tableIsCurrent(maySeed);
+        return users.awaitsTable;
+      },
+    };
+  }
+
+  #join(channel: string): void {
+    const transport = this.#services.peers.join(channel, {
+      receive: (from, messages) => this.#link.send(channel, from, this.#nodeId, messages),
+      peerOpened: (peer) => void this.calls.peerChanged(channel, peer, true),
+      peerClosed: (peer) => void this.calls.peerChanged(channel, peer, false),
+    });
+    this.#channels.set(channel, transport);
+  }
+}

@@ -1,0 +1,196 @@
+import type { RecentChanges } from '@ledgermq/access/internal';
+import type { PagePart } from '@ledgermq/metrics/internal';
+import type { AuditedChange } from '@ledgermq/protocol/internal';
+import type { NodeCluster } from '../../cluster/node-cluster.ts';
+import { configOfThread } from '../../config/group-threads.ts';
+import type { Disk } from '../../metrics/measured-group.ts';
+import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
+import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
+import type { PeerTransport } from '../../replica/peers/peer-transport.ts';
+import type { NodeUsers } from '../../service/users/node-users.ts';
+import type { BackupReader } from '../admin/backup-routes.ts';
+import type { GroupsReport, NodeGroups } from '../node-groups.ts';
+import { pipeMemory } from './frame-pipe.ts';
+import type { ThreadReport, ThreadSetup } from './thread-calls.ts';
+import { ThreadHandle, type SpawnedThread } from './thread-handle.ts';
+
+/** What a node needs to run its groups in other threads. */
+export interface ThreadPorts {
+  /** The cores that the process may use. */
+  readonly cores: number;
+  /** @param onLost called if the thread ends without `terminate` */
+  readonly spawn: (setup: ThreadSetup, onLost: (error: Error) => void) => SpawnedThread;
+  readonly peers: Pick<PeerTransport, 'join' | 'leave' | 'locate' | 'watchVersions'>;
+  /** Writes a line of a thread to the log of the process. */
+  readonly log: (line: string) => void;
+}
+
+export interface ThreadedGroupsPorts extends ThreadPorts {
+  readonly cluster: NodeCluster;
+  readonly users: NodeUsers;
+  readonly changes: RecentChanges;
+  readonly audit: (line: string) => void;
+  readonly restoreId: () => string | undefined;
+  readonly onFatal: (error: Error) => void;
+}
+
+/** The broker groups of a node, divided among several threads. See docs/decisions/0058-group-threads.md. */
+export class ThreadedGroups implements NodeGroups {
+  readonly #ports: ThreadedGroupsPorts;
+  readonly #threads: readonly ThreadHandle[];
+  /** A name keeps its thread, so that a replica is closed before a later one opens the directory. */
+  readonly #threadOf = new Map<string, ThreadHandle>();
+  #reports: readonly ThreadReport[] = [];
+  #asking: Promise<void> | null = null;
+  #askingNext: Promise<void> | null = null;
+
+  constructor(threads: number, ports: ThreadedGroupsPorts) {
+    this.#ports = ports;
+    this.#threads = Array.from({ length: threads }, (_, at) => this.#spawn(at + 1, threads));
+    ports.peers.watchVersions((versions) => {
+      for (const { calls } of this.#threads) void calls.introduced(versions, ports.restoreId());
+    });
+  }
+
+  async open(): Promise<void> {
+    this.follow();
+    await this.#all(({ calls }) => calls.open());
+  }
+
+  async start(): Promise<void> {
+    await this.#all(({ calls }) => calls.start());
+    await this.refresh();
+  }
+
+  follow(): void {
+    const { state, topology, knowsItsPast } = this.#ports.cluster;
+    const names = state.hosted.map(({ brokerName }) => brokerName);
+    const namesOf = (thread: ThreadHandle): string[] =>
+      names.filter((name) => this.#threadOf.get(name) === thread);
+    for (const name of names) {
+      if (this.#threadOf.has(name)) continue;
+      const least = this.#threads.reduce((one, other) =>
+        namesOf(other).length < namesOf(one).length ? other : one,
+      );
+      this.#threadOf.set(name, least);
+    }
+    const news = {
+      facts: topology.facts.all(),
+      config: configOfThread(state.config, this.#threads.length),
+      knowsItsPast,
+    };
+    for (const thread of this.#threads) void thread.calls.follow({ ...news, hosted: namesOf(thread) });
+  }
+
+  nodeConnected(nodeId: string, node: NodeAnnouncement): void {
+    for (const { calls } of this.#threads) void calls.nodeConnected(nodeId, node);
+  }
+
+  /** Tells the threads of an audited change, except the one that made it. */
+  changed(change: AuditedChange, from: ThreadHandle | null = null): void {
+    for (const thread of this.#threads) if (thread !== from) void thread.calls.changed(change);
+  }
+
+  abort(): void {
+    for (const { calls } of this.#threads) void calls.abort();
+  }
+
+  async resign(): Promise<void> {
+    await this.#all(({ calls }) => calls.resign());
+  }
+
+  async stop(): Promise<void> {
+    await this.#all((thread) => thread.stop());
+  }
+
+  /** Brings `report`, `disks` and `heapUsedBytes` up to date. Callers that arrive during one round share the next. */
+  refresh(): Promise<void> {
+    if (this.#asking === null) {
+      this.#asking = this.#ask();
+      return this.#asking;
+    }
+    this.#askingNext ??= this.#asking.then(() => {
+      this.#askingNext = null;
+      return this.refresh();
+    });
+    return this.#askingNext;
+  }
+
+  report(): GroupsReport {
+    const reports = this.#reports;
+    const order = [...this.#threadOf.keys()];
+    return {
+      groups: reports
+        .flatMap(({ groups }) => groups)
+        .sort((one, other) => order.indexOf(one.brokerName) - order.indexOf(other.brokerName)),
+      isOpening: reports.some(({ isOpening }) => isOpening),
+      obstacles: reports.flatMap(({ obstacles }) => obstacles),
+      pullsGivingWay: reports.reduce((sum, { pullsGivingWay }) => sum + pullsGivingWay, 0),
+    };
+  }
+
+  disks(): Disk[] {
+    return this.#reports.flatMap(({ disks }) => disks);
+  }
+
+  get heapUsedBytes(): number {
+    return this.#reports.reduce((sum, { heapUsedBytes }) => sum + heapUsedBytes, 0);
+  }
+
+  outdated(): string[] {
+    return this.#threads.flatMap(({ outdated }) => outdated);
+  }
+
+  pageParts(): Promise<readonly PagePart[]> {
+    return this.#all(({ calls }) => calls.pagePart());
+  }
+
+  isMaster(brokerName: string): Promise<boolean> | null {
+    if (!this.#isHosted(brokerName)) return null;
+    return this.#threadOf.get(brokerName)?.calls.isMaster(brokerName) ?? Promise.resolve(false);
+  }
+
+  give(order: GroupOrder): AdministrationAnswer | Promise<AdministrationAnswer> {
+    const [, brokerName] = order;
+    // The order may name a node that the threads have not heard of yet.
+    this.follow();
+    const upgradeFault = this.#ports.cluster.upgradeFault();
+    return this.#threadOf.get(brokerName)?.calls.give(order, upgradeFault) ?? { type: 'unknown-group' };
+  }
+
+  backupOf(brokerName: string): BackupReader | null {
+    return this.#threadOf.get(brokerName)?.backupOf(brokerName) ?? null;
+  }
+
+  #isHosted(brokerName: string): boolean {
+    return this.#ports.cluster.state.hosted.some((group) => group.brokerName === brokerName);
+  }
+
+  async #ask(): Promise<void> {
+    this.#reports = await this.#all(({ calls }) => calls.report());
+    this.#asking = null;
+  }
+
+  #all<Result>(call: (thread: ThreadHandle) => Promise<Result>): Promise<Result[]> {
+    return Promise.all(this.#threads.map(call));
+  }
+
+  #spawn(number: number, threads: number): ThreadHandle {
+    const { cluster, changes, users, spawn, onFatal } = this.#ports;
+    const config = configOfThread(cluster.topology.file, threads);
+    const setup = { number, threads, config, changes: changes.list(), pipeMemory: pipeMemory() };
+    const thread: ThreadHandle = new ThreadHandle(setup, spawn(setup, onFatal), {
+      ...this.#ports,
+      state: cluster.state,
+      changed: (change) => {
+        changes.add(change);
+        this.changed(change, thread);
+      },
+      spreadUsers: async () => {
+        const spread = new Promise<void>((resolve) => users.spread(resolve));
+        await Promise.all([spread, this.#all((one) => one.users.delivered())]);
+      },
+    });
+    return thread;
+  }
+}
