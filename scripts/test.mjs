@@ -108,6 +108,7 @@ const LONG = Object.entries({
     'ali-ons',
     'client-features',
     'consumer-kinds',
+    'group-threads',
     'large-messages',
     'many-topics',
     'paused-master',

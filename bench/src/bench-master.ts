@@ -1,8 +1,8 @@
 import { fetchClusterStatus, findLeader, type LocalCluster } from '@ledgermq/cluster';
 
-/** Port of the master of the first group, for clients that do not use name servers. */
-export async function masterPort({ layout, clientTls }: LocalCluster): Promise<number> {
-  const [group] = layout.groups;
+/** Port of the master of a group, for clients that do not use name servers. */
+export async function masterPort({ layout, clientTls }: LocalCluster, at: number = 0): Promise<number> {
+  const group = layout.groups[at];
   const statuses = await fetchClusterStatus(layout, undefined, clientTls);
   const leader = group === undefined ? null : findLeader(statuses, group.brokerName);
   const address = group?.members.find(({ id }) => id === leader)?.listenAddress;

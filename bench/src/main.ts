@@ -26,6 +26,7 @@ import { notNegative, positive } from './options.ts';
 import { machine, median, printTable, printVerdicts, type Report, type Row, writeReport } from './report.ts';
 import { benchSecurity } from './security-bench.ts';
 import { runStockLoad } from './stock-client.ts';
+import { benchThreads } from './threads-bench.ts';
 import { benchTimers } from './timers/timers-bench.ts';
 
 interface Arguments {
@@ -42,6 +43,7 @@ const PARTS = {
   default: 'the cluster of `npm run up`: sends through its gateway, and the pause after a master is killed',
   send: 'sends without a gateway, alternating with a baseline that only replicates and syncs',
   cost: 'CPU time of a send relative to the baseline, for a fixed workload; takes 15 seconds',
+  threads: 'three groups in one thread and in three, and the CPU time of each thread; needs Linux',
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',
@@ -352,6 +354,7 @@ async function benchAll(): Promise<void> {
     if (wanted('default')) await benchDefault(dir);
     if (wanted('send')) await benchSends(dir);
     if (wanted('cost')) report.extra['cost'] = await benchCost(dir);
+    if (wanted('threads')) report.extra['threads'] = await benchThreads(dir, rounds * durationMs);
     if (wanted('modes')) await benchModes(dir);
     if (wanted('security')) await benchSecured(dir);
     if (wanted('read')) await benchTailRead(dir);

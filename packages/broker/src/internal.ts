@@ -19,3 +19,5 @@ export {
   replicaDirectories,
   type ExportedMessage,
 } from './node/verification/replica-export.ts';
+export { GroupThread } from './node/threads/group-thread.ts';
+export type { ThreadPort } from './node/threads/thread-link.ts';

@@ -1,10 +1,10 @@
+import { writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { SystemRandom, type Clock } from '@ledgermq/platform';
 import { descriptorLimit, LogOutput, LOG_WAITING_BYTES_MAX } from '@ledgermq/settings/internal';
 import { nodeLevel, type Disk } from '@ledgermq/store';
 import { memoryPlanOf } from './config/memory-plan.ts';
-import { credentialKeysOf } from './config/user-config.ts';
 import { BrokerError } from './errors.ts';
 import { ProcessLogger } from './node/admin/process-logger.ts';
 import { nodeTls } from './node/security-files.ts';
@@ -44,6 +44,7 @@ export function groupThreadSetup(): ThreadSetup | null {
 
 export function runGroupThread(setup: ThreadSetup, clock: Clock, disk: Disk): void {
   if (parentPort === null) return;
+  nameThread(`groups-${setup.number}`);
   const { config } = setup;
   const { databaseBytes } = memoryPlanOf(config).group;
   // The main thread reads the same files and reports their changes.
@@ -56,14 +57,22 @@ export function runGroupThread(setup: ThreadSetup, clock: Clock, disk: Disk): vo
     loggers: (write) => new ProcessLogger(config.logLevel, config.nodeId, logThrough(write, clock)),
     level: (directory) => nodeLevel(directory, databaseBytes),
     ...nodeTls(config, { clock, logger: tlsLogger.component('tls') }),
-    keys: credentialKeysOf(config, readKeyFile(config)),
+    keyFile: readKeyFile(config),
     descriptorsMax: descriptorLimit(),
     localHour: (now) => new Date(now).getHours(),
     // In a worker, this ends only the thread.
     halt: () => process.exit(1),
   });
   process.on('uncaughtException', (error) => thread.fail(error));
-  process.on('unhandledRejection', (error) => thread.fail(error));
+}
+
+/** For `top -H`. */
+function nameThread(name: string): void {
+  try {
+    writeFileSync('/proc/thread-self/comm', name, { flag: 'r+' });
+  } catch {
+    // Only Linux has this file.
+  }
 }
 
 /** A main thread that falls behind is treated like a slow reader of the log. */

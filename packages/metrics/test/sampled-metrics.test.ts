@@ -74,3 +74,26 @@ test('a page that fails is an error for that request alone', async (t) => {
   broken = false;
   t.regex(await (await fetch(`${url}/metrics`)).text(), /^one 1$/m);
 });
+
+test('a page has the samples of other threads under one head, and adds those with equal labels', async (t) => {
+  const thread = (group: string, refused: number): SampledMetrics => {
+    const metrics = new SampledMetrics({ node: 'n1' }, new SystemClock());
+    metrics.add('gauge', 'term', 'Term.', () => (group === '' ? [] : [[{ group }, 7]]));
+    metrics.add('counter', 'refused_total', 'Refused.', () => [[{ reason: 'full' }, refused]]);
+    return metrics;
+  };
+  const main = thread('', 1);
+  const others = [thread('a', 20), thread('', 300), thread('b', 4_000)];
+  main.include(() => Promise.all(others.map((one) => one.part((labels) => 'group' in labels))));
+  t.deepEqual((await main.text()).split('\n'), [
+    '# HELP term Term.',
+    '# TYPE term gauge',
+    'term{node="n1",group="a"} 7',
+    'term{node="n1",group="b"} 7',
+    '',
+    '# HELP refused_total Refused.',
+    '# TYPE refused_total counter',
+    'refused_total{node="n1",reason="full"} 4321',
+    '',
+  ]);
+});

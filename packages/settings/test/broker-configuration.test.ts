@@ -195,3 +195,14 @@ test('a broker with an IPv6 address listens on IPv6', (t) => {
   ).settings;
   t.like(elected, { bindAddress: '0.0.0.0', peerListen: '[::]:40911' });
 });
+
+test('LEDGERMQ_GROUP_THREADS is the default of groupThreads, and must be a number', (t) => {
+  const threadsOf = (LEDGERMQ_GROUP_THREADS: string, file = 'brokerName=a') => {
+    const { settings, faults } = read(file, { environment: { LEDGERMQ_GROUP_THREADS } });
+    return settings?.groupThreads ?? faults.map(({ path }) => path).join();
+  };
+  t.deepEqual(
+    [threadsOf('3'), threadsOf(''), threadsOf('3', 'groupThreads=2'), threadsOf('many'), threadsOf('65')],
+    [3, 0, 2, 'groupThreads', 'groupThreads'],
+  );
+});

@@ -37,7 +37,7 @@ import type { RunningGroup } from './running-group.ts';
 import { SharedPings } from './shared-pings.ts';
 
 export interface LocalGroupsOptions {
-  /** The threads among which the limits of the node are divided. */
+  /** See `NodeParts`. */
   readonly threads: number;
   /** See `BrokerOptions`. */
   readonly hostMemoryBytes?: number | undefined;
@@ -212,6 +212,7 @@ export class LocalGroups implements NodeGroups {
     );
     return {
       ...given,
+      threads,
       namesrvPings: new SharedPings(),
       limits,
       connectionOptions,

@@ -45,6 +45,8 @@ export interface GivenParts {
 
 /** What the groups of a thread share. */
 export interface NodeParts extends GivenParts {
+  /** The threads among which the groups and limits of the node are divided. */
+  readonly threads: number;
   readonly limits: ServerLimits;
   readonly connectionOptions: ConnectionOptions;
   readonly namesrvPings: SharedPings;

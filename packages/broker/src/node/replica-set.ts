@@ -92,7 +92,7 @@ export class ReplicaSet {
     for (const group of hosted) {
       const { brokerName } = group;
       if (this.#slots.has(brokerName) || (this.#faults.has(brokerName) && this.#retry !== null)) continue;
-      const slot = this.#newSlot(group, topology.groups.length);
+      const slot = this.#newSlot(group, Math.ceil(topology.groups.length / this.#node.threads));
       this.#work(slot, () => this.#add(slot, group));
     }
   }

@@ -37,6 +37,8 @@ export async function offeredBy(root: string): Promise<Surface> {
     dataDir,
   });
   const { adminAddress = '', dataDir: nodeDirectory = '' } = layout.nodes[0] ?? {};
+  // Otherwise the labels of the metrics would depend on the machine. Earlier releases lack the setting.
+  process.env['LEDGERMQ_GROUP_THREADS'] = '1';
   const cluster = new LocalCluster({
     ...{ layout, dataDir, flushDiskType: 'ASYNC_FLUSH' },
     nodeArguments: reportingRoutes(routes),

@@ -1,3 +1,4 @@
+import type { ThreadPort } from '@ledgermq/broker/internal';
 import { join } from 'node:path/posix';
 import type { Disk, StateLevel } from '@ledgermq/store';
 import { MemoryDisk, MemoryLevel, type CrashMode } from '@ledgermq/store/testing';
@@ -9,6 +10,7 @@ import type { Machine } from './machine.ts';
 import { Process } from './process.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimNetwork } from './sim-network.ts';
+import { threadPorts } from './thread-ports.ts';
 import type { NodeState, WorldNode } from './world-node.ts';
 
 /** A program that runs on a machine. */
@@ -25,6 +27,8 @@ export interface Life {
   readonly random: SeededRandom;
   readonly disk: Disk;
   level(directory: string): StateLevel;
+  /** A channel to a new thread. */
+  threadPorts(): [ThreadPort, ThreadPort];
   /** A fatal error: the process ends immediately. */
   fail(error: Error): void;
 }
@@ -128,6 +132,7 @@ export class ProgramHost implements WorldNode {
     this.#process = process;
     this.#become('starting');
     const fail = (error: Error): void => this.#fail(process, error);
+    const threadRandom = random.stream(`threads ${this.#life}`);
     const life: Life = {
       process,
       clock,
@@ -135,6 +140,7 @@ export class ProgramHost implements WorldNode {
       random: random.stream(`life ${this.#life}`),
       disk,
       level: (directory) => this.level(directory).connect(),
+      threadPorts: () => threadPorts(scheduler, process, threadRandom),
       fail,
     };
     scheduler.after(0, process, 'start', () => {

@@ -9,6 +9,8 @@ const ELECTION_MS_MAX = 1_000;
 const ASYNC_FLUSH_CHANCE = 0.1;
 /** Fraction of runs in which slaves serve old messages. */
 const SLAVE_READS_CHANCE = 0.3;
+/** Fraction of runs in which the groups do not run in the main thread. */
+const THREADS_CHANCE = 0.25;
 
 export function drawParameters(random: SeededRandom): RunParameters {
   const nodes = Number(random.weighted({ 3: 65, 4: 15, 5: 20 }));
@@ -19,6 +21,7 @@ export function drawParameters(random: SeededRandom): RunParameters {
     nodes,
     spareNodes: nodes > 3 && random.chance(0.65) ? 1 : 0,
     groups: random.chance(0.2) ? 2 : 1,
+    groupThreads: random.stream('threads').chance(THREADS_CHANCE) ? 2 : 1,
     masters: 'elected',
     nameServers: random.between(1, 2),
     producers: random.between(2, 3),

@@ -26,6 +26,8 @@ export interface RunParameters {
   readonly hasClusterSecret?: boolean;
   /** Nodes and name servers enforce access control, which needs the cluster secret; default: false. */
   readonly secured?: boolean;
+  /** Threads that run the groups of each node; default: 1. */
+  readonly groupThreads?: number;
   readonly nameServers: number;
   readonly producers: number;
   /** Clients that pull, commit offsets, create topics and lock queues with raw commands. */

@@ -113,6 +113,7 @@ export class Layout {
       ...(p.keepsClusterVersion === true ? { upgradeSettleMs: 0 } : {}),
       ...this.accessControl,
       ...(p.secured === true ? { initAuthenticationUser: FIRST_USER } : {}),
+      groupThreads: p.groupThreads ?? 1,
       flushDiskType: p.flushDiskType,
       slaveReadEnable: p.slaveReadEnable,
       defaultTopicQueueNums: p.queuesPerTopic,

@@ -1,5 +1,13 @@
-import { Broker, parseConfig, RaftReplicaHost, type GroupReplica } from '@ledgermq/broker';
+import {
+  Broker,
+  parseConfig,
+  RaftReplicaHost,
+  type GroupReplica,
+  type RaftReplicaHostPorts,
+} from '@ledgermq/broker';
+import { GroupThread } from '@ledgermq/broker/internal';
 import { Namesrv, namesrvDefaults } from '@ledgermq/namesrv';
+import { TurnFlush } from '@ledgermq/protocol/net';
 import type { Message, Transport } from '@ledgermq/raft';
 import { DiskKvStore } from '../machines/disk-kv-store.ts';
 import type { MessageFaults } from '../machines/message-faults.ts';
@@ -49,7 +57,7 @@ export class SimPrograms {
     const { clock, random, disk, net, process } = life;
     const config = parseConfig(layout.brokerConfig(id));
     const loggers = new SimLoggers((...line) => onLog(id, ...line));
-    const replicas = new RaftReplicaHost(config, {
+    const ports: RaftReplicaHostPorts = {
       clock,
       random,
       loggers,
@@ -61,7 +69,8 @@ export class SimPrograms {
       observeRemoval: (group) => onRemoval(id, group),
       wrapTransport: (group, memberId, transport) =>
         this.#watched(group, memberId, faults.wrap(process, memberId, transport)),
-    });
+    };
+    const replicas = new RaftReplicaHost(config, ports);
     return new Broker(config, {
       loggers,
       onFatal: (error) => life.fail(error),
@@ -71,6 +80,24 @@ export class SimPrograms {
       net,
       admin: false,
       limits: layout.serverLimits,
+      threads: {
+        cores: 1,
+        peers: replicas.peers,
+        log: () => undefined,
+        spawn(setup) {
+          const [port, parent] = life.threadPorts();
+          new GroupThread(setup, {
+            ...ports,
+            port: parent,
+            net: { ...net, turn: new TurnFlush(clock) },
+            loggers: () => loggers,
+            keyFile: null,
+            limits: layout.serverLimits,
+            halt: (error) => life.fail(error),
+          });
+          return { port, terminate: () => Promise.resolve() };
+        },
+      },
     });
   }
 

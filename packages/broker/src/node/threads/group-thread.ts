@@ -4,6 +4,7 @@ import { AuditLog, RecentChanges, RefusalLog, type CredentialKeys } from '@ledge
 import type { TimerHandle } from '@ledgermq/platform';
 import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import type { BirpcReturn } from 'birpc';
+import { credentialKeysOf } from '../../config/user-config.ts';
 import { MetricsPage } from '../../metrics/metrics-page.ts';
 import type { GroupPeers, PeerEvents } from '../../replica/peers/peer-transport.ts';
 import type { BackupRange, NoBackup } from '../admin/backup-routes.ts';
@@ -21,12 +22,13 @@ export interface GroupThreadPorts extends Omit<ReplicaOpenerPorts, 'loggers'> {
   readonly port: ThreadPort;
   /** @param write resolves when the main thread has taken the line */
   readonly loggers: (write: (line: string) => Promise<void>) => LoggerFactory;
-  readonly keys: CredentialKeys | null;
+  /** The keys of `credentialKeyFile`. */
+  readonly keyFile: CredentialKeys | null;
   readonly certificates?: GivenParts['certificates'];
   readonly tlsMetrics?: readonly TlsMetric[];
   readonly limits?: LocalGroupsOptions['limits'];
   /** Ends this thread at once. */
-  readonly halt: () => void;
+  readonly halt: (error: Error) => void;
 }
 
 /** A group changes its cluster version in the state machine, which raises no event for it. */
@@ -55,7 +57,7 @@ export class GroupThread {
 
   constructor(setup: ThreadSetup, ports: GroupThreadPorts) {
     const { config, threads, number } = setup;
-    const { port, clock, random, keys, descriptorsMax, limits, tlsMetrics = [] } = ports;
+    const { port, clock, random, keyFile, descriptorsMax, limits, tlsMetrics = [] } = ports;
     this.#setup = setup;
     this.#ports = ports;
     this.#link = new ThreadLink({
@@ -67,7 +69,7 @@ export class GroupThread {
     });
     this.#main = this.#link.remote;
     this.#cluster = new ClusterCopy(config, clock, (facts) => void this.#main.learn(facts));
-    this.#users = new ThreadUsers(keys, random, this.#main);
+    this.#users = new ThreadUsers(credentialKeysOf(config, keyFile), random, this.#main);
     this.#changes.resume(setup.changes, () => undefined);
     const onFatal = (error: Error): void => this.fail(error);
     this.#groups = new LocalGroups(this.#parts(), { threads, descriptorsMax, limits, onFatal });
@@ -83,9 +85,9 @@ export class GroupThread {
   }
 
   /** Stops serving at once, and ends the node. */
-  fail(error: unknown): void {
+  fail(error: Error): void {
     void this.#main.fail(plainError(error));
-    this.#ports.halt();
+    this.#ports.halt(error);
   }
 
   #functions(): GroupThreadCalls {
