@@ -46,6 +46,12 @@ test('a message that was not finished must not be skipped', (t) => {
   t.deepEqual(new Calls().done('a', 5).done('a', 6).done('a', 5).done('a', 7).anomalies(), ['consumed-past']);
 });
 
+test('after a repetition, the next owner may begin where a late commit has put it, but no further', (t) => {
+  const repeated = (): Calls => new Calls().done('a', 5, 8).failed('a', 6);
+  t.deepEqual(repeated().done('b', 9).anomalies(), []);
+  t.deepEqual(repeated().done('b', 10).anomalies(), ['consumed-past']);
+});
+
 test('deleted messages and those that were given up can be skipped', (t) => {
   t.deepEqual(new Calls().done('a', 5).done('a', 9).anomalies({}, 9), []);
   t.deepEqual(new Calls().done('a', 5).done('a', 9).anomalies({}, 8), ['consumed-past']);

@@ -30,7 +30,8 @@ export interface OrderCheckResult {
  *
  * - `consumed-at-once`: a call began before an earlier one had ended.
  * - `consumed-past`: a call began past a message that no call had finished. Consumers may go back and repeat messages, but they must
- *   not skip any. Messages that retention has deleted are excepted.
+ *   not skip any. Messages that retention has deleted are excepted, and another client may begin after any finished message: its
+ *   offset commit may have arrived late.
  *
  * An `ok` call has finished its messages; a `fail` call has not: the listener suspended the queue, or its process died. The end of an
  * operation with an unknown outcome is not known, so no other call for the queue may follow.
@@ -63,6 +64,8 @@ function checkQueue(
   let previous: ConsumeCall | null = null;
   /** First offset that no call has finished, as of the last call. */
   let next = Infinity;
+  /** The highest value that `next` has had. */
+  let reached = 0;
   let attempts = 0;
   for (const call of calls) {
     const { operation, client, first, last } = call;
@@ -74,7 +77,8 @@ function checkQueue(
         [other.operation, operation],
       );
     }
-    if (first > next && first > (starts.get(queue) ?? 0)) {
+    const resumes = previous?.client !== client && first <= reached;
+    if (first > next && !resumes && first > (starts.get(queue) ?? 0)) {
       const skipped = next;
       anomalies.add(
         'consumed-past',
@@ -84,6 +88,7 @@ function checkQueue(
     }
     attempts = previous !== null && previous.first === first && previous.last === last ? attempts + 1 : 1;
     next = operation.outcome === 'ok' || attempts >= attemptsMax ? last + 1 : first;
+    reached = Math.max(reached, next);
     if (latest === null || operation.returned >= latest.operation.returned) latest = call;
     previous = call;
   }

@@ -84,6 +84,7 @@ export class GroupChecks {
     memory.leadingTerm = null;
     memory.ownsEnd = false;
     memory.commit = 0;
+    this.#progress.opened(now.id);
     const before = memory.acknowledged;
     if (damaged) {
       memory.acknowledged = null;

@@ -5,7 +5,7 @@ import type { Reporter } from './reporter.ts';
  * Values of a member that must never decrease.
  *
  * - term-monotone: the term, also across restarts; a term must be saved before it is used.
- * - commit-monotone, applied-monotone: between restarts. Only committed entries are applied, and only durable ones are
+ * - commit-monotone, applied-monotone: while a replica is open. Only committed entries are applied, and only durable ones are
  *   marked.
  */
 export class ProgressCheck {
@@ -13,6 +13,7 @@ export class ProgressCheck {
   readonly #reporter: Reporter;
   readonly #damaged: (member: string) => boolean;
   readonly #last: Map<string, Observation> = new Map();
+  readonly #reopened: Set<string> = new Set();
 
   /** `damaged`: data of that member was damaged on purpose, so its mark may be beyond the end of its log. */
   constructor(group: string, reporter: Reporter, damaged: (member: string) => boolean) {
@@ -21,9 +22,15 @@ export class ProgressCheck {
     this.#damaged = damaged;
   }
 
+  /** A replica that was removed and added again is opened again by the same process. */
+  opened(member: string): void {
+    this.#reopened.add(member);
+  }
+
   saw(now: Observation): void {
     const { id, term, savedTerm, commit, applied, machineIndex } = now;
     const before = this.#last.get(id);
+    const reopened = this.#reopened.delete(id);
     this.#last.set(id, now);
     if (savedTerm < term) this.#fail('term-monotone', id, `acts in term ${term}, but has saved ${savedTerm}`);
     if (applied > commit)
@@ -40,7 +47,7 @@ export class ProgressCheck {
       this.#fail('durable-mark', id, `marks ${now.marked} as durable, but has synced ${now.durable}`);
     if (before === undefined) return;
     if (term < before.term) this.#fail('term-monotone', id, `goes from term ${before.term} back to ${term}`);
-    if (before.life !== now.life) return;
+    if (reopened) return;
     if (commit < before.commit)
       this.#fail('commit-monotone', id, `goes from commit ${before.commit} back to ${commit}`);
     if (machineIndex < before.machineIndex)

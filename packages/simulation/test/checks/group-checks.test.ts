@@ -203,12 +203,12 @@ test('term-monotone: a term that decreases, also over a restart, or that was not
   t.deepEqual(unsaved.seen(), ['term-monotone']);
 });
 
-test('commit-monotone: the commit index decreases only with a restart', (t) => {
+test('commit-monotone: the commit index decreases only when a replica is opened', (t) => {
   const log = logOf('1', '1');
   const group = committedTwo();
-  group.checks.opened(memberState('b', 'follower', 1, log, 1, { life: 2 }), false);
+  group.checks.opened(memberState('b', 'follower', 1, log, 1), false);
   t.deepEqual(group.seen(), []);
-  group.checks.saw(memberState('b', 'follower', 1, log, 0, { life: 2 }));
+  group.checks.saw(memberState('b', 'follower', 1, log, 0));
   t.true(group.seen().includes('commit-monotone'));
 });
 
