@@ -9,6 +9,7 @@ import type { BrokerStatus, GroupStatus } from './node/admin/broker-status.ts';
 import type { LoggerFactory } from './node/admin/process-logger.ts';
 import { NodeCluster } from './cluster/node-cluster.ts';
 import type { BrokerConfig } from './config/config.ts';
+import { clientsOfThread } from './config/descriptor-budget.ts';
 import { groupThreadsOf } from './config/group-threads.ts';
 import { adminAddressOf } from './config/node-announcement.ts';
 import { replicasMaxOf } from './config/replica-room.ts';
@@ -166,12 +167,9 @@ export class Broker {
   }
 
   async #start(): Promise<BrokerReady> {
-    const { nodeId, limits } = this.#config;
+    const { nodeId } = this.#config;
     const { replicas, loggers, hostMemoryBytes, descriptorsMax } = this.#options;
-    const { clients } = this.#local.parts.descriptors;
     const logger = loggers.component('node');
-    if (clients < limits.connectionsMax)
-      logger.warn('the limit of open files (ulimit -n) allows fewer clients than configured', { clients });
     const cluster = this.#cluster;
     cluster.load();
     await replicas.start((id, node) => {
@@ -189,7 +187,11 @@ export class Broker {
     const files = replicas.clusterPorts?.files;
     if (files !== undefined) this.#strayGroups = strayGroupsIn(files, cluster.topology, logger);
     // A node that has joined knows the name servers and the number of groups only now.
-    this.#userExchange = userExchange({ ...this.#local.parts, config: cluster.state.config }, this.#users);
+    this.#userExchange = userExchange(
+      { ...this.#local.parts, config: cluster.state.config },
+      this.#users,
+      () => this.#threads?.usersDelivered(),
+    );
     this.#startThreads();
     await this.#groups.open();
     this.#requireWanted();
@@ -203,18 +205,16 @@ export class Broker {
   }
 
   #startThreads(): void {
-    const { threads, loggers, auditFile, replicas } = this.#options;
-    if (threads === undefined) return;
+    const { threads, auditFile, replicas } = this.#options;
     const { state, topology } = this.#cluster;
-    const count = groupThreadsOf(this.#config, threads.cores, state.hosted.length || topology.groups.length);
-    if (count < this.#config.groupThreads)
-      loggers
-        .component('node')
-        .warn('the memory allows fewer groupThreads than configured', { threads: count });
-    if (count === 1) return;
+    const groups = state.hosted.length || topology.groups.length;
+    const count = threads === undefined ? 1 : groupThreadsOf(this.#config, threads.cores, groups);
+    this.#warnOfLimits(count, groups);
+    if (threads === undefined || count === 1) return;
     this.#threadCount = count;
     this.#threads = new ThreadedGroups(count, {
       ...threads,
+      clock: this.#options.clock,
       cluster: this.#cluster,
       users: this.#users,
       changes: this.#local.parts.changes,
@@ -224,6 +224,21 @@ export class Broker {
     });
     this.#threads.follow();
     for (const [id, node] of this.#announced) this.#threads.nodeConnected(id, node);
+  }
+
+  #warnOfLimits(threads: number, groups: number): void {
+    const { limits, groupThreads } = this.#config;
+    const logger = this.#options.loggers.component('node');
+    const clients = clientsOfThread(this.#local.parts.descriptors, threads);
+    if (clients < limits.connectionsMax)
+      logger.warn('the limit of open files (ulimit -n) allows fewer clients than configured', { clients });
+    if (threads < groupThreads)
+      logger.warn('the memory allows fewer groupThreads than configured', { threads });
+    if (threads > Math.max(1, groups))
+      logger.warn('some groupThreads have no group, but a part of the memory and connections', {
+        threads,
+        groups,
+      });
   }
 
   async #stop(): Promise<void> {
@@ -281,7 +296,7 @@ export class Broker {
       users: this.#users.directory,
       refusals,
       audit,
-      refresh: async () => this.#threads?.refresh(),
+      refresh: () => this.#threads?.refresh() ?? Promise.resolve(true),
       status: () => this.status(),
       otherHeapsBytes: () => this.#threads?.heapUsedBytes ?? 0,
       failed: () => this.#failed,

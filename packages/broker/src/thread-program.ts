@@ -47,16 +47,21 @@ export function runGroupThread(setup: ThreadSetup, clock: Clock, disk: Disk): vo
   nameThread(`groups-${setup.number}`);
   const { config } = setup;
   const { databaseBytes } = memoryPlanOf(config).group;
-  // The main thread reads the same files and reports their changes.
-  const tlsLogger = new ProcessLogger(config.logLevel, config.nodeId, { write: () => undefined });
   const thread = new GroupThread(setup, {
     port: parentPort,
     clock,
     disk,
     random: new SystemRandom(),
-    loggers: (write) => new ProcessLogger(config.logLevel, config.nodeId, logThrough(write, clock)),
+    withLog(write) {
+      const loggers = new ProcessLogger(config.logLevel, config.nodeId, logThrough(write, clock));
+      // The main thread reads the same files and reports their changes.
+      const silent = new ProcessLogger('silent', config.nodeId, { write: () => undefined }).component('tls');
+      return {
+        loggers,
+        ...nodeTls({ ...config, peerTls: null }, { clock, logger: loggers.component('tls') }, silent),
+      };
+    },
     level: (directory) => nodeLevel(directory, databaseBytes),
-    ...nodeTls(config, { clock, logger: tlsLogger.component('tls') }),
     keyFile: readKeyFile(config),
     descriptorsMax: descriptorLimit(),
     localHour: (now) => new Date(now).getHours(),

@@ -89,6 +89,7 @@ class MemoryReplica extends MemoryGroup implements HostedReplica {
         masterHeardAt: null,
         masterAway: false,
       }),
+      disk: () => ({ diskFreeBytes: 0, diskTotalBytes: 0 }),
       storeFigures: (): Promise<StoreFigures> => Promise.resolve({ ...noFigures, logBytes: 77 }),
     };
   }

@@ -59,16 +59,21 @@ export function defaultMemoryBudget(machineBytes: number, containerBytes: number
   return containerBytes > 0 && containerBytes < machineBytes ? containerBytes : Math.floor(machineBytes / 2);
 }
 
-/** @param defaultBytes the budget if `memoryBudgetBytes` is 0 */
+/**
+ * @param defaultBytes the budget if `memoryBudgetBytes` is 0
+ * @param threads the plan gives one of them its part of the memory for clients and sends
+ */
 export function memoryPlanOf(
   config: BrokerConfig,
   defaultBytes: number = Number.POSITIVE_INFINITY,
+  threads: number = 1,
 ): MemoryPlan {
   const budget = config.memoryBudgetBytes || defaultBytes;
   const ofGroup = (budget - RUNTIME_BYTES) / 4 / Math.max(1, groupsOf(config).length);
+  const clientBytes = config.limits.memoryBytesMax || between(budget / 8, CLIENT_BYTES_MIN, 1024 * MIB);
   return {
-    clientBytes: config.limits.memoryBytesMax || between(budget / 8, CLIENT_BYTES_MIN, 1024 * MIB),
-    backlogBytes: between(budget / 32, 8 * MIB, 128 * MIB),
+    clientBytes: Math.floor(clientBytes / threads),
+    backlogBytes: between(budget / 32 / threads, 8 * MIB, 128 * MIB),
     heapGrowthPercent: between((400 * budget) / (512 * MIB), 200, 400),
     windowMessages: windowWithin((ofGroup * 3) / 2, config.store.deduplicationWindowMax),
     // Beyond these maximums a cache gains nothing.

@@ -37,7 +37,7 @@ import type { RunningGroup } from './running-group.ts';
 import { SharedPings } from './shared-pings.ts';
 
 export interface LocalGroupsOptions {
-  /** See `NodeParts`. */
+  /** The threads among which the limits of the node are divided. */
   readonly threads: number;
   /** See `BrokerOptions`. */
   readonly hostMemoryBytes?: number | undefined;
@@ -175,7 +175,7 @@ export class LocalGroups implements NodeGroups {
     const { config, clock, random, net, refusals } = given;
     const { threads, hostMemoryBytes, descriptorsMax } = this.#options;
     const descriptors = descriptorBudget(config, descriptorsMax);
-    const plan = memoryPlanOf(config, hostMemoryBytes);
+    const plan = memoryPlanOf(config, hostMemoryBytes, threads);
     const limits = {
       ...serverLimits,
       backlogBytesMin: Math.min(serverLimits.backlogBytesMin, plan.backlogBytes),
@@ -212,7 +212,6 @@ export class LocalGroups implements NodeGroups {
     );
     return {
       ...given,
-      threads,
       namesrvPings: new SharedPings(),
       limits,
       connectionOptions,

@@ -30,7 +30,7 @@ export function groupSources(running: () => readonly RunningGroup[]): GroupSourc
 
 /** Null before it has been measured. */
 export function diskOf({ monitor }: HostedReplica): Disk | null {
-  const { diskFreeBytes: freeBytes, diskTotalBytes: totalBytes } = monitor.storage();
+  const { diskFreeBytes: freeBytes, diskTotalBytes: totalBytes } = monitor.disk();
   return totalBytes === 0 ? null : { freeBytes, totalBytes };
 }
 

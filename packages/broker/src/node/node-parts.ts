@@ -21,6 +21,8 @@ import type { SharedPings } from './shared-pings.ts';
 /** What the groups need of `NodeCluster`. */
 export interface GroupsCluster extends Pick<NodeCluster, 'topology' | 'knowsItsPast' | 'upgradeFault'> {
   readonly state: Pick<ClusterState, 'topology' | 'config' | 'hosted' | 'state'>;
+  /** A group's part of the memory of all groups, if the node has more of them than `state.hosted`. */
+  readonly shareOf?: (brokerName: string) => number | undefined;
 }
 
 /** What the groups of a thread get from their node. */
@@ -45,8 +47,6 @@ export interface GivenParts {
 
 /** What the groups of a thread share. */
 export interface NodeParts extends GivenParts {
-  /** The threads among which the groups and limits of the node are divided. */
-  readonly threads: number;
   readonly limits: ServerLimits;
   readonly connectionOptions: ConnectionOptions;
   readonly namesrvPings: SharedPings;

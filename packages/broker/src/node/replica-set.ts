@@ -92,7 +92,7 @@ export class ReplicaSet {
     for (const group of hosted) {
       const { brokerName } = group;
       if (this.#slots.has(brokerName) || (this.#faults.has(brokerName) && this.#retry !== null)) continue;
-      const slot = this.#newSlot(group, Math.ceil(topology.groups.length / this.#node.threads));
+      const slot = this.#newSlot(group, topology.groups.length);
       this.#work(slot, () => this.#add(slot, group));
     }
   }
@@ -118,10 +118,8 @@ export class ReplicaSet {
   }
 
   #newSlot({ brokerName, incarnation }: KnownGroup, expected: number): Slot {
-    const share = shareOfReplica(
-      Array.from(this.#slots.values(), (slot) => slot.share),
-      expected,
-    );
+    const taken = Array.from(this.#slots.values(), (slot) => slot.share);
+    const share = this.#node.cluster.shareOf?.(brokerName) ?? shareOfReplica(taken, expected);
     const slot = {
       brokerName,
       incarnation,

@@ -39,10 +39,11 @@ export interface NodeTls {
 export function nodeTls(
   { tls, peerTls, peerTlsRequired }: Pick<BrokerConfig, 'tls' | 'peerTls' | 'peerTlsRequired'>,
   ports: { readonly clock: Clock; readonly logger: Logger },
+  filesLogger: Logger = ports.logger,
 ): NodeTls {
   const open = (setting: string, settings: Parameters<typeof TlsFiles.read>[1]): ServerTls<TlsFiles> | null =>
     orInvalid(`cannot use the files of ${setting}`, () => {
-      const files = TlsFiles.read(setting, settings, ports);
+      const files = TlsFiles.read(setting, settings, { ...ports, logger: filesLogger });
       files?.watch();
       return files && new ServerTls(files, ports);
     });

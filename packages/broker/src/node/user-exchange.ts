@@ -10,7 +10,11 @@ import type { NodeParts } from './node-parts.ts';
 const PROOF_TIMEOUT_MS = 1_000;
 
 /** Connects the users of a node to the name servers. Without a cluster secret anyone could pose as one, so there is no exchange. */
-export function userExchange(node: NodeParts, users: NodeUsers): UserExchange {
+export function userExchange(
+  node: NodeParts,
+  users: NodeUsers,
+  delivered: UserLinkPorts['delivered'],
+): UserExchange {
   const { config, clock, random, loggers } = node;
   const secret = secretOf(config);
   const subject = { service: 'namesrv', cluster: config.brokerClusterName, caller: config.nodeId } as const;
@@ -22,7 +26,7 @@ export function userExchange(node: NodeParts, users: NodeUsers): UserExchange {
     );
   const exchange = new UserExchange(
     secret === null ? [] : addressesIn(config.namesrvAddr),
-    { store: users.store, clock, logger: loggers.component('users'), connect },
+    { store: users.store, clock, logger: loggers.component('users'), connect, delivered },
     () => users.advance(),
   );
   users.connect(exchange);

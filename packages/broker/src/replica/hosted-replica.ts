@@ -4,7 +4,7 @@ import type { BackupSource } from './backup-source.ts';
 import type { GroupMode } from './copy-policy.ts';
 import type { StoreFigures } from '../metrics/store-figures.ts';
 import type { StoreCounters } from '../metrics/store-counters.ts';
-import type { DiskState, GroupPort, MonitorPort } from './group-port.ts';
+import type { DiskState, GroupPort, MonitorPort, ReplicaStorage } from './group-port.ts';
 import type { GroupSettings } from './group-settings.ts';
 import type { ReplicaAdministration } from './replica-administration.ts';
 
@@ -77,6 +77,8 @@ export interface HostedMonitorPort extends MonitorPort {
   holdings(): ReplicaHoldings;
   health(): ReplicaHealth;
   group(): GroupView;
+  /** Unlike `storage`, this reads no file. */
+  disk(): Pick<ReplicaStorage, 'diskFreeBytes' | 'diskTotalBytes'>;
   /** Current size of the store. File sizes may be some seconds old. */
   storeFigures(): Promise<StoreFigures>;
 }

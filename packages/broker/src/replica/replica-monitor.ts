@@ -78,12 +78,16 @@ export class ReplicaMonitor implements HostedMonitorPort {
     return {
       earliestStoreTime: this.#earliest.storeTime(),
       diskUsedRatio: diskGuard.usedRatio,
-      diskTotalBytes: diskGuard.totalBytes,
-      diskFreeBytes: Math.round(diskGuard.totalBytes * (1 - diskGuard.usedRatio)),
+      ...this.disk(),
       diskState: this.#diskState(),
       unsyncedBytes: end - (store.log.positionAt(store.log.durableIndex)?.address ?? end),
       syncs: counters.logSyncMs,
     };
+  }
+
+  disk(): Pick<ReplicaStorage, 'diskFreeBytes' | 'diskTotalBytes'> {
+    const { totalBytes, usedRatio } = this.#parts.diskGuard;
+    return { diskTotalBytes: totalBytes, diskFreeBytes: Math.round(totalBytes * (1 - usedRatio)) };
   }
 
   followers(): readonly FollowerProgress[] {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { configOfThread, groupThreadsOf } from '../../src/config/group-threads.ts';
+import { groupThreadsOf } from '../../src/config/group-threads.ts';
 import { memoryPlanOf } from '../../src/config/memory-plan.ts';
 import { brokerConfig } from '../broker-config.ts';
 
@@ -24,9 +24,11 @@ for (const [what, settings, cores, groups, threads] of [
   });
 }
 
-test('the threads together give clients the memory that one would', (t) => {
+test('the threads together give clients and groups the memory that one would', (t) => {
   for (const limits of [{}, { memoryBytesMax: 300 * MIB }]) {
     const config = brokerConfig({ memoryBudgetBytes: 3 * GIB, limits });
-    t.is(3 * memoryPlanOf(configOfThread(config, 3)).clientBytes, memoryPlanOf(config).clientBytes);
+    const [ofNode, ofThread] = [memoryPlanOf(config), memoryPlanOf(config, undefined, 3)];
+    t.is(3 * ofThread.clientBytes, ofNode.clientBytes);
+    t.deepEqual([ofThread.group, ofThread.windowMessages], [ofNode.group, ofNode.windowMessages]);
   }
 });

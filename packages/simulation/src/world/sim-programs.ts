@@ -89,8 +89,7 @@ export class SimPrograms {
           new GroupThread(setup, {
             ...ports,
             port: parent,
-            net: { ...net, turn: new TurnFlush(clock) },
-            loggers: () => loggers,
+            withLog: () => ({ loggers, net: { ...net, turn: new TurnFlush(clock) } }),
             keyFile: null,
             limits: layout.serverLimits,
             halt: (error) => life.fail(error),

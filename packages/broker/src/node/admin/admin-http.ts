@@ -32,8 +32,8 @@ export interface AdminHttpPorts extends ProbePorts {
   readonly refusals: Refusals;
   readonly audit: Pick<AuditLog, 'change' | 'refusal'>;
   readonly give: (order: GroupOrder) => AdministrationAnswer | Promise<AdministrationAnswer>;
-  /** Brings `status` up to date. Every request waits for it, so a probe gets no response while any thread is blocked. */
-  readonly refresh?: () => Promise<void>;
+  /** Brings `status` up to date. Resolves with false if a thread is stuck. */
+  readonly refresh?: () => Promise<boolean>;
   readonly cluster: ClusterRoutePorts['cluster'];
   readonly metrics: Pick<MetricsPage, 'text' | 'contentType'>;
   readonly faults?: Faults;
@@ -127,7 +127,18 @@ export class AdminHttp {
     });
     const { users, refusals, audit } = this.#ports;
     this.#guard(server, new AdminAuthority(this.#config, { access, users, refusals, audit }));
-    server.addHook('preHandler', async () => this.#ports.refresh?.());
+    server.addHook('preHandler', async (request, reply): Promise<FastifyReply | void> => {
+      // The master of one group does not depend on the threads of others.
+      if (
+        request.is404 ||
+        request.routeOptions.url === '/leader' ||
+        (await this.#ports.refresh?.()) !== false
+      )
+        return;
+      return reply
+        .code(503)
+        .send({ accepted: false, reason: 'stuck', message: 'a group thread does not respond' });
+    });
     addProbes(server, this.#ports);
     this.#addReports(server);
     this.#addOrders(server);

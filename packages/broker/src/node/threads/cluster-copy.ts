@@ -10,6 +10,7 @@ export class ClusterCopy {
   topology: Topology;
   config: BrokerConfig;
   hosted: readonly KnownGroup[] = [];
+  shares: ReadonlyMap<string, number> = new Map();
   knowsItsPast = false;
   readonly #facts = new FactTable();
   readonly #clock: Pick<Clock, 'now'>;
@@ -23,10 +24,11 @@ export class ClusterCopy {
     this.config = file;
   }
 
-  follow({ facts, config, hosted, knowsItsPast }: ClusterNews): void {
+  follow({ facts, config, shares, knowsItsPast }: ClusterNews): void {
     this.#merge(facts);
     this.config = config;
-    this.hosted = hosted.flatMap((brokerName) => this.topology.group(brokerName) ?? []);
+    this.shares = shares;
+    this.hosted = [...shares.keys()].flatMap((brokerName) => this.topology.group(brokerName) ?? []);
     this.knowsItsPast = knowsItsPast;
   }
 

@@ -8,7 +8,6 @@ import { credentialKeysOf } from '../../config/user-config.ts';
 import { MetricsPage } from '../../metrics/metrics-page.ts';
 import type { GroupPeers, PeerEvents } from '../../replica/peers/peer-transport.ts';
 import type { BackupRange, NoBackup } from '../admin/backup-routes.ts';
-import type { LoggerFactory } from '../admin/process-logger.ts';
 import { LocalGroups, type LocalGroupsOptions } from '../local-groups.ts';
 import type { GivenParts, GroupsCluster } from '../node-parts.ts';
 import { ReplicaOpener, type ReplicaOpenerPorts } from '../replica-opener.ts';
@@ -17,15 +16,19 @@ import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-ca
 import { plainError, ThreadLink, type ThreadPort } from './thread-link.ts';
 import { ThreadUsers } from './thread-users.ts';
 
-export interface GroupThreadPorts extends Omit<ReplicaOpenerPorts, 'loggers'> {
+/** The ports that need the log, which goes through the main thread. */
+export interface LoggingPorts extends Pick<ReplicaOpenerPorts, 'loggers' | 'net'> {
+  readonly certificates?: GivenParts['certificates'];
+  readonly tlsMetrics?: readonly TlsMetric[];
+}
+
+export interface GroupThreadPorts extends Omit<ReplicaOpenerPorts, 'loggers' | 'net'> {
   /** To the main thread. */
   readonly port: ThreadPort;
   /** @param write resolves when the main thread has taken the line */
-  readonly loggers: (write: (line: string) => Promise<void>) => LoggerFactory;
+  readonly withLog: (write: (line: string) => Promise<void>) => LoggingPorts;
   /** The keys of `credentialKeyFile`. */
   readonly keyFile: CredentialKeys | null;
-  readonly certificates?: GivenParts['certificates'];
-  readonly tlsMetrics?: readonly TlsMetric[];
   readonly limits?: LocalGroupsOptions['limits'];
   /** Ends this thread at once. */
   readonly halt: (error: Error) => void;
@@ -57,7 +60,7 @@ export class GroupThread {
 
   constructor(setup: ThreadSetup, ports: GroupThreadPorts) {
     const { config, threads, number } = setup;
-    const { port, clock, random, keyFile, descriptorsMax, limits, tlsMetrics = [] } = ports;
+    const { port, clock, random, keyFile, descriptorsMax, limits } = ports;
     this.#setup = setup;
     this.#ports = ports;
     this.#link = new ThreadLink({
@@ -68,18 +71,19 @@ export class GroupThread {
       onFrame: ({ group, from, messages }) => this.#channels.get(group)?.receive(from, messages),
     });
     this.#main = this.#link.remote;
+    const logging = ports.withLog((line) => this.#main.log(line));
     this.#cluster = new ClusterCopy(config, clock, (facts) => void this.#main.learn(facts));
     this.#users = new ThreadUsers(credentialKeysOf(config, keyFile), random, this.#main);
     this.#changes.resume(setup.changes, () => undefined);
     const onFatal = (error: Error): void => this.fail(error);
-    this.#groups = new LocalGroups(this.#parts(), { threads, descriptorsMax, limits, onFatal });
+    this.#groups = new LocalGroups(this.#parts(logging), { threads, descriptorsMax, limits, onFatal });
     this.#page = new MetricsPage({
       ...this.#groups.sources,
       cluster: config.brokerClusterName,
       nodeId: config.nodeId,
       thread: number,
       clients: this.#groups.parts.clients,
-      tls: tlsMetrics,
+      tls: logging.tlsMetrics ?? [],
       clock,
     });
   }
@@ -148,11 +152,10 @@ export class GroupThread {
     };
   }
 
-  #parts(): GivenParts {
+  #parts({ loggers, net, certificates }: LoggingPorts): GivenParts {
     const { config } = this.#setup;
-    const { clock, random, net, localHour, certificates } = this.#ports;
+    const { clock, random, localHour } = this.#ports;
     const main = this.#main;
-    const loggers = this.#ports.loggers((line) => main.log(line));
     const audit = new AuditLog({
       recent: {
         add: (change) => {
@@ -165,7 +168,7 @@ export class GroupThread {
       node: config.nodeId,
       clock,
     });
-    const opener = new ReplicaOpener(config, { ...this.#ports, loggers }, this.#peers());
+    const opener = new ReplicaOpener(config, { ...this.#ports, loggers, net }, this.#peers());
     const restoreId = (): string | undefined => this.#restoreId;
     return {
       config,
@@ -201,6 +204,7 @@ export class GroupThread {
       get knowsItsPast() {
         return state.knowsItsPast;
       },
+      shareOf: (brokerName) => state.shares.get(brokerName),
       upgradeFault: () => this.#upgradeFault,
     };
   }

@@ -16,7 +16,7 @@ export interface ThreadSetup {
   /** From 1. */
   readonly number: number;
   readonly threads: number;
-  /** The node's file, with this thread's part of the memory. */
+  /** The node's file. */
   readonly config: BrokerConfig;
   readonly changes: KeptChanges;
   /** See `FramePipe`. */
@@ -26,10 +26,10 @@ export interface ThreadSetup {
 /** The cluster's state, as a group thread needs it. */
 export interface ClusterNews {
   readonly facts: readonly Fact[];
-  /** Like that of `ThreadSetup`, with the current nodes and groups. */
+  /** With the current nodes and groups. */
   readonly config: BrokerConfig;
-  /** The groups whose replicas this thread must have open. */
-  readonly hosted: readonly string[];
+  /** The groups whose replicas this thread must have open, with their parts of the memory of all groups. */
+  readonly shares: ReadonlyMap<string, number>;
   readonly knowsItsPast: boolean;
 }
 

@@ -29,6 +29,9 @@ export interface ThreadServices {
   readonly onFatal: (error: Error) => void;
 }
 
+/** Probes of load balancers that may wait for a thread. Further ones are told that it has no master. */
+const PROBES_MAX = 1_000;
+
 /** The main thread's end of one group thread. It relays the messages of that thread's groups to and from the other nodes. */
 export class ThreadHandle {
   readonly calls: BirpcReturn<GroupThreadCalls, MainThreadCalls>;
@@ -40,6 +43,7 @@ export class ThreadHandle {
   readonly #services: ThreadServices;
   readonly #link: ThreadLink<GroupThreadCalls, MainThreadCalls>;
   readonly #channels = new Map<string, Transport>();
+  #probes = 0;
 
   constructor({ config, pipeMemory }: ThreadSetup, thread: SpawnedThread, services: ThreadServices) {
     this.#nodeId = config.nodeId;
@@ -61,6 +65,16 @@ export class ThreadHandle {
     await this.calls.stop();
     for (const channel of this.#channels.keys()) this.#services.peers.leave(channel);
     await this.#thread.terminate();
+  }
+
+  async isMaster(brokerName: string): Promise<boolean> {
+    if (this.#probes >= PROBES_MAX) return false;
+    this.#probes += 1;
+    try {
+      return await this.calls.isMaster(brokerName);
+    } finally {
+      this.#probes -= 1;
+    }
   }
 
   backupOf(brokerName: string): BackupReader {

@@ -1,9 +1,11 @@
 import type { RecentChanges } from '@ledgermq/access/internal';
 import type { PagePart } from '@ledgermq/metrics/internal';
+import type { Clock } from '@ledgermq/platform';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
 import type { NodeCluster } from '../../cluster/node-cluster.ts';
-import { configOfThread } from '../../config/group-threads.ts';
+import { shareOfReplica } from '../../config/replica-room.ts';
 import type { Disk } from '../../metrics/measured-group.ts';
+import { SPREAD_MS_MAX } from '../../remoting/registration/user-exchange.ts';
 import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
 import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
 import type { PeerTransport } from '../../replica/peers/peer-transport.ts';
@@ -11,6 +13,7 @@ import type { NodeUsers } from '../../service/users/node-users.ts';
 import type { BackupReader } from '../admin/backup-routes.ts';
 import type { GroupsReport, NodeGroups } from '../node-groups.ts';
 import { pipeMemory } from './frame-pipe.ts';
+import { SharedRounds } from './shared-rounds.ts';
 import type { ThreadReport, ThreadSetup } from './thread-calls.ts';
 import { ThreadHandle, type SpawnedThread } from './thread-handle.ts';
 
@@ -26,6 +29,7 @@ export interface ThreadPorts {
 }
 
 export interface ThreadedGroupsPorts extends ThreadPorts {
+  readonly clock: Clock;
   readonly cluster: NodeCluster;
   readonly users: NodeUsers;
   readonly changes: RecentChanges;
@@ -40,12 +44,16 @@ export class ThreadedGroups implements NodeGroups {
   readonly #threads: readonly ThreadHandle[];
   /** A name keeps its thread, so that a replica is closed before a later one opens the directory. */
   readonly #threadOf = new Map<string, ThreadHandle>();
+  /** The hosted groups, with their parts of the memory of all groups. */
+  readonly #shares = new Map<string, number>();
   #reports: readonly ThreadReport[] = [];
-  #asking: Promise<void> | null = null;
-  #askingNext: Promise<void> | null = null;
+  readonly #asking: SharedRounds;
 
   constructor(threads: number, ports: ThreadedGroupsPorts) {
     this.#ports = ports;
+    this.#asking = new SharedRounds(async () => {
+      this.#reports = await this.#all(({ calls }) => calls.report());
+    }, ports.clock);
     this.#threads = Array.from({ length: threads }, (_, at) => this.#spawn(at + 1, threads));
     ports.peers.watchVersions((versions) => {
       for (const { calls } of this.#threads) void calls.introduced(versions, ports.restoreId());
@@ -64,22 +72,12 @@ export class ThreadedGroups implements NodeGroups {
 
   follow(): void {
     const { state, topology, knowsItsPast } = this.#ports.cluster;
-    const names = state.hosted.map(({ brokerName }) => brokerName);
-    const namesOf = (thread: ThreadHandle): string[] =>
-      names.filter((name) => this.#threadOf.get(name) === thread);
-    for (const name of names) {
-      if (this.#threadOf.has(name)) continue;
-      const least = this.#threads.reduce((one, other) =>
-        namesOf(other).length < namesOf(one).length ? other : one,
-      );
-      this.#threadOf.set(name, least);
-    }
-    const news = {
-      facts: topology.facts.all(),
-      config: configOfThread(state.config, this.#threads.length),
-      knowsItsPast,
-    };
-    for (const thread of this.#threads) void thread.calls.follow({ ...news, hosted: namesOf(thread) });
+    const expected = this.#threadOf.size === 0 ? state.hosted.length : topology.groups.length;
+    for (const name of this.#shares.keys()) if (!this.#isHosted(name)) this.#shares.delete(name);
+    for (const { brokerName } of state.hosted)
+      if (!this.#shares.has(brokerName)) this.#place(brokerName, expected);
+    const news = { facts: topology.facts.all(), config: state.config, knowsItsPast };
+    for (const thread of this.#threads) void thread.calls.follow({ ...news, shares: this.#sharesOf(thread) });
   }
 
   nodeConnected(nodeId: string, node: NodeAnnouncement): void {
@@ -103,17 +101,21 @@ export class ThreadedGroups implements NodeGroups {
     await this.#all((thread) => thread.stop());
   }
 
-  /** Brings `report`, `disks` and `heapUsedBytes` up to date. Callers that arrive during one round share the next. */
-  refresh(): Promise<void> {
-    if (this.#asking === null) {
-      this.#asking = this.#ask();
-      return this.#asking;
-    }
-    this.#askingNext ??= this.#asking.then(() => {
-      this.#askingNext = null;
-      return this.refresh();
+  /** Brings `report`, `disks` and `heapUsedBytes` up to date. Resolves with false if a thread does not respond. */
+  refresh(): Promise<boolean> {
+    return this.#asking.run();
+  }
+
+  /** Resolves when all threads have the users that the main thread has now, or after a limit. */
+  usersDelivered(): Promise<void> {
+    const { clock } = this.#ports;
+    return new Promise((resolve) => {
+      const timer = clock.setTimer(SPREAD_MS_MAX, resolve);
+      void this.#all(({ users }) => users.delivered()).then(() => {
+        clock.clearTimer(timer);
+        resolve();
+      });
     });
-    return this.#askingNext;
   }
 
   report(): GroupsReport {
@@ -147,7 +149,7 @@ export class ThreadedGroups implements NodeGroups {
 
   isMaster(brokerName: string): Promise<boolean> | null {
     if (!this.#isHosted(brokerName)) return null;
-    return this.#threadOf.get(brokerName)?.calls.isMaster(brokerName) ?? Promise.resolve(false);
+    return this.#threadOf.get(brokerName)?.isMaster(brokerName) ?? Promise.resolve(false);
   }
 
   give(order: GroupOrder): AdministrationAnswer | Promise<AdministrationAnswer> {
@@ -166,9 +168,16 @@ export class ThreadedGroups implements NodeGroups {
     return this.#ports.cluster.state.hosted.some((group) => group.brokerName === brokerName);
   }
 
-  async #ask(): Promise<void> {
-    this.#reports = await this.#all(({ calls }) => calls.report());
-    this.#asking = null;
+  #place(brokerName: string, expected: number): void {
+    const least = this.#threads.reduce((one, other) =>
+      this.#sharesOf(other).size < this.#sharesOf(one).size ? other : one,
+    );
+    if (!this.#threadOf.has(brokerName)) this.#threadOf.set(brokerName, least);
+    this.#shares.set(brokerName, shareOfReplica([...this.#shares.values()], expected));
+  }
+
+  #sharesOf(thread: ThreadHandle): ReadonlyMap<string, number> {
+    return new Map([...this.#shares].filter(([name]) => this.#threadOf.get(name) === thread));
   }
 
   #all<Result>(call: (thread: ThreadHandle) => Promise<Result>): Promise<Result[]> {
@@ -177,7 +186,7 @@ export class ThreadedGroups implements NodeGroups {
 
   #spawn(number: number, threads: number): ThreadHandle {
     const { cluster, changes, users, spawn, onFatal } = this.#ports;
-    const config = configOfThread(cluster.topology.file, threads);
+    const config = cluster.topology.file;
     const setup = { number, threads, config, changes: changes.list(), pipeMemory: pipeMemory() };
     const thread: ThreadHandle = new ThreadHandle(setup, spawn(setup, onFatal), {
       ...this.#ports,
@@ -188,7 +197,7 @@ export class ThreadedGroups implements NodeGroups {
       },
       spreadUsers: async () => {
         const spread = new Promise<void>((resolve) => users.spread(resolve));
-        await Promise.all([spread, this.#all((one) => one.users.delivered())]);
+        await Promise.all([spread, this.usersDelivered()]);
       },
     });
     return thread;

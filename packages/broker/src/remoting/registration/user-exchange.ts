@@ -2,7 +2,7 @@ import type { TimerHandle } from '@ledgermq/platform';
 import type { Hearing, UserSpreading } from '../../service/users/node-users.ts';
 import { UserLink, type UserLinkPorts } from './user-link.ts';
 
-const SPREAD_MS_MAX = 1_000;
+export const SPREAD_MS_MAX = 1_000;
 
 interface Waiter {
   readonly number: number;

@@ -15,6 +15,8 @@ export interface UserLinkPorts {
   readonly store: UserStore;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Resolves when the records of `store` are in force in all threads. */
+  readonly delivered?: (() => Promise<void> | undefined) | undefined;
   /** `onRequest` is called when the name server has news. */
   connect(address: string, onClose: () => void, onRequest: () => void): Promise<ProvenConnection>;
 }
@@ -119,6 +121,7 @@ export class UserLink {
       if (page === null) return;
       this.#problem = null;
       for (const record of page.records) store.merge(record);
+      if (page.records.length > 0) await this.#ports.delivered?.();
       const graceMs = graceEnd - clock.monotonic();
       const told = page.ready ? 'users' : graceMs > 0 ? this.#hearing : 'no-users';
       const complete = !page.more && !feed.pending && page.othersBehind !== true;
