@@ -18,6 +18,8 @@ export interface PeerCodecLimits {
   readonly entriesMax: number;
   /** Bytes of one entry frame. */
   readonly entryBytesMax: number;
+  /** See `EntryLimits`. */
+  readonly trusted?: boolean;
 }
 
 export const peerCodecLimits: PeerCodecLimits = Object.freeze({

@@ -1,5 +1,11 @@
 import { Buffer } from 'node:buffer';
-import { encodePeerFrame, PeerFrameDecoder, type Message, type PeerFrame } from '@ledgermq/raft';
+import {
+  encodePeerFrame,
+  PeerFrameDecoder,
+  peerCodecLimits,
+  type Message,
+  type PeerFrame,
+} from '@ledgermq/raft';
 
 /** Bytes that may wait for the other thread. Further messages are dropped, as on a full connection; Raft sends them again. */
 export const PIPE_BYTES_MAX: number = 128 * 1024 * 1024;
@@ -10,7 +16,7 @@ export class FramePipe {
   /** The bytes on their way from each end. */
   readonly #unread: Int32Array;
   readonly #end: number;
-  readonly #decoder = new PeerFrameDecoder();
+  readonly #decoder = new PeerFrameDecoder({ ...peerCodecLimits, trusted: true });
   #queue: Buffer[] = [];
 
   /** @param memory of `pipeMemory`, the same at both ends */
