@@ -4,8 +4,8 @@ const WAIT_MS_MAX = 10;
 const EXPECTED_MIN = 4;
 /** With this many records and commands the fixed cost of an entry matters less than keeping clients and followers busy. */
 const EXPECTED_MAX = 256;
-/** The part of a commit's duration for which its callers are expected back. */
-const RETURN_SHARE = 1 / 2;
+/** Callers are expected back within this multiple of their commit's duration. Through a gateway they need about as long as it took. */
+const RETURN_FACTOR = 1.5;
 /** The members are distant after this many lightly loaded commits that took longer than `WAIT_MS_MAX`, until a faster one. */
 const SLOW_COMMITS_MIN = 8;
 /** Between distant members entries overlap while fewer records and commands are pending. */
@@ -47,7 +47,7 @@ export class EntryPacing {
     if (commitMs <= WAIT_MS_MAX) this.#slowCommits = 0;
     else if (callers < EXPECTED_MIN) this.#slowCommits += 1;
     this.#expected = callers < EXPECTED_MIN || this.#distant ? 0 : Math.min(callers, EXPECTED_MAX);
-    this.#expectedUntil = now + Math.min(commitMs * RETURN_SHARE, WAIT_MS_MAX);
+    this.#expectedUntil = now + Math.min(commitMs * RETURN_FACTOR, WAIT_MS_MAX);
   }
 
   waitsFor(collected: number, pending: number, now: number): EntryWait {

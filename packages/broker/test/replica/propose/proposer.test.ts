@@ -450,22 +450,22 @@ test('entries overlap again after eight slow commits, unless load explains them'
   }
 });
 
-test('an entry waits for the callers of the last one, for half the time of its commit', async (t) => {
+test('an entry waits for the callers of the last one, for 1.5 times its commit', async (t) => {
   const fixture = new Fixture();
   entriesAfterSending(fixture, 6);
-  await commitAfter(fixture, 8);
+  await commitAfter(fixture, 4);
   t.deepEqual([entriesAfterSending(fixture, 5), entriesAfterSending(fixture, 1)], [0, 1]);
   entriesAfterSending(fixture, 2);
-  await commitAfter(fixture, 8);
+  await commitAfter(fixture, 4);
   t.is(entriesAfterSending(fixture, 5), 0, 'the two that waited do not replace any of the six');
-  fixture.clock.advance(3);
+  fixture.clock.advance(5);
   t.is(fixture.log.entries.length, 2);
   fixture.clock.advance(1);
   t.is(fixture.log.entries.length, 3);
-  await commitAfter(fixture, 8);
-  fixture.clock.advance(4);
+  await commitAfter(fixture, 4);
+  fixture.clock.advance(6);
   t.is(entriesAfterSending(fixture, 1), 1, 'a later send does not wait');
-  await commitAfter(fixture, 8);
+  await commitAfter(fixture, 4);
   t.is(entriesAfterSending(fixture, 1), 1, 'nor does a lone caller');
 });
 
