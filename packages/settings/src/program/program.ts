@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import process from 'node:process';
+import { setFlagsFromString } from 'node:v8';
 import { printable, printableLines } from '@ledgermq/platform/internal';
 import { standardLog } from './log-output.ts';
 import { sourceStack } from './source-stack.ts';
@@ -38,6 +39,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     report({ event, error, exitCode });
     process.exit(exitCode);
   }
+  optimizeSooner();
   let server: Server;
   try {
     server = create(fail);
@@ -70,6 +72,14 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     // Otherwise the result of the shutdown decides.
     if (!stopping.signal.aborted) fail('startup failed', error, ExitCode.START);
   }
+}
+
+/**
+ * Node 20 optimises a function after thousands of calls, which code that runs once per log entry or pull needs minutes for. Later
+ * versions have a faster first tier, and not this flag.
+ */
+function optimizeSooner(): void {
+  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=8000');
 }
 
 /** Reports a failure on standard error, with a stack unless the operator can correct it. */
