@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 
-/** Beyond this number the main thread, which relays the replication of all others, would limit them. */
+/** The main thread can relay the sends of about four busy threads. The others are for pulls and idle groups. */
 const DEFAULT_THREADS_MAX = 8;
 
 /** The value of `groupThreads` 0. One core is left to the main thread and the thread pool. */
