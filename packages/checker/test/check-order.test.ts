@@ -50,6 +50,8 @@ test('after a repetition, the next owner may begin where a late commit has put i
   const repeated = (): Calls => new Calls().done('a', 5, 8).failed('a', 6);
   t.deepEqual(repeated().done('b', 9).anomalies(), []);
   t.deepEqual(repeated().done('b', 10).anomalies(), ['consumed-past']);
+  t.deepEqual(new Calls().failed('a', 10).done('b', 0, 1).done('c', 10).anomalies(), ['consumed-past']);
+  t.deepEqual(new Calls().done('a', 10).failed('b', 3).done('c', 4).anomalies(), ['consumed-past']);
 });
 
 test('deleted messages and those that were given up can be skipped', (t) => {

@@ -64,7 +64,8 @@ function checkQueue(
   let previous: ConsumeCall | null = null;
   /** First offset that no call has finished, as of the last call. */
   let next = Infinity;
-  /** The highest value that `next` has had. */
+  /** The messages from that of the first call up to `reached` are finished. */
+  const begun = calls[0]?.first ?? 0;
   let reached = 0;
   let attempts = 0;
   for (const call of calls) {
@@ -77,7 +78,7 @@ function checkQueue(
         [other.operation, operation],
       );
     }
-    const resumes = previous?.client !== client && first <= reached;
+    const resumes = previous?.client !== client && begun <= next && first <= reached;
     if (first > next && !resumes && first > (starts.get(queue) ?? 0)) {
       const skipped = next;
       anomalies.add(

@@ -46,6 +46,8 @@ export class ThreadedGroups implements NodeGroups {
   readonly #threadOf = new Map<string, ThreadHandle>();
   /** The hosted groups, with their parts of the memory of all groups. */
   readonly #shares = new Map<string, number>();
+  /** As in `ReplicaSet`: the groups of the start divide all memory, and later ones leave room for the rest. */
+  #followed = false;
   #reports: readonly ThreadReport[] = [];
   readonly #asking: SharedRounds;
 
@@ -72,7 +74,8 @@ export class ThreadedGroups implements NodeGroups {
 
   follow(): void {
     const { state, topology, knowsItsPast } = this.#ports.cluster;
-    const expected = this.#threadOf.size === 0 ? state.hosted.length : topology.groups.length;
+    const expected = this.#followed ? topology.groups.length : state.hosted.length;
+    this.#followed = true;
     for (const name of this.#shares.keys()) if (!this.#isHosted(name)) this.#shares.delete(name);
     for (const { brokerName } of state.hosted)
       if (!this.#shares.has(brokerName)) this.#place(brokerName, expected);
