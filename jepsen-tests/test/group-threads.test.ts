@@ -48,7 +48,10 @@ test.serial('users, the audit log, orders and backups span the threads of secure
   };
   t.like(JSON.parse(await get(cluster, '/status')), {
     groupThreads: 2,
-    groups: [{ brokerName: 'broker-a' }, { brokerName: 'broker-b' }],
+    groups: [
+      { brokerName: 'broker-a', thread: 1 },
+      { brokerName: 'broker-b', thread: 2 },
+    ],
   });
   await run('topics', 'create', 'orders');
   const servers = new Cluster([cluster.namesrvAddr], portsWithTls(cluster.clientTls), cluster.credentials);

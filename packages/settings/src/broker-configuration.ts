@@ -77,6 +77,10 @@ export function readBrokerConfiguration({
     }
   }
   const settings = faults.length === 0 ? reading.settings : null;
+  for (const [at, fault] of faults.entries()) {
+    if (fault.path === 'groupThreads' && String(fault.value) === environment['LEDGERMQ_GROUP_THREADS'])
+      faults[at] = { ...fault, at: 'LEDGERMQ_GROUP_THREADS' };
+  }
   const diskBytes = settings === null ? 0 : (diskSize?.(settings.dataDir) ?? 0);
   if (settings === null || diskBytes <= 0) return { ...reading, settings, faults, remarks };
   const fitted = fittedToDisk(settings, given, diskBytes);

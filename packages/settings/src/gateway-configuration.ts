@@ -16,7 +16,11 @@ import { readSettings } from './schema/settings-reader.ts';
 export function readGatewayConfiguration(sources: BrokerSources): BrokerConfiguration {
   // Without a file these are the defaults. A node needs a name server, but a gateway never contacts it.
   if (sources.file === null) return readBrokerConfiguration({ ...sources, namesrvAddr: '127.0.0.1:9876' });
-  const environment = { ...sources.environment, LEDGERMQ_NODE_ID: firstPeerOf(sources.file) };
+  const environment = {
+    ...sources.environment,
+    LEDGERMQ_NODE_ID: firstPeerOf(sources.file),
+    LEDGERMQ_GROUP_THREADS: '',
+  };
   return readBrokerConfiguration({ ...sources, environment });
 }
 

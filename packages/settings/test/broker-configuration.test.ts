@@ -199,10 +199,10 @@ test('a broker with an IPv6 address listens on IPv6', (t) => {
 test('LEDGERMQ_GROUP_THREADS is the default of groupThreads, and must be a number', (t) => {
   const threadsOf = (LEDGERMQ_GROUP_THREADS: string, file = 'brokerName=a') => {
     const { settings, faults } = read(file, { environment: { LEDGERMQ_GROUP_THREADS } });
-    return settings?.groupThreads ?? faults.map(({ path }) => path).join();
+    return settings?.groupThreads ?? faults.map(({ at }) => at).join();
   };
   t.deepEqual(
     [threadsOf('3'), threadsOf(''), threadsOf('3', 'groupThreads=2'), threadsOf('many'), threadsOf('65')],
-    [3, 0, 2, 'groupThreads', 'groupThreads'],
+    [3, 0, 2, 'LEDGERMQ_GROUP_THREADS', 'LEDGERMQ_GROUP_THREADS'],
   );
 });

@@ -40,6 +40,8 @@ export interface GroupStatus extends GroupServerStatus, ReplicaHealth, GroupView
   readonly memberVersions: Readonly<Record<string, number>>;
   /** The group is new in a running cluster, and waits for all its members. */
   readonly founding?: boolean;
+  /** The number of its group thread; absent in the main thread. */
+  readonly thread?: number;
   readonly listenAddress: string;
   readonly connections: number;
   readonly queues: number;

@@ -115,8 +115,10 @@ export class GroupThread {
       },
       report: () => {
         this.#tellOutdated();
+        const report = this.#groups.report();
         return {
-          ...this.#groups.report(),
+          ...report,
+          groups: report.groups.map((group) => ({ ...group, thread: this.#setup.number })),
           disks: this.#groups.disks(),
           heapUsedBytes: getHeapStatistics().used_heap_size,
         };

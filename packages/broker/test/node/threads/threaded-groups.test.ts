@@ -10,7 +10,7 @@ function sharesAfter(...steps: string[][]) {
   const state = { hosted: [] as { brokerName: string }[] };
   const groups = new ThreadedGroups(2, {
     clock: new SystemClock(),
-    cluster: { state, topology: { groups: ['a', 'b', 'c'], facts: { all: () => [] } } },
+    cluster: { state, topology: { file: {}, groups: ['a', 'b', 'c'], facts: { all: () => [] } } },
     users: { store: new UserStore({ keys: null, random: new SystemRandom() }) },
     changes: new RecentChanges(),
     peers: { watchVersions: () => undefined },
