@@ -79,6 +79,8 @@ export class Rebalance {
   readonly #denied: Map<string, { readonly topic: string; readonly since: number }> = new Map();
   /** Requests for locks that have no response yet. */
   readonly #locking: Set<Promise<boolean>> = new Set();
+  /** Queues whose start offset is being read, and whose lock has not been lost meanwhile. */
+  readonly #starting: Set<string> = new Set();
   /** Topics that will probably get more queues soon, with the number of remaining route refreshes. */
   readonly #growing: Map<string, number> = new Map();
   #running: Promise<void> | null = null;
@@ -160,6 +162,7 @@ export class Rebalance {
   /** Another member may have the queue now: messages in progress are ignored, and the queue is requested again. */
   async lost(queue: MessageQueue): Promise<void> {
     const key = queueKey(queue);
+    this.#starting.delete(key);
     this.#closing.get(key)?.loop.revoke();
     const loop = this.#loops.get(key);
     if (loop === undefined) return;
@@ -320,6 +323,7 @@ export class Rebalance {
     try {
       if (ownership !== null && !(await this.#lock(ownership, queue))) return false;
       isLocked = true;
+      this.#starting.add(key);
       const bornLater = this.#bornLater.has(queue.topic);
       const committed = await offsets.read(queue, !bornLater && !this.#firstQueues.has(key));
       offset = committed ?? (bornLater ? 0 : await startOffset(queue, since));
@@ -329,9 +333,15 @@ export class Rebalance {
       if (committed === null && isChosen) await tryCommit(offsets, queue, offset, config.logger);
     } catch (error) {
       config.logger.warn({ messageQueue: queue, error: String(error) }, 'cannot start to consume a queue');
+      this.#starting.delete(key);
       this.#wantedSince.set(key, since ?? now);
       // The next round may assign the queue to another member.
       if (isLocked) await ownership?.unlock([queue]);
+      return false;
+    }
+    if (!this.#starting.delete(key)) {
+      // Without its lock the loop would never consume, and another member may have moved the offset.
+      this.#wantedSince.set(key, since ?? now);
       return false;
     }
     this.#wantedSince.delete(key);
