@@ -42,7 +42,7 @@ export const brokerMutants: readonly Mutant[] = [
     module: broker('service/offsets/offset-commit-rules'),
     find: 'if (stored === undefined || offset > stored)',
     replace:
-      "if (stored === undefined || offset > stored) { this.#ports.offsets.commit({ group, topic, queueId, offset }, false); return { type: 'unchanged' }; } if (false)",
+      "if (stored === undefined || offset > stored) { this.#replica.offsets.commit({ group, topic, queueId, offset }, false); return { type: 'unchanged' }; } if (false)",
     expectedCheckers: ['equal-state', 'linearizable'],
   },
   {
