@@ -92,8 +92,8 @@ export class Broker {
   readonly #local: LocalGroups;
   readonly #admin: AdminHttp | null;
   readonly #startedAt: number;
-  /** The latest announcement of each node, for threads that start after it. */
-  readonly #announced: Map<string, NodeAnnouncement> = new Map();
+  /** The latest announcement of each node, until the threads have started. */
+  #announced: Map<string, NodeAnnouncement> | null = new Map();
   #threads: ThreadedGroups | null = null;
   #threadCount = 1;
   #userExchange: UserExchange | null = null;
@@ -173,7 +173,7 @@ export class Broker {
     const cluster = this.#cluster;
     cluster.load();
     await replicas.start((id, node) => {
-      this.#announced.set(id, node);
+      this.#announced?.set(id, node);
       this.#groups.nodeConnected(id, node);
     });
     // Opening the replicas can take long. Probes must be able to distinguish this from a blocked process.
@@ -209,6 +209,8 @@ export class Broker {
     const { state, topology } = this.#cluster;
     const groups = state.hosted.length || topology.groups.length;
     const count = threads === undefined ? 1 : groupThreadsOf(this.#config, threads.cores, groups);
+    const announced = this.#announced ?? [];
+    this.#announced = null;
     this.#warnOfLimits(count, groups);
     if (threads === undefined || count === 1) return;
     this.#threadCount = count;
@@ -223,7 +225,7 @@ export class Broker {
       onFatal: (error) => this.#fatal(error),
     });
     this.#threads.follow();
-    for (const [id, node] of this.#announced) this.#threads.nodeConnected(id, node);
+    for (const [id, node] of announced) this.#threads.nodeConnected(id, node);
   }
 
   #warnOfLimits(threads: number, groups: number): void {

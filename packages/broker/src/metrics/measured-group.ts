@@ -13,7 +13,7 @@ export interface FollowerFigures {
 }
 
 /** The disk of a replica. */
-export interface Disk {
+export interface DiskFigures {
   readonly freeBytes: number;
   readonly totalBytes: number;
 }

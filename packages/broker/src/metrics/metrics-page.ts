@@ -11,7 +11,7 @@ import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import type { ClientCounters } from './client-counters.ts';
 import type { Buckets, MemoryCounter } from './counters.ts';
-import { byGroup, type Disk, type MeasuredGroup } from './measured-group.ts';
+import { byGroup, type DiskFigures, type MeasuredGroup } from './measured-group.ts';
 import { addMessageMetrics } from './message-metrics.ts';
 import type { PacedClock } from './paced-value.ts';
 import { RELEASE } from './release.ts';
@@ -45,7 +45,7 @@ export interface MetricsPageOptions extends GroupSources {
   readonly thread?: number;
   /** Those of the group threads. */
   readonly parts?: () => Promise<readonly PagePart[]>;
-  readonly disks?: () => readonly Disk[];
+  readonly disks?: () => readonly DiskFigures[];
   readonly clients: ClientCounters;
   /** Replaces that of `clients`. */
   readonly memory?: ClientCounters['memory'];

@@ -1,5 +1,11 @@
 import type { Labels, SampledMetrics } from '@ledgermq/metrics/internal';
-import { byGroup, ROLES, type Disk, type FollowerFigures, type MeasuredGroup } from './measured-group.ts';
+import {
+  byGroup,
+  ROLES,
+  type DiskFigures,
+  type FollowerFigures,
+  type MeasuredGroup,
+} from './measured-group.ts';
 
 /** Roles, elections and the progress of followers. */
 export function addReplicationMetrics(metrics: SampledMetrics, groups: () => readonly MeasuredGroup[]): void {
@@ -39,7 +45,7 @@ export function addReplicationMetrics(metrics: SampledMetrics, groups: () => rea
   );
 }
 
-export function addDiskMetrics(metrics: SampledMetrics, all: () => readonly Disk[]): void {
+export function addDiskMetrics(metrics: SampledMetrics, all: () => readonly DiskFigures[]): void {
   const ofDisk = (name: string, help: string, field: 'freeBytes' | 'totalBytes'): void =>
     metrics.add('gauge', name, help, () => {
       // All replicas of a node are in its data directory. If that spans several disks, the fullest one counts.

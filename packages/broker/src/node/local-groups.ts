@@ -6,7 +6,7 @@ import { memoryPlanOf } from '../config/memory-plan.ts';
 import { announcementOf } from '../config/node-announcement.ts';
 import { ClusterVersion } from '../machine/cluster-version.ts';
 import { ClientCounters } from '../metrics/client-counters.ts';
-import type { Disk } from '../metrics/measured-group.ts';
+import type { DiskFigures } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';
 import { ClusterMembership } from '../remoting/cluster-membership.ts';
 import { ForwardConnections } from '../remoting/forward-connections.ts';
@@ -131,7 +131,7 @@ export class LocalGroups implements NodeGroups {
     };
   }
 
-  disks(): Disk[] {
+  disks(): DiskFigures[] {
     return this.#running.flatMap(({ replica }) => diskOf(replica) ?? []);
   }
 

@@ -1,5 +1,5 @@
 import type { RaftStatus } from '@ledgermq/raft';
-import type { Disk, FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
+import type { DiskFigures, FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';
 import type { HostedReplica } from '../replica/hosted-replica.ts';
 import type { RunningGroup } from './running-group.ts';
@@ -29,7 +29,7 @@ export function groupSources(running: () => readonly RunningGroup[]): GroupSourc
 }
 
 /** Null before it has been measured. */
-export function diskOf({ monitor }: HostedReplica): Disk | null {
+export function diskOf({ monitor }: HostedReplica): DiskFigures | null {
   const { diskFreeBytes: freeBytes, diskTotalBytes: totalBytes } = monitor.disk();
   return totalBytes === 0 ? null : { freeBytes, totalBytes };
 }

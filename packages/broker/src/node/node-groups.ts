@@ -1,4 +1,4 @@
-import type { Disk } from '../metrics/measured-group.ts';
+import type { DiskFigures } from '../metrics/measured-group.ts';
 import type { AdministrationAnswer, GroupOrder } from '../replica/group-administration.ts';
 import type { NodeAnnouncement } from '../replica/peers/node-announcement.ts';
 import type { BackupReader } from './admin/backup-routes.ts';
@@ -27,7 +27,7 @@ export interface NodeGroups {
   resign(): Promise<void>;
   stop(): Promise<void>;
   report(): GroupsReport;
-  disks(): readonly Disk[];
+  disks(): readonly DiskFigures[];
   /** The groups that have entries and are below the current cluster version. */
   outdated(): readonly string[];
   /** See `ProbePorts`. */

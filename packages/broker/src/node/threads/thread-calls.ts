@@ -3,7 +3,7 @@ import type { PagePart } from '@ledgermq/metrics/internal';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
 import type { Fact } from '../../cluster/fact.ts';
 import type { BrokerConfig } from '../../config/config.ts';
-import type { Disk } from '../../metrics/measured-group.ts';
+import type { DiskFigures } from '../../metrics/measured-group.ts';
 import type { BackupOffer } from '../../replica/backup-source.ts';
 import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
 import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
@@ -34,7 +34,7 @@ export interface ClusterNews {
 }
 
 export interface ThreadReport extends GroupsReport {
-  readonly disks: readonly Disk[];
+  readonly disks: readonly DiskFigures[];
   readonly heapUsedBytes: number;
 }
 

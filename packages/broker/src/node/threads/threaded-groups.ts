@@ -4,7 +4,7 @@ import type { Clock } from '@ledgermq/platform';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
 import type { NodeCluster } from '../../cluster/node-cluster.ts';
 import { shareOfReplica } from '../../config/replica-room.ts';
-import type { Disk } from '../../metrics/measured-group.ts';
+import type { DiskFigures } from '../../metrics/measured-group.ts';
 import { SPREAD_MS_MAX } from '../../remoting/registration/user-exchange.ts';
 import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
 import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
@@ -134,7 +134,7 @@ export class ThreadedGroups implements NodeGroups {
     };
   }
 
-  disks(): Disk[] {
+  disks(): DiskFigures[] {
     return this.#reports.flatMap(({ disks }) => disks);
   }
 

@@ -4,7 +4,7 @@ const WAIT_MS_MAX = 10;
 const EXPECTED_MIN = 4;
 /** With this many records and commands the fixed cost of an entry matters less than keeping clients and followers busy. */
 const EXPECTED_MAX = 256;
-/** Callers are expected back within this multiple of their commit's duration. Through a gateway they need about as long as it took. */
+/** Callers are expected back within this multiple of their commit's duration. With less, stock clients behind a gateway split into small entries. */
 const RETURN_FACTOR = 1.5;
 /** The members are distant after this many lightly loaded commits that took longer than `WAIT_MS_MAX`, until a faster one. */
 const SLOW_COMMITS_MIN = 8;
