@@ -80,7 +80,7 @@ export type { Transport } from './ports/transport.ts';
 export { sameSnapshot } from './ports/snapshot-storage.ts';
 export type { SnapshotStorage } from './ports/snapshot-storage.ts';
 export { PeerFrameDecoder, encodePeerFrame, encodePeerNote, peerCodecLimits } from './wire/codec.ts';
-export type { PeerCodecLimits, PeerFrame } from './wire/codec.ts';
+export type { PeerCodecLimits, PeerFrame, RawPeerFrame } from './wire/codec.ts';
 export { RaftDriver } from './driver/driver.ts';
 export type { DriverMetrics, RaftDriverOptions } from './driver/driver-options.ts';
 export type { ReadDone, ReadLoss, ReadResult } from './driver/read-waiters.ts';

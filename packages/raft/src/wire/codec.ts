@@ -18,8 +18,6 @@ export interface PeerCodecLimits {
   readonly entriesMax: number;
   /** Bytes of one entry frame. */
   readonly entryBytesMax: number;
-  /** See `EntryLimits`. */
-  readonly trusted?: boolean;
 }
 
 export const peerCodecLimits: PeerCodecLimits = Object.freeze({
@@ -38,6 +36,14 @@ export interface PeerFrame {
   readonly messages: readonly Message[];
   /** Only in a frame of `encodePeerNote`. */
   readonly note?: Uint8Array;
+}
+
+/** A frame of which only the envelope has been decoded, so that it can be passed on without reading its entries. */
+export interface RawPeerFrame extends Omit<PeerFrame, 'messages'> {
+  readonly bytes: Buffer;
+  readonly messageCount: number;
+  /** Decodes and verifies the messages. Throws like `PeerFrameDecoder.push`. */
+  messages(): Message[];
 }
 
 /** `u32 total, u32 envelope bytes` at the start of every frame. */
@@ -156,27 +162,42 @@ export class PeerFrameDecoder {
    * throws the same error, because the position of the next frame is unknown.
    */
   push(chunk: Buffer): PeerFrame[] {
+    return this.split(chunk).map(({ group, from, to, note, messages }) => ({
+      group,
+      from,
+      to,
+      messages: messages(),
+      ...(note !== undefined && { note }),
+    }));
+  }
+
+  /** Like `push`, but leaves the messages undecoded. */
+  split(chunk: Buffer): RawPeerFrame[] {
     if (this.#fault !== null) throw this.#fault;
     try {
       return this.#read(chunk);
     } catch (error) {
-      const tooLarge = error instanceof RaftError && error.code === 'PEER_FRAME_TOO_LARGE';
-      this.#fault = tooLarge
-        ? error
-        : new RaftError('PEER_FRAME_INVALID', 'invalid frame from a peer', { cause: error });
-      this.#partial = Buffer.alloc(0);
-      throw this.#fault;
+      throw this.#fail(error);
     }
   }
 
-  #read(chunk: Buffer): PeerFrame[] {
-    const frames: PeerFrame[] = [];
+  #fail(error: unknown): RaftError {
+    const tooLarge = error instanceof RaftError && error.code === 'PEER_FRAME_TOO_LARGE';
+    this.#fault = tooLarge
+      ? error
+      : new RaftError('PEER_FRAME_INVALID', 'invalid frame from a peer', { cause: error });
+    this.#partial = Buffer.alloc(0);
+    return this.#fault;
+  }
+
+  #read(chunk: Buffer): RawPeerFrame[] {
+    const frames: RawPeerFrame[] = [];
     let at = 0;
     while (at < chunk.length) {
       if (this.#filled === 0 && chunk.length - at >= PREFIX_BYTES) {
         const total = this.#checkPrefix(chunk, at);
         if (chunk.length - at >= total) {
-          frames.push(this.#decode(chunk.subarray(at, at + total)));
+          frames.push(this.#rawFrame(chunk.subarray(at, at + total)));
           at += total;
           continue;
         }
@@ -187,7 +208,7 @@ export class PeerFrameDecoder {
   }
 
   /** Adds bytes to the partial frame and returns how many it consumed. */
-  #gather(chunk: Buffer, at: number, frames: PeerFrame[]): number {
+  #gather(chunk: Buffer, at: number, frames: RawPeerFrame[]): number {
     const taken = chunk.copy(this.#partial, this.#filled, at);
     this.#filled += taken;
     if (this.#filled < this.#partial.length) return taken;
@@ -203,7 +224,7 @@ export class PeerFrameDecoder {
     this.#partial = Buffer.alloc(PREFIX_BYTES);
     this.#filled = 0;
     this.#inFrame = false;
-    frames.push(this.#decode(whole));
+    frames.push(this.#rawFrame(whole));
     return taken;
   }
 
@@ -223,13 +244,27 @@ export class PeerFrameDecoder {
     return total;
   }
 
-  #decode(frame: Buffer): PeerFrame {
-    const entriesAt = PREFIX_BYTES + frame.readUInt32BE(4);
-    const envelope = PeerEnvelope.decode(frame.subarray(PREFIX_BYTES, entriesAt));
-    if (envelope.messages.length > this.#limits.messagesMax) {
-      throw new RaftError('PEER_FRAME_TOO_LARGE', `${envelope.messages.length} messages in a frame`);
+  #rawFrame(bytes: Buffer): RawPeerFrame {
+    const entriesAt = PREFIX_BYTES + bytes.readUInt32BE(4);
+    const envelope = PeerEnvelope.decode(bytes.subarray(PREFIX_BYTES, entriesAt));
+    const messageCount = envelope.messages.length;
+    if (messageCount > this.#limits.messagesMax) {
+      throw new RaftError('PEER_FRAME_TOO_LARGE', `${messageCount} messages in a frame`);
     }
-    const { group, from, to } = envelope;
+    const { group, from, to, note } = envelope;
+    const messages = (): Message[] => {
+      try {
+        return this.#messagesOf(envelope, bytes, entriesAt);
+      } catch (error) {
+        throw this.#fail(error);
+      }
+    };
+    const frame = { group, from, to, bytes, messageCount, messages };
+    return note.length > 0 ? { ...frame, note } : frame;
+  }
+
+  #messagesOf(envelope: ledgermq.raft.PeerEnvelope, frame: Buffer, entriesAt: number): Message[] {
+    const { from, to } = envelope;
     let at = entriesAt;
     const messages = envelope.messages.map((proto) => {
       const entriesBytes = proto.entryBytes ?? 0;
@@ -249,7 +284,6 @@ export class PeerFrameDecoder {
     });
     if (at !== frame.length)
       throw new RaftError('PEER_FRAME_INVALID', 'unexpected data after the last message');
-    if (envelope.note.length > 0) return { group, from, to, messages, note: envelope.note };
-    return { group, from, to, messages };
+    return messages;
   }
 }

@@ -172,8 +172,6 @@ export interface EntryLimits {
   readonly entriesMax: number;
   /** Maximum frame size, including the header. */
   readonly entryBytesMax: number;
-  /** Skips the checksums of the bodies; for entries that have not left this process since they were verified. */
-  readonly trusted?: boolean;
 }
 
 /**
@@ -192,7 +190,7 @@ export function decodeEntries(buffer: Buffer, limits: EntryLimits): Entry[] {
     if (length > limits.entryBytesMax) {
       throw new RaftError('ENTRY_TOO_LARGE', `an entry exceeds ${limits.entryBytesMax} bytes`);
     }
-    const entry = readEntry(buffer, at, length, limits.trusted !== true);
+    const entry = readEntry(buffer, at, length, true);
     if (previous !== null && !continues(entry, previous)) {
       throw new RaftError('ENTRY_CHAIN_BROKEN', `entry ${entry.index} does not follow ${previous.index}`);
     }

@@ -300,6 +300,21 @@ test('a damaged or foreign entry and a broken hash chain invalidate the connecti
   }
 });
 
+test('a frame is passed on as it is, and its entries are verified by whoever reads them', (t) => {
+  const envelope = { from: 'n1', to: 'n2', term: 2, prevIndex: 3, prevTerm: 2, commit: 3 };
+  const append: Message = { type: 'append-request', ...envelope, entries: entriesOf(3, 2, [10, 10]) };
+  const good = Buffer.concat(encodePeerFrame('g', 'n1', 'n2', [append]));
+  const damaged = Buffer.from(good).fill(0, good.length - 1);
+  const [first, second] = new PeerFrameDecoder().split(Buffer.concat([good, damaged]));
+  t.like(first, { group: 'g', from: 'n1', to: 'n2', messageCount: 1, bytes: good });
+  t.deepEqual(first?.messages(), [append]);
+  t.deepEqual(second?.bytes, damaged);
+  t.is(
+    codeOf(() => second?.messages()),
+    'PEER_FRAME_INVALID',
+  );
+});
+
 test('random bytes cause a typed error or no result', (t) => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (bytes, framed) => {

@@ -1,11 +1,5 @@
 import { Buffer } from 'node:buffer';
-import {
-  encodePeerFrame,
-  PeerFrameDecoder,
-  peerCodecLimits,
-  type Message,
-  type PeerFrame,
-} from '@ledgermq/raft';
+import { PeerFrameDecoder, type RawPeerFrame } from '@ledgermq/raft';
 
 /** Bytes that may wait for the other thread. Further messages are dropped, as on a full connection; Raft sends them again. */
 export const PIPE_BYTES_MAX: number = 128 * 1024 * 1024;
@@ -16,7 +10,6 @@ export class FramePipe {
   /** The bytes on their way from each end. */
   readonly #unread: Int32Array;
   readonly #end: number;
-  readonly #decoder = new PeerFrameDecoder({ ...peerCodecLimits, trusted: true });
   #queue: Buffer[] = [];
 
   /** @param memory of `pipeMemory`, the same at both ends */
@@ -26,11 +19,12 @@ export class FramePipe {
     this.#post = post;
   }
 
-  send(group: string, from: string, to: string, messages: readonly Message[]): void {
+  /** @param buffers whole frames, when they are joined */
+  send(buffers: readonly Buffer[]): void {
     if (Atomics.load(this.#unread, this.#end) > PIPE_BYTES_MAX) return;
     if (this.#queue.length === 0) queueMicrotask(() => this.flush());
     let bytes = 0;
-    for (const buffer of encodePeerFrame(group, from, to, messages)) {
+    for (const buffer of buffers) {
       this.#queue.push(buffer);
       bytes += buffer.length;
     }
@@ -51,9 +45,10 @@ export class FramePipe {
     this.#post(frames.buffer);
   }
 
-  receive(frames: ArrayBuffer): PeerFrame[] {
+  receive(frames: ArrayBuffer): RawPeerFrame[] {
     Atomics.sub(this.#unread, 1 - this.#end, frames.byteLength);
-    return this.#decoder.push(Buffer.from(frames));
+    // A decoder refuses everything after an invalid frame.
+    return new PeerFrameDecoder().split(Buffer.from(frames));
   }
 }
 

@@ -6,12 +6,12 @@ import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import type { BirpcReturn } from 'birpc';
 import { credentialKeysOf } from '../../config/user-config.ts';
 import { MetricsPage } from '../../metrics/metrics-page.ts';
-import type { GroupPeers, PeerEvents } from '../../replica/peers/peer-transport.ts';
 import type { BackupRange, NoBackup } from '../admin/backup-routes.ts';
 import { LocalGroups, type LocalGroupsOptions } from '../local-groups.ts';
 import type { GivenParts, GroupsCluster } from '../node-parts.ts';
 import { ReplicaOpener, type ReplicaOpenerPorts } from '../replica-opener.ts';
 import { ClusterCopy } from './cluster-copy.ts';
+import { RelayedPeers } from './relayed-peers.ts';
 import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-calls.ts';
 import { plainError, ThreadLink, type ThreadPort } from './thread-link.ts';
 import { ThreadUsers } from './thread-users.ts';
@@ -48,10 +48,9 @@ export class GroupThread {
   readonly #changes = new RecentChanges();
   readonly #groups: LocalGroups;
   readonly #page: MetricsPage;
-  readonly #channels = new Map<string, PeerEvents>();
+  readonly #peers: RelayedPeers;
   readonly #transfers = new Map<number, AsyncIterator<Buffer>>();
   #transfersOpened = 0;
-  #versions: ReadonlyMap<string, number> = new Map();
   #restoreId: string | undefined;
   /** As of the latest order; nothing else reads it. */
   #upgradeFault: string | null = null;
@@ -68,9 +67,11 @@ export class GroupThread {
       memory: setup.pipeMemory,
       end: 1,
       functions: this.#functions(),
-      onFrame: ({ group, from, messages }) => this.#channels.get(group)?.receive(from, messages),
+      onFrame: (frame) => this.#peers.receive(frame),
     });
     this.#main = this.#link.remote;
+    const send = (buffers: readonly Buffer[]): void => this.#link.send(buffers);
+    this.#peers = new RelayedPeers({ nodeId: config.nodeId, main: this.#main, send });
     const logging = ports.withLog((line) => this.#main.log(line));
     this.#cluster = new ClusterCopy(config, clock, (facts) => void this.#main.learn(facts));
     this.#users = new ThreadUsers(credentialKeysOf(config, keyFile), random, this.#main);
@@ -142,13 +143,10 @@ export class GroupThread {
         await parts?.return?.();
       },
       introduced: (versions, restoreId) => {
-        this.#versions = versions;
+        this.#peers.versions = versions;
         this.#restoreId = restoreId;
       },
-      peerChanged: (channel, peer, open) => {
-        if (open) this.#channels.get(channel)?.peerOpened(peer);
-        else this.#channels.get(channel)?.peerClosed(peer);
-      },
+      peerChanged: (channel, peer, open) => this.#peers.peerChanged(channel, peer, open),
       mergeUsers: (records, ready) => this.#users.merge(records, ready),
       changed: (change) => this.#changes.add(change),
     };
@@ -170,7 +168,7 @@ export class GroupThread {
       node: config.nodeId,
       clock,
     });
-    const opener = new ReplicaOpener(config, { ...this.#ports, loggers, net }, this.#peers());
+    const opener = new ReplicaOpener(config, { ...this.#ports, loggers, net }, this.#peers);
     const restoreId = (): string | undefined => this.#restoreId;
     return {
       config,
@@ -208,22 +206,6 @@ export class GroupThread {
       },
       shareOf: (brokerName) => state.shares.get(brokerName),
       upgradeFault: () => this.#upgradeFault,
-    };
-  }
-
-  #peers(): GroupPeers {
-    const { nodeId } = this.#setup.config;
-    return {
-      join: (channel, events) => {
-        this.#channels.set(channel, events);
-        void this.#main.join(channel);
-        return { send: (to, messages) => this.#link.send(channel, nodeId, to, messages) };
-      },
-      leave: (channel) => {
-        this.#channels.delete(channel);
-        void this.#main.leave(channel);
-      },
-      versionOf: (id) => this.#versions.get(id) ?? null,
     };
   }
 

@@ -78,9 +78,10 @@ export interface MainThreadCalls {
   learn(facts: readonly Fact[]): void;
   /** See `NodeGroups.outdated`. */
   outdated(groups: readonly string[]): void;
-  /** These three are those of `PeerTransport`. */
+  /** These four are those of `PeerTransport`. */
   join(channel: string): void;
   leave(channel: string): void;
+  disconnect(peer: string, error: string): void;
   locate(nodeId: string, address: string): void;
   mergeUsers(records: readonly UserRecord[]): void;
   /** See `NodeUsers`. Returns `awaitsTable`. */

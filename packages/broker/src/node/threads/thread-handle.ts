@@ -1,10 +1,9 @@
 import { Buffer } from 'node:buffer';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
-import type { Transport } from '@ledgermq/raft';
 import type { BirpcReturn } from 'birpc';
 import type { ClusterState } from '../../cluster/cluster-state.ts';
 import { BrokerError } from '../../errors.ts';
-import type { PeerTransport } from '../../replica/peers/peer-transport.ts';
+import type { RelayPeers } from '../../replica/peers/peer-transport.ts';
 import type { NodeUsers } from '../../service/users/node-users.ts';
 import type { BackupRange, BackupReader } from '../admin/backup-routes.ts';
 import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-calls.ts';
@@ -19,7 +18,7 @@ export interface SpawnedThread {
 
 /** What the main thread does for a group thread. */
 export interface ThreadServices {
-  readonly peers: Pick<PeerTransport, 'join' | 'leave' | 'locate'>;
+  readonly peers: RelayPeers;
   readonly state: Pick<ClusterState, 'learn'>;
   readonly users: NodeUsers;
   readonly log: (line: string) => void;
@@ -38,15 +37,13 @@ export class ThreadHandle {
   readonly users: UserFeed;
   /** See `NodeGroups.outdated`. */
   outdated: readonly string[] = [];
-  readonly #nodeId: string;
   readonly #thread: SpawnedThread;
   readonly #services: ThreadServices;
   readonly #link: ThreadLink<GroupThreadCalls, MainThreadCalls>;
-  readonly #channels = new Map<string, Transport>();
+  readonly #channels = new Set<string>();
   #probes = 0;
 
-  constructor({ config, pipeMemory }: ThreadSetup, thread: SpawnedThread, services: ThreadServices) {
-    this.#nodeId = config.nodeId;
+  constructor({ pipeMemory }: ThreadSetup, thread: SpawnedThread, services: ThreadServices) {
     this.#thread = thread;
     this.#services = services;
     this.#link = new ThreadLink({
@@ -54,7 +51,9 @@ export class ThreadHandle {
       memory: pipeMemory,
       end: 0,
       functions: this.#functions(),
-      onFrame: ({ group, to, messages }) => this.#channels.get(group)?.send(to, messages),
+      onFrame: (frame) => {
+        if (this.#channels.has(frame.group)) services.peers.forward(frame);
+      },
     });
     this.calls = this.#link.remote;
     const { store } = services.users;
@@ -63,7 +62,7 @@ export class ThreadHandle {
 
   async stop(): Promise<void> {
     await this.calls.stop();
-    for (const channel of this.#channels.keys()) this.#services.peers.leave(channel);
+    for (const channel of this.#channels) this.#services.peers.leave(channel);
     await this.#thread.terminate();
   }
 
@@ -122,6 +121,7 @@ export class ThreadHandle {
         this.#channels.delete(channel);
         peers.leave(channel);
       },
+      disconnect: (peer, error) => peers.disconnect(peer, error),
       locate: (nodeId, address) => peers.locate(nodeId, address),
       mergeUsers: (records) => {
         for (const record of records) users.store.merge(record);
@@ -134,11 +134,11 @@ export class ThreadHandle {
   }
 
   #join(channel: string): void {
-    const transport = this.#services.peers.join(channel, {
-      receive: (from, messages) => this.#link.send(channel, from, this.#nodeId, messages),
+    this.#services.peers.joinRelayed(channel, {
+      receiveFrame: ({ bytes }) => this.#link.send([bytes]),
       peerOpened: (peer) => void this.calls.peerChanged(channel, peer, true),
       peerClosed: (peer) => void this.calls.peerChanged(channel, peer, false),
     });
-    this.#channels.set(channel, transport);
+    this.#channels.add(channel);
   }
 }

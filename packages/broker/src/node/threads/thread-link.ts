@@ -1,4 +1,5 @@
-import type { Message, PeerFrame } from '@ledgermq/raft';
+import type { Buffer } from 'node:buffer';
+import type { RawPeerFrame } from '@ledgermq/raft';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { BrokerError, type BrokerErrorCode } from '../../errors.ts';
 import { FramePipe } from './frame-pipe.ts';
@@ -16,7 +17,7 @@ export interface ThreadLinkOptions<Local> {
   readonly end: 0 | 1;
   /** What the other thread may call. */
   readonly functions: Local;
-  readonly onFrame: (frame: PeerFrame) => void;
+  readonly onFrame: (frame: RawPeerFrame) => void;
 }
 
 /** Calls and Raft messages between two threads, in one order. */
@@ -48,8 +49,9 @@ export class ThreadLink<Remote extends object, Local extends object> {
     });
   }
 
-  send(group: string, from: string, to: string, messages: readonly Message[]): void {
-    this.#pipe.send(group, from, to, messages);
+  /** See `FramePipe.send`. */
+  send(buffers: readonly Buffer[]): void {
+    this.#pipe.send(buffers);
   }
 }
 

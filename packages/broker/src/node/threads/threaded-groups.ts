@@ -8,7 +8,7 @@ import type { DiskFigures } from '../../metrics/measured-group.ts';
 import { SPREAD_MS_MAX } from '../../remoting/registration/user-exchange.ts';
 import type { AdministrationAnswer, GroupOrder } from '../../replica/group-administration.ts';
 import type { NodeAnnouncement } from '../../replica/peers/node-announcement.ts';
-import type { PeerTransport } from '../../replica/peers/peer-transport.ts';
+import type { PeerTransport, RelayPeers } from '../../replica/peers/peer-transport.ts';
 import type { NodeUsers } from '../../service/users/node-users.ts';
 import type { BackupReader } from '../admin/backup-routes.ts';
 import type { GroupsReport, NodeGroups } from '../node-groups.ts';
@@ -23,7 +23,7 @@ export interface ThreadPorts {
   readonly cores: number;
   /** @param onLost called if the thread ends without `terminate` */
   readonly spawn: (setup: ThreadSetup, onLost: (error: Error) => void) => SpawnedThread;
-  readonly peers: Pick<PeerTransport, 'join' | 'leave' | 'locate' | 'watchVersions'>;
+  readonly peers: RelayPeers & Pick<PeerTransport, 'watchVersions'>;
   /** Writes a line of a thread to the log of the process. */
   readonly log: (line: string) => void;
 }

@@ -2,7 +2,7 @@ import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
 import { GROUP_LIVENESS_MS, Liveness } from '@ledgermq/protocol/internal';
 import type { Network, SocketPort } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
-import { encodePeerFrame, encodePeerNote, type Message } from '@ledgermq/raft';
+import { encodePeerFrame, encodePeerNote, type Message, type RawPeerFrame } from '@ledgermq/raft';
 import type { NodeIntroduction, Verdict } from './peer-directory.ts';
 import { CallerHandshake, type HandshakeStep, type PeerIdentity } from './peer-handshake.ts';
 
@@ -117,19 +117,13 @@ export class OutgoingPeer {
   }
 
   send(group: string, messages: readonly Message[]): void {
-    const socket = this.#socket;
-    if (!this.#open || socket === null) {
-      this.dropped += messages.length;
-      return;
-    }
-    const buffers = encodePeerFrame(group, this.#config.nodeId, this.#peer.id, messages);
-    let bytes = 0;
-    for (const buffer of buffers) bytes += buffer.length;
-    if (socket.writableLength + this.#queuedBytes + bytes > this.#config.sendBytesMax) {
-      this.dropped += messages.length;
-      return;
-    }
-    this.#enqueue(buffers, bytes, messages.every(isHeartbeat));
+    const buffers = this.#open ? encodePeerFrame(group, this.#config.nodeId, this.#peer.id, messages) : [];
+    this.#offer(buffers, messages.length, messages.every(isHeartbeat));
+  }
+
+  /** Sends a frame of another thread. Those of one iteration share a write. */
+  forward({ bytes, messageCount }: RawPeerFrame): void {
+    this.#offer([bytes], messageCount, true);
   }
 
   /** Nobody sends a note again, so it is not dropped for lack of room. Far beyond the limit, the connection is closed instead. */
@@ -150,6 +144,15 @@ export class OutgoingPeer {
   suspect(): boolean {
     this.#socket?.destroy();
     return this.#open;
+  }
+
+  #offer(buffers: readonly Buffer[], messageCount: number, mayWait: boolean): void {
+    let bytes = 0;
+    for (const buffer of buffers) bytes += buffer.length;
+    const socket = this.#open ? this.#socket : null;
+    if (socket === null || socket.writableLength + this.#queuedBytes + bytes > this.#config.sendBytesMax)
+      this.dropped += messageCount;
+    else this.#enqueue(buffers, bytes, mayWait);
   }
 
   /** @param mayWait for the end of the iteration, so that the heartbeats of all groups share a write */

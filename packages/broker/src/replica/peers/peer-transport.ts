@@ -2,7 +2,7 @@ import type { TimerHandle } from '@ledgermq/platform';
 import { listenOnce, withPort } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import type { ServerPort, SocketPort } from '@ledgermq/protocol/net';
-import { PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
+import { PeerFrameDecoder, type Message, type RawPeerFrame, type Transport } from '@ledgermq/raft';
 import { askWay } from './ask-way.ts';
 import type { NodeIntroduction, PeerDirectory, PeerLinks, Verdict, Way } from './peer-directory.ts';
 import { OutgoingPeer, type OutgoingPeerConfig, type PeerAddress, type PeerPorts } from './outgoing-peer.ts';
@@ -63,6 +63,14 @@ export interface PeerEvents {
   peerClosed(peer: string): void;
 }
 
+/** Like `PeerEvents`, for a group that decodes its messages itself, in another thread. */
+export interface RelayEvents extends Omit<PeerEvents, 'receive'> {
+  receiveFrame(frame: RawPeerFrame): void;
+}
+
+/** What the relay of a group thread needs of the connections. */
+export type RelayPeers = Pick<PeerTransport, 'joinRelayed' | 'forward' | 'disconnect' | 'leave' | 'locate'>;
+
 /** What a replica needs of the connections. */
 export type GroupPeers = Pick<PeerTransport, 'join' | 'leave' | 'versionOf'>;
 
@@ -74,7 +82,7 @@ export type GroupPeers = Pick<PeerTransport, 'join' | 'leave' | 'versionOf'>;
 export class PeerTransport implements PeerLinks {
   readonly #config: PeerTransportConfig;
   readonly #ports: PeerPorts;
-  readonly #groups: Map<string, PeerEvents> = new Map();
+  readonly #groups: Map<string, RelayEvents> = new Map();
   readonly #outgoing: Map<string, OutgoingPeer>;
   readonly #inbound: Map<string, Inbound> = new Map();
   readonly #sockets: Set<SocketPort> = new Set();
@@ -142,11 +150,33 @@ export class PeerTransport implements PeerLinks {
    * transport sends for this group.
    */
   join(group: string, events: PeerEvents): Transport {
-    this.#groups.set(group, events);
-    for (const [id, peer] of this.#outgoing) if (peer.open) events.peerOpened(id);
+    this.joinRelayed(group, {
+      receiveFrame: (frame) => events.receive(frame.from, frame.messages()),
+      peerOpened: (peer) => events.peerOpened(peer),
+      peerClosed: (peer) => events.peerClosed(peer),
+    });
     return {
       send: (to, messages) => this.#outgoing.get(to)?.send(group, messages),
     };
+  }
+
+  /** Registers a group of another thread, which sends with `forward`. */
+  joinRelayed(group: string, events: RelayEvents): void {
+    this.#groups.set(group, events);
+    for (const [id, peer] of this.#outgoing) if (peer.open) events.peerOpened(id);
+  }
+
+  forward(frame: RawPeerFrame): void {
+    this.#outgoing.get(frame.to)?.forward(frame);
+  }
+
+  /** Closes the connection on which `peer` sends, because a relayed frame was invalid. */
+  disconnect(peer: string, error: string): void {
+    const socket = this.#inbound.get(peer)?.socket;
+    // Several frames may be reported before the socket has closed.
+    if (socket === undefined || !this.#sockets.delete(socket)) return;
+    this.#ports.logger.warn('peer connection closed', { remote: socket.remoteAddress ?? '', error });
+    socket.destroy();
   }
 
   /** Forgets a group whose replica has stopped. */
@@ -247,7 +277,7 @@ export class PeerTransport implements PeerLinks {
     this.#awaited.set(peer, timer);
   }
 
-  #each(tell: (events: PeerEvents) => void): void {
+  #each(tell: (events: RelayEvents) => void): void {
     for (const events of this.#groups.values()) tell(events);
   }
 
@@ -279,7 +309,7 @@ export class PeerTransport implements PeerLinks {
     socket.on('data', (chunk) => {
       try {
         if (peer !== null) {
-          this.#deliver(peer, decoder.push(chunk));
+          this.#deliver(peer, decoder.split(chunk));
           return;
         }
         if (answered) return;
@@ -292,7 +322,7 @@ export class PeerTransport implements PeerLinks {
         if (send !== null) socket.write(send);
         if (rest === null) return;
         peer = handshake.peer;
-        if (rest.length > 0) this.#deliver(peer, decoder.push(rest));
+        if (rest.length > 0) this.#deliver(peer, decoder.split(rest));
       } catch (error) {
         this.#ports.logger.warn('peer connection closed', {
           remote: socket.remoteAddress ?? '',
@@ -387,13 +417,14 @@ export class PeerTransport implements PeerLinks {
     if (inbound.socket.writableLength === 0) inbound.socket.write(Buffer.alloc(1));
   }
 
-  #deliver(peer: string, frames: ReturnType<PeerFrameDecoder['push']>): void {
+  #deliver(peer: string, frames: readonly RawPeerFrame[]): void {
     const inbound = this.#inbound.get(peer);
     if (inbound !== undefined) this.#heard(inbound);
-    for (const { group, from, to, messages, note } of frames) {
+    for (const frame of frames) {
+      const { group, from, to, note } = frame;
       if (from !== peer || to !== this.#config.nodeId)
         throw new Error('a peer sent messages of another member');
-      if (note === undefined) this.#groups.get(group)?.receive(from, messages);
+      if (note === undefined) this.#groups.get(group)?.receiveFrame(frame);
       else this.#directory?.told(from, note);
     }
   }

@@ -1,7 +1,7 @@
 import { MessageChannel } from 'node:worker_threads';
 import { CredentialKeys, UserStore } from '@ledgermq/access/internal';
 import { SystemRandom } from '@ledgermq/platform';
-import type { Message } from '@ledgermq/raft';
+import { encodePeerFrame, type Message } from '@ledgermq/raft';
 import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import { BrokerError } from '../../../src/errors.ts';
@@ -26,7 +26,7 @@ function linkTo<Remote extends object>(
     memory,
     end: 1,
     functions,
-    onFrame: ({ messages }) => messages.forEach(onMessage),
+    onFrame: ({ messages }) => messages().forEach(onMessage),
   });
   return new ThreadLink<Remote, object>({
     port: port1,
@@ -47,7 +47,7 @@ test('calls and Raft messages arrive in the order in which they were made', asyn
       for (const [at, step] of steps.entries()) {
         if (step === 'message after a pause') await Promise.resolve();
         if (step === 'call') void link.remote.note(at);
-        else link.send('broker-a', 'n1', 'n2', [heartbeat(at)]);
+        else link.send(encodePeerFrame('broker-a', 'n1', 'n2', [heartbeat(at)]));
       }
       await link.remote.note(steps.length);
       t.deepEqual(arrived, [...steps.keys(), steps.length]);
@@ -72,14 +72,15 @@ test('messages for a thread that does not read are dropped at the limit, until i
   const posted: ArrayBuffer[] = [];
   const sender = new FramePipe(memory, 0, (frames) => posted.push(frames));
   const send = (): void => {
-    sender.send('broker-a', 'n1', 'n2', [heartbeat(1)]);
+    sender.send(encodePeerFrame('broker-a', 'n1', 'n2', [heartbeat(1)]));
     sender.flush();
   };
   new Int32Array(memory)[0] = PIPE_BYTES_MAX;
   send();
   send();
   t.is(posted.length, 1);
-  t.like(new FramePipe(memory, 1, () => undefined).receive(posted[0]!), [{ messages: [heartbeat(1)] }]);
+  const [frame] = new FramePipe(memory, 1, () => undefined).receive(posted[0]!);
+  t.deepEqual(frame?.messages(), [heartbeat(1)]);
   send();
   t.is(posted.length, 2);
 });

@@ -6,10 +6,12 @@ import { silentLogger } from '@ledgermq/platform';
 import { nodeNet, tlsNetwork, type Network } from '@ledgermq/protocol/net';
 import { encodePeerFrame, PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
+import { RelayedPeers } from '../../../src/node/threads/relayed-peers.ts';
 import { encodeHello, type HelloFields } from '../../../src/replica/peers/peer-hello.ts';
 import {
   PeerTransport,
   peerTransportDefaults,
+  type GroupPeers,
   type PeerEvents,
   type PeerTransportConfig,
 } from '../../../src/replica/peers/peer-transport.ts';
@@ -106,7 +108,28 @@ class Node {
     return this.transport.start();
   }
 
-  join(group: string): Transport {
+  /** The way of a group thread to the connections, without the channel between the threads. */
+  relayed(): RelayedPeers {
+    const { transport } = this;
+    const peers: RelayedPeers = new RelayedPeers({
+      nodeId: this.#id,
+      send: (buffers) =>
+        new PeerFrameDecoder().split(Buffer.concat(buffers)).forEach((frame) => transport.forward(frame)),
+      main: {
+        join: (channel) =>
+          transport.joinRelayed(channel, {
+            receiveFrame: (frame) => peers.receive(frame),
+            peerOpened: (peer) => peers.peerChanged(channel, peer, true),
+            peerClosed: (peer) => peers.peerChanged(channel, peer, false),
+          }),
+        leave: (channel) => transport.leave(channel),
+        disconnect: (peer, error) => transport.disconnect(peer, error),
+      },
+    });
+    return peers;
+  }
+
+  join(group: string, peers: GroupPeers = this.transport): Transport {
     const events: PeerEvents = {
       receive: (from, messages) => {
         for (const message of messages) {
@@ -117,7 +140,7 @@ class Node {
       peerOpened: (peer) => this.events.add(`${group} opened ${peer}`),
       peerClosed: (peer) => this.events.add(`${group} closed ${peer}`),
     };
-    return this.transport.join(group, events);
+    return peers.join(group, events);
   }
 
   /** A message identified by its term. */
@@ -224,25 +247,61 @@ test('a group that joins late gets the open connections', async (t) => {
   await node.events.until('b closed n2');
 });
 
-test('small and large entries are transmitted unchanged', async (t) => {
-  const n1 = new Node('n1', [at('n2', NOWHERE)]);
-  const port = await n1.start(t);
-  n1.join('a');
-  const n2 = new Node('n2', [at('n1', port)]);
-  const transport = n2.join('a');
-  await n2.start(t);
-  await n2.events.until('a opened n1');
-  const chain = new EntryChain();
-  for (const bytes of [10, 300_000, 20]) chain.body(Buffer.alloc(bytes, 5));
-  const { entries } = chain;
-  transport.send('n1', [
-    { type: 'append-request', from: 'n2', to: 'n1', term: 9, prevIndex: 0, prevTerm: 0, commit: 0, entries },
-  ]);
-  await n1.events.until('a n2 9');
-  const [message] = n1.received;
-  const frames = message?.type === 'append-request' ? message.entries.map(({ frame }) => frame) : [];
-  t.true(Buffer.concat(frames).equals(Buffer.concat(entries.map(({ frame }) => frame))));
-});
+for (const way of ['directly', 'relayed']) {
+  const join = (node: Node): Transport => node.join('a', way === 'relayed' ? node.relayed() : node.transport);
+
+  test(`small and large entries are transmitted unchanged, ${way}`, async (t) => {
+    const n1 = new Node('n1', [at('n2', NOWHERE)]);
+    const port = await n1.start(t);
+    join(n1);
+    const n2 = new Node('n2', [at('n1', port)]);
+    const transport = join(n2);
+    await n2.start(t);
+    await n2.events.until('a opened n1');
+    const chain = new EntryChain();
+    for (const bytes of [10, 300_000, 20]) chain.body(Buffer.alloc(bytes, 5));
+    const { entries } = chain;
+    transport.send('n1', [
+      {
+        type: 'append-request',
+        from: 'n2',
+        to: 'n1',
+        term: 9,
+        prevIndex: 0,
+        prevTerm: 0,
+        commit: 0,
+        entries,
+      },
+    ]);
+    await n1.events.until('a n2 9');
+    const [message] = n1.received;
+    const frames = message?.type === 'append-request' ? message.entries.map(({ frame }) => frame) : [];
+    t.true(Buffer.concat(frames).equals(Buffer.concat(entries.map(({ frame }) => frame))));
+  });
+
+  test(`a damaged entry closes its connection and reaches no group, ${way}`, async (t) => {
+    const node = new Node('n1', [at('n2', NOWHERE)]);
+    const socket = await dial(t, await node.start(t));
+    join(node);
+    const chain = new EntryChain();
+    chain.body(Buffer.alloc(100, 5));
+    const append = {
+      type: 'append-request',
+      from: 'n2',
+      to: 'n1',
+      term: 9,
+      prevIndex: 0,
+      prevTerm: 0,
+      commit: 0,
+    } as const;
+    const frame = Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [{ ...append, entries: chain.entries }]));
+    socket.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), frame]));
+    await node.events.until('a n2 9');
+    socket.write(frame.fill(6, frame.length - 1));
+    await node.events.until('a closed n2');
+    t.deepEqual(node.events.all, ['a n2 9', 'a closed n2']);
+  });
+}
 
 test('clients that are not peers are rejected', async (t) => {
   const node = new Node('n1', [at('n2', NOWHERE)]);
