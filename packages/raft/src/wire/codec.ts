@@ -43,7 +43,7 @@ export interface RawPeerFrame extends Omit<PeerFrame, 'messages'> {
   readonly bytes: Buffer;
   readonly messageCount: number;
   /** Decodes and verifies the messages. Throws like `PeerFrameDecoder.push`. */
-  messages(): Message[];
+  readonly messages: () => Message[];
 }
 
 /** `u32 total, u32 envelope bytes` at the start of every frame. */
