@@ -7,11 +7,15 @@ interface Membership {
   readonly learners: readonly string[];
 }
 
+const VIEW = { version: 1, nodes: [], groups: [] };
+
 /** The admin port of a node that is master of broker-a. A new member catches up after a few status requests. */
 export class FakeNode {
   members: Membership = { voters: ['n1', 'n2', 'n3'], learners: [] };
   leader = 'n1';
   mode = 'raft';
+  /** What the next status requests find: no master, or one that has not heard from its followers. */
+  handover: ('no master' | 'probe')[] = [];
   /** Requested changes, and the tokens that came with them. */
   readonly orders: object[] = [];
   readonly tokens: (string | undefined)[] = [];
@@ -24,7 +28,7 @@ export class FakeNode {
     this.#known = known;
     this.#server = createServer((request, response) => {
       if (request.method === 'GET') {
-        response.end(JSON.stringify(this.#status()));
+        response.end(JSON.stringify(request.url === '/cluster' ? VIEW : this.#status()));
         return;
       }
       this.tokens.push(request.headers.authorization);
@@ -72,10 +76,12 @@ export class FakeNode {
   #status(): object {
     for (const [id, lag] of this.#lags) this.#lags.set(id, Math.max(0, lag - 400));
     const { voters, learners } = this.members;
+    const stage = this.handover.shift();
     const followers = [...voters, ...learners]
       .filter((id) => id !== this.leader)
-      .map((id) => ({ id, lag: this.#lagOf(id), state: 'replicate' }));
-    const group = { brokerName: 'broker-a', role: 'leader', term: 1, leader: this.leader, mode: this.mode };
+      .map((id) => ({ id, lag: this.#lagOf(id), state: stage ?? 'replicate' }));
+    const role = stage === 'no master' ? 'candidate' : 'leader';
+    const group = { brokerName: 'broker-a', role, term: 1, leader: this.leader, mode: this.mode };
     return { nodeId: this.leader, groups: [{ ...group, lastIndex: 5_000, voters, learners, followers }] };
   }
 }

@@ -5,8 +5,11 @@ import { json, text } from 'node:stream/consumers';
 import { CommandError, UsageError } from '../errors.ts';
 import { parseAddresses } from '../options/values.ts';
 import { authorizationFor } from './authorization.ts';
+import { poll } from './poll.ts';
 
 const TIMEOUT_MS = 3_000;
+/** A broker has no master for a moment whenever the role moves, which it also does unasked, back to the preferred leader. */
+export const HANDOVER_MS_MAX = 3_000;
 
 /** What a node can be asked to do with a group. */
 export type GroupOrder = 'leader' | 'members' | 'promotion' | 'recovery' | 'mode' | 'upgrade';
@@ -114,8 +117,12 @@ export class AdminPorts {
     return namesOf(await this.#replicas());
   }
 
-  /** @throws CommandError if there is no master, or no such broker. */
-  async masterOf(brokerName: string): Promise<NodeReplica> {
+  /** Waits for the end of a handover. @throws CommandError if there is no master then, or no such broker. */
+  masterOf(brokerName: string): Promise<NodeReplica> {
+    return poll(HANDOVER_MS_MAX, (last) => this.#masterOf(brokerName, last));
+  }
+
+  async #masterOf(brokerName: string, last: boolean): Promise<NodeReplica | null> {
     const all = await this.#replicas();
     const replicas = all.filter(({ status }) => status.brokerName === brokerName);
     if (replicas.length === 0)
@@ -123,7 +130,7 @@ export class AdminPorts {
     const [master] = replicas
       .filter(({ status }) => status.role === 'leader')
       .sort((a, b) => b.status.term - a.status.term);
-    if (master !== undefined) return master;
+    if (master !== undefined || !last) return master ?? null;
     throw new CommandError(
       `${brokerName} has no master now; \`ledgermq status\` shows which replicas respond`,
     );

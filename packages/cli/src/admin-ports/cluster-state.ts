@@ -1,7 +1,8 @@
 import type { NodeStatus } from '@ledgermq/cluster';
 import type { ClusterView } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
-import type { AdminPorts, ReportedView } from './admin-ports.ts';
+import { HANDOVER_MS_MAX, type AdminPorts, type ReportedView } from './admin-ports.ts';
+import { poll } from './poll.ts';
 import { refusalOf } from './refusals.ts';
 
 export interface ClusterReading {
@@ -23,6 +24,32 @@ export async function readClusterState(known: AdminPorts): Promise<ClusterReadin
     .filter((address) => !known.addresses.includes(address));
   const statuses = [...answered, ...(await known.at(others).statuses())];
   return { state, statuses, ports: known.at([...known.addresses, ...others]) };
+}
+
+/** Like `readClusterState`, but waits for the end of a handover, during which a healthy broker seems to have no quorum. */
+export function readSettledState(known: AdminPorts): Promise<ClusterReading> {
+  return poll(HANDOVER_MS_MAX, async (last) => {
+    const reading = await readClusterState(known);
+    return last || !isHandingOver(reading.statuses) ? reading : null;
+  });
+}
+
+/** Whether a voter that responds has no master, or one that has not yet heard from it. */
+function isHandingOver(statuses: readonly NodeStatus[]): boolean {
+  const replicas = statuses.flatMap(({ groups }) => groups);
+  const masters = replicas.filter(({ role }) => role === 'leader');
+  const isLed = (id: string, name: string): boolean =>
+    masters.some(
+      ({ brokerName, leader, followers }) =>
+        brokerName === name &&
+        (leader === id || followers.some((follower) => follower.id === id && follower.state !== 'probe')),
+    );
+  return statuses.some(({ nodeId, groups }) =>
+    groups.some(
+      ({ brokerName, mode, voters }) =>
+        mode === 'raft' && voters.includes(nodeId) && !isLed(nodeId, brokerName),
+    ),
+  );
 }
 
 /**

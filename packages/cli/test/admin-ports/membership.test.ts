@@ -1,6 +1,7 @@
 import test from 'ava';
 import { AdminPorts } from '../../src/admin-ports/admin-ports.ts';
 import { authorizationFor } from '../../src/admin-ports/authorization.ts';
+import { readSettledState } from '../../src/admin-ports/cluster-state.ts';
 import { changeMembership, redundancyLost } from '../../src/admin-ports/membership.ts';
 import { FakeNode } from '../fake-node.ts';
 
@@ -61,4 +62,32 @@ test('a change of members that was planned for other members changes nothing', a
     { message: /learners n5/ },
   );
   t.deepEqual(node.orders, []);
+});
+
+test('a change of members waits for the end of a handover', async (t) => {
+  const node = new FakeNode();
+  await node.start();
+  t.teardown(() => node.stop());
+  const ports = new AdminPorts([node.address], undefined);
+  const wish = { voters: ['n1', 'n2'], learners: [] };
+
+  node.handover = ['no master'];
+  await changeMembership(ports, 'broker-a', { from: three, wish }, () => undefined);
+  t.deepEqual(node.members, wish);
+
+  node.handover = ['no master'];
+  t.like(await ports.masterOf('broker-a'), { status: { role: 'leader' } });
+});
+
+test('a plan is not made from the state during a handover', async (t) => {
+  const [master, follower] = [new FakeNode(), new FakeNode()];
+  await Promise.all([master.start(), follower.start()]);
+  t.teardown(() => [master, follower].forEach((node) => node.stop()));
+  master.handover = ['no master', 'probe'];
+  follower.leader = 'n2';
+  follower.handover = Array.from({ length: 4 }, () => 'no master');
+
+  const { statuses } = await readSettledState(new AdminPorts([master.address, follower.address], undefined));
+
+  t.like(statuses[0]?.groups[0], { role: 'leader', followers: [{ id: 'n2', state: 'replicate' }] });
 });

@@ -1,5 +1,5 @@
 import type { AdminPorts } from '../../admin-ports/admin-ports.ts';
-import { readClusterState } from '../../admin-ports/cluster-state.ts';
+import { readSettledState } from '../../admin-ports/cluster-state.ts';
 import type { Step } from '../task.ts';
 import { settingRisks } from './differing-settings.ts';
 import type { NodePlan } from './node-plan.ts';
@@ -16,7 +16,7 @@ export async function preparePlan(
   planOf: (overview: Overview) => NodePlan,
   leaving: readonly string[] = [],
 ): Promise<{ readonly plan: NodePlan; readonly steps: readonly Step[] }> {
-  const { state, statuses, ports } = await readClusterState(known);
+  const { state, statuses, ports } = await readSettledState(known);
   const overview = overviewOf(state, statuses);
   const planned = planOf(overview);
   const risks = [...planned.risks, ...(await settingRisks({ ports, statuses }, overview, planned))];
