@@ -123,7 +123,9 @@ export class OutgoingPeer {
 
   /** Sends a frame of another thread. Those of one iteration share a write. */
   forward({ bytes, messageCount }: RawPeerFrame): void {
-    this.#offer([bytes], messageCount, true);
+    // The frame is a view of that thread's whole batch, which a heartbeat for a stalled peer must not keep in memory.
+    const waits = (this.#socket?.writableLength ?? 0) > 0;
+    this.#offer([waits && bytes.length <= JOIN_BYTES_MAX ? Buffer.from(bytes) : bytes], messageCount, true);
   }
 
   /** Nobody sends a note again, so it is not dropped for lack of room. Far beyond the limit, the connection is closed instead. */

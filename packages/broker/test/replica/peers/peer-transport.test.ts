@@ -515,6 +515,32 @@ test('messages that a peer does not read are dropped above a limit', async (t) =
   t.is(node.transport.dropped, 1 + 21);
 });
 
+test('a small relayed frame that must wait does not refer to the batch that it came in', async (t) => {
+  const events = new Events();
+  const large = Buffer.alloc(2 ** 25);
+  let tail = Buffer.alloc(0);
+  const server = new RawServer(t, (socket) =>
+    socket.on('data', (chunk) => {
+      tail = Buffer.concat([tail, chunk.subarray(-5)]).subarray(-5);
+      if (/small|xxxxx/.test(tail.toString())) events.add('arrived');
+    }),
+  );
+  const node = new Node('n1', [at('n2', await server.listen())], { sendBytesMax: 2 * large.length });
+  node.join('a');
+  await node.start(t);
+  await node.events.until('a opened n2');
+  const frame = { group: 'a', from: 'n1', to: 'n2', messageCount: 1, messages: () => [] };
+  node.transport.forward({ ...frame, bytes: large });
+  await new Promise((resolve) => node.clock.immediate(() => resolve(null)));
+
+  const batch = Buffer.from('small, and appends for other peers');
+  node.transport.forward({ ...frame, bytes: batch.subarray(0, 5) });
+  batch.fill('x');
+
+  await events.until('arrived');
+  t.is(tail.toString(), 'small');
+});
+
 test('all messages of an iteration are sent together and completely', async (t) => {
   const terms: number[] = [];
   const events = new Events();
