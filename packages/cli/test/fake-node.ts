@@ -14,6 +14,7 @@ export class FakeNode {
   members: Membership = { voters: ['n1', 'n2', 'n3'], learners: [] };
   leader = 'n1';
   mode = 'raft';
+  term = 1;
   /** What the next status requests find: no master, or one that has not heard from its followers. */
   handover: ('no master' | 'probe')[] = [];
   /** Requested changes, and the tokens that came with them. */
@@ -81,7 +82,7 @@ export class FakeNode {
       .filter((id) => id !== this.leader)
       .map((id) => ({ id, lag: this.#lagOf(id), state: stage ?? 'replicate' }));
     const role = stage === 'no master' ? 'candidate' : 'leader';
-    const group = { brokerName: 'broker-a', role, term: 1, leader: this.leader, mode: this.mode };
+    const group = { brokerName: 'broker-a', role, term: this.term, leader: this.leader, mode: this.mode };
     return { nodeId: this.leader, groups: [{ ...group, lastIndex: 5_000, voters, learners, followers }] };
   }
 }

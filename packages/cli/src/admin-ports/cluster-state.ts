@@ -37,13 +37,11 @@ export function readSettledState(known: AdminPorts): Promise<ClusterReading> {
 /** Whether a voter that responds has no master, or one that has not yet heard from it. */
 function isHandingOver(statuses: readonly NodeStatus[]): boolean {
   const replicas = statuses.flatMap(({ groups }) => groups);
-  const masters = replicas.filter(({ role }) => role === 'leader');
-  const isLed = (id: string, name: string): boolean =>
-    masters.some(
-      ({ brokerName, leader, followers }) =>
-        brokerName === name &&
-        (leader === id || followers.some((follower) => follower.id === id && follower.state !== 'probe')),
-    );
+  const masters = replicas.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
+  const isLed = (id: string, name: string): boolean => {
+    const { leader, followers = [] } = masters.find(({ brokerName }) => brokerName === name) ?? {};
+    return leader === id || followers.some((follower) => follower.id === id && follower.state !== 'probe');
+  };
   return statuses.some(({ nodeId, groups }) =>
     groups.some(
       ({ brokerName, mode, voters }) =>

@@ -59,7 +59,7 @@ export async function changeMembership(
   { from, wish }: MembershipChange,
   onWait: (node: string, lag: number) => void,
 ): Promise<void> {
-  const { status } = await waitForMaster(ports, brokerName);
+  const { status } = await ports.masterOf(brokerName);
   const joining = wish.voters.filter((id) => roleIn(from, id) === null);
   const learning = { voters: from.voters, learners: [...from.learners, ...joining] };
   requireBetween(brokerName, status, [from, learning, wish]);

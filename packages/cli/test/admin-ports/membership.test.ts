@@ -91,3 +91,14 @@ test('a plan is not made from the state during a handover', async (t) => {
 
   t.like(statuses[0]?.groups[0], { role: 'leader', followers: [{ id: 'n2', state: 'replicate' }] });
 });
+
+test('a handover is not over because the former master still reports its followers', async (t) => {
+  const [former, master] = [new FakeNode(), new FakeNode()];
+  await Promise.all([former.start(), master.start()]);
+  t.teardown(() => [former, master].forEach((node) => node.stop()));
+  Object.assign(master, { leader: 'n2', term: 2, handover: ['probe'] });
+
+  const { statuses } = await readSettledState(new AdminPorts([former.address, master.address], undefined));
+
+  t.like(statuses[1]?.groups[0], { followers: [{ id: 'n1', state: 'replicate' }] });
+});
