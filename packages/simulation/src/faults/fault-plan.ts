@@ -61,6 +61,8 @@ const KIND_CHANCE = 0.45;
 /** Probability that nodes are drained in a run. */
 const DRAIN_CHANCE = 0.2;
 const FAULTS_PER_DRAIN = 4;
+/** Probability that a run ends with damage that nobody has read. */
+const LATENT_CHANCE = 0.15;
 
 /**
  * Draws the faults of one run, ordered by time; the last one ends before `virtualMs`.
@@ -81,7 +83,8 @@ export function drawFaultPlan(
       : drawStories(random.stream('stories'), parameters, virtualMs, make === 'both' ? 2 : 1);
   const rare = tellRareStory(random.stream('rare'), parameters, virtualMs);
   const drains = drawDrains(random.stream('drains'), parameters, virtualMs);
-  return [...swarm, ...stories, ...rare, ...drains].sort((a, b) => a.atMs - b.atMs);
+  const latent = drawLatentDamage(random.stream('latent'), parameters, virtualMs);
+  return [...swarm, ...stories, ...rare, ...drains, ...latent].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** Adds the rare scenario that the limits of the run were made for, if any. It may overlap with all other faults. */
@@ -101,6 +104,21 @@ function drawDrains(random: SeededRandom, parameters: RunParameters, virtualMs: 
     const drawing = new FaultDrawing(random, parameters.groups, parameters.nodes, virtualMs - atMs);
     return { atMs, fault: drawing.draw('drain') };
   });
+}
+
+/** Earlier damage is almost always found by a restart, so the scrub would have nothing to find. */
+function drawLatentDamage(random: SeededRandom, { groups }: RunParameters, virtualMs: number): FaultStep[] {
+  if (!random.chance(LATENT_CHANCE)) return [];
+  const at = { role: 'follower', group: random.nextInt(groups), pick: random.nextInt(2) } as const;
+  const fault = {
+    kind: 'bit-rot',
+    at,
+    file: 'segment-sealed',
+    where: random.real(),
+    bits: 1,
+    downMs: null,
+  } as const;
+  return [{ atMs: Math.max(1, virtualMs - FIRST_MS), fault }];
 }
 
 function drawSwarm(random: SeededRandom, parameters: RunParameters, virtualMs: number): FaultStep[] {
