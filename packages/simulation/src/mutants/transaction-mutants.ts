@@ -42,7 +42,8 @@ export const transactionMutants: readonly Mutant[] = [
     module: broker('replica/storage/waiting-log'),
     find: 'this.#firstHalf(from), appliedEnd()',
     replace: 'Infinity, appliedEnd()',
-    expectedCheckers: ['convergence'],
+    masters: 'any',
+    expectedCheckers: ['transaction-lost', 'waiting-unreadable'],
   },
   {
     name: 'retried-half-message-is-another-one',
