@@ -257,6 +257,7 @@ async function main(): Promise<number> {
   }
   if (values.only !== 'defaults' && values.only !== 'tools')
     for (const version of VERSIONS) compileJava(version);
+  if ((values.only ?? 'outage') === 'outage') compileJava('4.9.8');
   const usesSamples = values.only === 'defaults' || (values.only === 'security' && !values.sample);
   if (usesSamples || (values.only === undefined && values.compile === true))
     for (const sample of SAMPLES) compileJava(sample.version, sample);
