@@ -115,8 +115,12 @@ test.serial('the metrics of a node have the same samples with and without thread
   const [plain, threaded] = pages;
   const ofThreads = threaded!.samples.filter((line) => line.includes('thread="'));
   t.deepEqual(
-    ofThreads.map((line) => /^(\w+).*thread="(\d)"/.exec(line)?.slice(1).join(' ')),
-    ['ledgermq_event_loop_busy_seconds_total 1', 'ledgermq_event_loop_busy_seconds_total 2'],
+    [
+      ...new Set(ofThreads.map((line) => /^ledgermq_(\w+).*thread="(\d)"/.exec(line)?.slice(1).join(' '))),
+    ].sort(),
+    ['busy_seconds_total', 'delay_seconds_bucket', 'delay_seconds_count', 'delay_seconds_sum'].flatMap(
+      (name) => [`event_loop_${name} 1`, `event_loop_${name} 2`],
+    ),
   );
   t.deepEqual({ ...threaded, samples: threaded!.samples.filter((line) => !ofThreads.includes(line)) }, plain);
 });

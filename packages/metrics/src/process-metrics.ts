@@ -23,23 +23,19 @@ export function addProcessMetrics(metrics: SampledMetrics, clock: MetricsClock):
 
 /** The event loop of this thread. Threads besides the main one have a `number`. */
 export function addThreadMetrics(metrics: SampledMetrics, clock: MetricsClock, number?: number): void {
+  const labels: Record<string, string> = number === undefined ? {} : { thread: String(number) };
   metrics.add(
     'counter',
     'ledgermq_event_loop_busy_seconds_total',
     'Time in which the event loop was not waiting for input. The group threads of a node have the label thread.',
-    () => [
-      [
-        number === undefined ? {} : { thread: String(number) },
-        performance.eventLoopUtilization().active / 1_000,
-      ],
-    ],
+    () => [[labels, performance.eventLoopUtilization().active / 1_000]],
   );
   const delay = new EventLoopDelay(clock);
   metrics.before(() => delay.watch());
   metrics.addHistogram(
     'ledgermq_event_loop_delay_seconds',
     'Time by which a timer is late, sampled four times a second while the server is scraped.',
-    () => [[{}, delay.ms]],
+    () => [[labels, delay.ms]],
     1_000,
   );
 }
