@@ -181,7 +181,6 @@ export class LocalGroups implements NodeGroups {
       backlogBytesMin: Math.min(serverLimits.backlogBytesMin, plan.backlogBytes),
       backlogBytesMax: plan.backlogBytes,
       readAheadBytesMax: plan.group.readAheadBytes,
-      nodeLeasesMax: Math.floor(serverLimits.nodeLeasesMax / threads),
       ...config.limits,
       ...this.#options.limits,
     };

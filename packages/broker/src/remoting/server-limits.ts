@@ -19,7 +19,7 @@ export interface ServerLimits extends ColdReadThrottleOptions, SendBacklogOption
   /** Long polls forwarded to the master. They must leave a part of `requestsInFlightMax` to sends. */
   readonly forwardedPullsMax: number;
   readonly longPollsMax: number;
-  /** Unacknowledged leased messages in all replicas of this process, from which on its masters hand out no new ones. */
+  /** Unacknowledged leased messages in all replicas of this thread, from which on its masters hand out no new ones. */
   readonly nodeLeasesMax: number;
   /** Total size of the responses for pulls of one group that wait for the disk. */
   readonly coldPullBytesMax: number;
