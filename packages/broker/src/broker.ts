@@ -233,9 +233,11 @@ export class Broker {
     const logger = this.#options.loggers.component('node');
     const clients = clientsOfThread(this.#local.parts.descriptors, threads);
     if (clients < limits.connectionsMax)
-      logger.warn('the limit of open files (ulimit -n) allows fewer clients than configured', { clients });
-    if (threads < groupThreads)
-      logger.warn('the memory allows fewer groupThreads than configured', { threads });
+      logger.warn('the limit of open files (ulimit -n) allows fewer clients than configured', {
+        clients,
+        threads,
+      });
+    if (threads < groupThreads) logger.warn('the memory limits the number of groupThreads', { threads });
     if (threads > Math.max(1, groups))
       logger.warn('some groupThreads have no group, but a part of the memory and connections', {
         threads,

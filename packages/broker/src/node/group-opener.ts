@@ -187,7 +187,7 @@ export class GroupOpener {
     running: () => RunningGroup | null,
   ): Listener {
     const { config, net, limits, memory, clients, connectionOptions } = this.#node;
-    const connectionsMax = Math.min(config.limits.connectionsMax, this.#node.descriptors.clients);
+    const connectionsMax = Math.min(config.limits.connectionsMax, this.#node.clientPlaces.max);
     const rejections = new RejectionLog(logger, net.clock, connectionsMax, (why) => clients.cutOff.add(why));
     return new Listener(
       {

@@ -47,6 +47,10 @@ export class ClientPlaces {
     this.#shared = shared;
   }
 
+  get max(): number {
+    return this.#max;
+  }
+
   /** Clients that have a slot keep it. */
   resize(max: number): void {
     this.#max = max;
