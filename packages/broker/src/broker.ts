@@ -24,7 +24,7 @@ import { LocalGroups } from './node/local-groups.ts';
 import type { NodeGroups } from './node/node-groups.ts';
 import type { GivenParts } from './node/node-parts.ts';
 import type { ReplicaHost } from './node/replica-host.ts';
-import { strayGroupsIn } from './node/stray-groups.ts';
+import { watchStrayGroups } from './node/stray-groups.ts';
 import { ThreadedGroups, type ThreadPorts } from './node/threads/threaded-groups.ts';
 import { userExchange } from './node/user-exchange.ts';
 import type { UserExchange } from './remoting/registration/user-exchange.ts';
@@ -97,7 +97,7 @@ export class Broker {
   #threads: ThreadedGroups | null = null;
   #threadCount = 1;
   #userExchange: UserExchange | null = null;
-  #strayGroups: readonly string[] = [];
+  #strayGroups: () => readonly string[] = () => [];
   #starting: Promise<BrokerReady> | null = null;
   #stopping: Promise<void> | null = null;
   #stopped = false;
@@ -155,7 +155,7 @@ export class Broker {
       startedAt: this.#startedAt,
       started: this.#started && !isOpening,
       notReady: [...this.#cluster.obstacles, ...obstacles],
-      strayGroups: this.#strayGroups,
+      strayGroups: this.#strayGroups(),
       pullsGivingWay,
       groupThreads: this.#threadCount,
       groups: groups.map((group) => ({ ...group, founding: this.#isFounding(group, groups) })),
@@ -185,7 +185,7 @@ export class Broker {
     });
     this.#requireWanted();
     const files = replicas.clusterPorts?.files;
-    if (files !== undefined) this.#strayGroups = strayGroupsIn(files, cluster.topology, logger);
+    if (files !== undefined) this.#strayGroups = watchStrayGroups(files, () => cluster.topology, logger);
     // A node that has joined knows the name servers and the number of groups only now.
     this.#userExchange = userExchange(
       { ...this.#local.parts, config: cluster.state.config },

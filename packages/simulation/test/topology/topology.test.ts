@@ -252,6 +252,23 @@ test.serial(
     }),
 );
 
+test.serial('a directory counts as stray only until the node learns that it is a member', (t) =>
+  GrowingCluster.run(async (cluster) => {
+    for (const id of FOUNDERS) await cluster.restart(id, listing(FOUNDERS, [A, B]));
+    await cluster.until('it has a master', () => cluster.isSettled(B, FOUNDERS));
+    await cluster.pass(500);
+    for (const id of FOUNDERS) cluster.host(id).kill('kill');
+    cluster.host('n1').disk.rename('/data/cluster-state.json', '/data/lost');
+    cluster.start('n1', listing(FOUNDERS));
+    await cluster.until('n1 is up', () => cluster.host('n1').state === 'up');
+    t.deepEqual(cluster.broker('n1').status().strayGroups, [B]);
+
+    for (const id of ['n2', 'n3']) cluster.start(id);
+    await cluster.until('n1 serves it', () => cluster.isSettled(B, FOUNDERS));
+    t.deepEqual(cluster.broker('n1').status().strayGroups, []);
+  }),
+);
+
 test.serial('a drained node gives up the role of master, also if it is the preferred one', (t) =>
   GrowingCluster.run(async (cluster) => {
     await cluster.order('n3', (admin) => admin.changeGroup(A, { preferredLeader: 'n2' }));
