@@ -43,7 +43,9 @@ test('backups go on while groups are added and retired, and the old files restor
   const timers = async (): Promise<number> => (await admin.brokers.retirement('broker-c')).timers;
 
   await run('topics', 'create', 'reminders', '--queues', '1', '--broker', 'broker-b');
-  await using producer = new DefaultMQProducer('calendar', { namesrvAddr: cluster.namesrvAddr });
+  // Beside other clusters that start, a cold one needs more than the default timeout for this burst.
+  const patient = { namesrvAddr: cluster.namesrvAddr, sendMsgTimeout: 30_000, retryDeadline: 60_000 };
+  await using producer = new DefaultMQProducer('calendar', patient);
   const message = { topic: 'reminders', body: 'later', delayTimeMs: 3_600_000 };
   await Promise.all(Array.from({ length: TIMERS }, () => producer.send(message)));
   await run('backup', backup);
