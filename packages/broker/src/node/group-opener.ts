@@ -187,8 +187,9 @@ export class GroupOpener {
     running: () => RunningGroup | null,
   ): Listener {
     const { config, net, limits, memory, clients, connectionOptions } = this.#node;
-    const connectionsMax = Math.min(config.limits.connectionsMax, this.#node.clientPlaces.max);
-    const rejections = new RejectionLog(logger, net.clock, connectionsMax, (why) => clients.cutOff.add(why));
+    const connectionsMax = Math.min(config.limits.connectionsMax, this.#node.descriptors.clients);
+    const ofThread = Math.min(connectionsMax, this.#node.clientPlaces.max);
+    const rejections = new RejectionLog(logger, net.clock, ofThread, (why) => clients.cutOff.add(why));
     return new Listener(
       {
         ...address,
