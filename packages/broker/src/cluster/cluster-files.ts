@@ -88,8 +88,11 @@ export class ClusterFiles {
 
   /** The names of the directories that have a log. */
   replicaDirectories(): string[] {
-    const hasLog = (name: string): boolean => this.#disk.exists(join(this.#dataDir, name, replicaFolder.log));
-    return this.#disk.list(this.#dataDir).filter(hasLog);
+    return this.#disk.list(this.#dataDir).filter((name) => this.hasLog(name));
+  }
+
+  hasLog(directory: string): boolean {
+    return this.#disk.exists(join(this.#dataDir, directory, replicaFolder.log));
   }
 
   /**

@@ -12,8 +12,8 @@ export function watchStrayGroups(
   topology: () => Topology,
   logger: Logger,
 ): () => string[] {
-  const look = (): string[] => files.replicaDirectories().filter((name) => !isExplained(name, topology()));
-  const names = look();
+  const isStray = (name: string): boolean => !isExplained(name, topology()) && files.hasLog(name);
+  const names = files.replicaDirectories().filter(isStray);
   for (const group of names) {
     logger.warn(
       'the data directory has a broker group that the file does not list; its messages are not served',
@@ -23,7 +23,7 @@ export function watchStrayGroups(
       },
     );
   }
-  return names.length === 0 ? () => [] : look;
+  return () => names.filter(isStray);
 }
 
 function isExplained(name: string, topology: Topology): boolean {
