@@ -22,7 +22,7 @@ import { watchHeap } from './heap-watch.ts';
 import { benchIdle } from './idle-bench.ts';
 import { benchLeases } from './lease-bench.ts';
 import type { LoadResult } from './load.ts';
-import { notNegative, positive } from './options.ts';
+import { count, notNegative, positive } from './options.ts';
 import { machine, median, printTable, printVerdicts, type Report, type Row, writeReport } from './report.ts';
 import { benchSecurity } from './security-bench.ts';
 import { runStockLoad } from './stock-client.ts';
@@ -72,7 +72,7 @@ needs more CPU time, and the sides take turns.`;
 const args = new Command('bench')
   .description('measure clusters of real processes on this machine')
   .addOption(new Option('--only <part>', 'run one part').choices(Object.keys(PARTS)))
-  .option('--rounds <n>', 'repetitions of each measurement', positive, 3)
+  .option('--rounds <n>', 'repetitions of each measurement', count, 3)
   .option('--seconds <n>', 'duration of a round', positive, 4)
   .option('--waiting <n>', 'delayed messages in the part timers', positive, 1_000_000)
   .option('--heap-minutes <n>', 'also watch the heap of the brokers under load for this long', notNegative, 0)
@@ -94,7 +94,7 @@ type Flush = 'SYNC_FLUSH' | 'ASYNC_FLUSH';
 
 const report: Report = {
   method:
-    `${BODY_BYTES}-byte bodies, three copies on one machine over loopback, one client process; every row is the median ` +
+    `${BODY_BYTES}-byte bodies, three copies on one machine over loopback, one client process; each of \`rows\` is the median ` +
     `of ${rounds} rounds of ${args.seconds} s after ${WARMUP_MS} ms of warm-up; baseline and cluster run alternately`,
   machine: machine(),
   rows: [],

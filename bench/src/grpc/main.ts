@@ -5,7 +5,7 @@ import { TOPIC } from '../bench-cluster.ts';
 import { isolated } from '../java/isolation.ts';
 import { downloadLibraries } from '../java/processes.ts';
 import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
-import { positive } from '../options.ts';
+import { count, positive } from '../options.ts';
 import { machine, median, printCells, printVerdicts, sum, writeReport, type Verdict } from '../report.ts';
 import { compilerSeconds } from './compiler-time.ts';
 import { JavaClient, type Load, type Turn } from './java.ts';
@@ -21,7 +21,7 @@ that was enough. Figures are medians over the rounds.`;
 const args = new Command('bench:grpc')
   .description("compare the gRPC endpoint with Apache's proxy in front of RocketMQ")
   .option('--warmup <seconds>', 'time for rounds that do not count', positive, 220)
-  .option('--rounds <n>', 'rounds that count', positive, 5)
+  .option('--rounds <n>', 'rounds that count', count, 5)
   .option('--seconds <n>', 'duration of a turn', positive, 2)
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP)

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { inTemporaryDirectory, isolated } from '../java/isolation.ts';
 import { downloadLibraries } from '../java/processes.ts';
 import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
-import { notNegative, positive } from '../options.ts';
+import { count, notNegative, positive } from '../options.ts';
 import { machine, printVerdicts, writeReport } from '../report.ts';
 import { rotated } from '../turns.ts';
 import { JavaClient, ownClient, PEERS_PROJECT, type Client } from './clients.ts';
@@ -57,6 +57,8 @@ function listOf(choices: readonly string[]): (text: string) => string[] {
 }
 
 const ALL_LOADS = [...LOAD_NAMES, 'ramps'];
+const WARMUP_SECONDS = 70;
+const ROUNDS = 3;
 const args = new Command('bench:peers')
   .description('compare LedgerMQ with RocketMQ and Kafka')
   .option('--systems <names>', 'separated by commas', listOf(SYSTEM_NAMES), [...SYSTEM_NAMES])
@@ -66,8 +68,13 @@ const args = new Command('bench:peers')
     'of LedgerMQ: java, own (default: java, and both for one-group-async)',
     listOf(['java', 'own']),
   )
-  .option('--warmup <seconds>', 'load on each system before the rounds, with its backlog', notNegative, 70)
-  .option('--rounds <n>', 'rounds that count', positive, 3)
+  .option(
+    '--warmup <seconds>',
+    'load on each system before the rounds, with its backlog',
+    notNegative,
+    WARMUP_SECONDS,
+  )
+  .option('--rounds <n>', 'rounds that count', count, ROUNDS)
   .option('--seconds <n>', 'duration of a turn; twice as long for latencies', positive, 2)
   .option('--node-arguments <text>', 'options of Node.js for the nodes of LedgerMQ, such as --cpu-prof')
   .option('--json <file>', 'also write the report to this file')
@@ -220,6 +227,10 @@ function report(): void {
   console.log('');
   printResults(results);
   printVerdicts(verdicts);
+  if (args.rounds < ROUNDS || args.warmup < WARMUP_SECONDS)
+    console.log(
+      `These verdicts are unreliable: they need ${ROUNDS} rounds and a warm-up of ${WARMUP_SECONDS} s.`,
+    );
   const systems = Object.fromEntries(args.systems.map((name) => [name, SYSTEMS[name]]));
   writeReport(args.json, {
     machine: machine(),

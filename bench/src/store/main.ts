@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
-import { positive } from '../options.ts';
+import { count, positive } from '../options.ts';
 import { machine, printVerdicts, type Verdict, writeReport } from '../report.ts';
 import { MemoryWatch, type MemoryPeak } from './memory-watch.ts';
 import type { Figure } from './part.ts';
@@ -53,7 +53,7 @@ const program = new Command('bench:store')
   .addOption(new Option('--only <part...>', 'parts to run').choices(parts.map(({ name }) => name)))
   .option('--gigabytes <n>', 'log size for the start-up and backlog parts', positive, 10)
   .option('--messages <n>', 'stored messages for the scale part', positive, 100_000_000)
-  .option('--rounds <n>', 'repetitions of comparisons', positive, 3)
+  .option('--rounds <n>', 'repetitions of comparisons', count, 3)
   .option('--dir <path>', 'directory on the disk to measure', tmpdir())
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP);
