@@ -100,6 +100,10 @@ export function addUp(program: Command): void {
         'ledgermq up --mode classic-sync --data .ledgermq/classic',
       ),
     )
+    .addHelpText(
+      'after',
+      '\nThe nodes divide the cores. LEDGERMQ_GROUP_THREADS sets the threads for the groups of each node instead.',
+    )
     .action(up);
 }
 
