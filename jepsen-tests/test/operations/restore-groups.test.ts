@@ -10,6 +10,8 @@ import { environmentOf, ledgermq } from './command-line.ts';
 
 /** Several batches. */
 const TIMERS = 1_500;
+/** All at once would overload a cold cluster that shares its cores with other tests. */
+const SENDS_IN_FLIGHT = 100;
 
 test('backups go on while groups are added and retired, and the old files restore the cluster as it was', async (t) => {
   t.timeout(180_000);
@@ -43,11 +45,10 @@ test('backups go on while groups are added and retired, and the old files restor
   const timers = async (): Promise<number> => (await admin.brokers.retirement('broker-c')).timers;
 
   await run('topics', 'create', 'reminders', '--queues', '1', '--broker', 'broker-b');
-  // Beside other clusters that start, a cold one needs more than the default timeout for this burst.
-  const patient = { namesrvAddr: cluster.namesrvAddr, sendMsgTimeout: 30_000, retryDeadline: 60_000 };
-  await using producer = new DefaultMQProducer('calendar', patient);
+  await using producer = new DefaultMQProducer('calendar', { namesrvAddr: cluster.namesrvAddr });
   const message = { topic: 'reminders', body: 'later', delayTimeMs: 3_600_000 };
-  await Promise.all(Array.from({ length: TIMERS }, () => producer.send(message)));
+  for (let sent = 0; sent < TIMERS; sent += SENDS_IN_FLIGHT)
+    await Promise.all(Array.from({ length: SENDS_IN_FLIGHT }, () => producer.send(message)));
   await run('backup', backup);
   const [port] = await freeClientPorts('127.0.0.1', 1);
   await run('brokers', 'add', 'broker-c', '--port', String(port), '--yes');
