@@ -3,7 +3,6 @@ export {
   DefaultMQAdmin,
   DefaultMQAdmin as Admin,
   type AdminOptions,
-  type EnsureTopicOptions,
   type EnsureGroupOptions,
   type GroupDescription,
   type GroupLag,
@@ -12,6 +11,7 @@ export {
   type TopicDescription,
   type ExplainOptions,
 } from './admin/admin.ts';
+export type { EnsureTopicOptions } from './admin/topics/ensure-topic.ts';
 export type { Explanation, JourneyStep, MessageState } from './admin/explain/explanation.ts';
 
 export { DefaultMQProducer, DefaultMQProducer as Producer } from './producer/producer.ts';

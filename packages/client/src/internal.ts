@@ -39,3 +39,5 @@ export * from './admin/groups/single-leases.ts';
 export * from './admin/command-line.ts';
 export { Users } from './admin/users.ts';
 export { validOriginOf } from './admin/dead-letters/letter-origin.ts';
+export { brokerGroupFor, homeOfTopic } from './admin/topics/placement.ts';
+export { PRIORITY_LEVELS_MAX } from './admin/topics/ensure-topic.ts';

@@ -112,3 +112,6 @@ export { addReconsumeTimes } from './message/message-record.ts';
 export * from './headers/consume/pop.ts';
 export * from './headers/consume/request-mode.ts';
 export * from './headers/extensions/task-lock.ts';
+export * from './topic/topic-features.ts';
+export * from './message/job-properties.ts';
+export * from './headers/send/send-details.ts';

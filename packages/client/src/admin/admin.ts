@@ -1,34 +1,22 @@
 import { newRetryPolicyFault, type MessageQueue, type RetryPolicy } from '@ledgermq/protocol';
 import { nameOf, type Topic } from '../message/topic.ts';
-import type { BrokerRequests } from '../network/broker-requests.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
-import { badOptions, shutDownError } from '../errors.ts';
+import { shutDownError } from '../errors.ts';
 import { checkOptionNames, requireNames, type Names } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
-import { growTopic, isRetiring } from '../network/topic-growth.ts';
 import { Administration } from './administration.ts';
 import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
 import type { Explanation } from './explain/explanation.ts';
-import { guardGrowth } from './topics/key-guards.ts';
-import { planQueues } from './topics/queue-plan.ts';
+import { TopicGrowth, type EnsureTopicOptions } from './topics/ensure-topic.ts';
 
 /** Options of `DefaultMQAdmin`. */
 export interface AdminOptions extends ClientOptions {
   /** How long to look for the cluster, ms. `Infinity`: until the client is shut down. Default 30000. */
   readonly timeout?: number | undefined;
-}
-
-/** Options of `ensureTopic`. */
-export interface EnsureTopicOptions {
-  /**
-   * Minimum number of queues in the whole cluster, from 1. The command line and the HTTP API count them per
-   * broker group instead. Default 8.
-   */
-  readonly queues?: number | undefined;
 }
 
 /** Options of `ensureGroup`. A setting that is not given keeps its value. */
@@ -40,6 +28,11 @@ export interface EnsureGroupOptions {
    * for a new group.
    */
   readonly retryPolicy?: RetryPolicy | null | undefined;
+  /**
+   * The percentage of receives that begin at the highest priority, from 0 to 100. The others take the levels in turn, so that low ones do
+   * not starve. Default: unchanged; 100 for a new group.
+   */
+  readonly priorityFactor?: number | undefined;
 }
 
 /** A topic and its queues. */
@@ -92,12 +85,12 @@ export interface ExplainOptions {
 /** The first or next message of each queue, or the first one stored at or after a time. */
 export type ResetPosition = 'begin' | 'end' | Date;
 
-const ENSURE_TOPIC_OPTIONS: Names<EnsureTopicOptions> = { queues: true };
-const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = { maxReconsumeTimes: true, retryPolicy: true };
+const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
+  maxReconsumeTimes: true,
+  retryPolicy: true,
+  priorityFactor: true,
+};
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
-const DEFAULT_QUEUES = 8;
-/** RocketMQ's limit for one topic of a broker. */
-const QUEUES_MAX = 65_535;
 
 /** Creates topics and consumer groups, and reports the progress of groups. */
 export class DefaultMQAdmin implements AsyncDisposable {
@@ -141,7 +134,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
   }
 
   /**
-   * Makes sure that a topic exists and has at least this many queues, which are distributed across all broker groups. An
+   * Makes sure that a topic exists and has at least this many queues, by default across all broker groups. An
    * existing topic never loses queues, and stays as it is while one of its broker groups is down. Resolves when producers and
    * consumers can find the topic, with the queues of the running groups.
    */
@@ -149,15 +142,17 @@ export class DefaultMQAdmin implements AsyncDisposable {
     topic: string | Topic<unknown>,
     options: EnsureTopicOptions = {},
   ): Promise<TopicDescription> {
-    requireNames(options, ENSURE_TOPIC_OPTIONS);
-    const { queues = DEFAULT_QUEUES } = options;
     const name = nameOf(topic);
-    if (!Number.isInteger(queues) || queues < 1 || queues > QUEUES_MAX)
-      throw badOptions(`queues must be a whole number from 1 to ${QUEUES_MAX}, not ${queues}`);
-    const found = await this.#grow(name, queues, await this.#brokers());
-    if (options.queues !== undefined && found.length > queues) {
-      const details = { topic: name, queues: found.length, wanted: queues };
-      this.#config.logger.warn(details, 'a topic has more queues than wanted, and keeps them');
+    const { logger } = this.#config;
+    const growth = new TopicGrowth(
+      { cluster: this.#cluster, topics: this.#admin.topics, logger },
+      name,
+      options,
+    );
+    const found = await growth.run(await this.#brokers());
+    if (found.length > (options.queues ?? Infinity)) {
+      const details = { topic: name, queues: found.length, wanted: options.queues };
+      logger.warn(details, 'a topic has more queues than wanted, and keeps them');
     }
     return { topic: name, queues: found };
   }
@@ -187,8 +182,8 @@ export class DefaultMQAdmin implements AsyncDisposable {
   async ensureGroup(group: string, options: EnsureGroupOptions = {}): Promise<void> {
     requireNames(options, ENSURE_GROUP_OPTIONS);
     requireNoFaults(faultsOf(options));
-    const { maxReconsumeTimes: retryMaxTimes, retryPolicy } = options;
-    await this.#admin.groups.put(group, { retryMaxTimes, retryPolicy }, await this.#brokers());
+    const { maxReconsumeTimes: retryMaxTimes, ...changes } = options;
+    await this.#admin.groups.put(group, { retryMaxTimes, ...changes }, await this.#brokers());
   }
 
   /**
@@ -257,47 +252,6 @@ export class DefaultMQAdmin implements AsyncDisposable {
     await this.shutdown();
   }
 
-  /** Returns the queues that producers find. The share of a broker that is retiring goes to the others. */
-  async #grow(
-    topic: string,
-    queues: number,
-    brokers: readonly string[],
-  ): Promise<TopicDescription['queues']> {
-    const { route, absent } = await this.#cluster.routes.lookUp(topic);
-    const before = route?.publishQueues ?? [];
-    const plan = planQueues(brokers, before, queues);
-    if (plan.size === 0) return before;
-    // Keys cannot move in order without these groups. One whose topics are unknown must not prevent new topics.
-    const down = [...absent].filter(([, count]) => (count === null ? route !== null : count > 0));
-    if (down.length > 0) {
-      if (down.reduce((sum, [, count]) => sum + (count ?? 0), before.length) < queues)
-        this.#config.logger.warn(
-          { topic, down: down.map(([brokerName]) => brokerName) },
-          'a topic gets no more queues while one of its broker groups is down',
-        );
-      return before;
-    }
-    if (route !== null && !(await guardGrowth(this.#cluster, route, [...plan.keys()])))
-      this.#config.logger.warn(
-        { topic },
-        'a topic gets more queues, and these brokers cannot keep the order of its sharding keys',
-      );
-    const requests: Pick<BrokerRequests, 'request'> = {
-      request: (brokerName, { code, extFields }, limits) =>
-        this.#cluster.askBroker(brokerName, code, extFields, limits),
-    };
-    const usable = new Set(brokers);
-    const growing = [...plan].map(([brokerName, count]) =>
-      growTopic(requests, brokerName, topic, count).catch((error: unknown) => {
-        if (!isRetiring(error) || usable.size === 1) throw error;
-        usable.delete(brokerName);
-      }),
-    );
-    await Promise.all(growing);
-    if (usable.size < brokers.length) return this.#grow(topic, queues, [...usable]);
-    return (await this.#cluster.routes.refresh(topic))?.publishQueues ?? [];
-  }
-
   /** The current brokers. Waits for a cluster that is starting. */
   async #brokers(): Promise<string[]> {
     const { signal } = this.#config;
@@ -306,10 +260,16 @@ export class DefaultMQAdmin implements AsyncDisposable {
   }
 }
 
-function faultsOf({ maxReconsumeTimes = 0, retryPolicy = null }: EnsureGroupOptions): string[] {
+function faultsOf({
+  maxReconsumeTimes = 0,
+  retryPolicy = null,
+  priorityFactor = 100,
+}: EnsureGroupOptions): string[] {
+  const isFactor = Number.isInteger(priorityFactor) && priorityFactor >= 0 && priorityFactor <= 100;
   const isCount = Number.isInteger(maxReconsumeTimes) && maxReconsumeTimes >= 0;
   return [
     isCount ? null : `maxReconsumeTimes must be a whole number from 0, not ${maxReconsumeTimes}`,
     retryPolicy === null ? null : newRetryPolicyFault(retryPolicy),
+    isFactor ? null : `priorityFactor must be a whole number from 0 to 100, not ${priorityFactor}`,
   ].filter((fault) => fault !== null);
 }

@@ -15,7 +15,7 @@ import {
   SysFlag,
   type RecordParts,
 } from '@ledgermq/protocol';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort, JobProperty, priorityIn } from '@ledgermq/protocol/internal';
 import { MQClientException } from '../errors.ts';
 import { keepDecompressed, type Content } from './large-bodies.ts';
 import type { Codec } from './topic.ts';
@@ -24,6 +24,7 @@ const TAGS: Buffer = Buffer.from('TAGS');
 const KEYS: Buffer = Buffer.from('KEYS');
 const UNIQ_KEY: Buffer = Buffer.from('UNIQ_KEY');
 const SHARDING_KEY: Buffer = Buffer.from(MessageProperty.SHARDING_KEY);
+const PRIORITY: Buffer = Buffer.from(JobProperty.PRIORITY);
 const RETRY_TOPIC: Buffer = Buffer.from('RETRY_TOPIC');
 /** Offset of the physical offset in a record. */
 const PHYSICAL_OFFSET_AT = 28;
@@ -147,6 +148,11 @@ export class MessageExt<T = Buffer> {
   /** Messages with equal sharding keys are in one queue, in the order in which they were sent. */
   get shardingKey(): string | undefined {
     return this.#property(SHARDING_KEY);
+  }
+
+  /** The priority with which it was sent. */
+  get priority(): number | undefined {
+    return priorityIn(this.#property(PRIORITY)) ?? undefined;
   }
 
   /** All properties, including those defined by the protocol. */

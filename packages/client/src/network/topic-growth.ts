@@ -11,6 +11,12 @@ import { requireSuccess, type BrokerRequests } from './broker-requests.ts';
 
 const TIMEOUT_MS = 5000;
 
+interface GrowthOptions {
+  readonly mayShrink?: boolean;
+  /** Those to set. Others stay as they are. */
+  readonly attributes?: Readonly<Record<string, string>>;
+}
+
 /**
  * Creates a topic on a broker group, or adds queues to it. Without `mayShrink`, LedgerMQ brokers never remove queues
  * with this request, so a concurrent change is safe.
@@ -20,7 +26,7 @@ export async function growTopic(
   brokerName: string,
   topic: string,
   queues: number,
-  { mayShrink = false }: { readonly mayShrink?: boolean } = {},
+  { mayShrink = false, attributes = {} }: GrowthOptions = {},
 ): Promise<void> {
   const header = encodeCreateTopicHeader({
     topic,
@@ -31,7 +37,10 @@ export async function growTopic(
     topicFilterType: 'SINGLE_TAG',
     order: false,
     topicSysFlag: 0,
-    attributes: null,
+    attributes:
+      Object.entries(attributes)
+        .map(([name, value]) => `+${name}=${value}`)
+        .join(',') || null,
     force: null,
     growOnly: !mayShrink,
   });

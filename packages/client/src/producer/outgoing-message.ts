@@ -6,6 +6,7 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { deflateSync } from 'node:zlib';
+import { JobProperty, priorityIn } from '@ledgermq/protocol/internal';
 import { asError, MQClientException } from '../errors.ts';
 import type { Names } from '../options/option-names.ts';
 
@@ -30,6 +31,11 @@ export interface MessageDetails {
    * the calls. Default: none.
    */
   readonly shardingKey?: string | undefined;
+  /**
+   * Workers get messages of a higher priority first. From 0; a number above the highest level of the topic counts as that level. The topic
+   * needs `priorityLevels`, and the message must have no sharding key. Default 0.
+   */
+  readonly priority?: number | undefined;
   /** Application-defined int32. Default 0. */
   readonly flag?: number | undefined;
   /** Delivers the message after the delay of this level in the nodes' setting `messageDelayLevel`, from 1. Default: at once. */
@@ -66,6 +72,7 @@ export const MESSAGE_NAMES: Names<MessageInit> = {
   properties: true,
   messageQueue: true,
   shardingKey: true,
+  priority: true,
   flag: true,
   delayTimeLevel: true,
   delayTimeMs: true,
@@ -137,9 +144,10 @@ export function encodeMessage(
   const flag = message.flag ?? 0;
   if ((flag | 0) !== flag) throw badMessage(`the flag ${flag} is not a whole number of 32 bits`);
   let sysFlag: number = SysFlag.UNIQ_KEY_PER_SEND;
-  if (message.shardingKey !== undefined)
-    sysFlag |=
-      hasSelector || message.messageQueue !== undefined ? SysFlag.QUEUE_BY_CALLER : SysFlag.QUEUE_BY_KEY;
+  if (hasSelector || message.messageQueue !== undefined) sysFlag |= SysFlag.QUEUE_BY_CALLER;
+  else if (message.shardingKey !== undefined) sysFlag |= SysFlag.QUEUE_BY_KEY;
+  const features = encodeFeatures(message);
+  if (features !== '') sysFlag |= SysFlag.NEEDS_FEATURES;
   if (options.compressOver > 0 && body.length > options.compressOver && mayShrink(body)) {
     const compressed = deflateSync(body, { level: ZLIB_LEVEL });
     // Random bytes grow, and could exceed the broker's limit.
@@ -149,7 +157,7 @@ export function encodeMessage(
     }
   }
   const delay = encodeDelay(message);
-  let properties = encodeMessageProperties(message, uniqKey) + delay;
+  let properties = encodeMessageProperties(message, uniqKey) + features + delay;
   if (marks !== null) {
     sysFlag |= marks.sysFlag;
     for (const [name, value] of Object.entries(marks.properties)) properties += property(name, value);
@@ -228,6 +236,15 @@ function mayShrink(body: Buffer): boolean {
   if (body.length < 16 * SAMPLE_BYTES) return true;
   const sample = body.subarray(body.length >>> 1, (body.length >>> 1) + SAMPLE_BYTES);
   return deflateSync(sample, { level: ZLIB_LEVEL }).length < SAMPLE_BYTES;
+}
+
+/** The properties that take effect only in a topic that is set up for them. */
+function encodeFeatures({ priority, shardingKey }: MessageInit): string {
+  if (priority === undefined) return '';
+  if (typeof priority !== 'number' || priorityIn(String(priority)) === null)
+    throw badMessage(`the priority ${priority} is not a whole number from 0`);
+  if (shardingKey !== undefined) throw badMessage('a priority would reorder the messages of a sharding key');
+  return property(JobProperty.PRIORITY, String(priority));
 }
 
 /** Empty for a message that is delivered at once. */

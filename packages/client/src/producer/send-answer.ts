@@ -1,5 +1,5 @@
 import { decodeSendResponseHeader, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import type { AccessRefusal } from '@ledgermq/protocol/internal';
+import { type AccessRefusal, decodeSendDetails, type SendDetails } from '@ledgermq/protocol/internal';
 import { refusalIn } from '../network/access-denied.ts';
 
 /**
@@ -10,7 +10,7 @@ export type SendStatus = 'SEND_OK' | 'FLUSH_DISK_TIMEOUT' | 'FLUSH_SLAVE_TIMEOUT
 
 /** Whether a message is stored, according to the response to its send. */
 export type SendAnswer =
-  | {
+  | (SendDetails & {
       readonly type: 'stored';
       readonly status: SendStatus;
       readonly queueId: number;
@@ -19,7 +19,7 @@ export type SendAnswer =
       readonly offsetMsgIds: readonly string[];
       /** Set for a delayed message. */
       readonly recallHandle: string | null;
-    }
+    })
   /** Not stored; a retry on this or another broker may succeed. */
   | {
       readonly type: 'not-stored';
@@ -69,7 +69,8 @@ function stored(response: RemotingCommand, status: SendStatus, messages: number)
   const queueOffsets =
     header.queueOffsets ?? Array.from({ length: messages }, (_, index) => header.queueOffset + index);
   const { queueId, recallHandle } = header;
-  return { type: 'stored', status, queueId, queueOffsets, offsetMsgIds, recallHandle };
+  const details = decodeSendDetails(response.extFields);
+  return { type: 'stored', status, queueId, queueOffsets, offsetMsgIds, recallHandle, ...details };
 }
 
 /** Null if the hint is not a valid address. */

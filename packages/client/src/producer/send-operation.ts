@@ -487,14 +487,14 @@ export class SendOperation implements AttemptOwner {
 
   #resolve(answer: SendAnswer & { type: 'stored' }): void {
     this.#settle();
-    const messageQueue = this.#queueOf(answer.queueId);
+
     const attempts = this.#attemptsMade();
     for (const [i, send] of this.#sends.entries()) {
       send.resolve({
         sendStatus: answer.status,
         msgId: send.message.uniqKey,
         offsetMsgId: answer.offsetMsgIds[i] ?? '',
-        messageQueue,
+        messageQueue: this.#queueOf(answer.queueIds?.[i] ?? answer.queueId),
         queueOffset: answer.queueOffsets[i] ?? -1,
         attempts,
         ...(answer.recallHandle === null ? {} : { recallHandle: answer.recallHandle }),

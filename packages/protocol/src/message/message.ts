@@ -100,8 +100,10 @@ export const SysFlag = {
   UNIQ_KEY_PER_CLIENT: 0x20000,
   /** LedgerMQ only: the client has hashed the sharding key to choose the queue, and follows a broker that names other queues. */
   QUEUE_BY_KEY: 0x40000,
-  /** LedgerMQ only: the message has a sharding key, but the application has chosen its queue. */
+  /** LedgerMQ only: the application has chosen the queue, whatever the sharding key or the priorities of the topic. */
   QUEUE_BY_CALLER: 0x80000,
+  /** LedgerMQ only: the send is to be refused if its topic would ignore its priority or its deduplication key. */
+  NEEDS_FEATURES: 0x100000,
 } as const;
 
 /** Maximum size of encoded properties, whose length is an int16. */

@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { ResponseCode, decodeBatch, encodeRecallHandle, sendResponseTemplate } from '@ledgermq/protocol';
 import type { SendHeader } from '@ledgermq/protocol';
-import { sendResponseFields } from '@ledgermq/protocol/internal';
+import { sendResponseFields, encodeSendDetails } from '@ledgermq/protocol/internal';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { BatchResult, SendOperation, SendResult } from '../../service/send/send-operation.ts';
 import type { SentMessage, StoredMessage } from '../../service/send/sent-message.ts';
@@ -114,8 +114,15 @@ function answerStored(
     transactionId,
     queueOffsets: consecutive ? null : stored.map(({ queueOffset }) => queueOffset),
   };
-  if (first.replication === 'ok') context.respondFrame(() => sendResponseTemplate(context.identity, reply));
-  else context.respond(CODES[first.replication], { extFields: sendResponseFields(reply) });
+  const queueIds = stored.every(({ queueId }) => queueId === first.queueId)
+    ? null
+    : stored.map(({ queueId }) => queueId);
+  if (first.replication === 'ok' && queueIds === null) {
+    context.respondFrame(() => sendResponseTemplate(context.identity, reply));
+    return;
+  }
+  const extFields = { ...encodeSendDetails({ queueIds }), ...sendResponseFields(reply) };
+  context.respond(CODES[first.replication], { extFields });
 }
 
 function answerNotStored(result: Exclude<SendResult, StoredMessage>, context: RequestContext): void {

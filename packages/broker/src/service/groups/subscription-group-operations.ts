@@ -1,15 +1,6 @@
-import {
-  defaultSubscriptionGroup,
-  isRetryTopic,
-  isSystemGroup,
-  retryPolicyFault,
-  validateGroup,
-  validateTopic,
-} from '@ledgermq/protocol';
+import { defaultSubscriptionGroup, isSystemGroup, retryPolicyFault, validateGroup } from '@ledgermq/protocol';
 import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { poppedTopics, REQUEST_MODE_PREFIX, type RequestModeChange } from '@ledgermq/protocol/internal';
-import { normalizeAttributes } from '../../machine/attributes.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { REQUEST_MODE_PREFIX, type RequestModeChange } from '@ledgermq/protocol/internal';
 import type { Caller } from '../common/caller.ts';
 import { needsUpgrade, refused } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
@@ -18,6 +9,7 @@ import type { TopicParts } from '../topics/topic-auto-creation.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { type Operation, proposed } from '../common/operation.ts';
 import { announcedChange } from '../topics/announced-change.ts';
+import { changeGroupAttributes } from './group-attributes.ts';
 
 /** Creates, changes and deletes consumer groups. */
 export class SubscriptionGroupOperations {
@@ -32,7 +24,7 @@ export class SubscriptionGroupOperations {
     this.#parts = parts;
   }
 
-  /** Replaces the settings of a group. Its request modes change only if the attributes name them. */
+  /** Replaces the settings of a group. Its attributes change only if they are named. */
   *put(wanted: SubscriptionGroupConfig, caller: Caller): Operation<Done | NotDone> {
     const { announcer, quotas } = this.#parts;
     const { groupName } = wanted;
@@ -40,14 +32,16 @@ export class SubscriptionGroupOperations {
     if (!known) validateGroup(groupName);
     const fault = faultOf(wanted);
     if (fault !== null) return refused('parameter-illegal', fault);
-    const group = withRequestModes(wanted, this.#latest(groupName));
-    const popped = poppedTopics(group).length;
-    if (popped > 0 && this.#replica.clusterVersion < ClusterVersion.V3)
-      return needsUpgrade('POP consumption', ClusterVersion.V3, this.#replica);
-    if (popped > machineLimits.attributesMax)
+    const changed = changeGroupAttributes(this.#latest(groupName)?.attributes ?? {}, wanted.attributes);
+    if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
+    const { attributes, newest } = changed;
+    const group = { ...wanted, attributes };
+    if (newest !== null && this.#replica.clusterVersion < newest.since)
+      return needsUpgrade(newest.feature, newest.since, this.#replica);
+    if (Object.keys(attributes).length > machineLimits.attributesMax)
       return refused(
         'limit',
-        `[LIMIT]a group can have the mode POP for ${machineLimits.attributesMax} topics`,
+        `[LIMIT]a group can have ${machineLimits.attributesMax} attributes, such as the mode POP for a topic`,
       );
     const creator = quotas.requesterOf(caller);
     const refusal = known ? null : quotas.admit('groups', creator);
@@ -114,26 +108,5 @@ function faultOf(group: SubscriptionGroupConfig): string | null {
     if (group[name] < min || group[name] > max)
       return `${name}[${group[name]}] must be from ${min} to ${max}`;
   }
-  const policyFault = group.retryPolicy === null ? null : retryPolicyFault(group.retryPolicy);
-  if (policyFault !== null) return policyFault;
-  for (const [name, value] of Object.entries(group.attributes)) {
-    if (!name.startsWith(REQUEST_MODE_PREFIX))
-      return `unknown attribute ${name}: groups have only ${REQUEST_MODE_PREFIX}TOPIC`;
-    if (value !== 'POP' && value !== 'PULL') return `attribute ${name} must be POP or PULL, not "${value}"`;
-    const topic = name.slice(REQUEST_MODE_PREFIX.length);
-    validateTopic(topic);
-    if (value === 'POP' && isRetryTopic(topic))
-      return `${topic} is a retry topic, which consumers always pull`;
-  }
-  return null;
-}
-
-function withRequestModes(
-  group: SubscriptionGroupConfig,
-  before: SubscriptionGroupConfig | undefined,
-): SubscriptionGroupConfig {
-  const attributes = { ...before?.attributes, ...group.attributes };
-  const topics = poppedTopics({ ...group, attributes });
-  const modes = topics.map((topic) => [REQUEST_MODE_PREFIX + topic, 'POP'] as const);
-  return { ...group, attributes: normalizeAttributes(Object.fromEntries(modes)) };
+  return group.retryPolicy === null ? null : retryPolicyFault(group.retryPolicy);
 }

@@ -1,5 +1,6 @@
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf, TopicPerm } from '@ledgermq/protocol';
+import { hasPriorities } from '@ledgermq/protocol/internal';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
@@ -70,6 +71,8 @@ export class DealRound implements Round {
   readonly #group: string;
   #byteRoom: number;
   readonly #all: QueueOffer[] = [];
+  /** Whether `#all` is sorted from the highest level down. The retry topic comes last. */
+  readonly #hasLevels: boolean;
   /** What trials have found, by what they asked for. */
   readonly trials: Map<string, boolean> = new Map();
   /** Those that may have messages left. */
@@ -114,10 +117,14 @@ export class DealRound implements Round {
     this.#byteRoom = byteRoom;
     this.#checkBytes();
     this.#turn = turn;
+    this.#hasLevels = hasPriorities(replica.topics.get(topic)?.attributes ?? {});
     for (const name of new Set([topic, retryTopicOf(group)])) {
       const stored = replica.topics.topic(name);
       if (stored === undefined || (stored.config.perm & TopicPerm.read) === 0) continue;
-      for (const { queueId, number } of stored.queues.all()) {
+      const queues = this.#hasLevels
+        ? [...stored.queues.all()].sort((a, b) => b.queueId - a.queueId)
+        : stored.queues.all();
+      for (const { queueId, number } of queues) {
         const removed = queueId >= stored.config.readQueueNums;
         this.#all.push(
           new QueueOffer(new OfferedQueue(this, { group, topic: name, queueId }, number), removed),
@@ -173,11 +180,25 @@ export class DealRound implements Round {
     return this.suspectCount > 0 || this.#open.some((offer) => offer.serves(request));
   }
 
-  /** @param maySuspect whether the take may get a suspect, which is then its only message */
-  deal(plan: TakePlan, request: WatchRequest, maySuspect: boolean): void {
+  /**
+   * @param maySuspect whether the take may get a suspect, which is then its only message
+   * @param byLevel whether the priorities of the topic apply to this take, if it has any
+   */
+  deal(plan: TakePlan, request: WatchRequest, maySuspect: boolean, byLevel: boolean = true): void {
     const suspects = maySuspect ? this.#suspectsFor(plan, request) : [];
     for (let next = suspects.shift(); next !== undefined && !this.spent; next = suspects.shift())
       if (next.offer.dealSuspect(plan, next.slot)) return;
+    if (this.#hasLevels && byLevel) this.#dealByLevel(plan, request);
+    else this.#dealInTurn(plan, request);
+    this.#open = this.#open.filter(({ closed }) => !closed);
+  }
+
+  /** See `QueueOffer.dealAgain`. */
+  dealAgain(plan: TakePlan): boolean {
+    return this.#all.every((offer) => offer.dealAgain(plan));
+  }
+
+  #dealInTurn(plan: TakePlan, request: WatchRequest): void {
     const open = this.#open;
     const searches: (() => void)[] = [];
     this.#turn += 1;
@@ -187,12 +208,14 @@ export class DealRound implements Round {
       if (search !== null) searches.push(search);
     }
     for (const search of searches) search();
-    this.#open = open.filter(({ closed }) => !closed);
   }
 
-  /** See `QueueOffer.dealAgain`. */
-  dealAgain(plan: TakePlan): boolean {
-    return this.#all.every((offer) => offer.dealAgain(plan));
+  /** While a level waits for the disk, the lower ones wait too. */
+  #dealByLevel(plan: TakePlan, request: WatchRequest): void {
+    for (const offer of this.#open) {
+      if (plan.full || this.spent || this.cold) return;
+      if (offer.serves(request)) offer.deal(plan)?.();
+    }
   }
 
   #suspectsFor(plan: TakePlan, request: WatchRequest): Suspect[] {

@@ -1,3 +1,4 @@
+import { priorityFactorOf } from '@ledgermq/protocol/internal';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import { leaseByteRoom } from '../common/held-bytes.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
@@ -40,6 +41,8 @@ export class TakePlanner {
   readonly #reader: LineReader;
   readonly #wakeIn: (ms: number) => void;
   #turn = 0;
+  /** Takes that have got messages. */
+  #served = 0;
 
   /** @param wakeIn asks for another round */
   constructor(
@@ -85,7 +88,11 @@ export class TakePlanner {
 
   plan(round: DealRound, waiter: Waiter): TakePlan {
     const plan = new TakePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId()));
-    round.deal(plan, waiter.request, this.#maySuspect(round, waiter));
+    const factor = priorityFactorOf(this.#context.replica.groups.get(this.#group)?.attributes ?? {});
+    // This spreads the takes that go by level evenly among the others.
+    const byLevel = (this.#served * factor) % 100 < factor;
+    round.deal(plan, waiter.request, this.#maySuspect(round, waiter), byLevel);
+    if (plan.count > 0) this.#served += 1;
     if (plan.suspect) this.#parts.suspects.begin(waiter, plan, round.now);
     return plan;
   }

@@ -179,7 +179,7 @@ export class SendBackOperation {
     const { writeQueueNums } = found.topic;
     if (writeQueueNums < 1) return refused('forbidden', `topic[${topic}] has no write queues`);
     const queueId = this.#context.random.nextInt(writeQueueNums);
-    return { type: 'target', topic, queueId, messages: found.messages };
+    return { type: 'target', topic, queueId, config: found.topic, messages: found.messages };
   }
 }
 

@@ -9,6 +9,8 @@ import {
 import type { RecordSpec } from '@ledgermq/protocol';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
 import type { Caller } from '../common/caller.ts';
+import { IgnoredFeatures } from './ignored-features.ts';
+import { withLevel } from './priority-level.ts';
 import type { ClientOrigin } from './retries/client-origins.ts';
 import { notDone, refusalOf, refused, settling, SLAVES_MISSING } from '../common/refusal.ts';
 import type { NotDone, Refusal, Settle } from '../common/refusal.ts';
@@ -74,12 +76,14 @@ export class SendOperation {
   readonly #parts: SendParts;
   readonly #properties: StoredProperties;
   readonly #deferred: DeferredSends;
+  readonly #ignored: IgnoredFeatures;
 
   constructor(context: ServiceContext, parts: SendParts) {
     this.#context = context;
     this.#parts = parts;
     this.#properties = storedProperties(context);
     this.#deferred = new DeferredSends(context.clock);
+    this.#ignored = new IgnoredFeatures(context.logger);
   }
 
   /** Stores one message. `body` must not change until `settle` is called. */
@@ -105,7 +109,8 @@ export class SendOperation {
     deferred: Deferred | null,
   ): void {
     try {
-      const target = findSendTarget(this.#context, this.#parts, message, caller);
+      const found = findSendTarget(this.#context, this.#parts, message, caller);
+      const target = found.type === 'refused' ? found : withLevel(found, message.sysFlag, message.properties);
       if (target.type === 'refused') settle(target);
       else if (this.#lacksSlaves(message)) settle(SLAVES_MISSING);
       else this.#store(message, body, target, caller, settle, deferred);
@@ -130,6 +135,7 @@ export class SendOperation {
     const { properties, uniqKey } = completed;
     const refusal =
       this.#tooLarge(body.length) ??
+      this.#ignored.refusal(target, message.sysFlag, completed) ??
       (target.topic === message.topic ? propertiesRefusal(properties) : deadLetterRefusal(properties));
     if (refusal !== null) {
       settle(refusal);
@@ -303,13 +309,14 @@ export class SendOperation {
           const { properties } = completed;
           const refusal = this.#parts.delays.askedIn(message.topic, item.properties, completed.initials)
             ? DELAYED_IN_BATCH
-            : propertiesRefusal(properties);
-          if (refusal !== null) {
-            settle(refusal);
+            : (propertiesRefusal(properties) ?? this.#ignored.refusal(target, message.sysFlag, completed));
+          const place = refusal ?? withLevel(target, message.sysFlag, properties);
+          if (place.type === 'refused') {
+            settle(place);
             return;
           }
           const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
-          const spec = this.#specOf(sent, target, item.body, properties, origin, item.flag);
+          const spec = this.#specOf(sent, place, item.body, properties, origin, item.flag);
           messages.push({ sent, spec, completed });
         }
         if (caller.connection.mustWait) {

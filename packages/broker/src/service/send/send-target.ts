@@ -6,6 +6,7 @@ import {
   SystemTopic,
   TopicPerm,
   validateTopic,
+  type TopicConfig,
 } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { refused, refusedWhileRetiring, type Refusal } from '../common/refusal.ts';
@@ -30,6 +31,7 @@ export interface SendTarget {
   readonly type: 'target';
   readonly topic: string;
   readonly queueId: number;
+  readonly config: TopicConfig;
   /** Stores the message, and creates the topic if necessary. */
   readonly messages: MessageProposer;
   /** Whether the producer must commit the message before it is stored in this queue. */
@@ -107,9 +109,10 @@ export function findSendTarget(
     : message.queueId < 0
       ? random.nextInt(writeQueueNums)
       : message.queueId;
-  if (group === null) return { type: 'target', topic, queueId, messages: found.messages, half };
+  const { topic: topicConfig, messages } = found;
+  if (group === null) return { type: 'target', topic, queueId, config: topicConfig, messages, half };
   if (isDeadLetter(parts, message, group)) return deadLetterTarget(parts.topics, group.groupName, caller);
-  return { type: 'target', topic, queueId, messages: found.messages };
+  return { type: 'target', topic, queueId, config: topicConfig, messages };
 }
 
 /**
@@ -130,7 +133,8 @@ export function deadLetterTarget(
 ): SendTargetFound {
   const topic = `${DLQ_TOPIC_PREFIX}${groupName}`;
   const found = topics.ensure(topic, 1, caller);
-  return found.type === 'refused' ? found : { type: 'target', topic, queueId: 0, messages: found.messages };
+  if (found.type === 'refused') return found;
+  return { type: 'target', topic, queueId: 0, config: found.topic, messages: found.messages };
 }
 
 /** The feature that prevents a message from being stored; null if there is none. */

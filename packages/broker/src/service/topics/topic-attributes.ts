@@ -1,4 +1,4 @@
-import { isReserveTime, RESERVE_TIME } from '@ledgermq/protocol/internal';
+import { isReserveTime, RESERVE_TIME, PLACEMENT, hasPriorities } from '@ledgermq/protocol/internal';
 
 /** The attributes of a topic after a change, or the reason why the change is rejected. */
 export type AttributesChanged =
@@ -19,14 +19,14 @@ function choice(names: readonly string[]): Pick<AttributeRule, 'values' | 'isVal
   return { values: `one of ${names.join(', ')}`, isValid: (value) => names.includes(value) };
 }
 
-/** The attributes of RocketMQ 5.x, and `deduplication` and `draining`, which only this broker has. */
+/** The attributes of RocketMQ 5.x, followed by those that only this broker has. */
 const RULES: ReadonlyMap<string, AttributeRule> = new Map<string, AttributeRule>([
   [
     'message.type',
     {
       changeable: true,
-      ...choice(['UNSPECIFIED', 'NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'MIXED']),
-      unsupported: () => null,
+      ...choice(['UNSPECIFIED', 'NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY', 'LITE', 'MIXED']),
+      unsupported: (value) => (value === 'LITE' ? 'there are no lite topics; use sharding keys' : null),
     },
   ],
   [
@@ -56,6 +56,7 @@ const RULES: ReadonlyMap<string, AttributeRule> = new Map<string, AttributeRule>
   ],
   ['deduplication', { changeable: true, ...choice(['true', 'false']), unsupported: () => null }],
   ['draining', { changeable: true, ...choice(['true', 'false']), unsupported: () => null }],
+  [PLACEMENT, { changeable: true, ...choice(['single', 'spread']), unsupported: () => null }],
 ]);
 
 /**
@@ -83,6 +84,11 @@ export function changeAttributes(
     else attributes.set(name, value);
   }
   return { type: 'changed', attributes: Object.fromEntries(attributes) };
+}
+
+/** What a master of cluster version 3 would ignore in these attributes, as the subject of a sentence; null if nothing. */
+export function featureOfVersion4(attributes: Readonly<Record<string, string>>): string | null {
+  return hasPriorities(attributes) ? 'a topic with priorities' : null;
 }
 
 function faultOf(

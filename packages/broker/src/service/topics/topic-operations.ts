@@ -1,10 +1,11 @@
 import { isSystemTopic, validateTopic, type CreateTopicHeader } from '@ledgermq/protocol';
 import type { TopicConfig } from '@ledgermq/protocol';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { Caller } from '../common/caller.ts';
-import { refused, refusedWhileRetiring } from '../common/refusal.ts';
+import { refused, refusedWhileRetiring, needsUpgrade } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import type { TopicParts } from './topic-auto-creation.ts';
-import { changeAttributes } from './topic-attributes.ts';
+import { changeAttributes, featureOfVersion4 } from './topic-attributes.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { type Operation, proposed } from '../common/operation.ts';
@@ -48,6 +49,9 @@ export class TopicOperations {
       return refusedWhileRetiring(this.#replica.brokerName, 'new topics');
     const changed = changeAttributes(known?.attributes ?? null, change.attributes);
     if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
+    const feature = featureOfVersion4(changed.attributes);
+    if (feature !== null && this.#replica.clusterVersion < ClusterVersion.V4)
+      return needsUpgrade(feature, ClusterVersion.V4, this.#replica);
     const tooLong = retentionRefusal(this.#context, changed.attributes, known?.attributes);
     if (tooLong !== null) return tooLong;
     const unread =
@@ -64,7 +68,7 @@ export class TopicOperations {
     if (refusal !== null) return refusal;
     const topic =
       known !== undefined && change.growOnly === true
-        ? grown(known, change)
+        ? { ...grown(known, change), attributes: changed.attributes }
         : configOf(change, changed.attributes);
     const command = { type: 'putTopic', topic, autoCreate: false, creator: creator ?? '' } as const;
     return yield* announcedChange(announcer, yield* proposed(this.#replica, command));

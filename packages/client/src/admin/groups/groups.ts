@@ -17,9 +17,9 @@ import {
 } from '@ledgermq/protocol';
 import {
   GROUP_TABLE,
-  poppedTopics,
   REQUEST_MODE_PREFIX,
   type RequestMode,
+  PRIORITY_FACTOR,
 } from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';
@@ -44,6 +44,7 @@ export interface GroupChanges {
   readonly retryPolicy?: RetryPolicy | null | undefined;
   readonly consumeEnable?: boolean | undefined;
   readonly consumeMessageOrderly?: boolean | undefined;
+  readonly priorityFactor?: number | undefined;
   /** By topic. */
   readonly requestModes?: ReadonlyMap<string, RequestMode> | undefined;
 }
@@ -121,19 +122,20 @@ export class Groups {
     await onEach(brokers, async (brokerName) => {
       if ((changes.retryPolicy ?? null) !== null)
         await this.#cluster.requireNewer(brokerName, 'retry policies');
-      const modes = [...(changes.requestModes ?? [])];
-      if (modes.length > 0) await this.#cluster.requireNewer(brokerName, 'request modes');
+      const attributes = attributesOf(changes);
+      if ((changes.requestModes?.size ?? 0) > 0)
+        await this.#cluster.requireNewer(brokerName, 'request modes');
+      else if (Object.keys(attributes).length > 0)
+        await this.#cluster.requireNewer(brokerName, 'attributes of groups');
       const [known] = await this.find(group, [brokerName]);
       const before = known?.config ?? template;
-      if (known === undefined)
-        modes.unshift(...poppedTopics(template).map((topic): [string, RequestMode] => [topic, 'POP']));
       const body = encodeSubscriptionGroup({
         ...before,
         retryMaxTimes: changes.retryMaxTimes ?? before.retryMaxTimes,
         retryPolicy: changes.retryPolicy === undefined ? before.retryPolicy : changes.retryPolicy,
         consumeEnable: changes.consumeEnable ?? before.consumeEnable,
         consumeMessageOrderly: changes.consumeMessageOrderly ?? before.consumeMessageOrderly,
-        attributes: Object.fromEntries(modes.map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
+        attributes: { ...(known === undefined && template.attributes), ...attributes },
       });
       await this.#cluster.call(brokerName, RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {}, { body });
     });
@@ -157,4 +159,12 @@ export class Groups {
     const retryTopic = encodeDeleteTopicHeader({ topic: retryTopicOf(groupName), clusterName: null });
     await this.#cluster.tellNameServers(RequestCode.DELETE_TOPIC_IN_NAMESRV, retryTopic);
   }
+}
+
+/** Brokers change only the attributes that are named. */
+function attributesOf({ requestModes = new Map(), priorityFactor }: GroupChanges): Record<string, string> {
+  return {
+    ...Object.fromEntries([...requestModes].map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
+    ...(priorityFactor !== undefined && { [`+${PRIORITY_FACTOR}`]: String(priorityFactor) }),
+  };
 }

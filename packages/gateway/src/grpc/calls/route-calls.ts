@@ -9,8 +9,10 @@ const ALL_TYPES = [MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, Mess
 const ADDRESSES_MAX = 16;
 const HOST_CHARS_MAX = 255;
 
-/** The types of messages that a topic accepts. Without the attribute it accepts all, as it does from remoting clients. */
+/** The types of messages that a topic accepts. Without the attribute it accepts all but priorities, which need their levels. */
 export function acceptedTypes({ messageType }: Pick<RoutePart, 'messageType'>): messaging.MessageType[] {
+  // The Node SDK types a message of priority 0 as normal.
+  if (messageType === 'PRIORITY') return [MessageType.PRIORITY, MessageType.NORMAL];
   const type = ALL_TYPES.find((one) => MessageType[one] === messageType);
   return type === undefined ? ALL_TYPES : [type];
 }

@@ -5,7 +5,7 @@ import {
   SysFlag,
   type MessageRecord,
 } from '@ledgermq/protocol';
-import { joinHostPort } from '@ledgermq/protocol/internal';
+import { joinHostPort, JobProperty, priorityIn } from '@ledgermq/protocol/internal';
 import { messaging, timeOf } from '../fields.ts';
 import type { PlainBody } from './plain-body.ts';
 import { isSystemProperty } from './sent-message.ts';
@@ -30,7 +30,8 @@ export function deliveredMessageOf(record: MessageRecord, topic: string, body: P
   const { storeHost, physicalOffset } = record;
   const properties = decodeProperties(record.properties);
   const userProperties: messaging.Property.$Properties[] = [];
-  for (const [name, value] of properties) if (!isSystemProperty(name)) userProperties.push({ name, value });
+  for (const [name, value] of properties)
+    if (!isSystemProperty(name) && name !== JobProperty.PRIORITY) userProperties.push({ name, value });
   const messageGroup = properties.get(MessageProperty.SHARDING_KEY) ?? null;
   const dueMs = Number(properties.get(MessageProperty.TIMER_DELIVER_MS));
   const originTopic = properties.get(MessageProperty.DLQ_ORIGIN_TOPIC);
@@ -55,6 +56,7 @@ export function deliveredMessageOf(record: MessageRecord, topic: string, body: P
       queueId: record.queueId,
       queueOffset: record.queueOffset,
       messageGroup,
+      priority: priorityIn(properties.get(JobProperty.PRIORITY)),
       traceContext: properties.get(MessageProperty.TRACE_CONTEXT) ?? null,
       deadLetterQueue:
         originTopic === undefined
@@ -77,5 +79,6 @@ function typeOf(properties: ReadonlyMap<string, string>): messaging.MessageType 
   if (properties.get(MessageProperty.TRANSACTION_PREPARED) === 'true') return MessageType.TRANSACTION;
   if (properties.has(MessageProperty.TIMER_DELIVER_MS) || properties.has(MessageProperty.DELAY_TIME_LEVEL))
     return MessageType.DELAY;
-  return properties.has(MessageProperty.SHARDING_KEY) ? MessageType.FIFO : MessageType.NORMAL;
+  if (properties.has(MessageProperty.SHARDING_KEY)) return MessageType.FIFO;
+  return properties.has(JobProperty.PRIORITY) ? MessageType.PRIORITY : MessageType.NORMAL;
 }

@@ -1,5 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 import { encodeProperties, MessageProperty, SysFlag, TRANSIENT_PROPERTY_PREFIX } from '@ledgermq/protocol';
+import { JobProperty } from '@ledgermq/protocol/internal';
 import { producerGroupOf } from '../memberships.ts';
 import { bufferOf, messaging, msOf, topicOf } from '../fields.ts';
 import { CallError, Code } from '../status.ts';
@@ -57,6 +58,7 @@ export function sentMessageOf(
   set(MessageProperty.TIMER_DELIVER_MS, deliveryTimeOf(system), Code.ILLEGAL_DELIVERY_TIME);
   set(MessageProperty.TRACE_CONTEXT, system.traceContext, Code.BAD_REQUEST);
   set(MessageProperty.BORN_HOST, system.bornHost, Code.BAD_REQUEST);
+  if (type === MessageType.PRIORITY) set(JobProperty.PRIORITY, system.priority ?? 0, Code.BAD_REQUEST);
   const isHalf = type === MessageType.TRANSACTION;
   if (isHalf) {
     const immunityMs = msOf(system.orphanedTransactionRecoveryDuration) ?? 0;
@@ -82,14 +84,15 @@ export function sentMessageOf(
 function typeOf(system: messaging.SystemProperties.$Properties): messaging.MessageType {
   const { messageType, liteTopic, priority, messageGroup, deliveryTimestamp } = system;
   if (messageType === MessageType.LITE || liteTopic) throw unsupported('lite topics');
-  if (messageType === MessageType.PRIORITY || priority) throw unsupported('priorities of messages');
+
   const types = [
     ...(messageGroup ? [MessageType.FIFO] : []),
     ...(deliveryTimestamp ? [MessageType.DELAY] : []),
     ...(messageType === MessageType.TRANSACTION ? [messageType] : []),
+    ...(messageType === MessageType.PRIORITY || priority ? [MessageType.PRIORITY] : []),
   ];
   if (types.length <= 1) return types[0] ?? MessageType.NORMAL;
-  const text = 'a message group, a delivery time and a transaction exclude each other';
+  const text = 'a message group, a delivery time, a priority and a transaction exclude each other';
   throw new CallError(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, text);
 }
 

@@ -1,0 +1,47 @@
+import type { Logger } from '@ledgermq/platform';
+import { isRetryTopic, SysFlag } from '@ledgermq/protocol';
+import { hasPriorities, JobProperty } from '@ledgermq/protocol/internal';
+import { refused, type Refusal } from '../common/refusal.ts';
+import { initialOf, valueOf, type CompletedProperties } from '../properties/stored-properties.ts';
+import type { SendTarget } from './send-target.ts';
+
+/** Properties that take effect only in a topic that is set up for them. */
+const FEATURES = [
+  {
+    property: JobProperty.PRIORITY,
+    isOn: hasPriorities,
+    remedy: 'has no priorities: create it with priorityLevels, or set message.type=PRIORITY',
+  },
+] as const;
+const INITIALS = FEATURES.reduce((initials, { property }) => initials | initialOf(property, 0), 0);
+const REPORTED_MAX = 1_000;
+
+/**
+ * Finds properties that their topic would ignore. Other clients could always send those, so the message is stored and the log says so,
+ * once for each topic. Only a client that asks for it is refused.
+ */
+export class IgnoredFeatures {
+  readonly #logger: Logger;
+  readonly #reported = new Set<string>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  refusal(
+    { topic, config }: SendTarget,
+    sysFlag: number,
+    { properties, initials, forwarded }: CompletedProperties<string | Buffer>,
+  ): Refusal | null {
+    if ((initials & INITIALS) === 0 || forwarded || isRetryTopic(topic)) return null;
+    for (const { property, isOn, remedy } of FEATURES) {
+      if (isOn(config.attributes) || valueOf(properties.toString(), property) === null) continue;
+      const text = `topic[${topic}] ${remedy}`;
+      if ((sysFlag & SysFlag.NEEDS_FEATURES) !== 0) return refused('message-illegal', text);
+      if (this.#reported.has(text) || this.#reported.size >= REPORTED_MAX) continue;
+      this.#reported.add(text);
+      this.#logger.warn('a property of a message has no effect', { property, reason: text });
+    }
+    return null;
+  }
+}

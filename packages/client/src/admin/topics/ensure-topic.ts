@@ -1,0 +1,225 @@
+import type { MessageQueue } from '@ledgermq/protocol';
+import { hasPriorities, MESSAGE_TYPE, PLACEMENT, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { badOptions } from '../../errors.ts';
+import { nameOf, type Topic } from '../../message/topic.ts';
+import { AccessDeniedException } from '../../network/access-denied.ts';
+import type { BrokerRequests } from '../../network/broker-requests.ts';
+import type { RouteLookup } from '../../network/route-cache.ts';
+import { growTopic, isRetiring } from '../../network/topic-growth.ts';
+import type { Logger } from '../../options/config.ts';
+import { requireNames, type Names } from '../../options/option-names.ts';
+import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
+import { NotFoundError, notPossible } from '../errors.ts';
+import { guardGrowth } from './key-guards.ts';
+import { homeOfTopic } from './placement.ts';
+import { planQueues } from './queue-plan.ts';
+import type { TopicOnBroker, Topics } from './topics.ts';
+
+/** Options of `ensureTopic`. A setting that is not given keeps its value. */
+export interface EnsureTopicOptions {
+  /**
+   * Minimum number of queues in the whole cluster, from 1. The command line and the HTTP API count them per
+   * broker group instead. Default 8.
+   */
+  readonly queues?: number | undefined;
+  /**
+   * Keeps all queues in one broker group, within which priorities and deduplication are exact. The topic fails over like any other,
+   * and has the throughput of that group. False spreads a new topic. Default: true for a new topic with
+   * `priorityLevels`; otherwise false.
+   */
+  readonly oneBrokerGroup?: boolean | undefined;
+  /** Keeps the topic in the broker group of this one, which must have `oneBrokerGroup` itself. Default: none. */
+  readonly colocateWith?: string | Topic<unknown> | undefined;
+  /**
+   * Lets messages have a `priority` from 0 to this number less one. Each level is a queue, so this replaces `queues`. From 2 to 256.
+   * Default: the topic has no priorities.
+   */
+  readonly priorityLevels?: number | undefined;
+}
+
+const OPTIONS: Names<EnsureTopicOptions> = {
+  queues: true,
+  oneBrokerGroup: true,
+  colocateWith: true,
+  priorityLevels: true,
+};
+const DEFAULT_QUEUES = 8;
+/** RocketMQ's limit for one topic of a broker. */
+const QUEUES_MAX = 65_535;
+export const PRIORITY_LEVELS_MAX = 256;
+
+export interface TopicGrowthParts {
+  readonly cluster: Cluster;
+  readonly topics: Topics;
+  readonly logger: Logger;
+}
+
+/** One call of `ensureTopic`. It only adds queues and sets attributes, so any number of them may run at once. */
+export class TopicGrowth {
+  readonly #parts: TopicGrowthParts;
+  readonly #topic: string;
+  readonly #options: EnsureTopicOptions;
+  readonly #queues: number;
+  /** Those that the options ask for, without the placement. */
+  readonly #features: Readonly<Record<string, string>>;
+  /** Broker groups that have refused, because they are retiring. */
+  readonly #retiring: string[] = [];
+
+  /** @throws MQClientException for invalid options */
+  constructor(parts: TopicGrowthParts, topic: string, options: EnsureTopicOptions) {
+    requireNames(options, OPTIONS);
+    const { queues = DEFAULT_QUEUES, priorityLevels, oneBrokerGroup, colocateWith } = options;
+    requireCount('queues', queues, 1, QUEUES_MAX);
+    requireCount('priorityLevels', priorityLevels, 2, PRIORITY_LEVELS_MAX);
+    if (priorityLevels !== undefined && options.queues !== undefined)
+      throw badOptions('priorityLevels replaces queues: each level is a queue');
+    if (oneBrokerGroup !== undefined && typeof oneBrokerGroup !== 'boolean')
+      throw badOptions(`oneBrokerGroup must be true or false, not ${String(oneBrokerGroup)}`);
+    if (colocateWith !== undefined && oneBrokerGroup === false)
+      throw badOptions('colocateWith keeps a topic in one broker group, so oneBrokerGroup cannot be false');
+    this.#parts = parts;
+    this.#topic = topic;
+    this.#options = options;
+    this.#queues = queues;
+    this.#features = { ...(priorityLevels !== undefined && { [MESSAGE_TYPE]: 'PRIORITY' }) };
+  }
+
+  /** Returns the queues that producers find. The share of a broker that is retiring goes to the others. */
+  async run(running: Brokers): Promise<readonly MessageQueue[]> {
+    const { cluster } = this.#parts;
+    const topic = this.#topic;
+    const brokers = running.filter((brokerName) => !this.#retiring.includes(brokerName));
+    const found = await cluster.routes.lookUp(topic);
+    const before = found.route?.publishQueues ?? [];
+    const hasWishes = Object.keys(this.#features).length > 0 || this.#asksForOne;
+    if (!hasWishes && before.length >= this.#queues) return before;
+    // Keys cannot move in order without these groups. One whose topics are unknown must not prevent new topics.
+    const down = [...found.absent].filter(([, count]) => (count === null ? found.route !== null : count > 0));
+    const places = await this.#placesOf(topic, before);
+    const home = down.length > 0 && places.length === 0 ? null : await this.#home(found, places, brokers);
+    const attributes = { ...this.#features, ...(home !== null && { [PLACEMENT]: 'single' }) };
+    const counts = new Map(places.map(({ brokerName, config }) => [brokerName, config.writeQueueNums]));
+    const plan = this.#plan(home === null ? brokers : [home], before, places, counts);
+    const outdated = places.filter(({ config }) =>
+      Object.entries(attributes).some(([name, value]) => config.attributes[name] !== value),
+    );
+    if (down.length > 0) {
+      const queues = down.reduce((sum, [, count]) => sum + (count ?? 0), before.length);
+      const details = { down: down.map(([brokerName]) => brokerName) };
+      if (outdated.length > 0)
+        this.#warn(details, 'a topic keeps its settings in broker groups that are down');
+      else if (plan.size > 0 && queues < this.#queues)
+        this.#warn(details, 'a topic gets no more queues while one of its broker groups is down');
+      plan.clear();
+    }
+    if (plan.size > 0 && found.route !== null && !(await guardGrowth(cluster, found.route, [...plan.keys()])))
+      this.#warn(
+        {},
+        'a topic gets more queues, and these brokers cannot keep the order of its sharding keys',
+      );
+    for (const { brokerName } of outdated)
+      plan.set(brokerName, plan.get(brokerName) ?? counts.get(brokerName) ?? 1);
+    if (plan.size === 0) return before;
+    if (!(await this.#grow(plan, attributes, brokers))) return this.run(running);
+    return (await cluster.routes.refresh(topic))?.publishQueues ?? [];
+  }
+
+  get #asksForOne(): boolean {
+    return this.#options.oneBrokerGroup === true || this.#options.colocateWith !== undefined;
+  }
+
+  /** The one broker group of the topic; null if it is spread. */
+  async #home(
+    { route }: RouteLookup,
+    places: readonly TopicOnBroker[],
+    brokers: Brokers,
+  ): Promise<string | null> {
+    const topic = this.#topic;
+    const { colocateWith, oneBrokerGroup = Object.keys(this.#features).length > 0 } = this.#options;
+    const wanted = colocateWith === undefined ? null : await this.#homeOfOther(nameOf(colocateWith));
+    const [own, ...others] = brokersOf(route?.publishQueues ?? []);
+    if (own === undefined)
+      return (
+        wanted ?? (oneBrokerGroup ? homeOfTopic(this.#parts.cluster, topic, brokers, this.#retiring) : null)
+      );
+    if (this.#asksForOne && (others.length > 0 || (wanted ?? own) !== own)) {
+      const where = [own, ...others].join(', ');
+      throw notPossible(
+        `${topic} has queues in ${where}, and cannot move to ${wanted ?? 'one broker group'}: use a new topic`,
+      );
+    }
+    const stays = this.#asksForOne || places.some(({ config }) => staysInOneBrokerGroup(config.attributes));
+    return stays && others.length === 0 ? own : null;
+  }
+
+  async #homeOfOther(other: string): Promise<string> {
+    const route = await this.#parts.cluster.routes.refresh(other);
+    if (route === null) throw new NotFoundError('topic', other);
+    const [home, ...others] = await this.#parts.topics.find(other, brokersOf(route.publishQueues));
+    if (home !== undefined && others.length === 0 && staysInOneBrokerGroup(home.config.attributes))
+      return home.brokerName;
+    throw notPossible(`colocateWith needs a topic with oneBrokerGroup, and ${other} is none`);
+  }
+
+  /** The new number of queues of each broker group that needs more. */
+  #plan(
+    brokers: Brokers,
+    before: readonly MessageQueue[],
+    places: readonly TopicOnBroker[],
+    counts: ReadonlyMap<string, number>,
+  ): Map<string, number> {
+    const { priorityLevels } = this.#options;
+    if (priorityLevels === undefined)
+      return places.some(({ config }) => hasPriorities(config.attributes))
+        ? new Map()
+        : planQueues(brokers, before, this.#queues);
+    const holders = before.length > 0 ? brokersOf(before) : brokers;
+    const short = holders.filter((brokerName) => (counts.get(brokerName) ?? 0) < priorityLevels);
+    return new Map(short.map((brokerName) => [brokerName, priorityLevels]));
+  }
+
+  /** Returns false if a broker group is retiring, and another can take its place. */
+  async #grow(
+    plan: ReadonlyMap<string, number>,
+    attributes: Readonly<Record<string, string>>,
+    brokers: Brokers,
+  ): Promise<boolean> {
+    const requests: Pick<BrokerRequests, 'request'> = {
+      request: (brokerName, { code, extFields }, limits) =>
+        this.#parts.cluster.askBroker(brokerName, code, extFields, limits),
+    };
+    const usable = new Set(brokers);
+    const growing = [...plan].map(([brokerName, count]) =>
+      growTopic(requests, brokerName, this.#topic, count, { attributes }).catch((error: unknown) => {
+        if (!isRetiring(error) || usable.size === 1 || !usable.delete(brokerName)) throw error;
+        this.#retiring.push(brokerName);
+      }),
+    );
+    await Promise.all(growing);
+    return usable.size === brokers.length;
+  }
+
+  /** Brokers of earlier releases, whose topics have none of the features, show a topic only to a user with `Get`. */
+  async #placesOf(topic: string, queues: readonly MessageQueue[]): Promise<TopicOnBroker[]> {
+    try {
+      return await this.#parts.topics.find(topic, brokersOf(queues));
+    } catch (error) {
+      if (
+        error instanceof AccessDeniedException &&
+        Object.keys(this.#features).length === 0 &&
+        !this.#asksForOne
+      )
+        return [];
+      throw error;
+    }
+  }
+
+  #warn(details: object, text: string): void {
+    this.#parts.logger.warn({ topic: this.#topic, ...details }, text);
+  }
+}
+
+function requireCount(name: string, value: number | undefined, min: number, max: number): void {
+  if (value !== undefined && !(Number.isInteger(value) && value >= min && value <= max))
+    throw badOptions(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
+}
