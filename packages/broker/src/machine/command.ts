@@ -3,6 +3,7 @@ import { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
 import { normalizeAttributes } from './attributes.ts';
 import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
+import { keysToProto, readKeys, type RecordKey } from './entry-keys.ts';
 import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
 import { encode, ListReader, plain, type Plain } from './proto-fields.ts';
@@ -136,6 +137,11 @@ export function encodeTimers(timers: ReadonlyMap<number, RecordTimer>): Uint8Arr
   return encode(proto.CommandBatch, { version: WAITING_VERSION, timers: timersToProto(timers) });
 }
 
+/** Encodes the deduplication keys of an entry's records, by position. It leaves the version as it is. */
+export function encodeKeys(keys: ReadonlyMap<number, RecordKey>): Uint8Array {
+  return encode(proto.CommandBatch, { deduplicationKeys: keysToProto(keys) });
+}
+
 /** Encodes the time of an entry, to be concatenated with its commands. It leaves their version as it is. */
 export function encodeTime(time: number): Uint8Array {
   return encode(proto.CommandBatch, { time });
@@ -168,11 +174,13 @@ export interface CommandBatch {
   readonly senders: Senders | null;
   /** Null in entries whose records can all be consumed at once. */
   readonly timers: EntryTimers | null;
+  /** By position; null if no record has one. */
+  readonly keys: ReadonlyMap<number, RecordKey> | null;
 }
 
 /** @throws BrokerError ENTRY_INVALID if the bytes cannot be decoded or have an unknown version */
 export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
-  const { version, commands, senders, atomic, timers } = decodeProto(bytes);
+  const { version, commands, senders, atomic, timers, deduplicationKeys } = decodeProto(bytes);
   if (version < 1) throw new BrokerError('ENTRY_INVALID', 'the commands of an entry have no version');
   requireSupported(clusterVersionOf(version), 'ENTRY_INVALID');
   return {
@@ -180,6 +188,7 @@ export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
     senders: senders ? new Senders(senders) : null,
     atomic,
     timers: timers ? new EntryTimers(timers) : null,
+    keys: deduplicationKeys ? readKeys(deduplicationKeys) : null,
   };
 }
 

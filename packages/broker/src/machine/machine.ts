@@ -9,6 +9,7 @@ import {
 } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, EntryKind, entryBody, type Entry } from '@ledgermq/raft';
 import { BrokerError } from '../errors.ts';
+import type { RecordKey } from './entry-keys.ts';
 import type { Arrivals } from './tables/arrivals.ts';
 import { atomicRefusal } from './atomic-entry.ts';
 import { ClusterVersion } from './cluster-version.ts';
@@ -67,6 +68,8 @@ export class BrokerMachine extends Tables {
   #membership: Buffer | null = null;
   /** Topic of the last record. Most records of an entry belong to few topics. */
   #lastTopic: Topic | null = null;
+  /** The deduplication keys of the entry that is being applied. */
+  #keys: ReadonlyMap<number, RecordKey> | null = null;
 
   /** @param countedFrom only messages with this store time or a later one count as received. */
   constructor(stores: MachineStores, countedFrom = 0) {
@@ -135,6 +138,7 @@ export class BrokerMachine extends Tables {
     }
     this.#repeated.enterEntry(batch?.senders ?? null);
     this.waiting.enterEntry(entry, batch);
+    this.#keys = batch?.keys ?? null;
     const replies =
       batch === null ? NO_REPLIES : batch.commands.map((command) => this.#applyCommand(command, entry));
     this.#lastTopic = null;
@@ -284,6 +288,13 @@ export class BrokerMachine extends Tables {
         return;
       }
     }
+    const key = this.#keys?.get(this.outcomes.count);
+    const keeper = key === undefined ? undefined : this.topics.topic(destination ?? topicName);
+    const first = key === undefined || keeper === undefined ? null : this.deduplicationKeys.find(keeper, key);
+    if (first !== null) {
+      this.outcomes.add(RecordFate.KEY_KNOWN, first.queueId, first.queueOffset, first.address);
+      return;
+    }
     const timer = this.waiting.timerOf(this.outcomes.count);
     // A half message waits for its producer first, so its transaction keeps the timer.
     const due = timer === null || holdsTransactions(topicName) ? null : timer.due;
@@ -300,6 +311,8 @@ export class BrokerMachine extends Tables {
       this.#repeated.remember(topic.number, frame, properties, number, queueOffset, address, storeTimestamp);
     }
     consumeQueues.append(number, queueOffset, address, size, tagsCode, storeTimestamp);
+    if (key !== undefined && keeper !== undefined)
+      this.deduplicationKeys.add(keeper, key, queueOffset, address, this.topics);
     if (due !== null) this.waiting.add(due, address, frame, properties);
     if (step !== null) {
       this.transactions.stored(step, topicName, frame, at, parts, address, queueOffset, timer);

@@ -11,6 +11,8 @@ export const RecordFate = {
   TOO_MANY_TRANSACTIONS: 4,
   /** The record would commit a transaction that has ended already. */
   TRANSACTION_ENDED: 5,
+  /** Another message had its deduplication key; the position is that of the other one. */
+  KEY_KNOWN: 6,
 } as const;
 
 export type RecordFate = (typeof RecordFate)[keyof typeof RecordFate];

@@ -2,6 +2,7 @@ import type { ConsumeQueueStore, DedupWindow, TimerIndex } from '@ledgermq/store
 import { ClusterVersion } from './cluster-version.ts';
 import { ConfigurationTable } from './tables/configuration.ts';
 import { ConsumerOffsetTable } from './tables/consumer-offsets.ts';
+import { DeduplicationKeyTable } from './tables/deduplication/key-table.ts';
 import { DeletedLetterTable } from './tables/deleted-letters.ts';
 import { KeyEpochTable } from './tables/key-epochs.ts';
 import { LeaseTable } from './tables/leases/lease-table.ts';
@@ -46,6 +47,10 @@ export class Tables {
   readonly unanswered: UnansweredSends = new UnansweredSends();
   readonly retirement: RetirementTable = new RetirementTable();
   readonly acceptedMessages: Receipts = this.retirement.accepted;
+  /** It holds as many keys as the window holds messages, so both follow the memory budget. */
+  readonly deduplicationKeys: DeduplicationKeyTable = new DeduplicationKeyTable(
+    () => this.windowSize.messages,
+  );
   readonly offsets: ConsumerOffsetTable;
   /** Messages that are delivered later. */
   readonly waiting: WaitingRecords;

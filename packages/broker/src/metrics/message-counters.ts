@@ -22,6 +22,8 @@ export class MessageCounters {
   readonly deadLetters: SeriesTable = new SeriesTable();
   /** Leased messages that were deleted before they were acknowledged. */
   readonly lostLeases: SeriesTable = new SeriesTable();
+  /** Messages that were not stored because of their deduplication key, by topic. */
+  readonly keyDuplicates: SeriesTable = new SeriesTable();
   /** Duration of successful sends, by RocketMQ's label `request_code`. */
   readonly sendMs: Readonly<Record<'send_message' | 'send_message_v2' | 'send_batch_message', Buckets>> = {
     send_message: new Buckets(SEND_MS),
@@ -56,7 +58,14 @@ export class MessageCounters {
   /** See `SeriesTable.sweep`. */
   sweep(): void {
     const now = this.#clock.monotonic();
-    for (const table of [this.sent, this.pulled, this.retries, this.deadLetters, this.lostLeases])
+    for (const table of [
+      this.sent,
+      this.pulled,
+      this.retries,
+      this.deadLetters,
+      this.lostLeases,
+      this.keyDuplicates,
+    ])
       table.sweep(now);
   }
 }

@@ -40,6 +40,8 @@ export type SendOutcome =
       readonly physicalOffset: number;
       /** Whether the message had been stored before; the position is that of the stored one. */
       readonly duplicate: boolean;
+      /** Set if the stored one is another message, which has the same deduplication key. */
+      readonly keyKnown?: true;
     }
   | Refused
   | OutcomeUnknown;

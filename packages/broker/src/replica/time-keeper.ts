@@ -11,7 +11,10 @@ const RECORD_MS = 5_000;
 const WALL_JUMP_MS = 100;
 
 export interface TimeKeeperPorts {
-  readonly machine: Pick<BrokerMachine, 'clusterVersion' | 'waiting' | 'transactions' | 'leases'>;
+  readonly machine: Pick<
+    BrokerMachine,
+    'clusterVersion' | 'waiting' | 'transactions' | 'leases' | 'deduplicationKeys'
+  >;
   readonly proposer: Pick<Proposer, 'propose'>;
   /** Ids of the other members. */
   readonly others: () => readonly string[];
@@ -76,8 +79,15 @@ export class TimeKeeper {
   }
 
   get #waiting(): boolean {
-    const { waiting, transactions, leases } = this.#ports.machine;
-    return waiting.size + transactions.openCount + transactions.parkedCount + leases.count > 0;
+    const { waiting, transactions, leases, deduplicationKeys } = this.#ports.machine;
+    return (
+      waiting.size +
+        transactions.openCount +
+        transactions.parkedCount +
+        leases.count +
+        deduplicationKeys.count >
+      0
+    );
   }
 
   #record(state: ClockState): void {

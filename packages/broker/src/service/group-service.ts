@@ -50,6 +50,7 @@ import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
 import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
+import { keyExpiry } from './send/deduplication-key.ts';
 import { HeldMessages } from './send/held-messages.ts';
 import { KeyFence } from './send/key-fence.ts';
 import { RetriedSends } from './send/retries/retried-sends.ts';
@@ -293,6 +294,7 @@ export class GroupService {
       idleGroups,
       this.inheritance,
       new MessageExpiry(replica),
+      keyExpiry(replica),
       messages,
       this.timerDelivery,
       delayedBytes,

@@ -25,6 +25,7 @@ const KEYS: Buffer = Buffer.from('KEYS');
 const UNIQ_KEY: Buffer = Buffer.from('UNIQ_KEY');
 const SHARDING_KEY: Buffer = Buffer.from(MessageProperty.SHARDING_KEY);
 const PRIORITY: Buffer = Buffer.from(JobProperty.PRIORITY);
+const DEDUPLICATION_KEY: Buffer = Buffer.from(JobProperty.DEDUPLICATION_KEY);
 const RETRY_TOPIC: Buffer = Buffer.from('RETRY_TOPIC');
 /** Offset of the physical offset in a record. */
 const PHYSICAL_OFFSET_AT = 28;
@@ -153,6 +154,11 @@ export class MessageExt<T = Buffer> {
   /** The priority with which it was sent. */
   get priority(): number | undefined {
     return priorityIn(this.#property(PRIORITY)) ?? undefined;
+  }
+
+  /** The key by which its topic recognises duplicates. */
+  get deduplicationKey(): string | undefined {
+    return this.#property(DEDUPLICATION_KEY);
   }
 
   /** All properties, including those defined by the protocol. */

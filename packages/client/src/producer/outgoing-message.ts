@@ -6,7 +6,7 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { deflateSync } from 'node:zlib';
-import { JobProperty, priorityIn } from '@ledgermq/protocol/internal';
+import { JobProperty, priorityIn, deduplicationKeyFault } from '@ledgermq/protocol/internal';
 import { asError, MQClientException } from '../errors.ts';
 import type { Names } from '../options/option-names.ts';
 
@@ -36,6 +36,11 @@ export interface MessageDetails {
    * needs `priorityLevels`, and the message must have no sharding key. Default 0.
    */
   readonly priority?: number | undefined;
+  /**
+   * Of the messages with this key, the topic stores only the first within its `deduplicationWindow`. Later sends succeed with the place of
+   * that one. Up to 1024 bytes; not for transactions. Default: none.
+   */
+  readonly deduplicationKey?: string | undefined;
   /** Application-defined int32. Default 0. */
   readonly flag?: number | undefined;
   /** Delivers the message after the delay of this level in the nodes' setting `messageDelayLevel`, from 1. Default: at once. */
@@ -73,6 +78,7 @@ export const MESSAGE_NAMES: Names<MessageInit> = {
   messageQueue: true,
   shardingKey: true,
   priority: true,
+  deduplicationKey: true,
   flag: true,
   delayTimeLevel: true,
   delayTimeMs: true,
@@ -89,6 +95,8 @@ export interface OutgoingMessage {
   readonly flag: number;
   readonly sysFlag: number;
   readonly bornTimestamp: number;
+  /** Whether it has a deduplication key. */
+  readonly deduplicated?: boolean;
   /** Brokers accept delayed messages only one by one. */
   readonly delayed: boolean;
 }
@@ -176,6 +184,7 @@ export function encodeMessage(
     flag,
     sysFlag,
     bornTimestamp: now,
+    deduplicated: message.deduplicationKey !== undefined,
     delayed: delay !== '',
   };
 }
@@ -239,7 +248,18 @@ function mayShrink(body: Buffer): boolean {
 }
 
 /** The properties that take effect only in a topic that is set up for them. */
-function encodeFeatures({ priority, shardingKey }: MessageInit): string {
+function encodeFeatures(message: MessageInit): string {
+  return encodePriority(message) + encodeDeduplicationKey(message);
+}
+
+function encodeDeduplicationKey({ deduplicationKey: key }: MessageInit): string {
+  if (key === undefined) return '';
+  const fault = typeof key === 'string' ? deduplicationKeyFault(key) : 'a deduplication key must be a string';
+  if (fault !== null) throw badMessage(fault);
+  return property(JobProperty.DEDUPLICATION_KEY, key);
+}
+
+function encodePriority({ priority, shardingKey }: MessageInit): string {
   if (priority === undefined) return '';
   if (typeof priority !== 'number' || priorityIn(String(priority)) === null)
     throw badMessage(`the priority ${priority} is not a whole number from 0`);

@@ -13,7 +13,7 @@ export interface QueueSelectorPorts {
 }
 
 /**
- * Chooses the queue of each message: the one the caller names, the one its sharding key hashes to, or else all queues in
+ * Chooses the queue of each message: the one the caller names, the one its sharding key or deduplication key hashes to, or else all queues in
  * turn.
  */
 export class QueueSelector {
@@ -34,8 +34,9 @@ export class QueueSelector {
     if (message.messageQueue !== undefined) return canonicalQueue(route, message.messageQueue);
     const queues = queuesFor(route, isKeyed(message, selector));
     if (selector !== undefined) return canonicalQueue(route, selector(queues, message));
-    if (message.shardingKey !== undefined) {
-      const queue = queueOfShardingKey(queues, message.shardingKey);
+    const key = hashedKeyOf(message);
+    if (key !== undefined) {
+      const queue = queueOfShardingKey(queues, key);
       if (queue !== undefined) return queue;
     }
     return this.#onePerTurn ? this.#turnQueue(route) : this.next(route);
@@ -72,9 +73,14 @@ export class QueueSelector {
   }
 }
 
-/** Whether the queue of the message follows from its sharding key, or from a selector, which usually hashes a key too. */
+/** The key that decides where a message goes. Only the broker group that has seen a deduplication key can recognise it. */
+export function hashedKeyOf({ shardingKey, deduplicationKey }: MessageInit): string | undefined {
+  return shardingKey ?? deduplicationKey;
+}
+
+/** Whether the queue of the message follows from a key, or from a selector, which usually hashes a key too. */
 export function isKeyed(message: MessageInit, selector?: MessageQueueSelector): boolean {
-  return (message.shardingKey !== undefined || selector !== undefined) && message.messageQueue === undefined;
+  return (hashedKeyOf(message) !== undefined || selector !== undefined) && message.messageQueue === undefined;
 }
 
 export function queuesFor(route: TopicRoute, keyed: boolean): readonly MessageQueue[] {
@@ -83,7 +89,7 @@ export function queuesFor(route: TopicRoute, keyed: boolean): readonly MessageQu
 
 /** Whether a retry must go to the same queue. */
 export function isQueueFixed(message: MessageInit, selector: MessageQueueSelector | undefined): boolean {
-  return message.messageQueue !== undefined || selector !== undefined || message.shardingKey !== undefined;
+  return message.messageQueue !== undefined || selector !== undefined || hashedKeyOf(message) !== undefined;
 }
 
 export function noRoute(topic: string): MQClientException {

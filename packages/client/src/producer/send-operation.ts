@@ -44,6 +44,11 @@ export interface SendResult {
   readonly attempts: number;
   /** The handle for `recall`, if the message has an individual delivery time. */
   readonly recallHandle?: string;
+  /**
+   * Set for a message with a `deduplicationKey`. True if another message had the key first: this one was not stored, and `offsetMsgId`,
+   * `messageQueue` and `queueOffset` are those of the other.
+   */
+  readonly duplicate?: boolean;
 }
 
 /** A pending message, and the callbacks for its result. */
@@ -66,6 +71,8 @@ export interface SendOperationPorts extends AttemptPorts {
   /** Another queue for a message that was certainly not stored on `failed`; null if there is none. */
   readonly otherQueue: (topic: string, failed: string) => MessageQueue | null;
   readonly isStopped: () => boolean;
+  /** A broker has stored a message without looking up its deduplication key. */
+  readonly keyIgnored: (brokerName: string) => void;
 }
 
 /** Connect timeout for a replica. */
@@ -166,7 +173,8 @@ export class SendOperation implements AttemptOwner {
   answered(attempt: Attempt, frame: Frame, decoded: RemotingCommand | null): void {
     this.#end(attempt);
     if (this.#settled) return;
-    const isPlain = decoded === null && this.#sends.length === 1 && this.#sends[0]?.message.delayed !== true;
+    const { delayed, deduplicated = false } = (this.#sends[0] as PendingSend).message;
+    const isPlain = decoded === null && this.#sends.length === 1 && !delayed && !deduplicated;
     const scanned = isPlain ? scanSendResponse(frame) : null;
     if (scanned !== null) this.#resolveOne(scanned);
     else if (!this.#takeAnswer(decoded ?? decodeCommand(frame), attempt)) this.#goOn();
@@ -490,6 +498,8 @@ export class SendOperation implements AttemptOwner {
 
     const attempts = this.#attemptsMade();
     for (const [i, send] of this.#sends.entries()) {
+      const duplicate = send.message.deduplicated === true ? (answer.duplicates?.[i] ?? null) : undefined;
+      if (duplicate === null) this.#ports.keyIgnored(this.#queue.brokerName);
       send.resolve({
         sendStatus: answer.status,
         msgId: send.message.uniqKey,
@@ -498,6 +508,7 @@ export class SendOperation implements AttemptOwner {
         queueOffset: answer.queueOffsets[i] ?? -1,
         attempts,
         ...(answer.recallHandle === null ? {} : { recallHandle: answer.recallHandle }),
+        ...(typeof duplicate === 'boolean' && { duplicate }),
       });
     }
   }

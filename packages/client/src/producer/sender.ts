@@ -93,6 +93,7 @@ export class Sender {
   #trace: MessageTrace | null = null;
   #started = false;
   #warnedOfTag = false;
+  #warnedOfKey = false;
   #stopping: Promise<void> | null = null;
   #stopListening: () => void = noop;
 
@@ -139,6 +140,11 @@ export class Sender {
       random,
       otherQueue: (topic, failed) => this.#queues.onOtherBroker(routes.peek(topic), failed),
       isStopped: () => stopped.aborted,
+      keyIgnored: (brokerName) => {
+        const text = 'a broker ignores deduplication keys: it is RocketMQ, or a release before 0.2.0';
+        if (!this.#warnedOfKey) this.config.logger.warn({ brokerName }, text);
+        this.#warnedOfKey = true;
+      },
     };
     const ship = (queue: MessageQueue, sends: readonly PendingSend[]): void =>
       new SendOperation(this.#ports, queue, sends).start(clock.monotonic());

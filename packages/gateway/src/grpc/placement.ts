@@ -37,17 +37,25 @@ export class Placement {
     this.#recentSince = clock.monotonic();
   }
 
-  /** The place for an attempt. @throws CallError if the topic has no queue to write to */
-  place(route: Route, messageId: string, messageGroup: string | null): Place {
+  /**
+   * The place for an attempt. Like a message group, a deduplication key has its broker group, whether or not that has a master.
+   *
+   * @throws CallError if the topic has no queue to write to
+   */
+  place(
+    route: Route,
+    messageId: string,
+    messageGroup: string | null,
+    deduplicationKey: string | null = null,
+  ): Place {
     const key = keyOf(route.topic, messageId, messageGroup);
     let place = this.#recent.get(key) ?? this.#older.get(key);
     if (place === undefined) {
       const writable = route.stored.filter(({ writeQueues }) => writeQueues > 0);
       if (writable.length === 0) throw new CallError(Code.FORBIDDEN, `topic ${route.topic} is not writable`);
+      const hashed = messageGroup ?? deduplicationKey;
       place =
-        messageGroup === null
-          ? this.#byId(writable, messageId)
-          : { ...placeOfKey(writable, messageGroup), attempts: 0 };
+        hashed === null ? this.#byId(writable, messageId) : { ...placeOfKey(writable, hashed), attempts: 0 };
       if (this.#recent.size >= REMEMBERED_MAX) this.#age();
       this.#recent.set(key, place);
     }

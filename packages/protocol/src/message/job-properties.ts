@@ -2,9 +2,22 @@
 export const JobProperty = {
   /** RocketMQ's: a decimal number from 0. */
   PRIORITY: '_SYS_MSG_PRIORITY_',
+  /** Of the messages with equal values, a topic with a deduplication window stores only the first. */
+  DEDUPLICATION_KEY: 'DEDUP_KEY',
 } as const;
 
 /** Null unless the text is a priority. */
 export function priorityIn(text: string | null | undefined): number | null {
   return /^\d{1,10}$/.test(text ?? '') && Number(text) < 2 ** 31 ? Number(text) : null;
+}
+
+export const DEDUPLICATION_KEY_BYTES_MAX = 1_024;
+
+/** Null if the key is valid. Invalid text reaches a broker as U+FFFD, which would make different keys equal. */
+export function deduplicationKeyFault(key: string): string | null {
+  if (key === '' || Buffer.byteLength(key) > DEDUPLICATION_KEY_BYTES_MAX)
+    return `a deduplication key must have 1 to ${DEDUPLICATION_KEY_BYTES_MAX} bytes`;
+  return /[\uFFFD\p{Cs}]/u.test(key)
+    ? 'a deduplication key must be valid Unicode text, without U+FFFD'
+    : null;
 }

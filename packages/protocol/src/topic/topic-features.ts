@@ -4,6 +4,10 @@ type Attributes = Readonly<Record<string, string>>;
 export const MESSAGE_TYPE = 'message.type';
 /** With the value `single`, the topic stays in one broker group. Clients and tools follow it; brokers only keep it. */
 export const PLACEMENT = 'placement';
+/** For how long the topic remembers a deduplication key: a number with the unit s, m, h or d. With 0 it ignores keys. */
+export const DEDUPLICATION_WINDOW = 'deduplication.window';
+export const DEDUPLICATION_WINDOW_MS_MAX: number = 30 * 86_400_000;
+const UNITS_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
 /** The attribute of a consumer group: the percentage of its receives that begin at the highest level. */
 export const PRIORITY_FACTOR = 'priority.factor';
 
@@ -18,4 +22,24 @@ export function staysInOneBrokerGroup(attributes: Attributes): boolean {
 /** @param attributes those of a consumer group */
 export function priorityFactorOf(attributes: Attributes): number {
   return Number(attributes[PRIORITY_FACTOR] ?? 100);
+}
+
+export function isDeduplicationWindow(value: string): boolean {
+  return value === '0' || deduplicationWindowMs({ [DEDUPLICATION_WINDOW]: value }) !== null;
+}
+
+/** Null if the topic ignores deduplication keys. */
+export function deduplicationWindowMs(attributes: Attributes): number | null {
+  const value = attributes[DEDUPLICATION_WINDOW];
+  if (value === undefined) return null;
+  const [, count = '0', unit = ''] = /^(\d{1,7})([smhd])$/.exec(value) ?? [];
+  const ms = Number(count) * (UNITS_MS[unit] ?? 0);
+  return ms > 0 && ms <= DEDUPLICATION_WINDOW_MS_MAX ? ms : null;
+}
+
+/** The value of the attribute. @param ms is rounded up to seconds; null to ignore keys */
+export function deduplicationWindowValue(ms: number | null): string {
+  if (ms === null) return '0';
+  const [unit = 's', unitMs = 1_000] = Object.entries(UNITS_MS).find(([, size]) => ms % size === 0) ?? [];
+  return `${Math.ceil(ms / unitMs)}${unit}`;
 }

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { ledgermq } from '#generated/command.js';
+import type { RecordKey } from '../entry-keys.ts';
 import type { RecordTimer } from '../entry-timers.ts';
 import { readUint64 } from '../proto-fields.ts';
 
@@ -19,6 +20,8 @@ export interface RecordSender {
   readonly contentKey?: Buffer;
   /** Set for a record that is delivered later. */
   readonly timer?: RecordTimer;
+  /** Set for a record that is stored only if its topic does not remember this key. */
+  readonly key?: RecordKey;
 }
 
 /** Sender of records that the broker creates. No client retries them. */

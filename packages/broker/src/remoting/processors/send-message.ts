@@ -65,7 +65,7 @@ function messageOf(header: SendHeader, version: number): SentMessage {
 }
 
 function answerOne(result: SendResult, context: RequestContext): void {
-  if (result.type === 'stored' && result.replication !== 'ok') {
+  if (result.type === 'stored' && (result.replication !== 'ok' || result.keyKnown !== null)) {
     answerStored([result], result.uniqKey, context);
   } else if (result.type === 'stored') {
     context.respondFrame(() =>
@@ -82,7 +82,7 @@ function answerOne(result: SendResult, context: RequestContext): void {
 }
 
 function answerRecallable(
-  { messageId, queueId, queueOffset, uniqKey, physicalOffset, replication }: StoredMessage,
+  { messageId, queueId, queueOffset, uniqKey, physicalOffset, replication, keyKnown }: StoredMessage,
   timestamp: number,
   topic: string,
   brokerName: string,
@@ -90,7 +90,8 @@ function answerRecallable(
 ): void {
   const handle = encodeRecallHandle({ topic, brokerName, timestamp, messageId: uniqKey, physicalOffset });
   const reply = { msgId: messageId, queueId, queueOffset, transactionId: uniqKey };
-  context.respond(CODES[replication], { extFields: sendResponseFields(reply, handle) });
+  const details = encodeSendDetails({ queueIds: null, duplicates: keyKnown === null ? null : [keyKnown] });
+  context.respond(CODES[replication], { extFields: { ...details, ...sendResponseFields(reply, handle) } });
 }
 
 function answerBatch(result: BatchResult, context: RequestContext): void {
@@ -117,11 +118,14 @@ function answerStored(
   const queueIds = stored.every(({ queueId }) => queueId === first.queueId)
     ? null
     : stored.map(({ queueId }) => queueId);
-  if (first.replication === 'ok' && queueIds === null) {
+  const duplicates = stored.every(({ keyKnown }) => keyKnown === null)
+    ? null
+    : stored.map(({ keyKnown }) => keyKnown === true);
+  if (first.replication === 'ok' && queueIds === null && duplicates === null) {
     context.respondFrame(() => sendResponseTemplate(context.identity, reply));
     return;
   }
-  const extFields = { ...encodeSendDetails({ queueIds }), ...sendResponseFields(reply) };
+  const extFields = { ...encodeSendDetails({ queueIds, duplicates }), ...sendResponseFields(reply) };
   context.respond(CODES[first.replication], { extFields });
 }
 

@@ -1,6 +1,7 @@
 import { recordSysFlag, SysFlag } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, allocateFrame } from '@ledgermq/raft';
-import { encodeSenders, encodeTimers, encodeTraits } from '../../machine/command.ts';
+import { encodeSenders, encodeTimers, encodeTraits, encodeKeys } from '../../machine/command.ts';
+import type { RecordKey } from '../../machine/entry-keys.ts';
 import type { RecordTimer } from '../../machine/entry-timers.ts';
 import { RECORDS_AT } from '../../machine/entry-body.ts';
 import { VOUCHED_SENDER, type RecordSender } from '../../machine/retries/senders.ts';
@@ -22,6 +23,8 @@ export class EntryBatch {
   readonly #senders: RecordSender[] = [];
   /** The timers of the records that are delivered later, by position. */
   readonly #timers: Map<number, RecordTimer> = new Map();
+  /** By position; null while no record has one. */
+  #keys: Map<number, RecordKey> | null = null;
   /** Whether any record has a sender other than `VOUCHED_SENDER`. */
   #needsSenders = false;
   #atomic = false;
@@ -76,6 +79,7 @@ export class EntryBatch {
   addRecord(at: number, sender: RecordSender): void {
     if ((recordSysFlag(this.#frame, at) & SysFlag.TRANSACTION_MASK) !== 0) this.#transactional = true;
     if (sender.timer !== undefined) this.#timers.set(this.#senders.length, sender.timer);
+    if (sender.key !== undefined) (this.#keys ??= new Map()).set(this.#senders.length, sender.key);
     this.#senders.push(sender);
     if (sender !== VOUCHED_SENDER) this.#needsSenders = true;
   }
@@ -99,6 +103,7 @@ export class EntryBatch {
     this.#frame.writeUInt32BE(this.recordsBytes, ENTRY_HEADER_BYTES);
     // The highest version must be last: the decoder uses that one.
     if (this.#needsSenders) this.addCommand(encodeSenders(this.#senders));
+    if (this.#keys !== null) this.addCommand(encodeKeys(this.#keys));
     const traits = { atomic: this.#atomic, transactional: this.#transactional };
     if (traits.atomic || traits.transactional) this.addCommand(encodeTraits(traits));
     if (this.#timers.size > 0) this.addCommand(encodeTimers(this.#timers));

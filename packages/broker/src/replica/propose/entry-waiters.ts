@@ -116,14 +116,16 @@ function sendOutcome(outcomes: RecordOutcomes, position: number): SendOutcome {
   // Every record of an applied entry has an outcome. This check only prevents reading those of an earlier entry.
   if (position >= outcomes.count) return refused('invalid');
   const fate = outcomes.fate(position);
-  if (fate !== RecordFate.STORED && fate !== RecordFate.DUPLICATE) return refused(RECORD_REFUSALS[fate]);
-  return {
+  if (fate !== RecordFate.STORED && fate !== RecordFate.DUPLICATE && fate !== RecordFate.KEY_KNOWN)
+    return refused(RECORD_REFUSALS[fate]);
+  const outcome = {
     type: 'stored',
     queueId: outcomes.queueId(position),
     queueOffset: outcomes.queueOffset(position),
     physicalOffset: outcomes.physicalOffset(position),
-    duplicate: fate === RecordFate.DUPLICATE,
-  };
+    duplicate: fate !== RecordFate.STORED,
+  } as const;
+  return fate === RecordFate.KEY_KNOWN ? { ...outcome, keyKnown: true } : outcome;
 }
 
 function replyOutcome(reply: CommandReply | undefined): CommandOutcome {

@@ -1,6 +1,12 @@
 import type { Logger } from '@ledgermq/platform';
 import { isRetryTopic, SysFlag } from '@ledgermq/protocol';
-import { hasPriorities, JobProperty } from '@ledgermq/protocol/internal';
+import {
+  hasPriorities,
+  JobProperty,
+  DEDUPLICATION_WINDOW,
+  deduplicationWindowMs,
+} from '@ledgermq/protocol/internal';
+import type { Attributes } from '../../machine/attributes.ts';
 import { refused, type Refusal } from '../common/refusal.ts';
 import { initialOf, valueOf, type CompletedProperties } from '../properties/stored-properties.ts';
 import type { SendTarget } from './send-target.ts';
@@ -11,6 +17,11 @@ const FEATURES = [
     property: JobProperty.PRIORITY,
     isOn: hasPriorities,
     remedy: 'has no priorities: create it with priorityLevels, or set message.type=PRIORITY',
+  },
+  {
+    property: JobProperty.DEDUPLICATION_KEY,
+    isOn: (attributes: Attributes) => deduplicationWindowMs(attributes) !== null,
+    remedy: `ignores deduplication keys: give it a deduplicationWindow, or set ${DEDUPLICATION_WINDOW}`,
   },
 ] as const;
 const INITIALS = FEATURES.reduce((initials, { property }) => initials | initialOf(property, 0), 0);

@@ -7,8 +7,10 @@ import {
   UniqKeyGenerator,
 } from '@ledgermq/protocol';
 import type { RecordSpec } from '@ledgermq/protocol';
+import type { RecordKey } from '../../machine/entry-keys.ts';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
 import type { Caller } from '../common/caller.ts';
+import { deduplicationKeyOf } from './deduplication-key.ts';
 import { IgnoredFeatures } from './ignored-features.ts';
 import { withLevel } from './priority-level.ts';
 import type { ClientOrigin } from './retries/client-origins.ts';
@@ -65,6 +67,7 @@ interface BatchMessage {
   readonly sent: SentMessage;
   readonly spec: RecordSpec;
   readonly completed: CompletedProperties<string | Buffer>;
+  readonly key: RecordKey | null;
 }
 
 /** With the value "false" the sender does not wait for slaves; RocketMQ's `waitStoreMsgOK`. */
@@ -146,6 +149,11 @@ export class SendOperation {
       settle(delay);
       return;
     }
+    const key = deduplicationKeyOf(this.#context.replica, target, completed);
+    if (key !== null && 'type' in key) {
+      settle(key);
+      return;
+    }
     const { retried, held } = this.#parts;
     const holders = holdersOf(target, delay, properties);
     const full = holders === null ? null : held.refusal(holders, caller.repeated === true);
@@ -174,7 +182,7 @@ export class SendOperation {
       return;
     }
     const timer = delay?.timer ?? (half ? this.#parts.delays.undelayedHalf() : null);
-    const send = timer === null ? begun : begun.waiting(timer);
+    const send = (timer === null ? begun : begun.waiting(timer)).keyed(key);
     const done = (outcome: SendOutcome): void => {
       if (outcome.type === 'stored' && !outcome.duplicate)
         this.#count(
@@ -226,8 +234,9 @@ export class SendOperation {
         place,
         uniqKey,
         storeHost,
-        delay === null ? null : this.#storedDelay(delay, target, outcome),
+        delay === null || outcome.keyKnown === true ? null : this.#storedDelay(delay, target, outcome),
       );
+      if (send.sender.key !== undefined) this.#noteKey(target, stored, outcome);
       if (!replica.replication.required && !topics.isCreating(target.topic)) {
         retried.end(send, 'answered');
         settle(stored);
@@ -245,6 +254,11 @@ export class SendOperation {
     } catch (error) {
       settle(refusalOf(error));
     }
+  }
+
+  #noteKey({ topic }: SendTarget, stored: StoredMessage, { keyKnown }: { readonly keyKnown?: true }): void {
+    stored.keyKnown = keyKnown === true;
+    if (stored.keyKnown) this.#parts.counters.keyDuplicates.add(topic, '', 1, 0);
   }
 
   /** A repeated send gets the due time of the stored message, which may differ from its own. */
@@ -315,9 +329,14 @@ export class SendOperation {
             settle(place);
             return;
           }
+          const key = deduplicationKeyOf(this.#context.replica, place, completed);
+          if (key !== null && 'type' in key) {
+            settle(key);
+            return;
+          }
           const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
           const spec = this.#specOf(sent, place, item.body, properties, origin, item.flag);
-          messages.push({ sent, spec, completed });
+          messages.push({ sent, spec, completed, key });
         }
         if (caller.connection.mustWait) {
           caller.connection.later(() => {
@@ -342,7 +361,7 @@ export class SendOperation {
   ): void {
     const { retried } = this.#parts;
     const sends: TrackedSend[] = [];
-    for (const { sent, spec, completed } of messages) {
+    for (const { sent, spec, completed, key } of messages) {
       const send = retried.begin(sent, spec, completed, deferred.origin, caller, deferred.ms);
       if (typeof send === 'string') {
         for (const begun of sends) retried.end(begun, 'refused');
@@ -351,7 +370,7 @@ export class SendOperation {
         });
         return;
       }
-      sends.push(send);
+      sends.push(send.keyed(key));
     }
     const fenced = this.#parts.fence.batchRefusal(message, messages, caller);
     if (
@@ -370,7 +389,7 @@ export class SendOperation {
           settle(notDone(failed));
           return;
         }
-        const stored = this.#storedBatch(outcomes, messages);
+        const stored = this.#storedBatch(target, outcomes, messages);
         this.#countBatch(target, outcomes, sends);
         this.#whenReplicated(message, settle, (status) => {
           for (const one of stored) one.replication = status;
@@ -394,12 +413,18 @@ export class SendOperation {
     this.#parts.counters.sent.add(topic, 'normal', messages, bytes);
   }
 
-  #storedBatch(outcomes: readonly SendOutcome[], messages: readonly BatchMessage[]): StoredMessage[] {
+  #storedBatch(
+    target: SendTarget,
+    outcomes: readonly SendOutcome[],
+    messages: readonly BatchMessage[],
+  ): StoredMessage[] {
     const stored: StoredMessage[] = [];
     outcomes.forEach((outcome, i) => {
       if (outcome.type !== 'stored') return;
-      const uniqKey = messages[i]?.completed.uniqKey ?? '';
-      stored.push(new StoredMessage(outcome, uniqKey, this.#context.storeHost));
+      const { completed, key } = messages[i] as BatchMessage;
+      const one = new StoredMessage(outcome, completed.uniqKey, this.#context.storeHost);
+      if (key !== null) this.#noteKey(target, one, outcome);
+      stored.push(one);
     });
     return stored;
   }

@@ -27,6 +27,8 @@ export class StoredMessage {
   readonly type = 'stored';
   /** Whether the slaves for which the sender waited have it. */
   replication: ReplicationStatus = 'ok';
+  /** Whether this is the place of another message with the same deduplication key; null if no key was looked up. */
+  keyKnown: boolean | null = null;
   readonly queueId: number;
   readonly queueOffset: number;
   /** The id assigned by the client, or by the broker if the client assigned none. */

@@ -1,4 +1,12 @@
-import { isReserveTime, RESERVE_TIME, PLACEMENT, hasPriorities } from '@ledgermq/protocol/internal';
+import {
+  isReserveTime,
+  RESERVE_TIME,
+  PLACEMENT,
+  hasPriorities,
+  DEDUPLICATION_WINDOW,
+  deduplicationWindowMs,
+  isDeduplicationWindow,
+} from '@ledgermq/protocol/internal';
 
 /** The attributes of a topic after a change, or the reason why the change is rejected. */
 export type AttributesChanged =
@@ -56,6 +64,15 @@ const RULES: ReadonlyMap<string, AttributeRule> = new Map<string, AttributeRule>
   ],
   ['deduplication', { changeable: true, ...choice(['true', 'false']), unsupported: () => null }],
   ['draining', { changeable: true, ...choice(['true', 'false']), unsupported: () => null }],
+  [
+    DEDUPLICATION_WINDOW,
+    {
+      changeable: true,
+      values: '0, or a time up to 30 days such as 90s, 30m, 24h or 7d',
+      isValid: isDeduplicationWindow,
+      unsupported: () => null,
+    },
+  ],
   [PLACEMENT, { changeable: true, ...choice(['single', 'spread']), unsupported: () => null }],
 ]);
 
@@ -88,6 +105,7 @@ export function changeAttributes(
 
 /** What a master of cluster version 3 would ignore in these attributes, as the subject of a sentence; null if nothing. */
 export function featureOfVersion4(attributes: Readonly<Record<string, string>>): string | null {
+  if (deduplicationWindowMs(attributes) !== null) return 'deduplication by key';
   return hasPriorities(attributes) ? 'a topic with priorities' : null;
 }
 

@@ -1,5 +1,13 @@
 import type { MessageQueue } from '@ledgermq/protocol';
-import { hasPriorities, MESSAGE_TYPE, PLACEMENT, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import {
+  hasPriorities,
+  MESSAGE_TYPE,
+  PLACEMENT,
+  staysInOneBrokerGroup,
+  DEDUPLICATION_WINDOW,
+  DEDUPLICATION_WINDOW_MS_MAX,
+  deduplicationWindowValue,
+} from '@ledgermq/protocol/internal';
 import { badOptions } from '../../errors.ts';
 import { nameOf, type Topic } from '../../message/topic.ts';
 import { AccessDeniedException } from '../../network/access-denied.ts';
@@ -25,7 +33,7 @@ export interface EnsureTopicOptions {
   /**
    * Keeps all queues in one broker group, within which priorities and deduplication are exact. The topic fails over like any other,
    * and has the throughput of that group. False spreads a new topic. Default: true for a new topic with
-   * `priorityLevels`; otherwise false.
+   * `priorityLevels` or `deduplicationWindow`; otherwise false.
    */
   readonly oneBrokerGroup?: boolean | undefined;
   /** Keeps the topic in the broker group of this one, which must have `oneBrokerGroup` itself. Default: none. */
@@ -35,6 +43,11 @@ export interface EnsureTopicOptions {
    * Default: the topic has no priorities.
    */
   readonly priorityLevels?: number | undefined;
+  /**
+   * For how long the topic remembers the `deduplicationKey` of a message, ms, from a second to 30 days. A change applies to later keys.
+   * Null: it takes no keys. Default: null for a new topic.
+   */
+  readonly deduplicationWindow?: number | null | undefined;
 }
 
 const OPTIONS: Names<EnsureTopicOptions> = {
@@ -42,6 +55,7 @@ const OPTIONS: Names<EnsureTopicOptions> = {
   oneBrokerGroup: true,
   colocateWith: true,
   priorityLevels: true,
+  deduplicationWindow: true,
 };
 const DEFAULT_QUEUES = 8;
 /** RocketMQ's limit for one topic of a broker. */
@@ -68,9 +82,16 @@ export class TopicGrowth {
   /** @throws MQClientException for invalid options */
   constructor(parts: TopicGrowthParts, topic: string, options: EnsureTopicOptions) {
     requireNames(options, OPTIONS);
-    const { queues = DEFAULT_QUEUES, priorityLevels, oneBrokerGroup, colocateWith } = options;
+    const {
+      queues = DEFAULT_QUEUES,
+      priorityLevels,
+      deduplicationWindow,
+      oneBrokerGroup,
+      colocateWith,
+    } = options;
     requireCount('queues', queues, 1, QUEUES_MAX);
     requireCount('priorityLevels', priorityLevels, 2, PRIORITY_LEVELS_MAX);
+    requireCount('deduplicationWindow', deduplicationWindow ?? undefined, 1_000, DEDUPLICATION_WINDOW_MS_MAX);
     if (priorityLevels !== undefined && options.queues !== undefined)
       throw badOptions('priorityLevels replaces queues: each level is a queue');
     if (oneBrokerGroup !== undefined && typeof oneBrokerGroup !== 'boolean')
@@ -81,7 +102,12 @@ export class TopicGrowth {
     this.#topic = topic;
     this.#options = options;
     this.#queues = queues;
-    this.#features = { ...(priorityLevels !== undefined && { [MESSAGE_TYPE]: 'PRIORITY' }) };
+    this.#features = {
+      ...(priorityLevels !== undefined && { [MESSAGE_TYPE]: 'PRIORITY' }),
+      ...(deduplicationWindow !== undefined && {
+        [DEDUPLICATION_WINDOW]: deduplicationWindowValue(deduplicationWindow),
+      }),
+    };
   }
 
   /** Returns the queues that producers find. The share of a broker that is retiring goes to the others. */
@@ -135,7 +161,8 @@ export class TopicGrowth {
     brokers: Brokers,
   ): Promise<string | null> {
     const topic = this.#topic;
-    const { colocateWith, oneBrokerGroup = Object.keys(this.#features).length > 0 } = this.#options;
+    const { colocateWith, priorityLevels, deduplicationWindow } = this.#options;
+    const { oneBrokerGroup = typeof (priorityLevels ?? deduplicationWindow) === 'number' } = this.#options;
     const wanted = colocateWith === undefined ? null : await this.#homeOfOther(nameOf(colocateWith));
     const [own, ...others] = brokersOf(route?.publishQueues ?? []);
     if (own === undefined)

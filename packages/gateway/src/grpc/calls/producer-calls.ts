@@ -60,7 +60,8 @@ export async function sendMessage(
   if (topic === undefined || messages.some((message) => message.topic !== topic))
     throw new CallError(Code.BAD_REQUEST, 'a request must have messages, all of one topic');
   const isOrdered = messages.some(({ messageGroup }) => messageGroup !== null);
-  const route = await routes.forSending(call, topic, isOrdered);
+  const isKeyed = isOrdered || messages.some(({ deduplicationKey }) => deduplicationKey !== null);
+  const route = await routes.forSending(call, topic, isKeyed);
   for (const { type } of messages) checkType(route, type);
   const inTransaction = messages.some(({ type }) => type === MessageType.TRANSACTION);
   if (call.client.memberships.publishes(topic, inTransaction)) void call.client.announce(call.signature);
@@ -85,7 +86,7 @@ async function send(
   const { client, signature } = call;
   const { placement } = call.context;
   const { topic, messageId, messageGroup, type } = message;
-  const place = placement.place(route, messageId, messageGroup);
+  const place = placement.place(route, messageId, messageGroup, message.deduplicationKey);
   const encode = (opaque: number): Buffer =>
     sendFrameOf(message, client.nextSender(), place.queueId, signature, opaque);
   const frame = await client.exchange(place.brokerName, encode, signature);
@@ -99,7 +100,9 @@ async function send(
       placement.refused(topic, messageId, messageGroup, place);
     if (response.code === ResponseCode.TOPIC_NOT_EXIST) call.context.routes.doubt(topic);
     const status = statusOf(response);
-    const isLate = type === MessageType.DELAY && response.code === ResponseCode.MESSAGE_ILLEGAL;
+    const isLate =
+      response.code === ResponseCode.MESSAGE_ILLEGAL &&
+      response.remark?.startsWith('timer message illegal') === true;
     return { status: isLate ? { ...status, code: Code.ILLEGAL_DELIVERY_TIME } : status, messageId };
   }
   const { msgId, queueOffset, recallHandle } = decodeSendResponseHeader(response.extFields);

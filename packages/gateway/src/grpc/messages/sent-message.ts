@@ -11,6 +11,7 @@ export interface SentMessage {
   readonly messageId: string;
   readonly type: messaging.MessageType;
   readonly messageGroup: string | null;
+  readonly deduplicationKey: string | null;
   readonly sysFlag: number;
   readonly bornTimestamp: number;
   /** The same for all attempts, or the broker would not take one for a retry. */
@@ -73,6 +74,7 @@ export function sentMessageOf(
     messageId,
     type,
     messageGroup,
+    deduplicationKey: properties.get(JobProperty.DEDUPLICATION_KEY) || null,
     sysFlag: SysFlag.UNIQ_KEY_PER_CLIENT | (isHalf ? SysFlag.TRANSACTION_PREPARED : 0),
     bornTimestamp: born !== null && born >= 0 && Number.isSafeInteger(born) ? born : nowMs,
     properties: encoded(properties),

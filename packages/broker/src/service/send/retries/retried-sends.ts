@@ -11,6 +11,7 @@ import {
 } from '@ledgermq/protocol';
 import type { RecordMeasure, RecordSpec } from '@ledgermq/protocol';
 import { DeadLetterFailure, GRPC_SENDER_PREFIX } from '@ledgermq/protocol/internal';
+import type { RecordKey } from '../../../machine/entry-keys.ts';
 import { AnswerConfirmations } from './answer-confirmations.ts';
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
 import type { SharedProducerIds } from '../../clients/shared-producer-ids.ts';
@@ -59,6 +60,13 @@ export class TrackedSend implements RecordWriter {
   /** The same message, to be delivered later. */
   waiting(timer: RecordTimer): TrackedSend {
     return new TrackedSend(this.producerGroup, this.spec, { ...this.sender, timer }, this.attempt);
+  }
+
+  /** The same message with a deduplication key. */
+  keyed(key: RecordKey | null): TrackedSend {
+    return key === null
+      ? this
+      : new TrackedSend(this.producerGroup, this.spec, { ...this.sender, key }, this.attempt);
   }
 
   write(target: Buffer, at: number): number {
@@ -215,7 +223,7 @@ export class RetriedSends {
   append(send: TrackedSend, messages: MessageProposer, settle: SendSettled): void {
     messages.appendMessage(send, (outcome) => {
       // The normal case. The rest handles suspected retries.
-      if (outcome.type !== 'stored' || !outcome.duplicate) {
+      if (!isRetry(outcome)) {
         settle(outcome);
         return;
       }
@@ -290,14 +298,13 @@ export class RetriedSends {
 
   /** Whether the stored message is needed for a comparison and not in memory. */
   #isCold({ spec }: TrackedSend, outcome: SendOutcome | undefined): outcome is StoredSend {
-    if (outcome?.type !== 'stored' || !outcome.duplicate || (isVouchedFor(spec) && !waits(spec)))
-      return false;
+    if (!isRetry(outcome) || (isVouchedFor(spec) && !waits(spec))) return false;
     return this.#context.replica.records.readRecord(outcome.physicalOffset) === 'cold';
   }
 
   /** What must be stored for a send that the state machine took for a retry; null if the outcome stands. */
   #substituteFor(send: TrackedSend, outcome: SendOutcome | undefined): TrackedSend | null {
-    if (outcome?.type !== 'stored' || !outcome.duplicate) return null;
+    if (!isRetry(outcome)) return null;
     const { producerGroup, spec, sender, attempt } = send;
     const address = outcome.physicalOffset;
     if (!isVouchedFor(spec) && !this.#isSame(send, address)) return asNew(send, NEVER_STORED);
@@ -379,6 +386,11 @@ export class RetriedSends {
     }
     return sender;
   }
+}
+
+/** Whether the state machine has taken the send for the retry of a stored one. */
+function isRetry(outcome: SendOutcome | undefined): outcome is StoredSend & { readonly duplicate: true } {
+  return outcome?.type === 'stored' && outcome.duplicate && outcome.keyKnown !== true;
 }
 
 /**

@@ -1,0 +1,57 @@
+import { hash } from 'node:crypto';
+import { deduplicationKeyFault, deduplicationWindowMs, JobProperty } from '@ledgermq/protocol/internal';
+import { KEY_HASH_BYTES, type RecordKey } from '../../machine/entry-keys.ts';
+import type { Duty } from '../../replica/duties/duty.ts';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { CommandOutcome } from '../../replica/outcome.ts';
+import { refused, type Refusal } from '../common/refusal.ts';
+import { initialOf, valueOf, type CompletedProperties } from '../properties/stored-properties.ts';
+import type { SendTarget } from './send-target.ts';
+
+const INITIAL = initialOf(JobProperty.DEDUPLICATION_KEY, 0);
+const ROUND_MS = 5_000;
+const IN_TRANSACTION = refused(
+  'message-illegal',
+  'a transactional message cannot have a deduplication key, because a rollback would leave the key without a message',
+);
+
+/**
+ * The key by which the state machine deduplicates a message; null if there is none. A message that a broker has stored before keeps its
+ * property, but passes: whoever sends it again wants another delivery.
+ */
+export function deduplicationKeyOf(
+  { timers }: GroupPort,
+  { topic, config, queueId, half }: SendTarget,
+  { properties, initials, forwarded }: CompletedProperties<string | Buffer>,
+): RecordKey | Refusal | null {
+  if ((initials & INITIAL) === 0 || forwarded) return null;
+  const windowMs = deduplicationWindowMs(config.attributes);
+  const key = windowMs === null ? null : valueOf(properties.toString(), JobProperty.DEDUPLICATION_KEY);
+  if (windowMs === null || key === null) return null;
+  const fault = deduplicationKeyFault(key);
+  if (fault !== null) return refused('message-illegal', fault);
+  if (half === true) return IN_TRANSACTION;
+  const digest = hash('sha256', `${topic} ${key}`, 'buffer');
+  return { hash: digest.subarray(0, KEY_HASH_BYTES), now: timers.stamp(), windowMs, queueId };
+}
+
+/** Frees the memory of keys that have expired, and of those of deleted topics. */
+export function keyExpiry({ tables, timers, proposer }: GroupPort): Duty {
+  const { deduplicationKeys, topics } = tables;
+  return {
+    name: 'key-expiry',
+    *work(run) {
+      for (;;) {
+        yield* run.sleep(run.untilBeat(ROUND_MS));
+        for (const { topicNumber } of [...deduplicationKeys.all()]) {
+          while (deduplicationKeys.hasUseless(topicNumber, timers.now(), topics)) {
+            const command = { type: 'forgetDeduplicationKeys', topicNumber, time: timers.stamp() } as const;
+            const outcome = yield* run.wait<CommandOutcome>((done) => proposer.propose(command, done));
+            if (outcome.type !== 'applied') break;
+          }
+          if (run.spend()) yield 0;
+        }
+      }
+    },
+  };
+}
