@@ -30,6 +30,7 @@ export type {
 export type { BatchLimits } from './producer/turn-batcher.ts';
 
 export { Worker } from './leases/worker.ts';
+export type { WorkerContext, WorkerHandler } from './leases/worker-context.ts';
 export { SimpleConsumer, type ReceiveOptions } from './leases/simple-consumer.ts';
 export type { LeasedMessage } from './leases/leased-message.ts';
 export type { LeaseEvents, LeaseOptions, WorkerOptions } from './leases/lease-options.ts';

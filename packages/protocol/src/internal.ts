@@ -115,3 +115,4 @@ export * from './headers/extensions/task-lock.ts';
 export * from './topic/topic-features.ts';
 export * from './message/job-properties.ts';
 export * from './headers/send/send-details.ts';
+export * from './headers/consume/acknowledge-and-send.ts';

@@ -1,4 +1,4 @@
-import { recordQueueId } from '@ledgermq/protocol';
+import { recordQueueId, type TopicConfig } from '@ledgermq/protocol';
 import { BrokerError } from '../errors.ts';
 import { ClusterVersion } from './cluster-version.ts';
 import type { Command, CommandBatch, CommandOf } from './command.ts';
@@ -44,7 +44,7 @@ export interface JudgingTables {
 export function atomicRefusal(
   { commands, timers }: Pick<CommandBatch, 'commands' | 'timers'>,
   frame: Buffer,
-  { recordsAt, recordsEnd }: EntryBody,
+  body: EntryBody,
   state: JudgingTables,
   nextQueueNumber: number,
 ): AtomicRefusal | null {
@@ -61,8 +61,26 @@ export function atomicRefusal(
   if (change === 'invalid' || change === 'limit-exceeded')
     return { reply: change, fate: RecordFate.TOPIC_MISSING };
   const changed = command.type === 'putTopic' && change === 'changed' ? command.topic : null;
+  const origins = command.type === 'removeTimers' ? (command.origins ?? []) : [];
+  return recordsRefusal(frame, body, state, nextQueueNumber, changed, origins);
+}
+
+/**
+ * Null if the machine will store each of these records or recognise it as a duplicate, unless there is no room for its timer.
+ *
+ * @param changed a topic that is created or changed first
+ * @param replaced see `RemoveTimers.origins`
+ */
+export function recordsRefusal(
+  frame: Buffer,
+  { recordsAt, recordsEnd }: Pick<EntryBody, 'recordsAt' | 'recordsEnd'>,
+  state: JudgingTables,
+  nextQueueNumber: number,
+  changed: TopicConfig | null = null,
+  replaced: readonly number[] = [],
+): AtomicRefusal | null {
   let queuesMax = nextQueueNumber;
-  const origins = (command.type === 'removeTimers' ? (command.origins ?? []) : []).values();
+  const origins = replaced.values();
   for (let at = recordsAt; at < recordsEnd; at += recordSizeAt(frame, at, recordsEnd)) {
     const parts = partsOfRecord(frame, at);
     const name = frame.toString('utf8', parts.topicAt, parts.topicAt + parts.topicBytes);

@@ -142,6 +142,24 @@ export function encodeKeys(keys: ReadonlyMap<number, RecordKey>): Uint8Array {
   return encode(proto.CommandBatch, { deduplicationKeys: keysToProto(keys) });
 }
 
+/** A command on which a record and those after it depend; see `Condition` in command.proto. */
+export interface Condition {
+  /** The records, with the first. */
+  readonly count: number;
+  readonly command: Command;
+}
+
+/** Encodes the conditions of an entry, by the position of their first records. It leaves the version as it is. */
+export function encodeConditions(conditions: ReadonlyMap<number, Condition>): Uint8Array {
+  return encode(proto.CommandBatch, {
+    conditions: Array.from(conditions, ([position, { count, command }]) => ({
+      position,
+      count,
+      command: { [command.type]: fieldsOf(command) },
+    })),
+  });
+}
+
 /** Encodes the time of an entry, to be concatenated with its commands. It leaves their version as it is. */
 export function encodeTime(time: number): Uint8Array {
   return encode(proto.CommandBatch, { time });
@@ -176,11 +194,13 @@ export interface CommandBatch {
   readonly timers: EntryTimers | null;
   /** By position; null if no record has one. */
   readonly keys: ReadonlyMap<number, RecordKey> | null;
+  /** By the position of their first records; null if there are none. */
+  readonly conditions: ReadonlyMap<number, Condition> | null;
 }
 
 /** @throws BrokerError ENTRY_INVALID if the bytes cannot be decoded or have an unknown version */
 export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
-  const { version, commands, senders, atomic, timers, deduplicationKeys } = decodeProto(bytes);
+  const { version, commands, senders, atomic, timers, deduplicationKeys, conditions } = decodeProto(bytes);
   if (version < 1) throw new BrokerError('ENTRY_INVALID', 'the commands of an entry have no version');
   requireSupported(clusterVersionOf(version), 'ENTRY_INVALID');
   return {
@@ -189,6 +209,15 @@ export function decodeCommandBatch(bytes: Uint8Array): CommandBatch {
     atomic,
     timers: timers ? new EntryTimers(timers) : null,
     keys: deduplicationKeys ? readKeys(deduplicationKeys) : null,
+    conditions:
+      conditions.length === 0
+        ? null
+        : new Map(
+            conditions.map(({ position, count, command }) => [
+              position ?? 0,
+              { count: count ?? 0, command: readCommand(command ?? {}) },
+            ]),
+          ),
   };
 }
 

@@ -10,10 +10,11 @@ import {
 import { ENTRY_HEADER_BYTES, EntryKind, entryBody, type Entry } from '@ledgermq/raft';
 import { BrokerError } from '../errors.ts';
 import type { RecordKey } from './entry-keys.ts';
+import { machineLimits } from './machine-limits.ts';
 import type { Arrivals } from './tables/arrivals.ts';
-import { atomicRefusal } from './atomic-entry.ts';
+import { atomicRefusal, recordsRefusal } from './atomic-entry.ts';
 import { ClusterVersion } from './cluster-version.ts';
-import { decodeCommandBatch, type Command, type CommandType } from './command.ts';
+import { decodeCommandBatch, type Command, type CommandType, type Condition } from './command.ts';
 import { locateBody, partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import type { MachineSettings } from './machine-settings.ts';
@@ -142,7 +143,15 @@ export class BrokerMachine extends Tables {
     const replies =
       batch === null ? NO_REPLIES : batch.commands.map((command) => this.#applyCommand(command, entry));
     this.#lastTopic = null;
+    const conditions = batch?.conditions ?? null;
     for (let at = body.recordsAt; at < body.recordsEnd;) {
+      const condition = conditions?.get(this.outcomes.count);
+      const refusedTo =
+        condition === undefined ? null : this.#applyCondition(condition, entry, at, body.recordsEnd);
+      if (refusedTo !== null) {
+        at = refusedTo;
+        continue;
+      }
       const size = recordSizeAt(frame, at, body.recordsEnd);
       this.#applyRecord(frame, at, size, entry.address + at);
       at += size;
@@ -223,10 +232,37 @@ export class BrokerMachine extends Tables {
     return null;
   }
 
-  #refuseRecords(fate: RecordFate, { frame, address }: Entry, { recordsAt, recordsEnd }: EntryBody): void {
+  #refuseRecords(
+    fate: RecordFate,
+    { frame, address }: Entry,
+    { recordsAt, recordsEnd }: Omit<EntryBody, 'commandsAt'>,
+  ): void {
     for (let at = recordsAt; at < recordsEnd; at += recordSizeAt(frame, at, recordsEnd)) {
       this.outcomes.add(fate, recordQueueId(frame, at), 0, address + at);
     }
+  }
+
+  /** Returns the end of its records if it has refused them; null if they are to be stored. */
+  #applyCondition(
+    { count, command }: Condition,
+    entry: Entry,
+    recordsAt: number,
+    end: number,
+  ): number | null {
+    const records = { recordsAt, recordsEnd: recordsAt };
+    let timers = 0;
+    // At least one, so that a refusal always advances.
+    for (let i = 0; i === 0 || i < count; i += 1) {
+      records.recordsEnd += recordSizeAt(entry.frame, records.recordsEnd, end);
+      if (this.waiting.timerOf(this.outcomes.count + i) !== null) timers += 1;
+    }
+    const fate =
+      recordsRefusal(entry.frame, records, this, this.topics.nextQueueNumber)?.fate ??
+      (this.waiting.size + timers > machineLimits.timersMax ? RecordFate.INVALID : null) ??
+      (this.#applyCommand(command, entry) === 'changed' ? null : RecordFate.CONDITION_FAILED);
+    if (fate === null) return null;
+    this.#refuseRecords(fate, entry, records);
+    return records.recordsEnd;
   }
 
   #applyCommand(command: Command, { term, address }: Entry): CommandReply {

@@ -13,6 +13,8 @@ export const RecordFate = {
   TRANSACTION_ENDED: 5,
   /** Another message had its deduplication key; the position is that of the other one. */
   KEY_KNOWN: 6,
+  /** The command of its `Condition` has changed nothing. */
+  CONDITION_FAILED: 7,
 } as const;
 
 export type RecordFate = (typeof RecordFate)[keyof typeof RecordFate];

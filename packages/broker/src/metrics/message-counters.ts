@@ -24,6 +24,8 @@ export class MessageCounters {
   readonly lostLeases: SeriesTable = new SeriesTable();
   /** Messages that were not stored because of their deduplication key, by topic. */
   readonly keyDuplicates: SeriesTable = new SeriesTable();
+  /** Messages that were acknowledged with outputs, and the bytes of those; by topic and consumer group. */
+  readonly steps: SeriesTable = new SeriesTable();
   /** Duration of successful sends, by RocketMQ's label `request_code`. */
   readonly sendMs: Readonly<Record<'send_message' | 'send_message_v2' | 'send_batch_message', Buckets>> = {
     send_message: new Buckets(SEND_MS),
@@ -65,6 +67,7 @@ export class MessageCounters {
       this.deadLetters,
       this.lostLeases,
       this.keyDuplicates,
+      this.steps,
     ])
       table.sweep(now);
   }

@@ -13,6 +13,8 @@ export type RefusalReason =
   | 'too-many-transactions'
   /** The half message was committed or rolled back before. */
   | 'transaction-ended'
+  /** The state has changed, so that the command on which the record depends has no effect. */
+  | 'condition-failed'
   | 'stopping'
   /** The record or command exceeds the size limit. */
   | 'too-large'

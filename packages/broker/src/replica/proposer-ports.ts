@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import type { AtomicCommand } from '../machine/atomic-entry.ts';
-import type { Command } from '../machine/command.ts';
+import type { Command, Condition } from '../machine/command.ts';
 import type { RecordSender } from '../machine/retries/senders.ts';
 import type { CommandSettled, SendSettled, SendsSettled } from './outcome.ts';
 
@@ -13,6 +13,8 @@ export interface RecordWriter {
   readonly sender?: RecordSender;
   /** Log address of the waiting message that it replaces, with a `removeTimers` command; see `stillExists`. */
   readonly origin?: number;
+  /** On the first of the records of one `appendMessages`. The caller has checked that the cluster version allows it. */
+  readonly condition?: Condition;
   /** Also accepted while the disk is nearly full: old log can be deleted when this record is stored. Default: false. */
   readonly makesRoom?: boolean;
   write(target: Buffer, at: number): number;

@@ -50,6 +50,7 @@ import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
 import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
+import { ConditionalSends } from './send/conditional-sends.ts';
 import { keyExpiry } from './send/deduplication-key.ts';
 import { HeldMessages } from './send/held-messages.ts';
 import { KeyFence } from './send/key-fence.ts';
@@ -249,6 +250,23 @@ export class GroupService {
     this.slaveReads = new SlaveReads(context, filters, ports.brokerIds, keyHolds);
 
     this.#levels = new DelayLevels(config.messageDelayLevel);
+    const delays = new MessageDelays(context, this.#levels);
+    const retried = (this.retried = new RetriedSends(context, clients.sharedProducerIds));
+    const consumesInOrder = (group: string): boolean => locks.holdsAny(group, clock.monotonic());
+    const messages = new WaitingMessages(replica, limits.readAheadBytesMax);
+    const delayedBytes = new DelayedBytes(context, messages);
+    const held = (this.held = new HeldMessages(context, delayedBytes));
+    const sendParts = {
+      topics: topicCreation,
+      retried,
+      delays,
+      held,
+      counters,
+      consumesInOrder,
+      fence: new KeyFence(replica, this.keyGuard),
+    };
+    this.sends = new SendOperation(context, sendParts);
+    const conditionalSends = new ConditionalSends(context, sendParts);
     this.leases = new LeaseService(context, {
       ...pullParts,
       offsets: this.offsets,
@@ -257,26 +275,12 @@ export class GroupService {
       clients,
       records,
       levels: this.#levels,
+      conditionalSends,
       announcer,
       quotas,
       counters,
       memory,
       nodeLeases: ports.nodeLeases ?? (() => replica.tables.leases.count),
-    });
-    const delays = new MessageDelays(context, this.#levels);
-    const retried = (this.retried = new RetriedSends(context, clients.sharedProducerIds));
-    const consumesInOrder = (group: string): boolean => locks.holdsAny(group, clock.monotonic());
-    const messages = new WaitingMessages(replica, limits.readAheadBytesMax);
-    const delayedBytes = new DelayedBytes(context, messages);
-    const held = (this.held = new HeldMessages(context, delayedBytes));
-    this.sends = new SendOperation(context, {
-      topics: topicCreation,
-      retried,
-      delays,
-      held,
-      counters,
-      consumesInOrder,
-      fence: new KeyFence(replica, this.keyGuard),
     });
     const sendBackParts = { topics: topicCreation, retried, delays, held, records, groupCreation, counters };
     this.sendBacks = new SendBackOperation(context, sendBackParts);

@@ -16,6 +16,8 @@ export interface Call {
   readonly messages: readonly MessageExt[];
   /** Other messages must wait until the listener has really ended, even after a timeout. */
   readonly ordered: boolean;
+  /** For a listener that gets more than a `CallContext`. */
+  createContext?(stopping: AbortSignal): CallContext;
   /** Called exactly once, with null if the messages are processed. */
   ended(failure: Failure | null): void;
 }
@@ -84,7 +86,8 @@ export class ListenerCalls {
   }
 
   run(call: Call): void {
-    const context = new CallContext(call.source, this.#stopping.signal);
+    const { signal } = this.#stopping;
+    const context = call.createContext?.(signal) ?? new CallContext(call.source, signal);
     const record = this.#options.trace()?.consuming(call.messages) ?? null;
     const end: Ending = (failure) => this.#end(call, failure, record);
     let result: unknown;

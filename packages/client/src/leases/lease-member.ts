@@ -13,6 +13,7 @@ import { atMost } from '../network/silence.ts';
 import { Intake, type IntakePorts } from './intake.ts';
 import type { LeaseConfig } from './lease-options.ts';
 import { LeaseSource, type SourcePorts, type Start } from './lease-source.ts';
+import { StepSender } from './step-sender.ts';
 
 /** What distinguishes `Worker` and `SimpleConsumer`. */
 export interface LeaseRole
@@ -31,6 +32,7 @@ export class LeaseMember {
   readonly subscriptions: Subscriptions;
   readonly membership: Membership;
   readonly intake: Intake;
+  readonly steps: StepSender;
   readonly clock: Clock;
   readonly #config: LeaseConfig;
   readonly #core: ClientCore;
@@ -94,6 +96,7 @@ export class LeaseMember {
         this.#checkIdle();
       },
     };
+    this.steps = new StepSender(this.#sourcePorts, ports);
   }
 
   /**

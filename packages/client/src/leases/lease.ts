@@ -5,6 +5,7 @@ import type { CallSource } from '../consumer/delivery.ts';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { MQClientException } from '../errors.ts';
+import type { OutgoingMessage } from '../producer/outgoing-message.ts';
 import type { Settled, Settler } from './settler.ts';
 
 /** A received message, which no other member of the group gets until it is settled or its time is over. */
@@ -22,14 +23,16 @@ export class Lease implements CallSource {
   runLength = 1;
   /** How the application of a `SimpleConsumer` has settled it. */
   ending: SettleAction | null = null;
-  readonly #id: number;
+  /** What its handler has emitted; null if nothing. */
+  outputs: OutgoingMessage[] | null = null;
+  readonly id: number;
   readonly #settler: Settler;
   #lost: AbortController | null = null;
 
   constructor(settler: Settler, message: MessageExt, id: number, receivedAt: number, expiresAt: number) {
     this.#settler = settler;
     this.message = message;
-    this.#id = id;
+    this.id = id;
     this.receivedAt = receivedAt;
     this.expiresAt = expiresAt;
   }
@@ -56,7 +59,7 @@ export class Lease implements CallSource {
   settle(action: SettleAction, settled: Settled | null, ms?: number, error?: string): void {
     const { message } = this;
     const { queueId, queueOffset } = message;
-    this.#settler.add({ action, queueId, queueOffset, lease: this.#id, ms, error, message, settled });
+    this.#settler.add({ action, queueId, queueOffset, lease: this.id, ms, error, message, settled });
   }
 
   /** Extends the lease before its message begins. It is valid if the broker agrees while at least half of the new time is left. */

@@ -1,6 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { sleep } from '@ledgermq/platform/internal';
-import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import {
   decodeSettleResults,
   encodeSettleHeader,
@@ -11,9 +10,10 @@ import {
 } from '@ledgermq/protocol/internal';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { ClientCore } from '../network/client-core.ts';
-import { asError, RemotingConnectException, shutDownError } from '../errors.ts';
-import { isPassing, refusalOf } from './lease-answers.ts';
+import { asError } from '../errors.ts';
+import { refusalOf } from './lease-answers.ts';
 import type { LeaseConfig } from './lease-options.ts';
+import { askPersistently } from './persistent-request.ts';
 
 /** Gets the broker's result, or the error because of which there is none. */
 export type Settled = (result: SettleResult | Error, message: MessageExt) => void;
@@ -32,11 +32,6 @@ export interface SettlerPorts {
 }
 
 const REQUESTS_MAX = 4;
-const LIMITS = { timeoutMs: 5_000, repeatable: true };
-/** A request is repeated for this long. The broker accepts it even after the end of a lease, unless another member has the message. */
-const PERSISTENCE_MS = 30_000;
-const PAUSE_MS_MIN = 20;
-const PAUSE_MS_MAX = 500;
 
 /** Sends the settlements for one topic to one broker group: those of an event-loop iteration together, and again after a failure. */
 export class Settler {
@@ -94,31 +89,11 @@ export class Settler {
   }
 
   async #settle(entries: readonly Entry[]): Promise<SettleResult[]> {
-    const { config, core, clock } = this.#ports;
-    const { consumerGroup, maxReconsumeTimes } = config;
+    const { consumerGroup, maxReconsumeTimes } = this.#ports.config;
     const header = encodeSettleHeader({ consumerGroup, topic: this.topic, maxReconsumeTimes });
     const command = createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, encodeSettlements(entries));
-    const deadline = clock.monotonic() + PERSISTENCE_MS;
-    for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
-      if (core.stopped.aborted) throw shutDownError('unknown');
-      const response = await this.#ask(command, clock.monotonic() >= deadline);
-      if (response !== null) return decodeSettleResults(response.body, entries.length);
-      void core.routes.refresh(this.topic).catch(() => null);
-      await sleep(clock, pauseMs);
-    }
-  }
-
-  /** Null if the request is to be repeated. */
-  async #ask(command: RemotingCommand, isLast: boolean): Promise<RemotingCommand | null> {
-    let response: RemotingCommand;
-    try {
-      response = await this.#ports.core.requests.request(this.brokerName, command, LIMITS);
-    } catch (error) {
-      if (error instanceof RemotingConnectException && !isLast) return null;
-      throw error;
-    }
-    if (response.code === ResponseCode.SUCCESS) return response;
-    if (isPassing(response) && !isLast) return null;
-    throw refusalOf(this.brokerName, response);
+    const response = await askPersistently(this.#ports, this, command);
+    if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
+    return decodeSettleResults(response.body, entries.length);
   }
 }

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { TimerHandle } from '@ledgermq/platform';
 import { reportDeadLetter } from '../consumer/consumer-events.ts';
-import type { Failure } from '../consumer/failure.ts';
+import { type Failure, failureOfError } from '../consumer/failure.ts';
 import { Lifecycle } from '../consumer/lifecycle.ts';
 import { ListenerCalls, messageDetails } from '../consumer/listener-calls.ts';
 import type { MessageHandler } from '../consumer/message-listener.ts';
@@ -10,9 +10,10 @@ import { requireSameOrder, subscriptionOf, type SubscribeOptions } from '../cons
 import { MessageExt } from '../message/message-ext.ts';
 import { nameOf, type Topic } from '../message/topic.ts';
 import type { ShutdownOptions, StartOptions } from '../options/config.ts';
-import { badOptions, shutDownError } from '../errors.ts';
+import { badOptions, shutDownError, asError } from '../errors.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { atMost } from '../network/silence.ts';
+import type { OutgoingMessage } from '../producer/outgoing-message.ts';
 import type { MessageTrace } from '../trace/message-trace.ts';
 import { Backlog } from './backlog.ts';
 import { Isolation } from './isolation.ts';
@@ -24,9 +25,10 @@ import {
   type WorkerOptions,
 } from './lease-options.ts';
 import { LeaseRenewal } from './lease-renewal.ts';
-import type { Lease } from './lease.ts';
+import { type Lease, leaseLost } from './lease.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Settled } from './settler.ts';
+import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
@@ -113,7 +115,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
    *
    * @throws MQClientException for an invalid topic.
    */
-  subscribe<T = Buffer>(topic: string | Topic<T>, handler: MessageHandler<T>): this;
+  subscribe<T = Buffer>(topic: string | Topic<T>, handler: WorkerHandler<T>): this;
   /**
    * Like `subscribe(topic, handler)`, for some messages of the topic or in order.
    *
@@ -123,15 +125,21 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   subscribe<T = Buffer>(
     topic: string | Topic<T>,
     selector: string | MessageSelector | SubscribeOptions,
-    handler: MessageHandler<T>,
+    handler: WorkerHandler<T>,
   ): this;
   subscribe<T>(
     topic: string | Topic<T>,
-    second: string | MessageSelector | SubscribeOptions | MessageHandler<T>,
-    third?: MessageHandler<T>,
+    second: string | MessageSelector | SubscribeOptions | WorkerHandler<T>,
+    third?: WorkerHandler<T>,
   ): this {
     const { subscriptions, clock } = this.#member;
-    const asked = subscriptionOf(topic, second, third, 'none');
+    // `#run` gives each call a `WorkerContext`.
+    const asked = subscriptionOf(
+      topic,
+      second as string | MessageHandler<T>,
+      third as MessageHandler<T>,
+      'none',
+    );
     if (typeof asked.listener?.handle !== 'function')
       throw badOptions(`no handler for the topic ${nameOf(topic)}`);
     if (this.#life.started) requireSameOrder(subscriptions, asked);
@@ -228,7 +236,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#running += 1;
     this.#following += lease.runLength - 1;
     if (!lease.isSuspect) this.#isolation.begun(startedAt);
-    const ended = (failure: Failure | null): void => {
+    const finish = (failure: Failure | null, isSettled: boolean): void => {
       hasEnded = true;
       this.#running -= 1;
       this.#following -= lease.runLength - 1;
@@ -241,12 +249,47 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       if (failure !== null || lease.isLost || this.#suspended || this.#stopping) follower?.giveBack();
       else if (follower !== null) this.#backlog.continueRun(follower);
       // A handler may return without having done its work when its signal is aborted.
-      if (lease.isLost) return;
+      if (lease.isLost || isSettled) return;
       if (failure === null) lease.settle('acknowledge', this.#acknowledged);
       else this.#failed(lease, failure);
     };
-    this.#calls.run({ source: lease, messages: [lease.message], ordered: false, ended });
+    const ended = (failure: Failure | null): void => {
+      if (failure !== null || lease.outputs === null || lease.isLost) finish(failure, false);
+      else this.#calls.occupy(this.#step(lease, lease.outputs, finish));
+    };
+    const createContext = (stopping: AbortSignal): StepContext =>
+      new StepContext(lease, stopping, this.#member.steps.encode);
+    this.#calls.run({ source: lease, messages: [lease.message], ordered: false, createContext, ended });
     if (!hasEnded) this.#renewal.add(lease);
+  }
+
+  /**
+   * The message keeps its slot and its lease until its outputs are stored. The next one of its run must wait for that, because its
+   * acknowledgement would acknowledge this one too. Never rejects.
+   */
+  async #step(
+    lease: Lease,
+    outputs: readonly OutgoingMessage[],
+    finish: (failure: Failure | null, isSettled: boolean) => void,
+  ): Promise<void> {
+    const { logger } = this.#config;
+    const result = await this.#member.steps.complete(lease, outputs).catch(asError);
+    if (result instanceof Error) {
+      logger.warn(
+        { ...messageDetails(lease.message), error: String(result) },
+        'the outputs of a handler were not stored',
+      );
+      finish(failureOfError(result), false);
+      return;
+    }
+    if (result === 'stale') {
+      logger.warn(
+        messageDetails(lease.message),
+        'a handler ended after its lease, so its outputs were dropped',
+      );
+      lease.lose(leaseLost(lease));
+    }
+    finish(null, result === 'done');
   }
 
   readonly #acknowledged: Settled = (result, message) => {

@@ -1,6 +1,7 @@
 import type { BrokerRequestName } from '../frame/broker-requests.ts';
 import type { RemotingCommand } from '../frame/command.ts';
 import { RequestCode } from '../frame/request-code.ts';
+import { decodeStepHeader } from '../headers/consume/acknowledge-and-send.ts';
 import { decodeCheckClient } from '../headers/consume/check-client.ts';
 import { decodeHeartbeat } from '../headers/consume/heartbeat.ts';
 import { decodeLockQueues, HANDOVER_GROUP_SUFFIX } from '../headers/consume/lock-queues.ts';
@@ -66,6 +67,9 @@ const READERS: Partial<Record<BrokerRequestName, Reader>> = {
   }),
   UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST: ({ body }) => ({
     'body.groupConfigList.groupName': decodeSubscriptionGroupList(body).map(({ groupName }) => groupName),
+  }),
+  LEDGERMQ_ACKNOWLEDGE_AND_SEND: ({ extFields }) => ({
+    outputTopics: decodeStepHeader(extFields).outputTopics,
   }),
   GET_CONSUME_STATS: consumedTopics,
   LEDGERMQ_GET_GROUP_QUEUES: consumedTopics,

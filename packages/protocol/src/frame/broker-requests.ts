@@ -101,6 +101,15 @@ const RULES = {
     ],
     longPoll: true,
   },
+  LEDGERMQ_ACKNOWLEDGE_AND_SEND: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Sub', 'group', 'consumerGroup'],
+      ['Sub', 'topic', 'topic'],
+      ['Pub', 'topic', 'outputTopics'],
+    ],
+  },
   LEDGERMQ_SETTLE_LEASES: {
     place: 'proposals',
     repeat: 'safe',

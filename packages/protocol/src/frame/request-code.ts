@@ -220,6 +220,8 @@ export const RequestCode = {
   LEDGERMQ_RECEIVE_MESSAGES: 32_170,
   /** LedgerMQ only: ends or extends leases; see settle-leases.ts. */
   LEDGERMQ_SETTLE_LEASES: 32_171,
+  /** Acknowledges leased messages, and stores what their handlers have emitted. */
+  LEDGERMQ_ACKNOWLEDGE_AND_SEND: 32_172,
   /** LedgerMQ only: the copies of a message, and where a group stands; see journey.ts. */
   LEDGERMQ_GET_JOURNEY: 32_185,
   /** LedgerMQ only: delayed messages and retries by due time; see timers.ts. */

@@ -8,15 +8,20 @@ import {
   RECEIVED_LEASE_BYTES,
   writeReceivedLease,
   type Settlement,
+  decodeStepHeader,
+  decodeSteps,
+  encodeStepResults,
+  type Lease,
 } from '@ledgermq/protocol/internal';
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
-import type { LeaseAction, Settled } from '../../service/leases/lease-requests.ts';
-import { answering } from '../request/reply.ts';
+import type { LeaseAction, Settled, LeaseHandle } from '../../service/leases/lease-requests.ts';
+import type { Stepped } from '../../service/leases/steps.ts';
+import { answering, responseCodeOf } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { piecesOf, take } from './take-messages.ts';
 
-type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES';
+type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES' | 'LEDGERMQ_ACKNOWLEDGE_AND_SEND';
 
 /** The longest time for which an owner may hold a message without extending its lease. */
 const OWNED_MS = 3 * 3_600_000;
@@ -68,15 +73,32 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
       const { consumerGroup, topic, maxReconsumeTimes } = decodeSettleHeader(extFields);
       const attemptsMax = attemptsOf(maxReconsumeTimes);
       const settlements = decodeSettlements(body).map((one) => {
-        const retry = one.lease >= IN_RETRY_TOPIC;
-        const lease = retry ? one.lease - IN_RETRY_TOPIC : one.lease;
-        const action = actionOf(one, attemptsMax);
-        return { topic, retry, queueId: one.queueId, offset: one.queueOffset, lease, action };
+        const { retry, queueId, offset, lease } = handleOf(one);
+        return { topic, retry, queueId, offset, lease, action: actionOf(one, attemptsMax) };
       });
       const settle = answering<Settled>(context, ({ results }) => ({ body: encodeSettleResults(results) }));
       perform(service.leases.settle(consumerGroup, settlements, context), settle);
     },
+
+    LEDGERMQ_ACKNOWLEDGE_AND_SEND({ extFields, body }, context) {
+      const header = decodeStepHeader(extFields);
+      const steps = decodeSteps(body, header).map((step) => ({ ...handleOf(step), outputs: step.outputs }));
+      const settle = answering<Stepped>(context, ({ results }) => ({
+        body: encodeStepResults(
+          results.map((one) =>
+            typeof one === 'string' ? one : { code: responseCodeOf(one.reason), remark: one.remark },
+          ),
+        ),
+      }));
+      const request = { group: header.consumerGroup, topic: header.topic, steps };
+      perform(service.leases.acknowledgeAndSend(request, context), settle);
+    },
   };
+}
+
+function handleOf({ queueId, queueOffset, lease }: Lease): LeaseHandle {
+  const retry = lease >= IN_RETRY_TOPIC;
+  return { retry, queueId, offset: queueOffset, lease: retry ? lease - IN_RETRY_TOPIC : lease };
 }
 
 function attemptsOf(maxReconsumeTimes: number | null): number | null {

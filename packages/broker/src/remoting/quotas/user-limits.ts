@@ -71,6 +71,12 @@ export class UserLimits implements CallerQuota {
     return this.refuse(`${this.#pulls.delay.rate}OutPerSecond`, 'refused');
   }
 
+  emit(messages: number, bytes: number): Refusal | null {
+    if (!this.sends.isOpen) return this.refuse(`${this.sends.delay.rate}InPerSecond`, 'refused');
+    this.sends.charge(messages, bytes);
+    return null;
+  }
+
   refuse(quota: keyof Quota, outcome: QuotaOutcome): Refusal {
     this.report(quota, outcome);
     const limit = `${quota} = ${this.#quota[quota] ?? 'unlimited'}`;

@@ -44,6 +44,7 @@ const CODES: Readonly<Record<RefusalReason, number>> = {
   'too-late': ResponseCode.ILLEGAL_OPERATION,
   'needs-upgrade': ResponseCode.VERSION_NOT_SUPPORTED,
   'consumer-timeout': ResponseCode.CONSUME_MSG_TIMEOUT,
+  'condition-failed': ResponseCode.ILLEGAL_OPERATION,
   invalid: ResponseCode.SYSTEM_ERROR,
   failed: ResponseCode.SYSTEM_ERROR,
 };

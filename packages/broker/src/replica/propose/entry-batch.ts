@@ -1,6 +1,13 @@
 import { recordSysFlag, SysFlag } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, allocateFrame } from '@ledgermq/raft';
-import { encodeSenders, encodeTimers, encodeTraits, encodeKeys } from '../../machine/command.ts';
+import {
+  encodeSenders,
+  encodeTimers,
+  encodeTraits,
+  encodeKeys,
+  encodeConditions,
+  type Condition,
+} from '../../machine/command.ts';
 import type { RecordKey } from '../../machine/entry-keys.ts';
 import type { RecordTimer } from '../../machine/entry-timers.ts';
 import { RECORDS_AT } from '../../machine/entry-body.ts';
@@ -25,6 +32,7 @@ export class EntryBatch {
   readonly #timers: Map<number, RecordTimer> = new Map();
   /** By position; null while no record has one. */
   #keys: Map<number, RecordKey> | null = null;
+  #conditions: Map<number, Condition> | null = null;
   /** Whether any record has a sender other than `VOUCHED_SENDER`. */
   #needsSenders = false;
   #atomic = false;
@@ -76,7 +84,8 @@ export class EntryBatch {
   }
 
   /** Must be called once for each record, in order. `at` is its position in the frame. */
-  addRecord(at: number, sender: RecordSender): void {
+  addRecord(at: number, sender: RecordSender, condition?: Condition): void {
+    if (condition !== undefined) (this.#conditions ??= new Map()).set(this.#senders.length, condition);
     if ((recordSysFlag(this.#frame, at) & SysFlag.TRANSACTION_MASK) !== 0) this.#transactional = true;
     if (sender.timer !== undefined) this.#timers.set(this.#senders.length, sender.timer);
     if (sender.key !== undefined) (this.#keys ??= new Map()).set(this.#senders.length, sender.key);
@@ -104,6 +113,7 @@ export class EntryBatch {
     // The highest version must be last: the decoder uses that one.
     if (this.#needsSenders) this.addCommand(encodeSenders(this.#senders));
     if (this.#keys !== null) this.addCommand(encodeKeys(this.#keys));
+    if (this.#conditions !== null) this.addCommand(encodeConditions(this.#conditions));
     const traits = { atomic: this.#atomic, transactional: this.#transactional };
     if (traits.atomic || traits.transactional) this.addCommand(encodeTraits(traits));
     if (this.#timers.size > 0) this.addCommand(encodeTimers(this.#timers));

@@ -14,6 +14,7 @@ import type {
 const RECORD_REFUSALS = {
   [RecordFate.TOPIC_MISSING]: 'topic-missing',
   [RecordFate.INVALID]: 'invalid',
+  [RecordFate.CONDITION_FAILED]: 'condition-failed',
   [RecordFate.TOO_MANY_TRANSACTIONS]: 'too-many-transactions',
   [RecordFate.TRANSACTION_ENDED]: 'transaction-ended',
 } as const;

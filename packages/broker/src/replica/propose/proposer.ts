@@ -322,8 +322,8 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     batch.commit(end - start);
     this.#gatheredBytes += end - start;
     let at = start;
-    for (const { sender = INTERNAL_SENDER } of records) {
-      batch.addRecord(at, sender);
+    for (const { sender = INTERNAL_SENDER, condition } of records) {
+      batch.addRecord(at, sender, condition);
       at += recordTotalSize(batch.frame, at);
     }
   }

@@ -168,6 +168,7 @@ const REMARKS: Readonly<Record<Exclude<ReplicaReason, 'not-leader'>, string>> = 
   'transaction-ended': 'the transaction has ended before, or never began; nothing was changed',
   'topic-missing': 'topic not exist, apply first please!',
   'too-large': 'the message is too large for one log entry',
+  'condition-failed': 'another change came first; nothing was stored',
   invalid: 'the replicated state does not allow this change',
 };
 

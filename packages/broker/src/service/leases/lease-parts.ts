@@ -8,6 +8,7 @@ import type { OffsetAdmission } from '../offsets/offset-admission.ts';
 import type { OffsetOperations } from '../offsets/offset-operations.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import type { PullLimits, PullParts } from '../pull/pull-operation.ts';
+import type { ConditionalSends } from '../send/conditional-sends.ts';
 import type { TopicParts } from '../topics/topic-auto-creation.ts';
 
 export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'excludesPull'>, TopicParts {
@@ -17,6 +18,7 @@ export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'exclu
   readonly clients: ClientRegistry;
   readonly records: ColdRecords;
   readonly levels: DelayLevels;
+  readonly conditionalSends: ConditionalSends;
   readonly counters: MessageCounters;
   readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
   /** Unacknowledged messages in all replicas of this process. */

@@ -30,6 +30,7 @@ import { lostLeases } from './lost-leases.ts';
 import { OwnerWatch } from './owner-watch.ts';
 import { RecentAttempts } from './recent-attempts.ts';
 import { settleLeases, settlementFault } from './settle-leases.ts';
+import { performSteps, type Stepped, type StepRequest } from './steps.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { SuspectTurns } from './suspect-turns.ts';
 import { accessFault, takeFault } from './take-rules.ts';
@@ -119,6 +120,21 @@ export class LeaseService implements LeaseOperations {
     const result = yield* settleLeases(replica, this.#parts, config, settlements, caller);
     let woken: string | null = null;
     for (const { topic } of settlements) if (topic !== woken) this.#lineOf(group, (woken = topic))?.wake();
+    return result;
+  }
+
+  /** Like `settle`, for acknowledgements with outputs. */
+  *acknowledgeAndSend(request: StepRequest, caller: Caller): Operation<Stepped | NotDone> {
+    const { replica } = this.#context;
+    const { group, topic } = request;
+    const fault = this.#fault();
+    if (fault !== null) return fault;
+    if (replica.clusterVersion < ClusterVersion.V4)
+      return needsUpgrade('emitting messages', ClusterVersion.V4, replica);
+    this.#heard(group, caller.clientId, caller);
+    this.#parts.clients.acknowledged(group, caller);
+    const result = yield* performSteps(replica, this.#parts, request, caller);
+    this.#lineOf(group, topic)?.wake();
     return result;
   }
 

@@ -167,6 +167,15 @@ function* all(operations: readonly Operation<Done | NotDone>[]): Operation<NotDo
   return results.find((result) => result.type !== 'done') ?? null;
 }
 
+/** What the applied state says of a settlement that is applied, or that cannot take effect. */
+export function settlementResult(
+  replica: GroupPort,
+  group: string,
+  settlement: Settlement,
+): SettlementResult {
+  return resultIn(new SettledQueues(replica, group).of(settlement), settlement);
+}
+
 interface QueueState extends Pick<Settlement, 'topic' | 'retry' | 'queueId'> {
   readonly queue: LeasedQueue | undefined;
   /** The next offset to hand out. */

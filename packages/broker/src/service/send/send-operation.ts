@@ -1,11 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import {
-  DeadLetterResend,
-  isRetryTopic,
-  MessageProperty,
-  SysFlag,
-  UniqKeyGenerator,
-} from '@ledgermq/protocol';
+import { DeadLetterResend, isRetryTopic, SysFlag } from '@ledgermq/protocol';
 import type { RecordSpec } from '@ledgermq/protocol';
 import type { RecordKey } from '../../machine/entry-keys.ts';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
@@ -13,20 +7,18 @@ import type { Caller } from '../common/caller.ts';
 import { deduplicationKeyOf } from './deduplication-key.ts';
 import { IgnoredFeatures } from './ignored-features.ts';
 import { withLevel } from './priority-level.ts';
-import type { ClientOrigin } from './retries/client-origins.ts';
 import { notDone, refusalOf, refused, settling, SLAVES_MISSING } from '../common/refusal.ts';
 import type { NotDone, Refusal, Settle } from '../common/refusal.ts';
 import { DeferredSends, type Deferred } from './retries/deferred-sends.ts';
 import type { ReplicationStatus } from '../../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, SendOutcome } from '../../replica/outcome.ts';
-import { delayProperties, type Delay, type MessageDelays } from '../delay/message-delays.ts';
+import { type Delay, type MessageDelays } from '../delay/message-delays.ts';
 import type { RetriedSends, TrackedSend } from './retries/retried-sends.ts';
-import { HALF_PLACE, halfMessage, withoutTransaction, type MessagePlace } from './half-message.ts';
-import type { HeldMessages, Holders } from './held-messages.ts';
+import { HALF_PLACE, halfMessage, withoutTransaction } from './half-message.ts';
+import type { HeldMessages } from './held-messages.ts';
 import type { KeyFence } from './key-fence.ts';
 import { deadLetterRefusal, propertiesRefusal } from './message-limits.ts';
 import { deadLetterProperties } from '../properties/retry-properties.ts';
-import { rewriteProperties } from '../properties/rewritten-properties.ts';
 import { countFailure, messageTypeOf } from './send-counting.ts';
 import { findSendTarget } from './send-target.ts';
 import type { SendTarget, SendTargetParts } from './send-target.ts';
@@ -36,9 +28,10 @@ import {
   initialsOf,
   valueOf,
   type CompletedProperties,
-  StoredProperties,
+  type StoredProperties,
 } from '../properties/stored-properties.ts';
 import type { ServiceContext } from '../common/service-context.ts';
+import { bodyRefusal, delayedProperties, holdersOf, specOf, storedProperties } from './sent-record.ts';
 
 export interface SendParts extends SendTargetParts {
   readonly retried: RetriedSends;
@@ -137,7 +130,7 @@ export class SendOperation {
     const completed = this.#properties.completeText(stored.properties);
     const { properties, uniqKey } = completed;
     const refusal =
-      this.#tooLarge(body.length) ??
+      bodyRefusal(this.#context, body.length) ??
       this.#ignored.refusal(target, message.sysFlag, completed) ??
       (target.topic === message.topic ? propertiesRefusal(properties) : deadLetterRefusal(properties));
     if (refusal !== null) {
@@ -167,8 +160,8 @@ export class SendOperation {
     const sent = completed.forwarded || isRetryTopic(message.topic) ? withUsedKey(stored) : stored;
     const place = half ? HALF_PLACE : (delay ?? target);
     const spec = ordinary
-      ? this.#specOf(sent, place, body, properties, origin)
-      : this.#specOf(sent, place, body, redirectedProperties(properties, target, delay), origin);
+      ? specOf(this.#context, sent, place, body, properties, origin)
+      : specOf(this.#context, sent, place, body, redirectedProperties(properties, target, delay), origin);
     const begun = retried.begin(sent, spec, completed, origin, caller, waitedMs);
     if (typeof begun === 'string') {
       this.#deferred.defer(begun, body.length, { origin, ms: waitedMs }, caller, settle, (longer) => {
@@ -301,7 +294,7 @@ export class SendOperation {
       settle(refused('message-illegal', 'a batch cannot be part of a transaction'));
       return;
     }
-    const tooLarge = this.#tooLarge(batch.bytes);
+    const tooLarge = bodyRefusal(this.#context, batch.bytes);
     if (tooLarge !== null) {
       settle(tooLarge);
       return;
@@ -335,7 +328,7 @@ export class SendOperation {
             return;
           }
           const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
-          const spec = this.#specOf(sent, place, item.body, properties, origin, item.flag);
+          const spec = specOf(this.#context, sent, place, item.body, properties, origin, item.flag);
           messages.push({ sent, spec, completed, key });
         }
         if (caller.connection.mustWait) {
@@ -459,63 +452,6 @@ export class SendOperation {
       settling(settle, done);
     });
   }
-
-  /** Returns null if the size is within the limit. */
-  #tooLarge(bodyBytes: number): Refusal | null {
-    const { maxMessageSize } = this.#context.config;
-    if (bodyBytes <= maxMessageSize) return null;
-    const remark = `the message body size ${bodyBytes} is over the maximum of ${maxMessageSize}`;
-    return refused('body-too-large', remark);
-  }
-
-  #specOf(
-    message: SentMessage,
-    place: MessagePlace,
-    body: Buffer,
-    properties: string | Buffer,
-    { bornHost }: ClientOrigin,
-    flag: number = message.flag,
-  ): RecordSpec {
-    return {
-      topic: place.topic,
-      queueId: place.queueId,
-      flag,
-      sysFlag: message.sysFlag,
-      bornTimestamp: message.bornTimestamp,
-      bornHost,
-      storeTimestamp: this.#context.clock.now(),
-      storeHost: this.#context.storeHost,
-      reconsumeTimes: message.reconsumeTimes,
-      preparedTransactionOffset: 0,
-      queueOffset: 0,
-      physicalOffset: 0,
-      body,
-      properties,
-    };
-  }
-}
-
-function storedProperties({ config, clock, random }: ServiceContext): StoredProperties {
-  const generator = new UniqKeyGenerator({
-    fillRandom: (target) => {
-      for (let i = 0; i < target.length; i += 1) target[i] = random.nextInt(0x100);
-    },
-    now: () => clock.now(),
-  });
-  return new StoredProperties({
-    clusterName: config.brokerClusterName,
-    regionId: 'DefaultRegion',
-    nextUniqKey: () => generator.next(),
-  });
-}
-
-/** Null for a message that does not wait. */
-function holdersOf({ topic, half }: SendTarget, delay: Delay | null, properties: string): Holders | null {
-  if (delay === null && half !== true) return null;
-  return {
-    delayed: delay === null ? null : topic,
-    half: half === true ? (valueOf(properties, MessageProperty.PRODUCER_GROUP) ?? '') : null,
-  };
 }
 
 /** A retry or a forwarded message has the UNIQ_KEY of the original message, so the key does not identify the send. */
@@ -527,8 +463,7 @@ function withUsedKey(message: SentMessage): SentMessage {
 }
 
 function redirectedProperties(properties: string, target: SendTarget, delay: Delay | null): Buffer {
-  if (delay === null) return deadLetterProperties(properties);
-  return rewriteProperties(properties, delayProperties(delay, target.topic, target.queueId));
+  return delay === null ? deadLetterProperties(properties) : delayedProperties(properties, target, delay);
 }
 
 /**

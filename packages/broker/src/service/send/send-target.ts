@@ -52,12 +52,17 @@ export const FORBIDDEN_TOPICS: ReadonlySet<string> = new Set([
   SystemTopic.OFFSET_MOVED_EVENT,
 ]);
 
-/** Checks a send in the same order as RocketMQ, and returns the topic and queue for the message. */
+/**
+ * Checks a send in the same order as RocketMQ, and returns the topic and queue for the message.
+ *
+ * @param finishesWork whether a closed broker group accepts it too, as it does retries
+ */
 export function findSendTarget(
   { replica, config, random }: ServiceContext,
   parts: SendTargetParts,
   message: SentMessage,
   caller: Caller,
+  finishesWork: boolean = false,
 ): SendTargetFound {
   const { topic } = message;
   try {
@@ -71,7 +76,8 @@ export function findSendTarget(
   if (FORBIDDEN_TOPICS.has(topic)) {
     return refused('forbidden', `Sending message to topic[${topic}] is forbidden.`);
   }
-  if (replica.tables.retirement.closed) return refusedWhileRetiring(replica.brokerName, 'messages');
+  if (replica.tables.retirement.closed && !finishesWork)
+    return refusedWhileRetiring(replica.brokerName, 'messages');
   const groupName = topic.startsWith(RETRY_TOPIC_PREFIX) ? topic.slice(RETRY_TOPIC_PREFIX.length) : null;
   const group = groupName === null ? null : replica.groups.get(groupName);
   if (group === undefined) return refused('group-missing', `subscription group not exist, ${groupName}`);

@@ -1,0 +1,107 @@
+import { retryTopicOf } from '@ledgermq/protocol';
+import type { StepOutput } from '@ledgermq/protocol/internal';
+import { LeaseEnding } from '../../machine/tables/leases/lease-table.ts';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { Caller } from '../common/caller.ts';
+import { waitFor, type Operation } from '../common/operation.ts';
+import { notDone, type NotDone, type Refusal } from '../common/refusal.ts';
+import type { CheckedMessage } from '../send/conditional-sends.ts';
+import type { LeaseParts } from './lease-parts.ts';
+import { LEASE_ID_MIN, type LeaseHandle } from './lease-requests.ts';
+import { settlementResult } from './settle-leases.ts';
+
+/** A leased message, and what is to be stored exactly if this acknowledges it. */
+export interface LeaseStep extends LeaseHandle {
+  readonly outputs: readonly StepOutput[];
+}
+
+export interface StepRequest {
+  readonly group: string;
+  readonly topic: string;
+  readonly steps: readonly LeaseStep[];
+}
+
+export interface Stepped {
+  readonly type: 'stepped';
+  /** In the order of the request. A step with a refusal has changed nothing. */
+  readonly results: readonly ('done' | 'stale' | Refusal)[];
+}
+
+type Result = Stepped['results'][number] | NotDone;
+type StepParts = Pick<LeaseParts, 'conditionalSends' | 'commitRules' | 'counters'>;
+
+/** Each step succeeds or fails by itself. After a failure of the request, some of them may have taken effect. */
+export function* performSteps(
+  replica: GroupPort,
+  parts: StepParts,
+  request: StepRequest,
+  caller: Caller,
+): Operation<Stepped | NotDone> {
+  const { steps } = request;
+  const results: Result[] = [];
+  let left = steps.length;
+  if (left > 0) {
+    yield* waitFor((done) =>
+      steps.forEach((step, at) =>
+        performStep(replica, parts, request, step, caller, (result) => {
+          results[at] = result;
+          if ((left -= 1) === 0) done();
+        }),
+      ),
+    );
+  }
+  const failure = results.find((result) => typeof result !== 'string' && result.type !== 'refused');
+  return (failure as NotDone | undefined) ?? { type: 'stepped', results: results as Stepped['results'] };
+}
+
+function performStep(
+  replica: GroupPort,
+  { conditionalSends, commitRules, counters }: StepParts,
+  { group, topic: asked }: StepRequest,
+  { outputs, ...handle }: LeaseStep,
+  caller: Caller,
+  settle: (result: Result) => void,
+): void {
+  const { queueId, offset, lease } = handle;
+  const topic = handle.retry ? retryTopicOf(group) : asked;
+  const withoutLease = (): Result =>
+    settlementResult(replica, group, { ...handle, topic: asked, action: { type: 'acknowledge' } }) === 'done'
+      ? 'done'
+      : 'stale';
+  if (lease < LEASE_ID_MIN || !replica.tables.leases.has({ group, topic, queueId, offset, lease })) {
+    settle(withoutLease());
+    return;
+  }
+  const checked = outputs.map((output) => conditionalSends.check(output, caller));
+  const bytes = outputs.reduce((sum, { body, properties }) => sum + body.length + properties.length, 0);
+  const refusal =
+    checked.find((one) => one.type === 'refused') ?? caller.quota?.emit(outputs.length, bytes) ?? null;
+  if (refusal !== null) {
+    settle(refusal);
+    return;
+  }
+  const floor = replica.offsets.get(group, topic, queueId);
+  const part = {
+    topic,
+    queueId,
+    offsets: [offset],
+    leases: [lease],
+    endings: [LeaseEnding.ACKNOWLEDGE],
+    delays: [0],
+  };
+  const command = { type: 'settleLeases', group, time: 0, queues: [part] } as const;
+  conditionalSends.append(command, checked as CheckedMessage[], (outcome) => {
+    if (outcome.type !== 'stored') {
+      settle(
+        outcome.type === 'refused' && outcome.reason === 'condition-failed'
+          ? withoutLease()
+          : notDone(outcome),
+      );
+      return;
+    }
+    counters.steps.add(asked, group, 1, bytes);
+    if (replica.offsets.get(group, topic, queueId) !== floor)
+      commitRules.acknowledged({ group, topic, queueId });
+    settle('done');
+  });
+}

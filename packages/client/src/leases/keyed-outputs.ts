@@ -1,0 +1,99 @@
+import { createHash } from 'node:crypto';
+import {
+  createRequest,
+  decodeProperties,
+  encodeSendHeaderV2,
+  MessageProperty,
+  queueOfShardingKey,
+  RequestCode,
+  SysFlag,
+  type MessageQueue,
+} from '@ledgermq/protocol';
+import { JobProperty } from '@ledgermq/protocol/internal';
+import { unexpectedAnswer } from '../network/broker-requests.ts';
+import type { TopicRoute } from '../network/route-cache.ts';
+import { badMessage, type OutgoingMessage } from '../producer/outgoing-message.ts';
+import { noRoute } from '../producer/queue-selector.ts';
+import { readSendAnswer } from '../producer/send-answer.ts';
+import type { Lease } from './lease.ts';
+import { askPersistently } from './persistent-request.ts';
+import type { SettlerPorts } from './settler.ts';
+
+export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
+  return (sysFlag & SysFlag.QUEUE_BY_KEY) !== 0 || deduplicated === true;
+}
+
+/**
+ * Returns the outputs that belong to the broker group of their input. While that group retires, keys belong to its heir, where storing
+ * them here would reorder or duplicate them. Such outputs are sent first, with ids that are the same for every delivery of the input.
+ *
+ * @throws MQError if a key belongs elsewhere for good, or a send fails
+ */
+export async function placeKeyedOutputs(
+  ports: SettlerPorts,
+  lease: Lease,
+  outputs: readonly OutgoingMessage[],
+): Promise<OutgoingMessage[]> {
+  const { routes } = ports.core;
+  const { brokerName, commitLogOffset } = lease.message;
+  const isHere = (queue: MessageQueue): boolean => queue.brokerName === brokerName;
+  const isAllHere = (route: TopicRoute | null): boolean =>
+    route !== null && route.keyQueues.length > 0 && route.keyQueues.every(isHere);
+  const own: OutgoingMessage[] = [];
+  for (const [at, output] of outputs.entries()) {
+    const { topic } = output;
+    const route = !isKeyed(output) || isAllHere(routes.peek(topic)) ? undefined : await routes.refresh(topic);
+    if (route === undefined || isAllHere(route)) {
+      own.push(output);
+      continue;
+    }
+    if (route === null || route.keyQueues.length === 0) throw noRoute(topic);
+    const homes = [...new Set(route.keyQueues.map((queue) => queue.brokerName))];
+    if (homes.length > 1 || !route.subscribeQueues.some(isHere))
+      throw badMessage(
+        `an output with a key needs a topic that is only in ${brokerName}, like its input, and ${topic} is in ${homes.join(', ')}: create it with colocateWith`,
+      );
+    const origin = `${ports.config.consumerGroup} ${brokerName} ${commitLogOffset} ${at}`;
+    await send(
+      ports,
+      route,
+      output,
+      createHash('sha256').update(origin).digest('hex').slice(0, 32).toUpperCase(),
+    );
+  }
+  return own;
+}
+
+async function send(
+  ports: SettlerPorts,
+  route: TopicRoute,
+  output: OutgoingMessage,
+  uniqKey: string,
+): Promise<void> {
+  const { topic, sysFlag, flag, bornTimestamp, body } = output;
+  const pairs = decodeProperties(output.properties);
+  const key = pairs.get(MessageProperty.SHARDING_KEY) ?? pairs.get(JobProperty.DEDUPLICATION_KEY) ?? '';
+  const queue = queueOfShardingKey(route.keyQueues, key) as MessageQueue;
+  const header = encodeSendHeaderV2({
+    producerGroup: ports.config.consumerGroup,
+    topic,
+    defaultTopic: topic,
+    defaultTopicQueueNums: 0,
+    queueId: queue.queueId,
+    sysFlag,
+    bornTimestamp,
+    flag,
+    properties: output.properties.replace(output.uniqKey, uniqKey),
+    reconsumeTimes: 0,
+    unitMode: false,
+    maxReconsumeTimes: null,
+    batch: false,
+    brokerName: null,
+  });
+  const response = await askPersistently(
+    ports,
+    queue,
+    createRequest(RequestCode.SEND_MESSAGE_V2, header, body),
+  );
+  if (readSendAnswer(response, 1).type !== 'stored') throw unexpectedAnswer(response);
+}

@@ -1,0 +1,174 @@
+import { groupBy, sleep } from '@ledgermq/platform/internal';
+import { createRequest, RequestCode, ResponseCode, UniqKeyGenerator } from '@ledgermq/protocol';
+import {
+  decodeStepResults,
+  encodeStepHeader,
+  encodeSteps,
+  layoutInRemark,
+  STEP_OUTPUTS_MAX,
+  type StepResult,
+} from '@ledgermq/protocol/internal';
+import { asError, MQBrokerException, MQClientException } from '../errors.ts';
+import { unexpectedAnswer } from '../network/broker-requests.ts';
+import type { ClientPorts } from '../options/client-ports.ts';
+import { withTraceContext } from '../options/telemetry.ts';
+import {
+  encodeMessage,
+  MAX_MESSAGE_SIZE,
+  type MessageInit,
+  type OutgoingMessage,
+} from '../producer/outgoing-message.ts';
+import { isKeyed, placeKeyedOutputs } from './keyed-outputs.ts';
+import type { Lease } from './lease.ts';
+import { askPersistently, pauseMs, PERSISTENCE_MS } from './persistent-request.ts';
+import type { SettlerPorts } from './settler.ts';
+import { bytesOf } from './worker-context.ts';
+
+interface WaitingStep {
+  readonly lease: Lease;
+  readonly outputs: readonly OutgoingMessage[];
+  readonly outputTopics: readonly string[];
+  readonly resolve: (result: StepResult) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** A single step may be larger. */
+const REQUEST_BYTES_MAX = 1024 * 1024;
+/** As for a producer with default options. */
+const ENCODING = { maxMessageSize: MAX_MESSAGE_SIZE, compressOver: 4_096 };
+const PASSING: readonly number[] = [ResponseCode.SYSTEM_BUSY, ResponseCode.SERVICE_NOT_AVAILABLE];
+const TOO_OLD: readonly number[] = [
+  ResponseCode.REQUEST_CODE_NOT_SUPPORTED,
+  ResponseCode.VERSION_NOT_SUPPORTED,
+];
+
+/** Acknowledges messages together with their outputs. The steps of one event-loop iteration share requests. */
+export class StepSender {
+  readonly #ports: SettlerPorts;
+  readonly #ids: UniqKeyGenerator;
+  #waiting: WaitingStep[] = [];
+
+  constructor(ports: SettlerPorts, { process, clock }: ClientPorts) {
+    this.#ports = ports;
+    this.#ids = new UniqKeyGenerator({
+      fillRandom: (target) => process.fillUnique(target),
+      now: () => clock.now(),
+    });
+  }
+
+  /** @throws MQClientException ERR_MQ_BAD_MESSAGE */
+  readonly encode = (message: MessageInit): OutgoingMessage => {
+    const { config, clock } = this.#ports;
+    return encodeMessage(
+      withTraceContext(message, config.openTelemetry),
+      this.#ids.next(),
+      clock.now(),
+      ENCODING,
+    );
+  };
+
+  /**
+   * `unacknowledged`: all outputs had to be sent ahead, so an ordinary acknowledgement must follow.
+   *
+   * @throws MQError if an output is refused, or no broker has answered for a long time
+   */
+  async complete(
+    lease: Lease,
+    emitted: readonly OutgoingMessage[],
+  ): Promise<'done' | 'stale' | 'unacknowledged'> {
+    const { core, clock } = this.#ports;
+    const deadline = clock.monotonic() + PERSISTENCE_MS;
+    for (let pauses = 0; ; pauses += 1) {
+      const outputs = emitted.some(isKeyed) ? await placeKeyedOutputs(this.#ports, lease, emitted) : emitted;
+      if (outputs.length === 0) return 'unacknowledged';
+      const result = await this.#enqueue(lease, outputs);
+      if (typeof result === 'string') return result;
+      const { code, remark } = result;
+      const hasMoved = layoutInRemark(remark) !== null;
+      if (!(hasMoved || PASSING.includes(code)) || clock.monotonic() >= deadline) {
+        const hint = code === ResponseCode.TOPIC_NOT_EXIST ? '; create it with colocateWith' : '';
+        throw new MQBrokerException(`an output was refused: ${remark}${hint}`, {
+          outcome: 'rejected',
+          responseCode: code,
+        });
+      }
+      await sleep(clock, pauseMs(pauses));
+      if (hasMoved) await Promise.all(topicsOf(outputs).map((topic) => core.routes.refresh(topic)));
+    }
+  }
+
+  #enqueue(lease: Lease, outputs: readonly OutgoingMessage[]): Promise<StepResult> {
+    if (this.#waiting.length === 0) this.#ports.clock.immediate(this.#flush);
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ lease, outputs, outputTopics: topicsOf(outputs), resolve, reject });
+    });
+  }
+
+  /** Access is denied to a request as a whole, so only steps with the same topics share one. */
+  readonly #flush = (): void => {
+    const kinds = groupBy(
+      this.#waiting,
+      ({ lease: { queue }, outputTopics }) => `${queue.brokerName} ${queue.topic} ${outputTopics.join()}`,
+    );
+    this.#waiting = [];
+    for (const steps of kinds.values()) for (const batch of batchesOf(steps)) void this.#send(batch);
+  };
+
+  /** Never rejects. */
+  async #send(batch: readonly WaitingStep[]): Promise<void> {
+    const results = await this.#ask(batch).catch(asError);
+    batch.forEach(({ resolve, reject }, at) =>
+      results instanceof Error ? reject(results) : resolve(results[at] as StepResult),
+    );
+  }
+
+  async #ask(batch: readonly WaitingStep[]): Promise<StepResult[]> {
+    const {
+      lease: { queue },
+      outputTopics,
+    } = batch[0] as WaitingStep;
+    const header = { consumerGroup: this.#ports.config.consumerGroup, topic: queue.topic, outputTopics };
+    const steps = batch.map(({ lease: { message, id }, outputs }) => ({
+      queueId: message.queueId,
+      queueOffset: message.queueOffset,
+      lease: id,
+      outputs,
+    }));
+    const command = createRequest(
+      RequestCode.LEDGERMQ_ACKNOWLEDGE_AND_SEND,
+      encodeStepHeader(header),
+      encodeSteps(steps, header),
+    );
+    const response = await askPersistently(this.#ports, queue, command);
+    if (response.code === ResponseCode.SUCCESS) return decodeStepResults(response.body, batch.length);
+    if (!TOO_OLD.includes(response.code)) throw unexpectedAnswer(response);
+    const text = `${queue.brokerName} cannot store what handlers emit: upgrade all nodes and run \`ledgermq upgrade finalize\``;
+    throw new MQClientException('ERR_MQ_NOT_SUPPORTED', text, {
+      outcome: 'rejected',
+      responseCode: response.code,
+    });
+  }
+}
+
+function topicsOf(outputs: readonly OutgoingMessage[]): string[] {
+  return [...new Set(outputs.map(({ topic }) => topic))].sort();
+}
+
+function* batchesOf(steps: readonly WaitingStep[]): Generator<WaitingStep[]> {
+  let batch: WaitingStep[] = [];
+  let [count, bytes] = [0, 0];
+  for (const step of steps) {
+    const size = bytesOf(step.outputs);
+    if (
+      batch.length > 0 &&
+      (count + step.outputs.length > STEP_OUTPUTS_MAX || bytes + size > REQUEST_BYTES_MAX)
+    ) {
+      yield batch;
+      [batch, count, bytes] = [[], 0, 0];
+    }
+    batch.push(step);
+    count += step.outputs.length;
+    bytes += size;
+  }
+  yield batch;
+}

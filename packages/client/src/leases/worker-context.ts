@@ -1,0 +1,81 @@
+import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol/internal';
+import { CallContext } from '../consumer/call-context.ts';
+import type { ConsumeContext } from '../consumer/message-listener.ts';
+import type { MessageExt } from '../message/message-ext.ts';
+import type { Topic } from '../message/topic.ts';
+import {
+  badMessage,
+  type MessageInit,
+  type OutgoingMessage,
+  type ValueInit,
+} from '../producer/outgoing-message.ts';
+import { messageOf } from '../producer/typed-message.ts';
+import type { Lease } from './lease.ts';
+
+/** The context that the handler of a `Worker` gets with its message. */
+export interface WorkerContext extends ConsumeContext {
+  /**
+   * Adds an output to this call. The outputs are stored exactly if the handler succeeds and its message is acknowledged, in the same step.
+   * Their topics must have queues in the broker group of the message: see `colocateWith`. An output with a sharding key or a
+   * deduplication key needs a topic in one broker group. If a broker refuses an output, the attempt has failed.
+   *
+   * Throws MQClientException ERR_MQ_BAD_MESSAGE for an invalid message, after the handler has ended, and beyond 256 outputs, 32 topics or
+   * 8 MiB.
+   */
+  readonly emit: {
+    (message: Omit<MessageInit, 'messageQueue'>): void;
+    <T>(topic: Topic<T>, message: Omit<ValueInit<T>, 'messageQueue'>): void;
+  };
+}
+
+/** A `MessageHandler` that may emit messages. */
+export type WorkerHandler<T = Buffer> = (message: MessageExt<T>, context: WorkerContext) => unknown;
+
+const STEP_BYTES_MAX = 8 * 1024 * 1024;
+
+export function bytesOf(outputs: readonly OutgoingMessage[]): number {
+  return outputs.reduce((sum, { body, properties }) => sum + body.length + properties.length, 0);
+}
+
+/** Collects the outputs of one call in its lease. */
+export class StepContext extends CallContext implements WorkerContext {
+  readonly #lease: Lease;
+  readonly #encode: (message: MessageInit) => OutgoingMessage;
+  #hasEnded = false;
+
+  constructor(lease: Lease, stopping: AbortSignal, encode: (message: MessageInit) => OutgoingMessage) {
+    super(lease, stopping);
+    this.#lease = lease;
+    this.#encode = encode;
+  }
+
+  /** A function that can be taken out of the context. */
+  get emit(): WorkerContext['emit'] {
+    return <T>(first: MessageInit | Topic<T>, second?: ValueInit<T>) =>
+      this.#add(messageOf(first, second).message);
+  }
+
+  override end(): void {
+    this.#hasEnded = true;
+    super.end();
+  }
+
+  #add(message: MessageInit): void {
+    if (this.#hasEnded) throw badMessage('emit was called after its handler had ended');
+    if (message.messageQueue !== undefined) throw badMessage('an output cannot have a messageQueue');
+    const encoded = this.#encode(message);
+    // The handler may use its buffer again.
+    const outputs = [...(this.#lease.outputs ?? []), { ...encoded, body: Buffer.from(encoded.body) }];
+    if (
+      outputs.length > STEP_OUTPUTS_MAX ||
+      bytesOf(outputs) > STEP_BYTES_MAX ||
+      (outputs.length > OUTPUT_TOPICS_MAX &&
+        new Set(outputs.map(({ topic }) => topic)).size > OUTPUT_TOPICS_MAX)
+    ) {
+      throw badMessage(
+        `a handler can emit ${STEP_OUTPUTS_MAX} messages, to ${OUTPUT_TOPICS_MAX} topics, of ${STEP_BYTES_MAX} bytes in all`,
+      );
+    }
+    this.#lease.outputs = outputs;
+  }
+}
