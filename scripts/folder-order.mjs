@@ -25,6 +25,7 @@ const ORDER = {
     'users',
     'sessions',
     'retirement',
+    'schedules',
     'leases',
     'locks',
     'relocation',

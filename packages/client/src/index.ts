@@ -12,6 +12,11 @@ export {
   type ExplainOptions,
 } from './admin/admin.ts';
 export type { EnsureTopicOptions } from './admin/topics/ensure-topic.ts';
+export type {
+  ScheduledDetails,
+  ScheduleDescription,
+  ScheduleOptions,
+} from './admin/topics/schedule-options.ts';
 export type { Explanation, JourneyStep, MessageState } from './admin/explain/explanation.ts';
 
 export { DefaultMQProducer, DefaultMQProducer as Producer } from './producer/producer.ts';

@@ -41,3 +41,5 @@ export { Users } from './admin/users.ts';
 export { validOriginOf } from './admin/dead-letters/letter-origin.ts';
 export { brokerGroupFor, homeOfTopic } from './admin/topics/placement.ts';
 export { PRIORITY_LEVELS_MAX } from './admin/topics/ensure-topic.ts';
+export { describeSchedule, scheduleChangeOf } from './admin/topics/schedule-options.ts';
+export type { ScheduleOnBroker } from './admin/topics/schedules.ts';

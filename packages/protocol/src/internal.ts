@@ -116,3 +116,4 @@ export * from './topic/topic-features.ts';
 export * from './message/job-properties.ts';
 export * from './headers/send/send-details.ts';
 export * from './headers/consume/acknowledge-and-send.ts';
+export * from './headers/extensions/schedules.ts';

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import type { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
 import { readUint64 } from './proto-fields.ts';

@@ -57,6 +57,10 @@ export const machineLimits = {
   keyPartnersMax: 1_024,
   endedEpochsMax: 32,
   passedGroupsMax: 1_000,
+  /** Schedules in all and of one topic, and the bodies and properties of their messages. */
+  schedulesMax: 20_000,
+  topicSchedulesMax: 10_000,
+  scheduleBytesMax: 33_554_432,
   clientIdBytesMax: 1_024,
   /** Length of a topic or group name in UTF-8 bytes. */
   nameBytesMax: 255,

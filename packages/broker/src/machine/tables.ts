@@ -10,6 +10,7 @@ import { SubscriptionTable } from './tables/leases/subscription-table.ts';
 import { QueueLockTable } from './tables/queue-lock-table.ts';
 import type { Receipts } from './tables/receipts.ts';
 import { RetirementTable } from './tables/retirement.ts';
+import { ScheduleTable } from './tables/schedules.ts';
 import { SubscriptionGroupTable } from './tables/subscription-groups.ts';
 import type { Commands, ReplicatedTable } from './table.ts';
 import { TopicTable } from './tables/topics.ts';
@@ -51,6 +52,7 @@ export class Tables {
   readonly deduplicationKeys: DeduplicationKeyTable = new DeduplicationKeyTable(
     () => this.windowSize.messages,
   );
+  readonly schedules: ScheduleTable = new ScheduleTable();
   readonly offsets: ConsumerOffsetTable;
   /** Messages that are delivered later. */
   readonly waiting: WaitingRecords;

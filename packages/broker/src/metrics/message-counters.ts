@@ -26,6 +26,9 @@ export class MessageCounters {
   readonly keyDuplicates: SeriesTable = new SeriesTable();
   /** Messages that were acknowledged with outputs, and the bytes of those; by topic and consumer group. */
   readonly steps: SeriesTable = new SeriesTable();
+  /** By topic: messages of schedules, and schedules that went on from the present after an outage. */
+  readonly scheduled: SeriesTable = new SeriesTable();
+  readonly scheduleOutages: SeriesTable = new SeriesTable();
   /** Duration of successful sends, by RocketMQ's label `request_code`. */
   readonly sendMs: Readonly<Record<'send_message' | 'send_message_v2' | 'send_batch_message', Buckets>> = {
     send_message: new Buckets(SEND_MS),
@@ -68,6 +71,8 @@ export class MessageCounters {
       this.lostLeases,
       this.keyDuplicates,
       this.steps,
+      this.scheduled,
+      this.scheduleOutages,
     ])
       table.sweep(now);
   }

@@ -50,6 +50,8 @@ import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
 import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
+import { ScheduleOperations } from './schedules/schedule-operations.ts';
+import { ScheduleRuns } from './schedules/schedule-runs.ts';
 import { ConditionalSends } from './send/conditional-sends.ts';
 import { keyExpiry } from './send/deduplication-key.ts';
 import { HeldMessages } from './send/held-messages.ts';
@@ -158,6 +160,8 @@ export class GroupService {
   readonly transactionEnds: EndTransactionOperation;
   readonly timerDelivery: TimerDelivery;
   readonly timers: TimerOperations;
+  readonly scheduleRuns: ScheduleRuns;
+  readonly schedules: ScheduleOperations;
 
   readonly #ports: GroupServicePorts;
   readonly #notices: MemberNotices;
@@ -290,6 +294,9 @@ export class GroupService {
     const order = new SendOrder(replica, messages);
     this.timerDelivery = new TimerDelivery(context, messages, order);
     this.timers = new TimerOperations(context, records, this.timerDelivery);
+    this.scheduleRuns = new ScheduleRuns(context, conditionalSends, counters);
+    this.schedules = new ScheduleOperations(context, this.scheduleRuns);
+
     /** The background work of the master. */
     const duties: readonly Duty[] = [
       retried.confirmations,
@@ -301,6 +308,7 @@ export class GroupService {
       keyExpiry(replica),
       messages,
       this.timerDelivery,
+      this.scheduleRuns,
       delayedBytes,
       lostMessages(context),
       relocation(replica, messages, waitingTimers(context, order)),

@@ -1,4 +1,5 @@
 import { newRetryPolicyFault, type MessageQueue, type RetryPolicy } from '@ledgermq/protocol';
+import type { ScheduleChange } from '@ledgermq/protocol/internal';
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
@@ -12,6 +13,12 @@ import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
 import type { Explanation } from './explain/explanation.ts';
 import { TopicGrowth, type EnsureTopicOptions } from './topics/ensure-topic.ts';
+import {
+  describeSchedule,
+  scheduleChangeOf,
+  type ScheduleDescription,
+  type ScheduleOptions,
+} from './topics/schedule-options.ts';
 
 /** Options of `DefaultMQAdmin`. */
 export interface AdminOptions extends ClientOptions {
@@ -162,6 +169,52 @@ export class DefaultMQAdmin implements AsyncDisposable {
     await this.#admin.topics.delete(nameOf(topic), await this.#brokers());
   }
 
+  /**
+   * Makes sure that the brokers send a message to a topic at planned times. Every instance of an application may call this at each start:
+   * equal options change nothing. Each planned time is stored at most once, and a failover only delays it.
+   *
+   * @param name identifies the schedule within its topic
+   * @throws MQClientException if the topic does not exist; MQBrokerException for an invalid pattern or zone.
+   */
+  ensureSchedule(topic: string, name: string, options: ScheduleOptions): Promise<ScheduleDescription>;
+  /** The same for a value of a typed topic. */
+  ensureSchedule<T>(
+    topic: Topic<T>,
+    name: string,
+    options: ScheduleOptions<{ readonly value: T }>,
+  ): Promise<ScheduleDescription>;
+  async ensureSchedule(
+    topic: string | Topic<unknown>,
+    name: string,
+    options: ScheduleOptions<object>,
+  ): Promise<ScheduleDescription> {
+    return this.#changeSchedule(topic, name, scheduleChangeOf(topic, options));
+  }
+
+  /** The schedules of a topic, or of all topics, sorted. Those of a broker group that is down are missing. */
+  async schedules(topic?: string | Topic<unknown>): Promise<ScheduleDescription[]> {
+    await this.#brokers();
+    return (await this.#admin.schedules.list(topic === undefined ? undefined : nameOf(topic))).map(
+      describeSchedule,
+    );
+  }
+
+  /** The schedule sends nothing until `resumeSchedule`, even if it is declared again. */
+  pauseSchedule(topic: string | Topic<unknown>, name: string): Promise<ScheduleDescription> {
+    return this.#changeSchedule(topic, name, { paused: true });
+  }
+
+  /** The schedule goes on with its next planned time from now. */
+  resumeSchedule(topic: string | Topic<unknown>, name: string): Promise<ScheduleDescription> {
+    return this.#changeSchedule(topic, name, { paused: false });
+  }
+
+  /** Succeeds if the schedule does not exist. Deleting a topic deletes its schedules too. */
+  async deleteSchedule(topic: string | Topic<unknown>, name: string): Promise<void> {
+    await this.#brokers();
+    await this.#admin.schedules.delete(nameOf(topic), name);
+  }
+
   /** The consumer groups, sorted by name. */
   async groups(): Promise<GroupDescription[]> {
     const groups = await this.#admin.groups.list('all', await this.#brokers());
@@ -250,6 +303,15 @@ export class DefaultMQAdmin implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.shutdown();
+  }
+
+  async #changeSchedule(
+    topic: string | Topic<unknown>,
+    name: string,
+    change: ScheduleChange,
+  ): Promise<ScheduleDescription> {
+    await this.#brokers();
+    return describeSchedule(await this.#admin.schedules.put(nameOf(topic), name, change));
   }
 
   /** The current brokers. Waits for a cluster that is starting. */

@@ -6,6 +6,7 @@ import { Groups } from './groups/groups.ts';
 import { Messages } from './messages/messages.ts';
 import { Offsets } from './groups/offsets.ts';
 import { Timers } from './messages/timers.ts';
+import { Schedules } from './topics/schedules.ts';
 import { Topics } from './topics/topics.ts';
 import { Transactions } from './messages/transactions.ts';
 import { Users } from './users.ts';
@@ -21,6 +22,7 @@ export class Administration {
   readonly deadLetters: DeadLetters;
   readonly transactions: Transactions;
   readonly timers: Timers;
+  readonly schedules: Schedules;
   readonly explainer: Explainer;
   readonly users: Users;
 
@@ -34,6 +36,7 @@ export class Administration {
     this.deadLetters = new DeadLetters(cluster, this.topics, this.messages);
     this.transactions = new Transactions(cluster, this.messages);
     this.timers = new Timers(cluster);
+    this.schedules = new Schedules(cluster);
     this.explainer = new Explainer(cluster, this.topics, this.messages);
     this.users = new Users(cluster);
   }

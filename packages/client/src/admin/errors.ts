@@ -7,7 +7,14 @@ import {
   RemotingConnectException,
 } from '../errors.ts';
 
-export type MissingKind = 'broker' | 'topic' | 'consumer group' | 'message' | 'dead letter' | 'user';
+export type MissingKind =
+  | 'broker'
+  | 'topic'
+  | 'consumer group'
+  | 'message'
+  | 'dead letter'
+  | 'user'
+  | 'schedule';
 
 /** What a call refers to does not exist. */
 export class NotFoundError extends MQClientException {

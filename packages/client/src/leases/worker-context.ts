@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol/internal';
 import { CallContext } from '../consumer/call-context.ts';
 import type { ConsumeContext } from '../consumer/message-listener.ts';

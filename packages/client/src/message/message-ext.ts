@@ -26,6 +26,8 @@ const UNIQ_KEY: Buffer = Buffer.from('UNIQ_KEY');
 const SHARDING_KEY: Buffer = Buffer.from(MessageProperty.SHARDING_KEY);
 const PRIORITY: Buffer = Buffer.from(JobProperty.PRIORITY);
 const DEDUPLICATION_KEY: Buffer = Buffer.from(JobProperty.DEDUPLICATION_KEY);
+const SCHEDULE_NAME: Buffer = Buffer.from(JobProperty.SCHEDULE_NAME);
+const SCHEDULED_AT: Buffer = Buffer.from(JobProperty.SCHEDULED_AT);
 const RETRY_TOPIC: Buffer = Buffer.from('RETRY_TOPIC');
 /** Offset of the physical offset in a record. */
 const PHYSICAL_OFFSET_AT = 28;
@@ -159,6 +161,12 @@ export class MessageExt<T = Buffer> {
   /** The key by which its topic recognises duplicates. */
   get deduplicationKey(): string | undefined {
     return this.#property(DEDUPLICATION_KEY);
+  }
+
+  /** The schedule that has sent it, and the planned time in ms since 1970. */
+  get schedule(): { readonly name: string; readonly plannedAt: number } | undefined {
+    const name = this.#property(SCHEDULE_NAME);
+    return name === undefined ? undefined : { name, plannedAt: Number(this.#property(SCHEDULED_AT)) };
   }
 
   /** All properties, including those defined by the protocol. */

@@ -420,6 +420,13 @@ const RULES = {
   LEDGERMQ_FIND_MOVED: { place: 'exclusive', repeat: 'safe', needs: [['Get', 'cluster']] },
   LEDGERMQ_ACCEPT_MOVED: { place: 'proposals', repeat: 'safe', needs: 'super', allCopies: true },
   LEDGERMQ_RELEASE_MOVED: { place: 'proposals', repeat: 'safe', needs: 'super' },
+  LEDGERMQ_MOVE_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: 'super', allCopies: true },
+
+  // Schedules
+  LEDGERMQ_PUT_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'topic', 'topic']] },
+  LEDGERMQ_DELETE_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'topic', 'topic']] },
+  LEDGERMQ_GET_SCHEDULES: { place: 'current', repeat: 'safe', needs: [['Pub/Sub/Get', 'topic', 'topic']] },
+  LEDGERMQ_LIST_SCHEDULES: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
 
   // Users and policies. A repeated change could undo a later one.
   AUTH_CREATE_USER: { place: 'proposals', repeat: 'never', needs: 'super' },

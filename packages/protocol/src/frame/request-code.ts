@@ -242,6 +242,16 @@ export const RequestCode = {
   LEDGERMQ_GET_GROUP_TRAFFIC: 32_204,
   /** A new broker group reads a page of the consumer groups of an older one. */
   LEDGERMQ_INHERIT_GROUPS: 32_250,
+  /** Creates, changes, pauses or resumes a schedule. */
+  LEDGERMQ_PUT_SCHEDULE: 32_260,
+  /** Deletes a schedule. */
+  LEDGERMQ_DELETE_SCHEDULE: 32_261,
+  /** The schedules of a topic. */
+  LEDGERMQ_GET_SCHEDULES: 32_262,
+  /** The schedules of all topics. */
+  LEDGERMQ_LIST_SCHEDULES: 32_263,
+  /** One step of moving a schedule out of a retiring broker group. */
+  LEDGERMQ_MOVE_SCHEDULE: 32_264,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

@@ -1,8 +1,8 @@
 /** What a policy can grant, except `All`. */
 export type NeededAction = 'Pub' | 'Sub' | 'Create' | 'Update' | 'Delete' | 'Get' | 'List';
 
-/** One action, or two of which either is enough. */
-type Actions = NeededAction | `${NeededAction}/${NeededAction}`;
+/** One action, or several of which any is enough. */
+type Actions = NeededAction | `${NeededAction}/${NeededAction}` | 'Pub/Sub/Get';
 
 /** A permission that a request needs. */
 export interface Need {

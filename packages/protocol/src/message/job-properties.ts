@@ -1,9 +1,14 @@
+import { Buffer } from 'node:buffer';
+
 /** They are not among the names of `MessageProperty`, which clients reserve, so every client can set and read them. */
 export const JobProperty = {
   /** RocketMQ's: a decimal number from 0. */
   PRIORITY: '_SYS_MSG_PRIORITY_',
   /** Of the messages with equal values, a topic with a deduplication window stores only the first. */
   DEDUPLICATION_KEY: 'DEDUP_KEY',
+  /** The message of a schedule has its name, and the planned time in ms since 1970. */
+  SCHEDULE_NAME: 'SCHEDULE_NAME',
+  SCHEDULED_AT: 'SCHEDULED_AT',
 } as const;
 
 /** Null unless the text is a priority. */

@@ -68,7 +68,10 @@ export class TopicTable extends RowTable<Row> {
 
   readonly commands: Commands<
     'putTopic' | 'deleteTopic' | 'expireMessages',
-    { offsets: ConsumerOffsetTable } & Record<'leases' | 'keyEpochs', { deleteTopic(name: string): void }>
+    { offsets: ConsumerOffsetTable } & Record<
+      'leases' | 'keyEpochs' | 'schedules',
+      { deleteTopic(name: string): void }
+    >
   > = {
     putTopic: {
       since: ClusterVersion.LOWEST,
@@ -76,9 +79,10 @@ export class TopicTable extends RowTable<Row> {
     },
     deleteTopic: {
       since: ClusterVersion.LOWEST,
-      apply: ({ topicName, timestamp }, { offsets, leases, keyEpochs }) => {
+      apply: ({ topicName, timestamp }, { offsets, leases, keyEpochs, schedules }) => {
         leases.deleteTopic(topicName);
         keyEpochs.deleteTopic(topicName);
+        schedules.deleteTopic(topicName);
         return changedIf(this.delete(topicName, timestamp, offsets));
       },
     },

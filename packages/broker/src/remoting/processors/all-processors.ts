@@ -2,6 +2,7 @@ import type { BrokerRequestName } from '@ledgermq/protocol/internal';
 import { brokerProcessors } from './broker.ts';
 import { clientConfigurationProcessors } from './client-configuration.ts';
 import { clientProcessors } from './clients.ts';
+import { scheduleProcessors } from './schedules.ts';
 import { taskLockProcessors } from './task-locks.ts';
 import { clusterProcessors } from './cluster.ts';
 import { diagnosticProcessors } from './diagnostics.ts';
@@ -50,6 +51,7 @@ export function allProcessors(parts: ProcessorParts): AllProcessors {
     ...lookupProcessors(parts),
     ...brokerProcessors(parts),
     ...retirementProcessors(parts),
+    ...scheduleProcessors(parts),
     ...clusterProcessors(parts),
   };
 }

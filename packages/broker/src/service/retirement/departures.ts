@@ -78,6 +78,7 @@ export class Departures {
       timers: timers.size,
       openTransactions: tables.transactions.openCount,
       parkedTransactions: tables.transactions.parkedCount,
+      schedules: tables.schedules.size,
     };
   }
 

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { ProtocolError } from '../../errors.ts';
 import { parsedJson, shape } from '../../json/shape.ts';
 import type { Lease } from '../../message/lease-handle.ts';

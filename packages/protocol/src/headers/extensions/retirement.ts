@@ -24,6 +24,8 @@ export interface RetirementStatus {
   readonly openTransactions: number;
   /** Transactions that wait for an operator. */
   readonly parkedTransactions: number;
+  /** Absent in releases without schedules. */
+  readonly schedules?: number;
 }
 
 /** A delayed message that its broker group will not deliver any more. */
@@ -91,6 +93,7 @@ export const RETIREMENT_STATUS: FieldCodec<RetirementStatus> = codec(
     timers: natural,
     openTransactions: natural,
     parkedTransactions: natural,
+    schedules: shape.optional(natural),
   }),
 );
 export const TAKEN_TIMERS: FieldCodec<TakenTimers> = codec(object({ now: natural, timers }));

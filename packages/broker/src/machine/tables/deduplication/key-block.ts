@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { KEY_HASH_BYTES, type RecordKey } from '../../entry-keys.ts';
 
 /** A rule of the log, because keys are forgotten by blocks. */

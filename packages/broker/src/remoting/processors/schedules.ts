@@ -1,0 +1,54 @@
+import { readText, type ExtFields } from '@ledgermq/protocol';
+import { SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_PAGE } from '@ledgermq/protocol/internal';
+import { authorOf } from '../../service/common/client-address.ts';
+import { perform } from '../../service/common/operation.ts';
+import type { NotDone } from '../../service/common/refusal.ts';
+import type { ScheduleChanged } from '../../service/schedules/schedule-operations.ts';
+import { answering } from '../request/reply.ts';
+import type { RequestContext } from '../request/request-context.ts';
+import type { ProcessorParts, Processors } from './processor.ts';
+
+type Name =
+  | 'LEDGERMQ_PUT_SCHEDULE'
+  | 'LEDGERMQ_DELETE_SCHEDULE'
+  | 'LEDGERMQ_GET_SCHEDULES'
+  | 'LEDGERMQ_LIST_SCHEDULES'
+  | 'LEDGERMQ_MOVE_SCHEDULE';
+
+export function scheduleProcessors({ service: { schedules } }: ProcessorParts): Processors<Name> {
+  return {
+    LEDGERMQ_PUT_SCHEDULE({ extFields, body }, context) {
+      perform(
+        schedules.put(namedIn(extFields), SCHEDULE_CHANGE.decode(body), authorOf(context)),
+        withPage(context),
+      );
+    },
+
+    LEDGERMQ_DELETE_SCHEDULE({ extFields }, context) {
+      perform(schedules.delete(namedIn(extFields)), withPage(context));
+    },
+
+    LEDGERMQ_MOVE_SCHEDULE({ extFields, body }, context) {
+      perform(schedules.move(namedIn(extFields), SCHEDULE_MOVE.decode(body)), withPage(context));
+    },
+
+    LEDGERMQ_GET_SCHEDULES({ extFields }) {
+      const selection = { topic: readText(extFields, 'topic'), name: extFields['name'] };
+      return { body: SCHEDULE_PAGE.encode(schedules.page(selection, extFields['after'] ?? '')) };
+    },
+
+    LEDGERMQ_LIST_SCHEDULES: ({ extFields }) => ({
+      body: SCHEDULE_PAGE.encode(schedules.page({}, extFields['after'] ?? '')),
+    }),
+  };
+}
+
+function namedIn(extFields: ExtFields): { topic: string; name: string } {
+  return { topic: readText(extFields, 'topic'), name: readText(extFields, 'name') };
+}
+
+function withPage(context: RequestContext): (result: ScheduleChanged | NotDone) => void {
+  return answering<ScheduleChanged>(context, ({ schedule }) => ({
+    body: SCHEDULE_PAGE.encode({ schedules: schedule === null ? [] : [schedule], after: null }),
+  }));
+}

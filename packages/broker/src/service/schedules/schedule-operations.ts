@@ -1,0 +1,280 @@
+import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  SCHEDULE_CATCH_UP_MS,
+  SCHEDULE_MESSAGE_BYTES_MAX,
+  SCHEDULE_MOVING,
+  scheduleNameFault,
+  JobProperty,
+  type ScheduleChange,
+  type ScheduleDefinition,
+  type ScheduleMove,
+  type SchedulePage,
+  type StoredSchedule,
+} from '@ledgermq/protocol/internal';
+import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { machineLimits } from '../../machine/machine-limits.ts';
+import { scheduleBytes, scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
+import type { Proposal } from '../../replica/group-port.ts';
+import { proposed, type Operation } from '../common/operation.ts';
+import {
+  finalRefusal,
+  needsUpgrade,
+  NOT_MASTER,
+  notDone,
+  refused,
+  refusedWhileRetiring,
+  type NotDone,
+  type Refusal,
+} from '../common/refusal.ts';
+import type { ServiceContext } from '../common/service-context.ts';
+import { valueOf } from '../properties/stored-properties.ts';
+import { plannedAfter, timingFault } from './planned-times.ts';
+import type { ScheduleRuns } from './schedule-runs.ts';
+
+type Named = Pick<Schedule, 'topic' | 'name'>;
+type Declared = Omit<Schedule, keyof Named | keyof typeof NEW>;
+
+/** The schedule as a change has left it; null if there is none. */
+export interface ScheduleChanged {
+  readonly type: 'schedule';
+  readonly schedule: StoredSchedule | null;
+}
+
+/** The command for the schedule as it is now; null if it is as wanted. */
+type Plan = (old: Schedule | undefined) => Proposal | Refusal | null;
+
+const NEW = { paused: false, nextAt: 0, lastAt: 0, revision: 0, changedBy: '', movingTo: '' };
+/** Of different changes that arrive together, one wins in each attempt. */
+const ATTEMPTS_MAX = 32;
+const PAGE_ROWS = 256;
+const PAGE_BYTES = 1024 * 1024;
+const TABLE_FULL = refused(
+  'limit',
+  `[LIMIT]a broker group holds ${machineLimits.schedulesMax} schedules (schedulesMax), ${machineLimits.topicSchedulesMax} of one topic ` +
+    `(topicSchedulesMax), with ${machineLimits.scheduleBytesMax} bytes of messages (scheduleBytesMax)`,
+);
+
+/** Creates, changes, lists and moves the schedules of one broker group. Every operation may be repeated. */
+export class ScheduleOperations {
+  readonly #context: ServiceContext;
+  readonly #runs: ScheduleRuns;
+
+  constructor(context: ServiceContext, runs: ScheduleRuns) {
+    this.#context = context;
+    this.#runs = runs;
+  }
+
+  /** Only a new timing, or the end of a pause, moves the next planned time. */
+  put(
+    named: Named,
+    { definition, paused }: ScheduleChange,
+    changedBy: string,
+  ): Operation<ScheduleChanged | NotDone> {
+    const { replica } = this.#context;
+    return this.#change(named, (old) => {
+      if (old === undefined && definition === undefined) return null;
+      if (old === undefined && this.#context.retiring())
+        return refusedWhileRetiring(replica.brokerName, 'new schedules');
+      const declared = definition === undefined ? {} : declaredIn(definition);
+      const wanted = {
+        ...NEW,
+        ...named,
+        ...old,
+        ...declared,
+        paused: paused ?? old?.paused ?? false,
+      } as Schedule;
+      if (isDeepStrictEqual(wanted, old)) return null;
+      if (old !== undefined && old.movingTo !== '') return moving(old);
+      const now = this.#runs.now();
+      const refusal = definition === undefined ? null : this.#refusalOf(definition, wanted, now);
+      if (refusal !== null) return refusal;
+      const keepsNext =
+        old?.cron === wanted.cron &&
+        old.everyMs === wanted.everyMs &&
+        old.timeZone === wanted.timeZone &&
+        (wanted.paused || !old.paused);
+      const nextAt = keepsNext ? wanted.nextAt : plannedAfter(wanted, Math.max(now, wanted.lastAt));
+      return this.#putCommand({ ...wanted, nextAt, changedBy }, keepsNext);
+    });
+  }
+
+  /** Succeeds if there is none. */
+  delete(named: Named): Operation<ScheduleChanged | NotDone> {
+    return this.#change(named, (old) =>
+      old === undefined ? null : old.movingTo === '' ? deleteCommand(old) : moving(old),
+    );
+  }
+
+  move(named: Named, move: ScheduleMove): Operation<ScheduleChanged | NotDone> {
+    return this.#change(named, (old) => {
+      if (move.action === 'release')
+        return old !== undefined && old.movingTo !== '' ? deleteCommand(old) : null;
+      if (move.action === 'hold')
+        return old?.movingTo === '' ? this.#putCommand({ ...old, movingTo: move.to }, true) : null;
+      // One that is on its way out must not pass for the one that arrives.
+      if (old !== undefined) return old.movingTo === '' ? null : moving(old);
+      const { paused, nextAt, lastAt, changedBy } = move.schedule;
+      const state = {
+        paused,
+        nextAt,
+        lastAt: lastAt ?? 0,
+        changedBy: changedBy.slice(0, machineLimits.nameBytesMax),
+      };
+      return this.#putCommand({ ...NEW, ...named, ...declaredIn(move.schedule), ...state }, false);
+    });
+  }
+
+  /** @param selection all schedules, those of a topic, or one */
+  page(
+    { topic, name }: { readonly topic?: string; readonly name?: string | undefined },
+    after: string,
+  ): SchedulePage {
+    const { schedules: table } = this.#context.replica.tables;
+    const chosen =
+      topic === undefined
+        ? table.all()
+        : name === undefined
+          ? table.of(topic)
+          : [table.get({ topic, name }) ?? []].flat();
+    const byKey = new Map(chosen.map((schedule) => [scheduleKey(schedule), schedule]));
+    const keys = [...byKey.keys()].filter((key) => key > after).sort();
+    const schedules: StoredSchedule[] = [];
+    for (let bytes = 0; schedules.length < Math.min(keys.length, PAGE_ROWS) && bytes < PAGE_BYTES;) {
+      const schedule = byKey.get(keys[schedules.length] as string) as Schedule;
+      // The messages are only for those who have a permission on their topic.
+      const shown = topic === undefined ? { properties: '', body: new Uint8Array(0) } : schedule;
+      bytes += scheduleBytes(shown);
+      schedules.push(this.#stored(schedule, shown));
+    }
+    return {
+      schedules,
+      after: schedules.length < keys.length ? (keys[schedules.length - 1] as string) : null,
+    };
+  }
+
+  /** The table accepts a command only for the revision that it was planned for. */
+  *#change(named: Named, plan: Plan): Operation<ScheduleChanged | NotDone> {
+    const { replica, leadership } = this.#context;
+    const { schedules } = replica.tables;
+    const fault = scheduleNameFault(named.name);
+    if (fault !== null) return refused('parameter-illegal', fault);
+    if (replica.clusterVersion < ClusterVersion.V4)
+      return needsUpgrade('a schedule', ClusterVersion.V4, replica);
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      if (!leadership.current().leading) return NOT_MASTER;
+      const command = plan(schedules.get(named));
+      if (command?.type === 'refused') return command;
+      const outcome = command === null ? null : yield* proposed(replica, command);
+      if (outcome?.type === 'refused' && outcome.reason === 'invalid') continue;
+      if (outcome?.type === 'refused' && outcome.reason === 'table-full') return TABLE_FULL;
+      if (outcome !== null && outcome.type !== 'applied') return notDone(outcome);
+      if (outcome !== null) this.#runs.changed();
+      const schedule = schedules.get(named);
+      return { type: 'schedule', schedule: schedule === undefined ? null : this.#stored(schedule) };
+    }
+    return finalRefusal('overloaded');
+  }
+
+  #putCommand(schedule: Schedule, keepsNext: boolean): Proposal | Refusal {
+    const { topics, brokerName } = this.#context.replica;
+    const topicIncarnation = topics.incarnationOf(schedule.topic);
+    if (topicIncarnation === undefined)
+      return refused('topic-missing', `topic[${schedule.topic}] has no queues in ${brokerName}`);
+    return { type: 'putSchedule', schedule, topicIncarnation, keepsNext };
+  }
+
+  /** Null if the schedule could send its message now. */
+  #refusalOf({ cron, everyMs }: ScheduleDefinition, schedule: Schedule, now: number): Refusal | null {
+    const illegal = (remark: string): Refusal => refused('parameter-illegal', remark);
+    const { min, max } = SCHEDULE_CATCH_UP_MS;
+    if ((schedule.cron === '') === (everyMs === null) || (cron !== null && everyMs !== null))
+      return illegal('a schedule needs either a cron pattern or an interval');
+    if (schedule.catchUpMs < min || schedule.catchUpMs > max)
+      return illegal('the catch-up time must be from a second to a day');
+    if (schedule.body.length === 0 || scheduleBytes(schedule) > SCHEDULE_MESSAGE_BYTES_MAX)
+      return illegal(
+        `the message of a schedule needs a body, and may have ${SCHEDULE_MESSAGE_BYTES_MAX} bytes with its properties`,
+      );
+    if (valueOf(schedule.properties, JobProperty.DEDUPLICATION_KEY) !== null)
+      return illegal(
+        'the message of a schedule cannot have a deduplication key, which would drop its later runs',
+      );
+    const fault = timingFault(schedule, now);
+    if (fault !== null) return illegal(fault);
+    const message = this.#runs.check({ ...schedule, nextAt: now });
+    if (message.type === 'refused') return message;
+    return message.holders === null ? null : illegal('the message of a schedule cannot be delayed');
+  }
+
+  #stored(
+    schedule: Schedule,
+    { properties, body }: Pick<Schedule, 'properties' | 'body'> = schedule,
+  ): StoredSchedule {
+    const {
+      topic,
+      name,
+      cron,
+      everyMs,
+      timeZone,
+      catchUpMs,
+      flag,
+      paused,
+      nextAt,
+      lastAt,
+      changedBy,
+    } = schedule;
+    return {
+      topic,
+      name,
+      cron: cron || null,
+      everyMs: everyMs || null,
+      timeZone,
+      catchUpMs,
+      afterOutage: schedule.skipsOutage ? 'none' : 'one',
+      properties,
+      body: Buffer.from(body).toString('base64'),
+      flag,
+      paused,
+      nextAt,
+      lastAt: lastAt || null,
+      changedBy,
+      movingTo: schedule.movingTo || null,
+      problem: this.#runs.problemOf(schedule),
+    };
+  }
+}
+
+function declaredIn({
+  cron,
+  everyMs,
+  timeZone,
+  catchUpMs,
+  afterOutage,
+  properties,
+  body,
+  flag,
+}: ScheduleDefinition): Declared {
+  return {
+    cron: (cron ?? '').trim().replace(/\s+/g, ' '),
+    everyMs: everyMs ?? 0,
+    timeZone,
+    catchUpMs,
+    skipsOutage: afterOutage === 'none',
+    // As it will be read from the log, where half a surrogate pair is replaced.
+    properties: Buffer.from(properties).toString(),
+    body: new Uint8Array(Buffer.from(body, 'base64')),
+    flag,
+  };
+}
+
+function deleteCommand({ topic, name, revision }: Schedule): Proposal {
+  return { type: 'deleteSchedule', topic, name, revision };
+}
+
+function moving({ name, movingTo }: Schedule): Refusal {
+  return refused(
+    'limit',
+    `${SCHEDULE_MOVING}schedule ${name} is moving to ${movingTo}; if "ledgermq brokers retire" was interrupted, run it again`,
+  );
+}
