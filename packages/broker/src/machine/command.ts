@@ -2,7 +2,7 @@ import type { RetryPolicy, SubscriptionGroupConfig, TopicConfig } from '@ledgerm
 import { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
 import { normalizeAttributes } from './attributes.ts';
-import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
+import { clusterVersionOf, formatVersionOf, requireSupported, ClusterVersion } from './cluster-version.ts';
 import { keysToProto, readKeys, type RecordKey } from './entry-keys.ts';
 import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
@@ -30,6 +30,8 @@ const ATOMIC_VERSION = 3;
  * ordinary messages.
  */
 const WAITING_VERSION = 4;
+/** Version of entries with records that depend on a deduplication key or a command. An older program would store them all. */
+const CONDITIONAL_VERSION: number = formatVersionOf(ClusterVersion.V4);
 
 /** A delayed record in the log. */
 export interface TimerPlace {
@@ -137,9 +139,9 @@ export function encodeTimers(timers: ReadonlyMap<number, RecordTimer>): Uint8Arr
   return encode(proto.CommandBatch, { version: WAITING_VERSION, timers: timersToProto(timers) });
 }
 
-/** Encodes the deduplication keys of an entry's records, by position. It leaves the version as it is. */
+/** Encodes the deduplication keys of an entry's records, by position. */
 export function encodeKeys(keys: ReadonlyMap<number, RecordKey>): Uint8Array {
-  return encode(proto.CommandBatch, { deduplicationKeys: keysToProto(keys) });
+  return encode(proto.CommandBatch, { version: CONDITIONAL_VERSION, deduplicationKeys: keysToProto(keys) });
 }
 
 /** A command on which a record and those after it depend; see `Condition` in command.proto. */
@@ -149,9 +151,10 @@ export interface Condition {
   readonly command: Command;
 }
 
-/** Encodes the conditions of an entry, by the position of their first records. It leaves the version as it is. */
+/** Encodes the conditions of an entry, by the position of their first records. */
 export function encodeConditions(conditions: ReadonlyMap<number, Condition>): Uint8Array {
   return encode(proto.CommandBatch, {
+    version: CONDITIONAL_VERSION,
     conditions: Array.from(conditions, ([position, { count, command }]) => ({
       position,
       count,
@@ -178,7 +181,7 @@ export interface EntryTraits {
   readonly transactional: boolean;
 }
 
-/** Must be the last part, except for timers: the decoder uses the version of the last part. */
+/** Must be the last part, except for timers, keys and conditions: the decoder uses the version of the last part. */
 export function encodeTraits({ atomic, transactional }: EntryTraits): Uint8Array {
   const version = transactional ? WAITING_VERSION : ATOMIC_VERSION;
   return encode(proto.CommandBatch, { version, atomic });

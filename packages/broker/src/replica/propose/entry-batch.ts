@@ -112,11 +112,11 @@ export class EntryBatch {
     this.#frame.writeUInt32BE(this.recordsBytes, ENTRY_HEADER_BYTES);
     // The highest version must be last: the decoder uses that one.
     if (this.#needsSenders) this.addCommand(encodeSenders(this.#senders));
-    if (this.#keys !== null) this.addCommand(encodeKeys(this.#keys));
-    if (this.#conditions !== null) this.addCommand(encodeConditions(this.#conditions));
     const traits = { atomic: this.#atomic, transactional: this.#transactional };
     if (traits.atomic || traits.transactional) this.addCommand(encodeTraits(traits));
     if (this.#timers.size > 0) this.addCommand(encodeTimers(this.#timers));
+    if (this.#keys !== null) this.addCommand(encodeKeys(this.#keys));
+    if (this.#conditions !== null) this.addCommand(encodeConditions(this.#conditions));
     this.reserve(this.#commandBytes);
     for (const encoded of this.#commands) {
       this.#frame.set(encoded, this.#end);

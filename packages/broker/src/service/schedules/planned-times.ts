@@ -1,7 +1,6 @@
 import { CronExpressionParser } from 'cron-parser';
 import { SCHEDULE_EVERY_MS } from '@ledgermq/protocol/internal';
 import type { Schedule } from '../../machine/tables/schedules.ts';
-import { errorText } from '../../metrics/faults.ts';
 import { changeBetween, offsetIn } from './time-zone.ts';
 
 export type Timing = Pick<Schedule, 'cron' | 'everyMs' | 'timeZone'>;
@@ -35,7 +34,8 @@ export function timingFault(timing: Timing, now: number): string | null {
     plannedAfter(timing, now);
     return null;
   } catch (error) {
-    return invalid(errorText(error).includes('loop limit') ? 'it never matches' : errorText(error));
+    const { message } = error as Error;
+    return invalid(/loop limit|explicit day of month/.test(message) ? 'it never matches' : message);
   }
 }
 
