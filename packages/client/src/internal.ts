@@ -43,3 +43,4 @@ export { brokerGroupFor, homeOfTopic } from './admin/topics/placement.ts';
 export { PRIORITY_LEVELS_MAX } from './admin/topics/ensure-topic.ts';
 export { describeSchedule, scheduleChangeOf } from './admin/topics/schedule-options.ts';
 export type { ScheduleOnBroker } from './admin/topics/schedules.ts';
+export { divideLimits, type LimitsDivision } from './admin/groups/group-limits.ts';

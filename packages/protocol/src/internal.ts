@@ -117,3 +117,4 @@ export * from './message/job-properties.ts';
 export * from './headers/send/send-details.ts';
 export * from './headers/consume/acknowledge-and-send.ts';
 export * from './headers/extensions/schedules.ts';
+export * from './topic/group-limits.ts';

@@ -372,6 +372,7 @@ export class GroupService {
     if (!leading) return;
     this.counters.elections += 1;
     this.retried.clear();
+    this.leases.becameMaster();
     this.sessions.prepareKnownGroups();
     this.commitRules.correct();
     if (this.context.leadership.promoted()) this.commitRules.fenceLostOffsets();

@@ -1,5 +1,15 @@
-import { newRetryPolicyFault, type MessageQueue, type RetryPolicy } from '@ledgermq/protocol';
-import type { ScheduleChange } from '@ledgermq/protocol/internal';
+import {
+  newRetryPolicyFault,
+  type MessageQueue,
+  type RetryPolicy,
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
+import {
+  type ScheduleChange,
+  allLimitsOf,
+  priorityFactorOf,
+  type GroupLimits,
+} from '@ledgermq/protocol/internal';
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
@@ -12,6 +22,7 @@ import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
 import type { Explanation } from './explain/explanation.ts';
+import { divideLimits, type LimitsDivision } from './groups/group-limits.ts';
 import { TopicGrowth, type EnsureTopicOptions } from './topics/ensure-topic.ts';
 import {
   describeSchedule,
@@ -40,6 +51,11 @@ export interface EnsureGroupOptions {
    * not starve. Default: unchanged; 100 for a new group.
    */
   readonly priorityFactor?: number | undefined;
+  /**
+   * By topic, which must exist: a concurrency and a rate over all workers of the group. Null removes those of a topic. The group can then
+   * not pull the topic. Limits are divided among the broker groups of the topic. Default: unchanged; none for a new group.
+   */
+  readonly limits?: Readonly<Record<string, GroupLimits | null>> | undefined;
 }
 
 /** A topic and its queues. */
@@ -58,6 +74,10 @@ export interface GroupDescription {
   readonly maxReconsumeTimes: number;
   /** The delays of redeliveries. Null: 10 s, 30 s, 1 min and so on. */
   readonly retryPolicy: RetryPolicy | null;
+  /** By topic; absent if it has none. */
+  readonly limits?: Readonly<Record<string, GroupLimits>>;
+  /** The percentage of receives that begin at the highest priority; absent if it is 100. */
+  readonly priorityFactor?: number;
 }
 
 /** How far a group has consumed a queue. */
@@ -96,6 +116,7 @@ const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   maxReconsumeTimes: true,
   retryPolicy: true,
   priorityFactor: true,
+  limits: true,
 };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
 
@@ -220,11 +241,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     const groups = await this.#admin.groups.list('all', await this.#brokers());
     return [...groups.values()]
       .flatMap((places) => places.slice(0, 1))
-      .map(({ config }) => ({
-        group: config.groupName,
-        maxReconsumeTimes: config.retryMaxTimes,
-        retryPolicy: config.retryPolicy,
-      }))
+      .map(({ config }) => describeGroup(config))
       .sort((a, b) => (a.group < b.group ? -1 : 1));
   }
 
@@ -235,8 +252,19 @@ export class DefaultMQAdmin implements AsyncDisposable {
   async ensureGroup(group: string, options: EnsureGroupOptions = {}): Promise<void> {
     requireNames(options, ENSURE_GROUP_OPTIONS);
     requireNoFaults(faultsOf(options));
-    const { maxReconsumeTimes: retryMaxTimes, ...changes } = options;
-    await this.#admin.groups.put(group, { retryMaxTimes, ...changes }, await this.#brokers());
+    const { maxReconsumeTimes: retryMaxTimes, retryPolicy, priorityFactor } = options;
+    const brokers = await this.#brokers();
+    const limits = new Map<string, LimitsDivision | null>();
+    for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
+      const division = wanted === null ? null : await divideLimits(this.#cluster, topic, wanted);
+      if (division?.down?.length)
+        this.#config.logger.warn(
+          { group, topic, down: division.down },
+          'a group keeps its earlier limits in broker groups that are down',
+        );
+      limits.set(topic, division);
+    }
+    await this.#admin.groups.put(group, { retryMaxTimes, retryPolicy, priorityFactor, limits }, brokers);
   }
 
   /**
@@ -320,6 +348,21 @@ export class DefaultMQAdmin implements AsyncDisposable {
     if (signal?.aborted === true) throw shutDownError();
     return this.#search.find(this.#cluster.ports.clock.monotonic() + this.#timeoutMs, signal);
   }
+}
+
+function describeGroup(config: SubscriptionGroupConfig): GroupDescription {
+  const limits = Array.from(
+    allLimitsOf(config),
+    ([topic, { part: _part, parts: _parts, ...whole }]) => [topic, whole] as const,
+  );
+  const priorityFactor = priorityFactorOf(config.attributes);
+  return {
+    group: config.groupName,
+    maxReconsumeTimes: config.retryMaxTimes,
+    retryPolicy: config.retryPolicy,
+    ...(limits.length > 0 && { limits: Object.fromEntries(limits) }),
+    ...(priorityFactor < 100 && { priorityFactor }),
+  };
 }
 
 function faultsOf({

@@ -1,5 +1,10 @@
 import { isRetryTopic, validateTopic } from '@ledgermq/protocol';
-import { PRIORITY_FACTOR, REQUEST_MODE_PREFIX } from '@ledgermq/protocol/internal';
+import {
+  PRIORITY_FACTOR,
+  REQUEST_MODE_PREFIX,
+  decodeLimits,
+  LIMITS_PREFIX,
+} from '@ledgermq/protocol/internal';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 
@@ -26,6 +31,20 @@ const RULES: readonly AttributeRule[] = [
     fault(name, value, topic) {
       if (value !== 'POP') return `attribute ${name} must be POP or PULL, not "${value}"`;
       return isRetryTopic(topic) ? `${topic} is a retry topic, which consumers always pull` : null;
+    },
+  },
+  {
+    name: LIMITS_PREFIX,
+    perTopic: true,
+    feature: 'a limit of a consumer group',
+    since: ClusterVersion.V4,
+    usual: '',
+    fault(name, value, topic) {
+      if (isRetryTopic(topic))
+        return `${topic} is a retry topic, whose messages count towards the limits of their own topic`;
+      return decodeLimits(value) === null
+        ? `attribute ${name} must be like concurrency:5;rate:100/1000, not "${value}"`
+        : null;
     },
   },
   {

@@ -41,7 +41,7 @@ export class SubscriptionGroupOperations {
     if (Object.keys(attributes).length > machineLimits.attributesMax)
       return refused(
         'limit',
-        `[LIMIT]a group can have ${machineLimits.attributesMax} attributes, such as the mode POP for a topic`,
+        `[LIMIT]a group can have ${machineLimits.attributesMax} attributes, such as the mode POP or limits for a topic`,
       );
     const creator = quotas.requesterOf(caller);
     const refusal = known ? null : quotas.admit('groups', creator);

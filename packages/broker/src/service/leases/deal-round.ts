@@ -6,6 +6,7 @@ import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, MessageFilter } from '../../replica/group-port.ts';
 import { HOLD_CHECK_MS, type KeyHold } from '../keys/key-holds.ts';
+import type { Allowance } from './delivery-limits.ts';
 import type { Demand } from './demand.ts';
 import type { KeyCache } from './key-cache.ts';
 import type { WatchRequest } from './lease-requests.ts';
@@ -32,6 +33,8 @@ export interface RoundPorts extends Pick<
   readonly nodeRoom: number;
   /** Size of the further messages that the group may keep from retention. */
   readonly byteRoom: number;
+  /** Null if the group has no limits in the topic. */
+  readonly allowance: Allowance | null;
 }
 
 interface Suspect {
@@ -61,6 +64,9 @@ export class DealRound implements Round {
   limit: string | null = null;
   crowded = false;
   cold = false;
+  readonly allowance: Allowance | null;
+  /** Messages that the allowance still has room for. */
+  allowed: number;
   /** Suspects that may be handed out now. */
   suspectCount = 0;
   /** The rows that `unwanted` has named. */
@@ -93,6 +99,7 @@ export class DealRound implements Round {
     turn,
     nodeRoom,
     byteRoom,
+    allowance,
     exhausted,
   }: RoundPorts) {
     keepShape(this);
@@ -107,6 +114,9 @@ export class DealRound implements Round {
     this.exhausted = exhausted;
     this.now = replica.timers.now();
     this.hold = hold;
+    this.allowance = allowance;
+    this.allowed = allowance?.count ?? Infinity;
+    this.lookAgainAt(allowance?.againAt ?? Infinity);
     if (hold !== null) this.lookAgainAt(this.now + HOLD_CHECK_MS);
     const groupRoom = machineLimits.groupLeasesMax - leases.countOf(group);
     this.room = Math.min(groupRoom, machineLimits.leasesMax - leases.count, nodeRoom);
@@ -145,7 +155,7 @@ export class DealRound implements Round {
 
   /** Whether no take can get a message, except by a repetition. */
   get empty(): boolean {
-    return this.#open.length + this.suspectCount === 0;
+    return this.#open.length + this.suspectCount === 0 || this.allowed <= 0;
   }
 
   spend(messages: number, bytes: number): void {

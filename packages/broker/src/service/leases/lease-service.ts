@@ -12,6 +12,7 @@ import type { Done, NotDone, Refusal, Settle } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { noPlace } from '../pull/pull-results.ts';
 import { LeasedLetters } from './dead-letters.ts';
+import { DeliveryLimits } from './delivery-limits.ts';
 import { DepartingRetries } from './departing-retries.ts';
 import { KeyCache } from './key-cache.ts';
 import type { LeaseParts } from './lease-parts.ts';
@@ -77,6 +78,7 @@ export class LeaseService implements LeaseOperations {
       owners,
       subscriptions: new Subscriptions(context, parts),
       suspects: new SuspectTurns(context.replica),
+      deliveryLimits: new DeliveryLimits(context),
       keys: () => this.#keyCache(),
       served: (served, member) => {
         for (const line of this.#byGroup.get(served.group)?.values() ?? [])
@@ -86,6 +88,7 @@ export class LeaseService implements LeaseOperations {
       nextLeaseId: () => this.#nextLeaseId(),
       due: (line) => this.#serveSoon(line),
       ended: ({ group, topic }) => {
+        this.#parts.deliveryLimits.idle(group, topic);
         removeFrom(this.#byTopic, topic, group);
         removeFrom(this.#byGroup, group, topic);
       },
@@ -189,6 +192,10 @@ export class LeaseService implements LeaseOperations {
         () => undefined,
       );
     return outlasting.length > 0;
+  }
+
+  becameMaster(): void {
+    this.#parts.deliveryLimits.becameMaster();
   }
 
   /** A message became readable. */

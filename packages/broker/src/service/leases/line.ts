@@ -74,7 +74,7 @@ export class Line {
   /** Monotonic times. */
   #timerAt = Infinity;
   #usedAt = 0;
-  /** Commands under way that remove unwanted rows. A round would find those again. */
+  /** Commands under way that remove unwanted rows or release expired ones. A round would find those again. */
   #discards = 0;
   #hasTakes = false;
   #toldOfCrowd = false;
@@ -227,11 +227,19 @@ export class Line {
   }
 
   /** Acts on what a round has found besides messages. */
-  #tidy({ discarded, crowded }: DealRound): void {
+  #tidy({ discarded, crowded, allowance }: DealRound): void {
     const { replica, logger } = this.#context;
-    for (const [place, rows] of discarded) {
+    const commands = Array.from(discarded, ([place, rows]) => discardCommand(replica, place, rows));
+    if (allowance !== null && allowance.expired.length > 0)
+      commands.push({
+        type: 'settleLeases',
+        group: this.group,
+        time: replica.timers.stamp(),
+        queues: allowance.expired,
+      });
+    for (const command of commands) {
       this.#discards += 1;
-      replica.proposer.propose(discardCommand(replica, place, rows), (outcome) => {
+      replica.proposer.propose(command, (outcome) => {
         this.#discards -= 1;
         this.#wakeIn(outcome.type === 'applied' ? 0 : PAUSE_MS);
       });
@@ -305,7 +313,15 @@ export class Line {
       const attemptKey = plan.count > 0 ? waiter.attemptKey : '';
       const holder = { group, groupIncarnation, lease: plan.rules.lease, owner: owner ?? '', attemptKey };
       proposer.propose(
-        { type: 'takeLeases', ...holder, ...excuse, time, visibleAt: time + invisibleMs, queues },
+        {
+          type: 'takeLeases',
+          ...holder,
+          ...excuse,
+          ...(plan.limit && { limit: plan.limit }),
+          time,
+          visibleAt: time + invisibleMs,
+          queues,
+        },
         (outcome) => this.#takeApplied(waiter, plan, outcome),
       );
     }

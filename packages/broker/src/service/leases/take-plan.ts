@@ -3,6 +3,7 @@ import { recordTotalSize } from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { TakenQueue } from '../../machine/tables/leases/taken-queue.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
+import type { Allowance } from './delivery-limits.ts';
 import type { LeasedMessage, LeaseOrder } from './lease-requests.ts';
 
 export interface PlanRules {
@@ -198,6 +199,8 @@ export class TakePlan {
   suspect = false;
   /** See `Taken.waitedMs`. Set when it is proposed. */
   waitedMs = 0;
+  /** Null for a repeated take, which adds no lease. */
+  limit: Allowance['limit'] = null;
   #full = false;
 
   constructor(rules: PlanRules) {

@@ -5,6 +5,7 @@ import { quotaOwnerOf } from '../common/quota-owner.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { EXPIRED, type LeasedLetters } from './dead-letters.ts';
 import { DealRound } from './deal-round.ts';
+import type { DeliveryLimits } from './delivery-limits.ts';
 import type { KeyCache } from './key-cache.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import {
@@ -28,6 +29,7 @@ export interface PlannerParts extends LeaseParts {
   readonly letters: LeasedLetters;
   readonly subscriptions: Subscriptions;
   readonly suspects: SuspectTurns;
+  readonly deliveryLimits: DeliveryLimits;
   readonly keys: () => KeyCache;
   readonly nextLeaseId: () => number;
 }
@@ -81,18 +83,24 @@ export class TakePlanner {
       turn: (this.#turn += 1),
       nodeRoom: limits.nodeLeasesMax - this.#parts.nodeLeases(),
       byteRoom: leaseByteRoom(this.#context, group, topic),
+      allowance: this.#parts.deliveryLimits.allowance(group, topic),
       exhausted: (place, offset, lease) =>
         letters.burySoon({ ...place, offset, lease }, EXPIRED, quotaOwnerOf(caller), () => this.#wakeIn(0)),
     });
   }
 
   plan(round: DealRound, waiter: Waiter): TakePlan {
-    const plan = new TakePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId()));
+    const plan = new TakePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId(), round.allowed));
     const factor = priorityFactorOf(this.#context.replica.groups.get(this.#group)?.attributes ?? {});
     // This spreads the takes that go by level evenly among the others.
     const byLevel = (this.#served * factor) % 100 < factor;
     round.deal(plan, waiter.request, this.#maySuspect(round, waiter), byLevel);
     if (plan.count > 0) this.#served += 1;
+    if (round.allowance !== null) {
+      round.allowed -= plan.count;
+      plan.limit = round.allowance.limit;
+      this.#parts.deliveryLimits.delivered(this.#group, this.#topic, plan.count);
+    }
     if (plan.suspect) this.#parts.suspects.begin(waiter, plan, round.now);
     return plan;
   }
@@ -164,7 +172,7 @@ export class TakePlanner {
     return nextAt <= round.now;
   }
 
-  #rulesOf({ request, filter, caller }: Waiter, lease: number): PlanRules {
+  #rulesOf({ request, filter, caller }: Waiter, lease: number, allowed: number = Infinity): PlanRules {
     const share = caller.quota?.pullShare ?? { messages: Infinity, bytes: Infinity };
     const retriesMax = this.#context.replica.groups.get(this.#group)?.retryMaxTimes ?? 0;
     const bytesMax = Math.min(
@@ -174,7 +182,7 @@ export class TakePlanner {
     );
     return {
       lease,
-      countMax: Math.max(1, Math.min(request.countMax, leaseRequestLimits.takenMax, share.messages)),
+      countMax: Math.max(1, Math.min(request.countMax, leaseRequestLimits.takenMax, share.messages, allowed)),
       bytesMax: Math.max(1, bytesMax),
       attemptsMax: request.attemptsMax ?? Math.max(0, retriesMax) + 1,
       order: request.order,

@@ -1,4 +1,5 @@
 import { TopicPerm } from '@ledgermq/protocol';
+import { limitsIn } from '@ledgermq/protocol/internal';
 import type { Caller, CallerQuota } from '../common/caller.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
 import { NOT_MASTER, notDone, refusalOf, refused, settling } from '../common/refusal.ts';
@@ -27,6 +28,7 @@ import {
   nothing,
   outsideOf,
   tooManyWait,
+  limitedInstead,
 } from './pull-results.ts';
 import { FETCHES_MAX } from '../../replica/read-ports.ts';
 import type { ServiceContext } from '../common/service-context.ts';
@@ -193,9 +195,10 @@ export class PullOperation {
   }
 
   #refusalIfLeased({ request, caller }: Pull): Refusal | null {
-    if (!this.#parts.excludesPull(request, caller)) return null;
+    const isLimited = limitsIn(this.#context.replica.groups.get(request.group), request.topic) !== null;
+    if (!isLimited && !this.#parts.excludesPull(request, caller)) return null;
     this.#parts.commitRules.heldBack(request);
-    return leasedInstead(request);
+    return isLimited ? limitedInstead(request) : leasedInstead(request);
   }
 
   /** The consumer has to continue at another offset; see `OffsetCommitRules.pulled`. */

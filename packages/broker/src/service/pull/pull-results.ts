@@ -39,6 +39,13 @@ export function leasedInstead({ group, topic }: PullRequest): Refusal {
   );
 }
 
+export function limitedInstead({ group, topic }: PullRequest): Refusal {
+  return refused(
+    'forbidden',
+    `group [${group}] has limits in topic [${topic}], which pulls cannot keep: use Worker, SimpleConsumer, POP or a gRPC consumer`,
+  );
+}
+
 export function endUnknown(): Refusal {
   return refused('master-missing', 'this slave has no message at this offset, and its master is away');
 }

@@ -20,10 +20,12 @@ import {
   REQUEST_MODE_PREFIX,
   type RequestMode,
   PRIORITY_FACTOR,
+  LIMITS_PREFIX,
 } from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';
 import { NotFoundError } from '../errors.ts';
+import { limitsValue, type LimitsDivision } from './group-limits.ts';
 
 export interface GroupOnBroker {
   readonly brokerName: string;
@@ -45,6 +47,8 @@ export interface GroupChanges {
   readonly consumeEnable?: boolean | undefined;
   readonly consumeMessageOrderly?: boolean | undefined;
   readonly priorityFactor?: number | undefined;
+  /** By topic; null removes the limits. See `divideLimits`. */
+  readonly limits?: ReadonlyMap<string, LimitsDivision | null> | undefined;
   /** By topic. */
   readonly requestModes?: ReadonlyMap<string, RequestMode> | undefined;
 }
@@ -122,7 +126,7 @@ export class Groups {
     await onEach(brokers, async (brokerName) => {
       if ((changes.retryPolicy ?? null) !== null)
         await this.#cluster.requireNewer(brokerName, 'retry policies');
-      const attributes = attributesOf(changes);
+      const attributes = attributesOf(changes, brokerName);
       if ((changes.requestModes?.size ?? 0) > 0)
         await this.#cluster.requireNewer(brokerName, 'request modes');
       else if (Object.keys(attributes).length > 0)
@@ -162,8 +166,17 @@ export class Groups {
 }
 
 /** Brokers change only the attributes that are named. */
-function attributesOf({ requestModes = new Map(), priorityFactor }: GroupChanges): Record<string, string> {
+function attributesOf(
+  { requestModes = new Map(), priorityFactor, limits = new Map() }: GroupChanges,
+  brokerName: string,
+): Record<string, string> {
   return {
+    ...Object.fromEntries(
+      [...limits].map(([topic, division]) => [
+        LIMITS_PREFIX + topic,
+        division === null ? '' : limitsValue(division, brokerName),
+      ]),
+    ),
     ...Object.fromEntries([...requestModes].map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
     ...(priorityFactor !== undefined && { [`+${PRIORITY_FACTOR}`]: String(priorityFactor) }),
   };

@@ -198,7 +198,7 @@ export class TopicGrowth {
     const { priorityLevels } = this.#options;
     if (priorityLevels === undefined)
       return places.some(({ config }) => hasPriorities(config.attributes))
-        ? new Map()
+        ? new Map<string, number>()
         : planQueues(brokers, before, this.#queues);
     const holders = before.length > 0 ? brokersOf(before) : brokers;
     const short = holders.filter((brokerName) => (counts.get(brokerName) ?? 0) < priorityLevels);

@@ -17,6 +17,7 @@ import {
   type StateChanges,
 } from '../../table.ts';
 import { DroppedQueues } from './dropped-queues.ts';
+import { exceedsLimit } from './held-rows.ts';
 import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
 import { Order } from './lease-rows.ts';
 import { blockOf, blockOfKey, HEAD, isInBlock, LeasedQueue, parseRowKey, rowKey } from './leased-queue.ts';
@@ -142,6 +143,10 @@ export class LeaseTable extends RowTable<Row> {
     return this.#groups.get(group)?.get(topic)?.get(queueId);
   }
 
+  queuesIn(group: string, topic: string): Iterable<LeasedQueue> {
+    return this.#groups.get(group)?.get(topic)?.values() ?? [];
+  }
+
   *queuesOf(group: string): IterableIterator<LeasedQueue> {
     for (const queues of this.#groups.get(group)?.values() ?? []) yield* queues.values();
   }
@@ -245,6 +250,7 @@ export class LeaseTable extends RowTable<Row> {
 
   #take(take: Take, { topics, groups, offsets, queueLocks }: Needs): CommandReply {
     if (groups.incarnationOf(take.group) !== take.groupIncarnation) return 'unchanged';
+    if (exceedsLimit(take, this)) return 'unchanged';
     const isRepeated = this.leaseOfAttempt(take.attemptKey) === take.lease;
     const isLocked = ({ topic, queueId, order }: TakenQueue): boolean =>
       order !== Order.UNSTATED &&

@@ -1,0 +1,52 @@
+import { encodeLimits, limitsFault, type GroupLimits } from '@ledgermq/protocol/internal';
+import { badOptions } from '../../errors.ts';
+import { requireNames, type Names } from '../../options/option-names.ts';
+import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
+import { NotFoundError } from '../errors.ts';
+
+/** The limits of a consumer group in one topic, and the broker groups among which they are divided. */
+export interface LimitsDivision {
+  readonly limits: GroupLimits;
+  /** The first ones get the remainder. */
+  readonly holders: Brokers;
+  /** Those of them that are down, and so keep the limits that they had. */
+  readonly down?: Brokers;
+}
+
+const NAMES: Names<GroupLimits> = { concurrency: true, rate: true };
+
+/**
+ * Divides limits among the broker groups that have a topic. One that is retiring comes first, so that it can always empty itself.
+ *
+ * @throws MQClientException for invalid limits, for a topic that does not exist, and if a writable broker group would get nothing
+ */
+export async function divideLimits(
+  cluster: Cluster,
+  topic: string,
+  limits: GroupLimits,
+): Promise<LimitsDivision> {
+  if (typeof limits !== 'object') throw badOptions(`the limits for ${topic} must be an object, or null`);
+  requireNames(limits, NAMES);
+  const fault = limitsFault(limits);
+  if (fault !== null) throw badOptions(`${topic}: ${fault}`);
+  const { route, absent } = await cluster.routes.lookUp(topic);
+  const down = [...absent].flatMap(([brokerName, queues]) => (queues === 0 ? [] : brokerName));
+  if (route === null && down.length === 0) throw new NotFoundError('topic', topic);
+  const writable = [...brokersOf(route?.publishQueues ?? []), ...down].sort();
+  const readOnly = brokersOf(route?.subscribeQueues ?? []).filter((one) => !writable.includes(one));
+  const lowest = Math.min(limits.concurrency ?? Infinity, limits.rate?.count ?? Infinity);
+  if (lowest < writable.length)
+    throw badOptions(
+      `a limit of ${lowest} cannot be divided among the ${writable.length} broker groups of ${topic}: use a topic with oneBrokerGroup`,
+    );
+  return { limits, holders: [...readOnly.sort(), ...writable], down };
+}
+
+/** The value of the attribute in one broker group. One that lacks the topic gets the first part, so that it can deliver if that changes. */
+export function limitsValue({ limits, holders }: LimitsDivision, brokerName: string): string {
+  return encodeLimits({
+    ...limits,
+    part: Math.max(0, holders.indexOf(brokerName)) + 1,
+    parts: holders.length,
+  });
+}
