@@ -10,10 +10,11 @@ const ts = createRequire(import.meta.url)('typescript');
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const CLIENT = 'packages/client/src';
-/** They declare `TlsOptions` and `Credentials`, which the client exports too. */
+/** They declare `TlsOptions`, `Credentials` and `GroupLimits`, which the client exports too. */
 const OF_PROTOCOL = [
   'packages/protocol/src/net/tls/client-tls.ts',
   'packages/protocol/src/access/signature.ts',
+  'packages/protocol/src/topic/group-limits.ts',
 ];
 const GENERATED = 'This page is generated from the source of the client by `node scripts/client-pages.mjs`.';
 
@@ -38,6 +39,8 @@ const HEADINGS = {
   AdminOptions: 'Admin',
   EnsureTopicOptions: 'ensureTopic',
   EnsureGroupOptions: 'ensureGroup',
+  GroupLimits: 'Limits of a consumer group',
+  ScheduleOptions: 'ensureSchedule',
   ExplainOptions: 'explain',
 };
 
