@@ -7,6 +7,7 @@ import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
 import type { Step, Task } from '../task/task.ts';
 import { unlessActive, unlessGroupsCopied, unlessSpread } from './end-state.ts';
+import { unlessDivided } from './limit-steps.ts';
 import { newGroup, settingsToCopy, type GroupWishes, type NewGroup } from './plans.ts';
 import {
   findGroup,
@@ -20,7 +21,14 @@ import {
   type Scaling,
   type ScalingAccess,
 } from './scaling.ts';
-import { chosenTopics, consumerGroupsStep, spreadSteps, spreadTask, type TopicChoice } from './spread.ts';
+import {
+  chosenTopics,
+  consumerGroupsStep,
+  lastLimitSteps,
+  spreadSteps,
+  spreadTask,
+  type TopicChoice,
+} from './spread.ts';
 
 export function addBrokerGroup(
   access: ScalingAccess,
@@ -66,7 +74,7 @@ async function addTask(scaling: Scaling, name: string, options: GroupWishes & To
   const existing = findGroup(state, name);
   if (existing !== undefined) await requireSame(scaling, existing, options);
   const isActive = existing?.state === 'active';
-  const { topics, spreads } = await chosenTopics(scaling, name, options, isActive);
+  const { topics, spreads, warnings } = await chosenTopics(scaling, name, options, isActive);
   const spreading = await spreadSteps(scaling, name, spreads);
   const [model] = otherGroups(state, name, 'active');
   const steps = existing === undefined ? [creationStep(scaling, newGroup(state, name, options))] : [];
@@ -86,13 +94,18 @@ async function addTask(scaling: Scaling, name: string, options: GroupWishes & To
   return {
     title: `add the broker group ${name}`,
     // The first step of spreading copies the consumer groups.
-    steps: [...steps, ...spreading.steps.slice(isActive ? 0 : 1)],
-    warnings: spreading.order.warnings,
+    steps: [
+      ...steps,
+      ...spreading.steps.slice(isActive ? 0 : 1),
+      ...(await lastLimitSteps(scaling, name, topics, spreads)),
+    ],
+    warnings: [...warnings, ...spreading.order.warnings],
     question: spreading.order.question,
     unmet: async () => [
       ...(await unlessActive(await readScaling(scaling), name)),
       ...(isActive ? [] : await unlessGroupsCopied(scaling, name)),
       ...(await unlessSpread(scaling, name, topics)),
+      ...(await unlessDivided(await readScaling(scaling), { topics })),
       ...(await spreading.order.unmet()),
     ],
     result: () => ({ fields: { brokerName: name, topics }, sentence: `${name} is active${queues}` }),

@@ -6,7 +6,7 @@ import {
   type SubscriptionGroupConfig,
   type TopicConfig,
 } from '@ledgermq/protocol';
-import { joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
+import { joinHostPort, staysInOneBrokerGroup, type ClusterView } from '@ledgermq/protocol/internal';
 import { changeableSettings, parseHostPort } from '@ledgermq/settings';
 import { CommandError, UsageError } from '../errors.ts';
 
@@ -38,6 +38,8 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
   'inSyncReplicas',
   'minInSyncReplicas',
 ]);
+/** With `true`, a topic has read-only routes, and still accepts the messages that arrive. */
+export const DRAINING = 'draining';
 const READ_WRITE = TopicPerm.read | TopicPerm.write;
 
 /** By default it has as many members as the largest group, on the nodes with the fewest replicas. */
@@ -140,7 +142,7 @@ export function topicToCopy(places: readonly TopicOnBroker[], target: string): T
   const [model] = places
     .filter(({ brokerName }) => brokerName !== target)
     .map(({ config }) => config)
-    .sort((a, b) => (b.perm & READ_WRITE) - (a.perm & READ_WRITE));
+    .sort((a, b) => (b.perm & READ_WRITE) - (a.perm & READ_WRITE) || usablePerm(b) - usablePerm(a));
   if (model === undefined) return null;
   if (own === undefined) return model;
   return allowsAsMuch(own, model)
@@ -150,6 +152,8 @@ export function topicToCopy(places: readonly TopicOnBroker[], target: string): T
         perm: own.perm | model.perm,
         readQueueNums: own.readQueueNums || model.readQueueNums,
         writeQueueNums: own.writeQueueNums || model.writeQueueNums,
+        attributes:
+          isDraining(own) && !isDraining(model) ? { ...own.attributes, [DRAINING]: 'false' } : own.attributes,
       };
 }
 
@@ -166,9 +170,27 @@ function allowsAsMuch(one: TopicConfig, other: TopicConfig): boolean {
   return (usablePerm(other) & ~usablePerm(one)) === 0;
 }
 
-/** The permission of a topic, less what it has no queues for. */
-export function usablePerm({ perm, readQueueNums, writeQueueNums }: TopicConfig): number {
-  return perm & ((readQueueNums > 0 ? TopicPerm.read : 0) | (writeQueueNums > 0 ? TopicPerm.write : 0));
+/** The permission of a topic, less what its routes have no queues for. */
+export function usablePerm(config: TopicConfig): number {
+  const { perm, readQueueNums, writeQueueNums } = config;
+  const takesSends = writeQueueNums > 0 && !isDraining(config);
+  return perm & ((readQueueNums > 0 ? TopicPerm.read : 0) | (takesSends ? TopicPerm.write : 0));
+}
+
+function isDraining({ attributes }: TopicConfig): boolean {
+  return attributes[DRAINING] === 'true';
+}
+
+export function isSingle(places: readonly TopicOnBroker[]): boolean {
+  return places.some(({ config }) => staysInOneBrokerGroup(config.attributes));
+}
+
+/** If a topic should stay in this broker group: the other ones in which it takes sends too. */
+export function rivalsOf(places: readonly TopicOnBroker[], home: string): TopicOnBroker[] {
+  const writable = places.filter(({ config }) => (usablePerm(config) & TopicPerm.write) !== 0);
+  return isSingle(places) && writable.some(({ brokerName }) => brokerName === home)
+    ? writable.filter(({ brokerName }) => brokerName !== home)
+    : [];
 }
 
 /** Whether the topic is declared to keep the order of its messages. */

@@ -1,6 +1,7 @@
+import type { TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, countText, listed, shellWord, sleep } from '@ledgermq/platform/internal';
 import { isRetryTopic, isSystemTopic } from '@ledgermq/protocol';
-import type { ClusterView, RetirementStatus } from '@ledgermq/protocol/internal';
+import { deduplicationWindowMs, type ClusterView, type RetirementStatus } from '@ledgermq/protocol/internal';
 import { changeCluster } from '../admin-ports/cluster-state.ts';
 import { CommandError, IncompleteError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
@@ -9,8 +10,10 @@ import type { Progress, Step, Task } from '../task/task.ts';
 import { backlogOf, type Backlog } from './backlog.ts';
 import { unlessActive, unlessDispensable, unlessRemoved } from './end-state.ts';
 import { Evacuation } from './evacuation.ts';
-import { dependsOn, topicToCopy } from './plans.ts';
+import { limitSteps, requireShares, unlessDivided } from './limit-steps.ts';
+import { dependsOn, DRAINING, isSingle, rivalsOf, topicToCopy } from './plans.ts';
 import {
+  CHECK_MS,
   graceStep,
   otherGroups,
   pathOf,
@@ -23,16 +26,18 @@ import {
   type Scaling,
   type ScalingAccess,
 } from './scaling.ts';
+import { ScheduleMoves } from './schedule-moves.ts';
 import { spreadSteps, type Spread } from './spread.ts';
 
 export interface RetireChoice {
-  /** Gets the topics that no other group has. Default: the first active one. */
+  /** Gets the topics that no other group has. Default: the one that an interrupted run chose, or the first active one. */
   readonly to?: string;
   /** Consumer groups that are not waited for. */
   readonly ignoreGroups?: readonly string[];
 }
 
-const CHECK_MS = 1_000;
+/** The topics of applications, by name. */
+type Topics = readonly (readonly [string, readonly TopicOnBroker[]])[];
 
 export function retireBrokerGroup(access: ScalingAccess, name: string, choice: RetireChoice = {}): Change {
   return scalingChange(
@@ -67,46 +72,76 @@ async function retireTask(
   const { admin, state } = scaling;
   const title = `retire the broker group ${name}`;
   const evacuation = new Evacuation(scaling, name);
+  const schedules = new ScheduleMoves(scaling);
   const result: Task['result'] = () => ({
-    fields: { brokerName: name, movedTimers: evacuation.timers, movedDeadLetters: evacuation.deadLetters },
+    fields: {
+      brokerName: name,
+      movedTimers: evacuation.timers,
+      movedDeadLetters: evacuation.deadLetters,
+      movedSchedules: schedules.count,
+    },
     sentence:
-      `${name} is not part of the cluster any more; moved ${countOf(evacuation.timers, 'delayed message')} and ` +
+      `${name} is not part of the cluster any more; moved ` +
+      (schedules.count > 0 ? `${countOf(schedules.count, 'schedule')}, ` : '') +
+      `${countOf(evacuation.timers, 'delayed message')} and ` +
       `${countOf(evacuation.deadLetters, 'dead letter')}. Its directories stay until you delete them`,
   });
-  const unmet = async (): Promise<string[]> => unlessRemoved(await readScaling(scaling), name);
+  const unmet = async (): Promise<string[]> => [
+    ...(await unlessRemoved(await readScaling(scaling), name)),
+    ...(await unlessDivided(scaling, { removed: name })),
+  ];
+  const dividing = await limitSteps(scaling, { removed: name });
   if (state.removed?.groups.includes(name) === true) {
     const sentence = `${name} has been retired already`;
     return {
       title,
-      steps: (await unlessRemoved(scaling, name)).length > 0 ? [routesGoneStep(scaling, name)] : [],
+      steps: [
+        ...((await unlessRemoved(scaling, name)).length > 0 ? [routesGoneStep(scaling, name)] : []),
+        ...((await unmet()).length > 0 ? dividing : []),
+      ],
       unmet,
       result: async () => ({ ...(await result()), sentence }),
     };
   }
   const group = requireGroup(state, name);
-  const heir = heirOf(state, name, to);
+  const topics = await servedTopics(scaling, name);
+  const heir = heirOf(state, name, earlierHeir(topics, name, to) ?? to);
   // Of two that are retiring, each must be able to empty itself.
   if (group.state === 'active') await requireNoOtherMove(scaling, name);
   const status = await admin.brokers.retirement(name);
   const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
-  const spreading = await spreadSteps(scaling, heir, await orphansOf(scaling, name, heir));
+  const spreading = await spreadSteps(scaling, heir, orphansOf(topics, name, heir), name);
   const order = await keepKeyOrderOf(admin, name, otherGroups(state, name));
   const steps = [...spreading.steps];
-  if (!status.closed)
-    steps.push(...order.around([withdrawalStep(scaling, name, heir)]), graceStep(scaling, 'producers'));
+  const moving: Step = {
+    description: `move schedules (now: ${countText(status.schedules ?? 0)})`,
+    async run(progress) {
+      await schedules.finishBegun(progress);
+      await schedules.empty(name, progress);
+    },
+  };
+  if (status.closed) steps.push(moving);
+  else
+    steps.push(
+      ...order.around([withdrawalStep(scaling, name, heir), moving]),
+      graceStep(scaling, 'producers'),
+    );
   steps.push(
     // Also if it is closed: an interrupted run may not have waited for the sends that were on their way.
     { description: `refuse sends at ${name}`, run: () => admin.brokers.setClosed(name, true) },
     {
       description: `move delayed messages and retries, and wait for consumers and transactions (now: ${pendingText(status, backlog, ignoreGroups) ?? 'nothing'})`,
-      run: (progress) => drain(scaling, name, evacuation, ignoreGroups, progress),
+      run: (progress) => drain(scaling, name, { evacuation, schedules }, ignoreGroups, progress),
     },
     {
       description: `move dead letters (now: ${countText(backlog.deadLetters)})`,
       run: (progress) => evacuation.moveLetters('all', progress, ignoreGroups),
     },
-    removalStep(scaling, name),
+    removalStep(scaling, name, backlog.unconsumed),
+    ...dividing,
     routesGoneStep(scaling, name),
+    // An application that starts divides its limits by the routes that it sees.
+    ...dividing,
   );
   return {
     title,
@@ -115,6 +150,7 @@ async function retireTask(
       ...(status.closed ? [] : order.warnings),
       ...(order.kept && !spreading.order.kept ? spreading.order.warnings : []),
       ...lossWarnings(name, backlog, ignoreGroups),
+      ...keyWarnings(topics, name),
     ],
     question: `The other messages that ${name} stores cannot be read afterwards. Retire it?`,
     unmet,
@@ -122,11 +158,21 @@ async function retireTask(
   };
 }
 
-/** What has moved stays where it is. */
+/** What has moved stays where it is, except that a topic with `placement=single` takes sends only here again. */
 async function cancelTask(scaling: Scaling, name: string): Promise<Task> {
   const { admin, state } = scaling;
   requireGroup(state, name);
   const evacuation = new Evacuation(scaling, name);
+  const schedules = new ScheduleMoves(scaling);
+  const topics = await servedTopics(scaling, name);
+  const rivals = topics.flatMap(([, places]) => rivalsOf(places, name)).map(drained);
+  const intended = {
+    topics: topics.flatMap(([topic, places]) =>
+      places.some(({ brokerName }) => brokerName === name) ? topic : [],
+    ),
+    active: name,
+  };
+  await requireShares(scaling, { ...intended, places: rivals });
   const steps: Step[] = [
     // While the group is closed, nobody can resend or delete a letter that has been copied.
     {
@@ -139,16 +185,71 @@ async function cancelTask(scaling: Scaling, name: string): Promise<Task> {
       run: (progress) => evacuation.moveTimers(progress),
     },
     { description: `activate ${name}`, run: () => setState(scaling, name, 'active') },
+    {
+      description: 'finish moving the schedules that were on their way',
+      run: (progress) => schedules.finishBegun(progress),
+    },
+    ...rivals.map((rival) => returnStep(scaling, schedules, rival, name)),
   ];
-  const isNeeded = (await unlessActive(scaling, name)).length > 0;
+  const isNeeded =
+    rivals.length > 0 ||
+    (await unlessActive(scaling, name)).length > 0 ||
+    (await schedules.begun()).length > 0;
+  const isDivided = !isNeeded && (await unlessDivided(scaling, intended)).length === 0;
   const order = await keepKeyOrderOf(admin, name, otherGroups(state, name));
   return {
     title: `keep the broker group ${name}`,
-    steps: isNeeded ? order.around(steps) : [],
-    warnings: isNeeded ? order.warnings : [],
-    unmet: async () => [...(await unlessActive(await readScaling(scaling), name)), ...(await order.unmet())],
+    steps: [
+      ...(isNeeded ? order.around(steps) : []),
+      ...(isDivided ? [] : await limitSteps(scaling, intended)),
+    ],
+    warnings: [
+      ...(isNeeded ? order.warnings : []),
+      ...rivals.flatMap(({ brokerName, config }) =>
+        keyWarnings([[config.topicName, [{ brokerName, config }]]], brokerName),
+      ),
+    ],
+    unmet: async () => [
+      ...(await unlessActive(await readScaling(scaling), name)),
+      ...(await unlessDivided(scaling, intended)),
+      ...(await order.unmet()),
+    ],
     result: () => ({ fields: { brokerName: name }, sentence: `${name} is active` }),
   };
+}
+
+function drained({ brokerName, config }: TopicOnBroker): TopicOnBroker {
+  return { brokerName, config: { ...config, attributes: { ...config.attributes, [DRAINING]: 'true' } } };
+}
+
+/** The heir keeps its queues, so that its messages are consumed and their steps can store outputs. */
+function returnStep({ admin }: Scaling, schedules: ScheduleMoves, rival: TopicOnBroker, home: string): Step {
+  const {
+    brokerName,
+    config: { topicName },
+  } = rival;
+  return {
+    description: `make the routes of ${topicName} to ${brokerName} read-only, and bring its schedules back`,
+    async run(progress) {
+      await schedules.bring(topicName, brokerName, home, progress);
+      await admin.topics.put([rival], [DRAINING]);
+    },
+  };
+}
+
+/** The topics of a broker group and of the active ones. */
+function servedTopics({ admin, state }: Scaling, name: string): Promise<Topics> {
+  return admin.topics.list('application', [name, ...otherGroups(state, name, 'active')]);
+}
+
+/** Topics with `placement=single` stay together, so the rest of them must follow those that an interrupted run has opened. */
+function earlierHeir(topics: Topics, name: string, wanted?: string): string | undefined {
+  const isLeft = topics.some(([, places]) => isSingle(places) && dependsOn(places, name));
+  const [rival] = isLeft ? topics.flatMap(([, places]) => rivalsOf(places, name)) : [];
+  if (rival === undefined || (wanted ?? rival.brokerName) === rival.brokerName) return rival?.brokerName;
+  throw new CommandError(
+    `${rival.config.topicName} has gone to ${rival.brokerName}, and the other topics with placement=single must follow it; leave out --to`,
+  );
 }
 
 function heirOf(state: ClusterView, name: string, wanted?: string): string {
@@ -163,8 +264,7 @@ function heirOf(state: ClusterView, name: string, wanted?: string): string {
 }
 
 /** The topics of a group that no active one could serve in its place. */
-async function orphansOf({ admin, state }: Scaling, name: string, heir: string): Promise<Spread[]> {
-  const topics = await admin.topics.list('application', [name, ...otherGroups(state, name, 'active')]);
+function orphansOf(topics: Topics, name: string, heir: string): Spread[] {
   return topics.flatMap(([, all]) => {
     const places = all.filter(({ brokerName }) => brokerName === name || brokerName === heir);
     const config = dependsOn(all, name) ? topicToCopy(places, heir) : null;
@@ -178,20 +278,20 @@ function withdrawalStep(scaling: Scaling, name: string, heir: string): Step {
     async run(progress) {
       await setState(scaling, name, 'retiring');
       // A send may have created a topic since the task was planned.
-      const orphans = await orphansOf(scaling, name, heir);
-      for (const step of (await spreadSteps(scaling, heir, orphans)).steps) await step.run(progress);
+      const orphans = orphansOf(await servedTopics(scaling, name), name, heir);
+      for (const step of (await spreadSteps(scaling, heir, orphans, name)).steps) await step.run(progress);
     },
   };
 }
 
 /**
- * Consumers turn messages into retries, and timers and transactions turn into messages. All have ended if no timer or transaction
+ * Consumers turn messages into retries and outputs, and timers and transactions turn into messages. All have ended if no timer or transaction
  * is left between two readings that find no lag and the same messages.
  */
 async function drain(
   { admin, ports, state }: Scaling,
   name: string,
-  evacuation: Evacuation,
+  { evacuation, schedules }: { readonly evacuation: Evacuation; readonly schedules: ScheduleMoves },
   ignored: readonly string[],
   progress: Progress,
 ): Promise<void> {
@@ -199,6 +299,7 @@ async function drain(
     await evacuation.moveTimers(progress);
     const status = await admin.brokers.retirement(name);
     requireClosed(name, status);
+    if ((status.schedules ?? 0) > 0) await schedules.empty(name, progress);
     const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
     const pending = pendingText(status, backlog, ignored);
     if (pending === null && backlog.received === consumed) return;
@@ -222,14 +323,22 @@ async function requireNoOtherMove({ admin, state }: Scaling, name: string): Prom
   }
 }
 
-function removalStep(scaling: Scaling, name: string): Step {
+/** @param unconsumed the topics whose loss the operator has accepted */
+function removalStep(scaling: Scaling, name: string, unconsumed: readonly string[]): Step {
   const { admin, ports } = scaling;
   return {
     description: `remove ${name} and its routes`,
     async run() {
       const status = await admin.brokers.retirement(name);
       requireClosed(name, status);
-      requireEmpty(name, status, await backlogOf(admin, name, [name]));
+      const backlog = await backlogOf(admin, name, [name, ...otherGroups(scaling.state, name)]);
+      requireEmpty(name, status, backlog);
+      const unforeseen = backlog.unconsumed.filter((topic) => !unconsumed.includes(topic));
+      if (unforeseen.length > 0)
+        throw new IncompleteError(
+          `${listed(unforeseen)} got messages that no consumer group reads, so ${name} was not removed; ` +
+            'consume them, or run the command again to give them up',
+        );
       // RocketMQ's tools and the commands of earlier releases take no locks.
       const now = await readScaling(scaling);
       heirOf(now.state, name);
@@ -245,9 +354,13 @@ function removalStep(scaling: Scaling, name: string): Step {
 /** An ignored consumer group may still add retries and dead letters, and a slave may have served fewer letters than there are. */
 export function requireEmpty(
   name: string,
-  { timers }: Pick<RetirementStatus, 'timers'>,
+  { timers, schedules = 0 }: Pick<RetirementStatus, 'timers' | 'schedules'>,
   { deadLetters }: Pick<Backlog, 'deadLetters'>,
 ): void {
+  if (schedules > 0)
+    throw new CommandError(
+      `${name} still has ${countOf(schedules, 'schedule')}, and was not removed; run the command again`,
+    );
   if (timers === 0 && deadLetters === 0) return;
   throw new CommandError(
     `${name} still has ${countOf(timers, 'delayed message')} and ${countOf(deadLetters, 'dead letter')}, and was not removed; ` +
@@ -261,12 +374,13 @@ function requireClosed(name: string, { closed }: RetirementStatus): void {
 
 /** Null if nothing is left. */
 function pendingText(
-  { timers, openTransactions, parkedTransactions }: RetirementStatus,
+  { timers, openTransactions, parkedTransactions, schedules = 0 }: RetirementStatus,
   { lags }: Backlog,
   ignored: readonly string[],
 ): string | null {
   const behind = lags.filter(({ group }) => !ignored.includes(group));
   const parts = [
+    schedules > 0 && countOf(schedules, 'schedule'),
     timers > 0 && countOf(timers, 'delayed message'),
     openTransactions > 0 && countOf(openTransactions, 'open transaction'),
     parkedTransactions > 0 &&
@@ -289,4 +403,19 @@ function lossWarnings(
       `the lag of the broadcasting consumers of ${listed(broadcasting)} is not known, and not waited for`,
     ignored.length > 0 && `${listed(ignored)} will not get the messages that are left on ${name}`,
   ].filter((warning) => warning !== false);
+}
+
+function keyWarnings(topics: Topics, name: string): string[] {
+  const deduplicating = topics.flatMap(([topic, places]) =>
+    places.some(
+      ({ brokerName, config }) => brokerName === name && deduplicationWindowMs(config.attributes) !== null,
+    )
+      ? topic
+      : [],
+  );
+  return deduplicating.length === 0
+    ? []
+    : [
+        `the deduplication keys of ${listed(deduplicating)} do not move: a message that ${name} has stored is stored again if it is sent again`,
+      ];
 }

@@ -23,6 +23,8 @@ export interface Scaling extends ScalingAccess {
 
 /** For what takes an election at most. */
 export const WAIT_MS = 60_000;
+/** Between two looks at what a task waits for. */
+export const CHECK_MS = 1_000;
 export const AT_ONCE = 16;
 /** Name servers keep the registration of a machine that has lost power for two minutes. */
 const EXPIRY_MS = 150_000;

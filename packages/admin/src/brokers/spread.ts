@@ -1,10 +1,12 @@
 import { mapConcurrently, NotFoundError, type TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, listed } from '@ledgermq/platform/internal';
 import { TopicPerm, type TopicConfig } from '@ledgermq/protocol';
+import { hasPriorities } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { keepKeyOrder, type KeyOrder } from '../key-order/keep-order.ts';
 import type { Step, Task } from '../task/task.ts';
-import { groupToCopy, isOrdered, topicToCopy } from './plans.ts';
+import { limitSteps, requireShares, unlessDivided, type Intended } from './limit-steps.ts';
+import { DRAINING, groupToCopy, isOrdered, isSingle, topicToCopy } from './plans.ts';
 import {
   AT_ONCE,
   broadcasts,
@@ -37,14 +39,14 @@ export interface Spread {
 export async function spreadTask(scaling: Scaling, target: string, choice: TopicChoice): Promise<Task> {
   if (requireGroup(scaling.state, target).state !== 'active')
     throw new CommandError(`${target} is retiring, or \`ledgermq brokers add\` has not finished`);
-  const { spreads, topics } = await chosenTopics(scaling, target, choice);
+  const { spreads, topics, warnings } = await chosenTopics(scaling, target, choice);
   const { steps, order } = await spreadSteps(scaling, target, spreads);
   return {
     title: `spread ${countOf(topics.length, 'topic')} onto ${target}`,
-    steps,
-    warnings: order.warnings,
+    steps: [...steps, ...(await lastLimitSteps(scaling, target, topics, spreads))],
+    warnings: [...warnings, ...order.warnings],
     question: order.question,
-    unmet: () => order.unmet(),
+    unmet: async () => [...(await order.unmet()), ...(await unlessDivided(scaling, { topics }))],
     result: () => ({
       fields: { brokerName: target, topics },
       sentence: `${target} has queues of ${listed(topics)}`,
@@ -52,39 +54,77 @@ export async function spreadTask(scaling: Scaling, target: string, choice: Topic
   };
 }
 
-/** The names of the chosen topics, and those that the target lacks. */
+/** An application that starts while a topic opens divides its limits by the routes that it sees. */
+export async function lastLimitSteps(
+  scaling: Scaling,
+  target: string,
+  topics: readonly string[],
+  spreads: readonly Spread[],
+): Promise<Step[]> {
+  if (spreads.length === 0 && findGroup(scaling.state, target)?.state !== 'active') return [];
+  if (spreads.length === 0 && (await unlessDivided(scaling, { topics })).length === 0) return [];
+  return limitSteps(scaling, { ...joiningOf(scaling, target, []), topics });
+}
+
+/** The names of the chosen topics, and those that the target lacks. @throws CommandError if a named one must stay where it is */
 export async function chosenTopics(
   { admin, state }: Scaling,
   target: string,
   { topics: names = [], allTopics = false, queues }: TopicChoice,
   targetRuns = true,
-): Promise<{ readonly topics: readonly string[]; readonly spreads: readonly Spread[] }> {
+): Promise<{
+  readonly topics: readonly string[];
+  readonly spreads: readonly Spread[];
+  readonly warnings: readonly string[];
+}> {
   const known = new Map(
     await admin.topics.list('application', [...otherGroups(state, target), ...(targetRuns ? [target] : [])]),
   );
-  const topics = allTopics ? [...known.keys()] : [...new Set(names)];
+  const chosen = allTopics ? [...known.keys()] : [...new Set(names)];
+  const staying = chosen.filter((topic) => {
+    const places = known.get(topic) ?? [];
+    return isSingle(places) && topicToCopy(places, target) !== null;
+  });
+  if (!allTopics && staying.length > 0)
+    throw new CommandError(
+      `${listed(staying)} must stay in one broker group, within which priorities, deduplication and steps are exact; ` +
+        'to give that up, first set the attribute placement=spread',
+    );
+  const topics = chosen.filter((topic) => !staying.includes(topic));
   const spreads = topics.flatMap((topic) => {
     const places = known.get(topic);
     if (places === undefined) throw new NotFoundError('topic', topic);
     const config = topicToCopy(places, target);
     if (config === null) return [];
-    const resized = queues !== undefined && !places.some(({ brokerName }) => brokerName === target);
+    // The queues of a topic with priorities are its levels.
+    const resized =
+      queues !== undefined &&
+      !hasPriorities(config.attributes) &&
+      !places.some(({ brokerName }) => brokerName === target);
     return {
       places,
       config: resized ? { ...config, readQueueNums: queues, writeQueueNums: queues } : config,
     };
   });
-  return { topics, spreads };
+  const warnings = staying.length === 0 ? [] : [`left out because of placement=single: ${listed(staying)}`];
+  return { topics, spreads, warnings };
 }
 
-/** A topic is created without permissions, and gets them when consumers can neither skip its messages nor escape their settings. */
+/**
+ * A topic is created without permissions, and gets them when consumers can neither skip its messages nor escape their settings.
+ *
+ * @param retiring the broker group whose place the target takes
+ */
 export async function spreadSteps(
   scaling: Scaling,
   target: string,
   spreads: readonly Spread[],
+  retiring?: string,
 ): Promise<Spreading> {
   const { admin, state } = scaling;
   if (spreads.length === 0) return { steps: [], order: await keepKeyOrder(admin, []) };
+  const intended = { ...joiningOf(scaling, target, spreads), ...(retiring !== undefined && { retiring }) };
+  await requireShares(scaling, intended);
   const sources = otherGroups(state, target);
   const consumers = await mapConcurrently(spreads, AT_ONCE, ({ config }) =>
     admin.topics.consumers(config.topicName, sources),
@@ -114,14 +154,25 @@ export async function spreadSteps(
     consumerGroupsStep(scaling, target),
     ...spreads.map((spread) => preparationStep(scaling, target, spread, keepOwnOffsets)),
     ...(keepOwnOffsets.size > 0 ? [graceStep(scaling, 'broadcasting consumers')] : []),
+    ...(await limitSteps(scaling, intended)),
     ...order.around(
       spreads.map(({ config }) => ({
         description: `open ${config.topicName} on ${target}`,
-        run: () => admin.topics.put([{ brokerName: target, config }]),
+        run: () =>
+          admin.topics.put([{ brokerName: target, config }], DRAINING in config.attributes ? [DRAINING] : []),
       })),
     ),
   ];
   return { steps, order };
+}
+
+function joiningOf({ state }: Scaling, target: string, spreads: readonly Spread[]): Intended {
+  return {
+    topics: spreads.map(({ config }) => config.topicName),
+    places: spreads.map(({ config }) => ({ brokerName: target, config })),
+    joining: target,
+    isMissing: findGroup(state, target)?.state !== 'active',
+  };
 }
 
 export function consumerGroupsStep({ admin, state }: Scaling, target: string): Step {

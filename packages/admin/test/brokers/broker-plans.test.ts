@@ -1,6 +1,13 @@
 import test from 'ava';
 import { defaultSubscriptionGroup, plainTopic, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import type { BrokerGroupView, ClusterView } from '@ledgermq/protocol/internal';
+import {
+  encodeLimits,
+  shareOf,
+  type BrokerGroupView,
+  type ClusterView,
+  type DividedLimits,
+} from '@ledgermq/protocol/internal';
+import { partsOf } from '../../src/brokers/limit-parts.ts';
 import { dependsOn, groupToCopy, newGroup, settingsToCopy, topicToCopy } from '../../src/brokers/plans.ts';
 import { requireEmpty } from '../../src/brokers/retire.ts';
 
@@ -83,4 +90,34 @@ test('a retiring group is not removed while it has a delayed message or a dead l
   t.notThrows(() => requireEmpty('b', { timers: 0 }, { deadLetters: 0 }));
   t.throws(() => requireEmpty('b', { timers: 1 }, { deadLetters: 0 }), { message: /has 1 delayed message/ });
   t.throws(() => requireEmpty('b', { timers: 0 }, { deadLetters: 2 }), { message: /2 dead letters/ });
+});
+
+test('a retiring group is not removed while it has a schedule', (t) => {
+  t.throws(() => requireEmpty('b', { timers: 0, schedules: 1 }, { deadLetters: 0 }), {
+    message: /1 schedule/,
+  });
+});
+
+test('while limits are divided again, no share is above its old or its next value', (t) => {
+  const orders = [['a', 'b'], ['c', 'b', 'a'], ['b', 'c', 'a', 'd'], ['c']];
+  for (let concurrency = 1; concurrency <= 12; concurrency += 1) {
+    for (const [before, after] of orders.flatMap((one) => orders.map((other) => [one, other] as const))) {
+      const places = before.map((name, at) =>
+        groupOn(name, {
+          attributes: { 'limits.T': encodeLimits({ concurrency, part: at + 1, parts: before.length }) },
+        }),
+      );
+      const parts = partsOf({ group: 'g', topic: 'T', places }, after);
+      const share = (limits: DividedLimits | null): number =>
+        limits === null ? Infinity : shareOf(concurrency, limits);
+      t.true(
+        parts.every(({ old, meanwhile, next }) => share(meanwhile) <= Math.min(share(old), share(next))),
+      );
+      if (parts.length > 0)
+        t.is(
+          parts.reduce((sum, { next }) => sum + share(next), 0),
+          concurrency,
+        );
+    }
+  }
 });

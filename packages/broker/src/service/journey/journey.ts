@@ -13,6 +13,7 @@ import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';
 import type { Refusal } from '../common/refusal.ts';
 import { firstAddressOf } from '../delay/delivered-record.ts';
+import { limitsInForce } from '../leases/limits-in-force.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { isDeletedLetter } from '../topics/deleted-letters.ts';
 import { copiesWithId, namedCopy, type FoundCopies, type FoundCopy } from './find-copies.ts';
@@ -163,5 +164,6 @@ function groupOf(
     broadcasting: members?.messageModel === 'BROADCASTING',
     members: members?.clients.size ?? 0,
     subscribed: members?.subscriptions.has(topic) === true || leases.isActive(consumerGroup, topic),
+    limits: limitsInForce(context.replica, consumerGroup, topic) ?? undefined,
   };
 }

@@ -11,7 +11,8 @@ const LISTED_KEYS_MAX = 1_000;
 
 /** The queues of a topic that the routes offer to producers. */
 export function writableQueues({ replica, config, retiring }: ServiceContext, topic: string): number {
-  const { perm = 0, writeQueueNums = 0 } = replica.topics.get(topic) ?? {};
+  const { perm = 0, writeQueueNums = 0, attributes } = replica.topics.get(topic) ?? {};
+  if (attributes?.['draining'] === 'true') return 0;
   return (perm & config.brokerPermission & TopicPerm.write) === 0 || retiring() ? 0 : writeQueueNums;
 }
 

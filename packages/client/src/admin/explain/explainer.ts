@@ -1,5 +1,10 @@
 import { DLQ_TOPIC_PREFIX, isSystemGroup, RequestCode } from '@ledgermq/protocol';
-import { decodeJourney, type CopyWait, type JourneyQuery } from '@ledgermq/protocol/internal';
+import {
+  decodeJourney,
+  type CopyWait,
+  type JourneyQuery,
+  type LimitsInForce,
+} from '@ledgermq/protocol/internal';
 import type { Gaps } from '../gaps.ts';
 import type { Cluster } from '../cluster.ts';
 import { NotFoundError } from '../errors.ts';
@@ -17,6 +22,9 @@ export interface LocatedMessage extends Pick<MessageFacts, 'id' | 'idPlace' | 't
   /** The copy that the id names; null for the id of a producer, or if readers no longer get it. */
   readonly copy: StoredMessage | null;
 }
+
+/** A journey without copies still tells the state of the group. */
+const NO_ID = '-';
 
 /** Gathers the facts about a message; see docs/decisions/0050-explaining-a-message.md. */
 export class Explainer {
@@ -84,6 +92,11 @@ export class Explainer {
       ...(consumerGroup !== null && { consumerGroup }),
     };
     return (await this.#journeyOn(brokerName, query)).copies.find(({ id }) => id === copyId)?.wait ?? null;
+  }
+
+  /** Null if the group has no limits in the topic at this broker. */
+  async limitsOn(brokerName: string, consumerGroup: string, topic: string): Promise<LimitsInForce | null> {
+    return (await this.#journeyOn(brokerName, { topic, msgId: NO_ID, consumerGroup })).group?.limits ?? null;
   }
 
   async explain(located: LocatedMessage, group: string, gaps: Gaps): Promise<Explanation> {

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { shape } from '../../json/shape.ts';
+import type { DividedLimits } from '../../topic/group-limits.ts';
 import { jsonDecoder } from './diagnostics.ts';
 import { isKeyWait, type KeyWait } from './key-layout.ts';
 
@@ -85,6 +86,21 @@ export interface JourneyGroup {
   readonly members: number;
   /** Whether a member subscribes to the topic, or a consumer asks for leases in it. */
   readonly subscribed: boolean;
+  /** Absent if the group has none in the topic. */
+  readonly limits?: LimitsInForce | undefined;
+}
+
+/** The limits of a consumer group in one topic, at one broker group. */
+export interface LimitsInForce extends DividedLimits {
+  /** Leases that have not ended, including those of retries. */
+  readonly held: number;
+}
+
+/** The messages of higher priority that a group has not received, at one broker group. */
+export interface HigherPriorities {
+  readonly count: number;
+  /** The percentage of receives that begin at the highest level. */
+  readonly factor: number;
 }
 
 /** How far a group has got in the queue of one copy. */
@@ -109,6 +125,8 @@ export interface QueueReading {
   readonly stalledMs: number;
   /** Present if the message waits for older ones in other queues. */
   readonly keyWait?: KeyWait | undefined;
+  /** Absent if there are none. */
+  readonly higher?: HigherPriorities | undefined;
   /** Whether a pull of the group has got the copy; null if the master cannot tell. */
   readonly served: boolean | null;
   /** The last moves of the offset that need not have been consumption, oldest first. */
@@ -167,6 +185,7 @@ const either =
 
 const reading = object({
   keyWait: shape.optional(isKeyWait),
+  higher: shape.optional(object({ count: natural, factor: natural })),
   ...{ committed: orNull(natural), readable: flag, holder: orNull(text), ordered: flag },
   ...{ handedOutTo: orNull(natural), leased: flag, stalledMs: natural, served: orNull(flag) },
   lease: orNull(
@@ -201,11 +220,24 @@ const copy = object({
   reading: orNull(reading),
 });
 
+const limits = object({
+  concurrency: shape.optional(natural),
+  rate: shape.optional(object({ count: natural, period: natural })),
+  ...{ part: natural, parts: natural, held: natural },
+});
+
 export const decodeJourney: (body: Buffer) => Journey = jsonDecoder('the journey of a message', {
   ...{ time: natural, logStart: natural, complete: flag, msgId: orNull(text), letterTopicDeleted: flag },
   brokerNames: list(text),
   copies: list(copy),
   group: orNull(
-    object({ exists: flag, paused: flag, broadcasting: flag, members: natural, subscribed: flag }),
+    object({
+      exists: flag,
+      paused: flag,
+      broadcasting: flag,
+      members: natural,
+      subscribed: flag,
+      limits: shape.optional(limits),
+    }),
   ),
 });

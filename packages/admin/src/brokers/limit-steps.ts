@@ -1,0 +1,145 @@
+import { isDeepStrictEqual } from 'node:util';
+import { mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
+import { countOf, listed, sleep } from '@ledgermq/platform/internal';
+import { encodeLimits, LIMITS_PREFIX, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import { CommandError } from '../errors.ts';
+import type { Progress, Step } from '../task/task.ts';
+import {
+  holdersOf,
+  limitedTopics,
+  lowestOf,
+  partsOf,
+  type LimitedTopic,
+  type LimitPart,
+} from './limit-parts.ts';
+import { AT_ONCE, CHECK_MS, type Scaling } from './scaling.ts';
+
+/** The cluster for which limits are divided, as far as it differs from the one that the task was planned for. */
+export interface Intended {
+  /** Default: all. */
+  readonly topics?: readonly string[];
+  /** Topics as they will be configured. */
+  readonly places?: readonly TopicOnBroker[];
+  /** A broker group that gets the topics. */
+  readonly joining?: string;
+  /** Whether the joining one cannot be asked yet. */
+  readonly isMissing?: boolean;
+  readonly retiring?: string;
+  readonly active?: string;
+  readonly removed?: string;
+}
+
+interface Division extends LimitedTopic {
+  readonly parts: readonly LimitPart[];
+}
+
+/** @throws CommandError if a broker group that stays would get no share of a limit, and so never deliver its messages */
+export async function requireShares(scaling: Scaling, intended: Intended): Promise<void> {
+  const starving = (await allDivisions(scaling, intended)).find((one) => !isPossible(one, intended));
+  if (starving === undefined) return;
+  const { group, topic, parts } = starving;
+  const staying = parts.flatMap(({ brokerName }) => (brokerName === intended.retiring ? [] : brokerName));
+  throw new CommandError(
+    `${group} has a limit of ${Math.min(...parts.map(({ next }) => lowestOf(next)))} in ${topic}, which cannot be divided among ` +
+      `${listed(staying)}; first raise the limit to ${staying.length}`,
+  );
+}
+
+/** No step if no consumer group has limits in the topics. */
+export async function limitSteps(scaling: Scaling, intended: Intended): Promise<Step[]> {
+  const topics = new Set((await divisionsOf(scaling, intended)).map(({ topic }) => topic));
+  if (topics.size === 0) return [];
+  const description = `divide the limits of consumer groups in ${listed([...topics])} again`;
+  return [{ description, run: (progress) => divideAgain(scaling, intended, progress) }];
+}
+
+/** Lowers shares, waits until the leases fit into them, and only then raises others. So their sum is within the limit at every moment. */
+export async function divideAgain(scaling: Scaling, intended: Intended, progress: Progress): Promise<void> {
+  for (const division of await divisionsOf(scaling, { ...intended, isMissing: false })) {
+    const { parts } = division;
+    if (intended.joining === undefined && parts.every(isAsIntended)) continue;
+    await mapConcurrently(parts, AT_ONCE, (part) => put(scaling, division, part, part.old, part.meanwhile));
+    for (const part of parts) await awaitLeases(scaling, division, part, progress);
+    await mapConcurrently(parts, AT_ONCE, (part) => put(scaling, division, part, part.meanwhile, part.next));
+  }
+}
+
+/** The limits that are not divided as intended. */
+export async function unlessDivided(scaling: Scaling, intended: Intended): Promise<string[]> {
+  return (await divisionsOf(scaling, intended))
+    .filter(({ parts }) => !parts.every(isAsIntended))
+    .map(({ group, topic }) => `the limits of ${group} in ${topic} are not divided among its broker groups`);
+}
+
+function isAsIntended({ old, next }: LimitPart): boolean {
+  return isDeepStrictEqual(old, next);
+}
+
+/** The heir of a retiring broker group may wait for its share. */
+function isPossible({ parts }: Division, { retiring }: Intended): boolean {
+  const staying = parts.filter(({ brokerName }) => brokerName !== retiring);
+  return staying.every(({ next }) => lowestOf(next) >= staying.length);
+}
+
+async function divisionsOf(scaling: Scaling, intended: Intended): Promise<Division[]> {
+  return (await allDivisions(scaling, intended)).filter((one) => isPossible(one, intended));
+}
+
+async function allDivisions({ admin, state }: Scaling, intended: Intended): Promise<Division[]> {
+  const { topics, places = [], joining = null, isMissing = false, active, removed } = intended;
+  if (topics?.length === 0) return [];
+  const brokers = [
+    ...new Set([...state.groups.map(({ brokerName }) => brokerName), joining ?? []].flat()),
+  ].filter((name) => name !== removed && !(isMissing && name === joining));
+  const limited = limitedTopics(await admin.groups.list('application', brokers)).filter(
+    ({ topic }) => topics?.includes(topic) ?? true,
+  );
+  if (limited.length === 0) return [];
+  const retiring = state.groups
+    .filter((group) => group.state === 'retiring' || group.brokerName === intended.retiring)
+    .map(({ brokerName }) => brokerName)
+    .filter((name) => name !== active && name !== joining);
+  const stored = new Map(await admin.topics.list('all', brokers));
+  return limited.flatMap((one) => {
+    const planned = places.filter(({ config }) => config.topicName === one.topic);
+    const byBroker = new Map(
+      [...(stored.get(one.topic) ?? []), ...planned].map((place) => [place.brokerName, place]),
+    );
+    const parts = partsOf(one, holdersOf([...byBroker.values()], retiring), joining);
+    return parts.length === 0 ? [] : { ...one, parts };
+  });
+}
+
+async function put(
+  { admin: { groups } }: Scaling,
+  { group, topic, places }: Division,
+  { brokerName }: LimitPart,
+  from: DividedLimits | null,
+  to: DividedLimits,
+): Promise<void> {
+  if (isDeepStrictEqual(from, to)) return;
+  const [own] = await groups.get(group, [brokerName]);
+  const model = (own ?? places[0])?.config;
+  if (model === undefined) return;
+  // Brokers change only the attributes that are named.
+  const attributes = {
+    ...(own === undefined && model.attributes),
+    [LIMITS_PREFIX + topic]: encodeLimits(to),
+  };
+  await groups.replace({ brokerName, config: { ...model, attributes } });
+}
+
+async function awaitLeases(
+  { admin, ports }: Scaling,
+  { group, topic }: Division,
+  { brokerName, next }: LimitPart,
+  progress: Progress,
+): Promise<void> {
+  if (next.concurrency === undefined) return;
+  const share = shareOf(next.concurrency, next);
+  for (; ; await sleep(ports.clock, CHECK_MS)) {
+    const excess = ((await admin.explainer.limitsOn(brokerName, group, topic))?.held ?? 0) - share;
+    if (excess <= 0) return;
+    progress(`waiting for ${group} to finish ${countOf(excess, 'message')} of ${topic} on ${brokerName}`);
+  }
+}
