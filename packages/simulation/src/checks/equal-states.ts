@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import type { BrokerMachine, GroupReplica, ReplicaInspection } from '@ledgermq/broker';
 import { QueueUnits, type ConsumeQueueStore, type DedupWindow } from '@ledgermq/store';
 import type { Reporter } from '../record/reporter.ts';
@@ -7,6 +8,7 @@ import { rebuildState, type RebuiltState } from './rebuilt-state.ts';
 
 /** The reference for a replica's state. */
 type Reference = Pick<RebuiltState, 'machine' | 'derived'>;
+type KeyBlocks = ReadonlyMap<string, { readonly keys: Buffer; readonly expiresAt: number }>;
 
 /**
  * - equal-state: the replicated tables of a replica are those obtained by applying the log to an empty
@@ -115,6 +117,8 @@ export function describeMachine(machine: BrokerMachine): string[] {
     ...describeWaiting(machine),
     ...describeMoves(machine),
     ...describeLeases(machine),
+    ...describeKeys(machine),
+    ...describeSchedules(machine),
   ].sort();
 }
 
@@ -147,6 +151,22 @@ function* describeLeases({ leases, subscriptions }: BrokerMachine): IterableIter
       yield `lease of ${place}: ${JSON.stringify(lease)} ${more}`;
     }
   }
+}
+
+/** The table offers no way to list its keys, so this reads its blocks. Their order decides which keys it forgets first. */
+function* describeKeys({ deduplicationKeys }: BrokerMachine): IterableIterator<string> {
+  yield `deduplication keys: ${deduplicationKeys.count} of ${deduplicationKeys.countMax}`;
+  for (const keys of deduplicationKeys.all()) {
+    const { topic, topicNumber, count, blocks } = keys as typeof keys & { readonly blocks: KeyBlocks };
+    const sums = [...blocks].map(([row, block]) => `${row}:${crc32(block.keys)} until ${block.expiresAt}`);
+    yield `deduplication keys of ${topic} ${topicNumber}: ${count} in ${sums.join(', ')}`;
+  }
+}
+
+function* describeSchedules({ schedules }: BrokerMachine): IterableIterator<string> {
+  yield `schedules: ${schedules.size}`;
+  for (const schedule of schedules.all())
+    yield `schedule ${stableJson({ ...schedule, body: crc32(schedule.body) })}`;
 }
 
 /** Does not depend on the order in which the fields of an object were set. */
