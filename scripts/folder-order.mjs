@@ -99,6 +99,7 @@ const ORDER = {
   simulation: [
     'cli',
     'scenarios',
+    'jobs',
     'operator',
     'run',
     'checks',

@@ -9,6 +9,7 @@ const MODULES: Readonly<Record<Masters, string>> = {
   leases: '../scenarios/leases.js',
   workers: '../scenarios/workers.js',
   administered: '../scenarios/administered.js',
+  jobs: '../scenarios/jobs.js',
 };
 
 /** The module with `runSeed` for runs of this kind. */

@@ -3,7 +3,8 @@ import type { RareStory } from '../seed/parameters.ts';
 /**
  * Runs with elected masters and many faults, with fixed masters that an operator replaces, with a group that is recovered
  * without its majority, or with either kind of master and all features together, leases, or access control.
- * `workers` has elected masters and the production workers, and `administered` has operators who run the real plans.
+ * `workers` has elected masters and the production workers, `administered` has operators who run the real plans, and `jobs` has
+ * priorities, deduplication keys, steps, schedules and limits.
  */
 export const mastersKinds = [
   'elected',
@@ -14,6 +15,7 @@ export const mastersKinds = [
   'secured',
   'workers',
   'administered',
+  'jobs',
 ] as const;
 
 export type Masters = (typeof mastersKinds)[number];

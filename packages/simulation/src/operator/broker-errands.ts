@@ -46,7 +46,10 @@ export function retire(site: Site, random: SeededRandom): Errand | null {
   const staying = site.world.groups.filter((group) => site.stays(group));
   if (site.world.groups.length < 2) return null;
   const holders = staying.filter((group) => serves(site, group, RARE));
-  const name = random.pick(holders.length > 0 && random.chance(0.6) ? holders : staying);
+  return retiring(site, random.pick(holders.length > 0 && random.chance(0.6) ? holders : staying));
+}
+
+export function retiring(site: Site, name: string): Errand {
   site.retiring.add(name);
   return {
     command: 'brokers retire',

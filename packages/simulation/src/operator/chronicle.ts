@@ -30,6 +30,7 @@ export class Chronicle {
   readonly #latest = new Map<string, GroupRecord>();
   /** By "label/topic/queue", the ids by their offsets. */
   readonly #queues = new Map<string, Map<number, string>>();
+  readonly #progressHooks: ((replica: GroupReplica) => void)[] = [];
 
   constructor(world: SimWorld) {
     this.#world = world;
@@ -47,6 +48,11 @@ export class Chronicle {
   /** The most advanced replica of each group. */
   get replicas(): GroupReplica[] {
     return this.#world.groups.flatMap((group) => this.of(group)?.replica ?? []);
+  }
+
+  /** Called after each step in which a replica has applied entries that no other had. */
+  onProgress(hook: (replica: GroupReplica) => void): void {
+    this.#progressHooks.push(hook);
   }
 
   votersOf(group: string): readonly string[] {
@@ -97,6 +103,7 @@ export class Chronicle {
     if (applied <= record.applied) return;
     record.applied = applied;
     this.#readNew(record);
+    for (const hook of this.#progressHooks) hook(replica);
   }
 
   #readNew({ label, replica, readTo }: GroupRecord): void {

@@ -171,3 +171,16 @@ export function drawAdministeredParameters(root: SeededRandom): RunParameters {
     checkpointIntervalMs: 5_000,
   };
 }
+
+/** Three nodes with one or two groups, whose restarts find recent checkpoints and whose backlogs may be read from the disk. */
+export function drawJobParameters(root: SeededRandom): RunParameters {
+  const random = root.stream('jobs');
+  return {
+    ...drawAdministeredParameters(root),
+    nodes: 3,
+    spareNodes: 0,
+    groups: random.chance(0.4) ? 2 : 1,
+    tailCacheBytes: random.pick([4_096, 65_536]),
+    checkpointIntervalMs: random.pick([1_000, 5_000]),
+  };
+}
