@@ -8,7 +8,13 @@ import {
   STEP_OUTPUTS_MAX,
   type StepResult,
 } from '@ledgermq/protocol/internal';
-import { asError, MQBrokerException, MQClientException } from '../errors.ts';
+import {
+  asError,
+  MQBrokerException,
+  MQClientException,
+  MQError,
+  RemotingConnectException,
+} from '../errors.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { withTraceContext } from '../options/telemetry.ts';
@@ -148,6 +154,17 @@ export class StepSender {
       responseCode: response.code,
     });
   }
+}
+
+/** Whether a step has failed because of the state of the cluster, which says nothing about its message. */
+export function isNoFaultOfMessage(error: Error): boolean {
+  if (!(error instanceof MQError)) return false;
+  const code = error.responseCode ?? -1;
+  return (
+    error instanceof RemotingConnectException ||
+    error.outcome === 'unknown' ||
+    [...PASSING, ...TOO_OLD, ResponseCode.SYSTEM_ERROR].includes(code)
+  );
 }
 
 function topicsOf(outputs: readonly OutgoingMessage[]): string[] {

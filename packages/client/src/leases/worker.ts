@@ -28,10 +28,13 @@ import { LeaseRenewal } from './lease-renewal.ts';
 import { type Lease, leaseLost } from './lease.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Settled } from './settler.ts';
+import { isNoFaultOfMessage } from './step-sender.ts';
 import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
+/** Time after which a message is delivered again if the cluster could not store its outputs. */
+const STEP_PAUSE_MS = 5_000;
 
 /**
  * Calls handlers for the messages of topics, as a member of a consumer group. The broker leases single messages to whichever member has
@@ -279,7 +282,12 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         { ...messageDetails(lease.message), error: String(result) },
         'the outputs of a handler were not stored',
       );
-      finish(failureOfError(result), false);
+      if (!isNoFaultOfMessage(result)) {
+        finish(failureOfError(result), false);
+        return;
+      }
+      lease.giveBack(STEP_PAUSE_MS);
+      finish(null, true);
       return;
     }
     if (result === 'stale') {
