@@ -35,7 +35,7 @@ export async function placeKeyedOutputs(
   outputs: readonly OutgoingMessage[],
 ): Promise<OutgoingMessage[]> {
   const { routes } = ports.core;
-  const { brokerName, commitLogOffset } = lease.message;
+  const { brokerName } = lease.message;
   const isHere = (queue: MessageQueue): boolean => queue.brokerName === brokerName;
   const isAllHere = (route: TopicRoute | null): boolean =>
     route !== null && route.keyQueues.length > 0 && route.keyQueues.every(isHere);
@@ -44,7 +44,8 @@ export async function placeKeyedOutputs(
     const { topic } = output;
     const route = !isKeyed(output) || isAllHere(routes.peek(topic)) ? undefined : await routes.refresh(topic);
     if (route === undefined || isAllHere(route)) {
-      own.push(output);
+      // A retirement moves a failed input to the retry topic of the heir, which may have got this output already.
+      own.push(isKeyed(output) && lease.isFromRetryTopic ? withLastingId(ports, lease, output, at) : output);
       continue;
     }
     if (route === null || route.keyQueues.length === 0) throw noRoute(topic);
@@ -53,23 +54,25 @@ export async function placeKeyedOutputs(
       throw badMessage(
         `an output with a key needs a topic that is only in ${brokerName}, like its input, and ${topic} is in ${homes.join(', ')}: create it with colocateWith`,
       );
-    const origin = `${ports.config.consumerGroup} ${brokerName} ${commitLogOffset} ${at}`;
-    await send(
-      ports,
-      route,
-      output,
-      createHash('sha256').update(origin).digest('hex').slice(0, 32).toUpperCase(),
-    );
+    await send(ports, route, withLastingId(ports, lease, output, at));
   }
   return own;
 }
 
-async function send(
-  ports: SettlerPorts,
-  route: TopicRoute,
+/** A `msgId` alone is no identity, because RocketMQ's clients may create equal ones. */
+function withLastingId(
+  { config }: SettlerPorts,
+  { message }: Lease,
   output: OutgoingMessage,
-  uniqKey: string,
-): Promise<void> {
+  position: number,
+): OutgoingMessage {
+  const { topic, msgId, bornTimestamp, bornHost } = message;
+  const origin = `${config.consumerGroup} ${topic} ${msgId} ${bornTimestamp} ${bornHost} ${position} ${output.topic}`;
+  const uniqKey = createHash('sha256').update(origin).digest('hex').slice(0, 32).toUpperCase();
+  return { ...output, uniqKey, properties: output.properties.replace(output.uniqKey, uniqKey) };
+}
+
+async function send(ports: SettlerPorts, route: TopicRoute, output: OutgoingMessage): Promise<void> {
   const { topic, sysFlag, flag, bornTimestamp, body } = output;
   const pairs = decodeProperties(output.properties);
   const key = pairs.get(MessageProperty.SHARDING_KEY) ?? pairs.get(JobProperty.DEDUPLICATION_KEY) ?? '';
@@ -83,7 +86,7 @@ async function send(
     sysFlag,
     bornTimestamp,
     flag,
-    properties: output.properties.replace(output.uniqKey, uniqKey),
+    properties: output.properties,
     reconsumeTimes: 0,
     unitMode: false,
     maxReconsumeTimes: null,

@@ -1,6 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
-import type { SettleAction } from '@ledgermq/protocol/internal';
+import { type SettleAction, IN_RETRY_TOPIC } from '@ledgermq/protocol/internal';
 import type { CallSource } from '../consumer/delivery.ts';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
@@ -44,6 +44,10 @@ export class Lease implements CallSource {
 
   get signal(): AbortSignal {
     return (this.#lost ??= new AbortController()).signal;
+  }
+
+  get isFromRetryTopic(): boolean {
+    return this.id >= IN_RETRY_TOPIC;
   }
 
   get isLost(): boolean {

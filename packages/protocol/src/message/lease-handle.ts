@@ -26,3 +26,6 @@ export function decodeLeaseHandle(handle: string): LeaseHandle | null {
   const [, queueId, queueOffset, lease, brokerName = ''] = match;
   return { brokerName, queueId: Number(queueId), queueOffset: Number(queueOffset), lease: Number(lease) };
 }
+
+/** Added to the lease of a message from the group's retry topic, so that a settlement need not name that topic. */
+export const IN_RETRY_TOPIC: number = 2 ** 31;

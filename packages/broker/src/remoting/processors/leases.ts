@@ -12,6 +12,7 @@ import {
   decodeSteps,
   encodeStepResults,
   type Lease,
+  IN_RETRY_TOPIC,
 } from '@ledgermq/protocol/internal';
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
@@ -25,9 +26,6 @@ type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES' | 'LEDGERMQ_A
 
 /** The longest time for which an owner may hold a message without extending its lease. */
 const OWNED_MS = 3 * 3_600_000;
-/** Added to the lease of a message from the group's retry topic, so that clients need not know where it was. */
-const IN_RETRY_TOPIC = 2 ** 31;
-
 const ACKNOWLEDGE: LeaseAction = { type: 'acknowledge' };
 const NO_END = refused('parameter-illegal', 'a lease needs an invisible time or an owner');
 
