@@ -30,7 +30,9 @@ export function retirementProcessors({ service, group }: ProcessorParts): Proces
     service.leases.departing,
   );
   return {
-    LEDGERMQ_GET_RETIREMENT: () => ({ extFields: RETIREMENT_STATUS.encode(departures.status()) }),
+    LEDGERMQ_GET_RETIREMENT: ({ extFields }) => ({
+      extFields: RETIREMENT_STATUS.encode(departures.status(extFields['withSchedules'] === 'true')),
+    }),
     LEDGERMQ_CLOSE_BROKER({ extFields }, context) {
       perform(departures.setClosed(readBoolean(extFields, 'closed')), answering(context));
     },

@@ -69,13 +69,14 @@ export class Departures {
     this.#retries = retries;
   }
 
-  status(): RetirementStatus {
+  /** @param knowsSchedules false for the commands of earlier releases, which must wait instead of removing a group that has any */
+  status(knowsSchedules: boolean): RetirementStatus {
     const { tables, timers } = this.#context.replica;
     return {
       retiring: this.#context.retiring(),
       closed: tables.retirement.closed,
       foundedAt: tables.configuration.foundedAt,
-      timers: timers.size,
+      timers: timers.size + (knowsSchedules ? 0 : tables.schedules.size),
       openTransactions: tables.transactions.openCount,
       parkedTransactions: tables.transactions.parkedCount,
       schedules: tables.schedules.size,

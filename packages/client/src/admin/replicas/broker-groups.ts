@@ -28,7 +28,7 @@ export class BrokerGroups {
     const { extFields } = await this.#cluster.call(
       brokerName,
       RequestCode.LEDGERMQ_GET_RETIREMENT,
-      {},
+      { withSchedules: 'true' },
       PATIENT,
     );
     return RETIREMENT_STATUS.decode(extFields);
