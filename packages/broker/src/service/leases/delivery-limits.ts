@@ -106,7 +106,7 @@ export class DeliveryLimits {
         queueId,
         offsets: [rows.offset(slot)],
         leases: [rows.lease(slot)],
-        endings: [LeaseEnding.POSTPONE],
+        endings: [LeaseEnding.EXPIRE],
         delays,
       });
     });

@@ -45,6 +45,7 @@ export const LeaseEnding = {
   START: 4,
   DISCARD: 5,
   POSTPONE: 6,
+  EXPIRE: 7,
 } as const;
 
 interface Needs {
@@ -321,6 +322,7 @@ export class LeaseTable extends RowTable<Row> {
       if (slot < 0 || rows.lease(slot) !== part.leases[i]) return;
       const isExtension = ending === LeaseEnding.EXTEND || ending === LeaseEnding.START;
       if (isExtension && !rows.isHeld(slot)) return;
+      if (ending === LeaseEnding.EXPIRE && (!rows.isHeld(slot) || rows.visibleAt(slot) > now)) return;
       if (ending === LeaseEnding.ACKNOWLEDGE && rows.follows(slot) && !this.#endRunBefore(queue, slot))
         return;
       changed = true;
