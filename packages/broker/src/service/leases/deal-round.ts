@@ -192,14 +192,15 @@ export class DealRound implements Round {
 
   /**
    * @param maySuspect whether the take may get a suspect, which is then its only message
-   * @param byLevel whether the priorities of the topic apply to this take, if it has any
+   * @param levelTurn in a topic with priorities: null to begin at the highest level, or else a number that selects the first
    */
-  deal(plan: TakePlan, request: WatchRequest, maySuspect: boolean, byLevel: boolean = true): void {
+  deal(plan: TakePlan, request: WatchRequest, maySuspect: boolean, levelTurn: number | null = null): void {
     const suspects = maySuspect ? this.#suspectsFor(plan, request) : [];
     for (let next = suspects.shift(); next !== undefined && !this.spent; next = suspects.shift())
       if (next.offer.dealSuspect(plan, next.slot)) return;
-    if (this.#hasLevels && byLevel) this.#dealByLevel(plan, request);
-    else this.#dealInTurn(plan, request);
+    if (!this.#hasLevels) this.#dealInTurn(plan, request, (this.#turn += 1));
+    else if (levelTurn === null) this.#dealByLevel(plan, request);
+    else this.#dealInTurn(plan, request, levelTurn);
     this.#open = this.#open.filter(({ closed }) => !closed);
   }
 
@@ -208,12 +209,11 @@ export class DealRound implements Round {
     return this.#all.every((offer) => offer.dealAgain(plan));
   }
 
-  #dealInTurn(plan: TakePlan, request: WatchRequest): void {
+  #dealInTurn(plan: TakePlan, request: WatchRequest, turn: number): void {
     const open = this.#open;
     const searches: (() => void)[] = [];
-    this.#turn += 1;
     for (let i = 0; i < open.length && !plan.full && !this.spent; i += 1) {
-      const offer = open[(this.#turn + i) % open.length] as QueueOffer;
+      const offer = open[(turn + i) % open.length] as QueueOffer;
       const search = offer.serves(request) ? offer.deal(plan) : null;
       if (search !== null) searches.push(search);
     }

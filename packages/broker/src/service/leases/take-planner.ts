@@ -94,7 +94,8 @@ export class TakePlanner {
     const factor = priorityFactorOf(this.#context.replica.groups.get(this.#group)?.attributes ?? {});
     // This spreads the takes that go by level evenly among the others.
     const byLevel = (this.#served * factor) % 100 < factor;
-    round.deal(plan, waiter.request, this.#maySuspect(round, waiter), byLevel);
+    const othersSoFar = Math.floor((this.#served * (100 - factor)) / 100);
+    round.deal(plan, waiter.request, this.#maySuspect(round, waiter), byLevel ? null : othersSoFar);
     if (plan.count > 0) this.#served += 1;
     if (round.allowance !== null) {
       round.allowed -= plan.count;
