@@ -143,7 +143,11 @@ export class ScheduleRuns implements Duty {
     const { topic, name, revision, nextAt: from } = schedule;
     const now = this.now();
     const isOutage = now - from > schedule.catchUpMs;
-    const to = plannedAfter(schedule, isOutage ? now : from);
+    // The one message of an outage stands for its recent times too.
+    const to = plannedAfter(
+      schedule,
+      !isOutage ? from : schedule.skipsOutage ? now - schedule.catchUpMs : now,
+    );
     const sent = !(isOutage && schedule.skipsOutage);
     const command = { type: 'advanceSchedule', topic, name, revision, from, to, sent } as const;
     const settle = (outcome: CommandOutcome | SendOutcome): void => {
