@@ -19,7 +19,7 @@ export function scheduleProcessors({ service: { schedules } }: ProcessorParts): 
   return {
     LEDGERMQ_PUT_SCHEDULE({ extFields, body }, context) {
       perform(
-        schedules.put(namedIn(extFields), SCHEDULE_CHANGE.decode(body), authorOf(context)),
+        schedules.put(namedIn(extFields), SCHEDULE_CHANGE.decode(body), authorOf(context), context.quota),
         withPage(context),
       );
     },

@@ -77,6 +77,12 @@ export class UserLimits implements CallerQuota {
     return null;
   }
 
+  sustain(messages: number, bytes: number): Refusal | null {
+    const { messagesInPerSecond = Infinity, bytesInPerSecond = Infinity } = this.#quota;
+    if (messages > messagesInPerSecond) return this.refuse('messagesInPerSecond', 'refused');
+    return bytes > bytesInPerSecond ? this.refuse('bytesInPerSecond', 'refused') : null;
+  }
+
   refuse(quota: keyof Quota, outcome: QuotaOutcome): Refusal {
     this.report(quota, outcome);
     const limit = `${quota} = ${this.#quota[quota] ?? 'unlimited'}`;

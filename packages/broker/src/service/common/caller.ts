@@ -57,7 +57,7 @@ export interface QuotaWaiter {
   expire(): void;
 }
 
-/** The rates at which a user may receive messages, and emit them in steps. */
+/** The rates at which a user may receive messages, and send them by steps and schedules. */
 export interface CallerQuota {
   /** The most that a pull may return now; null if it has to wait. */
   readonly pullShare: { readonly messages: number; readonly bytes: number } | null;
@@ -67,6 +67,8 @@ export interface CallerQuota {
   refusePull(): Refusal;
   /** Charges messages like a send, which never waits. Null if they may be stored. */
   emit(messages: number, bytes: number): Refusal | null;
+  /** Null if the user may send at these rates for good, per second. */
+  sustain(messages: number, bytes: number): Refusal | null;
 }
 
 /** The origin of an operation. The requests of each protocol implement it. */

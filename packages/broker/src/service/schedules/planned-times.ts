@@ -88,6 +88,12 @@ function matchInZone(cron: string, timeZone: string, after: number): number {
   }
 }
 
+/** A pattern counts as running every minute, or every second if it has more than a number for the seconds. */
+export function runsPerSecondMax({ cron, everyMs }: Timing): number {
+  if (cron === '') return 1_000 / everyMs;
+  return cron === '@secondly' || /^(?!\d+ )\S+( \S+){5}$/.test(cron) ? 1 : 1 / 60;
+}
+
 function isZone(timeZone: string): boolean {
   try {
     return ZONE_NAME.test(timeZone) && Number.isFinite(offsetIn(timeZone, 0));

@@ -16,6 +16,7 @@ import { ClusterVersion } from '../../machine/cluster-version.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { scheduleBytes, scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
 import type { Proposal } from '../../replica/group-port.ts';
+import type { CallerQuota } from '../common/caller.ts';
 import { proposed, type Operation } from '../common/operation.ts';
 import {
   finalRefusal,
@@ -29,7 +30,7 @@ import {
 } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { valueOf } from '../properties/stored-properties.ts';
-import { plannedAfter, timingFault } from './planned-times.ts';
+import { plannedAfter, timingFault, runsPerSecondMax } from './planned-times.ts';
 import type { ScheduleRuns } from './schedule-runs.ts';
 
 type Named = Pick<Schedule, 'topic' | 'name'>;
@@ -70,6 +71,7 @@ export class ScheduleOperations {
     named: Named,
     { definition, paused }: ScheduleChange,
     changedBy: string,
+    quota: CallerQuota | null = null,
   ): Operation<ScheduleChanged | NotDone> {
     const { replica } = this.#context;
     return this.#change(named, (old) => {
@@ -89,6 +91,11 @@ export class ScheduleOperations {
       const now = this.#runs.now();
       const refusal = definition === undefined ? null : this.#refusalOf(definition, wanted, now);
       if (refusal !== null) return refusal;
+      const overQuota =
+        definition === undefined || quota === null
+          ? null
+          : this.#quotaRefusal({ ...wanted, changedBy }, old, quota);
+      if (overQuota !== null) return overQuota;
       const keepsNext =
         old?.cron === wanted.cron &&
         old.everyMs === wanted.everyMs &&
@@ -184,6 +191,20 @@ export class ScheduleOperations {
     return { type: 'putSchedule', schedule, topicIncarnation, keepsNext };
   }
 
+  /** Nothing delays the message of a schedule, so all those of a user together must stay within its quota for sends. */
+  #quotaRefusal(wanted: Schedule, old: Schedule | undefined, quota: CallerQuota): Refusal | null {
+    const others = this.#context.replica.tables.schedules
+      .all()
+      .filter((one) => one !== old && one.changedBy === wanted.changedBy);
+    let [messages, bytes] = [0, 0];
+    for (const schedule of [wanted, ...others]) {
+      const perSecond = runsPerSecondMax(schedule);
+      messages += perSecond;
+      bytes += perSecond * scheduleBytes(schedule);
+    }
+    return quota.sustain(messages, bytes);
+  }
+
   /** Null if the schedule could send its message now. */
   #refusalOf({ cron, everyMs }: ScheduleDefinition, schedule: Schedule, now: number): Refusal | null {
     const illegal = (remark: string): Refusal => refused('parameter-illegal', remark);
@@ -211,19 +232,8 @@ export class ScheduleOperations {
     schedule: Schedule,
     { properties, body }: Pick<Schedule, 'properties' | 'body'> = schedule,
   ): StoredSchedule {
-    const {
-      topic,
-      name,
-      cron,
-      everyMs,
-      timeZone,
-      catchUpMs,
-      flag,
-      paused,
-      nextAt,
-      lastAt,
-      changedBy,
-    } = schedule;
+    const { topic, name, cron, everyMs, timeZone, catchUpMs, flag, paused, nextAt, lastAt, changedBy } =
+      schedule;
     return {
       topic,
       name,
