@@ -17,7 +17,7 @@ import { growTopic, isRetiring } from '../../network/topic-growth.ts';
 import type { Logger } from '../../options/config.ts';
 import { requireNames, type Names } from '../../options/option-names.ts';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
-import { NotFoundError, notPossible } from '../errors.ts';
+import { NotFoundError, notPossible, NoResponseError } from '../errors.ts';
 import { guardGrowth } from './key-guards.ts';
 import { homeOfTopic } from './placement.ts';
 import { planQueues } from './queue-plan.ts';
@@ -121,6 +121,11 @@ export class TopicGrowth {
     if (!hasWishes && before.length >= this.#queues) return before;
     // Keys cannot move in order without these groups. One whose topics are unknown must not prevent new topics.
     const down = [...found.absent].filter(([, count]) => (count === null ? found.route !== null : count > 0));
+    if (hasWishes && found.route === null && [...found.absent.values()].includes(null))
+      throw new NoResponseError(
+        `${topic} may be in a broker group that is down: ${[...found.absent.keys()].join(', ')}`,
+        { outcome: 'unavailable' },
+      );
     const places = await this.#placesOf(topic, before);
     const home = down.length > 0 && places.length === 0 ? null : await this.#home(found, places, brokers);
     const attributes = { ...this.#features, ...(home !== null && { [PLACEMENT]: 'single' }) };
