@@ -1,5 +1,6 @@
 import type { Clock, Random } from '@ledgermq/platform';
 import { queueOfShardingKey, type MessageQueue } from '@ledgermq/protocol';
+import { JobProperty } from '@ledgermq/protocol/internal';
 import { MQClientException } from '../errors.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { MessageInit } from './outgoing-message.ts';
@@ -74,8 +75,8 @@ export class QueueSelector {
 }
 
 /** The key that decides where a message goes. Only the broker group that has seen a deduplication key can recognise it. */
-export function hashedKeyOf({ shardingKey, deduplicationKey }: MessageInit): string | undefined {
-  return shardingKey ?? deduplicationKey;
+export function hashedKeyOf({ shardingKey, deduplicationKey, properties }: MessageInit): string | undefined {
+  return shardingKey ?? deduplicationKey ?? properties?.[JobProperty.DEDUPLICATION_KEY];
 }
 
 /** Whether the queue of the message follows from a key, or from a selector, which usually hashes a key too. */
