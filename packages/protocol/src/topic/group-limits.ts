@@ -6,11 +6,14 @@ export const LIMITS_PREFIX = 'limits.';
 export const LIMIT_COUNT_MAX = 1_000_000;
 export const RATE_PERIOD_MS = { min: 1_000, max: 86_400_000 } as const;
 
+/** A new master waits for one spacing, so with a much longer one regular restarts would prevent all deliveries. */
+const SPACING_MS_MAX = 3_600_000;
+
 /** Limits over all members of a consumer group, in one topic. */
 export interface GroupLimits {
   /** Messages that may be leased at the same time. Default: no limit. */
   readonly concurrency?: number | undefined;
-  /** At most `count` deliveries in any `period` of ms, evenly spaced. The period is from a second to a day. Default: no limit. */
+  /** At most `count` deliveries in any `period` of ms, evenly spaced. The period is from a second to a day, with at least one per hour. Default: no limit. */
   readonly rate?: { readonly count: number; readonly period: number } | undefined;
 }
 
@@ -30,6 +33,8 @@ export function limitsFault({ concurrency, rate }: GroupLimits): string | null {
   if (concurrency === undefined && rate === undefined) return 'limits need a concurrency or a rate';
   if (concurrency !== undefined && !isWithin(concurrency, 1, LIMIT_COUNT_MAX))
     return `the concurrency must be a whole number from 1 to ${LIMIT_COUNT_MAX}, not ${concurrency}`;
+  if (rate && rate.count >= 1 && rate.period > rate.count * SPACING_MS_MAX)
+    return 'a rate must be at least one per hour; use a schedule for less';
   const { min, max } = RATE_PERIOD_MS;
   return rate === undefined || (isWithin(rate?.count, 1, LIMIT_COUNT_MAX) && isWithin(rate.period, min, max))
     ? null
