@@ -45,9 +45,17 @@ export async function requireShares(scaling: Scaling, intended: Intended): Promi
   );
 }
 
-/** No step if no consumer group has limits in the topics. */
-export async function limitSteps(scaling: Scaling, intended: Intended): Promise<Step[]> {
-  const topics = new Set((await divisionsOf(scaling, intended)).map(({ topic }) => topic));
+/**
+ * No step if no consumer group has limits in the topics.
+ *
+ * @param present the cluster in which to look for limits, if the intended one gets their topics only from earlier steps
+ */
+export async function limitSteps(
+  scaling: Scaling,
+  intended: Intended,
+  present: Intended = intended,
+): Promise<Step[]> {
+  const topics = new Set((await divisionsOf(scaling, present)).map(({ topic }) => topic));
   if (topics.size === 0) return [];
   const description = `divide the limits of consumer groups in ${listed([...topics])} again`;
   return [{ description, run: (progress) => divideAgain(scaling, intended, progress) }];

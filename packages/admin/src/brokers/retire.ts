@@ -90,7 +90,7 @@ async function retireTask(
     ...(await unlessRemoved(await readScaling(scaling), name)),
     ...(await unlessDivided(scaling, { removed: name })),
   ];
-  const dividing = await limitSteps(scaling, { removed: name });
+  const dividing = await limitSteps(scaling, { removed: name }, { retiring: name });
   if (state.removed?.groups.includes(name) === true) {
     const sentence = `${name} has been retired already`;
     return {
