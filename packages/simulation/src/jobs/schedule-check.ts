@@ -43,13 +43,13 @@ export function checkSchedule(
   const first = Math.ceil((active.from + SKEW_MS) / everyMs) * everyMs;
   for (let planned = first; planned < active.to - LATE_MS; planned += everyMs) {
     if (storedAt.has(planned)) continue;
-    const from = options.afterOutage === 'none' ? planned : planned - everyMs;
+    const sendsOne = options.afterOutage !== 'none';
+    const from = sendsOne ? planned - everyMs : planned;
     while (!storedAt.has(planned + everyMs) && planned + everyMs < active.to) planned += everyMs;
-    // When the master passed over them, at the latest.
-    const passedAt = options.afterOutage === 'none' ? planned + everyMs : (storedAt.get(from) ?? from);
-    const isOutage =
-      passedAt + SKEW_MS > Math.max(from + options.catchUp, planned) &&
-      timeOutside(outages, { from, to: Math.max(planned, from + options.catchUp) }) <= LATE_MS;
+    // A master may pass over them from `to` on, and has done so by `passedAt`.
+    const to = sendsOne ? Math.max(from + options.catchUp, planned) : planned + options.catchUp;
+    const passedAt = storedAt.get(sendsOne ? from : planned + everyMs) ?? from;
+    const isOutage = passedAt + SKEW_MS > to && timeOutside(outages, { from, to }) <= LATE_MS;
     if (isOutage) world.count('planned times passed over in an outage');
     else report('missed', planned, `is missing, as are all since ${from} ms`);
   }
