@@ -187,6 +187,25 @@ tests:
             exp_annotations: { summary: 'g has lost messages that it had not acknowledged' }
   - interval: 1m
     input_series:
+      - { series: 'ledgermq_deduplication_keys_forgotten_total{broker_name="a"}', values: 0x19 512x10 }
+      - { series: 'ledgermq_deduplication_keys_forgotten_total{broker_name="b"}', values: 512x30 }
+      - { series: 'ledgermq_schedule_overdue_seconds{broker_name="a"}', values: 0x18 30+60x10 }
+      - { series: 'ledgermq_schedule_overdue_seconds{broker_name="b"}', values: 0x20 90 0x8 }
+    alert_rule_test:
+      - { alertname: LedgerMQKeysForgotten, eval_time: 18m, exp_alerts: [] }
+      - alertname: LedgerMQKeysForgotten
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { broker_name: a, severity: warning }
+            exp_annotations: { summary: 'a forgets deduplication keys early' }
+      - { alertname: LedgerMQScheduleOverdue, eval_time: 19m, exp_alerts: [] }
+      - alertname: LedgerMQScheduleOverdue
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: { broker_name: a, severity: warning }
+            exp_annotations: { summary: 'a schedule in a is overdue' }
+  - interval: 1m
+    input_series:
       - { series: 'ledgermq_oldest_transaction_age_seconds{broker_name="a"}', values: 0+60x30 }
       - { series: 'ledgermq_oldest_transaction_age_seconds{broker_name="b"}', values: 30x30 }
     alert_rule_test:

@@ -89,6 +89,15 @@ groups:
         labels: { severity: warning }
         annotations:
           { summary: '{{ $labels.consumer_group }} has lost messages that it had not acknowledged' }
+      - alert: LedgerMQKeysForgotten
+        expr: max by (cluster, broker_name) (increase(ledgermq_deduplication_keys_forgotten_total[15m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.broker_name }} forgets deduplication keys early' }
+      - alert: LedgerMQScheduleOverdue
+        expr: max by (cluster, broker_name) (ledgermq_schedule_overdue_seconds) > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: 'a schedule in {{ $labels.broker_name }} is overdue' }
       - alert: LedgerMQTransactionOpen
         expr: max by (cluster, broker_name) (ledgermq_oldest_transaction_age_seconds) > 600
         labels: { severity: warning }

@@ -5,12 +5,15 @@ import { checkDeadLetters, checkDelivery, checkGroup, withoutConsumers } from '.
 import type { BrokerFacts, ClusterFacts } from './facts.ts';
 import { CHECKS, SEVERITIES, type Finding, type Unchecked } from './finding.ts';
 import { checkHeldBytes } from './held-bytes.ts';
+import { checkLimits } from './limits.ts';
 import { checkClocks, checkDiskUsage, checkSettings } from './machines.ts';
 import { checkMovedKeys } from './moved-keys.ts';
 import { checkNameServers } from './name-servers.ts';
 import { checkNodes } from './nodes.ts';
 import { checkRedundancy } from './placement.ts';
+import { checkSchedules } from './schedules.ts';
 import { checkCertificates, checkSecurity } from './security.ts';
+import { checkForgottenKeys, checkTopic } from './topic-features.ts';
 import { checkTransactions } from './transactions.ts';
 import { checkVersions } from './versions.ts';
 
@@ -30,6 +33,7 @@ export function diagnose(facts: ClusterFacts): Diagnosis {
     ...facts.groups.flatMap(checkGroup),
     ...(facts.unattendedGroups ?? []).map(withoutConsumers),
     ...facts.deadLetters.flatMap((letters) => checkDeadLetters(letters, facts.time)),
+    ...checkFeatures(facts),
     ...checkCertificates(facts),
     ...checkCompleteness(facts),
   ];
@@ -54,10 +58,21 @@ function checkBroker(broker: BrokerFacts): Finding[] {
     ...checkDiskUsage(broker),
     ...checkHeldBytes(broker),
     ...checkMovedKeys(broker),
+    ...checkForgottenKeys(broker),
     ...checkSettings(broker),
     ...checkDelivery(state),
     ...(transactions === null ? [] : checkTransactions(state.brokerName, transactions)),
     ...checkSecurity(broker),
+  ];
+}
+
+function checkFeatures({ features, brokers, known }: ClusterFacts): Finding[] {
+  if (features === undefined) return [];
+  const retiring = known.groups.flatMap(({ brokerName, state }) => (state === 'retiring' ? brokerName : []));
+  return [
+    ...features.topics.flatMap((topic) => checkTopic(topic, retiring)),
+    ...checkSchedules(features, brokers),
+    ...checkLimits(features, retiring),
   ];
 }
 

@@ -1,5 +1,12 @@
-import type { BrokerState, GroupLetters, TransactionSummary } from '@ledgermq/client/internal';
+import type {
+  BrokerState,
+  GroupLetters,
+  ScheduleOnBroker,
+  TopicOnBroker,
+  TransactionSummary,
+} from '@ledgermq/client/internal';
 import type { NodeReport } from '@ledgermq/protocol/internal';
+import type { LimitedTopic } from '../brokers/limit-parts.ts';
 import type { KnownCluster } from '../survey/cluster-survey.ts';
 import type { GroupActivity } from '../survey/group-activity.ts';
 import type { GroupSummary } from '../survey/group-summaries.ts';
@@ -17,6 +24,7 @@ export interface ClusterFacts {
   /** Other groups, of which the summaries say enough. */
   readonly unattendedGroups?: readonly UnattendedGroup[];
   readonly deadLetters: readonly GroupLetters[];
+  readonly features?: FeatureFacts;
   readonly adminPorts: readonly AdminPortFacts[];
   /** Those that name servers and gateways present. */
   readonly certificates: readonly ServerCertificate[];
@@ -26,6 +34,20 @@ export interface ClusterFacts {
   readonly outOfTime: boolean;
   /** What is missing from the above. */
   readonly unchecked: readonly Unchecked[];
+}
+
+export interface FeatureFacts {
+  /** By the clock of this machine, just before the schedules were read. */
+  readonly askedAt: number;
+  readonly schedules: readonly ScheduleOnBroker[];
+  /** Those with priorities, deduplication, limits or `placement=single`. */
+  readonly topics: readonly TopicFacts[];
+  readonly limits: readonly LimitedTopic[];
+}
+
+export interface TopicFacts {
+  readonly topic: string;
+  readonly places: readonly TopicOnBroker[];
 }
 
 export interface NameServerFacts {

@@ -26,6 +26,7 @@ import type {
 } from './facts.ts';
 import { CHECKS, type Check } from './finding.ts';
 import { askConsumers, OF_GROUPS } from './gather-consumers.ts';
+import { askFeatures } from './gather-features.ts';
 import { withGatewayConfirmed } from './gather-gateway.ts';
 import { withStartingNodes } from './gather-starting.ts';
 
@@ -43,6 +44,7 @@ const OF_REPORTS: readonly Check[] = [
   'clock',
   'held-bytes',
   'moved-keys',
+  'forgotten-keys',
   'settings',
   'access-control',
   'tls',
@@ -82,10 +84,15 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     ...(others ?? []).map((state) => ({ state, reports: [], transactions: null })),
   ];
   const states = registered.map(({ state }) => state);
-  const [nameServers, consumers, adminPorts] = await Promise.all([
+  const [nameServers, consumers, adminPorts, features] = await Promise.all([
     given.then((answers) => withOtherNameServers(cluster, asking, answers.flat(), brokers, options.namesrvs)),
     askConsumers(admin, asking, states, options.summaries),
     askAdminPorts(asking, registered, known, options),
+    askFeatures(
+      admin,
+      asking,
+      brokers.map(({ state }) => state),
+    ),
   ]);
   const servers = [...nameServers, ...states.flatMap(({ gateway }) => gateway ?? [])];
   const responding = servers.filter(({ problem }) => problem === null).map(({ address }) => address);
@@ -95,6 +102,7 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     brokers,
     known,
     ...consumers,
+    features,
     adminPorts,
     certificates: await askCertificates(asking, responding, options.probes),
     refusals: [...asking.refusals],

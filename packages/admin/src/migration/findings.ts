@@ -1,12 +1,19 @@
-import { listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform/internal';
 import { isRetryTopic, TopicPerm, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
+import {
+  allLimitsOf,
+  deduplicationWindowMs,
+  priorityFactorOf,
+  reservedHours,
+  reserveTimeMs,
+} from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import { storedIn } from './account.ts';
 import {
   can,
   isRouted,
   isWritable,
+  levelsIn,
   movesOf,
   phaseOf,
   retentionOf,
@@ -15,7 +22,7 @@ import {
   type Place,
 } from './moves.ts';
 import type { MigrationState } from './state.ts';
-import { endsOf, namesIn, type BrokerSurvey, type Survey } from './survey.ts';
+import { endsOf, knowsPriorities, namesIn, type BrokerSurvey, type Survey } from './survey.ts';
 
 /** A problem stops the migration; a warning is something that the operator must know. */
 export interface Findings {
@@ -46,7 +53,11 @@ export function findingsOf(state: MigrationState, survey: Survey): Findings {
   const moves = movesOf(state, survey);
   const both = {
     problems: orderProblems(state, moves),
-    warnings: [...orderWarnings(moves), ...retentionWarnings(state, moves)],
+    warnings: [
+      ...orderWarnings(moves),
+      ...retentionWarnings(state, moves),
+      ...priorityWarnings(survey, moves),
+    ],
   };
   if (state.direction === 'back') {
     const known = usersIn(survey.rocketmq);
@@ -54,13 +65,14 @@ export function findingsOf(state: MigrationState, survey: Survey): Findings {
       known.size === 0 ? [] : [...usersIn(survey.ledgermq).keys()].filter((name) => !known.has(name));
     const text =
       'RocketMQ lacks these users; create those that applications use, because passwords cannot be read';
-    return { ...both, warnings: [...both.warnings, ...about(users, text)] };
+    return { ...both, warnings: [...both.warnings, ...about(users, text), ...leftBehind(survey)] };
   }
   return {
     problems: [
       ...missingFeatures(survey),
       ...setUpProblems(state, survey, moves),
       ...retentionProblems(moves),
+      ...priorityProblems(moves),
       ...both.problems,
     ],
     warnings: [...both.warnings, ...differences(state, survey), ...accessWarnings(survey)],
@@ -80,6 +92,10 @@ function missingFeatures({ rocketmq }: Survey): string[] {
   const groups = namesIn(rocketmq, (broker) => broker.groups.keys());
   return [
     ...about(topicsWith('cleanup.policy', 'COMPACTION'), 'LedgerMQ has no compacted topics'),
+    ...about(
+      topicsWith('message.type', 'LITE'),
+      'LedgerMQ has no lite topics; use sharding keys, and delete these topics first',
+    ),
     ...about(topicsWith('queue.type', 'BatchCQ'), 'LedgerMQ has no batch consume queues'),
     ...about(
       namesIn(rocketmq, ({ staticTopics }) => staticTopics),
@@ -213,6 +229,58 @@ function retentionWarnings({ direction }: MigrationState, moves: readonly Move[]
   ];
 }
 
+function priorityProblems(moves: readonly Move[]): string[] {
+  const refused = moves.filter(
+    ({ from, to }) => levelsIn(from) > 0 && !to.every(({ broker }) => knowsPriorities(broker)),
+  );
+  return about(
+    refused.map(({ topic }) => topic),
+    'priorities need cluster version 4; upgrade all nodes, and run `ledgermq upgrade finalize`',
+  );
+}
+
+function priorityWarnings({ rocketmq }: Survey, moves: readonly Move[]): string[] {
+  const waiting = moves.filter((move) => levelsIn(move.from) > 0 && phaseOf(move) === 'waiting');
+  const reversed = rocketmq.brokers.some(({ settings }) => settings.get('priorityOrderAsc') === 'false');
+  return [
+    ...about(
+      waiting.flatMap(({ topic, from, to }) =>
+        to.some((place) => levelsIn([place]) < levelsIn(from)) ? topic : [],
+      ),
+      'these topics have fewer priority levels after the move, or none, because they exist there already or RocketMQ is older than 5.4',
+    ),
+    ...about(
+      reversed ? waiting.map(({ topic }) => topic) : [],
+      'RocketMQ has priorityOrderAsc=false and delivers the lowest priority first; LedgerMQ delivers the highest first',
+    ),
+  ];
+}
+
+/** What only LedgerMQ has. */
+function leftBehind({ ledgermq }: Survey): string[] {
+  const schedules = ledgermq.brokers.reduce((sum, broker) => sum + (broker.schedules ?? 0), 0);
+  return [
+    ...about(
+      schedules === 0 ? [] : [countOf(schedules, 'schedule')],
+      'RocketMQ has no schedules. Pause or delete them: they keep sending into LedgerMQ, which must become empty',
+    ),
+    ...about(
+      namesIn(ledgermq, ({ groups }) =>
+        [...groups].flatMap(([name, config]) => (allLimitsOf(config).size > 0 ? name : [])),
+      ),
+      'RocketMQ does not limit the concurrency or rate of these groups',
+    ),
+    ...about(
+      namesIn(ledgermq, ({ topics }) =>
+        [...topics].flatMap(([name, { attributes }]) =>
+          deduplicationWindowMs(attributes) === null ? [] : name,
+        ),
+      ),
+      'RocketMQ has no deduplication windows, and stores every message of these topics',
+    ),
+  ];
+}
+
 function differences(state: MigrationState, survey: Survey): string[] {
   const { source, target } = endsOf(survey, 'in');
   const moving = new Set(state.topics.map(({ topic }) => topic));
@@ -225,6 +293,7 @@ function differences(state: MigrationState, survey: Survey): string[] {
       config.consumeBroadcastEnable,
       config.retryMaxTimes,
       config.retryQueueNums,
+      priorityFactorOf(config.attributes),
     ]);
   const unequal = namesIn(source, ({ groups }) => groups.keys()).filter((group) => {
     const configs = [...source.brokers, ...target.brokers].flatMap(({ groups }) => groups.get(group) ?? []);

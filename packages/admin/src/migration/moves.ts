@@ -1,5 +1,7 @@
 import { TopicPerm, type SubscriptionGroupConfig, type TopicConfig } from '@ledgermq/protocol';
 import {
+  hasPriorities,
+  PRIORITY_FACTOR,
   RESERVE_TIME,
   reserveTimeMs,
   userSubject,
@@ -7,7 +9,15 @@ import {
   type UserInfo,
 } from '@ledgermq/protocol/internal';
 import type { Direction, MigrationState, TopicRecord } from './state.ts';
-import { endsOf, isAbandoned, isApplicationTopic, isAttached, namesIn, readersIn } from './survey.ts';
+import {
+  endsOf,
+  isAbandoned,
+  isApplicationTopic,
+  isAttached,
+  knowsPriorities,
+  namesIn,
+  readersIn,
+} from './survey.ts';
 import type { BrokerSurvey, ClusterSurvey, Reader, Survey } from './survey.ts';
 
 const { read: READ, write: WRITE } = TopicPerm;
@@ -128,7 +138,7 @@ export function movesOf(
   });
 }
 
-/** @param models where the topic is in the other cluster. New places together get at least as many queues. */
+/** @param models where the topic is in the other cluster. New places together get at least as many queues, and each gets all levels. */
 function placesOf(
   { topic, perms, order }: TopicRecord,
   side: ClusterSurvey,
@@ -140,8 +150,9 @@ function placesOf(
     (sum, { config }) => sum + Math.max(config.readQueueNums, config.writeQueueNums),
     0,
   );
-  const queues = Math.max(1, Math.ceil(total / brokers.length));
-  const model = models[0]?.config;
+  const levels = levelsIn(models);
+  const queues = levels || Math.max(1, Math.ceil(total / brokers.length));
+  const model = (models.find(({ config }) => hasPriorities(config.attributes)) ?? models[0])?.config;
   return brokers.flatMap((broker): Place[] => {
     const perm = wanted.get(broker.name) ?? 0;
     const config = broker.topics.get(topic);
@@ -150,12 +161,20 @@ function placesOf(
     const copied = Object.entries(model.attributes).filter(([name]) => COPIED_ATTRIBUTES.includes(name));
     // RocketMQ rejects the attribute unless it has tiered storage.
     const attributes = {
-      ...Object.fromEntries(copied),
+      ...((levels === 0 || knowsPriorities(broker)) && Object.fromEntries(copied)),
       ...(side.name === 'LedgerMQ' && retentionOf(models)),
     };
     const sizes = { readQueueNums: queues, writeQueueNums: queues };
     return [{ broker, perm: null, config: { ...model, ...sizes, perm, order, attributes } }];
   });
+}
+
+/** The most priority levels that the topic has in one of these places; 0 without priorities. */
+export function levelsIn(places: readonly Place[]): number {
+  return Math.max(
+    0,
+    ...places.map(({ config }) => (hasPriorities(config.attributes) ? config.writeQueueNums : 0)),
+  );
 }
 
 /** The attribute for the longest retention that the topic has in these places; none if that is the broker's. */
@@ -293,7 +312,11 @@ export function missingGroups(
   return [...configs].flatMap(([group, config]) => {
     const lacking = target.brokers.filter(({ groups }) => !groups.has(group));
     if (target.name === 'RocketMQ' && lacking.length < target.brokers.length) return [];
-    return lacking.map(({ name }) => ({ broker: name, config }));
+    const factor = config.attributes[PRIORITY_FACTOR];
+    return lacking.map((broker) => {
+      const attributes = factor !== undefined && knowsPriorities(broker) ? { [PRIORITY_FACTOR]: factor } : {};
+      return { broker: broker.name, config: { ...config, attributes } };
+    });
   });
 }
 

@@ -18,10 +18,16 @@ import {
   TopicPerm,
 } from '@ledgermq/protocol';
 import type { JsonObject, TopicConfig } from '@ledgermq/protocol';
-import { decodeAclInfos, decodePage, decodeUserInfos, GROUP_TABLE } from '@ledgermq/protocol/internal';
+import {
+  decodeAclInfos,
+  decodePage,
+  decodeUserInfos,
+  GROUP_TABLE,
+  RETIREMENT_STATUS,
+} from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { AT_ONCE, succeeded, type Side } from './side.ts';
-import type { BrokerSurvey, Members, Offsets, QueueBounds } from './survey.ts';
+import { JOBS_VERSION, type BrokerSurvey, type Members, type Offsets, type QueueBounds } from './survey.ts';
 
 /** RocketMQ commits for this group how far it has checked the half messages. */
 const CHECKING_GROUP = 'CID_RMQ_SYS_TRANS';
@@ -75,6 +81,7 @@ export async function readBroker(side: Side, name: string, options: ReadOptions)
     offsets,
     members: new Map(members.flat()),
     ...waiting,
+    ...(options.thorough && clusterVersion >= JOBS_VERSION && { schedules: await broker.schedules() }),
     ...(mayHaveUsers ? await broker.access(clusterVersion > 0, settings) : { users: null, acls: [] }),
   };
 }
@@ -144,6 +151,11 @@ class BrokerReader {
 
   async json(code: number): Promise<JsonObject> {
     return asJsonObject(parseFastjson(await this.body(code)), 'response');
+  }
+
+  async schedules(): Promise<number> {
+    const { extFields } = await this.#side.call(this.#name, RequestCode.LEDGERMQ_GET_RETIREMENT);
+    return RETIREMENT_STATUS.decode(extFields).schedules ?? 0;
   }
 
   async offsets(): Promise<BrokerSurvey['offsets']> {

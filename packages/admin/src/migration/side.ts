@@ -85,7 +85,8 @@ export class Side {
   }
 
   async putGroup(broker: string, config: SubscriptionGroupConfig): Promise<void> {
-    const body = encodeSubscriptionGroup({ ...config, attributes: {} });
+    const changes = Object.entries(config.attributes).map(([name, value]) => [`+${name}`, value] as const);
+    const body = encodeSubscriptionGroup({ ...config, attributes: Object.fromEntries(changes) });
     await this.call(broker, RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, {}, body);
   }
 

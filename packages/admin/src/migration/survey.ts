@@ -3,6 +3,9 @@ import type { SubscriptionGroupConfig, TopicConfig } from '@ledgermq/protocol';
 import type { AclInfo, UserInfo } from '@ledgermq/protocol/internal';
 import type { Direction, MigrationState } from './state.ts';
 
+/** The first cluster version with priorities and schedules. */
+export const JOBS_VERSION = 4;
+
 export type SideName = 'RocketMQ' | 'LedgerMQ';
 
 export interface QueueBounds {
@@ -47,6 +50,8 @@ export interface BrokerSurvey {
   readonly openTransactions: number;
   /** Half messages that it has given up on. */
   readonly parkedTransactions: number;
+  /** Only in a thorough survey of LedgerMQ. */
+  readonly schedules?: number;
   /** Null if the broker has no access control. */
   readonly users: readonly UserInfo[] | null;
   readonly acls: readonly AclInfo[];
@@ -92,6 +97,11 @@ export function isAbandoned({ abandonedGroups }: MigrationState, group: string, 
 /** Whether clients of RocketMQ's name servers get routes to this broker of LedgerMQ. */
 export function isAttached({ settings }: BrokerSurvey): boolean {
   return (settings.get('extraNamesrvAddr') ?? '') !== '';
+}
+
+/** RocketMQ has them from 5.4, together with this setting. */
+export function knowsPriorities({ clusterVersion, settings }: BrokerSurvey): boolean {
+  return clusterVersion >= JOBS_VERSION || settings.has('priorityOrderAsc');
 }
 
 export interface Reader {

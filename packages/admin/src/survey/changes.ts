@@ -31,6 +31,8 @@ const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['UNLOCK_BATCH_MQ', 'resend dead letters'],
   ['LEDGERMQ_GUARD_KEYS', 'keep the order of keys'],
   ['LEDGERMQ_END_TIMER', 'end the wait of a message'],
+  ['LEDGERMQ_DELETE_SCHEDULE', 'delete schedule'],
+  ['LEDGERMQ_MOVE_SCHEDULE', 'move schedule'],
   ['END_TRANSACTION', 'decide transaction'],
   ['RESUME_CHECK_HALF_MESSAGE', 'check transaction again'],
   ['UPDATE_BROKER_CONFIG', 'change settings'],
@@ -138,6 +140,7 @@ function changeOf(nodeId: string, change: AuditedChange): ClusterChange {
 }
 
 function actionOf({ request, resource, before, after }: AuditedChange): string {
+  if (request === 'LEDGERMQ_PUT_SCHEDULE') return before === null ? 'create schedule' : 'change schedule';
   if (request.startsWith('UPDATE_AND_CREATE_'))
     return `${before === null ? 'create' : 'change'} ${resource?.startsWith('Topic:') === true ? 'topic' : 'group'}`;
   if (request === 'LEDGERMQ_ANNOUNCE_NODE_ACTION') return `${resource?.split('/').at(-1)} node`;

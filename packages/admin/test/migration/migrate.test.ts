@@ -16,6 +16,7 @@ import { brokerNames } from '../../src/migration/migration.ts';
 import {
   isHeldAtSource,
   missingAccess,
+  missingGroups,
   missingMembers,
   movesOf,
   phaseOf,
@@ -427,4 +428,62 @@ test('the state survives its file, and a command stops when another one has writ
   t.throws(() => first.write(state), { message: /another command has changed/ });
   writeFileSync(path, '{"format":"ledgermq-migration-1"}');
   t.throws(() => new StateFile(path).read(), { message: /is not the state of a migration/ });
+});
+
+const PRIORITIES = { attributes: { 'message.type': 'PRIORITY' } };
+const current = (name: string, parts: Partial<BrokerSurvey> = {}): BrokerSurvey =>
+  broker(name, { clusterVersion: 4, ...parts });
+const billingWith = (attributes: Record<string, string>): Pick<BrokerSurvey, 'groups'> => ({
+  groups: new Map([['billing', { ...defaultSubscriptionGroup('billing'), attributes }]]),
+});
+
+test('a topic with priorities gets all its levels in each broker group, and a group its factor', (t) => {
+  const old = broker('old-a', {
+    ...orders(PRIORITIES),
+    ...billingWith({ 'priority.factor': '80', other: 'x' }),
+  });
+  const survey = surveyOf(
+    [old],
+    ['new-a', 'new-b'].map((name) => current(name, { groups: new Map() })),
+  );
+  const config = { readQueueNums: 3, writeQueueNums: 3, ...PRIORITIES };
+  t.like(moveIn(survey).to, [{ config }, { config }]);
+  t.deepEqual(
+    missingGroups(survey.rocketmq, survey.ledgermq).map((group) => group.config.attributes),
+    [{ 'priority.factor': '80' }, { 'priority.factor': '80' }],
+  );
+  t.deepEqual(findingsOf(remember(START, survey), survey), { problems: [], warnings: [] });
+});
+
+test('the plan names lite topics, and priorities that would be lost or reversed', (t) => {
+  const findings = (survey: Survey): string => JSON.stringify(findingsOf(remember(START, survey), survey));
+  t.regex(
+    findings(twoBrokers({ attributes: { 'message.type': 'LITE' } })),
+    /"problems":\["orders: LedgerMQ has no lite topics/,
+  );
+  t.regex(findings(twoBrokers(PRIORITIES)), /"problems":\["orders: priorities need cluster version 4/);
+  const old = broker('old-a', { ...orders(PRIORITIES), settings: new Map([['priorityOrderAsc', 'false']]) });
+  t.regex(
+    findings(surveyOf([old], [current('new-a', orders())])),
+    /fewer priority levels.*priorityOrderAsc=false/,
+  );
+});
+
+test('a rollback says what it leaves behind, and gives an older RocketMQ no attribute that it would refuse', (t) => {
+  const attributes = { ...PRIORITIES.attributes, 'deduplication.window': '1h' };
+  const ours = {
+    ...orders({ attributes }),
+    ...billingWith({ 'limits.orders': 'concurrency:5', 'priority.factor': '80' }),
+  };
+  const survey = surveyOf(
+    [broker('old-a', { groups: new Map() })],
+    [current('new-a', { ...ours, schedules: 2 })],
+  );
+  const state = remember({ ...START, direction: 'back' }, survey);
+  t.regex(
+    findingsOf(state, survey).warnings.join('\n'),
+    /^orders: .*levels.*\n2 schedules: .*\nbilling: .*\norders: .*deduplication/,
+  );
+  t.deepEqual(moveIn(survey, state).to[0]?.config.attributes, {});
+  t.deepEqual(missingGroups(survey.ledgermq, survey.rocketmq)[0]?.config.attributes, {});
 });

@@ -19,6 +19,15 @@ export interface ConsumerCount {
   readonly count: number;
 }
 
+/** How much of its concurrency a consumer group uses in a topic. */
+export interface LimitUse {
+  readonly group: string;
+  readonly topic: string;
+  readonly held: number;
+  /** That of this broker group. */
+  readonly share: number;
+}
+
 export interface LetterCount {
   readonly group: string;
   readonly count: number;
@@ -34,6 +43,12 @@ export interface MasterFigures {
   /** 0 if there is none. */
   readonly oldestTransactionMs: number;
   readonly parkedTransactions: number;
+  readonly limits: readonly LimitUse[];
+  readonly deduplicationKeys: number;
+  readonly deduplicationKeysMax: number;
+  readonly schedules: number;
+  /** Of the latest schedule that is not paused; 0 if none is late. */
+  readonly scheduleOverdueMs: number;
   /** By language. */
   readonly producers: ReadonlyMap<string, number>;
   readonly consumers: readonly ConsumerCount[];

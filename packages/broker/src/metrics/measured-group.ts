@@ -28,6 +28,8 @@ export interface MeasuredGroup {
   /** Empty unless it is master. */
   readonly followers: readonly FollowerFigures[];
   readonly connections: number;
+  /** Deduplication keys that this replica has dropped before their time, since its start. */
+  readonly keysForgottenEarly: number;
   readonly counters: MessageCounters;
   /** See `MasterSurvey.figures`. */
   survey(): Generator<void, MasterFigures | null>;

@@ -4,7 +4,7 @@ import { Buckets } from './counters.ts';
 import { SeriesTable } from './series-table.ts';
 
 /** The values of RocketMQ's label `message_type`. */
-export type MessageType = 'normal' | 'fifo' | 'delay' | 'transaction';
+export type MessageType = 'normal' | 'fifo' | 'delay' | 'transaction' | 'priority';
 
 /** RocketMQ's buckets, and more between 10 ms and a second. */
 const SEND_MS: readonly number[] = [1, 3, 5, 7, 10, 25, 50, 100, 250, 500, 1_000, 2_000, 3_000];

@@ -32,9 +32,44 @@ const seriesCounters = [
     'rocketmq_send_to_dlq_messages_total',
     'Messages that have become dead letters.',
   ],
+  ['steps', 'messages', 'ledgermq_steps_total', 'Messages that were acknowledged together with outputs.'],
+  [
+    'steps',
+    'bytes',
+    'ledgermq_step_output_bytes_total',
+    'Bytes of the bodies and properties of those outputs.',
+  ],
+] as const;
+
+const topicCounters = [
+  [
+    'keyDuplicates',
+    'ledgermq_duplicate_keys_total',
+    'Messages that were not stored because of their deduplication key.',
+  ],
+  ['scheduled', 'ledgermq_scheduled_messages_total', 'Messages that schedules have sent.'],
+  [
+    'scheduleOutages',
+    'ledgermq_schedule_outages_total',
+    'Times that a schedule was later than its catch-up time.',
+  ],
 ] as const;
 
 const masterGauges = [
+  ['deduplicationKeys', 1, 'ledgermq_deduplication_keys', 'Deduplication keys that are remembered.'],
+  [
+    'deduplicationKeysMax',
+    1,
+    'ledgermq_deduplication_keys_limit',
+    'Deduplication keys that can be remembered.',
+  ],
+  ['schedules', 1, 'ledgermq_schedules', 'Schedules of the broker group.'],
+  [
+    'scheduleOverdueMs',
+    1_000,
+    'ledgermq_schedule_overdue_seconds',
+    'How late the latest schedule is that is not paused.',
+  ],
   ['topics', 1, 'rocketmq_topic_number', 'Topics of the broker group.'],
   ['consumerGroups', 1, 'rocketmq_consumer_group_number', 'Consumer groups of the broker group.'],
   [
@@ -97,6 +132,18 @@ function addCounters(metrics: SampledMetrics, groups: Groups): void {
     });
     metrics.add('counter', name, help, samples);
   }
+  for (const [table, name, help] of topicCounters) {
+    const samples = byGroup(groups, ({ counters }) =>
+      Array.from(counters[table].all(), ({ topic, messages }) => [{ topic }, messages]),
+    );
+    metrics.add('counter', name, help, samples);
+  }
+  metrics.add(
+    'counter',
+    'ledgermq_deduplication_keys_forgotten_total',
+    'Deduplication keys that were dropped before the end of their window.',
+    byGroup(groups, ({ keysForgottenEarly }) => [[{}, keysForgottenEarly]]),
+  );
   const succeeded = { response_code: 'success', is_long_polling: 'false', result: 'success' };
   metrics.addHistogram(
     'rocketmq_rpc_latency',
@@ -159,6 +206,16 @@ function addMasterGauges(metrics: SampledMetrics, masters: () => readonly Survey
     'Messages whose lease has ended without an acknowledgement.',
     'waitingForRetry',
     hasLeases,
+  );
+  gauge(
+    'ledgermq_consumer_concurrency_used',
+    'Leases that count towards a concurrency limit.',
+    ({ limits }) => limits.map(({ group, topic, held }) => [consumerLabels(group, topic), held]),
+  );
+  gauge(
+    'ledgermq_consumer_concurrency_limit',
+    'The share of the broker group in a concurrency limit.',
+    ({ limits }) => limits.map(({ group, topic, share }) => [consumerLabels(group, topic), share]),
   );
   gauge('ledgermq_dead_letters', 'Dead letters that are stored.', ({ deadLetters }) =>
     deadLetters.map(({ group, count }) => [{ consumer_group: group }, count]),

@@ -45,6 +45,7 @@ function measureGroup({ replica, server, connections }: RunningGroup): MeasuredG
     voters: status.configuration.voters.length,
     followers: leading ? followersOf(replica, status) : [],
     connections,
+    keysForgottenEarly: replica.tables.deduplicationKeys.forgottenEarly,
     counters: server.counters,
     survey: () => server.survey(),
   };

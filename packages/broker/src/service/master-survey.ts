@@ -1,9 +1,17 @@
 import { DLQ_TOPIC_PREFIX, isRetryTopic } from '@ledgermq/protocol';
-import type { ConsumerCount, ConsumerLag, LetterCount, MasterFigures } from '../metrics/master-figures.ts';
+import { allLimitsOf, shareOf } from '@ledgermq/protocol/internal';
+import type {
+  ConsumerCount,
+  ConsumerLag,
+  LetterCount,
+  LimitUse,
+  MasterFigures,
+} from '../metrics/master-figures.ts';
 import { OTHER } from '../metrics/series-table.ts';
 import { WorstRows } from '../metrics/worst-rows.ts';
 import type { ClientEntry, ClientRegistry } from './clients/client-registry.ts';
 import type { ServiceContext } from './common/service-context.ts';
+import { limitsInForce } from './leases/limits-in-force.ts';
 import { leaseCounts } from './offsets/lease-counts.ts';
 import { deletedLettersIn } from './topics/deleted-letters.ts';
 
@@ -43,13 +51,18 @@ export class MasterSurvey {
   }
 
   *#figures(): Steps<MasterFigures> {
-    const { topics, groups, transactions } = this.#context.replica;
+    const { topics, groups, transactions, tables } = this.#context.replica;
     return {
       lags: yield* this.#lags(),
       deadLetters: yield* this.#deadLetters(),
       producers: yield* this.#producers(),
       consumers: yield* this.#consumers(),
       oldestTransactionMs: yield* this.#oldestTransactionMs(),
+      limits: yield* this.#limits(),
+      scheduleOverdueMs: this.#scheduleOverdueMs(),
+      schedules: tables.schedules.size,
+      deduplicationKeys: tables.deduplicationKeys.count,
+      deduplicationKeysMax: tables.deduplicationKeys.countMax,
       openTransactions: transactions.openCount,
       parkedTransactions: transactions.parkedCount,
       topics: topics.size,
@@ -128,6 +141,40 @@ export class MasterSurvey {
       worst.add({ group: topicName.slice(DLQ_TOPIC_PREFIX.length), count });
     }
     return worst.result();
+  }
+
+  *#limits(): Steps<LimitUse[]> {
+    const { replica } = this.#context;
+    const worst = new WorstRows<LimitUse>([({ held }) => held], (others, { held, share }) => ({
+      group: OTHER,
+      topic: OTHER,
+      held: (others?.held ?? 0) + held,
+      share: (others?.share ?? 0) + share,
+    }));
+    for (const config of distinct(replica.groups.all(), ({ groupName }) => groupName)) {
+      if (this.#pauses()) yield;
+      for (const topic of allLimitsOf(config).keys()) {
+        // A broker group also has the limits for topics that it lacks.
+        const limits = replica.topics.get(topic) && limitsInForce(replica, config.groupName, topic);
+        if (limits?.concurrency === undefined) continue;
+        worst.add({
+          group: config.groupName,
+          topic,
+          held: limits.held,
+          share: shareOf(limits.concurrency, limits),
+        });
+        yield;
+      }
+    }
+    return worst.result();
+  }
+
+  #scheduleOverdueMs(): number {
+    const { replica, clock } = this.#context;
+    const earliest = replica.tables.schedules
+      .all()
+      .reduce((time, { paused, nextAt }) => (paused ? time : Math.min(time, nextAt)), Infinity);
+    return Math.max(0, clock.now() - earliest);
   }
 
   *#producers(): Steps<Map<string, number>> {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   isAdministrative,
   watchChange,
@@ -7,7 +8,7 @@ import {
   type Effect,
 } from '@ledgermq/access/internal';
 import type { Clock } from '@ledgermq/platform';
-import type { RemotingCommand } from '@ledgermq/protocol';
+import { RequestCode, type RemotingCommand } from '@ledgermq/protocol';
 import { BROKER_REQUESTS, type BrokerRequest } from '@ledgermq/protocol/internal';
 import { clientAddressOf, connectionAddress } from '../../service/common/client-address.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -26,6 +27,12 @@ const ADMINISTRATIVE: ReadonlySet<number> = new Set(
     .map(({ code }) => code),
 );
 
+/** Every instance of an application may repeat them at each start, so they are recorded only if they may have had an effect. */
+const DECLARATIONS: ReadonlySet<number> = new Set([
+  RequestCode.LEDGERMQ_PUT_SCHEDULE,
+  RequestCode.LEDGERMQ_DELETE_SCHEDULE,
+]);
+
 /** A request may name thousands of topics. */
 const ENTRIES_PER_TURN = 200;
 
@@ -40,7 +47,8 @@ export class RequestAudit {
   /** Must be called just before the processor. The entries are written with the response, even if nobody receives it. */
   executing(request: BrokerRequest, command: RemotingCommand, context: RequestContext): void {
     const { group, brokerName } = this.#ports;
-    if (!ADMINISTRATIVE.has(request.code) && !isByOperator(request, command, group)) return;
+    const isDeclaration = DECLARATIONS.has(request.code);
+    if (!isDeclaration && !ADMINISTRATIVE.has(request.code) && !isByOperator(request, command, group)) return;
     const attempt = {
       user: context.user?.name ?? null,
       client: clientAddressOf(context),
@@ -49,7 +57,13 @@ export class RequestAudit {
       ...(context.repeated && { repeated: true as const }),
     };
     const effectsOf = watchChange(() => subjectsOf(request, command, this.#ports));
-    context.onResponse((code, remark) => this.#write(attempt, effectsOf(code, remark), 0));
+    context.onResponse((code, remark) =>
+      this.#write(
+        attempt,
+        effectsOf(code, remark).filter((effect) => !isDeclaration || mayHaveChanged(effect)),
+        0,
+      ),
+    );
   }
 
   /** The request claims to be forwarded, but its connection has not proved the cluster secret. */
@@ -72,4 +86,8 @@ export class RequestAudit {
     for (const effect of effects.slice(from, to)) log.change({ ...attempt, ...effect });
     if (to < effects.length) clock.immediate(() => this.#write(attempt, effects, to));
   }
+}
+
+function mayHaveChanged({ outcome, before, after }: Effect): boolean {
+  return outcome === 'unknown' || (outcome === 'done' && !isDeepStrictEqual(before, after));
 }

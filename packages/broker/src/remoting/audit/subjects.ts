@@ -24,6 +24,7 @@ import {
   type BrokerRequestName,
 } from '@ledgermq/protocol/internal';
 import { changeableSettings } from '@ledgermq/settings';
+import { scheduleBytes } from '../../machine/tables/schedules.ts';
 import { fateOf } from '../../machine/tables/transaction-fate.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { deletedLettersIn } from '../../service/topics/deleted-letters.ts';
@@ -61,6 +62,27 @@ const retirement: Finder = (_command, { cluster, group: { tables } }) => [
     read: () => ({ closed: tables.retirement.closed, timers: tables.waiting.size }),
   },
 ];
+
+/** Its message is left out. A change of that shows in the revision. */
+const schedule: Finder = ({ extFields }, { group: { tables } }) => {
+  const named = { topic: readText(extFields, 'topic'), name: readText(extFields, 'name') };
+  const read = (): State => {
+    const found = tables.schedules.get(named);
+    if (found === undefined) return null;
+    const { cron, everyMs, timeZone, catchUpMs, skipsOutage, paused, movingTo, revision } = found;
+    return {
+      ...{
+        cron: cron || null,
+        everyMs: everyMs || null,
+        timeZone,
+        catchUpMs,
+        afterOutage: skipsOutage ? 'none' : 'one',
+      },
+      ...{ paused, movingTo: movingTo || null, messageBytes: scheduleBytes(found), revision },
+    };
+  };
+  return [{ resource: `Schedule:${named.topic}/${named.name}`, read }];
+};
 
 /** For the requests that change something other than the configuration of the topics and groups in their descriptor. */
 const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
@@ -120,6 +142,9 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
   LEDGERMQ_TAKE_TIMERS: retirement,
   LEDGERMQ_ACCEPT_MOVED: retirement,
   LEDGERMQ_RELEASE_MOVED: retirement,
+  LEDGERMQ_PUT_SCHEDULE: schedule,
+  LEDGERMQ_DELETE_SCHEDULE: schedule,
+  LEDGERMQ_MOVE_SCHEDULE: schedule,
   AUTH_CREATE_USER: namedUser,
   AUTH_UPDATE_USER: namedUser,
   AUTH_DELETE_USER: namedUser,

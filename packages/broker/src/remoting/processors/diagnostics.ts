@@ -59,6 +59,7 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
   return {
     LEDGERMQ_GET_NODE_REPORT() {
       const host = config.bindAddress ?? parseHostPort(memberAddresses.get(group.memberId) ?? '')?.host ?? '';
+      const { forgottenEarly, lastCrowded, count, countMax } = group.tables.deduplicationKeys;
       const body = encodeDiagnostics({
         time: Math.floor(clock.now()),
         settings: sharedSettings(config),
@@ -68,6 +69,10 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
         keyWaits: [...service.keyGuard.waits(), ...service.keyHolds.waits()]
           .sort((a, b) => b.waitedMs - a.waitedMs)
           .slice(0, KEY_WAITS_MAX),
+        forgottenKeys:
+          lastCrowded === null
+            ? undefined
+            : { count: forgottenEarly, topic: lastCrowded, remembered: count, rememberedMax: countMax },
         certificates: certificates(),
         adminAddresses: Object.fromEntries(
           clusterView().nodes.flatMap(({ id, adminAddress }) =>

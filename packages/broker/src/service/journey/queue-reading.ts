@@ -17,6 +17,7 @@ import type { KeyHolds } from '../keys/key-holds.ts';
 import { hashOf } from '../leases/key-cache.ts';
 import { queueHolders, type QueueHolderParts } from '../sessions/queue-holders.ts';
 import type { FoundCopy } from './find-copies.ts';
+import { higherPriorities } from './higher-priorities.ts';
 
 export interface ReadingParts extends QueueHolderParts {
   readonly filters: MessageFilters;
@@ -49,6 +50,7 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
   const aheadAddress = ahead?.address ?? (awaited !== null && awaited < queueOffset ? 0 : null);
   const key = takes ? hashOf(copy.properties.get(MessageProperty.SHARDING_KEY) ?? '') : null;
   const keyWait = parts.keyHolds.waitOf(group, topic, queueId, queueOffset, key);
+  const higher = takes ? higherPriorities(replica, group, copy) : null;
   return {
     committed: parts.commitRules.get(group, topic, queueId) ?? null,
     readable: queueId < readQueueNums && (perm & TopicPerm.read) !== 0,
@@ -60,6 +62,7 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
     ahead: aheadAddress === null ? null : { queueOffset: aheadOffset, address: aheadAddress },
     stalledMs: held.stalledMs,
     ...(keyWait !== null && { keyWait }),
+    ...(higher !== null && { higher }),
     served: wasServed(parts, group, copy),
     ...jumpsOf(parts, group, copy),
     // Retries have passed the filter before.

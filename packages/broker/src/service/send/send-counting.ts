@@ -1,10 +1,12 @@
 import { DLQ_TOPIC_PREFIX, isRetryTopic, MessageProperty, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
+import { JobProperty } from '@ledgermq/protocol/internal';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
 import type { TopicsPort } from '../../replica/group-port.ts';
 import { initialOf, valueOf } from '../properties/stored-properties.ts';
 import type { SendTarget } from './send-target.ts';
 
 const SHARDING_INITIAL = initialOf(MessageProperty.SHARDING_KEY, 0);
+const PRIORITY_INITIAL = initialOf(JobProperty.PRIORITY, 0);
 
 /** As RocketMQ classifies a send. @param initials see `initialsOf` */
 export function messageTypeOf(
@@ -16,7 +18,10 @@ export function messageTypeOf(
   if (target.half === true) return 'transaction';
   if ((initials & SHARDING_INITIAL) !== 0 && valueOf(properties, MessageProperty.SHARDING_KEY) !== null)
     return 'fifo';
-  return delayed ? 'delay' : 'normal';
+  if (delayed) return 'delay';
+  return (initials & PRIORITY_INITIAL) !== 0 && valueOf(properties, JobProperty.PRIORITY) !== null
+    ? 'priority'
+    : 'normal';
 }
 
 /**

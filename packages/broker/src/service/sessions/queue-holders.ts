@@ -1,5 +1,11 @@
 import type { MessageQueue } from '@ledgermq/protocol';
-import { HANDOVER_GROUP_SUFFIX, type GroupQueues, type HeldQueue } from '@ledgermq/protocol/internal';
+import {
+  HANDOVER_GROUP_SUFFIX,
+  hasPriorities,
+  limitsIn,
+  type GroupQueues,
+  type HeldQueue,
+} from '@ledgermq/protocol/internal';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { QueueLockOperations } from '../locks/queue-lock-operations.ts';
@@ -55,10 +61,29 @@ export function* queueHolders(
       stalledMs: Math.round(Math.min(oldestAgeMs, commitRules.unmovedMs(place))),
       leases: null,
     };
-    held.push(withLeases(queue, group, leases.isActive(group, topic), replica));
+    const active = leases.isActive(group, topic);
+    const found = withLeases(queue, group, active, replica);
+    held.push(waitsForTurn(found, group, active, replica) ? { ...found, stalledMs: 0 } : found);
   }
   const broadcasting = members?.messageModel === 'BROADCASTING';
   return { members: clients.consumerIds(group), broadcasting, queues: held };
+}
+
+/** Limits and higher priorities hold a queue back although nothing hangs. A message that does hang shows in its own queue. */
+function waitsForTurn(
+  { topic, leases }: HeldQueue,
+  group: string,
+  active: boolean,
+  replica: ServiceContext['replica'],
+): boolean {
+  if ((leases?.inFlight ?? 0) > 0) return false;
+  const isRestrained =
+    limitsIn(replica.groups.get(group), topic) !== null ||
+    hasPriorities(replica.topics.get(topic)?.attributes ?? {});
+  return (
+    isRestrained &&
+    (active || [...replica.tables.leases.queuesIn(group, topic)].some(({ rows }) => rows.heldCount > 0))
+  );
 }
 
 function withLeases(

@@ -93,7 +93,9 @@ function withoutCopy({ id, topic, idPlace, journeys, missing }: MessageFacts): V
       command: ledgermq('messages', 'list', operand(topic), '--key', id),
     };
   const answer = `No broker has a message with this id in ${topic}. It was never stored there, or it has expired and is gone.`;
-  return { state: 'unknown', answer };
+  const remedy =
+    'If it was a duplicate, ask for the offsetMsgId of its send, which is that of the first message.';
+  return { state: 'unknown', answer, remedy };
 }
 
 /** These answers rest on the absence of a later copy. */

@@ -10,6 +10,7 @@ import type {
 import { ledgermq, operand } from '../command-line.ts';
 import type { Copy, MessageFacts, Verdict } from './facts.ts';
 import { passageOf } from './passage.ts';
+import { restraintOf } from './restraints.ts';
 import { queueText, when } from './words.ts';
 
 /** A copy that consumers can read: in its topic, or in the retry topic of the group. */
@@ -192,7 +193,7 @@ function leased(queued: Queued, { state, attempts, visibleAt: time, owner, unset
   const next = { state: 'waiting-for-retry', attempt: attempt + 1, time } as const;
   if (time > copy.broker.time)
     return { ...next, answer: `${cause}. Attempt ${next.attempt} is due ${when(copy, time)}.` };
-  const obstacle = obstacleOf(queued);
+  const obstacle = obstacleOf(queued) ?? restraintOf(queued.facts.group, copy, queued.reading);
   return {
     ...obstacle,
     ...next,
@@ -222,7 +223,7 @@ function pulled({ facts, copy, reading: { holder, ahead, stalledMs } }: Queued):
 
 function pending(queued: Queued): Verdict {
   const { facts, copy } = queued;
-  const cause = obstacleOf(queued) ?? backlogOf(queued);
+  const cause = obstacleOf(queued) ?? delayOf(queued);
   if (copy.place === 'topic')
     return { ...cause, state: 'not-reached', answer: `${facts.group} has not reached it. ${cause.answer}` };
   const attempt = copy.failures + 1;
@@ -257,6 +258,14 @@ function obstacleOf({ facts, copy, reading, group }: Queued): Omit<Verdict, 'sta
   const answer =
     group.members === 0 ? 'No consumer is connected.' : `Its members do not subscribe to ${facts.topic}.`;
   return { answer, remedy, doubts };
+}
+
+function delayOf(queued: Queued): Omit<Verdict, 'state'> {
+  const restraint = restraintOf(queued.facts.group, queued.copy, queued.reading);
+  if (restraint === null) return backlogOf(queued);
+  if (!queued.reading.leased) return restraint;
+  const backlog = backlogOf(queued);
+  return { ...backlog, ...restraint, answer: `${restraint.answer} ${backlog.answer}` };
 }
 
 function backlogOf({ facts, copy, reading }: Queued): Omit<Verdict, 'state'> {

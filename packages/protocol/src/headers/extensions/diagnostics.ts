@@ -28,6 +28,17 @@ export interface NodeReport {
   readonly holdings?: readonly Holding[];
   /** Those that have lasted longest. Only a master of cluster version 4 has any. */
   readonly keyWaits?: readonly KeyWait[];
+  /** Absent if the replica has forgotten none since its start. */
+  readonly forgottenKeys?: ForgottenKeys | undefined;
+}
+
+/** Deduplication keys that were dropped before the end of their window. */
+export interface ForgottenKeys {
+  readonly count: number;
+  /** Of the last one. */
+  readonly topic: string;
+  readonly remembered: number;
+  readonly rememberedMax: number;
 }
 
 /** The messages that retention must keep. */
@@ -135,6 +146,9 @@ export const decodeNodeReport: (body: Buffer) => NodeReport = jsonDecoder('a nod
   peerPortExposed: flag,
   adminAddresses: texts,
   certificates: list(object({ setting: text, expiresAt: natural, unusable: flag })),
+  forgottenKeys: optional(
+    object({ count: natural, topic: text, remembered: natural, rememberedMax: natural }),
+  ),
   keyWaits: optional(list(isKeyWait)),
   holdings: optional(list(object({ kind: text, name: text, bytes: natural, bytesMax: natural }))),
 });

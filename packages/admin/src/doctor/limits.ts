@@ -1,0 +1,44 @@
+import { ledgermq, operand } from '@ledgermq/client/internal';
+import { listed } from '@ledgermq/platform/internal';
+import { encodeLimits } from '@ledgermq/protocol/internal';
+import { hasShare, holdersOf, partsOf } from '../brokers/limit-parts.ts';
+import type { FeatureFacts } from './facts.ts';
+import type { Finding } from './finding.ts';
+
+/** Limits of consumer groups whose parts do not fit the broker groups of their topics. */
+export function checkLimits({ limits, topics }: FeatureFacts, retiring: readonly string[]): Finding[] {
+  const places = new Map(topics.map((one) => [one.topic, one.places]));
+  return limits.flatMap((limited): Finding[] => {
+    const { group, topic } = limited;
+    const holders = holdersOf(places.get(topic) ?? [], retiring);
+    const parts = partsOf(limited, holders);
+    const about = {
+      check: 'limits',
+      subject: group,
+      command: ledgermq('groups', 'show', operand(group)),
+    } as const;
+    const starved = parts.flatMap(({ brokerName, old }) => (old === null || hasShare(old) ? [] : brokerName));
+    const isHandedOver = holders.some((name) => retiring.includes(name));
+    if (starved.length > 0)
+      return [
+        {
+          ...about,
+          severity: isHandedOver ? 'warning' : 'critical',
+          cause: `${listed(starved)} has no share of its limits in ${topic}, and delivers nothing`,
+          remedy: `${isHandedOver ? 'finish the retirement, or ' : ''}set the limits again, to at least ${holders.length}`,
+        },
+      ];
+    // Any order of the parts is right.
+    const found = parts.map(({ old }) => (old === null ? 'no limits' : encodeLimits(old)));
+    if (parts.every(({ next }) => found.includes(encodeLimits(next)))) return [];
+    const list = listed(parts.map(({ brokerName }, at) => `${brokerName} has ${found[at]}`));
+    return [
+      {
+        ...about,
+        severity: 'warning',
+        cause: `its limits in ${topic} do not add up to one limit: ${list}`,
+        remedy: 'set the limits again, which divides them among the present broker groups',
+      },
+    ];
+  });
+}

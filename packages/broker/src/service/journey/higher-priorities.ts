@@ -1,0 +1,25 @@
+import { MessageProperty } from '@ledgermq/protocol';
+import { hasPriorities, priorityFactorOf, type HigherPriorities } from '@ledgermq/protocol/internal';
+import type { GroupPort } from '../../replica/group-port.ts';
+import type { FoundCopy } from './find-copies.ts';
+
+/** What a group that takes leases gets before a copy. Null if nothing. The retry topic comes after all levels. */
+export function higherPriorities(
+  replica: GroupPort,
+  group: string,
+  { place, message, properties }: FoundCopy,
+): HigherPriorities | null {
+  const isRetry = place === 'retry';
+  const topic = isRetry ? (properties.get(MessageProperty.RETRY_TOPIC) ?? '') : message.topic;
+  const { attributes = {}, readQueueNums = 0 } = replica.topics.get(topic) ?? {};
+  const factor = priorityFactorOf(replica.groups.get(group)?.attributes ?? {});
+  if (!hasPriorities(attributes) || factor === 0) return null;
+  let count = 0;
+  for (let queueId = isRetry ? 0 : message.queueId + 1; queueId < readQueueNums; queueId += 1) {
+    const { minOffset = 0, maxOffset = 0 } = replica.queues.bounds(topic, queueId) ?? {};
+    const next =
+      replica.tables.leases.of(group, topic, queueId)?.next ?? replica.offsets.get(group, topic, queueId);
+    count += Math.max(0, maxOffset - Math.max(minOffset, next ?? 0));
+  }
+  return count === 0 ? null : { count, factor };
+}
