@@ -1,12 +1,19 @@
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
-import type { RemotingCommand } from '@ledgermq/protocol';
+import {
+  defaultSubscriptionGroup,
+  encodeSubscriptionGroup,
+  RequestCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import { SCHEDULE_CHANGE, SCHEDULE_MOVE } from '@ledgermq/protocol/internal';
 import { SampledMetrics } from '@ledgermq/metrics/internal';
 import type { MeasuredGroup } from '../../src/metrics/measured-group.ts';
 import { addMessageMetrics } from '../../src/metrics/message-metrics.ts';
 import { PacedValue, WAIT_MS_MAX } from '../../src/metrics/paced-value.ts';
 import { OTHER, SERIES_IDLE_MS, SERIES_MAX, SeriesTable } from '../../src/metrics/series-table.ts';
 import { WORST_MAX } from '../../src/metrics/worst-rows.ts';
+import { topicFields } from '../access/request-samples.ts';
 import { batchAck, changeInvisibleTime, pop, type LeaseRequest } from '../conformance/lease-samples.ts';
 import { pullFields, withTopic, type ServerFixture } from '../server-fixture.ts';
 
@@ -114,6 +121,58 @@ test('with leases, lag is what is not acknowledged, and its parts are reported',
   t.deepEqual(page('rocketmq_consumer_lag_messages'), [5]);
   t.deepEqual(page('rocketmq_consumer_inflight_messages'), [2]);
   t.deepEqual(page('ledgermq_consumer_retry_waiting_messages'), [1]);
+});
+
+test('priorities, keys, limits and schedules have their figures', async (t) => {
+  const fixture = withTopic();
+  const ask = ({ code, fields, body }: LeaseRequest): void => {
+    const response = fixture.ask(code, fields, body);
+    t.is(response.code, 0, response.remark ?? '');
+  };
+  const attributes = '+message.type=PRIORITY,+deduplication.window=1h';
+  ask({ code: RequestCode.UPDATE_AND_CREATE_TOPIC, fields: { ...topicFields('T'), attributes } });
+  const group = { ...defaultSubscriptionGroup('g'), attributes: { 'limits.T': 'concurrency:5;part:2/2' } };
+  ask({
+    code: RequestCode.UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+    fields: {},
+    body: encodeSubscriptionGroup(group),
+  });
+  for (const [id, key] of [...'xxyz'].entries())
+    fixture.send({
+      properties: properties(String(id), `_SYS_MSG_PRIORITY_\u00011\u0002DEDUP_KEY\u0001${key}\u0002`),
+    });
+  ask(pop());
+  const timing = {
+    cron: null,
+    everyMs: 1_000,
+    timeZone: 'UTC',
+    catchUpMs: 60_000,
+    afterOutage: 'one',
+  } as const;
+  const definition = { ...timing, properties: '', body: 'eA==', flag: 0 };
+  ask({
+    code: RequestCode.LEDGERMQ_PUT_SCHEDULE,
+    fields: { topic: 'T', name: 's' },
+    body: SCHEDULE_CHANGE.encode({ definition }),
+  });
+  ask({
+    code: RequestCode.LEDGERMQ_MOVE_SCHEDULE,
+    fields: { topic: 'T', name: 's' },
+    body: SCHEDULE_MOVE.encode({ action: 'hold', to: 'b' }),
+  });
+  fixture.clock.advance(10_000);
+  const page = await scrape(fixture);
+  t.deepEqual(page('rocketmq_messages_in_total', 'priority'), [3]);
+  const expected = {
+    duplicate_keys_total: 1,
+    deduplication_keys: 3,
+    deduplication_keys_forgotten_total: 0,
+    consumer_concurrency_used: 2,
+    consumer_concurrency_limit: 2,
+    schedules: 1,
+  };
+  for (const [name, value] of Object.entries(expected)) t.deepEqual(page(`ledgermq_${name}`), [value], name);
+  t.deepEqual(page('ledgermq_schedule_overdue_seconds').map(Math.floor), [9]);
 });
 
 test('50,000 groups have a limited number of series, which include the worst lags', async (t) => {

@@ -19,6 +19,8 @@ const FETCHED_MAX = 8;
  * what it has found.
  */
 const CANDIDATES_MAX = 1_024;
+/** A separate limit for records that are no messages. The duplicates of a message have its keys, and are newer. */
+const UNSTORED_MAX = 16_384;
 
 type Done = (found: KeyLookupResult | null) => void;
 
@@ -129,6 +131,7 @@ class Search {
   #fetchedLast = -1;
   #fetches = 0;
   #bytes = 0;
+  #unstored = 0;
   /** Whether a limit has been reached. */
   full = false;
   /** Position at which to continue; null to start from the beginning. */
@@ -150,7 +153,8 @@ class Search {
       this.records.push(record);
     }
     this.judged.set(address, matches);
-    this.full ||= this.judged.size >= CANDIDATES_MAX;
+    if (record === null) this.#unstored += 1;
+    this.full ||= this.judged.size - this.#unstored >= CANDIDATES_MAX || this.#unstored >= UNSTORED_MAX;
     return matches;
   }
 
