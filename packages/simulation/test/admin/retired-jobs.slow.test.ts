@@ -248,3 +248,29 @@ test.serial(
       { groups: 2 },
     ),
 );
+
+test.serial('a retirement ends although a handler feeds itself, and the chain goes on without a gap', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      const seen: number[] = [];
+      await createSingle(cluster, 'orders');
+      await send(cluster, 'orders', 1);
+      cluster.begin(async ({ options, client }) => {
+        const worker = createWorker('billing', { ...options, ...WORKER }, client);
+        worker.subscribe('orders', async ({ body }, { emit }) => {
+          await sleep(client.clock, 2_000);
+          seen.push(Number(body));
+          emit({ topic: 'orders', body: String(Number(body) + 1) });
+        });
+        await worker.start();
+        return FOREVER;
+      });
+      await cluster.pass(3_000);
+      await cluster.command(retire('broker-b'));
+      const count = seen.length;
+      await cluster.until('the chain goes on', () => seen.length > count + 2);
+      t.deepEqual(seen, [...seen.keys()]);
+    },
+    { groups: 2 },
+  ),
+);

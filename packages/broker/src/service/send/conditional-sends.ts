@@ -1,5 +1,5 @@
 import { isRetryTopic, MessageProperty, SysFlag } from '@ledgermq/protocol';
-import { placeOfKey, type StepOutput } from '@ledgermq/protocol/internal';
+import { JobProperty, placeOfKey, type StepOutput } from '@ledgermq/protocol/internal';
 import type { Command } from '../../machine/command.ts';
 import { VOUCHED_SENDER } from '../../machine/retries/senders.ts';
 import type { MessageType } from '../../metrics/message-counters.ts';
@@ -10,6 +10,7 @@ import { refused, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { valueOf, type StoredProperties } from '../properties/stored-properties.ts';
 import { deduplicationKeyOf } from './deduplication-key.ts';
+import { DepartingOutputs } from './departing-outputs.ts';
 import type { Holders } from './held-messages.ts';
 import { IgnoredFeatures } from './ignored-features.ts';
 import { propertiesRefusal } from './message-limits.ts';
@@ -42,12 +43,14 @@ export class ConditionalSends {
   readonly #parts: SendParts;
   readonly #properties: StoredProperties;
   readonly #ignored: IgnoredFeatures;
+  readonly #departing: DepartingOutputs;
 
   constructor(context: ServiceContext, parts: SendParts) {
     this.#context = context;
     this.#parts = parts;
     this.#properties = storedProperties(context);
     this.#ignored = new IgnoredFeatures(context.logger);
+    this.#departing = new DepartingOutputs(context, parts.delays);
   }
 
   /** @param staysHere whether a message whose sharding key has moved to another broker group is stored all the same */
@@ -63,7 +66,9 @@ export class ConditionalSends {
       bodyRefusal(this.#context, output.body.length) ??
       propertiesRefusal(properties) ??
       this.#ignored.refusal(target, message.sysFlag, completed);
-    const delay = refusal ?? delays.of(message, initials);
+    const asked = refusal ?? delays.of(message, initials);
+    if (asked?.type === 'refused') return asked;
+    const delay = staysHere || hasKey(properties) ? asked : this.#departing.delayOf(asked);
     if (delay?.type === 'refused') return delay;
     const holders = holdersOf(target, delay, properties);
     const key = (holders && held.refusal(holders, false)) ?? deduplicationKeyOf(replica, target, completed);
@@ -140,6 +145,13 @@ export class ConditionalSends {
     if (outcome.keyKnown === true) counters.keyDuplicates.add(topic, '', 1, 0);
     else if (!outcome.duplicate) counters.sent.add(topic, messageType, 1, send.size);
   }
+}
+
+function hasKey(properties: string): boolean {
+  return (
+    valueOf(properties, MessageProperty.SHARDING_KEY) !== null ||
+    valueOf(properties, JobProperty.DEDUPLICATION_KEY) !== null
+  );
 }
 
 function messageOf({ topic, sysFlag, flag, bornTimestamp, properties }: StepOutput): SentMessage {
