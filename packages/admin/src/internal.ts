@@ -63,6 +63,7 @@ export * from './survey/group-activity.ts';
 export * from './survey/group-settings.ts';
 export * from './survey/group-summaries.ts';
 export * from './survey/lookups.ts';
+export * from './survey/topic-places.ts';
 export type * from './task/described-task.ts';
 export * from './task/on-brokers.ts';
 export * from './task/task.ts';

@@ -1,7 +1,8 @@
 import { mapConcurrently } from '@ledgermq/client/internal';
 import { listed } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
-import { dependsOn, groupToCopy, topicToCopy, usablePerm } from './plans.ts';
+import { usablePerm } from '../survey/topic-places.ts';
+import { dependsOn, groupToCopy, topicToCopy } from './plans.ts';
 import { AT_ONCE, findGroup, otherGroups, type Scaling } from './scaling.ts';
 
 // Each function lists what is not as a task of `ledgermq brokers` promises.

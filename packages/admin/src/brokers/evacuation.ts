@@ -16,7 +16,7 @@ import {
 import { MOVED_MAX } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import type { Progress } from '../task/task.ts';
-import { usablePerm } from './plans.ts';
+import { usablePerm } from '../survey/topic-places.ts';
 import { broadcasts, otherGroups, type Scaling } from './scaling.ts';
 
 /** Of one batch of dead letters; a single one may be larger. */

@@ -11,7 +11,7 @@ import {
   partsOf,
   type LimitedTopic,
   type LimitPart,
-} from './limit-parts.ts';
+} from '../survey/limit-parts.ts';
 import { AT_ONCE, CHECK_MS, type Scaling } from './scaling.ts';
 
 /** The cluster for which limits are divided, as far as it differs from the one that the task was planned for. */

@@ -6,9 +6,10 @@ import {
   type SubscriptionGroupConfig,
   type TopicConfig,
 } from '@ledgermq/protocol';
-import { joinHostPort, staysInOneBrokerGroup, type ClusterView } from '@ledgermq/protocol/internal';
+import { joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { changeableSettings, parseHostPort } from '@ledgermq/settings';
 import { CommandError, UsageError } from '../errors.ts';
+import { DRAINING, isDraining, isSingle, usablePerm } from '../survey/topic-places.ts';
 
 // What the tasks of `ledgermq brokers` decide, without I/O.
 
@@ -38,8 +39,6 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
   'inSyncReplicas',
   'minInSyncReplicas',
 ]);
-/** With `true`, a topic has read-only routes, and still accepts the messages that arrive. */
-export const DRAINING = 'draining';
 const READ_WRITE = TopicPerm.read | TopicPerm.write;
 
 /** By default it has as many members as the largest group, on the nodes with the fewest replicas. */
@@ -168,21 +167,6 @@ export function dependsOn(places: readonly TopicOnBroker[], source: string): boo
 
 function allowsAsMuch(one: TopicConfig, other: TopicConfig): boolean {
   return (usablePerm(other) & ~usablePerm(one)) === 0;
-}
-
-/** The permission of a topic, less what its routes have no queues for. */
-export function usablePerm(config: TopicConfig): number {
-  const { perm, readQueueNums, writeQueueNums } = config;
-  const takesSends = writeQueueNums > 0 && !isDraining(config);
-  return perm & ((readQueueNums > 0 ? TopicPerm.read : 0) | (takesSends ? TopicPerm.write : 0));
-}
-
-function isDraining({ attributes }: TopicConfig): boolean {
-  return attributes[DRAINING] === 'true';
-}
-
-export function isSingle(places: readonly TopicOnBroker[]): boolean {
-  return places.some(({ config }) => staysInOneBrokerGroup(config.attributes));
 }
 
 /** If a topic should stay in this broker group: the other ones in which it takes sends too. */

@@ -11,7 +11,8 @@ import { backlogOf, type Backlog } from './backlog.ts';
 import { unlessActive, unlessDispensable, unlessRemoved } from './end-state.ts';
 import { Evacuation } from './evacuation.ts';
 import { limitSteps, requireShares, unlessDivided } from './limit-steps.ts';
-import { dependsOn, DRAINING, isSingle, rivalsOf, topicToCopy } from './plans.ts';
+import { DRAINING, isSingle } from '../survey/topic-places.ts';
+import { dependsOn, rivalsOf, topicToCopy } from './plans.ts';
 import {
   CHECK_MS,
   graceStep,

@@ -3,7 +3,7 @@ import { countOf } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
 import { CommandError } from '../errors.ts';
 import type { Progress } from '../task/task.ts';
-import { usablePerm } from './plans.ts';
+import { usablePerm } from '../survey/topic-places.ts';
 import { AT_ONCE, otherGroups, type Scaling } from './scaling.ts';
 
 /** Moves schedules between broker groups, and counts them. */

@@ -6,7 +6,8 @@ import { CommandError } from '../errors.ts';
 import { keepKeyOrder, type KeyOrder } from '../key-order/keep-order.ts';
 import type { Step, Task } from '../task/task.ts';
 import { limitSteps, requireShares, unlessDivided, type Intended } from './limit-steps.ts';
-import { DRAINING, groupToCopy, isOrdered, isSingle, topicToCopy } from './plans.ts';
+import { DRAINING, isSingle } from '../survey/topic-places.ts';
+import { groupToCopy, isOrdered, topicToCopy } from './plans.ts';
 import {
   AT_ONCE,
   broadcasts,

@@ -6,7 +6,7 @@ import type {
   TransactionSummary,
 } from '@ledgermq/client/internal';
 import type { NodeReport } from '@ledgermq/protocol/internal';
-import type { LimitedTopic } from '../brokers/limit-parts.ts';
+import type { LimitedTopic } from '../survey/limit-parts.ts';
 import type { KnownCluster } from '../survey/cluster-survey.ts';
 import type { GroupActivity } from '../survey/group-activity.ts';
 import type { GroupSummary } from '../survey/group-summaries.ts';

@@ -1,6 +1,6 @@
 import { brokersOf, type Administration, type BrokerState } from '@ledgermq/client/internal';
 import { deduplicationWindowMs, hasPriorities, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
-import { limitedTopics } from '../brokers/limit-parts.ts';
+import { limitedTopics } from '../survey/limit-parts.ts';
 import type { Asking } from './asking.ts';
 import type { FeatureFacts } from './facts.ts';
 import type { Check } from './finding.ts';

@@ -1,7 +1,7 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import { listed } from '@ledgermq/platform/internal';
 import { encodeLimits } from '@ledgermq/protocol/internal';
-import { hasShare, holdersOf, partsOf } from '../brokers/limit-parts.ts';
+import { hasShare, holdersOf, partsOf } from '../survey/limit-parts.ts';
 import type { FeatureFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

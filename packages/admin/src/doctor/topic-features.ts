@@ -2,7 +2,7 @@ import { ledgermq, operand, type TopicOnBroker } from '@ledgermq/client/internal
 import { countOf, countText, listed } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
 import { deduplicationWindowMs, deduplicationWindowValue, hasPriorities } from '@ledgermq/protocol/internal';
-import { isSingle, usablePerm } from '../brokers/plans.ts';
+import { isSingle, usablePerm } from '../survey/topic-places.ts';
 import type { BrokerFacts, TopicFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 

@@ -7,7 +7,7 @@ import {
   type ClusterView,
   type DividedLimits,
 } from '@ledgermq/protocol/internal';
-import { partsOf } from '../../src/brokers/limit-parts.ts';
+import { partsOf } from '../../src/survey/limit-parts.ts';
 import { dependsOn, groupToCopy, newGroup, settingsToCopy, topicToCopy } from '../../src/brokers/plans.ts';
 import { requireEmpty } from '../../src/brokers/retire.ts';
 

@@ -130,10 +130,14 @@ function scales(command: ClusterCommand): ClusterCommand {
 function choosesTopics(command: ClusterCommand): ClusterCommand {
   return command
     .option('--topics <topic,...>', 'topics that get queues there', parseNames)
-    .addOption(new Option('--all-topics', 'all topics of applications').conflicts('topics'))
+    .addOption(
+      new Option('--all-topics', 'all topics of applications, except those with placement=single').conflicts(
+        'topics',
+      ),
+    )
     .option(
       '-q, --queues <n>',
-      'queues of each topic; by default as many as in the other broker groups',
+      'queues of each topic without priorities; by default as many as in the other broker groups',
       positiveNumber,
     );
 }

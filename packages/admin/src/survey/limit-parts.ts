@@ -1,7 +1,7 @@
 import type { GroupOnBroker, TopicOnBroker } from '@ledgermq/client/internal';
 import { TopicPerm } from '@ledgermq/protocol';
 import { allLimitsOf, limitsIn, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
-import { usablePerm } from './plans.ts';
+import { usablePerm } from './topic-places.ts';
 
 // How the limits of consumer groups are divided among broker groups, without I/O.
 
