@@ -32,6 +32,8 @@ const KEPT: readonly string[] = [
   MessageProperty.CORRELATION_ID,
   MessageProperty.MESSAGE_REPLY_TO_CLIENT,
   MessageProperty.MESSAGE_TTL,
+  // Tells the broker that the message was stored before, so that its deduplication key does not drop it.
+  MessageProperty.MSG_REGION,
 ];
 
 /** The broker chooses the queue. */
