@@ -68,6 +68,7 @@ const ORDER = {
     'nodes',
     'users',
     'groups',
+    'schedules',
     'topics',
     'dead-letters',
     'messages',

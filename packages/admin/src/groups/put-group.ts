@@ -1,4 +1,5 @@
 import {
+  badOptions,
   brokersOf,
   Gaps,
   ledgermq,
@@ -7,32 +8,41 @@ import {
   type Administration,
   type Brokers,
   type BrokerSelection,
+  type Cluster,
   type GroupChanges,
   type GroupOnBroker,
 } from '@ledgermq/client/internal';
 import { countOf, listed } from '@ledgermq/platform/internal';
 import { defaultSubscriptionGroup, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { poppedTopics } from '@ledgermq/protocol/internal';
+import { poppedTopics, priorityFactorOf } from '@ledgermq/protocol/internal';
 import { isDeepStrictEqual } from 'node:util';
 import { CommandError } from '../errors.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import type { Change } from '../task/execute.ts';
 import { brokersToChange, onBrokers, onlyClusterOf } from '../task/on-brokers.ts';
 import type { Task } from '../task/task.ts';
+import { changedLimits, divisionOf, hasDivision, limitsText, type LimitChange } from './group-limits.ts';
+
+export interface GroupUpdate extends GroupChanges {
+  /** The plan merges them with the limits that the group has, and divides the result among the broker groups. */
+  readonly limitChanges?: readonly LimitChange[] | undefined;
+}
 
 export function createGroup(
   admin: Administration,
   group: string,
-  changes: GroupChanges,
+  update: GroupUpdate,
   selection: BrokerSelection = {},
 ): Change {
+  requireValid(update, selection);
   const { cluster, groups } = admin;
   async function plan(): Promise<Task> {
     const brokers = await brokersToChange(cluster, selection);
     const inCluster = { ...selection, cluster: await onlyClusterOf(cluster, brokers) };
     const known = await groups.find(group, brokers);
+    const changes = await withLimits(cluster, update, known);
     // An interrupted creation is continued.
-    if (known.length === brokers.length || known.some(({ config }) => !hasChanges(config, changes)))
+    if (known.length === brokers.length || known.some((place) => !hasChanges(place, changes)))
       throw new CommandError(`group "${group}" exists already; \`ledgermq groups update\` changes it`);
     return putting(admin, 'create', known[0]?.config ?? defaultSubscriptionGroup(group), changes, inCluster);
   }
@@ -43,22 +53,31 @@ export function createGroup(
 export function updateGroup(
   admin: Administration,
   group: string,
-  changes: GroupChanges,
+  update: GroupUpdate,
   selection: BrokerSelection = {},
 ): DescribedChange<{ readonly group: string }> {
+  requireValid(update, selection);
   const { cluster, groups } = admin;
   async function plan(): Promise<DescribedTask<{ readonly group: string }>> {
     const known = await requireConsumerGroup(admin, group, await brokersToChange(cluster, selection));
     const inCluster = { ...selection, cluster: await onlyClusterOf(cluster, brokersOf(known)) };
+    const changes = await withLimits(cluster, update, known);
     const { connections } = await groups.members(group, brokersOf(known));
     const members = `${group} (${countOf(connections.length, 'member')})`;
     const delivery =
       changes.consumeEnable === true
         ? `delivers messages to ${members} again`
         : `delivers no messages to ${members}`;
+    const settings = [
+      ...(update.limitChanges ?? []).map(
+        (one) => `limits in ${one.topic}: ${limitsText(changedLimits(known, one))}`,
+      ),
+      ...(update.priorityFactor === undefined ? [] : [`priority factor ${update.priorityFactor}`]),
+    ];
+    const effect = changes.consumeEnable === undefined ? `changes the settings of ${members}` : delivery;
     return {
       ...(await putting(admin, 'change', known[0].config, changes, inCluster)),
-      effect: changes.consumeEnable === undefined ? `changes the settings of ${members}` : delivery,
+      effect: [effect, ...settings].join('; '),
       facts: { group },
     };
   }
@@ -84,6 +103,40 @@ export async function requireConsumerGroup(
   );
 }
 
+function requireValid(
+  { limitChanges = [], priorityFactor = 100 }: GroupUpdate,
+  { broker }: BrokerSelection,
+): void {
+  if (priorityFactor > 100) throw badOptions(`the priority factor is from 0 to 100, not ${priorityFactor}`);
+  if (limitChanges.length > 0 && broker !== undefined)
+    throw badOptions('limits hold over all broker groups, so they cannot be changed in only one');
+  if (new Set(limitChanges.map(({ topic }) => topic)).size < limitChanges.length)
+    throw badOptions('the limits name a topic twice');
+}
+
+async function withLimits(
+  cluster: Cluster,
+  { limitChanges = [], ...changes }: GroupUpdate,
+  known: readonly GroupOnBroker[],
+): Promise<GroupChanges> {
+  const limits = new Map(changes.limits);
+  for (const change of limitChanges)
+    limits.set(change.topic, await divisionOf(cluster, changedLimits(known, change)));
+  return { ...changes, limits };
+}
+
+function warningsOf({ consumeEnable, limits = new Map() }: GroupChanges): string[] {
+  const ofLimits = [...limits].flatMap(([topic, division]) => {
+    if (division === null) return [];
+    const { length } = division.holders;
+    return [
+      `consumers that pull ${topic} are refused; only those that take leases, such as a Worker, can be limited`,
+      ...(length > 1 ? [`the limits are divided among the ${length} broker groups of ${topic}`] : []),
+    ];
+  });
+  return [...(consumeEnable === false ? ['its messages wait, but may expire meanwhile'] : []), ...ofLimits];
+}
+
 async function putting(
   { cluster, groups }: Administration,
   verb: 'create' | 'change',
@@ -96,7 +149,7 @@ async function putting(
   const what = `group ${group} on ${brokers.join(', ')}`;
   return {
     title: `${verb} the group ${group}`,
-    warnings: changes.consumeEnable === false ? ['its messages wait, but may expire meanwhile'] : [],
+    warnings: warningsOf(changes),
     steps: [
       {
         description: `${verb} ${what}`,
@@ -106,20 +159,22 @@ async function putting(
     async unmet() {
       // A broker group may have been added meanwhile.
       const all = await brokersToChange(cluster, selection);
-      const done = brokersOf(
-        (await groups.find(group, all)).filter(({ config }) => hasChanges(config, changes)),
-      );
+      const done = brokersOf((await groups.find(group, all)).filter((place) => hasChanges(place, changes)));
       return all.filter((name) => !done.includes(name)).map((name) => `${name} lacks these settings`);
     },
     result: () => ({ fields: { group, brokerNames: brokers }, sentence: `${verb}d ${what}` }),
   };
 }
 
-function hasChanges(config: SubscriptionGroupConfig, changes: GroupChanges): boolean {
+function hasChanges(place: GroupOnBroker, changes: GroupChanges): boolean {
+  const { config } = place;
+  const factor = priorityFactorOf(config.attributes);
   const names = ['retryMaxTimes', 'retryPolicy', 'consumeEnable', 'consumeMessageOrderly'] as const;
   const popped = poppedTopics(config);
   return (
     names.every((name) => changes[name] === undefined || isDeepStrictEqual(changes[name], config[name])) &&
-    [...(changes.requestModes ?? [])].every(([topic, mode]) => popped.includes(topic) === (mode === 'POP'))
+    [...(changes.requestModes ?? [])].every(([topic, mode]) => popped.includes(topic) === (mode === 'POP')) &&
+    (changes.priorityFactor ?? factor) === factor &&
+    [...(changes.limits ?? [])].every(([topic, division]) => hasDivision(place, topic, division))
   );
 }

@@ -1,6 +1,7 @@
 import { failureOf, originTopicOf, ownProperties, type StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
 import { BodyText } from './body-text.ts';
+import { jobFieldsOf } from './job-fields.ts';
 
 /**
  * A message as JSON, documented in packages/cli/README.md. `ledgermq send --format json` accepts it. A body that is not UTF-8 is in
@@ -22,6 +23,7 @@ export function messageJson(message: StoredMessage): object {
     tags,
     keys,
     shardingKey,
+    ...jobFieldsOf(message),
     properties: Object.fromEntries(ownProperties(message)),
     ...(body === null || !isUtf8(body)
       ? { body: null, bodyBase64: body && BodyText.of(body, 'base64') }

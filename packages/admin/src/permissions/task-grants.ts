@@ -4,6 +4,7 @@ export type GrantedResource = 'Topic:T' | 'Group:G' | 'Topic:%DLQ%G' | 'Cluster:
 /** Actions, separated by commas, by resource; or only for a Super user. */
 export type Grants = Readonly<Partial<Record<GrantedResource, string>>> | 'Super';
 
+const SEND = { 'Topic:T': 'Pub' } as const;
 const READ_TOPIC = { 'Topic:T': 'Get' } as const;
 const READ_GROUP = { 'Topic:T': 'Get', 'Group:G': 'Get' } as const;
 const READ_CLUSTER = { 'Cluster:C': 'Get' } as const;
@@ -16,7 +17,7 @@ const CHANGE_CLUSTER = { 'Cluster:C': 'Get,Update' } as const;
  * request, not by this table. It generates docs/reference/permissions.md, and a test runs the tasks with these grants alone.
  */
 export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
-  send: { 'Topic:T': 'Pub' },
+  send: SEND,
   tail: { 'Topic:T': 'Sub,Get' },
   'messages list': { 'Topic:T': 'Sub,Get' },
   'messages show': READ_TOPIC,
@@ -40,6 +41,12 @@ export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
   'dlq delete --resent': { ...READ_GROUP, 'Topic:%DLQ%G': 'Sub,Get,Delete' },
   'timers deliver': { 'Topic:T': 'Get,Update' },
   'timers cancel': { 'Topic:T': 'Get,Update' },
+  'schedules list T': READ_TOPIC,
+  'schedules show': READ_TOPIC,
+  'schedules set': SEND,
+  'schedules pause': SEND,
+  'schedules resume': SEND,
+  'schedules delete': SEND,
   'transactions check': { 'Topic:T': 'Get,Update' },
   'transactions commit': { 'Topic:T': 'Pub,Get' },
   'transactions rollback': { 'Topic:T': 'Pub,Get' },
@@ -51,6 +58,7 @@ export const TASK_GRANTS: Readonly<Record<string, Grants>> = {
   'users list': READ_CLUSTER,
   'acl list': READ_CLUSTER,
   'acl check': READ_CLUSTER,
+  'schedules list': READ_CLUSTER,
   'topics list': READ_TOPICS,
   'dlq list': READ_TOPICS,
   'transactions list': READ_TOPICS,

@@ -1,7 +1,9 @@
 import {
   asError,
   badOptions,
+  brokerGroupFor,
   brokersOf,
+  homeOfTopic,
   type Administration,
   type Brokers,
   type BrokerSelection,
@@ -17,9 +19,20 @@ import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { brokersToChange, onBrokers, onlyClusterOf } from '../task/on-brokers.ts';
 import type { Step } from '../task/task.ts';
 import {
+  featuresOf,
+  featureWords,
+  gainsFromOneGroup,
+  homeOf,
+  requireAllKnown,
+  requireSameFeatures,
+  requireValidFeatures,
+  spreadWarnings,
+} from './topic-features.ts';
+import {
   changedAttributes,
   placeJson,
   QUEUES_PER_BROKER,
+  requireValidSettings,
   shapeOf,
   unmetSettings,
   withSettings,
@@ -27,7 +40,7 @@ import {
 } from './topic-settings.ts';
 import { otherPlaces, spreadRemedy, unlessDenied, type TopicUsage } from './topic-usage.ts';
 
-/** Creates a topic in the selected broker groups, except those that are retiring. */
+/** Creates a topic in the selected broker groups, except those that are retiring, or in the one of them in which it is to stay. */
 export function createTopic(
   admin: Administration,
   topic: string,
@@ -36,6 +49,7 @@ export function createTopic(
 ): DescribedChange<TopicUsage> {
   const { cluster } = admin;
   requireName(topic);
+  requireValidSettings(settings);
   return {
     name: 'topics create',
     clock: cluster.ports.clock,
@@ -47,18 +61,29 @@ export function createTopic(
 async function plan(
   admin: Administration,
   topic: string,
-  settings: TopicSettings,
+  given: TopicSettings,
   selection: BrokerSelection,
 ): Promise<DescribedTask<TopicUsage>> {
   const { cluster, topics } = admin;
   const selected = await brokersToChange(cluster, selection);
   await onlyClusterOf(cluster, selected);
-  const config = withSettings(
-    plainTopic(topic, QUEUES_PER_BROKER, TopicPerm.read | TopicPerm.write),
-    settings,
-  );
-  const brokers = await withoutRetiring(cluster, selected);
+  const active = await withoutRetiring(cluster, selected);
   const known = await topics.find(topic, selected).catch(unlessDenied);
+  const before = await otherPlaces(admin, topic, selected);
+  requireSpreadable(topic, [...(known ?? []), ...before]);
+  // A topic whose only broker group is down may be one that stays there.
+  if (known?.length === 0 && before.length === 0) await requireAllKnown(admin, topic, []);
+  const plain = plainTopic(topic, QUEUES_PER_BROKER, TopicPerm.read | TopicPerm.write);
+  const { oneBrokerGroup = before.length === 0 && gainsFromOneGroup(withSettings(plain, given)), ...rest } =
+    given;
+  const staysInOne = oneBrokerGroup || given.colocateWith !== undefined;
+  if (staysInOne && before.length > 0)
+    throw new CommandError(`topic "${topic}" exists already on ${listed(brokersOf(before))}`);
+  // Brokers of earlier releases refuse the attribute, whatever its value.
+  const settings = staysInOne ? { ...rest, oneBrokerGroup: true } : rest;
+  const config = withSettings(plain, settings);
+  requireValidFeatures({ priorityLevels: featuresOf(config).priorityLevels ?? undefined });
+  const brokers = staysInOne ? [await chooseHome(admin, topic, given, active)] : active;
   const lacking = brokers.filter((name) => !brokersOf(known ?? []).includes(name));
   if (known !== null) await requireNew(admin, config, known, lacking);
   else if ((await topics.routedBrokers(topic)).some((name) => selected.includes(name)))
@@ -69,21 +94,24 @@ async function plan(
     run: () =>
       onBrokers(lacking, (brokerName) => topics.put([{ brokerName, config }], changedAttributes(settings))),
   };
-  const before = await otherPlaces(admin, topic, selected);
+  const after = [...before, ...places];
+  if (after.some((place) => featureWords(featuresOf(place.config)).length > 0))
+    await requireSameFeatures(admin, topic, after);
   const order = await planQueueChange(admin, {
     topic,
     before,
-    after: [...before, ...places],
+    after,
     write: [write],
   });
   const total =
     brokers.length > 1 ? ` on each, ${countOf(config.writeQueueNums * brokers.length, 'queue')} in all` : '';
+  const features = featureWords(featuresOf(config)).join(', ');
   return {
     title: `create the topic ${topic}`,
-    effect: `creates ${topic} with ${countOf(config.writeQueueNums, 'queue')} in each of ${lacking.join(', ')}`,
+    effect: `creates ${topic} with ${countOf(config.writeQueueNums, 'queue')} in ${staysInOne ? '' : 'each of '}${lacking.join(', ')}${features && ` (${features})`}`,
     facts: { messages: 0, groups: [] },
     steps: order.steps,
-    warnings: order.warnings,
+    warnings: [...order.warnings, ...spreadWarnings(after)],
     async unmet() {
       const routed = await topics.routedBrokers(topic);
       return [
@@ -107,6 +135,32 @@ function requireName(topic: string): void {
   } catch (error) {
     throw badOptions(asError(error).message);
   }
+}
+
+function requireSpreadable(topic: string, places: readonly TopicOnBroker[]): void {
+  const home = places.find(({ config }) => featuresOf(config).oneBrokerGroup);
+  if (home !== undefined)
+    throw new CommandError(
+      `topic "${topic}" exists already (${home.brokerName}: ${shapeOf(home.config)}); \`ledgermq topics update\` changes it`,
+    );
+}
+
+/** The same choice as that of `ensureTopic`, so that both can create the topic at once. */
+async function chooseHome(
+  admin: Administration,
+  topic: string,
+  { colocateWith }: TopicSettings,
+  active: Brokers,
+): Promise<string> {
+  if (colocateWith === undefined) {
+    const others = (await admin.cluster.brokers()).filter((name) => !active.includes(name));
+    const home = await homeOfTopic(admin.cluster, topic, active, others);
+    // With --broker, the choice may be another group that is down.
+    return active.includes(home) ? home : brokerGroupFor(topic, active);
+  }
+  const home = await homeOf(admin, colocateWith);
+  if (active.includes(home)) return home;
+  throw new CommandError(`"${colocateWith}" is on ${home}, which is retiring or is not selected`);
 }
 
 async function withoutRetiring(cluster: Cluster, brokers: Brokers): Promise<string[]> {

@@ -3,7 +3,7 @@ import { countOf, listed } from '@ledgermq/platform/internal';
 import { topicLock } from '../locks/locks.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { brokersToChange, onBrokers } from '../task/on-brokers.ts';
-import { selectedPlaces, usageOf, type TopicUsage } from './topic-usage.ts';
+import { selectedPlaces, unlessDenied, usageOf, type TopicUsage } from './topic-usage.ts';
 
 /** Deletes a topic, its messages and its consumer offsets. */
 export function deleteTopic(
@@ -29,11 +29,18 @@ async function plan(
   const brokers = brokersOf(await selectedPlaces(admin, topic, selection));
   const facts = await usageOf(admin, topic, brokers);
   const messages = countOf(facts.messages, 'message');
+  const schedules = (await admin.schedules.list(topic, brokers).catch(unlessDenied)) ?? [];
+  const names = listed(schedules.map(({ name }) => name));
   return {
     title: `delete the topic ${topic}`,
     effect: `deletes ${topic} with ${messages}, for good`,
     facts,
-    warnings: facts.groups.length === 0 ? [] : [`it is consumed by ${listed(facts.groups)}`],
+    warnings: [
+      ...(facts.groups.length === 0 ? [] : [`it is consumed by ${listed(facts.groups)}`]),
+      ...(schedules.length === 0
+        ? []
+        : [`this also deletes its ${countOf(schedules.length, 'schedule')}: ${names}`]),
+    ],
     question: `Delete topic "${topic}" with ${messages}?`,
     steps: [
       {

@@ -4,17 +4,28 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, groupBy } from '@ledgermq/platform/internal';
+import { countOf, durationArgument, groupBy, listed } from '@ledgermq/platform/internal';
 import type { TopicConfig } from '@ledgermq/protocol';
 import { reserveTimeMs } from '@ledgermq/protocol/internal';
+import { isDeepStrictEqual } from 'node:util';
+import { CommandError } from '../errors.ts';
 import { planQueueChange } from '../key-order/queue-change.ts';
 import { topicLock } from '../locks/locks.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { onBrokers } from '../task/on-brokers.ts';
 import type { Step } from '../task/task.ts';
 import {
+  featureRisks,
+  featuresOf,
+  homeOf,
+  requireSameFeatures,
+  requireValidFeatures,
+  spreadWarnings,
+} from './topic-features.ts';
+import {
   changedAttributes,
   placeJson,
+  requireValidSettings,
   shapeOf,
   unmetSettings,
   withSettings,
@@ -30,6 +41,7 @@ export function updateTopic(
   selection: BrokerSelection = {},
 ): DescribedChange<TopicUsage> {
   const { cluster } = admin;
+  requireValidSettings(settings);
   return {
     name: 'topics update',
     clock: cluster.ports.clock,
@@ -53,13 +65,23 @@ async function plan(
     ({ config }) => shapeOf(config) !== shapeOf(withSettings(config, settings)),
   );
   const others = await otherPlaces(admin, topic, brokersOf(before));
+  await requireInPlace(admin, topic, settings, [...before, ...others]);
+  const changed = before.filter(
+    ({ config }) => !isDeepStrictEqual(featuresOf(config), featuresOf(withSettings(config, settings))),
+  );
+  for (const { config } of changed)
+    requireValidFeatures({
+      priorityLevels: featuresOf(withSettings(config, settings)).priorityLevels ?? undefined,
+    });
+  if (changed.length > 0) await requireSameFeatures(admin, topic, [...after, ...others]);
   const order = await planQueueChange(admin, {
     topic,
     before: [...before, ...others],
     after: [...after, ...others],
     write: differing.length === 0 ? [] : [writeStep(admin, topic, differing, settings)],
   });
-  const losses = await lossesOf(admin, topic, differing, settings);
+  const risks = changed.flatMap(({ config }) => featureRisks(topic, config, withSettings(config, settings)));
+  const losses = [...(await lossesOf(admin, topic, differing, settings)), ...new Set(risks)];
   const shapes = Array.from(
     groupBy(after, ({ config }) => shapeOf(config)),
     ([shape, own]) => `(${shape}) on ${brokersOf(own).join(', ')}`,
@@ -70,7 +92,11 @@ async function plan(
     effect: unchanged ?? `gives ${topic} ${shapes}`,
     facts: await usageOf(admin, topic, brokersOf(before)),
     steps: order.steps,
-    warnings: [...order.warnings, ...losses],
+    warnings: [
+      ...order.warnings,
+      ...losses,
+      ...(changed.length > 0 ? spreadWarnings([...after, ...others]) : []),
+    ],
     question: losses.length === 0 ? null : `${losses.join(', and ')}. Go on?`,
     unmet: async () => [...(await unmetSettings(admin, topic, after)), ...(await order.unmet())],
     result: () => ({
@@ -78,6 +104,24 @@ async function plan(
       sentence: unchanged ?? `${topic} now has ${shapes}`,
     }),
   };
+}
+
+/** An update moves no queues, so a topic can only be kept in the broker group in which it is. */
+async function requireInPlace(
+  admin: Administration,
+  topic: string,
+  { oneBrokerGroup, colocateWith }: TopicSettings,
+  places: readonly TopicOnBroker[],
+): Promise<void> {
+  if (oneBrokerGroup !== true && colocateWith === undefined) return;
+  const wanted = colocateWith === undefined ? null : await homeOf(admin, colocateWith);
+  const holders = brokersOf(places);
+  // While its broker group retires, such a topic is in two.
+  const isInOne = holders.length === 1 || places.every(({ config }) => featuresOf(config).oneBrokerGroup);
+  if (!isInOne || (wanted !== null && !holders.includes(wanted)))
+    throw new CommandError(
+      `"${topic}" has queues in ${listed(holders)}, and cannot move to ${wanted ?? 'one broker group'}; use a new topic`,
+    );
 }
 
 function writeStep(
@@ -116,7 +160,7 @@ async function lossesOf(
   settings: TopicSettings,
 ): Promise<string[]> {
   const losses: string[] = [];
-  const readQueues = settings.readQueues ?? settings.queues ?? Infinity;
+  const readQueues = settings.readQueues ?? settings.queues ?? settings.priorityLevels ?? Infinity;
   const shrinking = before.filter(({ config }) => readQueues < config.readQueueNums);
   if (shrinking.length > 0) {
     const hidden = (await topics.stats(topic, brokersOf(shrinking))).queues
