@@ -23,6 +23,7 @@ import { addMode } from './commands/mode.ts';
 import { addNodes } from './commands/nodes.ts';
 import { addPromote } from './commands/promote.ts';
 import { addRecover } from './commands/recover.ts';
+import { addSchedules } from './commands/schedules.ts';
 import { addSecrets } from './commands/secrets.ts';
 import { addSend } from './commands/send.ts';
 import { addStatus } from './commands/status.ts';
@@ -63,6 +64,7 @@ export function buildProgram(names: KnownNames = { topic: [], group: [] }): Comm
   addMessages(program);
   addDeadLetters(program);
   addTimers(program);
+  addSchedules(program);
   addTransactions(program);
   program.commandsGroup('Topics and consumers:');
   addTopics(program);

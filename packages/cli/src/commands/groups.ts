@@ -1,14 +1,19 @@
-import { createGroup, deleteGroup, updateGroup } from '@ledgermq/admin/internal';
 import {
-  concurrently,
-  type Administration,
-  type BrokerSelection,
-  type GroupChanges,
-} from '@ledgermq/client/internal';
+  createGroup,
+  deleteGroup,
+  updateGroup,
+  UsageError,
+  type GroupUpdate,
+  type LimitChange,
+  type Rate,
+} from '@ledgermq/admin/internal';
+import { concurrently, type Administration, type BrokerSelection } from '@ledgermq/client/internal';
 import type { RetryPolicy } from '@ledgermq/protocol';
 import { Option } from 'commander';
+import { topicOption } from '../options/common-options.ts';
+import { rate } from '../options/rate.ts';
 import { retryDelays } from '../options/retry-delays.ts';
-import { parseNames, wholeNumber } from '../options/values.ts';
+import { noneAsNull, orNone, parseNames, positiveNumber, wholeNumber } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
 import { runQuietly } from '../tasks/task.ts';
@@ -23,6 +28,10 @@ interface ChangeOptions extends ConfirmOptions, BrokerSelection {
   readonly fifo?: boolean;
   readonly pop?: readonly string[];
   readonly pull?: readonly string[];
+  readonly topic?: string;
+  readonly concurrency?: number | 'none';
+  readonly rate?: Rate | 'none';
+  readonly priorityFactor?: number;
   readonly deadLetters: boolean;
 }
 
@@ -90,8 +99,27 @@ export function addGroups(program: ClusterCommand): void {
           .argParser(parseNames)
           .conflicts('pop'),
       )
+      .addOption(topicOption('the topic of --concurrency and --rate'))
+      .option(
+        '--concurrency <n>',
+        'messages that all its consumers may have on lease at once, or "none"',
+        orNone(positiveNumber),
+      )
+      .option(
+        '--rate <rate>',
+        'deliveries to all its consumers, such as 100/s or 5/10m, or "none"',
+        orNone(rate),
+      )
+      .option(
+        '--priority-factor <percent>',
+        'receives that begin at the highest priority; the others take the levels in turn (100 for a new group)',
+        wholeNumber,
+      )
       .selects('cluster', 'broker')
-      .examples(`ledgermq groups ${verb} billing --retries 5 --retry-delays 1s,10s,1m`)
+      .examples(
+        `ledgermq groups ${verb} billing --retries 5 --retry-delays 1s,10s,1m`,
+        `ledgermq groups ${verb} billing --topic orders --concurrency 5 --rate 100/s`,
+      )
       .administer((admin, group: string, options: ChangeOptions) => put(admin, verb, group, options));
   }
   groups
@@ -133,14 +161,25 @@ async function put(
 ): Promise<void> {
   const retryPolicy = options.retryDelays === 'default' ? null : options.retryDelays;
   const mode = options.pop === undefined ? 'PULL' : 'POP';
-  const changes: GroupChanges = {
+  const changes: GroupUpdate = {
     retryMaxTimes: options.retries,
     retryPolicy,
     consumeEnable: options.consume,
     consumeMessageOrderly: options.fifo,
     requestModes: new Map((options.pop ?? options.pull)?.map((topic) => [topic, mode])),
+    priorityFactor: options.priorityFactor,
+    limitChanges: limitChangesOf(options),
   };
   await runQuietly((verb === 'create' ? createGroup : updateGroup)(admin, group, changes, options), options);
+}
+
+function limitChangesOf({ topic, concurrency, rate: perPeriod }: ChangeOptions): LimitChange[] {
+  const hasLimit = (concurrency ?? perPeriod) !== undefined;
+  if (hasLimit !== (topic !== undefined))
+    throw new UsageError('limits are per topic: give --topic together with --concurrency or --rate');
+  return topic === undefined
+    ? []
+    : [{ topic, concurrency: noneAsNull(concurrency), rate: noneAsNull(perPeriod) }];
 }
 
 function remove(admin: Administration, group: string, options: ChangeOptions): Promise<void> {

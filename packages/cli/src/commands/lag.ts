@@ -1,3 +1,4 @@
+import { withPriorities } from '@ledgermq/admin/internal';
 import { mapConcurrently } from '@ledgermq/client/internal';
 import type { Administration, QueueProgress, TopicProgress } from '@ledgermq/client/internal';
 import { countText, durationText } from '@ledgermq/platform/internal';
@@ -23,11 +24,32 @@ export const LAG_COLUMNS: readonly Column<TopicProgress>[] = [
   timeColumn('LAST CONSUMED', ({ lastConsumedTimestamp }) => lastConsumedTimestamp),
 ];
 
-const QUEUES: readonly Column<QueueProgress>[] = [
+interface Leveled {
+  /** The level that a queue stands for; null unless its topic has priorities. */
+  readonly priority: number | null;
+}
+
+export const PRIORITY_COLUMN: Column<Leveled> = {
+  title: 'PRIORITY',
+  cell: ({ priority }) => String(priority ?? '-'),
+  right: true,
+};
+
+/** Leaves out the column of priorities if no queue has one. */
+export function columnsFor<Row extends Leveled>(
+  rows: readonly Row[],
+  columns: readonly Column<Row>[],
+): Column<Row>[] {
+  const hasLevels = rows.some(({ priority }) => priority !== null);
+  return columns.filter((column) => hasLevels || column !== PRIORITY_COLUMN);
+}
+
+const QUEUES: readonly Column<QueueProgress & Leveled>[] = [
   { title: 'GROUP', cell: ({ group }) => group, long: true },
   { title: 'TOPIC', cell: ({ topic }) => topic, long: true },
   { title: 'BROKER GROUP', cell: ({ brokerName }) => brokerName, long: true },
   { title: 'QUEUE', cell: ({ queueId }) => String(queueId), right: true },
+  PRIORITY_COLUMN,
   { title: 'CONSUMED TO', cell: ({ consumerOffset }) => countText(consumerOffset), right: true },
   { title: 'END', cell: ({ brokerOffset }) => countText(brokerOffset), right: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
@@ -45,31 +67,33 @@ export function addLag(program: ClusterCommand): void {
     .argument('[group]', 'all groups if it is missing')
     .addOption(groupOption())
     .addOption(topicOption('only this topic'))
-    .option('--queues', 'show each queue', false)
+    .option('--queues', 'show each queue, and so each priority level', false)
     .option('--min <n>', 'only what is at least this many messages behind', wholeNumber, 0)
     .examples('ledgermq lag', 'ledgermq lag billing --queues', 'ledgermq lag --min 1000 --json')
     .administer(lag);
 }
 
-async function lag(
-  { groups, offsets }: Administration,
-  argument: string | undefined,
-  options: LagOptions,
-): Promise<void> {
+async function lag(admin: Administration, argument: string | undefined, options: LagOptions): Promise<void> {
+  const { groups, offsets } = admin;
   const { topic, min, json } = options;
   const group = argument ?? options.group;
   if (group !== undefined) await groups.require(group);
   const names = group === undefined ? [...(await groups.list('application')).keys()] : [group];
-  const print = async <Row extends { readonly lag: number }>(
-    columns: readonly Column<Row>[],
+  const worstFirst = async <Row extends { readonly lag: number }>(
     ask: (name: string) => Promise<Row[]>,
-  ): Promise<void> => {
+  ): Promise<Row[]> => {
     const found = await mapConcurrently(names, GROUPS_AT_ONCE, ask);
-    const rows = found.flat().filter((row) => row.lag >= min);
-    rows.sort((a, b) => b.lag - a.lag);
-    const none = 'no group has consumed messages yet, or none is so far behind';
-    await printResults(rows, { columns, json, none });
+    return found
+      .flat()
+      .filter((row) => row.lag >= min)
+      .sort((a, b) => b.lag - a.lag);
   };
-  if (options.queues) await print(QUEUES, (name) => offsets.byQueue(name, topic));
-  else await print(LAG_COLUMNS, (name) => offsets.byTopic(name, topic));
+  const none = 'no group has consumed messages yet, or none is so far behind';
+  if (options.queues) {
+    const rows = await withPriorities(admin, await worstFirst((name) => offsets.byQueue(name, topic)));
+    await printResults(rows, { columns: columnsFor(rows, QUEUES), json, none });
+  } else {
+    const rows = await worstFirst((name) => offsets.byTopic(name, topic));
+    await printResults(rows, { columns: LAG_COLUMNS, json, none });
+  }
 }

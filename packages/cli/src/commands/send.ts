@@ -1,12 +1,12 @@
 import { CommandError, UsageError } from '@ledgermq/admin/internal';
 import type { DefaultMQProducer, MessageInit, SendResult } from '@ledgermq/client';
 import { asError, type Administration } from '@ledgermq/client/internal';
-import { InvalidArgumentError, Option } from 'commander';
+import { Option } from 'commander';
 import process from 'node:process';
 import { countOf, durationText } from '@ledgermq/platform/internal';
 import { messagesIn } from '../input/message-input.ts';
 import type { LineFormat } from '../input/message-line.ts';
-import { topicOption } from '../options/common-options.ts';
+import { priorityOption, propertyOption, topicOption } from '../options/common-options.ts';
 import { duration, wholeNumber } from '../options/values.ts';
 import { print, warn } from '../screen/output.ts';
 import { printJson } from '../screen/results.ts';
@@ -18,6 +18,8 @@ interface SendOptions extends ClusterOptions {
   readonly tag?: string;
   readonly keys?: string;
   readonly property: Readonly<Record<string, string>>;
+  readonly priority?: number;
+  readonly deduplicationKey?: string;
   readonly delay?: number;
   readonly count: number;
   readonly file?: string;
@@ -54,10 +56,11 @@ export function addSend(program: ClusterCommand): void {
     .option('-p, --body <body>', 'body, in place of the argument')
     .option('--tag <tag>', 'tag of the message')
     .option('-k, --keys <keys>', 'keys by which the message can be found, separated by spaces')
-    .addOption(
-      new Option('--property <name=value>', 'property of the message; can be repeated')
-        .argParser(addProperty)
-        .default({}, 'none'),
+    .addOption(propertyOption())
+    .addOption(priorityOption())
+    .option(
+      '--deduplication-key <key>',
+      'within its deduplication window, the topic stores one message with this key',
     )
     .option('--delay <time>', 'deliver it later, for example after 10m', duration)
     .option('--count <n>', 'send it several times; each body gets a number', wholeNumber, 1)
@@ -69,6 +72,7 @@ export function addSend(program: ClusterCommand): void {
     )
     .examples(
       'ledgermq send orders "order 7" --keys 7 --tag paid',
+      'ledgermq send jobs "refund 7" --priority 2 --deduplication-key refund-7',
       'ledgermq send orders --file orders.txt',
       'ledgermq tail orders --json --since 1h --count 100 | ledgermq send copy --format json',
     )
@@ -88,6 +92,10 @@ async function send(
       : [options.topic, topicArgument ?? options.body];
   if (topic === undefined) throw new UsageError('which topic? --help shows an example');
   if (body !== undefined && options.file !== undefined) throw new UsageError('give either a body or --file');
+  if (options.deduplicationKey !== undefined && body === undefined)
+    throw new UsageError(
+      'with one key, only the first line would be stored; give each line its "deduplicationKey", with --format json',
+    );
   if (options.count === 0) return;
   // Fails at once if no name server responds; the producer would wait for one.
   await cluster.info();
@@ -127,13 +135,17 @@ async function sendLines(
   const unconfirmed = new UnconfirmedSends();
   const queues = new Set<string>();
   let stored = 0;
+  let duplicates = 0;
   try {
     for await (const { line, message } of messagesIn(file, format, common)) {
       if (failures.length > 0) break;
       const sending = producer.send(message).then(
         (result) => {
-          stored += 1;
-          queues.add(queueText(result));
+          if (result.duplicate === true) duplicates += 1;
+          else {
+            stored += 1;
+            queues.add(queueText(result));
+          }
           unconfirmed.note(result);
           if (json) printJson({ line, ...resultJson(common.topic, result) });
         },
@@ -150,21 +162,34 @@ async function sendLines(
   }
   await Promise.all(pending);
   unconfirmed.warn();
-  const summary = `stored ${countOf(stored, 'message')} in ${durationText(performance.now() - startedAt)}${placeText(queues)}`;
+  const skipped = duplicates === 0 ? '' : `; left out ${countOf(duplicates, 'duplicate')}`;
+  const summary = `stored ${countOf(stored, 'message')} in ${durationText(performance.now() - startedAt)}${placeText(queues)}${skipped}`;
   if (failures.length > 0) {
     const others =
       failures.length > SHOWN_FAILURES ? [`${failures.length - SHOWN_FAILURES} more lines failed`] : [];
     throw new CommandError([...failures.slice(0, SHOWN_FAILURES), ...others, summary].join('\n'));
   }
-  if (stored === 0) warn('nothing was sent, because the input is empty');
+  if (stored + duplicates === 0) warn('nothing was sent, because the input is empty');
   else if (!json) print(summary);
 }
 
-function commonOf(topic: string, { tag, keys, property, delay }: SendOptions): MessageInit {
-  return { topic, body: '', properties: property, tags: tag, keys, delayTimeMs: delay };
+function commonOf(topic: string, options: SendOptions): MessageInit {
+  const { tag, keys, property, priority, deduplicationKey, delay } = options;
+  return {
+    topic,
+    body: '',
+    properties: property,
+    tags: tag,
+    keys,
+    priority,
+    deduplicationKey,
+    delayTimeMs: delay,
+  };
 }
 
 function resultLine(result: SendResult): string {
+  if (result.duplicate === true)
+    return `not stored: a duplicate of ${queueText(result)} offset ${result.queueOffset} id ${result.offsetMsgId}`;
   return `stored ${queueText(result)} offset ${result.queueOffset} id ${result.msgId}`;
 }
 
@@ -178,16 +203,8 @@ function placeText(queues: ReadonlySet<string>): string {
   return queues.size === 1 ? `, all in ${first}` : `, in ${queues.size} queues`;
 }
 
-function resultJson(topic: string, { messageQueue, queueOffset, msgId, sendStatus }: SendResult): object {
+function resultJson(topic: string, result: SendResult): object {
+  const { messageQueue, queueOffset, msgId, sendStatus, duplicate = false } = result;
   const { brokerName, queueId } = messageQueue;
-  return { topic, brokerName, queueId, queueOffset, msgId, sendStatus };
-}
-
-function addProperty(
-  text: string,
-  others: Readonly<Record<string, string>>,
-): Readonly<Record<string, string>> {
-  const at = text.indexOf('=');
-  if (at < 1) throw new InvalidArgumentError('expected name=value.');
-  return { ...others, [text.slice(0, at)]: text.slice(at + 1) };
+  return { topic, brokerName, queueId, queueOffset, msgId, sendStatus, duplicate };
 }

@@ -1,13 +1,16 @@
 import {
   blocksKeys,
   checkGroup,
+  deliverySettingsOf,
   dividesQueues,
   groupActivity,
   hasConsumers,
   isStuck,
+  limitsText,
   nextMessageOf,
   settingsInForce,
   subscribedQueues,
+  withPriorities,
   type GroupQueue,
 } from '@ledgermq/admin/internal';
 import { brokersOf, mapConcurrently, MQError, problemOf } from '@ledgermq/client/internal';
@@ -21,7 +24,7 @@ import { print, warn } from '../screen/output.ts';
 import { printFields, printJson } from '../screen/results.ts';
 import { printTable, type Column } from '../screen/table.ts';
 import type { ClusterOptions } from './cluster-command.ts';
-import { LAG_COLUMNS } from './lag.ts';
+import { columnsFor, LAG_COLUMNS, PRIORITY_COLUMN } from './lag.ts';
 
 interface Member extends ClientConnectionInfo {
   /** Number of queues that it holds, without those of retries; null if unknown. */
@@ -29,6 +32,7 @@ interface Member extends ClientConnectionInfo {
 }
 
 interface ShownQueue extends GroupQueue {
+  readonly priority: number | null;
   readonly stuck: boolean;
   /** The message that the group has not got past; null if the queue moves, or the message cannot be read. */
   readonly blockedBy: {
@@ -66,6 +70,7 @@ const QUEUES: readonly Column<ShownQueue>[] = [
   { title: 'TOPIC', cell: ({ topic }) => topic, long: true },
   { title: 'BROKER GROUP', cell: ({ brokerName }) => brokerName, long: true },
   { title: 'QUEUE', cell: ({ queueId }) => String(queueId), right: true },
+  PRIORITY_COLUMN,
   {
     title: 'HELD BY',
     cell: holderText,
@@ -87,10 +92,11 @@ const QUEUES: readonly Column<ShownQueue>[] = [
 ];
 
 export async function showGroup(
-  { cluster, groups, offsets }: Administration,
+  admin: Administration,
   group: string,
   { json }: ClusterOptions,
 ): Promise<void> {
+  const { cluster, groups, offsets } = admin;
   const places = await groups.require(group);
   const brokers = brokersOf(places);
   const { connections, messageModel, subscriptions: subscribed } = await groups.members(group);
@@ -101,7 +107,9 @@ export async function showGroup(
     places,
     [...subscribed, ...progress].map(({ topic }) => topic),
   );
-  const { retryMaxTimes, retryPolicy, consumeEnable, fifo, popTopics, differences } = settings;
+  const { retryMaxTimes, retryPolicy, consumeEnable, fifo, popTopics } = settings;
+  const { limits, priorityFactor, ...delivery } = deliverySettingsOf(places);
+  const differences = [...settings.differences, ...delivery.differences];
   const subscriptions = subscribed.map(({ topic, subString }) => ({ topic, expression: subString }));
   const held =
     activity !== null && dividesQueues(activity)
@@ -111,13 +119,17 @@ export async function showGroup(
     ...one,
     queues: held && (held.get(one.clientId)?.length ?? 0),
   }));
-  const queues = activity && (await withBlockers(cluster, activity.queues, subscribed));
+  const queues =
+    activity && (await withPriorities(admin, await withBlockers(cluster, activity.queues, subscribed)));
   const findings = activity === null ? [] : checkGroup({ ...activity, consumeEnable });
   if (json) {
     printJson({
       group,
       brokerNames: brokers,
       ...settings,
+      limits,
+      priorityFactor,
+      differences,
       messageModel,
       members,
       subscriptions,
@@ -135,6 +147,11 @@ export async function showGroup(
     ['consumes', consumeEnable ? null : 'no: it is switched off (`ledgermq groups update --consume`)'],
     ['fifo', fifo ? 'yes, for consumers that take leases' : null],
     ['POP mode', popTopics.join(', ') || null],
+    [
+      'priority factor',
+      priorityFactor === 100 ? null : `${priorityFactor} % of receives begin at the highest level`,
+    ],
+    ...limits.map((one) => ['limits', `${one.topic}: ${limitsText(one)}`] as const),
     ...differences.map(
       (text) => ['differs', `${text} (\`ledgermq groups update\` sets it everywhere)`] as const,
     ),
@@ -159,7 +176,7 @@ export async function showGroup(
   const shown = queues?.filter(({ topic, lag }) => isOwnTopic(topic) || lag > 0) ?? [];
   if (shown.length > 0) print();
   const hasLeases = shown.some(({ leases }) => leases !== null);
-  const columns = QUEUES.filter((column) => hasLeases || !LEASES.includes(column));
+  const columns = columnsFor(shown, QUEUES).filter((column) => hasLeases || !LEASES.includes(column));
   await printTable(shown, columns, process.stdout);
   if (findings.length > 0) print();
   // The command that shows more about a stuck queue is this one.
@@ -184,7 +201,7 @@ async function withBlockers(
   cluster: Cluster,
   queues: readonly GroupQueue[],
   subscriptions: readonly SubscriptionData[],
-): Promise<ShownQueue[]> {
+): Promise<Omit<ShownQueue, 'priority'>[]> {
   // Once retention has passed a blocked key, its first message cannot be read from the queue.
   const blocked = queues
     .filter(

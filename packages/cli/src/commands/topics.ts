@@ -1,21 +1,24 @@
 import {
   createTopic,
   deleteTopic,
+  featuresOf,
+  featureWords,
   permText,
   placeJson,
   QUEUES_PER_BROKER,
   shapeOf,
   updateTopic,
   UsageError,
+  type TopicFeatures,
   type TopicSettings,
 } from '@ledgermq/admin/internal';
 import { brokersOf, concurrently } from '@ledgermq/client/internal';
-import type { Administration, BrokerSelection } from '@ledgermq/client/internal';
+import type { Administration, BrokerSelection, TopicOnBroker } from '@ledgermq/client/internal';
 import { countText } from '@ledgermq/platform/internal';
 import type { TopicQueueStats } from '@ledgermq/protocol';
 import { reserveTimeValue } from '@ledgermq/protocol/internal';
-import { InvalidArgumentError } from 'commander';
-import { duration, positiveNumber, wholeNumber } from '../options/values.ts';
+import { InvalidArgumentError, Option } from 'commander';
+import { duration, noneAsNull, orNone, positiveNumber, wholeNumber } from '../options/values.ts';
 import { print, warn } from '../screen/output.ts';
 import { printFields, printJson, printResults } from '../screen/results.ts';
 import { printTable, timeColumn, type Column } from '../screen/table.ts';
@@ -27,10 +30,12 @@ interface ListOptions extends ClusterOptions, BrokerSelection {
   readonly names: boolean;
 }
 
-type ChangeOptions = TaskOptions & BrokerSelection & TopicSettings;
+interface ChangeOptions extends TaskOptions, BrokerSelection, Omit<TopicSettings, 'deduplicationWindow'> {
+  readonly deduplicationWindow?: number | 'none';
+}
 
 /** A topic in the list. */
-interface TopicSummary {
+interface TopicSummary extends TopicFeatures {
   readonly topic: string;
   readonly brokerNames: readonly string[];
   /** Total over all brokers. */
@@ -48,6 +53,7 @@ const LIST: readonly Column<TopicSummary>[] = [
   { title: 'MESSAGES', cell: ({ messages }) => countText(messages), right: true },
   timeColumn('LAST MESSAGE', ({ lastUpdateTimestamp }) => lastUpdateTimestamp),
   { title: 'BROKER GROUPS', cell: ({ brokerNames }) => brokerNames.join(','), long: true },
+  { title: 'FEATURES', cell: (topic) => featureWords(topic).join(', '), long: true, optional: true },
 ];
 
 const QUEUES: readonly Column<TopicQueueStats>[] = [
@@ -60,7 +66,7 @@ const QUEUES: readonly Column<TopicQueueStats>[] = [
 ];
 
 const TOPICS_AT_ONCE = 32;
-const MESSAGE_TYPES = ['normal', 'fifo', 'delay', 'transaction', 'mixed', 'unspecified'];
+const MESSAGE_TYPES = ['normal', 'fifo', 'delay', 'transaction', 'priority', 'mixed', 'unspecified'];
 
 export function addTopics(program: ClusterCommand): void {
   const topics = program.command('topics').description('list, show, create, change and delete topics');
@@ -79,10 +85,17 @@ export function addTopics(program: ClusterCommand): void {
     .examples('ledgermq topics show orders')
     .administer(show);
   addChangeOptions(topics.command('create').description('create a topic'))
-    .examples('ledgermq topics create orders --queues 16', 'ledgermq topics create payments --type fifo')
+    .examples(
+      'ledgermq topics create orders --queues 16',
+      'ledgermq topics create payments --type fifo',
+      'ledgermq topics create jobs --priority-levels 3 --deduplication-window 24h',
+      'ledgermq topics create results --colocate-with jobs',
+    )
     .administer(create);
   addChangeOptions(
-    topics.command('update').description('change the queues, permission, retention or type of a topic'),
+    topics
+      .command('update')
+      .description('change the queues, permission, retention, type or features of a topic'),
   )
     .task()
     .examples(
@@ -123,6 +136,22 @@ function addChangeOptions(command: ClusterCommand): ClusterCommand {
       `the messages that gRPC clients may send: ${MESSAGE_TYPES.join(', ')}`,
       parseType,
     )
+    .addOption(
+      new Option('--priority-levels <n>', 'messages have a priority from 0 to n - 1; each level is a queue')
+        .argParser(positiveNumber)
+        .conflicts(['queues', 'readQueues', 'writeQueues']),
+    )
+    .option(
+      '--deduplication-window <time>',
+      'for how long it remembers a deduplication key, such as 24h; "none" to take no keys',
+      orNone(duration),
+    )
+    .option(
+      '--one-broker-group',
+      'keep all queues in one broker group; the default for a new topic with priorities or deduplication',
+    )
+    .option('--no-one-broker-group', 'let it have queues in all broker groups')
+    .option('--colocate-with <topic>', 'keep it in the one broker group of this topic')
     .selects('cluster', 'broker');
 }
 
@@ -143,7 +172,8 @@ async function list({ cluster, topics }: Administration, options: ListOptions): 
     const { messages, lastUpdateTimestamp } = await topics.stats(topic, brokerNames);
     const queues = places.reduce((sum, { config }) => sum + config.writeQueueNums, 0);
     const perm = permText(places.reduce((bits, { config }) => bits | config.perm, 0));
-    return { topic, brokerNames, queues, perm, messages, lastUpdateTimestamp };
+    const features = featuresOf((places[0] as TopicOnBroker).config);
+    return { topic, brokerNames, queues, perm, messages, lastUpdateTimestamp, ...features };
   });
   await printResults(rows, { columns: LIST, json: options.json, none });
 }
@@ -175,15 +205,21 @@ async function show({ topics }: Administration, topic: string, { json }: Cluster
   await printTable(queues, QUEUES, process.stdout);
 }
 
+function settingsOf({ deduplicationWindow, ...settings }: ChangeOptions): TopicSettings {
+  return { ...settings, deduplicationWindow: noneAsNull(deduplicationWindow) };
+}
+
 function create(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {
-  return runQuietly(createTopic(admin, topic, options, options), options);
+  return runQuietly(createTopic(admin, topic, settingsOf(options), options), options);
 }
 
 function update(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {
   const { queues, readQueues, writeQueues, perm, order, retention, type } = options;
-  if ((queues ?? readQueues ?? writeQueues ?? perm ?? order ?? retention ?? type) === undefined)
+  const { priorityLevels, deduplicationWindow, oneBrokerGroup, colocateWith } = options;
+  const feature = priorityLevels ?? deduplicationWindow ?? oneBrokerGroup ?? colocateWith;
+  if ((queues ?? readQueues ?? writeQueues ?? perm ?? order ?? retention ?? type ?? feature) === undefined)
     throw new UsageError('what should change? give --queues, --perm or another option');
-  return runChange(updateTopic(admin, topic, options, options), options);
+  return runChange(updateTopic(admin, topic, settingsOf(options), options), options);
 }
 
 function remove(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {

@@ -1,6 +1,7 @@
 import { CommandError } from '@ledgermq/admin/internal';
 import type { MessageInit } from '@ledgermq/client';
 import { decodeText } from '@ledgermq/platform/internal';
+import { JobProperty } from '@ledgermq/protocol/internal';
 import { readJson } from '@ledgermq/settings/internal';
 import type { Line } from './lines.ts';
 
@@ -19,6 +20,7 @@ const IGNORED: ReadonlySet<string> = new Set([
   'reconsumeTimes',
   'deliverAt',
   'marks',
+  'schedule',
 ]);
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -29,8 +31,8 @@ export function isBlank({ bytes }: Line, format: LineFormat): boolean {
 }
 
 /**
- * The message in a line: its body as it is, or a JSON object with `body` or `bodyBase64`, `tags`, `keys`, `properties` and
- * `shardingKey`. Fields that a line omits are taken from `common`.
+ * The message in a line: its body as it is, or a JSON object with `body` or `bodyBase64`, `tags`, `keys`, `properties`,
+ * `shardingKey`, `priority` and `deduplicationKey`. Fields that a line omits are taken from `common`.
  *
  * @throws CommandError with the number of the line
  */
@@ -62,7 +64,15 @@ export function messageOf({ number, bytes }: Line, format: LineFormat, common: M
   const tags = text('tags') ?? common.tags;
   const shardingKey = text('shardingKey') ?? common.shardingKey;
   const keys = keysOf(fields.get('keys')) ?? common.keys;
+  const deduplicationKey = text('deduplicationKey') ?? common.deduplicationKey;
+  const priority = fields.get('priority') ?? common.priority;
+  if (priority !== undefined && typeof priority !== 'number')
+    throw fail('has a priority that is not a number');
   const properties = { ...common.properties, ...propertiesOf(fields.get('properties'), fail) };
+  // A printed message has both a field and its property.
+  if (priority !== undefined) delete properties[JobProperty.PRIORITY];
+  if (deduplicationKey !== undefined) delete properties[JobProperty.DEDUPLICATION_KEY];
+  fields.delete('priority');
   fields.delete('keys');
   fields.delete('properties');
   const [unknown] = fields.keys();
@@ -79,6 +89,8 @@ export function messageOf({ number, bytes }: Line, format: LineFormat, common: M
     ...(tags === undefined ? {} : { tags }),
     ...(shardingKey === undefined ? {} : { shardingKey }),
     ...(keys === undefined ? {} : { keys }),
+    ...(priority === undefined ? {} : { priority }),
+    ...(deduplicationKey === undefined ? {} : { deduplicationKey }),
   };
 
   function keysOf(value: unknown): readonly string[] | undefined {

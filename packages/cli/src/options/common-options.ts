@@ -1,5 +1,5 @@
-import { Option } from 'commander';
-import { positiveNumber } from './values.ts';
+import { InvalidArgumentError, Option } from 'commander';
+import { positiveNumber, wholeNumber } from './values.ts';
 
 /** Options that several commands have, with one name and meaning everywhere. Short options match mqadmin's. */
 
@@ -23,6 +23,28 @@ export function limitOption(count: number, what: string): Option {
   return new Option('--limit <n>', `print at most this many ${what}`)
     .argParser(positiveNumber)
     .default(count);
+}
+
+export function priorityOption(): Option {
+  return new Option(
+    '--priority <n>',
+    'priority of the message, from 0; the topic needs priority levels',
+  ).argParser(wholeNumber);
+}
+
+export function propertyOption(): Option {
+  return new Option('--property <name=value>', 'property of the message; can be repeated')
+    .argParser(addProperty)
+    .default({}, 'none');
+}
+
+function addProperty(
+  text: string,
+  others: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  const at = text.indexOf('=');
+  if (at < 1) throw new InvalidArgumentError('expected name=value.');
+  return { ...others, [text.slice(0, at)]: text.slice(at + 1) };
 }
 
 /** Text for the end of a command's help. */

@@ -61,6 +61,15 @@ export function requiredName(argument: string | undefined, option: string | unde
   return name;
 }
 
+/** The parser of a setting that the word `none` removes. Commander would turn null into an empty string. */
+export function orNone<Value>(parse: (text: string) => Value): (text: string) => Value | 'none' {
+  return (text) => (text === 'none' ? text : parse(text));
+}
+
+export function noneAsNull<Value>(value: Value | 'none'): Value | null {
+  return value === 'none' ? null : value;
+}
+
 /** Names that are separated by commas. */
 export function parseNames(text: string): string[] {
   return text

@@ -1,14 +1,15 @@
-import { BodyText, jsonPieces } from '@ledgermq/admin/internal';
+import { BodyText, jobFieldsOf, jsonPieces } from '@ledgermq/admin/internal';
 import type { StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
 import { countText } from '@ledgermq/platform/internal';
+import { JobProperty } from '@ledgermq/protocol/internal';
 import { print, printBody, printPieces } from './output.ts';
 import { printFields } from './results.ts';
 import { clockText, timeText } from './text.ts';
 
 const UTF8_BYTES_MAX = 4;
 /** Properties that have a line of their own. */
-const SHOWN: ReadonlySet<string> = new Set(['TAGS', 'KEYS', 'UNIQ_KEY']);
+const SHOWN: ReadonlySet<string> = new Set(['TAGS', 'KEYS', 'UNIQ_KEY', JobProperty.DEDUPLICATION_KEY]);
 
 /** A message as the pieces of one line: time, place, tag, body. */
 export function* messageLine(message: StoredMessage): Generator<string> {
@@ -37,6 +38,12 @@ export function bodyText(
 /** Prints everything that is known about a message, and its body as it is. */
 export async function printMessage(message: StoredMessage): Promise<void> {
   const { topic, brokerName, queueId, queueOffset, msgId, offsetMsgId, body, record } = message;
+  const { priority, deduplicationKey, schedule } = jobFieldsOf(message);
+  const shown = [
+    ...SHOWN,
+    ...(priority === null ? [] : [JobProperty.PRIORITY]),
+    ...(schedule === null ? [] : [JobProperty.SCHEDULE_NAME, JobProperty.SCHEDULED_AT]),
+  ];
   printFields([
     ['topic', topic],
     ['place', `${brokerName}, queue ${queueId}, offset ${countText(queueOffset)}`],
@@ -47,7 +54,10 @@ export async function printMessage(message: StoredMessage): Promise<void> {
     ['failed deliveries', message.reconsumeTimes === 0 ? null : String(message.reconsumeTimes)],
     ['tag', message.tags],
     ['keys', message.keys.join(' ') || null],
-    ...[...message.properties].filter(([name]) => !SHOWN.has(name)),
+    ['priority', priority === null ? null : String(priority)],
+    ['deduplication key', deduplicationKey],
+    ['schedule', schedule && `${schedule.name}, planned for ${timeText(schedule.plannedAt)}`],
+    ...[...message.properties].filter(([name]) => !shown.includes(name)),
     ['body', `${countText(body?.length ?? record.body.length)} bytes`],
   ]);
   if (body === null) print(bodyText(message));

@@ -31,6 +31,13 @@ test('where a printed message was stored does not matter', (t) => {
   t.deepEqual(parse(line), { ...common, body: 'b' });
 });
 
+test('a priority and a deduplication key replace the properties that a printed message has for them', (t) => {
+  const properties = { _SYS_MSG_PRIORITY_: '1', DEDUP_KEY: 'old' };
+  const line = { body: 'b', priority: 0, deduplicationKey: 'new', schedule: { name: 'n' }, properties };
+  t.deepEqual(parse(JSON.stringify(line)), { ...common, body: 'b', priority: 0, deduplicationKey: 'new' });
+  t.throws(() => parse('{"body":"b","priority":"1"}'), { message: /^line 7 has a priority/ });
+});
+
 test('errors name the line', (t) => {
   for (const wrong of ['{', '[]', '1', '{}', '{"body":1}', '{"boddy":"b"}', '{"body":"b","keys":[1]}']) {
     t.throws(() => parse(wrong), { instanceOf: CommandError, message: /^line 7 / }, wrong);

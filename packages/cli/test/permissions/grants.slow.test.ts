@@ -64,6 +64,7 @@ test.serial('the grants suffice for topics, groups and dead letters', async (t) 
   await run(t, 'topics create', 'T --queues 1');
   await run(t, 'groups create', 'G');
   await run(t, 'groups update', 'G --retries 0');
+  for (const limit of ['5', 'none']) await run(t, 'groups update', `G -t T --concurrency ${limit}`);
   const [sent] = await run(t, 'send', 'T first');
   const id = String(sent?.['msgId']);
   {
@@ -122,6 +123,17 @@ test.serial('the grants suffice for timers and transactions', async (t) => {
   const abandoned = await run(t, 'transactions list');
   for (const [at, verb] of verbs.entries())
     await run(t, `transactions ${verb}`, String(abandoned[at]?.['id']));
+});
+
+test.serial('the grants suffice for schedules', async (t) => {
+  await run(t, 'schedules set', 'T yearly --every 365d --body x');
+  for (const verb of ['pause', 'resume', 'show']) await run(t, `schedules ${verb}`, 'T yearly');
+  for (const task of ['schedules list T', 'schedules list']) t.like(await run(t, task), [{ name: 'yearly' }]);
+  t.regex(
+    (await runAs('schedules show', 'schedules pause T yearly')).stderr,
+    /lacks the permission Pub on Topic:T/,
+  );
+  await run(t, 'schedules delete', 'T yearly --yes');
 });
 
 test.serial('the grants suffice for looking at the cluster', async (t) => {

@@ -13,7 +13,7 @@ function withCredentials({ commands }: Command, prefix = ''): string[] {
 }
 
 test('the table of grants has exactly the commands that take credentials', (t) => {
-  const listed = Object.keys(TASK_GRANTS).map((task) => task.replace(/ (G|--.*)$/, ''));
+  const listed = Object.keys(TASK_GRANTS).map((task) => task.replace(/ (G|T|--.*)$/, ''));
   t.deepEqual([...new Set(listed)].sort(), withCredentials(buildProgram()).sort());
 });
 
