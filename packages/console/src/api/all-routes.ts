@@ -9,6 +9,7 @@ import { membershipRoutes } from './routes/membership.ts';
 import { messageRoutes } from './routes/messages.ts';
 import { messagingRoutes } from './routes/messaging.ts';
 import { overviewRoutes } from './routes/overview.ts';
+import { scheduleRoutes } from './routes/schedules.ts';
 import { topicDetailRoutes } from './routes/topic-details.ts';
 import { topicRoutes } from './routes/topics.ts';
 import { trafficRoutes } from './routes/traffic.ts';
@@ -29,5 +30,6 @@ export const ROUTES: readonly Route[] = [
   ...lookupRoutes,
   ...deadLetterRoutes,
   ...waitingRoutes,
+  ...scheduleRoutes,
   ...changeRoutes,
 ];

@@ -34,7 +34,7 @@ export interface Operation<
   Body = TObject | undefined,
 > {
   /** Everything but GET is a change, which a read-only console allows only as a dry run. */
-  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Below `/api/v1`, such as `/topics/:topic`. */
   readonly path: string;
   /** The name of the operation in generated clients. */

@@ -6,6 +6,7 @@ export type * from './schemas/groups.ts';
 export type * from './schemas/membership.ts';
 export type * from './schemas/messaging.ts';
 export type * from './schemas/overview.ts';
+export type * from './schemas/schedules.ts';
 export type * from './schemas/session.ts';
 export type * from './schemas/topics.ts';
 export type * from './schemas/changes.ts';

@@ -35,7 +35,7 @@ interface Admitted {
 }
 
 const API = '/api/v1';
-const METHODS = ['GET', 'POST', 'PATCH', 'DELETE'] as const;
+const METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 
 const SESSION = { path: '/session', answer: Session } as const;
 const SESSION_OPERATIONS: readonly Operation[] = [

@@ -31,7 +31,7 @@ const COMPRESSIONS: ReadonlyMap<number, Body['compression']> = new Map([
 /** Control characters other than white space and escape. */
 const NO_TEXT = /[\u0000-\u0008\u000e-\u001a\u001c-\u001f]/;
 
-type Stored = Pick<MessageRecord, 'body' | 'sysFlag'>;
+export type Stored = Pick<MessageRecord, 'body' | 'sysFlag'>;
 
 interface Inflated extends Pick<Body, 'compression'> {
   readonly bytes: Buffer;

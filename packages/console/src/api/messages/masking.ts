@@ -1,14 +1,29 @@
-import { BodyText, letterJson } from '@ledgermq/admin/internal';
+import { BodyText, isJobProperty, jobFieldsOf, letterJson, type JobFields } from '@ledgermq/admin/internal';
 import { ownProperties, sentTopicOf, storedMessage, type StoredMessage } from '@ledgermq/client/internal';
 import { isUtf8 } from 'node:buffer';
 import type { Display } from '../../display/display.ts';
+import { Problem } from '../../errors.ts';
 import { noMemory } from '../request-memory.ts';
 import type { Call } from '../route.ts';
 import type { NewMessage } from '../schemas/messaging.ts';
-import { bodyOf, inflated, UNCUT } from './body.ts';
+import { bodyOf, inflated, UNCUT, type Stored } from './body.ts';
 
 /** An export that breaks off has to begin again, so it waits longer than other requests. */
 const EXPORT_WAIT_MS = 30_000;
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+
+/** The message whose values replace the masks in an edit. */
+export interface Original {
+  readonly record: Stored;
+  readonly properties: ReadonlyMap<string, string>;
+}
+
+interface Restored {
+  readonly body: Buffer;
+  readonly properties: Record<string, string>;
+  /** Whether it has values of the original. */
+  readonly isRestored: boolean;
+}
 
 /** The content of a message for a program. */
 export interface Content {
@@ -53,25 +68,43 @@ export function exportedLetter(letter: StoredMessage, group: string, display: Di
   const name = body === null || isUtf8(body) ? 'maskedBody' : 'maskedBodyBase64';
   return {
     ...letterJson(letter, group),
+    ...shownJobFields(letter, display),
     ...{ properties, body: undefined, bodyBase64: undefined },
     [name]: body && BodyText.of(body, name === 'maskedBody' ? 'utf8' : 'base64'),
   };
 }
 
+/** A masked property gives its field no value, except that a key has the mask. */
+export function shownJobFields({ properties }: StoredMessage, { mask }: Display): JobFields {
+  const own = [...properties].filter(([name]) => isJobProperty(name));
+  return jobFieldsOf({ properties: new Map(own.map(([name, value]) => [name, mask.property(name, value)])) });
+}
+
 /** The body to store for an edit of a message. @throws Problem if it would have a mask. */
-export function restoredBody({ mask }: Display, edited: Buffer, original: StoredMessage | null): Buffer {
+export function restoredBody({ mask }: Display, edited: Buffer, original: Original | null): Buffer {
   return mask.restoredBody(edited, original && inflated(original.record, UNCUT).bytes);
 }
 
 /** The content to store for a new message. @throws Problem if it would have a mask. */
 export async function restoredContent(
   { caller, gaps, display }: Call,
-  { body, encoding = 'utf8', properties = {}, copyOf }: NewMessage,
-): Promise<{ body: Buffer; properties: Record<string, string>; isRestored: boolean }> {
-  const given = Buffer.from(body, encoding);
-  if (copyOf === undefined && display.mask.isEmpty) return { body: given, properties, isRestored: false };
+  message: NewMessage,
+): Promise<Restored> {
+  const { copyOf } = message;
   const original = copyOf === undefined ? null : await caller.admin.messages.findByOffsetId(copyOf);
   if (copyOf !== undefined && original === null) throw gaps.notFound(`message ${copyOf}`);
+  return restoredFrom(display, message, original);
+}
+
+/** As `restoredContent`, with the original at hand. */
+export function restoredFrom(
+  display: Display,
+  { body, encoding = 'utf8', properties = {} }: Pick<NewMessage, 'body' | 'encoding' | 'properties'>,
+  original: Original | null,
+): Restored {
+  if (encoding === 'base64' && !BASE64.test(body)) throw new Problem('invalid-request', 'body is not base64');
+  const given = Buffer.from(body, encoding);
+  if (original === null && display.mask.isEmpty) return { body: given, properties, isRestored: false };
   const restored = restoredBody(display, given, original);
   const entries = Object.entries(properties).map(
     ([name, value]) =>

@@ -1,11 +1,14 @@
 import {
   checkGroup,
   deleteGroup,
+  deliverySettingsOf,
   detailedGroupActivity,
   dividesQueues,
+  rateText,
   resetGroup,
   subscribedQueues,
   updateGroup,
+  withPriorities,
   type GroupActivity,
   type GroupQueue,
   type GroupSummary,
@@ -17,6 +20,8 @@ import { groupBy } from '@ledgermq/platform/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
 import type { GroupDetails } from '@ledgermq/protocol/internal';
 import { GROUPS } from '../../callers/survey.ts';
+import { Problem } from '../../errors.ts';
+import { flagsOf } from '../messages/summary.ts';
 import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
 import { perform } from '../perform.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
@@ -55,17 +60,22 @@ export const groupRoutes: readonly Route[] = [
     method: 'PATCH',
     path: '/groups/:group',
     id: 'updateGroup',
-    summary: 'Pause or resume the delivery to a consumer group',
+    summary: 'Pause or resume the delivery to a consumer group, or change its limits or its priority factor',
     params: GroupPath,
     query: ChangeQuery,
     body: GroupUpdate,
     answer: GroupChange,
     async handle(call) {
-      const [{ group }, { paused }] = [call.params, call.body];
-      return {
-        ...(await perform(call, updateGroup(call.caller.admin, group, { consumeEnable: !paused }))),
-        command: ledgermq('groups', 'update', operand(group), paused ? '--no-consume' : '--consume'),
+      if (Object.keys(call.body).length === 0)
+        throw new Problem('invalid-request', 'give paused, limits or priorityFactor');
+      const [{ group }, { paused, limits: limitChanges, priorityFactor }] = [call.params, call.body];
+      const update = {
+        consumeEnable: paused === undefined ? undefined : !paused,
+        limitChanges,
+        priorityFactor,
       };
+      const done = await perform(call, updateGroup(call.caller.admin, group, update));
+      return { ...done, command: updateCommand(group, call.body) };
     },
   }),
   route({
@@ -122,6 +132,21 @@ export function summaryJson(summary: GroupSummary): Result<SummaryJson> {
   return { group, paused: !summary.consumeEnable, broadcasting, ...figures, members, topics, deadLetters };
 }
 
+/** One command changes the limits of one topic. */
+function updateCommand(group: string, { paused, limits = [], priorityFactor }: GroupUpdate): string | null {
+  if (limits.length > 1) return null;
+  const { topic, concurrency, rate } = limits[0] ?? {};
+  const flags = flagsOf({
+    consume: paused === false,
+    'no-consume': paused,
+    topic,
+    concurrency: concurrency === null ? 'none' : concurrency?.toString(),
+    rate: rate === null ? 'none' : rate && rateText(rate),
+    'priority-factor': priorityFactor?.toString(),
+  });
+  return ledgermq('groups', 'update', operand(group), ...flags);
+}
+
 async function placesOf({ caller, gaps }: Call, group: string): Promise<[GroupOnBroker, ...GroupOnBroker[]]> {
   const [first, ...others] = (
     await gaps.fromBrokers((name) => caller.admin.groups.get(group, [name]))
@@ -144,7 +169,11 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     found && dividesQueues(found) ? groupBy(subscribedQueues(found), ({ holder }) => holder ?? '') : null;
   const detailsOf = memberDetails(found?.details.values() ?? []);
   const queues = activity.queues.filter(({ topic, lag }) => !isRetryTopic(topic) || lag > 0);
+  const worst = queues.toSorted((a, b) => b.lag - a.lag).slice(0, QUEUES_SHOWN_MAX);
+  const { limits, priorityFactor } = deliverySettingsOf(places);
   return {
+    limits,
+    priorityFactor,
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
     inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
@@ -162,14 +191,11 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
       groupBy(queues, ({ topic }) => topic),
       ([topic, own]) => ({ topic, ...lagOf(own) }),
     ),
-    queues: queues
-      .toSorted((a, b) => b.lag - a.lag)
-      .slice(0, QUEUES_SHOWN_MAX)
-      .map(({ leases, ...queue }) => ({
-        ...queue,
-        inFlight: leases?.inFlight ?? null,
-        waitingForRetry: leases?.waitingForRetry ?? null,
-      })),
+    queues: (await withPriorities(caller.admin, worst)).map(({ leases, ...queue }) => ({
+      ...queue,
+      inFlight: leases?.inFlight ?? null,
+      waitingForRetry: leases?.waitingForRetry ?? null,
+    })),
     findings: (found === null ? [] : checkGroup({ ...found, consumeEnable })).map(
       ({ severity, cause, remedy, command }) => ({ severity, cause, remedy, command }),
     ),

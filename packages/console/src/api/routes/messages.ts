@@ -1,3 +1,4 @@
+import { isJobProperty } from '@ledgermq/admin/internal';
 import type { Explanation } from '@ledgermq/client';
 import {
   AccessDeniedException,
@@ -11,6 +12,7 @@ import type { Static } from 'typebox';
 import { MASKED_PROPERTY } from '../../display/mask.ts';
 import { Problem } from '../../errors.ts';
 import { WHOLE } from '../messages/body.ts';
+import { shownJobFields } from '../messages/masking.ts';
 import { LIMIT, newestPage, pageAfter, rangesOf, timeCursorOf, type Page } from '../messages/newest-page.ts';
 import { searchMessages } from '../messages/search.ts';
 import { flagsOf, momentOf, summaryOf } from '../messages/summary.ts';
@@ -77,10 +79,11 @@ export const messageRoutes: readonly Route[] = [
       const { bornTimestamp: bornAt, bornHost, shardingKey, reconsumeTimes } = message;
       return {
         ...summaryOf(message, display, WHOLE),
+        ...shownJobFields(message, display),
         ...{ bornAt, bornHost, shardingKey, failures: Math.max(0, reconsumeTimes), journey: steps },
         properties: Array.from(message.properties, ([name, value]) => {
-          const system = !isOwnProperty(name);
-          const masked = !system && display.mask.covers(name);
+          const system = !isOwnProperty(name) || isJobProperty(name);
+          const masked = isOwnProperty(name) && display.mask.covers(name);
           return { name, value: masked ? MASKED_PROPERTY : value, system, masked };
         }),
         command: ledgermq('messages', 'show', message.offsetMsgId),

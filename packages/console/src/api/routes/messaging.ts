@@ -1,18 +1,18 @@
-import { BodyText } from '@ledgermq/admin/internal';
+import { BodyText, withPriorities } from '@ledgermq/admin/internal';
 import type { MessageQueue } from '@ledgermq/client';
 import { brokersOf, ledgermq, operand, onEach, receiveFrom, settleAt } from '@ledgermq/client/internal';
 import { storedMessage } from '@ledgermq/client/internal';
 import { countOf, groupBy } from '@ledgermq/platform/internal';
 import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
-import type { Lease, ReceivedMessage } from '@ledgermq/protocol/internal';
+import { JobProperty, type Lease, type ReceivedMessage } from '@ledgermq/protocol/internal';
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Static } from 'typebox';
 import { Problem } from '../../errors.ts';
 import { encodingOf } from '../messages/body.ts';
-import { contentOf, restoredContent } from '../messages/masking.ts';
+import { contentOf, restoredContent, shownJobFields } from '../messages/masking.ts';
 import { isNewTopic, previewReceive, previewSend } from '../messages/previews.ts';
-import { PROPERTY_GROWTH } from '../messages/summary.ts';
+import { contentFlags, flagsOf, PROPERTY_GROWTH } from '../messages/summary.ts';
 import { MEMORY_WAIT_MS, noMemory } from '../request-memory.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
@@ -34,9 +34,7 @@ const UNREADABLE_BYTES = RECEIVED_BYTES_MAX / 8;
 const FIRST_PAUSE_MS = 25;
 const PAUSE_MS_MAX = 250;
 const JOIN_MS_MAX = 250;
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-/** Longer bodies and lists are left out of the command. */
-const COMMAND_CHARS_MAX = 1_000;
+const LEVELS_WAIT_MS = 250;
 const TRAFFIC = { query: ChangeQuery, isTraffic: true } as const;
 const SETTLING: Readonly<Record<NonNullable<Settle['action']>, string>> = {
   acknowledge: 'acknowledges',
@@ -60,11 +58,12 @@ export const messagingRoutes: readonly Route[] = [
     async handle(call) {
       const { params, query, body: message, caller, signal } = call;
       const [{ topic }, { dryRun = false }] = [params, query];
-      const { body, encoding = 'utf8', tag, keys, shardingKey, brokerName, delayMs } = message;
-      if (encoding === 'base64' && !BASE64.test(body))
-        throw new Problem('invalid-request', 'body is not base64');
+      const { tag, keys, shardingKey, deduplicationKey, brokerName, delayMs } = message;
       if (brokerName !== undefined && shardingKey !== undefined)
         throw new Problem('invalid-request', 'give brokerName or shardingKey, not both');
+      // Only the broker group that has seen a key can recognise it.
+      if (brokerName !== undefined && deduplicationKey !== undefined)
+        throw new Problem('invalid-request', 'give brokerName or deduplicationKey, not both');
       const { isRestored, ...content } = await restoredContent(call, message);
       const size = countOf(content.body.length, 'byte');
       const stores = `stores a new ${(delayMs ?? 0) > 0 ? 'delayed ' : ''}message of ${size}`;
@@ -74,31 +73,44 @@ export const messagingRoutes: readonly Route[] = [
       const command = isRestored ? null : sendCommand(topic, message);
       if (dryRun) {
         const { isNew, readers, warnings } = await previewSend(call, topic);
-        return { dryRun, effect: effect(isNew) + readers, warnings, command };
+        const unless = deduplicationKey === undefined ? '' : ', unless it is a duplicate';
+        return { dryRun, effect: effect(isNew) + readers + unless, warnings, command };
       }
       const isNew = await isNewTopic(call, topic);
       const warnings = isNew
         ? [`there was no topic ${topic}; check the name, because the send has created it`]
         : [];
-      const { messageQueue, msgId, offsetMsgId, queueOffset, sendStatus, attempts } =
-        await caller.producer.send(
-          {
-            topic,
-            ...content,
-            tags: tag,
-            keys,
-            shardingKey,
-            delayTimeMs: delayMs,
-          },
-          {
-            signal,
-            messageQueueSelector:
-              brokerName === undefined ? undefined : (queues) => queueOf(queues, brokerName),
-          },
-        );
+      const {
+        messageQueue,
+        msgId,
+        offsetMsgId,
+        queueOffset,
+        sendStatus,
+        attempts,
+        duplicate = false,
+      } = await caller.producer.send(
+        {
+          topic,
+          ...content,
+          tags: tag,
+          keys,
+          shardingKey,
+          priority: await priorityOf(call, topic, message),
+          deduplicationKey,
+          delayTimeMs: delayMs,
+        },
+        {
+          signal,
+          messageQueueSelector:
+            brokerName === undefined ? undefined : (queues) => queueOf(queues, brokerName),
+        },
+      );
       return {
         ...{ msgId, offsetMsgId, brokerName: messageQueue.brokerName, queueId: messageQueue.queueId },
-        ...{ queueOffset, sendStatus, attempts, dryRun, effect: effect(isNew), warnings, command },
+        ...{ queueOffset, sendStatus, attempts, duplicate, dryRun, warnings, command },
+        effect: duplicate
+          ? `stores nothing, because ${topic} has had a message with this key`
+          : effect(isNew),
       };
     },
   }),
@@ -270,6 +282,7 @@ async function itemOf(
   const item = {
     receipt: [queueId, queueOffset, lease, Buffer.from(brokerName).toString('base64url')].join('.'),
     ...{ attempt, msgId, brokerName, queueId, queueOffset, storedAt: storeTimestamp, tag: tags, keys },
+    ...shownJobFields(message, display),
     properties,
     // It is a string once the response is encoded.
     body: body && (BodyText.of(body, encoding) as string),
@@ -294,14 +307,28 @@ function queueOf(queues: readonly MessageQueue[], brokerName: string): MessageQu
   return queue;
 }
 
+/** In a topic with priorities, the queue that is chosen for `brokerName` would become the priority of a message that has none. */
+async function priorityOf({ caller }: Call, topic: string, message: NewMessage): Promise<number | undefined> {
+  const { priority, brokerName, properties = {} } = message;
+  if (priority !== undefined || brokerName === undefined || JobProperty.PRIORITY in properties)
+    return priority;
+  const asking = withPriorities(caller.admin, [{ topic, brokerName, queueId: 0 }]).then(
+    ([lowest]) => lowest?.priority ?? undefined,
+    () => undefined,
+  );
+  // The send must not wait for an election twice.
+  return Promise.race([asking, delay(LEVELS_WAIT_MS, undefined, { ref: false })]);
+}
+
 function sendCommand(topic: string, message: NewMessage): string | null {
-  const { body, encoding, tag, keys = [], properties = {}, shardingKey, delayMs } = message;
-  if (encoding === 'base64' || body.length > COMMAND_CHARS_MAX || shardingKey !== undefined) return null;
+  const { shardingKey, deduplicationKey, delayMs } = message;
+  const content = contentFlags(message);
+  if (content === null || shardingKey !== undefined) return null;
+  const delayed = delayMs === undefined ? undefined : `${delayMs / 1_000}s`;
   return ledgermq(
-    ...['send', operand(topic), '--body', body],
-    ...(tag === undefined ? [] : ['--tag', tag]),
-    ...(keys.length === 0 ? [] : ['--keys', keys.join(' ')]),
-    ...Object.entries(properties).flatMap(([name, value]) => ['--property', `${name}=${value}`]),
-    ...(delayMs === undefined ? [] : ['--delay', `${delayMs / 1_000}s`]),
+    'send',
+    operand(topic),
+    ...content,
+    ...flagsOf({ 'deduplication-key': deduplicationKey, delay: delayed }),
   );
 }

@@ -1,16 +1,21 @@
 import {
   createTopic,
   deleteTopic,
+  featuresOf,
   groupActivity,
   QUEUES_PER_BROKER,
   unlessDenied,
   updateTopic,
+  type TopicSettings,
 } from '@ledgermq/admin/internal';
 import { brokersOf, ledgermq, operand } from '@ledgermq/client/internal';
 import { mapConcurrently } from '@ledgermq/client/internal';
 import type { TopicOnBroker, DetailedTopicStats } from '@ledgermq/client/internal';
+import { durationArgument } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
 import { reserveTimeMs } from '@ledgermq/protocol/internal';
+import { Problem } from '../../errors.ts';
+import { flagsOf } from '../messages/summary.ts';
 import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
 import { perform } from '../perform.ts';
 import { route, type Call, type Route } from '../route.ts';
@@ -25,6 +30,11 @@ import {
   TopicUpdate,
 } from '../schemas/topics.ts';
 import type { TopicReader, TopicSummary } from '../schemas/topics.ts';
+
+/** A topic in one broker group. */
+interface Listed extends DetailedTopicStats {
+  readonly places?: readonly TopicOnBroker[];
+}
 
 const AT_ONCE = 50;
 /** Each request reads index files in the event loop of a master. */
@@ -65,14 +75,17 @@ export const topicRoutes: readonly Route[] = [
     method: 'POST',
     path: '/topics',
     id: 'createTopic',
-    summary: 'Create a topic in all broker groups',
+    summary: 'Create a topic in all broker groups, or in one',
     query: ChangeQuery,
     body: NewTopic,
     answer: TopicChange,
     async handle(call) {
-      const { topic, queues = QUEUES_PER_BROKER } = call.body;
-      const done = await perform(call, createTopic(call.caller.admin, topic, { queues }));
-      return { ...done, topic, command: ledgermq('topics', 'create', operand(topic), '--queues', queues) };
+      const { topic, ...given } = call.body;
+      const settings = settingsOf(
+        given.priorityLevels === undefined ? { queues: QUEUES_PER_BROKER, ...given } : given,
+      );
+      const done = await perform(call, createTopic(call.caller.admin, topic, settings));
+      return { ...done, topic, command: changeCommand('create', topic, settings) };
     },
   }),
   route({
@@ -98,6 +111,7 @@ export const topicRoutes: readonly Route[] = [
           writable: (config.perm & TopicPerm.write) !== 0,
           retentionMs: reserveTimeMs(config.attributes),
           type: (config.attributes['message.type'] ?? 'UNSPECIFIED').toLowerCase(),
+          ...featuresOf(config),
         })),
         queues: queues.map(
           ({ queue: { brokerName, queueId }, minOffset, maxOffset, lastUpdateTimestamp }) => ({
@@ -114,15 +128,17 @@ export const topicRoutes: readonly Route[] = [
     method: 'PATCH',
     path: '/topics/:topic',
     id: 'updateTopic',
-    summary: 'Change the number of queues of a topic',
+    summary: 'Change the queues, priority levels, deduplication window or placement of a topic',
     params: TopicPath,
     query: ChangeQuery,
     body: TopicUpdate,
     answer: TopicChange,
     async handle(call) {
-      const [{ topic }, { queues }] = [call.params, call.body];
-      const done = await perform(call, updateTopic(call.caller.admin, topic, { queues }));
-      return { ...done, topic, command: ledgermq('topics', 'update', operand(topic), '--queues', queues) };
+      if (Object.keys(call.body).length === 0)
+        throw new Problem('invalid-request', 'give queues, or another setting');
+      const [{ topic }, settings] = [call.params, settingsOf(call.body)];
+      const done = await perform(call, updateTopic(call.caller.admin, topic, settings));
+      return { ...done, topic, command: changeCommand('update', topic, settings) };
     },
   }),
   route({
@@ -140,6 +156,24 @@ export const topicRoutes: readonly Route[] = [
     },
   }),
 ];
+
+function settingsOf({ deduplicationWindowMs, ...settings }: TopicUpdate): TopicSettings {
+  return { ...settings, deduplicationWindow: deduplicationWindowMs };
+}
+
+function changeCommand(verb: 'create' | 'update', topic: string, settings: TopicSettings): string {
+  const { queues, priorityLevels, deduplicationWindow: windowMs, oneBrokerGroup, colocateWith } = settings;
+  const flags = flagsOf({
+    queues: queues?.toString(),
+    'priority-levels': priorityLevels?.toString(),
+    'deduplication-window':
+      typeof windowMs === 'number' ? durationArgument(windowMs) : windowMs === null && 'none',
+    'one-broker-group': oneBrokerGroup,
+    'no-one-broker-group': oneBrokerGroup === false,
+    'colocate-with': colocateWith,
+  });
+  return ledgermq('topics', verb, operand(topic), ...flags);
+}
 
 /** From the broker groups that respond. */
 async function readTopic(
@@ -161,24 +195,29 @@ async function readTopic(
 }
 
 /** For each broker group, the statistics of each topic; null where the user may not see them. */
-async function statsOfAll(
-  { caller, gaps }: Call,
-  topics: readonly string[],
-): Promise<(DetailedTopicStats | null)[][]> {
+async function statsOfAll({ caller, gaps }: Call, topics: readonly string[]): Promise<(Listed | null)[][]> {
   const refused = (error: unknown): null => {
     unlessDenied(error);
     gaps.add({ source: 'some topics', reason: 'their figures need the permission Get' });
     return null;
   };
-  const ofBroker = (name: string): Promise<(DetailedTopicStats | null)[]> =>
-    mapConcurrently(topics, STATS_AT_ONCE, (topic) =>
-      caller.admin.topics.detailedStats(topic, [name]).catch(refused),
-    );
+  const read = async (topic: string, name: string): Promise<Listed> => {
+    const stats = await caller.admin.topics.detailedStats(topic, [name]);
+    return stats.queues.length === 0
+      ? stats
+      : { ...stats, places: await caller.admin.topics.find(topic, [name]) };
+  };
+  const ofBroker = (name: string): Promise<(Listed | null)[]> =>
+    mapConcurrently(topics, STATS_AT_ONCE, (topic) => read(topic, name).catch(refused));
   return (await gaps.optional('brokers', () => gaps.fromBrokers(ofBroker))) ?? [];
 }
 
-function summaryOf(call: Call, topic: string, stats: readonly DetailedTopicStats[]): TopicSummary {
-  const details = detailsOf(call, stats);
+function summaryOf(call: Call, topic: string, stats: readonly Listed[]): TopicSummary {
+  const [first] = stats.flatMap(({ places = [] }) => places);
+  const details = {
+    ...detailsOf(call, stats),
+    features: first === undefined ? null : featuresOf(first.config),
+  };
   if (stats.length === 0)
     return { topic, queues: null, messages: null, storedEver: null, lastMessageAt: null, ...details };
   const last = Math.max(...stats.map(({ lastUpdateTimestamp }) => lastUpdateTimestamp ?? 0));

@@ -1,3 +1,4 @@
+import { LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, GroupName, input, nullable, page, PAGING } from './common.ts';
 import { SEARCH, text, time, TopicName } from './common.ts';
@@ -39,6 +40,7 @@ export const GroupQueue = Type.Object(
     topic: Type.String(),
     brokerName: Type.String(),
     queueId: count('From 0 in each broker group.'),
+    priority: nullable(count('The level that the queue stands for; null unless its topic has priorities.')),
     holder: nullable(text('The member that reads it or, with leases, has its oldest message.')),
     ordered: flag('Whether the holder consumes it in order.'),
     nextOffset: count('Of the first message that the group has not consumed.'),
@@ -70,8 +72,31 @@ export const GroupMember = Type.Object(
 );
 export type GroupMember = Static<typeof GroupMember>;
 
+const limit = (description: string) => Type.Integer({ description, minimum: 1, maximum: LIMIT_COUNT_MAX });
+const Concurrency = nullable(limit('Messages that all consumers may have on lease at once. Null: no limit.'));
+const Rate = nullable(
+  input({
+    count: limit('Deliveries to all consumers in any period.'),
+    periodMs: Type.Integer({ minimum: RATE_PERIOD_MS.min, maximum: RATE_PERIOD_MS.max, examples: [1_000] }),
+  }),
+);
+const PriorityFactor = Type.Integer({
+  description:
+    'The percentage of receives that begin at the highest priority. The others take the levels in turn.',
+  minimum: 0,
+  maximum: 100,
+});
+
+export const TopicLimits = Type.Object(
+  { topic: Type.String(), concurrency: Concurrency, rate: Rate },
+  { title: 'TopicLimits' },
+);
+export type TopicLimits = Static<typeof TopicLimits>;
+
 export const Group = answer('Group', {
   ...FIGURES,
+  limits: Type.Array(TopicLimits),
+  priorityFactor: PriorityFactor,
   passed: count(
     'The messages that it is done with, or began after. Its increase is the rate at which it consumes.',
   ),
@@ -93,7 +118,20 @@ export const Group = answer('Group', {
 });
 export type Group = Static<typeof Group>;
 
-export const GroupUpdate = input({ paused: Type.Boolean() });
+export const GroupUpdate = input({
+  paused: Type.Optional(Type.Boolean()),
+  limits: Type.Optional(
+    Type.Array(
+      input({ topic: TopicName, concurrency: Type.Optional(Concurrency), rate: Type.Optional(Rate) }),
+      {
+        description: 'A limit that is not given keeps its value, and null removes it.',
+        minItems: 1,
+        maxItems: 64,
+      },
+    ),
+  ),
+  priorityFactor: Type.Optional(PriorityFactor),
+});
 export type GroupUpdate = Static<typeof GroupUpdate>;
 
 export const GroupChange = answer('GroupChange', { ...CHANGE, group: Type.String() });

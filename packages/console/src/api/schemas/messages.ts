@@ -122,8 +122,18 @@ const Property = Type.Object({
   masked: flag('Whether `value` is a mask.'),
 });
 
+/** The fields of a message that come from its properties. */
+export const JOB = {
+  priority: nullable(count('With which it was sent.')),
+  deduplicationKey: nullable(text('By which its topic recognises duplicates.')),
+  schedule: nullable(
+    Type.Object({ name: text('Of the schedule that has sent it.'), plannedAt: time('Its planned time.') }),
+  ),
+};
+
 export const Message = answer('Message', {
   ...SUMMARY,
+  ...JOB,
   bornAt: time('When it was sent, by the clock of the producer.'),
   bornHost: Type.String(),
   shardingKey: nullable(Type.String()),

@@ -12,7 +12,7 @@ import {
   time,
   TopicName,
 } from './common.ts';
-import { MessageId } from './messages.ts';
+import { JOB, MessageId } from './messages.ts';
 
 const DAY_MS = 86_400_000;
 const Encoding = Type.Enum(['utf8', 'base64'], { description: 'Of `body`.' });
@@ -20,7 +20,8 @@ const word = (description: string) => Type.String({ description, minLength: 1, m
 const ms = (description: string, minimum: number, maximum: number) =>
   Type.Optional(Type.Integer({ description, minimum, maximum }));
 
-export const NewMessage = input({
+/** The fields of a message that a schedule can have too. */
+export const CONTENT = {
   body: Type.String({
     description: 'Send JSON as a string, with its quotes escaped.',
     minLength: 1,
@@ -31,6 +32,23 @@ export const NewMessage = input({
   keys: Type.Optional(Type.Array(word('By which the message can be found.'), { maxItems: 32 })),
   properties: Type.Optional(Type.Record(Type.String(), Type.String(), { maxProperties: 128 })),
   shardingKey: Type.Optional(word('Messages with the same one go to the same queue, in order.')),
+  priority: Type.Optional(
+    Type.Integer({
+      description:
+        'Higher ones are delivered first. The topic needs `priorityLevels`; a number above its highest level counts as that.',
+      minimum: 0,
+      maximum: 2 ** 31 - 1,
+    }),
+  ),
+};
+
+export const NewMessage = input({
+  ...CONTENT,
+  deduplicationKey: Type.Optional(
+    word(
+      'Within its `deduplicationWindowMs`, the topic stores one message with this key, so the request may be repeated.',
+    ),
+  ),
   brokerName: Type.Optional(BrokerName),
   delayMs: ms('Deliver it after this time.', 0, 366 * DAY_MS),
   copyOf: Type.Optional(
@@ -50,6 +68,9 @@ const Sent = Type.Object({
   queueOffset: Type.Integer({ description: 'Means nothing for a delayed message.' }),
   sendStatus: text('`SEND_OK`, unless a fixed master could not wait for its disk or its slave.'),
   attempts: count('More than one after a failover. The message is stored once.'),
+  duplicate: flag(
+    'True if it was not stored, because another message had its `deduplicationKey`. The place and `offsetMsgId` are then those of the other.',
+  ),
 });
 
 /** A dry run has only the fields of a change. */
@@ -88,6 +109,7 @@ export const ReceivedMessage = Type.Object(
     storedAt: time('When it was stored.'),
     tag: nullable(Type.String()),
     keys: Type.Array(Type.String()),
+    ...JOB,
     properties: Type.Record(Type.String(), Type.String()),
     body: nullable(text('Null if it cannot be decompressed, or cannot be masked.')),
     encoding: Encoding,

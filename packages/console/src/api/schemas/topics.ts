@@ -1,3 +1,5 @@
+import { PRIORITY_LEVELS_MAX } from '@ledgermq/client/internal';
+import { DEDUPLICATION_WINDOW_MS_MAX } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
 import { text, time, TopicName } from './common.ts';
@@ -22,7 +24,15 @@ const DETAILS = {
     }),
   ),
   oldestMessageAt: nullable(time('When the oldest message was stored.')),
-  type: nullable(text('The messages that gRPC clients may send, such as `fifo` or `unspecified`.')),
+  type: nullable(
+    text('The messages that gRPC clients may send, such as `fifo`, `priority` or `unspecified`.'),
+  ),
+};
+
+const FEATURES = {
+  oneBrokerGroup: flag('Whether it stays in one broker group.'),
+  priorityLevels: nullable(count('Null if it has no priorities. Queue 0 is the lowest level.')),
+  deduplicationWindowMs: nullable(count('For how long it remembers a key; null if it takes none.')),
 };
 
 export const TopicSummary = Type.Object(
@@ -33,6 +43,7 @@ export const TopicSummary = Type.Object(
     storedEver: nullable(count(STORED_EVER)),
     lastMessageAt: nullable(time('When the newest message was stored.')),
     ...DETAILS,
+    features: nullable(Type.Object(FEATURES, { description: 'In its first broker group.' })),
   },
   { title: 'TopicSummary' },
 );
@@ -80,7 +91,8 @@ export const Topic = answer('Topic', {
       retentionMs: nullable(
         count('Age at which messages expire; null for the retention of the broker group.'),
       ),
-      type: text('The messages that gRPC clients may send, such as `fifo` or `unspecified`.'),
+      type: text('The messages that gRPC clients may send, such as `fifo`, `priority` or `unspecified`.'),
+      ...FEATURES,
     }),
   ),
   queues: Type.Array(TopicQueue, { description: 'The first 2,000.' }),
@@ -90,13 +102,42 @@ export type Topic = Static<typeof Topic>;
 
 const queues = Type.Integer({ description: 'Queues in each broker group.', minimum: 1, maximum: 1_024 });
 
+const SETTINGS = {
+  queues: Type.Optional(queues),
+  priorityLevels: Type.Optional(
+    Type.Integer({
+      description:
+        'Messages have a `priority` below this number. Each level is a queue, so this replaces `queues`.',
+      minimum: 2,
+      maximum: PRIORITY_LEVELS_MAX,
+    }),
+  ),
+  deduplicationWindowMs: Type.Optional(
+    nullable(
+      Type.Integer({
+        description: 'For how long it remembers a `deduplicationKey`. With null it takes no keys.',
+        minimum: 1_000,
+        maximum: DEDUPLICATION_WINDOW_MS_MAX,
+      }),
+    ),
+  ),
+  oneBrokerGroup: Type.Optional(
+    flag(
+      'Keeps all queues in one broker group. The default for a new topic with priorities or deduplication.',
+    ),
+  ),
+  colocateWith: Type.Optional(
+    Type.String({ ...TopicName, description: 'Keeps it in the one broker group of this topic.' }),
+  ),
+};
+
 export const NewTopic = input({
   topic: Type.String({ ...TopicName, maxLength: 127 }),
-  queues: Type.Optional(queues),
+  ...SETTINGS,
 });
 export type NewTopic = Static<typeof NewTopic>;
 
-export const TopicUpdate = input({ queues });
+export const TopicUpdate = input(SETTINGS);
 export type TopicUpdate = Static<typeof TopicUpdate>;
 
 export const TopicChange = answer('TopicChange', {

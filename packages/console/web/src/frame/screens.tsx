@@ -12,6 +12,7 @@ import { LogEntriesScreen } from '../screens/lookups/log-entries.tsx';
 import { MessageScreen } from '../screens/messages/message.tsx';
 import { MessagesScreen } from '../screens/messages/messages.tsx';
 import { NowScreen } from '../screens/now/now.tsx';
+import { SchedulesScreen } from '../screens/schedules/schedules.tsx';
 import { TopicScreen } from '../screens/topics/topic.tsx';
 import { TopicsScreen } from '../screens/topics/topics.tsx';
 import { WaitingScreen } from '../screens/waiting/waiting.tsx';
@@ -40,6 +41,7 @@ export const SCREENS: readonly Screen[] = [
     One: GroupLettersScreen,
   },
   { path: 'waiting', title: 'Waiting', icon: 'waiting', All: WaitingScreen },
+  { path: 'schedules', title: 'Schedules', icon: 'schedules', All: SchedulesScreen },
   { path: 'changes', title: 'Changes', icon: 'changes', All: ChangesScreen },
 ];
 

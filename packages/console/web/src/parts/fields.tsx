@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useId } from 'preact/hooks';
+import { useId, useState } from 'preact/hooks';
 
 export function Field({
   label,
@@ -40,6 +40,23 @@ export function Choices<Value extends string>({
       ))}
     </div>
   );
+}
+
+interface Bound {
+  readonly value: string;
+  readonly onInput: (event: { readonly currentTarget: { readonly value: string } }) => void;
+}
+
+/** The texts of some inputs, the attributes that bind an input to one of them, and a way to change several. */
+export function useFields<Name extends string>(
+  initial: Record<Name, string>,
+): [Record<Name, string>, (name: Name) => Bound, (changes: Partial<Record<Name, string>>) => void] {
+  const [fields, setFields] = useState(initial);
+  const bound = (name: Name): Bound => ({
+    value: fields[name],
+    onInput: ({ currentTarget: { value } }) => setFields((before) => ({ ...before, [name]: value })),
+  });
+  return [fields, bound, (changes) => setFields((before) => ({ ...before, ...changes }))];
 }
 
 /** Keeps the browser from sending a form, and passes on a reader of its fields. */

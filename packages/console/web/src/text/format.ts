@@ -50,6 +50,12 @@ export function duration(ms: number | null | undefined): string {
   return `${number(seconds / size)} ${unit}`;
 }
 
+/** For a setting, which must not be rounded. */
+export function exactDuration(ms: number): string {
+  const [size, unit] = UNITS.find(([one]) => ms % (one * 1000) === 0) ?? [1, 's'];
+  return `${ms / 1000 / size} ${unit}`;
+}
+
 export function relative(time: number, now: number): string {
   if (Math.abs(time - now) < 1500) return 'just now';
   return time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;

@@ -36,6 +36,11 @@ export function GroupQueues({ queues }: { readonly queues: readonly GroupQueue[]
       columns={[
         { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
         { title: 'Queue', cell: ({ brokerName, queueId }) => `${brokerName} / ${queueId}` },
+        queues.some(({ priority }) => priority !== null) && {
+          title: 'Priority',
+          kind: 'number',
+          cell: ({ priority }) => number(priority),
+        },
         { title: 'Held by', kind: 'rest', secondary: true, cell: Holder },
         {
           title: 'Next offset',

@@ -16,6 +16,7 @@ import { Shown } from '../../parts/shown.tsx';
 import { duration, number, sum, UNKNOWN } from '../../text/format.ts';
 import { clearsAt } from './clearing.ts';
 import { AttemptsCard, UnfinishedCard } from './group-deliveries.tsx';
+import { LimitsCard, LimitsDialog } from './group-limits.tsx';
 import { GroupMembers } from './group-members.tsx';
 import { GroupQueues } from './group-queues.tsx';
 import { GroupState } from './group-table.tsx';
@@ -44,6 +45,15 @@ function Actions({ group }: { readonly group: Group }): VNode {
           {(close) => <ResetDialog group={name} topics={topics} onClose={close} />}
         </DialogButton>
       )}
+      <DialogButton label="Limits">
+        {(close) => (
+          <LimitsDialog
+            group={group}
+            topics={topics.filter((topic) => !topic.startsWith('%RETRY%'))}
+            onClose={close}
+          />
+        )}
+      </DialogButton>
       <ChangeButton
         label={toggle}
         title={`${toggle} ${name}`}
@@ -102,12 +112,16 @@ function Details({ group }: { readonly group: Group }): VNode {
         <Figure label="In flight" value={sum(group.inFlight, partial)} />
         <Figure label="To retry" value={sum(group.waitingForRetry, partial)} />
         <Figure label="Retries allowed" value={number(group.retries)} />
+        {group.priorityFactor < 100 && (
+          <Figure label="Priority factor" value={group.priorityFactor} unit="%" />
+        )}
       </dl>
       {findings.length > 0 && (
         <Card title="Needs attention">
           <FindingList findings={findings} />
         </Card>
       )}
+      {group.limits.length > 0 && <LimitsCard limits={group.limits} />}
       <UnfinishedCard deliveries={deliveries} />
       {!group.broadcasting && <GroupTrend group={group} />}
       <div class="columns">

@@ -22,7 +22,7 @@ function propertiesOf({ properties }: Message, ofSystem: boolean): Fact[] {
 }
 
 function Properties({ message }: { readonly message: Message }): VNode {
-  const { topic, storedIn, brokerName, queueId, queueOffset, keys } = message;
+  const { topic, storedIn, brokerName, queueId, queueOffset, keys, schedule } = message;
   const [own, system] = [propertiesOf(message, false), propertiesOf(message, true)];
   return (
     <div class="padded stack">
@@ -32,6 +32,17 @@ function Properties({ message }: { readonly message: Message }): VNode {
           ['Tag', message.tag],
           ['Keys', keys.length > 0 && keys.join(' ')],
           ['Sharding key', message.shardingKey],
+          ['Priority', message.priority],
+          ['Deduplication key', message.deduplicationKey],
+          [
+            'Schedule',
+            schedule !== null && (
+              <>
+                <a href={href(['schedules'], { topic, search: schedule.name })}>{schedule.name}</a>, planned
+                for <Moment time={schedule.plannedAt} />
+              </>
+            ),
+          ],
           [
             'Sent',
             <>

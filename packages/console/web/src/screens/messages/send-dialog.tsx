@@ -1,15 +1,14 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Message, NewMessage, SentMessage } from '../../data/api.ts';
 import type { Outcome } from '../../data/http.ts';
 import { locate } from '../../data/route.ts';
 import { ChangeDialog } from '../../parts/change.tsx';
-import { Field } from '../../parts/fields.tsx';
+import { Field, useFields } from '../../parts/fields.tsx';
 import { isText, MaskHint } from './body.tsx';
 
 interface SendProps {
   readonly topic: string;
-  /** Fills the fields. Its properties and its sharding key are sent along. */
+  /** Fills the fields. Its properties and its sharding key are sent along, but not its deduplication key, which would drop the copy. */
   readonly original?: Message;
   readonly onClose: () => void;
 }
@@ -25,7 +24,13 @@ function inheritedFrom({ id, properties, shardingKey, body }: Message): Partial<
   };
 }
 
-function outcomeOf({ brokerName, msgId, sendStatus }: SentMessage): Outcome {
+function outcomeOf({ brokerName, msgId, offsetMsgId, sendStatus, duplicate }: SentMessage): Outcome {
+  if (duplicate === true)
+    return {
+      tone: 'warning',
+      title: 'Not stored',
+      text: `the message \`${offsetMsgId}\` had this deduplication key first`,
+    };
   const text = `${brokerName} has stored the message \`${msgId}\``;
   return sendStatus === 'SEND_OK'
     ? { tone: 'good', title: 'Sent', text }
@@ -33,23 +38,23 @@ function outcomeOf({ brokerName, msgId, sendStatus }: SentMessage): Outcome {
 }
 
 export function SendDialog({ topic, original, onClose }: SendProps): VNode {
-  const [fields, setFields] = useState({
+  const [fields, bound] = useFields({
     body: original?.body.content ?? '',
     tag: original?.tag ?? '',
     keys: original?.keys.join(' ') ?? '',
     delay: '',
+    priority: String(original?.priority ?? ''),
+    deduplicationKey: '',
   });
-  const bound = (name: keyof typeof fields) => ({
-    value: fields[name],
-    onInput: ({ currentTarget: { value } }: { readonly currentTarget: { readonly value: string } }) =>
-      setFields((before) => ({ ...before, [name]: value })),
-  });
+  const { priority, deduplicationKey } = fields;
   const [tag, delaySeconds] = [fields.tag.trim(), Number(fields.delay)];
   const body: NewMessage = {
     ...(original === undefined ? {} : inheritedFrom(original)),
     body: fields.body,
     keys: fields.keys.split(' ').filter(Boolean),
     ...(tag === '' ? {} : { tag }),
+    ...(priority === '' ? {} : { priority: Number(priority) }),
+    ...(deduplicationKey === '' ? {} : { deduplicationKey }),
     ...(delaySeconds > 0 ? { delayMs: Math.round(delaySeconds * 1000) } : {}),
   };
   return (
@@ -75,6 +80,14 @@ export function SendDialog({ topic, original, onClose }: SendProps): VNode {
         </Field>
         <Field label="Delay in seconds">
           <input type="number" min={0} {...bound('delay')} />
+        </Field>
+      </div>
+      <div class="fields">
+        <Field label="Priority">
+          <input type="number" min={0} {...bound('priority')} />
+        </Field>
+        <Field label="Deduplication key">
+          <input {...bound('deduplicationKey')} />
         </Field>
       </div>
     </ChangeDialog>

@@ -3,11 +3,13 @@ import { useState } from 'preact/hooks';
 import type { NewTopic, Topic, TopicChange, TopicUpdate } from '../../data/api.ts';
 import { go, href, locate } from '../../data/route.ts';
 import { ChangeDialog } from '../../parts/change.tsx';
-import { Field } from '../../parts/fields.tsx';
+import { Choices, Field, useFields } from '../../parts/fields.tsx';
 import { Facts } from '../../parts/layout.tsx';
 import { number } from '../../text/format.ts';
 
 const NAMED_MAX = 12;
+const SECONDS = { min: 1, max: 30 * 86_400 };
+const PLACEMENTS = { all: 'In all broker groups', one: 'In one', with: 'With another topic' } as const;
 
 export function Affected({ messages, groups }: TopicChange): VNode {
   const more = groups.length > NAMED_MAX ? ` and ${number(groups.length - NAMED_MAX)} more` : '';
@@ -21,69 +23,106 @@ export function Affected({ messages, groups }: TopicChange): VNode {
   );
 }
 
-function QueuesField({
-  value,
-  onInput,
-}: {
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-}): VNode {
-  return (
-    <Field label="Queues in each broker group">
-      <input
-        type="number"
-        min={1}
-        max={1024}
-        required
-        value={value}
-        onInput={(event) => onInput(event.currentTarget.value)}
-      />
-    </Field>
-  );
+function windowOf(seconds: string): number | null {
+  return seconds === '' ? null : Math.round(Number(seconds) * 1000);
 }
 
 export function CreateTopicDialog({ onClose }: { readonly onClose: () => void }): VNode {
-  const [topic, setTopic] = useState('');
-  const [queues, setQueues] = useState('4');
-  const body: NewTopic = { topic, queues: Number(queues) };
+  const [fields, bound] = useFields({ topic: '', queues: '4', levels: '', window: '', colocateWith: '' });
+  const [chosen, setChosen] = useState<keyof typeof PLACEMENTS | null>(null);
+  const { queues, levels, window } = fields;
+  const [topic, colocateWith] = [fields.topic.trim(), fields.colocateWith.trim()];
+  const usual = levels + window === '' ? 'all' : 'one';
+  const placement = chosen ?? usual;
+  const body: NewTopic = {
+    topic,
+    ...(levels === '' ? { queues: Number(queues) } : { priorityLevels: Number(levels) }),
+    ...(window === '' ? {} : { deduplicationWindowMs: windowOf(window) }),
+    ...(placement === 'with'
+      ? { colocateWith }
+      : placement !== usual && { oneBrokerGroup: placement === 'one' }),
+  };
+  const isComplete = topic !== '' && queues + levels !== '' && (placement !== 'with' || colocateWith !== '');
   return (
     <ChangeDialog<TopicChange>
       title="Create a topic"
       confirm="Create the topic"
-      change={topic === '' || queues === '' ? null : { method: 'POST', path: 'topics', body }}
+      change={isComplete ? { method: 'POST', path: 'topics', body } : null}
       onDone={() => go(href(['topics', topic]))}
       onClose={onClose}
     >
       <div class="fields">
         <Field label="Name (letters, digits, - and _)">
-          <input required value={topic} onInput={(event) => setTopic(event.currentTarget.value.trim())} />
+          <input required {...bound('topic')} />
         </Field>
-        <QueuesField value={queues} onInput={setQueues} />
+        <Field label="Queues in each broker group">
+          <input type="number" min={1} max={1024} required disabled={levels !== ''} {...bound('queues')} />
+        </Field>
       </div>
+      <div class="fields">
+        <Field label="Priority levels">
+          <input type="number" min={2} max={256} placeholder="none" {...bound('levels')} />
+        </Field>
+        <Field label="Deduplication window in seconds">
+          <input type="number" {...SECONDS} placeholder="none" {...bound('window')} />
+        </Field>
+      </div>
+      <Choices label="Placement" choices={PLACEMENTS} value={placement} onChange={setChosen} />
+      {placement === 'with' && (
+        <Field label="The other topic">
+          <input required {...bound('colocateWith')} />
+        </Field>
+      )}
     </ChangeDialog>
   );
 }
 
-export function QueuesDialog({
-  topic,
-  onClose,
-}: {
+interface UpdateProps {
   readonly topic: Topic;
   readonly onClose: () => void;
-}): VNode {
-  const [queues, setQueues] = useState(
-    String(Math.max(1, ...topic.brokers.map(({ writeQueues }) => writeQueues))),
-  );
-  const body: TopicUpdate = { queues: Number(queues) };
+}
+
+export function hasPriorities({ brokers }: Topic): boolean {
+  return brokers.some(({ priorityLevels }) => priorityLevels !== null);
+}
+
+/** In a topic with priorities, the queues are its levels. */
+export function QueuesDialog({ topic, onClose }: UpdateProps): VNode {
+  const [{ queues }, bound] = useFields({
+    queues: String(Math.max(1, ...topic.brokers.map(({ writeQueues }) => writeQueues))),
+  });
+  const isLevels = hasPriorities(topic);
+  const what = isLevels ? 'priority levels' : 'queues';
+  const body: TopicUpdate = isLevels ? { priorityLevels: Number(queues) } : { queues: Number(queues) };
   return (
     <ChangeDialog<TopicChange>
-      title={`Change the queues of ${topic.topic}`}
-      confirm="Change the queues"
+      title={`Change the ${what} of ${topic.topic}`}
+      confirm={`Change the ${what}`}
       change={queues === '' ? null : { method: 'PATCH', path: locate(['topics', topic.topic]), body }}
       details={Affected}
       onClose={onClose}
     >
-      <QueuesField value={queues} onInput={setQueues} />
+      <Field label={isLevels ? 'Priority levels' : 'Queues in each broker group'}>
+        <input type="number" min={1} max={1024} required {...bound('queues')} />
+      </Field>
+    </ChangeDialog>
+  );
+}
+
+export function DeduplicationDialog({ topic, onClose }: UpdateProps): VNode {
+  const windowMs = topic.brokers[0]?.deduplicationWindowMs ?? null;
+  const [{ window }, bound] = useFields({ window: windowMs === null ? '' : String(windowMs / 1000) });
+  const body: TopicUpdate = { deduplicationWindowMs: windowOf(window) };
+  return (
+    <ChangeDialog<TopicChange>
+      title={`Change the deduplication of ${topic.topic}`}
+      confirm="Change the window"
+      change={{ method: 'PATCH', path: locate(['topics', topic.topic]), body }}
+      onClose={onClose}
+    >
+      <Field label="Deduplication window in seconds">
+        <input type="number" {...SECONDS} placeholder="none" {...bound('window')} />
+      </Field>
     </ChangeDialog>
   );
 }

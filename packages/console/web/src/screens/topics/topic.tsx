@@ -15,12 +15,12 @@ import { Empty } from '../../parts/notices.tsx';
 import { PagedTable } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { duration, number, rate, sum, UNKNOWN } from '../../text/format.ts';
+import { duration, exactDuration, number, rate, sum, UNKNOWN } from '../../text/format.ts';
 import { SendDialog } from '../messages/send-dialog.tsx';
 import { LatestMessages } from './latest-messages.tsx';
 import { SendersCard } from './senders.tsx';
 import { sizeOf } from './size.ts';
-import { Affected, QueuesDialog } from './topic-dialogs.tsx';
+import { Affected, DeduplicationDialog, hasPriorities, QueuesDialog } from './topic-dialogs.tsx';
 
 function readersOf(topic: Topic | null): string[] {
   return topic?.groups.map(({ group }) => group) ?? [];
@@ -78,6 +78,18 @@ function Figures({
       {brokers.some(({ type }) => type !== 'unspecified') && (
         <Figure label="Type" value={all(({ type }) => type)} />
       )}
+      {hasPriorities(topic) && (
+        <Figure label="Priority levels" value={all(({ priorityLevels }) => number(priorityLevels))} />
+      )}
+      {brokers.some(({ deduplicationWindowMs }) => deduplicationWindowMs !== null) && (
+        <Figure
+          label="Deduplication"
+          value={all(({ deduplicationWindowMs: ms }) => (ms === null ? 'none' : exactDuration(ms)))}
+        />
+      )}
+      {brokers.some(({ oneBrokerGroup }) => oneBrokerGroup) && (
+        <Figure label="Stays in" value={all(({ brokerName }) => brokerName)} />
+      )}
     </dl>
   );
 }
@@ -104,15 +116,16 @@ function Readers({ topic: { groups } }: { readonly topic: Topic }): VNode {
   );
 }
 
-function Queues({ topic: { queues } }: { readonly topic: Topic }): VNode {
+function Queues({ topic }: { readonly topic: Topic }): VNode {
   return (
     <PagedTable
       label="Queues"
       size={8}
-      rows={queues}
+      rows={topic.queues}
       keyOf={({ brokerName, queueId }) => `${brokerName} ${queueId}`}
       columns={[
         { title: 'Queue', cell: ({ brokerName, queueId }) => `${brokerName} / ${queueId}` },
+        hasPriorities(topic) && { title: 'Priority', kind: 'number', cell: ({ queueId }) => queueId },
         {
           title: 'First offset',
           kind: 'number',
@@ -136,11 +149,17 @@ export function TopicScreen({ name }: { readonly name: string }): VNode {
       <Heading title={name} parent={<a href={href(['topics'])}>Topics</a>}>
         {data !== null && (
           <>
+            <a class="button" href={href(['schedules'], { topic: name })}>
+              Schedules
+            </a>
             <DialogButton label="Send a message">
               {(close) => <SendDialog topic={name} onClose={close} />}
             </DialogButton>
-            <DialogButton label="Change queues">
+            <DialogButton label={hasPriorities(data) ? 'Change levels' : 'Change queues'}>
               {(close) => <QueuesDialog topic={data} onClose={close} />}
+            </DialogButton>
+            <DialogButton label="Deduplication">
+              {(close) => <DeduplicationDialog topic={data} onClose={close} />}
             </DialogButton>
             <ChangeButton<TopicChange>
               label="Delete"

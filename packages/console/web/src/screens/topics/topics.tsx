@@ -1,20 +1,20 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Topics } from '../../data/api.ts';
+import type { Topics, TopicSummary } from '../../data/api.ts';
 import { isPartial } from '../../data/partial.ts';
 import { go, hrefWith, locate, useRoute } from '../../data/route.ts';
 import { rateOf, useReadings } from '../../data/trend.ts';
 import { useResource } from '../../data/use-resource.ts';
 import { SameCommand } from '../../parts/command.tsx';
 import { DialogButton } from '../../parts/dialog.tsx';
-import { Card, Heading } from '../../parts/layout.tsx';
+import { Badge, Card, Heading } from '../../parts/layout.tsx';
 import { TopicLink } from '../../parts/links.tsx';
 import { Empty } from '../../parts/notices.tsx';
 import { Filter, Pager, useOffset } from '../../parts/paging.tsx';
 import { Shown } from '../../parts/shown.tsx';
 import { Table } from '../../parts/table.tsx';
 import { Ago } from '../../parts/time.tsx';
-import { countOf, rate, sum, UNKNOWN } from '../../text/format.ts';
+import { countOf, exactDuration, rate, sum, UNKNOWN } from '../../text/format.ts';
 import { sizeOf } from './size.ts';
 import { CreateTopicDialog } from './topic-dialogs.tsx';
 
@@ -22,6 +22,18 @@ import { CreateTopicDialog } from './topic-dialogs.tsx';
 const TOPICS_MS = 10_000;
 /** A rate needs two readings, so the second comes early. */
 const SECOND_MS = 2_000;
+
+function Kind({ type, features }: TopicSummary): VNode {
+  const { priorityLevels = null, deduplicationWindowMs: windowMs = null, oneBrokerGroup } = features ?? {};
+  return (
+    <>
+      {type === 'unspecified' ? <span class="muted">any</span> : (type ?? UNKNOWN)}
+      {priorityLevels !== null && `, ${countOf(priorityLevels, 'level')}`}{' '}
+      {windowMs !== null && <Badge tone="neutral">keys for {exactDuration(windowMs)}</Badge>}{' '}
+      {oneBrokerGroup === true && <Badge tone="neutral">one group</Badge>}
+    </>
+  );
+}
 
 export function TopicsScreen(): VNode {
   const { query } = useRoute();
@@ -71,8 +83,7 @@ export function TopicsScreen(): VNode {
                     {
                       title: 'Type',
                       secondary: true,
-                      cell: ({ type }) =>
-                        type === 'unspecified' ? <span class="muted">any</span> : (type ?? UNKNOWN),
+                      cell: Kind,
                     },
                     {
                       title: 'Queues',
