@@ -26,7 +26,7 @@ export interface ScheduleSummary {
 }
 
 export function scheduleSummary(stored: ScheduleOnBroker): ScheduleSummary {
-  const { message: _, every: everyMs, catchUp: catchUpMs, ...rest } = describeSchedule(stored);
+  const { message: _message, every: everyMs, catchUp: catchUpMs, ...rest } = describeSchedule(stored);
   return { ...rest, everyMs, catchUpMs };
 }
 
