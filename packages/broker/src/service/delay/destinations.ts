@@ -1,4 +1,5 @@
 import { findProperty, MessageProperty, type MessageRecord, type TopicConfig } from '@ledgermq/protocol';
+import { hasPriorities } from '@ledgermq/protocol/internal';
 import { stillExists } from '../../machine/incarnation.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -37,11 +38,16 @@ export function destinationOf(
   return queueId === null ? null : { topic, queueId };
 }
 
-/** The topic may have fewer queues than when the message was sent. Consumers read only those below `readQueueNums`. */
-function queueFor(wanted: number, { readQueueNums, writeQueueNums }: TopicConfig): number | null {
+/**
+ * The topic may have fewer queues than when the message was sent. Consumers read only those below `readQueueNums`. The highest level
+ * takes the place of a removed one.
+ */
+function queueFor(wanted: number, { readQueueNums, writeQueueNums, attributes }: TopicConfig): number | null {
   if (wanted < readQueueNums) return wanted;
   const counts = [readQueueNums, writeQueueNums].filter((count) => count > 0);
-  return counts.length === 0 ? null : wanted % Math.min(...counts);
+  if (counts.length === 0) return null;
+  const count = Math.min(...counts);
+  return hasPriorities(attributes) ? count - 1 : wanted % count;
 }
 
 function valueOf({ properties }: WaitingMessage, name: Buffer): string {
