@@ -29,7 +29,7 @@ export function timingFault(timing: Timing, now: number): string | null {
   // The parser would fill in missing fields, and choose values for H at random.
   if (!/^(@[a-z]+|\S+( \S+){4,5})$/.test(cron))
     return invalid('it needs five fields, or six with seconds first');
-  if (/(^|[ ,])H/i.test(cron)) return invalid('H is not supported');
+  if (/h/i.test(cron.replace(/^@.*|thu/gi, ''))) return invalid('H is not supported');
   try {
     plannedAfter(timing, now);
     return null;
