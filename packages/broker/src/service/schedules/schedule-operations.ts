@@ -128,7 +128,12 @@ export class ScheduleOperations {
         lastAt: lastAt ?? 0,
         changedBy: changedBy.slice(0, machineLimits.nameBytesMax),
       };
-      return this.#putCommand({ ...NEW, ...named, ...declaredIn(move.schedule), ...state }, false);
+      const moved = { ...NEW, ...named, ...declaredIn(move.schedule), ...state };
+      // Its message is not checked: if the topic refuses that now, the schedule moves all the same, and shows the problem.
+      const fault =
+        definitionFault(move.schedule, moved, this.#runs.now()) ??
+        (nextAt > state.lastAt ? null : 'the next planned time must be after the last one');
+      return fault === null ? this.#putCommand(moved, false) : refused('parameter-illegal', fault);
     });
   }
 
@@ -206,22 +211,9 @@ export class ScheduleOperations {
   }
 
   /** Null if the schedule could send its message now. */
-  #refusalOf({ cron, everyMs }: ScheduleDefinition, schedule: Schedule, now: number): Refusal | null {
+  #refusalOf(definition: ScheduleDefinition, schedule: Schedule, now: number): Refusal | null {
     const illegal = (remark: string): Refusal => refused('parameter-illegal', remark);
-    const { min, max } = SCHEDULE_CATCH_UP_MS;
-    if ((schedule.cron === '') === (everyMs === null) || (cron !== null && everyMs !== null))
-      return illegal('a schedule needs either a cron pattern or an interval');
-    if (schedule.catchUpMs < min || schedule.catchUpMs > max)
-      return illegal('the catch-up time must be from a second to a day');
-    if (schedule.body.length === 0 || scheduleBytes(schedule) > SCHEDULE_MESSAGE_BYTES_MAX)
-      return illegal(
-        `the message of a schedule needs a body, and may have ${SCHEDULE_MESSAGE_BYTES_MAX} bytes with its properties`,
-      );
-    if (valueOf(schedule.properties, JobProperty.DEDUPLICATION_KEY) !== null)
-      return illegal(
-        'the message of a schedule cannot have a deduplication key, which would drop its later runs',
-      );
-    const fault = timingFault(schedule, now);
+    const fault = definitionFault(definition, schedule, now);
     if (fault !== null) return illegal(fault);
     const message = this.#runs.check({ ...schedule, nextAt: now });
     if (message.type === 'refused') return message;
@@ -253,6 +245,24 @@ export class ScheduleOperations {
       problem: this.#runs.problemOf(schedule),
     };
   }
+}
+
+/** Null if the definition is valid, whatever its topic. */
+function definitionFault(
+  { cron, everyMs }: ScheduleDefinition,
+  schedule: Schedule,
+  now: number,
+): string | null {
+  const { min, max } = SCHEDULE_CATCH_UP_MS;
+  if ((schedule.cron === '') === (everyMs === null) || (cron !== null && everyMs !== null))
+    return 'a schedule needs either a cron pattern or an interval';
+  if (schedule.catchUpMs < min || schedule.catchUpMs > max)
+    return 'the catch-up time must be from a second to a day';
+  if (schedule.body.length === 0 || scheduleBytes(schedule) > SCHEDULE_MESSAGE_BYTES_MAX)
+    return `the message of a schedule needs a body, and may have ${SCHEDULE_MESSAGE_BYTES_MAX} bytes with its properties`;
+  if (valueOf(schedule.properties, JobProperty.DEDUPLICATION_KEY) !== null)
+    return 'the message of a schedule cannot have a deduplication key, which would drop its later runs';
+  return timingFault(schedule, now);
 }
 
 function declaredIn({

@@ -22,6 +22,8 @@ const RETRY_MS = 1_000;
 const OUTAGE_LOG_MS = 60_000;
 /** Messages that are proposed and not applied yet. */
 const PENDING_MAX = 1_024;
+const CLOCKS_SET_BACK =
+  'the clocks were set back after its last message, and no planned time is sent twice: to start anew, delete and declare it';
 const BROKER: Caller = {
   connection: OWN_CONNECTION,
   arrivedAt: 0,
@@ -60,9 +62,10 @@ export class ScheduleRuns implements Duty {
     return timers.now() - timers.fromWall(0);
   }
 
-  /** Why its message could not be sent; null if nothing has failed. */
+  /** Why it does not send; null if nothing is wrong. */
   problemOf(schedule: Schedule): string | null {
-    return this.#problems.get(schedule)?.text ?? null;
+    const isAhead = this.#run !== null && schedule.lastAt > this.now() + schedule.catchUpMs;
+    return this.#problems.get(schedule)?.text ?? (isAhead ? CLOCKS_SET_BACK : null);
   }
 
   /** A schedule was created or changed. */
