@@ -111,7 +111,7 @@ function casesOf({ command, needs }: Sample, users: Users): Case[] {
     return [...unknown, line(almighty, 'Super Cluster:DefaultCluster'), line(ROOT, 'executed')];
   return [
     ...unknown,
-    ...needs.map((permission) => line(users.without(permission), permission.replace(',', '/'))),
+    ...needs.map((permission) => line(users.without(permission), permission.replaceAll(',', '/'))),
     ...[users.with(needs, 0), users.with(needs, -1), ROOT].map((who) => line(who, 'executed')),
   ];
 }
@@ -212,7 +212,9 @@ async function outcomeOn(connection: Connection, { command, credentials, expecte
 
 /** Not the end of the log, to which the master adds the time while messages wait. */
 async function stateOf(cluster: SocketCluster, master: Connection, { half }: Stored): Promise<unknown> {
-  const tables = [21, 26, 43, 201, 3005, 3010].map((code) => done(master, code, {}));
+  const tables = [21, 26, 43, 201, 3005, 3010, RequestCode.LEDGERMQ_LIST_SCHEDULES].map((code) =>
+    done(master, code, {}),
+  );
   const queues = ['T', SystemTopic.HALF, SystemTopic.SCHEDULE, SystemTopic.TIMER].map((topic) =>
     done(master, 30, { topic, queueId: '0' }),
   );

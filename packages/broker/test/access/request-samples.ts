@@ -12,6 +12,14 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import {
+  definition,
+  deleteSchedule,
+  moveSchedule,
+  output,
+  putSchedule,
+  steps,
+} from '../conformance/job-samples.ts';
+import {
   ack,
   batchAck,
   changeInvisibleTime,
@@ -149,6 +157,20 @@ function leases(): Sample[] {
   ];
 }
 
+function jobs(): Sample[] {
+  const outputs = [output('T', 'one'), output('V', 'two')];
+  const step = steps([{ queueId: 0, queueOffset: 0, lease: 1, outputs }], 'U');
+  const changes = [putSchedule({ definition: definition() }), deleteSchedule({ topic: 'T', name: 'other' })];
+  const move = moveSchedule({ action: 'release' });
+  return [
+    sample(step.code, [SUB_G, 'Sub Topic:U', PUB_T, 'Pub Topic:V'], step.fields, step.body),
+    ...changes.map(({ code, fields, body }) => sample(code, [PUB_T], fields, body)),
+    sample(RequestCode.LEDGERMQ_GET_SCHEDULES, ['Pub,Sub,Get Topic:T'], { topic: 'T' }),
+    sample(RequestCode.LEDGERMQ_LIST_SCHEDULES, [GET_C]),
+    sample(move.code, 'super', move.fields, move.body),
+  ];
+}
+
 function offsets(): Sample[] {
   const clone = ['Get Group:g', 'Update Group:copy', 'Update Topic:T'];
   return [
@@ -214,7 +236,8 @@ function administration(): Sample[] {
     sample(200, ['Create,Update Group:a'], {}, json({ groupName: 'a' })),
     sample(225, ['Create,Update Group:a', 'Create,Update Group:b'], {}, groups),
     sample(207, ['Delete Group:doomed'], { groupName: 'doomed' }),
-    ...[351, 202, 300].map((code) => sample(code, [GET_T], { topic: 'T' })),
+    sample(351, ['Create,Get Topic:T'], { topic: 'T' }),
+    ...[202, 300].map((code) => sample(code, [GET_T], { topic: 'T' })),
     sample(32_180, ['Pub,Sub Topic:T'], { topic: 'T' }),
     sample(32_181, [SUB_G], { consumerGroup: 'g' }),
     ...[352, 343].map((code) => sample(code, [GET_G], { group: 'g' })),
@@ -286,6 +309,7 @@ export function samples(stored: Stored): readonly Sample[] {
     ...sends(stored),
     ...offsets(),
     ...leases(),
+    ...jobs(),
     ...clients(stored),
     ...administration(),
     ...users(),

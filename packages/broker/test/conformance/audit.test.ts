@@ -20,7 +20,8 @@ const TRAFFIC: ReadonlySet<number> = new Set([
   ...[RequestCode.CONSUMER_SEND_MSG_BACK, RequestCode.RECALL_MESSAGE, RequestCode.END_TRANSACTION],
   ...[RequestCode.UPDATE_CONSUMER_OFFSET, RequestCode.LOCK_BATCH_MQ, RequestCode.UNLOCK_BATCH_MQ],
   ...[RequestCode.ACK_MESSAGE, RequestCode.BATCH_ACK_MESSAGE, RequestCode.CHANGE_MESSAGE_INVISIBLETIME],
-  RequestCode.LEDGERMQ_SETTLE_LEASES,
+  ...[RequestCode.LEDGERMQ_SETTLE_LEASES, RequestCode.LEDGERMQ_ACKNOWLEDGE_AND_SEND],
+  ...[RequestCode.LEDGERMQ_PUT_SCHEDULE, RequestCode.LEDGERMQ_DELETE_SCHEDULE],
   RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC,
 ]);
 
@@ -65,6 +66,7 @@ const RECORDED: Readonly<Record<string, object>> = {
   'a taking of timers': { resource: 'Cluster:DefaultCluster' },
   'a batch of moved timers': { before: { timers: 1 }, after: { timers: 2 } },
   'a release of timers': { before: { timers: 1 }, after: { timers: 0 } },
+  'a move of a schedule': {},
   'a change of settings': {
     resource: 'Cluster:DefaultCluster',
     before: { timerMaxDelaySec: '3456000' },

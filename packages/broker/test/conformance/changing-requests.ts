@@ -12,6 +12,7 @@ import {
 import { MOVED_MESSAGES, RELEASED_MESSAGES, TAKEN_TIMERS } from '@ledgermq/protocol/internal';
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { sendHeader } from '../server-fixture.ts';
+import { definition, deleteSchedule, moveSchedule, output, putSchedule, steps } from './job-samples.ts';
 import { ack, batchAck, changeInvisibleTime, pop, requestMode, settle } from './lease-samples.ts';
 import type { ServedCluster, TestClient } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
@@ -71,8 +72,13 @@ export function send(change: Partial<SendHeader> = {}, more = ''): Request {
   return { code: RequestCode.SEND_MESSAGE_V2, fields, body: Buffer.from('hello') };
 }
 
-function putTopic(topic: string, attributes = ''): Request {
-  const queues = { readQueueNums: '4', writeQueueNums: '4', perm: '6', topicFilterType: 'SINGLE_TAG' };
+export function putTopic(topic: string, attributes = '', count = 4): Request {
+  const queues = {
+    readQueueNums: String(count),
+    writeQueueNums: String(count),
+    perm: '6',
+    topicFilterType: 'SINGLE_TAG',
+  };
   const fields = { topic, defaultTopic: 'TBW102', ...queues, order: 'false', attributes };
   return { code: RequestCode.UPDATE_AND_CREATE_TOPIC, fields };
 }
@@ -216,6 +222,14 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
     once: true,
   },
   {
+    name: 'a send with a deduplication key',
+    prepare: async (served) => {
+      await done(served, putTopic('T', '+deduplication.window=1h'));
+      return send({}, 'DEDUP_KEY\u0001order 1\u0002');
+    },
+    effects: stored('T'),
+  },
+  {
     name: 'a send with DEDUP=false',
     prepare: () => send({}, 'DEDUP\u0001false\u0002'),
     effects: stored('T'),
@@ -313,6 +327,36 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
       return settle([{ action: 'dead-letter', queueId: 0, queueOffset: 0, lease }]);
     },
     effects: stored('%DLQ%g'),
+  },
+  {
+    name: 'a step',
+    prepare: async (served) => {
+      await done(served, putTopic('U'));
+      const lease = Number((await popped(served))['reviveQid']);
+      return steps([{ queueId: 0, queueOffset: 0, lease, outputs: [output('U', 'hello')] }]);
+    },
+    effects: (group) => acknowledged(group) * stored('U')(group),
+  },
+  {
+    name: 'a new schedule',
+    prepare: () => putSchedule({ definition: definition() }),
+    effects: ({ tables }) => tables.schedules.size,
+  },
+  {
+    name: 'a deletion of a schedule',
+    prepare: async (served) => {
+      await done(served, putSchedule({ definition: definition() }));
+      return deleteSchedule();
+    },
+    effects: ({ tables }) => 1 - tables.schedules.size,
+  },
+  {
+    name: 'a move of a schedule',
+    prepare: async (served) => {
+      await done(served, putSchedule({ definition: definition() }));
+      return moveSchedule({ action: 'hold', to: 'broker-b' });
+    },
+    effects: ({ tables }) => tables.schedules.all().filter(({ movingTo }) => movingTo !== '').length,
   },
   {
     name: 'a request mode',

@@ -1,8 +1,9 @@
 import test from 'ava';
 import { ResponseCode } from '@ledgermq/protocol';
-import { decodeReceivedMessages, decodeSettleResults } from '@ledgermq/protocol/internal';
+import { decodeReceivedMessages, decodeSettleResults, decodeStepResults } from '@ledgermq/protocol/internal';
 import { diskGuardDefaults } from '../../src/replica/storage/disk-guard.ts';
 import { ask, CHANGING_REQUESTS, CHECKS } from './changing-requests.ts';
+import { output, steps } from './job-samples.ts';
 import { receive, settle } from './lease-samples.ts';
 import { ServedCluster } from './served-cluster.ts';
 
@@ -15,8 +16,8 @@ async function leaveRoom({ cluster }: ServedCluster, bytes: number): Promise<voi
 }
 
 for (const { name, prepare, effects } of CHANGING_REQUESTS) {
-  // It has a test of its own.
-  if (name === 'a dead letter from a lease') continue;
+  // They have tests of their own.
+  if (name === 'a dead letter from a lease' || name === 'a step') continue;
   const isRefused = STORES_NEW_MESSAGE.test(name);
   test(`${name} ${isRefused ? 'is refused' : 'uses the reserve'} when all disks are nearly full`, async (t) => {
     const served = await ServedCluster.start(/checks|user/.test(name) ? CHECKS : {}, 0, 'SYNC_MASTER');
@@ -48,6 +49,16 @@ test('when all disks are nearly full, a leased message waits instead of becoming
   await leaveRoom(served, 1_000 * diskReserveBytes);
   await ask(served, receive({ maxReconsumeTimes: 0, waitMs: 12_000 }));
   t.is(live.queues.bounds('%DLQ%g', 0)?.maxOffset, 2);
+});
+
+test('when all disks are nearly full, a step is refused like a send, and its input stays leased', async (t) => {
+  const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+  await served.cluster.send({ topic: 'T' });
+  const messages = decodeReceivedMessages(await ask(served, receive()));
+  await leaveRoom(served, diskReserveBytes - 1);
+  const answer = await ask(served, steps(messages.map((one) => ({ ...one, outputs: [output('T', 'out')] }))));
+  t.regex(JSON.stringify(decodeStepResults(answer.body, 1)), /disk is full/);
+  t.like(served.cluster.member('n1').live.tables.leases.of('g', 'T', 0), { heldCount: 1 });
 });
 
 test('a change is refused at once, not left open, when the log may use no more of the reserve', async (t) => {

@@ -112,6 +112,11 @@ export class ModelMachine {
       case 'openKeyEpoch':
       case 'passKeyEpoch':
       case 'endKeyGuard':
+      // It also covers deduplication keys and schedules.
+      case 'forgetDeduplicationKeys':
+      case 'putSchedule':
+      case 'deleteSchedule':
+      case 'advanceSchedule':
         return;
     }
   }

@@ -12,6 +12,7 @@ import {
   SnapshotFiles,
 } from '@ledgermq/store';
 import { MemoryDisk, MemoryLevel } from '@ledgermq/store/testing';
+import { KeyBlock } from '../../src/machine/tables/deduplication/key-block.ts';
 
 /** What a release writes to disks and to other nodes. */
 export interface Formats {
@@ -120,7 +121,18 @@ async function sampleFiles(): Promise<Map<string, Buffer>> {
     ['log entry', Buffer.concat([entry.frame.subarray(32, 34), Buffer.alloc(6), entry.frame])],
     ['snapshot content', Buffer.concat(content)],
     ['state database', await rowsIn(level)],
+    ['deduplication keys of a row', keysOfRow()],
   ]);
+}
+
+function keysOfRow(): Buffer {
+  const block = new KeyBlock(1);
+  block.add(
+    { hash: Buffer.from('sixteen bytes...'), now: 2 ** 40, windowMs: 5, queueId: 6 },
+    2 ** 33,
+    2 ** 50,
+  );
+  return block.keys;
 }
 
 function filesIn(disk: MemoryDisk, directory: string): (readonly [string, Buffer])[] {
