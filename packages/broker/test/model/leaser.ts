@@ -2,15 +2,19 @@ import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
   decodeSettleResults,
+  decodeStepResults,
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
   type ReceivedMessage,
   type Settlement,
 } from '@ledgermq/protocol/internal';
+import { groupAttributes, steps } from '../conformance/job-samples.ts';
+import { Limits } from './limits.ts';
 import type { Operator } from './operator.ts';
+import type { Emission } from './producer.ts';
 import { expect, type ReferenceModel } from './reference-model.ts';
-import { TOPICS, type Mishap } from './steps.ts';
+import { TOPICS, type Limit, type Mishap } from './steps.ts';
 import { NO_MISHAP, textOf, type Session, type UnreliableCluster } from './unreliable-cluster.ts';
 
 interface Held extends ReceivedMessage {
@@ -18,6 +22,8 @@ interface Held extends ReceivedMessage {
   readonly incarnation: number;
   /** The same for all deliveries of a message. */
   readonly place: string;
+  /** Those under which it was delivered. */
+  readonly limits: Limits | undefined;
   hiddenUntil: number;
   released: boolean;
 }
@@ -27,7 +33,10 @@ const GROUP = 'leasing';
 const HIDDEN_MS_MAX = 10_000;
 /** The longest back-off of a message that has come back unsettled several times. */
 const BACK_OFF_MS_MAX = 10_000;
+/** What the clock of a broker group may lose while it has no master. */
+const CLOCK_LOSS_MS = 5_000;
 const UNDONE_MAX = 4;
+const NO_LIMIT: Limit = { concurrency: null, perSecond: null };
 
 /**
  * A consumer group that takes messages by leases:
@@ -37,6 +46,9 @@ const UNDONE_MAX = 4;
  * - A reset repeats the messages from its offset on, and changes nothing before it.
  * - A handle works while its message is invisible, and never after the next delivery or the deletion of its topic.
  * - A take whose answer was lost loses no message.
+ * - In a topic with priorities, it gets no new message while one of a higher level waits.
+ * - The outputs of a step are stored exactly if that step acknowledges its message.
+ * - It keeps to its `Limits`. Under a concurrency, a lease whose time is over may be too late to extend or to repeat.
  * - A promotion undoes the takes and settlements that no slave had, and no others. Their handles change nothing.
  */
 export class Leaser {
@@ -48,7 +60,12 @@ export class Leaser {
   #acknowledged = new Set<string>();
   /** Deliveries that a promotion or a reset has undone. */
   #undone: Held[] = [];
+  /** By topic. */
+  readonly #limits = new Map<string, Limits>();
+  /** The topics that have ever had a concurrency. */
+  readonly #limited = new Set<string>();
   #takes = 0;
+  #takesAgain = false;
 
   constructor(cluster: UnreliableCluster, model: ReferenceModel, operator: Operator) {
     this.#cluster = cluster;
@@ -58,7 +75,9 @@ export class Leaser {
 
   async take(topic: string, count: number, invisibleMs: number, mishap: Mishap): Promise<Held[]> {
     if ((await this.#operator.queuesOf(topic)) === 0) return [];
+    const waiting = await this.#highestWaiting(topic);
     const askedAt = this.#cluster.now;
+    const wasIdle = this.#validLeases(topic) === 0 && !this.#limitsOf(topic).hasRate;
     const wanted = { consumerGroup: GROUP, topic, queueId: null, expressionType: 'TAG', expression: '*' };
     const fields = encodeReceiveHeader({
       ...wanted,
@@ -76,10 +95,17 @@ export class Leaser {
     const { answer, lost } = await this.#cluster.ask(this.#session, { code, fields }, mishap);
     expect(answer.code === 0, 'a legal take is refused', textOf(answer));
     const messages = decodeReceivedMessages(answer);
-    const [missed] = lost === null ? [] : decodeReceivedMessages(lost);
-    const isRepeated = missed === undefined || messages.some(({ lease }) => lease === missed.lease);
-    expect(isRepeated, 'a repeated take gets other messages', topic);
+    const missed = lost === null ? [] : decodeReceivedMessages(lost);
+    const isRepeated = missed.length === 0 || messages.some(({ lease }) => lease === missed[0]?.lease);
+    const mayBeLate = askedAt + invisibleMs <= this.#cluster.now && this.#limited.has(topic);
+    expect(isRepeated || mayBeLate, 'a repeated take gets other messages', topic);
+    if (!isRepeated) for (const message of missed) this.#received(topic, message, askedAt + invisibleMs);
     const taken = messages.map((message) => this.#received(topic, message, askedAt + invisibleMs));
+    if (taken.length > 0) this.#limitsOf(topic).leasesRose(this.#validLeases(topic));
+    this.#limitsOf(topic).delivered(taken.length, { askedAt, answeredAt: this.#cluster.now });
+    if (waiting !== null && this.#operator.featuresOf(topic).hasPriorities) this.#checkLevels(taken, waiting);
+    if (waiting !== null && wasIdle && taken.length === 0 && this.#limited.has(topic))
+      return this.#takeAgain(topic, count, invisibleMs);
     // Only now can their handles be mistaken for new ones.
     if (taken.length > 0 && this.#cluster.isWhole) await this.#tryUndone();
     return taken;
@@ -88,6 +114,40 @@ export class Leaser {
   async settle(pick: number, action: Settlement['action'], ms: number, mishap: Mishap): Promise<void> {
     const held = this.#held.at(-1 - (pick % this.#held.length));
     if (held !== undefined) await this.#settle(held, action, ms, mishap);
+  }
+
+  /** @param emissions must have been made just now */
+  async emit(pick: number, emissions: readonly Emission[], mishap: Mishap): Promise<void> {
+    const held = this.#held.at(-1 - (pick % this.#held.length));
+    if (held === undefined) return;
+    const { topic, place } = held;
+    const { term, now: askedAt } = this.#cluster;
+    const request = steps([{ ...held, outputs: emissions.map(({ output }) => output) }], topic, GROUP);
+    const outcome = await this.#cluster.ask(this.#session, request, mishap);
+    expect(outcome.answer.code === 0, 'a legal step is refused', textOf(outcome.answer));
+    const [result] = decodeStepResults(outcome.answer.body, 1);
+    const what = `${place}: ${JSON.stringify(result)}`;
+    const isOpen = held.incarnation === this.#model.incarnationOf(topic) && !this.#acknowledged.has(place);
+    if (!isOpen || this.#held.findLast((one) => one.place === place) !== held) {
+      expect(result === 'stale' || (result === 'done' && !isOpen), 'a stale handle is accepted', what);
+      return;
+    }
+    expect(result !== 'stale', 'a valid handle is refused', what);
+    if (result !== 'done') {
+      const mayBeRefused = emissions.some((one) => one.mayBeRefused);
+      expect(mayBeRefused, 'a legal step is refused', what);
+      return;
+    }
+    expect(!emissions.some((one) => one.mustBeRefused), 'a step with an illegal output is accepted', what);
+    this.#acknowledged.add(place);
+    for (const emission of emissions) emission.stored(this.#cluster.exchange(askedAt, term, outcome));
+  }
+
+  async limit(topic: string, limit: Limit, mishap: Mishap): Promise<void> {
+    const limits = new Limits(limit);
+    await this.#operator.change(groupAttributes({ [`limits.${topic}`]: limits.text }, GROUP), mishap);
+    this.#limits.set(topic, limits);
+    if (limit.concurrency !== null) this.#limited.add(topic);
   }
 
   async reset(pick: number, mishap: Mishap): Promise<void> {
@@ -130,6 +190,7 @@ export class Leaser {
   /** Takes and acknowledges all that is left. */
   async finish(): Promise<void> {
     if (this.#takes === 0) return;
+    for (const topic of this.#limits.keys()) await this.limit(topic, NO_LIMIT, NO_MISHAP);
     await this.#cluster.pass(HIDDEN_MS_MAX + BACK_OFF_MS_MAX + 1_000);
     for (const topic of TOPICS) {
       for (let idle = 0; idle < 2;) {
@@ -153,6 +214,52 @@ export class Leaser {
     }
   }
 
+  /** A message waits, and no lease is valid. The first take may only have found that the time of the leases is over. */
+  async #takeAgain(topic: string, count: number, invisibleMs: number): Promise<Held[]> {
+    expect(!this.#takesAgain, 'leases whose time is over block a group', topic);
+    this.#takesAgain = true;
+    await this.#cluster.pass(CLOCK_LOSS_MS);
+    const taken = await this.take(topic, count, invisibleMs, NO_MISHAP);
+    this.#takesAgain = false;
+    return taken;
+  }
+
+  #limitsOf(topic: string): Limits {
+    return this.#limits.get(topic) ?? new Limits(NO_LIMIT);
+  }
+
+  #validLeases(topic: string): number {
+    const last = new Map(this.#held.map((one) => [one.place, one]));
+    return [...last.values()].filter(
+      (one) =>
+        one.topic === topic &&
+        one.incarnation === this.#model.incarnationOf(topic) &&
+        one.hiddenUntil > this.#cluster.now &&
+        !one.released &&
+        !this.#acknowledged.has(one.place),
+    ).length;
+  }
+
+  /** The last message of the highest queue with one that was never delivered. Null if there is none, or retention may delete it. */
+  async #highestWaiting(topic: string): Promise<{ queueId: number; place: string } | null> {
+    if (this.#cluster.retained > 0 || this.#model.expires(topic)) return null;
+    for (let queueId = (await this.#operator.queuesOf(topic)) - 1; queueId >= 0; queueId -= 1) {
+      const end = this.#model.endOf(topic, queueId);
+      const place = this.#placeOf(topic, queueId, end - 1);
+      if (end > 0 && !this.#held.some((one) => one.place === place)) return { queueId, place };
+    }
+    return null;
+  }
+
+  #checkLevels(taken: readonly Held[], waiting: { queueId: number; place: string }): void {
+    const lower = taken.find(({ queueId, attempt }) => queueId < waiting.queueId && attempt === 1);
+    expect(
+      lower === undefined || taken.some(({ place }) => place === waiting.place),
+      'a lower level goes first',
+      `${lower?.place} before ${waiting.place}`,
+    );
+  }
+
   async #tryUndone(): Promise<void> {
     for (const held of this.#undone)
       expect(
@@ -173,6 +280,7 @@ export class Leaser {
       topic,
       incarnation: this.#model.incarnationOf(topic),
       place,
+      limits: this.#limits.get(topic),
       hiddenUntil,
       released: false,
     };
@@ -191,11 +299,16 @@ export class Leaser {
     // What is acknowledged or deleted counts as done, except for an extension.
     const mayBeGone = action !== 'extend' && !isOpen;
     expect(!isDone || mayHold || mayBeGone, 'a stale handle is accepted', `${action} ${place}`);
-    expect(isDone || !mayHold, 'a valid handle is refused', `${action} ${place}`);
+    const mayBeLate =
+      action === 'extend' && held.hiddenUntil <= this.#cluster.now && this.#limited.has(topic);
+    expect(isDone || !mayHold || mayBeLate, 'a valid handle is refused', `${action} ${place}`);
     if (!isDone || !mayHold) return;
     if (action === 'acknowledge') this.#acknowledged.add(place);
     held.hiddenUntil = askedAt + ms;
     held.released ||= action === 'retry';
+    // A lease from before the limits may be above them.
+    if (action === 'extend' && held.limits === this.#limits.get(topic))
+      held.limits?.leasesRose(this.#validLeases(topic));
   }
 
   async #isDone(held: Held, action: Settlement['action'], ms: number, mishap: Mishap): Promise<boolean> {

@@ -5,6 +5,7 @@ import { close, release, TAKE } from '../conformance/changing-requests.ts';
 import { pullFields } from '../server-fixture.ts';
 import { expect, type ReferenceModel } from './reference-model.ts';
 import { GROUPS, TOPICS, type Mishap } from './steps.ts';
+import { TopicFeatures } from './topic-features.ts';
 import { textOf, type Request, type Session, type UnreliableCluster } from './unreliable-cluster.ts';
 
 const SWITCH_MS_MAX = 5_000;
@@ -17,6 +18,7 @@ export class Operator {
   readonly #session: Session = { breaks: 0, client: null, unread: [], heartbeat: () => null };
   readonly settings: Map<string, string> = new Map();
   readonly #guarded = new Set<string>();
+  readonly #features = new Map<string, TopicFeatures>();
   #watchedAt = -1;
   #parkedTo = 0;
 
@@ -31,6 +33,22 @@ export class Operator {
     return answer.code === 0
       ? (JSON.parse(answer.body.toString()) as { readQueueNums: number }).readQueueNums
       : 0;
+  }
+
+  featuresOf(topic: string): TopicFeatures {
+    const features = this.#features.get(topic) ?? new TopicFeatures();
+    this.#features.set(topic, features);
+    return features;
+  }
+
+  /** Creates the topic if necessary. */
+  async configure(topic: string, hasPriorities: boolean, windowSec: number, mishap: Mishap): Promise<void> {
+    const type = hasPriorities ? 'PRIORITY' : 'NORMAL';
+    const attributes = `+message.type=${type},+deduplication.window=${windowSec === 0 ? 0 : `${windowSec}s`}`;
+    const fields = { ...topicFields(topic, (await this.queuesOf(topic)) || 4), attributes };
+    if (!hasPriorities) this.#model.levelsChange(topic, null);
+    await this.change({ code: 17, fields }, mishap);
+    Object.assign(this.featuresOf(topic), { hasPriorities, windowMs: windowSec * 1_000 });
   }
 
   /** Returns the half messages that were abandoned since the last call. */
@@ -52,6 +70,7 @@ export class Operator {
       this.#guarded.add(topic);
     }
     const older = this.#model.endsOf(topic);
+    this.#model.levelsChange(topic, queues);
     // Queues with unread messages cannot be removed.
     await this.change({ code: 17, fields: topicFields(topic, queues) }, mishap, queues < before);
     await this.#watch(topic, before);
@@ -117,6 +136,7 @@ export class Operator {
   async deleteTopic(topic: string, mishap: Mishap): Promise<void> {
     await this.change({ code: 215, fields: { topic } }, mishap);
     this.#model.topicDeleted(topic);
+    this.#features.delete(topic);
   }
 
   /** Deletes one of the dead letters that the model has seen. */

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import {
   createOffsetMsgId,
   decodeCheckTransactionHeader,
+  encodeBatch,
   encodeEndTransactionHeader,
   encodeHeartbeat,
   encodeSendHeaderV2,
@@ -9,10 +10,12 @@ import {
   type MessageRecord,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import type { StepOutput } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import type { Operator } from './operator.ts';
 import { expect, idOf, type Content, type Delivery, type ReferenceModel } from './reference-model.ts';
 import type { Delay, Draft, Mishap } from './steps.ts';
+import type { Exchange } from './topic-features.ts';
 import {
   NO_MISHAP,
   textOf,
@@ -38,12 +41,24 @@ interface Transaction {
   checks: number;
 }
 
+/** A message that a handler emits. */
+export interface Emission {
+  readonly output: StepOutput;
+  readonly mayBeRefused: boolean;
+  readonly mustBeRefused: boolean;
+  /** Its step has acknowledged the input. */
+  stored(exchange: Exchange): void;
+}
+
 const GROUP = 'shop';
 const LEVEL_MS = { 1: 1_000, 2: 5_000 };
 /** The lowest value of `transactionCheckMax` in a story. */
 const CHECKS_MIN = 3;
 /** Larger properties may be refused, because the broker needs room for its own. */
 const NOTE_BYTES_ALWAYS_ACCEPTED = 30_500;
+/** The sharding keys of consecutive messages. A topic with priorities refuses them. */
+const KEYS = ['hot', 'hot', null, 'hot', 'other'];
+const KEYS_WITH_PRIORITIES = [...Array.from({ length: 12 }, () => null), 'hot'];
 const FORWARDED: Properties = {
   TIMER_OUT_MS: '1600000001000',
   TIMER_ENQUEUE_MS: '1600000000000',
@@ -89,6 +104,66 @@ export class Producer {
       if (handle !== undefined && delivery.copiesMax === 1)
         this.#handles.unshift({ delivery, handle, id: answer.extFields['msgId'] ?? '' });
     }
+  }
+
+  /** The messages are small and not delayed, as those of a batch must be. */
+  async sendBatch(topic: string, drafts: readonly Draft[], mishap: Mishap): Promise<void> {
+    const queues = await this.#operator.queuesOf(topic);
+    if (queues === 0) return;
+    const [askedAt, { term }] = [this.#cluster.now, this.#cluster];
+    const messages = drafts.map((one) => {
+      const draft = { ...one, topic, padding: 0, delay: null };
+      const content = this.#newContent(draft);
+      const delivery = this.#announce(draft, content, queues, askedAt, null);
+      return { draft, delivery, ...content, properties: propertiesOf(draft, content, null, askedAt) };
+    });
+    const header = sendHeader({ producerGroup: GROUP, topic, queueId: 0, batch: true, properties: '' });
+    const request = { code: 320, fields: encodeSendHeaderV2(header), body: encodeBatch(messages) };
+    const outcome = await this.#cluster.ask(this.#session, request, mishap);
+    const { answer } = outcome;
+    const isIllegal = messages.some(({ draft, delivery }) => this.#conflicts(draft, delivery.content, false));
+    expect(answer.code === 0 || isIllegal, 'a legal message is refused', textOf(answer));
+    expect(answer.code !== 0 || !isIllegal, 'two features that conflict are accepted', topic);
+    for (const [position, { draft, delivery }] of messages.entries()) {
+      if (mishap.type === 'answer lost' && this.#cluster.term > term) delivery.copiesMax = outcome.attempts;
+      if (answer.code !== 0) delivery.barred = 'refused';
+      else this.#judgeKey(draft, delivery, this.#cluster.exchange(askedAt, term, outcome), answer, position);
+    }
+  }
+
+  /** The output of a step. It uses no feature that its topic lacks, and no key whose fate the model could not tell. */
+  async emission(wanted: Draft): Promise<Emission> {
+    const { topic } = wanted;
+    const queues = await this.#operator.queuesOf(topic);
+    const features = this.#operator.featuresOf(topic);
+    const { now } = this.#cluster;
+    const key = this.#keyOf(wanted);
+    const deduplicationKey = key !== null && features.isPredictable(key, now) ? key : null;
+    const priority = features.hasPriorities ? wanted.priority : null;
+    const draft = { ...wanted, padding: 0, priority, deduplicationKey };
+    const content = this.#newContent(draft);
+    const barred = 'the output of a stale step';
+    const delivery = this.#announce({ ...draft, priority: priority ?? 0 }, content, queues, now, barred);
+    const { flag, body } = content;
+    const properties = propertiesOf(draft, content, null, now);
+    const mustBeRefused = queues === 0 || this.#conflicts(draft, content, false);
+    return {
+      output: { topic, sysFlag: 0, flag, bornTimestamp: now, properties, body },
+      mustBeRefused,
+      mayBeRefused: mustBeRefused || this.#isTooLate(draft),
+      stored: (exchange) => {
+        const isNew = deduplicationKey === null || features.emitted(deduplicationKey, exchange);
+        delivery.barred = isNew ? null : 'a duplicate';
+      },
+    };
+  }
+
+  /** Small, and without a sharding key. */
+  plainContent(): Content {
+    const id = `A${this.#contents.size}`;
+    const content = { id, body: Buffer.from(`${id};`), flag: 7, tag: 'plain', key: null, note: 'n' };
+    this.#contents.set(id, content);
+    return content;
   }
 
   async recall(pick: number, mishap: Mishap): Promise<void> {
@@ -248,73 +323,128 @@ export class Producer {
     sentAt: number,
     mishap: Mishap,
   ): Promise<{ readonly delivery: Delivery; readonly answer: RemotingCommand }> {
-    const { topic, delay } = draft;
+    const { topic } = draft;
     const queues = await this.#operator.queuesOf(topic);
-    const pairs = {
-      UNIQ_KEY: content.id.padStart(32, '0'),
-      TAGS: content.tag,
-      note: content.note,
-      ...(content.key === null ? {} : { __SHARDINGKEY: content.key }),
-      ...(draft.forwarded ? FORWARDED : {}),
-      ...(delay === null ? {} : { [delay.type]: String(delayValue(delay, sentAt)) }),
-      ...half,
-    };
     const header = sendHeader({
       producerGroup: GROUP,
       topic,
       queueId: queues === 0 ? 0 : draft.queue % queues,
       flag: content.flag,
       sysFlag: half === null ? 0 : 4,
-      properties: Object.entries(pairs)
-        .map(([name, value]) => `${name}\u0001${value}\u0002`)
-        .join(''),
+      properties: propertiesOf(draft, content, half, sentAt),
     });
-    const delivery = this.#model.announce({
-      content,
-      topic,
-      reconsumeTimes: 0,
-      notBefore: sentAt + delayMs(delay),
-      series: half === null && delay?.type === 'TIMER_DELIVER_MS' ? `${sentAt}+${delay.ms}/${queues}` : null,
-      barred: half === null ? null : 'not committed',
-    });
+    const delivery = this.#announce(draft, content, queues, sentAt, half === null ? null : 'not committed');
     const request = { code: 310, fields: encodeSendHeaderV2(header), body: content.body };
-    const { term } = this.#cluster;
+    const { term, now: askedAt } = this.#cluster;
     const outcome = await this.#cluster.ask(this.#session, request, mishap);
     // A master that has confirmed its answer does not tell its successor that the connection broke afterwards.
     if (mishap.type === 'answer lost' && this.#cluster.term > term) delivery.copiesMax = outcome.attempts;
+    const { answer } = outcome;
     this.#judge(draft, delivery, queues, outcome);
-    return { delivery, answer: outcome.answer };
+    if (answer.code === 0)
+      this.#judgeKey(draft, delivery, this.#cluster.exchange(askedAt, term, outcome), answer, 0);
+    return { delivery, answer };
   }
 
-  #judge(
-    { topic, delay }: Draft,
-    delivery: Delivery,
+  #announce(
+    { topic, delay, priority }: Draft,
+    content: Content,
     queues: number,
-    { answer, lost, attempts }: Outcome,
+    sentAt: number,
+    barred: Delivery['barred'],
+  ): Delivery {
+    const hasLevel = priority !== null && this.#operator.featuresOf(topic).hasPriorities;
+    const series =
+      barred === null && delay?.type === 'TIMER_DELIVER_MS' ? `${sentAt}+${delay.ms}/${queues}` : null;
+    return this.#model.announce(
+      { content, topic, reconsumeTimes: 0, notBefore: sentAt + delayMs(delay), series, barred },
+      hasLevel ? Math.min(priority, queues - 1) : null,
+    );
+  }
+
+  /** Null unless the topic looks it up. */
+  #keyOf({ topic, deduplicationKey, resent }: Draft): string | null {
+    return resent || this.#operator.featuresOf(topic).windowMs === 0 ? null : deduplicationKey;
+  }
+
+  /** Priorities would reorder a sharding key, and a rollback would leave a deduplication key without a message. */
+  #conflicts(draft: Draft, { key }: Content, isHalf: boolean): boolean {
+    const { hasPriorities } = this.#operator.featuresOf(draft.topic);
+    return (hasPriorities && key !== null) || (isHalf && this.#keyOf(draft) !== null);
+  }
+
+  #isTooLate({ delay }: Draft): boolean {
+    const secondsMax = Number(this.#operator.settings.get('timerMaxDelaySec'));
+    return delay?.type !== 'DELAY' && delayMs(delay) > secondsMax * 1_000;
+  }
+
+  /** @param position of the message in its request */
+  #judgeKey(
+    draft: Draft,
+    delivery: Delivery,
+    exchange: Exchange,
+    { extFields }: RemotingCommand,
+    position: number,
   ): void {
+    const key = this.#keyOf(draft);
+    const isDuplicate = extFields['duplicates']?.[position] === '1';
+    expect(
+      key !== null || !isDuplicate,
+      'a message without a key is taken for a duplicate',
+      delivery.content.id,
+    );
+    if (key === null) return;
+    const features = this.#operator.featuresOf(draft.topic);
+    const address = extFields['msgId']?.split(',')[position]?.slice(-16) ?? '';
+    if (!features.sent(key, exchange, address, isDuplicate)) delivery.barred = 'a duplicate';
+    if (exchange.answeredAt < exchange.askedAt + features.windowMs) delivery.copiesMax = 1;
+  }
+
+  #judge(draft: Draft, delivery: Delivery, queues: number, { answer, lost, attempts }: Outcome): void {
+    const { topic } = draft;
     const { settings } = this.#operator;
     const what = `${delivery.content.id}: ${textOf(answer)}`;
     // In a retry topic, the id of a message does not identify a send.
     if (topic.startsWith('%RETRY%')) delivery.copiesMax = attempts;
+    const isIllegal = this.#conflicts(draft, delivery.content, delivery.barred === 'not committed');
+    expect(answer.code !== 0 || !isIllegal, 'two features that conflict are accepted', what);
     if (answer.code === 0) return;
     delivery.barred = 'refused';
     expect(lost === null, 'a repeated send gets another answer', what);
     const tooLarge = Buffer.byteLength(delivery.content.note) > NOTE_BYTES_ALWAYS_ACCEPTED;
-    const tooLate =
-      delay?.type !== 'DELAY' && delayMs(delay) > Number(settings.get('timerMaxDelaySec')) * 1_000;
     const missing =
       queues === 0 && (topic.startsWith('%RETRY%') || settings.get('autoCreateTopicEnable') === 'false');
-    expect(tooLarge || tooLate || missing, 'a legal message is refused', what);
+    expect(isIllegal || tooLarge || this.#isTooLate(draft) || missing, 'a legal message is refused', what);
   }
 
-  #newContent({ tag, flag, text, padding, bodyBytes }: Draft): Content {
+  #newContent({ topic, tag, flag, text, padding, bodyBytes }: Draft): Content {
     const id = `A${this.#contents.size}`;
     const body = Buffer.concat([Buffer.from(`${id};`), Buffer.alloc(bodyBytes, 0xfe)]);
-    const key = ['hot', 'hot', null, 'hot', 'other'][this.#contents.size % 5] ?? null;
+    const keys = this.#operator.featuresOf(topic).hasPriorities ? KEYS_WITH_PRIORITIES : KEYS;
+    const key = keys[this.#contents.size % keys.length] ?? null;
     const content = { id, body, flag, tag, key, note: text + 'x'.repeat(padding) };
     this.#contents.set(id, content);
     return content;
   }
+}
+
+function propertiesOf(draft: Draft, content: Content, half: Properties | null, sentAt: number): string {
+  const { delay, priority, deduplicationKey } = draft;
+  const pairs = {
+    UNIQ_KEY: content.id.padStart(32, '0'),
+    TAGS: content.tag,
+    note: content.note,
+    ...(content.key === null ? {} : { __SHARDINGKEY: content.key }),
+    ...(draft.forwarded ? FORWARDED : {}),
+    ...(draft.resent ? { MSG_REGION: 'DefaultRegion' } : {}),
+    ...(delay === null ? {} : { [delay.type]: String(delayValue(delay, sentAt)) }),
+    ...(priority === null ? {} : { _SYS_MSG_PRIORITY_: String(priority) }),
+    ...(deduplicationKey === null ? {} : { DEDUP_KEY: deduplicationKey }),
+    ...half,
+  };
+  return Object.entries(pairs)
+    .map(([name, value]) => `${name}\u0001${value}\u0002`)
+    .join('');
 }
 
 function decide(transaction: Transaction, commit: boolean): void {

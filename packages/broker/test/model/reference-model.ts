@@ -51,7 +51,17 @@ export interface Delivery {
   /** Deliveries with the same value keep their order within a queue; null for those that need not. */
   readonly series: string | null;
   /** Why it must not appear; null if it must. */
-  barred: 'refused' | 'not committed' | 'rolled back' | 'recalled' | 'deleted' | null;
+  barred:
+    | 'refused'
+    | 'not committed'
+    | 'rolled back'
+    | 'recalled'
+    | 'deleted'
+    | 'a duplicate'
+    | 'the output of a stale step'
+    | null;
+  /** The queues that its priority allows, beginning with the one at its send; null if its queue is not a level. */
+  levels: number[] | null;
   /** Above 1 if a request was repeated that the broker cannot recognise. */
   copiesMax: number;
   copies: number;
@@ -76,6 +86,7 @@ const JUMPS_KEPT = 8;
  * - A message that was accepted appears in its topic, once, unchanged, and not before its time.
  * - An administrator can bring that time forward. The message then cannot be recalled.
  * - A message that was refused, rolled back or recalled never appears, and a half message not before its commit.
+ * - A message with a priority appears in the queue of that level, or in the highest one, however long it has waited.
  * - Deleting a topic deletes what waits for it. Nothing reaches a later topic of the same name.
  * - A message expires when it is older than the retention of its topic, not before, and never returns.
  * - A dead letter that was deleted never returns, and takes no other one with it.
@@ -98,14 +109,37 @@ export class ReferenceModel {
   readonly #ages = new Map<string, { readonly storedAt: number[]; minOffset: number }[]>();
   /** By topic: the offsets of its deleted dead letters. */
   readonly #deletedLetters = new Map<string, Set<number>>();
+  /** The messages of schedules, by topic and id. */
+  readonly #recurring = new Map<string, (record: MessageRecord) => void>();
   #abandonedExpired = 0;
   #restoredAt = -Infinity;
 
   /** Must be called before the request that causes the delivery. The caller then records its outcome in the result. */
-  announce(delivery: Omit<Delivery, 'copies' | 'copiesMax' | 'handedOver'>): Delivery {
-    const announced = { ...delivery, copies: 0, copiesMax: 1, handedOver: false };
+  announce(
+    delivery: Omit<Delivery, 'copies' | 'copiesMax' | 'handedOver' | 'levels'>,
+    level: number | null = null,
+  ): Delivery {
+    const levels = level === null ? null : [level];
+    const announced = { ...delivery, levels, copies: 0, copiesMax: 1, handedOver: false };
     this.#deliveries.push(announced);
     return announced;
+  }
+
+  /** The broker sends this content by itself. `plannedTimeOf` throws unless a record was planned. */
+  recurs(content: Content, topic: string, plannedTimeOf: (record: MessageRecord) => number): void {
+    this.#recurring.set(`${topic} ${content.id}`, (record) => {
+      const notBefore = plannedTimeOf(record);
+      this.announce({ content, topic, reconsumeTimes: 0, notBefore, series: null, barred: null });
+    });
+  }
+
+  /** Must be called before the change. @param count null if the topic loses its priorities */
+  levelsChange(topic: string, count: number | null): void {
+    for (const delivery of this.#deliveries) {
+      const { levels } = delivery;
+      if (delivery.topic !== topic || levels === null) continue;
+      delivery.levels = count === null ? null : [...levels, Math.min(levels[0] ?? 0, count - 1)];
+    }
   }
 
   /** The time at which nothing waits any more. */
@@ -157,6 +191,7 @@ export class ReferenceModel {
     const { topic, queueId, queueOffset, reconsumeTimes, storeTimestamp } = record;
     const id = idOf(record);
     const where = `${id} at ${topic}/${queueId}/${queueOffset}, attempt ${reconsumeTimes}`;
+    this.#recurring.get(`${topic} ${id}`)?.(record);
     const known = this.#deliveries.filter(
       (one) => one.content.id === id && one.topic === topic && one.reconsumeTimes === reconsumeTimes,
     );
@@ -171,6 +206,7 @@ export class ReferenceModel {
     const delivery = (due.find(({ copies }) => copies === 0) ?? due[0]) as Delivery;
     delivery.copies += 1;
     expect(carries(record, delivery.content), 'a message has changed', where);
+    expect(delivery.levels?.includes(queueId) ?? true, 'a message loses its priority', where);
     const queue = this.#queue(topic, queueId);
     expect(queueOffset === queue.length, 'a queue has a gap', where);
     queue.push(delivery.content);

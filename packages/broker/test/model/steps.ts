@@ -30,7 +30,19 @@ export interface Draft {
   /** The application forwards a message that it has received, with the properties that the broker added to it. */
   readonly forwarded: boolean;
   readonly delay: Delay | null;
+  readonly priority: number | null;
+  readonly deduplicationKey: string | null;
+  /** It has the property by which a broker knows a message that it has stored before, so its key does not count. */
+  readonly resent: boolean;
 }
+
+export interface Limit {
+  readonly concurrency: number | null;
+  readonly perSecond: number | null;
+}
+
+/** `pause` also resumes. */
+export type ScheduleAction = 'declare' | 'pause' | 'move' | 'delete';
 
 export type LeaseStep =
   | { readonly type: 'take'; readonly topic: string; readonly count: number; readonly ms: number }
@@ -44,6 +56,7 @@ export type LeaseStep =
 /** `pick` selects one of the things that a step applies to, counted from the newest. */
 export type Step = { readonly mishap: Mishap } & (
   | { readonly type: 'send'; readonly draft: Draft; readonly count: number }
+  | { readonly type: 'batch'; readonly topic: string; readonly drafts: readonly Draft[] }
   | { readonly type: 'recall'; readonly pick: number }
   | { readonly type: 'begin'; readonly draft: Draft; readonly immunitySec: number | null }
   /** `silent`: the broker learns the decision only from a check. */
@@ -55,6 +68,21 @@ export type Step = { readonly mishap: Mishap } & (
   | LeaseStep
   /** The group of `take` is reset to a message that it has got. */
   | { readonly type: 'reset leases'; readonly pick: number }
+  /** That group acknowledges a message and sends others, in one step. */
+  | { readonly type: 'emit'; readonly pick: number; readonly drafts: readonly Draft[] }
+  | { readonly type: 'limit'; readonly topic: string; readonly limit: Limit }
+  | {
+      readonly type: 'schedule';
+      readonly topic: string;
+      readonly action: ScheduleAction;
+      readonly everyMs: number;
+    }
+  | {
+      readonly type: 'configure';
+      readonly topic: string;
+      readonly priorities: boolean;
+      readonly windowSec: number;
+    }
   /** See `Team`. */
   | { readonly type: 'work'; readonly ms: number; readonly retries: number }
   | { readonly type: 'restart consumer'; readonly group: string; readonly outage: boolean }
@@ -117,7 +145,13 @@ const draftTo = (target: fc.Arbitrary<string>): fc.Arbitrary<Draft> =>
     bodyBytes: one(0, 0, 300, 20_000),
     forwarded: weighted([4, one(false)], [1, one(true)]),
     delay,
+    priority: one(null, 0, 1, 3, 9),
+    deduplicationKey: one(null, null, 'order', 'order', 'größe'),
+    resent: weighted([7, one(false)], [1, one(true)]),
   });
+const drafts = fc.array(draftTo(topic), { minLength: 1, maxLength: 4 });
+const limit = fc.record({ concurrency: one(1, 2, 2, null), perSecond: one(null, null, 2) });
+const scheduleAction = one<ScheduleAction>('declare', 'declare', 'pause', 'move', 'delete');
 const retryTopic = group.map((name) => `%RETRY%${name}`);
 const setting = one(
   'transactionCheckInterval=1000',
@@ -149,6 +183,7 @@ const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
       count: one(1, 1, 3),
     }),
   ],
+  [2, fc.record({ type: one('batch'), mishap, topic, drafts })],
   [3, fc.record({ type: one('recall'), mishap, pick })],
   [4, fc.record({ type: one('begin'), mishap, draft: draftTo(topic), immunitySec: one(null, null, 1, 8) })],
   [4, fc.record({ type: one('end'), mishap, pick, commit: fc.boolean(), silent: one(false, false, true) })],
@@ -156,6 +191,28 @@ const KINDS: readonly (readonly [number, fc.Arbitrary<Step>])[] = [
   [6, fc.record({ type: one('consume'), mishap, group, fails: one(0, 1, 5), level: one(1, 1, 0, -1) })],
   [5, fc.record({ type: take.type, mishap, topic, count: take.count, ms: take.ms })],
   [5, fc.record({ type: settle.type, mishap, pick, action: settle.action, ms: settle.ms })],
+  [4, fc.record({ type: one('emit'), mishap, pick, drafts })],
+  [2, fc.record({ type: one('limit'), mishap, topic, limit })],
+  [
+    3,
+    fc.record({
+      type: one('schedule'),
+      mishap,
+      topic,
+      action: scheduleAction,
+      everyMs: one(3_000, 3_000, 7_000),
+    }),
+  ],
+  [
+    3,
+    fc.record({
+      type: one('configure'),
+      mishap,
+      topic,
+      priorities: fc.boolean(),
+      windowSec: one(0, 2, 3_600, 3_600),
+    }),
+  ],
   [1, fc.record({ type: one('reset leases'), mishap, pick })],
   [4, fc.record({ type: one('work'), mishap, ms: one(1, 1, 1_500, 6_000), retries: one(0, 1) })],
   [1, fc.record({ type: one('restart consumer'), mishap, group, outage: one(false, false, true) })],
@@ -191,6 +248,9 @@ const OPTIONAL: readonly Step['type'][] = [
   'hand over',
   'take',
   'work',
+  'limit',
+  'schedule',
+  'configure',
 ];
 
 /** Each story leaves out some kinds of steps, so that the others meet more often. */

@@ -1,9 +1,10 @@
 import { Consumer } from './consumer.ts';
 import { Leaser } from './leaser.ts';
 import { Operator } from './operator.ts';
-import { Producer } from './producer.ts';
+import { Producer, type Emission } from './producer.ts';
 import { ReferenceModel } from './reference-model.ts';
-import { GROUPS, type LeaseStep, type Step, type Story } from './steps.ts';
+import { Scheduler } from './scheduler.ts';
+import { GROUPS, type Draft, type Mishap, type LeaseStep, type Step, type Story } from './steps.ts';
 import { Team } from './team.ts';
 import { NO_MISHAP, UnreliableCluster } from './unreliable-cluster.ts';
 
@@ -29,6 +30,7 @@ class Run {
   readonly #producer: Producer;
   readonly #leaser: Leaser;
   readonly #team: Team;
+  readonly #scheduler: Scheduler;
   readonly #consumers = new Map<string, Consumer>();
 
   constructor(cluster: UnreliableCluster) {
@@ -37,6 +39,7 @@ class Run {
     this.#producer = new Producer(cluster, this.#model, this.#operator);
     this.#leaser = new Leaser(cluster, this.#model, this.#operator);
     this.#team = new Team(cluster, this.#model, this.#operator, this.#producer);
+    this.#scheduler = new Scheduler(cluster, this.#model, this.#operator, this.#producer);
     const ports = { cluster, model: this.#model, operator: this.#operator, producer: this.#producer };
     for (const group of GROUPS) this.#consumers.set(group, new Consumer(group, ports));
   }
@@ -53,6 +56,8 @@ class Run {
     const healedAt = this.#cluster.now;
     await this.#pass(AFTERMATH_MS);
     await this.#operator.checkExpiry(healedAt);
+    await this.#scheduler.finish();
+    await this.#look();
     while (!this.#model.complete && this.#cluster.now < until) await this.#pass(SLICE_MS);
     this.#model.ended();
     await this.#operator.checkLetters();
@@ -69,6 +74,8 @@ class Run {
     switch (step.type) {
       case 'send':
         return this.#producer.send(step.draft, step.count, mishap);
+      case 'batch':
+        return this.#producer.sendBatch(step.topic, step.drafts, mishap);
       case 'recall':
         return this.#producer.recall(step.pick, mishap);
       case 'begin':
@@ -85,6 +92,14 @@ class Run {
         return this.#leaser.settle(step.pick, step.action, step.ms, mishap);
       case 'reset leases':
         return this.#leaser.reset(step.pick, mishap);
+      case 'emit':
+        return this.#emit(step.pick, step.drafts, mishap);
+      case 'limit':
+        return this.#leaser.limit(step.topic, step.limit, mishap);
+      case 'schedule':
+        return this.#scheduler.act(step.topic, step.action, step.everyMs, mishap);
+      case 'configure':
+        return this.#operator.configure(step.topic, step.priorities, step.windowSec, mishap);
       case 'work':
         return this.#team.work(step.ms, step.retries, mishap);
       case 'restart consumer':
@@ -104,6 +119,7 @@ class Run {
       case 'hand over':
         return this.#operator.handOver(mishap);
       case 'delete topic':
+        this.#scheduler.topicEnds(step.topic);
         return this.#operator.deleteTopic(step.topic, mishap);
       case 'delete letter':
         return this.#operator.deleteLetter(step.group, step.pick, mishap);
@@ -124,6 +140,12 @@ class Run {
       case 'restart all':
         return this.#cluster.restartAll();
     }
+  }
+
+  async #emit(pick: number, drafts: readonly Draft[], mishap: Mishap): Promise<void> {
+    const emissions: Emission[] = [];
+    for (const draft of drafts) emissions.push(await this.#producer.emission(draft));
+    await this.#leaser.emit(pick, emissions, mishap);
   }
 
   async #promote(lost: readonly LeaseStep[]): Promise<void> {

@@ -6,6 +6,7 @@ import { ServedCluster, type TestClient } from '../conformance/served-cluster.ts
 import { clusterConfig, type Member } from '../replica-cluster.ts';
 import { expect, Violation } from './reference-model.ts';
 import type { Mishap } from './steps.ts';
+import type { Exchange } from './topic-features.ts';
 
 export interface Request {
   readonly code: number;
@@ -126,6 +127,11 @@ export class UnreliableCluster {
       await this.pass(200);
     }
     throw new Violation('a request never gets a definite answer', `code ${request.code}`);
+  }
+
+  /** Of a request that has just got its answer. */
+  exchange(askedAt: number, term: number, { attempts }: Outcome): Exchange {
+    return { askedAt, answeredAt: this.now, terms: [term, this.term], attempts };
   }
 
   /** Null if there is no answer in time. */
