@@ -2,6 +2,8 @@ import { diagnose, gatherFacts, recentChanges } from '@ledgermq/admin/internal';
 import { Gaps } from '@ledgermq/client/internal';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
+import { encodeProperties, RequestCode } from '@ledgermq/protocol';
+import { encodeStepHeader, encodeSteps } from '@ledgermq/protocol/internal';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 
@@ -161,4 +163,40 @@ test.serial(
       );
       t.notRegex(JSON.stringify(own), /secret|c2VjcmV0/);
     }),
+);
+
+test.serial('the output of a step whose condition has failed is found by no query', (t) =>
+  AdminCluster.run(async (cluster) => {
+    await administer(cluster, (admin) => admin.ensureTopic('orders', { queues: 1 }));
+    await send(cluster, {});
+    await cluster.command(async ({ admin }) => {
+      const place = { consumerGroup: 'billing', topic: 'orders' };
+      const times = { invisibleTime: '60000', pollTime: '0', bornTime: '0' };
+      const pop = { ...place, queueId: '-1', maxMsgNums: '1', initMode: '0', ...times };
+      const { extFields } = await admin.cluster.call('broker-a', RequestCode.POP_MESSAGE, pop);
+      // Both pass the master's check of the lease, so both are in the log.
+      const steps = ['first', 'second'].map((id) => {
+        const properties = encodeProperties(new Map(Object.entries({ UNIQ_KEY: id, KEYS: 'order-1' })));
+        const output = {
+          topic: 'orders',
+          sysFlag: 0,
+          flag: 0,
+          bornTimestamp: 1,
+          properties,
+          body: Buffer.from(id),
+        };
+        return { queueId: 0, queueOffset: 0, lease: Number(extFields['reviveQid']), outputs: [output] };
+      });
+      const header = { ...place, outputTopics: ['orders'] };
+      const body = encodeSteps(steps, header);
+      await admin.cluster.call(
+        'broker-a',
+        RequestCode.LEDGERMQ_ACKNOWLEDGE_AND_SEND,
+        encodeStepHeader(header),
+        { body },
+      );
+    });
+    t.deepEqual(await idsWithKey(cluster, 'orders', 'order-1'), ['first']);
+    t.deepEqual(await idsWithKey(cluster, 'orders', 'second', true), []);
+  }),
 );

@@ -5,7 +5,7 @@ import { plainTopic } from '@ledgermq/protocol';
 import { limitsIn, shareOf } from '@ledgermq/protocol/internal';
 import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
-import { createOrders, retire } from './scaling.ts';
+import { add, createOrders, retire } from './scaling.ts';
 
 const WORKER = { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET', pollNameServerInterval: 1_000 } as const;
 const FOREVER = new Promise<never>(() => undefined);
@@ -273,4 +273,33 @@ test.serial('a retirement ends although a handler feeds itself, and the chain go
     },
     { groups: 2 },
   ),
+);
+
+test.serial(
+  'limits follow their topic through a killed add, a cancelled retirement and a complete one',
+  (t) =>
+    AdminCluster.run(async (cluster) => {
+      await cluster.command(createOrders('broker-a'));
+      await administer(cluster, (admin) =>
+        admin.ensureGroup('billing', { limits: { orders: { concurrency: 5 } } }),
+      );
+      const adding = cluster.begin(add('broker-b', ['orders']));
+      await cluster.until('a share is lowered', () => shares(cluster)[0] !== 5);
+      adding.kill();
+      await cluster.command(add('broker-b', ['orders']));
+      t.deepEqual(shares(cluster), [3, 2]);
+      await cluster.command(({ admin }) => admin.topics.deleteOn('orders', 'broker-a'));
+      const retiring = cluster.begin(retire('broker-b'));
+      await cluster.until(
+        'it is closed',
+        () => cluster.master('broker-b')?.tables.retirement.closed === true,
+      );
+      retiring.kill();
+      t.deepEqual(shares(cluster), [2, 3]);
+      await cancel(cluster);
+      t.deepEqual(shares(cluster), [3, 2]);
+      await cluster.command(({ admin }) => admin.topics.deleteOn('orders', 'broker-a'));
+      await cluster.command(retire('broker-b'));
+      t.deepEqual(shares(cluster), [5]);
+    }),
 );
