@@ -89,7 +89,7 @@ export async function requireSameFeatures(
   topic: string,
   places: readonly TopicOnBroker[],
 ): Promise<void> {
-  await requireAllKnown(admin, topic, places);
+  await requireAllKnown(admin, topic, places, true);
   const kinds = groupBy(places, ({ config }) => featureWords(featuresOf(config)).join(', '));
   if (kinds.size <= 1) return;
   const texts = Array.from(kinds, ([words, own]) => `(${words || 'none'}) on ${listed(brokersOf(own))}`);
@@ -98,19 +98,25 @@ export async function requireSameFeatures(
   );
 }
 
-/** @throws CommandError if a broker group besides these has queues of the topic, and is down or silent. */
+/**
+ * @param inDoubt also counts a group that is down, and whose topics the name server does not know
+ * @throws CommandError if a broker group besides these has queues of the topic, and is down or silent
+ */
 export async function requireAllKnown(
   { cluster }: Administration,
   topic: string,
   places: readonly TopicOnBroker[],
+  inDoubt: boolean = false,
 ): Promise<void> {
   const { route, absent } = await cluster.routes.lookUp(topic);
-  const down = [...absent].flatMap(([name, queues]) => ((queues ?? 0) > 0 ? name : []));
+  const down = [...absent].flatMap(([name, queues]) =>
+    (queues === null ? inDoubt : queues > 0) ? name : [],
+  );
   const known = brokersOf(places);
   const unknown = [...brokersOf(route?.publishQueues ?? []), ...down].filter((name) => !known.includes(name));
   if (unknown.length > 0)
     throw new CommandError(
-      `${listed(unknown)} has queues of "${topic}" and does not respond; start it first`,
+      `${listed(unknown)} may have queues of "${topic}", and does not respond; start it first`,
     );
 }
 

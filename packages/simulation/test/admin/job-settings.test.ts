@@ -1,4 +1,5 @@
 import {
+  changeCluster,
   createGroup,
   createTopic,
   deleteSchedule,
@@ -99,6 +100,32 @@ test.serial('no later command spreads a topic that stays in one broker group, or
     );
     t.regex(off.question ?? '', /will refuse or ignore the deduplication keys/);
   }, TWO_GROUPS),
+);
+
+test.serial('a topic gets no second home, and no other levels, while one of its broker groups is down', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await cluster.start('n2');
+      await cluster.command(({ ports }) =>
+        changeCluster(ports, 'POST', '/groups', { brokerName: 'broker-b', members: ['n2'] }),
+      );
+      await cluster.pass(5_000);
+      await make(cluster, (admin) => createTopic(admin, 'jobs', { priorityLevels: 3 }, ON_B));
+      await make(cluster, (admin) => createTopic(admin, 'wide', {}));
+      cluster.world.node('n2').kill('kill');
+      await cluster.pass(5_000);
+      for (const changeOf of [
+        (admin) => createTopic(admin, 'jobs', {}, ON_A),
+        (admin) => updateTopic(admin, 'wide', { oneBrokerGroup: true }, ON_A),
+        (admin) => updateTopic(admin, 'wide', { deduplicationWindow: 1_000 }, ON_A),
+      ] satisfies ChangeOf[])
+        await t.throwsAsync(make(cluster, changeOf), { message: /^broker-b may have queues of/ });
+      await t.notThrowsAsync(
+        make(cluster, (admin) => createTopic(admin, 'new', { priorityLevels: 3 }, ON_A)),
+      );
+    },
+    { founders: 1 },
+  ),
 );
 
 test.serial('the broker groups of a spread topic keep the same levels and the same window', (t) =>
