@@ -245,7 +245,12 @@ test.serial('bad requests get problem details', async (t) => {
     ['POST /topics/mail/messages?dry=true', { body: 'x' }, 400, /query.dry is unknown/],
     ['GET /topics/%E0', undefined, 400, /url/],
     ['POST /topics', { topic: 'a b' }, 400, /body.topic has the wrong form. Letters .* Example: "orders"$/],
-    ['POST /topics', { topic: 'a', queue: 1 }, 400, /body.queue is unknown \(valid here: topic, queues\)$/],
+    [
+      'POST /topics',
+      { topic: 'a', queue: 1 },
+      400,
+      /body.queue is unknown \(valid here: topic, queues, .*, colocateWith\)$/,
+    ],
     ['POST /topics/mail/messages', { body: { order: 7 } }, 400, /body.body must be a string. Send JSON as/],
     ['POST /groups/post/topics/mail/settle', { receipts: ['x'] }, 400, /form. The `receipt` of a received/],
     ['POST /topics', { topic: 'mail' }, 409, /exists already/],
