@@ -21,8 +21,13 @@ const TRAFFIC: ReadonlySet<number> = new Set([
   ...[RequestCode.UPDATE_CONSUMER_OFFSET, RequestCode.LOCK_BATCH_MQ, RequestCode.UNLOCK_BATCH_MQ],
   ...[RequestCode.ACK_MESSAGE, RequestCode.BATCH_ACK_MESSAGE, RequestCode.CHANGE_MESSAGE_INVISIBLETIME],
   ...[RequestCode.LEDGERMQ_SETTLE_LEASES, RequestCode.LEDGERMQ_ACKNOWLEDGE_AND_SEND],
-  ...[RequestCode.LEDGERMQ_PUT_SCHEDULE, RequestCode.LEDGERMQ_DELETE_SCHEDULE],
   RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC,
+]);
+
+/** Applications send them too, but they are recorded if they change something. */
+const DECLARATIONS: ReadonlySet<number> = new Set([
+  RequestCode.LEDGERMQ_PUT_SCHEDULE,
+  RequestCode.LEDGERMQ_DELETE_SCHEDULE,
 ]);
 
 /** Only their refusal is recorded: a task renews them every few seconds, and its changes have entries of their own. */
@@ -66,7 +71,9 @@ const RECORDED: Readonly<Record<string, object>> = {
   'a taking of timers': { resource: 'Cluster:DefaultCluster' },
   'a batch of moved timers': { before: { timers: 1 }, after: { timers: 2 } },
   'a release of timers': { before: { timers: 1 }, after: { timers: 0 } },
-  'a move of a schedule': {},
+  'a new schedule': { resource: 'Schedule:T/s', before: null, after: { paused: false } },
+  'a deletion of a schedule': { resource: 'Schedule:T/s', after: null },
+  'a move of a schedule': { before: { movingTo: null }, after: { movingTo: 'broker-b' } },
   'a change of settings': {
     resource: 'Cluster:DefaultCluster',
     before: { timerMaxDelaySec: '3456000' },
@@ -95,7 +102,7 @@ function requestOf({ code, extFields, body }: RemotingCommand): Request {
 test('every request that changes state is either traffic or administrative', (t) => {
   for (const { code, name, place, needs } of BROKER_REQUESTS.values()) {
     if (place === 'proposals' || (place === 'exclusive' && !READS.has(code)))
-      t.not(isAdministrative(needs), TRAFFIC.has(code), name);
+      t.not(isAdministrative(needs) || DECLARATIONS.has(code), TRAFFIC.has(code), name);
   }
 });
 
