@@ -26,8 +26,10 @@ export interface ScheduleSummary {
 }
 
 export function scheduleSummary(stored: ScheduleOnBroker): ScheduleSummary {
-  const { message: _message, every: everyMs, catchUp: catchUpMs, ...rest } = describeSchedule(stored);
-  return { ...rest, everyMs, catchUpMs };
+  const { topic, name, brokerName, cron, everyMs, timeZone, catchUpMs, afterOutage, paused } = stored;
+  const { nextAt, lastAt, changedBy, problem } = describeSchedule(stored);
+  const timing = { cron, everyMs, timeZone, catchUpMs, afterOutage };
+  return { topic, name, brokerName, ...timing, paused, nextAt, lastAt, changedBy, problem };
 }
 
 export interface ScheduledMessage {
