@@ -13,15 +13,18 @@ import {
   decodeUnregisterClientHeader,
   decodeUpdateConsumerOffsetHeader,
   encodeConsumerList,
+  encodeJavaJson,
   encodeLockedQueues,
   encodeOffsetHeader,
   encodePullResponseHeader,
   encodeSendResponseHeader,
+  plainTopic,
   PullSysFlag,
   readLong,
   recordStoreTimestamp,
   RequestCode,
   ResponseCode,
+  topicConfigToJson,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import type { Connection } from '@ledgermq/protocol/net';
@@ -108,16 +111,35 @@ export function answerRequest(
       queueMicrotask(() => group.wake());
       return createResponse(command, found ? ResponseCode.SUCCESS : ResponseCode.SYSTEM_ERROR);
     }
-    case RequestCode.UPDATE_AND_CREATE_TOPIC: {
-      const { topic, writeQueueNums } = decodeCreateTopicHeader(ext);
-      group.onTopic(topic, writeQueueNums);
-      return createResponse(command, ResponseCode.SUCCESS);
+    case RequestCode.UPDATE_AND_CREATE_TOPIC:
+      return putTopic(group, command);
+    case RequestCode.GET_TOPIC_CONFIG: {
+      const config = group.topics.get(ext['topic'] ?? '');
+      if (config === undefined) return createResponse(command, ResponseCode.TOPIC_NOT_EXIST);
+      return createResponse(command, ResponseCode.SUCCESS, {
+        body: encodeJavaJson(topicConfigToJson(config)),
+      });
     }
     case RequestCode.DELETE_TOPIC_IN_BROKER:
       return createResponse(command, ResponseCode.SUCCESS);
     default:
       return createResponse(command, ResponseCode.REQUEST_CODE_NOT_SUPPORTED);
   }
+}
+
+/** Adds queues and sets attributes. */
+function putTopic(group: FakeGroup, command: RemotingCommand): RemotingCommand {
+  const { topic, writeQueueNums, perm } = decodeCreateTopicHeader(command.extFields);
+  const before = group.topics.get(topic);
+  const queues = Math.max(writeQueueNums, before?.writeQueueNums ?? 0);
+  const attributes = { ...before?.attributes };
+  for (const [, name = '', value = ''] of (command.extFields['attributes'] ?? '').matchAll(
+    /\+([^=]+)=([^,]*)/g,
+  ))
+    attributes[name] = value;
+  group.topics.set(topic, { ...plainTopic(topic, queues, perm), attributes });
+  group.onTopic(topic, queues);
+  return createResponse(command, ResponseCode.SUCCESS);
 }
 
 function offsetAnswer(command: RemotingCommand, offset: number): RemotingCommand {

@@ -10,6 +10,7 @@ import {
   RequestCode,
   type Frame,
   type RemotingCommand,
+  type TopicConfig,
 } from '@ledgermq/protocol';
 import { CONNECTION_DEFAULTS, Listener, type Connection } from '@ledgermq/protocol/net';
 import { answerRequest } from './fake-answers.ts';
@@ -29,6 +30,7 @@ export type Intervention =
       readonly code: number;
       readonly remark?: string;
       readonly extFields?: Readonly<Record<string, string>>;
+      readonly body?: Buffer;
     }
   /** The request is executed, and the connection closes before the response. */
   | { readonly type: 'execute-and-close' }
@@ -62,6 +64,7 @@ export class FakeGroup {
   readonly locks: Map<string, string> = new Map();
   /** The same for the locks with which the members of one group hand over other queues. */
   readonly handoverLocks: Map<string, string> = new Map();
+  readonly topics: Map<string, TopicConfig> = new Map();
   intervene: (command: RemotingCommand, replica: number) => Intervention | null = () => null;
   /** Called for each consumer group that sends a heartbeat, as brokers create its retry topic then. */
   onGroup: (group: string) => void = () => undefined;
@@ -172,8 +175,8 @@ export class FakeGroup {
         this.#serve(command, connection);
         return;
       case 'answer': {
-        const { code, remark = null, extFields = {} } = intervention;
-        connection.write(encodeCommand(createResponse(command, code, { remark, extFields })));
+        const { code, remark = null, extFields = {}, body = Buffer.alloc(0) } = intervention;
+        connection.write(encodeCommand(createResponse(command, code, { remark, extFields, body })));
         return;
       }
       case 'execute-and-close':

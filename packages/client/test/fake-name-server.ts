@@ -11,6 +11,7 @@ import {
   type QueueData,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import { encodeAbsentQueues } from '@ledgermq/protocol/internal';
 import { CONNECTION_DEFAULTS, Listener } from '@ledgermq/protocol/net';
 import { Watch } from './signals.ts';
 
@@ -23,6 +24,7 @@ export class FakeNameServer {
   silent = false;
   readonly #brokers: Map<string, BrokerData> = new Map();
   readonly #topics: Map<string, Map<string, QueueData>> = new Map();
+  readonly #down: Set<string> = new Set();
   readonly #listener: Listener;
 
   /** @param port 0 selects a free port. */
@@ -62,6 +64,12 @@ export class FakeNameServer {
     });
   }
 
+  /** The broker group leaves all routes, which name it as absent. */
+  setDown(brokerName: string): void {
+    this.#brokers.delete(brokerName);
+    this.#down.add(brokerName);
+  }
+
   setTopic(topic: string, brokerName: string, queues: number, perm: number = 6): void {
     const datas = this.#topics.get(topic) ?? new Map<string, QueueData>();
     this.#topics.set(topic, datas);
@@ -83,10 +91,16 @@ export class FakeNameServer {
     }
     const { topic } = decodeRouteRequestHeader(request.extFields);
     this.asked.set(topic, (this.asked.get(topic) ?? 0) + 1);
-    const queueDatas = [...(this.#topics.get(topic)?.values() ?? [])];
+    const all = [...(this.#topics.get(topic)?.values() ?? [])];
+    const queueDatas = all.filter(({ brokerName }) => !this.#down.has(brokerName));
+    const absent = all.filter(({ brokerName }) => this.#down.has(brokerName));
+    const extFields = encodeAbsentQueues(new Map(absent.map((one) => [one.brokerName, one.writeQueueNums])));
     const brokerDatas = queueDatas.flatMap(({ brokerName }) => this.#brokers.get(brokerName) ?? []);
     if (brokerDatas.length === 0) {
-      return createResponse(request, ResponseCode.TOPIC_NOT_EXIST, { remark: `No topic route of ${topic}` });
+      return createResponse(request, ResponseCode.TOPIC_NOT_EXIST, {
+        extFields,
+        remark: `No topic route of ${topic}`,
+      });
     }
     const body = encodeTopicRoute({
       orderTopicConf: null,
@@ -94,6 +108,6 @@ export class FakeNameServer {
       brokerDatas,
       filterServerTable: new Map(),
     });
-    return createResponse(request, ResponseCode.SUCCESS, { body });
+    return createResponse(request, ResponseCode.SUCCESS, { extFields, body });
   }
 }

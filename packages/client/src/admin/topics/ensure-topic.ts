@@ -122,10 +122,7 @@ export class TopicGrowth {
     // Keys cannot move in order without these groups. One whose topics are unknown must not prevent new topics.
     const down = [...found.absent].filter(([, count]) => (count === null ? found.route !== null : count > 0));
     if (hasWishes && found.route === null && [...found.absent.values()].includes(null))
-      throw new NoResponseError(
-        `${topic} may be in a broker group that is down: ${[...found.absent.keys()].join(', ')}`,
-        { outcome: 'unavailable' },
-      );
+      throw mayBeDown(topic, found.absent);
     const places = await this.#placesOf(topic, before);
     const home = down.length > 0 && places.length === 0 ? null : await this.#home(found, places, brokers);
     const attributes = { ...this.#features, ...(home !== null && { [PLACEMENT]: 'single' }) };
@@ -137,10 +134,18 @@ export class TopicGrowth {
     if (down.length > 0) {
       const queues = down.reduce((sum, [, count]) => sum + (count ?? 0), before.length);
       const details = { down: down.map(([brokerName]) => brokerName) };
-      if (outdated.length > 0)
+      if (outdated.length > 0 || (hasWishes && places.length === 0))
         this.#warn(details, 'a topic keeps its settings in broker groups that are down');
       else if (plan.size > 0 && queues < this.#queues)
         this.#warn(details, 'a topic gets no more queues while one of its broker groups is down');
+      plan.clear();
+    }
+    if (places.length > 1 && areAllSingle(places)) {
+      const details = { brokerNames: [...counts.keys()] };
+      this.#warn(
+        details,
+        'a topic of one broker group is in several, as in a retirement, and gets no more queues',
+      );
       plan.clear();
     }
     if (plan.size > 0 && found.route !== null && !(await guardGrowth(cluster, found.route, [...plan.keys()])))
@@ -151,8 +156,14 @@ export class TopicGrowth {
     for (const { brokerName } of outdated)
       plan.set(brokerName, plan.get(brokerName) ?? counts.get(brokerName) ?? 1);
     if (plan.size === 0) return before;
-    if (!(await this.#grow(plan, attributes, brokers))) return this.run(running);
-    return (await cluster.routes.refresh(topic))?.publishQueues ?? [];
+    // A further broker group must not ignore the keys that the others recognise.
+    const window = places[0]?.config.attributes[DEDUPLICATION_WINDOW];
+    const inherited = window === undefined ? {} : { [DEDUPLICATION_WINDOW]: window };
+    if (!(await this.#grow(plan, { ...inherited, ...attributes }, brokers))) return this.run(running);
+    const after = (await cluster.routes.refresh(topic))?.publishQueues ?? [];
+    // A send or another caller may have created the topic elsewhere meanwhile.
+    if (this.#asksForOne && before.length === 0 && brokersOf(after).length > 1) return this.run(running);
+    return after;
   }
 
   get #asksForOne(): boolean {
@@ -168,28 +179,31 @@ export class TopicGrowth {
     const topic = this.#topic;
     const { colocateWith, priorityLevels, deduplicationWindow } = this.#options;
     const { oneBrokerGroup = typeof (priorityLevels ?? deduplicationWindow) === 'number' } = this.#options;
-    const wanted = colocateWith === undefined ? null : await this.#homeOfOther(nameOf(colocateWith));
-    const [own, ...others] = brokersOf(route?.publishQueues ?? []);
-    if (own === undefined)
-      return (
-        wanted ?? (oneBrokerGroup ? homeOfTopic(this.#parts.cluster, topic, brokers, this.#retiring) : null)
-      );
-    if (this.#asksForOne && (others.length > 0 || (wanted ?? own) !== own)) {
-      const where = [own, ...others].join(', ');
+    const other = colocateWith === undefined ? null : await this.#placeOfOther(nameOf(colocateWith));
+    const own = brokersOf(route?.publishQueues ?? []);
+    const [first] = own;
+    if (first === undefined && other !== null)
+      return other.writable.find((one) => !this.#retiring.includes(one)) ?? other.home;
+    if (first === undefined)
+      return oneBrokerGroup ? homeOfTopic(this.#parts.cluster, topic, brokers, this.#retiring) : null;
+    const isSingle = areAllSingle(places);
+    const isNear = other === null || own.some((one) => other.all.includes(one));
+    if (this.#asksForOne && !(isNear && (isSingle || own.length === 1)))
       throw notPossible(
-        `${topic} has queues in ${where}, and cannot move to ${wanted ?? 'one broker group'}: use a new topic`,
+        `${topic} has queues in ${own.join(', ')}, and cannot move to ${other?.home ?? 'one broker group'}: use a new topic`,
       );
-    }
-    const stays = this.#asksForOne || places.some(({ config }) => staysInOneBrokerGroup(config.attributes));
-    return stays && others.length === 0 ? own : null;
+    return this.#asksForOne || isSingle ? first : null;
   }
 
-  async #homeOfOther(other: string): Promise<string> {
-    const route = await this.#parts.cluster.routes.refresh(other);
+  /** During a retirement, a topic of one broker group is writable in two, and then readable in two. */
+  async #placeOfOther(other: string): Promise<{ home: string; writable: Brokers; all: Brokers }> {
+    const { route, absent } = await this.#parts.cluster.routes.lookUp(other);
+    if (route === null && absent.size > 0) throw mayBeDown(other, absent);
     if (route === null) throw new NotFoundError('topic', other);
-    const [home, ...others] = await this.#parts.topics.find(other, brokersOf(route.publishQueues));
-    if (home !== undefined && others.length === 0 && staysInOneBrokerGroup(home.config.attributes))
-      return home.brokerName;
+    const writable = brokersOf(route.publishQueues);
+    const [home] = writable;
+    if (home !== undefined && areAllSingle(await this.#parts.topics.find(other, writable)))
+      return { home, writable, all: [...writable, ...brokersOf(route.subscribeQueues)] };
     throw notPossible(`colocateWith needs a topic with oneBrokerGroup, and ${other} is none`);
   }
 
@@ -200,11 +214,14 @@ export class TopicGrowth {
     places: readonly TopicOnBroker[],
     counts: ReadonlyMap<string, number>,
   ): Map<string, number> {
-    const { priorityLevels } = this.#options;
-    if (priorityLevels === undefined)
-      return places.some(({ config }) => hasPriorities(config.attributes))
-        ? new Map<string, number>()
-        : planQueues(brokers, before, this.#queues);
+    const { priorityLevels, queues = 0 } = this.#options;
+    if (priorityLevels === undefined) {
+      if (!places.some(({ config }) => hasPriorities(config.attributes)))
+        return planQueues(brokers, before, this.#queues);
+      if (queues > before.length)
+        this.#warn({}, 'a topic with priorities gets more queues only by priorityLevels');
+      return new Map();
+    }
     const holders = before.length > 0 ? brokersOf(before) : brokers;
     const short = holders.filter((brokerName) => (counts.get(brokerName) ?? 0) < priorityLevels);
     return new Map(short.map((brokerName) => [brokerName, priorityLevels]));
@@ -220,6 +237,9 @@ export class TopicGrowth {
       request: (brokerName, { code, extFields }, limits) =>
         this.#parts.cluster.askBroker(brokerName, code, extFields, limits),
     };
+    if (Object.keys(attributes).length > 0)
+      for (const brokerName of plan.keys())
+        await this.#parts.cluster.requireNewer(brokerName, 'attributes of topics');
     const usable = new Set(brokers);
     const growing = [...plan].map(([brokerName, count]) =>
       growTopic(requests, brokerName, this.#topic, count, { attributes }).catch((error: unknown) => {
@@ -249,6 +269,15 @@ export class TopicGrowth {
   #warn(details: object, text: string): void {
     this.#parts.logger.warn({ topic: this.#topic, ...details }, text);
   }
+}
+
+function areAllSingle(places: readonly TopicOnBroker[]): boolean {
+  return places.length > 0 && places.every(({ config }) => staysInOneBrokerGroup(config.attributes));
+}
+
+function mayBeDown(topic: string, absent: RouteLookup['absent']): NoResponseError {
+  const text = `${topic} may be in a broker group that is down: ${[...absent.keys()].join(', ')}`;
+  return new NoResponseError(text, { outcome: 'unavailable' });
 }
 
 function requireCount(name: string, value: number | undefined, min: number, max: number): void {
