@@ -162,6 +162,28 @@ const busyOnce =
       ? answer(request, ResponseCode.SYSTEM_BUSY)
       : (USUAL[code] ?? ((one) => answer(one)))(request, count);
 
+test('a message with a deduplication key follows its key to another queue', async (t) => {
+  const layout = [{ brokerName: 'broker-a', writeQueues: 4 }];
+  const { node, sdk } = await world(t, {
+    [RequestCode.SEND_MESSAGE_V2]: (request, count) =>
+      count === 1
+        ? answer(request, ResponseCode.SYSTEM_ERROR, { remark: keyMovedRemark(layout) })
+        : answer(request, 0, { extFields: { msgId: '0'.repeat(32), queueId: '1', queueOffset: '0' } }),
+  });
+  const message = {
+    ...{ topic: { name: 'T' }, body: Buffer.from('body'), systemProperties: { messageId: 'ID' } },
+    userProperties: [{ name: 'DEDUP_KEY', value: 'a' }],
+  };
+  t.is(
+    await sdk().call('SendMessage', m.SendMessageRequest.encode({ messages: [message] }).finish()),
+    Code.OK,
+  );
+  t.deepEqual(
+    node.of(RequestCode.SEND_MESSAGE_V2).map(({ command }) => command.extFields['e']),
+    ['0', '1'],
+  );
+});
+
 test('the messages of a lost response are given back also if the master is busy', async (t) => {
   const { node, sdk } = await world(t, { [SETTLE]: busyOnce(SETTLE) });
   const consumer = sdk();

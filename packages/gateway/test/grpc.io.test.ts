@@ -18,6 +18,7 @@ import {
 import type { MessageRecord } from '@ledgermq/protocol';
 import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import { nodeNet } from '@ledgermq/protocol/net';
+import { acceptedTypes } from '../src/grpc/calls/route-calls.ts';
 import { plainBodyOf, type PlainBody } from '../src/grpc/messages/plain-body.ts';
 import { deliveredMessageOf } from '../src/grpc/messages/delivered-message.ts';
 import { messaging as m } from '../src/grpc/fields.ts';
@@ -319,12 +320,63 @@ test('a message is refused with the status for its fault', (t) => {
       Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
       messageWith({ messageGroup: 'g', deliveryTimestamp: { seconds: 1 } }),
     ],
+    [Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, messageWith({ messageGroup: 'g', priority: 1 })],
+    [
+      Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+      messageWith({ deliveryTimestamp: { seconds: 1 }, priority: 1 }),
+    ],
+    [
+      Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+      messageWith({ messageType: m.MessageType.TRANSACTION, priority: 1 }),
+    ],
     [Code.MESSAGE_BODY_EMPTY, messageWith({}, { body: Buffer.alloc(0) })],
     [Code.MESSAGE_BODY_TOO_LARGE, messageWith(gzip, { body: gzipSync(Buffer.alloc(2_000)) })],
     [Code.MESSAGE_CORRUPTED, messageWith(gzip)],
   ];
   for (const [code, message] of cases)
     t.is(t.throws(() => sentMessageOf(message, 1_000, 0), { instanceOf: CallError }).status.code, code);
+});
+
+test('a priority becomes a property, and is delivered as a priority again', async (t) => {
+  const host = encodeHostAddress(LOOPBACK, 1);
+  const { NORMAL, PRIORITY } = m.MessageType;
+  for (const [system, messageType, priority] of [
+    [{ priority: 7 }, PRIORITY, 7],
+    [{ messageType: PRIORITY }, PRIORITY, 0],
+    [{ messageType: NORMAL, priority: 0 }, NORMAL, null],
+  ] as const) {
+    const sent = sentMessageOf(messageWith(system), 1_000, 0);
+    t.is(decodeProperties(sent.properties).get('_SYS_MSG_PRIORITY_'), priority?.toString());
+    const record = {
+      ...{ bornHost: host, storeHost: host, bornTimestamp: 1, storeTimestamp: 1, queueId: 0, queueOffset: 0 },
+      ...{ sysFlag: 0, body: sent.body, properties: Buffer.from(sent.properties) },
+    } as Partial<MessageRecord> as MessageRecord;
+    const body = await plainBodyOf(record, () => Promise.resolve(true), nodeNet.clock);
+    const { systemProperties, userProperties } = deliveredMessageOf(record, 'T', body as PlainBody);
+    t.like(systemProperties, { messageType, priority });
+    t.deepEqual(userProperties, []);
+  }
+});
+
+test('only a topic with levels accepts priorities', (t) => {
+  const types = ['', 'MIXED', 'NORMAL', 'FIFO', 'PRIORITY'];
+  const accepting = types.filter((messageType) =>
+    acceptedTypes({ messageType }).includes(m.MessageType.PRIORITY),
+  );
+  t.deepEqual(accepting, ['PRIORITY']);
+  t.true(acceptedTypes({ messageType: 'PRIORITY' }).includes(m.MessageType.NORMAL));
+});
+
+test('a deduplication key decides the place, unless there is a message group, even if ids collide', (t) => {
+  const [placement, route] = [placementWith({ a: 60_000 }), routeOf({ a: 2, b: 2 })];
+  const placeOf = (value: string, system: m.SystemProperties.$Properties = {}): string => {
+    const message = messageWith(system, { userProperties: [{ name: 'DEDUP_KEY', value }] });
+    const { messageId, hashedKey } = sentMessageOf(message, 1_000, 0);
+    const { brokerName, queueId } = placement.place(route, messageId, hashedKey);
+    return `${brokerName}${queueId}`;
+  };
+  t.deepEqual([placeOf('a'), placeOf('b'), placeOf('a', { messageId: 'other' })], ['a1', 'b0', 'a1']);
+  t.is(placeOf('a', { messageGroup: 'c' }), 'b1');
 });
 
 test('the frame of a send is that of the general encoder', (t) => {

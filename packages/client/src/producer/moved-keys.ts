@@ -1,17 +1,24 @@
 import { groupBy } from '@ledgermq/platform/internal';
 import { decodeProperties, MessageProperty, SysFlag, type MessageQueue } from '@ledgermq/protocol';
-import { placeOfKey, type KeyLayout } from '@ledgermq/protocol/internal';
+import { JobProperty, placeOfKey, type KeyLayout } from '@ledgermq/protocol/internal';
 import { queueKey } from '../network/message-queue.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
 
 interface Send {
   readonly message: OutgoingMessage;
+  readonly queueFixed: boolean;
 }
 
-/** Whether the queue of a frame follows from the sharding keys of its messages, which share their flags. */
-export function arePlacedByKey(sends: readonly Send[]): boolean {
-  return ((sends[0]?.message.sysFlag ?? 0) & SysFlag.QUEUE_BY_KEY) !== 0;
+/** Whether the queue of a frame follows from the sharding keys or deduplication keys of its messages, which share their flags. */
+export function arePlacedByKey([first]: readonly Send[]): boolean {
+  return first?.queueFixed === true && (first.message.sysFlag & SysFlag.QUEUE_BY_CALLER) === 0;
+}
+
+/** The key that decides where an encoded message goes. */
+export function keyIn({ properties }: OutgoingMessage): string {
+  const pairs = decodeProperties(properties);
+  return pairs.get(MessageProperty.SHARDING_KEY) ?? pairs.get(JobProperty.DEDUPLICATION_KEY) ?? '';
 }
 
 /** The layout of a route in which no key belongs to this queue any more; otherwise null. */
@@ -33,9 +40,7 @@ export function framesFor<S extends Send>(
 ): { queue: MessageQueue; sends: S[] }[] {
   const frames = new Map<string, { queue: MessageQueue; sends: S[] }>();
   for (const send of sends) {
-    const { topic, properties } = send.message;
-    const key = decodeProperties(properties).get(MessageProperty.SHARDING_KEY) ?? '';
-    const queue = { topic, ...placeOfKey(layout, key) };
+    const queue = { topic: send.message.topic, ...placeOfKey(layout, keyIn(send.message)) };
     const frame = frames.get(queueKey(queue)) ?? { queue, sends: [] };
     frame.sends.push(send);
     frames.set(queueKey(queue), frame);

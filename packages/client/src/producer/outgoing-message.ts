@@ -249,6 +249,14 @@ function mayShrink(body: Buffer): boolean {
 
 /** The properties that take effect only in a topic that is set up for them. */
 function encodeFeatures(message: MessageInit): string {
+  const { priority, deduplicationKey, properties } = message;
+  if (priority === undefined && deduplicationKey === undefined) return '';
+  if (priority !== undefined && properties?.[JobProperty.PRIORITY] !== undefined)
+    throw badMessage(`a message cannot have both a priority and the property ${JobProperty.PRIORITY}`);
+  if (deduplicationKey !== undefined && properties?.[JobProperty.DEDUPLICATION_KEY] !== undefined)
+    throw badMessage(
+      `a message cannot have both a deduplicationKey and the property ${JobProperty.DEDUPLICATION_KEY}`,
+    );
   return encodePriority(message) + encodeDeduplicationKey(message);
 }
 

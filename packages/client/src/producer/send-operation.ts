@@ -495,7 +495,6 @@ export class SendOperation implements AttemptOwner {
 
   #resolve(answer: SendAnswer & { type: 'stored' }): void {
     this.#settle();
-
     const attempts = this.#attemptsMade();
     for (const [i, send] of this.#sends.entries()) {
       const duplicate = send.message.deduplicated === true ? (answer.duplicates?.[i] ?? null) : undefined;

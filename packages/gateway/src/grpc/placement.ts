@@ -14,7 +14,7 @@ export interface Place {
   attempts: number;
 }
 
-/** A group that has had no master for longer than any election takes gets no new messages, except those of a message group. */
+/** A group that has had no master for longer than any election takes gets no new messages, except those with a key. */
 const MASTERLESS_MS_MAX = 5_000;
 /** The SDKs make all attempts within 10 s. A place is remembered for at least this time, or this number of later messages. */
 const REMEMBERED_MS = 30_000;
@@ -38,22 +38,17 @@ export class Placement {
   }
 
   /**
-   * The place for an attempt. Like a message group, a deduplication key has its broker group, whether or not that has a master.
+   * The place for an attempt.
    *
+   * @param hashed the message group or else the deduplication key, which has its broker group whether or not that has a master
    * @throws CallError if the topic has no queue to write to
    */
-  place(
-    route: Route,
-    messageId: string,
-    messageGroup: string | null,
-    deduplicationKey: string | null = null,
-  ): Place {
-    const key = keyOf(route.topic, messageId, messageGroup);
+  place(route: Route, messageId: string, hashed: string | null): Place {
+    const key = keyOf(route.topic, messageId, hashed);
     let place = this.#recent.get(key) ?? this.#older.get(key);
     if (place === undefined) {
       const writable = route.stored.filter(({ writeQueues }) => writeQueues > 0);
       if (writable.length === 0) throw new CallError(Code.FORBIDDEN, `topic ${route.topic} is not writable`);
-      const hashed = messageGroup ?? deduplicationKey;
       place =
         hashed === null ? this.#byId(writable, messageId) : { ...placeOfKey(writable, hashed), attempts: 0 };
       if (this.#recent.size >= REMEMBERED_MAX) this.#age();
@@ -64,11 +59,11 @@ export class Placement {
   }
 
   /** An attempt has certainly stored nothing. If that is true of all, the next one may go elsewhere. */
-  refused(topic: string, messageId: string, messageGroup: string | null, place: Place): void {
+  refused(topic: string, messageId: string, hashed: string | null, place: Place): void {
     place.attempts -= 1;
     if (place.attempts > 0) return;
-    this.#recent.delete(keyOf(topic, messageId, messageGroup));
-    this.#older.delete(keyOf(topic, messageId, messageGroup));
+    this.#recent.delete(keyOf(topic, messageId, hashed));
+    this.#older.delete(keyOf(topic, messageId, hashed));
   }
 
   /** To be called every few seconds. */
@@ -105,7 +100,7 @@ function fraction(hash: number): number {
   return (((bits ^ (bits >>> 16)) >>> 0) + 0.5) / 2 ** 32;
 }
 
-/** Another client may use the same id for a message of another message group. */
-function keyOf(topic: string, messageId: string, messageGroup: string | null): string {
-  return `${topic} ${messageId} ${messageGroup ?? ''}`;
+/** Another client may use the same id for a message with another key. */
+function keyOf(topic: string, messageId: string, hashed: string | null): string {
+  return `${topic} ${messageId} ${hashed ?? ''}`;
 }

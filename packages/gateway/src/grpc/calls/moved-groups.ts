@@ -15,7 +15,7 @@ const PAUSE_MS = 25;
 const WAIT_MS_MAX = 10_000;
 const WAIT_SHARE = 0.75;
 
-/** Repeats the sends of one call whose message groups move to other queues. The SDKs would use up their attempts within milliseconds. */
+/** Repeats the sends of one call whose keys move to other queues. The SDKs would use up their attempts within milliseconds. */
 export class MovedGroups {
   readonly #call: Call;
   readonly #topic: string;
@@ -31,7 +31,7 @@ export class MovedGroups {
 
   /** The final response to a send, given its first. `encode` must read `place`, which this changes. */
   follow(
-    messageGroup: string,
+    hashedKey: string,
     place: Place,
     first: RemotingCommand,
     encode: (opaque: number) => Buffer,
@@ -41,7 +41,7 @@ export class MovedGroups {
       let response = first;
       for (let round = 0; context.clock.monotonic() < this.#until; round += 1) {
         const layout = await this.#layoutAfter(response, place);
-        if (layout !== null) Object.assign(place, placeOfKey(layout, messageGroup));
+        if (layout !== null) Object.assign(place, placeOfKey(layout, hashedKey));
         else if (response.remark?.startsWith(KEYS_SWITCHING) !== true) break;
         if (round > 0) await sleep(context.clock, PAUSE_MS);
         response = decodeCommand(await client.exchange(place.brokerName, encode, signature));

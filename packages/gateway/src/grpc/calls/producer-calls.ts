@@ -59,13 +59,12 @@ export async function sendMessage(
   const topic = messages[0]?.topic;
   if (topic === undefined || messages.some((message) => message.topic !== topic))
     throw new CallError(Code.BAD_REQUEST, 'a request must have messages, all of one topic');
-  const isOrdered = messages.some(({ messageGroup }) => messageGroup !== null);
-  const isKeyed = isOrdered || messages.some(({ deduplicationKey }) => deduplicationKey !== null);
+  const isKeyed = messages.some(({ hashedKey }) => hashedKey !== null);
   const route = await routes.forSending(call, topic, isKeyed);
   for (const { type } of messages) checkType(route, type);
   const inTransaction = messages.some(({ type }) => type === MessageType.TRANSACTION);
   if (call.client.memberships.publishes(topic, inTransaction)) void call.client.announce(call.signature);
-  const moves = isOrdered ? new MovedGroups(call, topic) : null;
+  const moves = isKeyed ? new MovedGroups(call, topic) : null;
   const entries = await Promise.all(messages.map((message) => send(call, route, message, moves)));
   return { status: commonStatus(entries), entries };
 }
@@ -85,19 +84,18 @@ async function send(
 ): Promise<messaging.SendResult.$Properties & { readonly status: Status }> {
   const { client, signature } = call;
   const { placement } = call.context;
-  const { topic, messageId, messageGroup, type } = message;
-  const place = placement.place(route, messageId, messageGroup, message.deduplicationKey);
+  const { topic, messageId, hashedKey, type } = message;
+  const place = placement.place(route, messageId, hashedKey);
   const encode = (opaque: number): Buffer =>
     sendFrameOf(message, client.nextSender(), place.queueId, signature, opaque);
   const frame = await client.exchange(place.brokerName, encode, signature);
   const stored = type === MessageType.TRANSACTION ? null : scanSendResponse(frame);
   if (stored !== null) return { status: OK, messageId, offset: stored.queueOffset };
   let response = decodeCommand(frame);
-  if (moves !== null && messageGroup !== null)
-    response = await moves.follow(messageGroup, place, response, encode);
+  if (moves !== null && hashedKey !== null) response = await moves.follow(hashedKey, place, response, encode);
   if (response.code !== ResponseCode.SUCCESS) {
     if (!isExecuted(response.code) && !isUnknownOutcome(response.remark))
-      placement.refused(topic, messageId, messageGroup, place);
+      placement.refused(topic, messageId, hashedKey, place);
     if (response.code === ResponseCode.TOPIC_NOT_EXIST) call.context.routes.doubt(topic);
     const status = statusOf(response);
     const isLate =

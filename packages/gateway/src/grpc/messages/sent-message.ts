@@ -10,8 +10,8 @@ export interface SentMessage {
   readonly topic: string;
   readonly messageId: string;
   readonly type: messaging.MessageType;
-  readonly messageGroup: string | null;
-  readonly deduplicationKey: string | null;
+  /** What decides its queue: the message group, or else the deduplication key. */
+  readonly hashedKey: string | null;
   readonly sysFlag: number;
   readonly bornTimestamp: number;
   /** The same for all attempts, or the broker would not take one for a retry. */
@@ -73,8 +73,7 @@ export function sentMessageOf(
     topic,
     messageId,
     type,
-    messageGroup,
-    deduplicationKey: properties.get(JobProperty.DEDUPLICATION_KEY) || null,
+    hashedKey: messageGroup ?? (properties.get(JobProperty.DEDUPLICATION_KEY) || null),
     sysFlag: SysFlag.UNIQ_KEY_PER_CLIENT | (isHalf ? SysFlag.TRANSACTION_PREPARED : 0),
     bornTimestamp: born !== null && born >= 0 && Number.isSafeInteger(born) ? born : nowMs,
     properties: encoded(properties),
@@ -86,7 +85,6 @@ export function sentMessageOf(
 function typeOf(system: messaging.SystemProperties.$Properties): messaging.MessageType {
   const { messageType, liteTopic, priority, messageGroup, deliveryTimestamp } = system;
   if (messageType === MessageType.LITE || liteTopic) throw unsupported('lite topics');
-
   const types = [
     ...(messageGroup ? [MessageType.FIFO] : []),
     ...(deliveryTimestamp ? [MessageType.DELAY] : []),
