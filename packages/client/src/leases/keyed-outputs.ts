@@ -1,17 +1,21 @@
 import { createHash } from 'node:crypto';
 import {
+  asJsonObject,
+  parseFastjson,
+  ResponseCode,
+  topicConfigFromJson,
   createRequest,
-  decodeProperties,
   encodeSendHeaderV2,
-  MessageProperty,
   queueOfShardingKey,
   RequestCode,
   SysFlag,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { JobProperty } from '@ledgermq/protocol/internal';
+import { staysInOneBrokerGroup, type StepResult } from '@ledgermq/protocol/internal';
+import { AccessDeniedException } from '../network/access-denied.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
+import { keyIn } from '../producer/moved-keys.ts';
 import { badMessage, type OutgoingMessage } from '../producer/outgoing-message.ts';
 import { noRoute } from '../producer/queue-selector.ts';
 import { readSendAnswer } from '../producer/send-answer.ts';
@@ -26,6 +30,7 @@ export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
 /**
  * Returns the outputs that belong to the broker group of their input. While that group retires, keys belong to its heir, where storing
  * them here would reorder or duplicate them. Such outputs are sent first, with ids that are the same for every delivery of the input.
+ * Returns a passing refusal while a topic is on its way to the heir.
  *
  * @throws MQError if a key belongs elsewhere for good, or a send fails
  */
@@ -33,7 +38,7 @@ export async function placeKeyedOutputs(
   ports: SettlerPorts,
   lease: Lease,
   outputs: readonly OutgoingMessage[],
-): Promise<OutgoingMessage[]> {
+): Promise<OutgoingMessage[] | Exclude<StepResult, string>> {
   const { routes } = ports.core;
   const { brokerName } = lease.message;
   const isHere = (queue: MessageQueue): boolean => queue.brokerName === brokerName;
@@ -50,13 +55,27 @@ export async function placeKeyedOutputs(
     }
     if (route === null || route.keyQueues.length === 0) throw noRoute(topic);
     const homes = [...new Set(route.keyQueues.map((queue) => queue.brokerName))];
-    if (homes.length > 1 || !route.subscribeQueues.some(isHere))
-      throw badMessage(
-        `an output with a key needs a topic that is only in ${brokerName}, like its input, and ${topic} is in ${homes.join(', ')}: create it with colocateWith`,
-      );
+    if (homes.length > 1 || !route.subscribeQueues.some(isHere)) {
+      const remark = `an output with a key needs a topic that is only in ${brokerName}, like its input, and ${topic} is in ${homes.join(', ')}`;
+      if (await mayBeMoving(ports, brokerName, topic))
+        return { code: ResponseCode.SERVICE_NOT_AVAILABLE, remark };
+      throw badMessage(`${remark}: create it with colocateWith`);
+    }
     await send(ports, route, withLastingId(ports, lease, output, at));
   }
   return own;
+}
+
+/** A topic that stays in one broker group is in two for a part of a retirement. True also if the user may not see its settings. */
+async function mayBeMoving(ports: SettlerPorts, brokerName: string, topic: string): Promise<boolean> {
+  const request = createRequest(RequestCode.GET_TOPIC_CONFIG, { topic });
+  const response = await askPersistently(ports, { topic, brokerName }, request).catch((error: unknown) => {
+    if (error instanceof AccessDeniedException) return null;
+    throw error;
+  });
+  if (response?.code !== ResponseCode.SUCCESS) return response?.code !== ResponseCode.TOPIC_NOT_EXIST;
+  const { attributes } = topicConfigFromJson(asJsonObject(parseFastjson(response.body), 'TopicConfig'));
+  return staysInOneBrokerGroup(attributes);
 }
 
 /** A `msgId` alone is no identity, because RocketMQ's clients may create equal ones. */
@@ -74,9 +93,7 @@ function withLastingId(
 
 async function send(ports: SettlerPorts, route: TopicRoute, output: OutgoingMessage): Promise<void> {
   const { topic, sysFlag, flag, bornTimestamp, body } = output;
-  const pairs = decodeProperties(output.properties);
-  const key = pairs.get(MessageProperty.SHARDING_KEY) ?? pairs.get(JobProperty.DEDUPLICATION_KEY) ?? '';
-  const queue = queueOfShardingKey(route.keyQueues, key) as MessageQueue;
+  const queue = queueOfShardingKey(route.keyQueues, keyIn(output)) as MessageQueue;
   const header = encodeSendHeaderV2({
     producerGroup: ports.config.consumerGroup,
     topic,

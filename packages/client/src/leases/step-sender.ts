@@ -17,10 +17,12 @@ import {
 } from '../errors.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
+import { NameCheck } from '../options/option-names.ts';
 import { withTraceContext } from '../options/telemetry.ts';
 import {
   encodeMessage,
   MAX_MESSAGE_SIZE,
+  MESSAGE_NAMES,
   type MessageInit,
   type OutgoingMessage,
 } from '../producer/outgoing-message.ts';
@@ -52,10 +54,12 @@ const TOO_OLD: readonly number[] = [
 export class StepSender {
   readonly #ports: SettlerPorts;
   readonly #ids: UniqKeyGenerator;
+  readonly #names: NameCheck;
   #waiting: WaitingStep[] = [];
 
   constructor(ports: SettlerPorts, { process, clock }: ClientPorts) {
     this.#ports = ports;
+    this.#names = new NameCheck(Object.keys(MESSAGE_NAMES), ports.config.logger, 'misspelt');
     this.#ids = new UniqKeyGenerator({
       fillRandom: (target) => process.fillUnique(target),
       now: () => clock.now(),
@@ -65,6 +69,7 @@ export class StepSender {
   /** @throws MQClientException ERR_MQ_BAD_MESSAGE */
   readonly encode = (message: MessageInit): OutgoingMessage => {
     const { config, clock } = this.#ports;
+    this.#names.check(message);
     return encodeMessage(
       withTraceContext(message, config.openTelemetry),
       this.#ids.next(),
@@ -86,8 +91,8 @@ export class StepSender {
     const deadline = clock.monotonic() + PERSISTENCE_MS;
     for (let pauses = 0; ; pauses += 1) {
       const outputs = emitted.some(isKeyed) ? await placeKeyedOutputs(this.#ports, lease, emitted) : emitted;
-      if (outputs.length === 0) return 'unacknowledged';
-      const result = await this.#enqueue(lease, outputs);
+      if ('length' in outputs && outputs.length === 0) return 'unacknowledged';
+      const result = 'length' in outputs ? await this.#enqueue(lease, outputs) : outputs;
       if (typeof result === 'string') return result;
       const { code, remark } = result;
       const hasMoved = layoutInRemark(remark) !== null;
@@ -99,7 +104,7 @@ export class StepSender {
         });
       }
       await sleep(clock, pauseMs(pauses));
-      if (hasMoved) await Promise.all(topicsOf(outputs).map((topic) => core.routes.refresh(topic)));
+      if (hasMoved) await Promise.all(topicsOf(emitted).map((topic) => core.routes.refresh(topic)));
     }
   }
 

@@ -1,0 +1,323 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import type { Clock } from '@ledgermq/platform';
+import {
+  decodeProperties,
+  plainTopic,
+  RequestCode,
+  ResponseCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
+import {
+  decodeReceiveHeader,
+  decodeSettlements,
+  decodeStepHeader,
+  decodeSteps,
+  encodeReceiveResult,
+  encodeSettleResults,
+  encodeStepResults,
+  RECEIVED_LEASE_BYTES,
+  writeReceivedLease,
+  type Step,
+  type StepResult,
+} from '@ledgermq/protocol/internal';
+import test, { type ExecutionContext } from 'ava';
+import { createWorker, nodeClientPorts } from '../../src/ports.ts';
+import { json, topic, type Worker, type WorkerContext, type WorkerHandler } from '../../src/index.ts';
+import { startFakeCluster } from '../fake-cluster.ts';
+import type { FakeGroup, Intervention } from '../fake-group.ts';
+import { RecordingLogger } from '../recording-logger.ts';
+import { turns } from '../signals.ts';
+
+const {
+  LEDGERMQ_RECEIVE_MESSAGES: TAKE,
+  LEDGERMQ_SETTLE_LEASES: SETTLE,
+  LEDGERMQ_ACKNOWLEDGE_AND_SEND: STEP,
+  SEND_MESSAGE_V2: SEND,
+} = RequestCode;
+const SUCCESS = { type: 'answer', code: ResponseCode.SUCCESS } as const;
+/** Timers fire, but no lease gets old, however busy the machine is. */
+const STILL: Clock = {
+  now: () => 1_000,
+  monotonic: () => 0,
+  setTimer: (ms, fn) => nodeClientPorts.clock.setTimer(ms, fn),
+  clearTimer: (handle) => nodeClientPorts.clock.clearTimer(handle),
+  immediate: (fn) => nodeClientPorts.clock.immediate(fn),
+};
+const output = { topic: 'results', body: 'out' };
+const keyed = { ...output, shardingKey: 'customer' };
+
+interface Setup {
+  /** Inputs, which the first take gets. Default 1. */
+  readonly count?: number;
+  /** Whether they are one run. */
+  readonly isRun?: boolean;
+  /** The answer to a request with steps, by its number from 1. Default: all are done. */
+  readonly answer?: (request: number) => StepResult | Intervention;
+}
+
+const stepsIn = ({ body, extFields }: RemotingCommand): Step[] =>
+  decodeSteps(body, decodeStepHeader(extFields));
+
+/** The topics `jobs` and `results` are in broker-a. */
+async function world(t: ExecutionContext, { count = 1, isRun = false, answer = () => 'done' }: Setup = {}) {
+  const { groups, nameServer, namesrvAddr } = await startFakeCluster(t, { groups: 2 });
+  const [group, heir] = groups as [FakeGroup, FakeGroup];
+  for (const name of ['jobs', 'results']) nameServer.setTopic(name, group.brokerName, 1);
+  const leases = Buffer.alloc(count * RECEIVED_LEASE_BYTES);
+  for (let at = 0; at < count; at += 1) {
+    const properties = `UNIQ_KEY\u0001${at}\u0002`;
+    group.storage.append({
+      topic: 'jobs',
+      queueId: 0,
+      sysFlag: 0,
+      flag: 0,
+      body: Buffer.from(`${at}`),
+      properties,
+    });
+    writeReceivedLease(leases, at * RECEIVED_LEASE_BYTES, 7_000 + at, 1);
+  }
+  const served = new Set<string | undefined>();
+  group.intervene = (command) => {
+    const { code, extFields, body } = command;
+    if (code === SETTLE)
+      return { ...SUCCESS, body: encodeSettleResults(decodeSettlements(body).map(() => 'done')) };
+    if (code === STEP) {
+      const result = answer(group.count(STEP));
+      if (typeof result === 'object' && 'type' in result) return result;
+      return { ...SUCCESS, body: encodeStepResults(stepsIn(command).map(() => result)) };
+    }
+    if (code !== TAKE) return null;
+    const take = decodeReceiveHeader(extFields);
+    if (take.count === 0 || served.has(take.clientId))
+      return take.waitMs === 0 ? { ...SUCCESS, extFields: { count: '0' } } : { type: 'silence' };
+    served.add(take.clientId);
+    const follows = isRun ? Array.from({ length: count }, (_, at) => Math.min(at, 1)) : [];
+    return {
+      ...SUCCESS,
+      extFields: encodeReceiveResult(count, { waitedMs: 0, suspect: false, ordered: isRun, follows }),
+      body: Buffer.concat([leases, ...group.storage.records('jobs', 0)]),
+    };
+  };
+  const logger = new RecordingLogger();
+  const settlements = (): string[] =>
+    group
+      .of(SETTLE)
+      .flatMap(({ body }) => decodeSettlements(body))
+      .map(({ action, queueOffset }) => `${action} ${queueOffset}`);
+  return {
+    ...{ group, heir, nameServer, logger, settlements },
+    steps: (): Step[] => group.of(STEP).flatMap(stepsIn),
+    /** Each worker gets all inputs. */
+    start: (handler: WorkerHandler): Promise<Worker> => {
+      const worker = createWorker(
+        'runners',
+        { namesrvAddr, logger, instanceName: `worker${served.size}` },
+        { ...nodeClientPorts, clock: STILL },
+      );
+      t.teardown(() => worker.shutdown({ grace: 0 }));
+      return worker.subscribe('jobs', handler).start();
+    },
+    settled: async (settlementCount: number): Promise<string[]> => {
+      await group.watch.until(() => settlements().length >= settlementCount);
+      return settlements().sort();
+    },
+    stepped: (requests: number): Promise<void> => group.watch.until(() => group.count(STEP) >= requests),
+  };
+}
+
+test('outputs travel with the acknowledgement, and steps with the same topics share a request', async (t) => {
+  const { start, stepped, steps, group, settlements } = await world(t, { count: 3 });
+  const totals = topic('totals', json<{ sum: number }>());
+  const worker = await start(({ queueOffset }, { emit }) => {
+    const reused = Buffer.from('first');
+    emit({ ...output, body: reused, priority: 2, delayTimeMs: 5 });
+    reused.fill(0);
+    if (queueOffset === 2) emit(totals, { value: { sum: 3 } });
+  });
+  await stepped(2);
+  await worker.shutdown();
+  t.deepEqual(
+    group.of(STEP).map(({ extFields }) => extFields['outputTopics']),
+    ['results', 'results,totals'],
+  );
+  t.deepEqual(
+    steps().map(({ lease, outputs }) => [lease, ...outputs.map(({ body }) => body.toString())]),
+    [
+      [7_000, 'first'],
+      [7_001, 'first'],
+      [7_002, 'first', '{"sum":3}'],
+    ],
+  );
+  t.is(decodeProperties(steps()[0]?.outputs[0]?.properties ?? '').get('_SYS_MSG_PRIORITY_'), '2');
+  t.deepEqual(settlements(), []);
+});
+
+test('a handler that fails, or asks for a retry, stores nothing', async (t) => {
+  const { start, settled, steps } = await world(t, { count: 3 });
+  await start(async ({ queueOffset }, { emit }) => {
+    if (queueOffset < 2) emit(output);
+    await Promise.resolve();
+    if (queueOffset === 0) throw new Error('the database is not available');
+    return queueOffset === 1 ? { retryAfter: 1_000 } : undefined;
+  });
+  t.deepEqual(await settled(3), ['acknowledge 2', 'retry 0', 'retry 1']);
+  t.deepEqual(steps(), []);
+});
+
+test('emit throws for an invalid message, beyond its limits, and after its handler', async (t) => {
+  const { start, stepped, steps, logger } = await world(t, { count: 3 });
+  const refused = (message: RegExp) => ({ code: 'ERR_MQ_BAD_MESSAGE', message });
+  const large = { ...output, body: randomBytes(3 * 2 ** 20) };
+  const emits: WorkerContext['emit'][] = [];
+  await start(({ queueOffset }, { emit }) => {
+    emits.push(emit);
+    const messageQueue = { topic: 'results', brokerName: 'broker-a', queueId: 0 };
+    // @ts-expect-error The broker chooses the queue.
+    t.throws(() => emit({ ...output, messageQueue }), refused(/messageQueue/));
+    t.throws(() => emit({ ...output, topic: 'a,b' }), refused(/a,b|topic/));
+    const misspelt = { ...output, deduplicationkey: 'k' };
+    const next = (at: number) => [misspelt, { ...output, topic: `topic${at}` }, large][queueOffset] ?? output;
+    const allowed = [256, 32, 2][queueOffset] ?? 0;
+    for (let at = 0; at < allowed; at += 1) emit(next(at));
+    t.throws(() => emit(next(allowed)), refused(/a handler can emit/));
+  });
+  await stepped(3);
+  t.deepEqual(
+    steps()
+      .map(({ outputs }) => outputs.length)
+      .sort((a, b) => b - a),
+    [256, 32, 2],
+  );
+  t.throws(() => emits[0]?.(output), refused(/after its handler/));
+  t.regex(logger.lines.join(), /a property is ignored.*deduplicationKey/);
+});
+
+test('a step without an answer, or at a busy broker, is repeated unchanged', async (t) => {
+  const busy = { code: ResponseCode.SYSTEM_BUSY, remark: 'busy' };
+  const answers = [{ type: 'close' }, { type: 'answer', ...busy }, busy] as const;
+  const { start, stepped, steps, settlements } = await world(t, {
+    answer: (request) => answers[request - 1] ?? 'done',
+  });
+  const worker = await start((_, { emit }) => emit(output));
+  await stepped(4);
+  await worker.shutdown();
+  t.deepEqual(steps(), Array(4).fill(steps()[0]));
+  t.deepEqual(settlements(), []);
+});
+
+test('a refused output fails the attempt, and the rest of the run goes back', async (t) => {
+  const answer = (): StepResult => ({ code: ResponseCode.TOPIC_NOT_EXIST, remark: 'no queues here' });
+  const { start, settled, steps, logger } = await world(t, { count: 2, isRun: true, answer });
+  await start((_, { emit }) => emit(output));
+  t.deepEqual(await settled(2), ['release 1', 'retry 0']);
+  t.is(steps().length, 1);
+  t.regex(logger.lines.join(), /no queues here; create it with colocateWith/);
+});
+
+test('a broker without steps costs the message no attempt', async (t) => {
+  const answer = (): Intervention => ({ type: 'answer', code: ResponseCode.REQUEST_CODE_NOT_SUPPORTED });
+  const { start, settled, logger } = await world(t, { count: 2, isRun: true, answer });
+  await start((_, { emit }) => emit(output));
+  t.deepEqual(await settled(2), ['release 0', 'release 1']);
+  t.regex(logger.lines.join(), /upgrade finalize/);
+});
+
+test('after a stale step nothing is acknowledged, and its run ends', async (t) => {
+  const { start, settled, logger } = await world(t, { count: 2, isRun: true, answer: () => 'stale' });
+  await start((_, { emit }) => emit(output));
+  t.deepEqual(await settled(1), ['release 1']);
+  t.regex(logger.lines.join(), /outputs were dropped/);
+});
+
+test('the next message of a run starts only when the step before it is done', async (t) => {
+  const answer = (request: number): StepResult =>
+    request < 3 ? { code: ResponseCode.SYSTEM_BUSY, remark: '' } : 'done';
+  const { start, settled, group } = await world(t, { count: 2, isRun: true, answer });
+  const requestsAtStart: number[] = [];
+  await start(({ queueOffset }, { emit }) => {
+    requestsAtStart.push(group.count(STEP));
+    if (queueOffset === 0) emit(output);
+  });
+  t.deepEqual(await settled(1), ['acknowledge 1']);
+  t.deepEqual(requestsAtStart, [0, 3]);
+});
+
+test('a shutdown waits for the outputs of a running handler', async (t) => {
+  const answer = (request: number): StepResult =>
+    request < 2 ? { code: ResponseCode.SYSTEM_BUSY, remark: '' } : 'done';
+  const { start, steps, settlements, logger } = await world(t, { answer });
+  const worker = await start(async (_, { emit, stopping }) => {
+    logger.warn({}, 'started');
+    await once(stopping, 'abort');
+    emit(output);
+  });
+  await logger.logged(/started/);
+  await worker.shutdown();
+  t.deepEqual([steps().length, settlements()], [2, []]);
+});
+
+test('a handler that outlasts the shutdown stores nothing', async (t) => {
+  const { start, steps, settlements, logger } = await world(t);
+  const worker = await start(async (_, { emit, signal }) => {
+    emit(output);
+    logger.warn({}, 'started');
+    await once(signal, 'abort');
+  });
+  await logger.logged(/started/);
+  await worker.shutdown({ grace: 0 });
+  await turns();
+  t.deepEqual([steps(), settlements()], [[], ['release 0']]);
+});
+
+test('a keyed output for a spread topic fails the attempt', async (t) => {
+  const { start, settled, steps, nameServer, group, heir, logger } = await world(t);
+  group.topics.set('results', plainTopic('results', 1, 6));
+  nameServer.setTopic('results', heir.brokerName, 1);
+  await start((_, { emit }) => emit(keyed));
+  t.deepEqual(await settled(1), ['retry 0']);
+  t.deepEqual([steps(), heir.count(SEND)], [[], 0]);
+  t.regex(logger.lines.join(), /is in broker-a, broker-b: create it with colocateWith/);
+});
+
+for (const maySee of [true, false]) {
+  test(`a keyed output waits while its topic moves, if the user may ${maySee ? '' : 'not '}see the topic`, async (t) => {
+    const { start, settled, nameServer, group, heir } = await world(t);
+    group.topics.set('results', { ...plainTopic('results', 1, 6), attributes: { placement: 'single' } });
+    const usual = group.intervene;
+    group.intervene = (command, replica) =>
+      command.code === RequestCode.GET_TOPIC_CONFIG && !maySee
+        ? {
+            type: 'answer',
+            code: ResponseCode.NO_PERMISSION,
+            remark: 'User:worker has no permission to access Topic:results',
+          }
+        : usual(command, replica);
+    nameServer.setTopic('results', heir.brokerName, 1);
+    await start((_, { emit }) => emit(keyed));
+    await group.watch.until(() => group.count(RequestCode.GET_TOPIC_CONFIG) + group.count(SETTLE) > 0);
+    nameServer.setTopic('results', group.brokerName, 1, 4);
+    t.deepEqual(await settled(1), ['acknowledge 0']);
+    t.deepEqual(heir.storage.bodies('results', 0), ['out']);
+  });
+}
+
+test('in a retiring broker group, keyed outputs go ahead to the heir with the same ids at each delivery', async (t) => {
+  const { start, stepped, steps, nameServer, group, heir } = await world(t);
+  nameServer.setTopic('results', group.brokerName, 1, 4);
+  nameServer.setTopic('results', heir.brokerName, 1);
+  for (const delivery of [1, 2]) {
+    await start((_, { emit }) => {
+      emit({ ...keyed, body: 'by sharding key' });
+      emit({ ...output, body: 'without key' });
+      emit({ ...output, body: 'by deduplication key', deduplicationKey: 'k' });
+    });
+    await stepped(delivery);
+    t.is(heir.count(SEND), 2 * delivery);
+  }
+  t.deepEqual(heir.storage.bodies('results', 0), ['by sharding key', 'by deduplication key']);
+  t.deepEqual(
+    steps()[0]?.outputs.map(({ body }) => body.toString()),
+    ['without key'],
+  );
+});
