@@ -59,7 +59,7 @@ test.serial('a group shows its limits, and its lag by priority', async (t) => {
   });
   consumer.subscribe('jobs');
   await consumer.start();
-  await consumer.receive();
+  const leased = await consumer.receive();
   const { stdout } = await run('groups show billing');
   t.regex(stdout, /priority factor: +99 %.*\nlimits: +jobs: concurrency 5, rate 100\/s\n/);
   t.regex(stdout, /QUEUE +PRIORITY +HELD BY/);
@@ -70,6 +70,7 @@ test.serial('a group shows its limits, and its lag by priority', async (t) => {
     levels.sort((a, b) => a - b),
     [1, 2],
   );
+  await Promise.all(leased.map((message) => message.ack()));
   await run('groups update billing -t jobs --concurrency none --rate 5/10m');
   t.like((await run('groups show billing --json')).json, [
     {
