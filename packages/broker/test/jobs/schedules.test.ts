@@ -75,7 +75,7 @@ test('after a long outage a schedule sends one message, or only those within its
   const everyMs = 10 * SECOND;
   const { nextAt } = await scheduleOf(group, declare({ everyMs }));
   await group.done(declare({ everyMs, catchUpMs: 15 * SECOND, afterOutage: 'none' }, 'skips'));
-  await group.outage(HOUR);
+  await group.outage(nextAt + HOUR - 5 * SECOND - group.now);
   await group.pass(nextAt + HOUR + SECOND - group.now);
   t.deepEqual(await runsOf(group, nextAt), [0, 3_600]);
   t.deepEqual(await runsOf(group, nextAt, 'skips'), [3_590, 3_600]);

@@ -51,11 +51,10 @@ test('a step is stale after the next delivery, even if that is in the same entry
     steps([stepOf(expired, 'late'), stepOf(valid, 'valid')]),
     receive(),
   ]);
-  const again = received === undefined ? [] : decodeReceivedMessages(received);
-  t.is(stepped?.body.toString(), again.length === 0 ? '["done","done"]' : '["stale","done"]');
-  for (const input of again)
-    t.deepEqual(await group.step(stepOf(expired, 'later'), stepOf(input, 'again')), ['stale', 'done']);
-  t.deepEqual(await group.bodies('U'), again.length === 0 ? ['late', 'valid'] : ['valid', 'again']);
+  const [again] = received === undefined ? [] : decodeReceivedMessages(received);
+  t.is(stepped?.body.toString(), '["stale","done"]');
+  t.deepEqual(await group.step(stepOf(expired, 'later'), stepOf(again, 'again')), ['stale', 'done']);
+  t.deepEqual(await group.bodies('U'), ['valid', 'again']);
 });
 
 test('a step stores nothing for a message that a plain acknowledgement has finished, or that was never leased', async (t) => {

@@ -45,6 +45,7 @@ test('a request is rejected without a field that its descriptor names, unless th
     ...encodeSendHeaderV2(sendHeader()),
     ...pullFields(),
     letters: '0@0',
+    outputTopics: 'T',
     action: 'cancel',
     ...Object.fromEntries(numbers.map((name) => [name, '0'])),
     ...Object.fromEntries(

@@ -81,7 +81,7 @@ for (const [timeZone, text] of CHANGES) {
       const expected = planned.get(cron)?.find((time) => time > change + ms);
       return plannedAfter({ cron, everyMs: 0, timeZone }, change + ms) === expected;
     });
-    t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 100, unbiased: true }));
+    t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 400, unbiased: true }));
   });
 }
 
@@ -154,5 +154,5 @@ test('whatever pattern is accepted has later and later planned times', (t) => {
     const first = plannedAfter(timing, now);
     return first > now && plannedAfter(timing, first - 1) === first && plannedAfter(timing, first) > first;
   });
-  t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 150 }));
+  t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 400 }));
 });
