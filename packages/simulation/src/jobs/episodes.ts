@@ -1,3 +1,4 @@
+import type { GroupReplica } from '@ledgermq/broker';
 import type { Period } from '@ledgermq/checker/internal';
 import { cutOff } from '../faults/master-loss.ts';
 import type { ProgramHost } from '../machines/program-host.ts';
@@ -6,7 +7,7 @@ import type { Operators } from '../operator/operators.ts';
 import type { Site } from '../operator/site.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import type { Instance } from './instance.ts';
-import { COURIERS, LEASE_MS, ORDERS } from './names.ts';
+import { BILLING, COURIERS, LEASE_MS, LIMITS, ORDERS } from './names.ts';
 import type { Pipeline } from './pipeline.ts';
 import type { Shops } from './shops.ts';
 
@@ -101,6 +102,14 @@ export class JobEpisodes {
     await site.run.pass(random.between(1_000, 7_000));
   }
 
+  /** Waits until a handler has outputs that are not stored yet, and returns its machine. */
+  async #awaitOutputs(): Promise<string | undefined> {
+    const { lastWorker } = this.#pipeline;
+    lastWorker.delete(BILLING);
+    await this.#site.run.pass(2_000, () => lastWorker.has(BILLING));
+    return lastWorker.get(BILLING);
+  }
+
   async #retire(random: SeededRandom): Promise<void> {
     const site = this.#site;
     const name = random.chance(0.8) ? this.#home : random.pick(site.world.groups);
@@ -110,7 +119,7 @@ export class JobEpisodes {
   /** Nothing is committed, and clients whose connections break repeat requests that are still pending. */
   async #stallDisks(random: SeededRandom): Promise<void> {
     const { run, world } = this.#site;
-    await run.pass(random.between(0, 300));
+    await this.#awaitOutputs();
     for (const node of world.nodes) node.setDiskStalled(true);
     for (let round = random.between(1, 3); round > 0; round -= 1) {
       await run.pass(random.between(300, 1_200));
@@ -120,34 +129,49 @@ export class JobEpisodes {
     await run.pass(random.between(100, 1_000));
   }
 
-  /** One wrong clock of three must not move any planned time or window, so this is no outage. */
+  /** One clock of three that is ahead moves no planned time. While that of the master is behind, schedules wait. */
   async #setClockWrong(random: SeededRandom): Promise<void> {
     const { run, world } = this.#site;
     const node = world.node((await run.awaitMaster(this.#home)).memberId);
-    const ms = random.pick([-20_000, 20_000, 3_600_000]);
-    node.jumpWallClock(ms);
-    await run.pass(random.between(2_000, 6_000));
-    node.jumpWallClock(-ms);
+    for (const ms of [random.pick([20_000, 3_600_000]), -20_000]) {
+      const from = world.now;
+      node.jumpWallClock(ms);
+      await run.pass(random.between(2_000, 4_000));
+      node.jumpWallClock(-ms);
+      if (ms < 0) this.outages.push({ from, to: world.now });
+    }
   }
 
-  /** All die with their leases, and one comes back at once. */
+  /** All die while their leases fill the limit, and one comes back at once. After a loss of power those leases have to run out. */
   async #killCouriers(random: SeededRandom): Promise<void> {
+    const { run, world, chronicle } = this.#site;
+    const heldIn = ({ tables }: GroupReplica): number =>
+      [...tables.leases.queuesOf(COURIERS.group)].reduce((sum, { heldCount }) => sum + heldCount, 0);
+    await run.pass(3_000, () => chronicle.replicas.some((one) => heldIn(one) === LIMITS.concurrency));
+    const mode = random.pick(['kill', 'lose'] as const);
+    const expiryMs = mode === 'lose' ? LEASE_MS : 0;
+    this.courierOutages.push({ from: world.now, to: world.now + expiryMs });
     for (const [at, courier] of (this.#pipeline.workers.get(COURIERS) ?? []).entries())
-      courier.crash(at === 0 ? RESTART_MS : LEASE_MS);
-    await this.#site.run.pass(LEASE_MS + random.between(0, 1_000));
+      courier.crash(at === 0 ? RESTART_MS : expiryMs + LEASE_MS, mode);
+    await run.pass(expiryMs + LEASE_MS);
   }
 
-  /** Handlers outlive their leases, or their machines vanish, while other workers go on. */
+  /** Handlers outlive their leases, their machines vanish, or their steps arrive after another worker has taken over. */
   async #freezeWorkers(random: SeededRandom): Promise<void> {
     const { run, world } = this.#site;
+    const emitter = await this.#awaitOutputs();
     const from = world.now;
     const frozenMs = LEASE_MS + random.between(-500, 3_000);
-    const frozen = [...this.#pipeline.workers.values()].map((workers) => random.pick(workers));
+    const frozen = [...this.#pipeline.workers].flatMap(([stage, workers]) =>
+      stage === BILLING ? [] : random.pick(workers),
+    );
     for (const worker of frozen) {
       if (random.chance(0.2)) worker.crash(frozenMs, 'lose');
       else worker.terminal.host.pause();
     }
+    if (emitter !== undefined) world.network.separate([emitter], this.#site.nodes);
     await run.pass(frozenMs);
+    world.network.heal();
     for (const { terminal } of frozen) terminal.host.resume();
     this.courierOutages.push({ from, to: world.now + LEASE_MS });
   }

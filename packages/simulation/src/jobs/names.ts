@@ -26,8 +26,15 @@ export interface Stage {
 }
 
 export const COURIERS: Stage = { group: 'couriers', input: PARCELS, outputs: [], order: 'none', workers: 3 };
+export const BILLING: Stage = {
+  group: 'billing',
+  input: ORDERS,
+  outputs: [INVOICES],
+  order: 'key',
+  workers: 2,
+};
 export const STAGES: readonly Stage[] = [
-  { group: 'billing', input: ORDERS, outputs: [INVOICES], order: 'key', workers: 2 },
+  BILLING,
   { group: 'shipping', input: INVOICES, outputs: [PARCELS, RECEIPTS], order: 'key', workers: 1 },
   COURIERS,
 ];

@@ -15,6 +15,8 @@ import { COURIERS, INVOICES, LEASE_MS, LEVELS, PARCELS, RETRIES, STAGES, type St
  */
 export class Pipeline {
   readonly workers: ReadonlyMap<Stage, readonly Instance[]>;
+  /** By stage, the machine whose handler was called last. */
+  readonly lastWorker: Map<Stage, string> = new Map();
   /** By "group id", when a handler first succeeded. */
   readonly #handledAt = new Map<string, number>();
   readonly #failed = new Set<string>();
@@ -49,7 +51,7 @@ export class Pipeline {
   }
 
   async #handle(
-    { life: { clock, random } }: Session,
+    { life: { clock, random, process } }: Session,
     stage: Stage,
     message: MessageExt,
     { emit }: WorkerContext,
@@ -57,6 +59,7 @@ export class Pipeline {
     const id = idOf(message);
     const call = `${stage.group} ${id}`;
     for (const topic of stage.outputs) emit(outputOf(topic, id, message.shardingKey));
+    this.lastWorker.set(stage, process.host);
     const workMs = random.pick(stage === COURIERS ? [0, 100, 300, 1_200] : [0, 0, 20, 300]);
     if (workMs > 0) await sleep(clock, workMs);
     if (isDoomedIn(stage, id) || (kindOf(id) === 'flaky' && !this.#failed.has(call))) {

@@ -1,6 +1,7 @@
 import { brokerMutants } from './broker-mutants.ts';
 import { clientMutants } from './client-mutants.ts';
 import { delayMutants } from './delay-mutants.ts';
+import { jobMutants } from './job-mutants.ts';
 import { leaseMutants } from './lease-mutants.ts';
 import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...leaseMutants,
   ...workerMutants,
   ...taskMutants,
+  ...jobMutants,
 ];
 
 /** The mutant with this name; throws if there is none. */
