@@ -33,8 +33,6 @@ const GROUP = 'leasing';
 const HIDDEN_MS_MAX = 10_000;
 /** The longest back-off of a message that has come back unsettled several times. */
 const BACK_OFF_MS_MAX = 10_000;
-/** What the clock of a broker group may lose while it has no master. */
-const CLOCK_LOSS_MS = 5_000;
 const UNDONE_MAX = 4;
 const NO_LIMIT: Limit = { concurrency: null, perSecond: null };
 
@@ -104,7 +102,7 @@ export class Leaser {
     if (taken.length > 0) this.#limitsOf(topic).leasesRose(this.#validLeases(topic));
     this.#limitsOf(topic).delivered(taken.length, { askedAt, answeredAt: this.#cluster.now });
     if (waiting !== null && this.#operator.featuresOf(topic).hasPriorities) this.#checkLevels(taken, waiting);
-    if (waiting !== null && wasIdle && taken.length === 0 && this.#limited.has(topic))
+    if (waiting !== null && wasIdle && taken.length === 0 && this.#limited.has(topic) && !this.#takesAgain)
       return this.#takeAgain(topic, count, invisibleMs);
     // Only now can their handles be mistaken for new ones.
     if (taken.length > 0 && this.#cluster.isWhole) await this.#tryUndone();
@@ -214,13 +212,20 @@ export class Leaser {
     }
   }
 
-  /** A message waits, and no lease is valid. The first take may only have found that the time of the leases is over. */
+  /**
+   * A message waits, and no lease is sure to be valid. One may be, after a repetition or an outage, so the last takes come when all are
+   * over. A take that does not wait may only find that out.
+   */
   async #takeAgain(topic: string, count: number, invisibleMs: number): Promise<Held[]> {
-    expect(!this.#takesAgain, 'leases whose time is over block a group', topic);
+    let taken: Held[] = [];
     this.#takesAgain = true;
-    await this.#cluster.pass(CLOCK_LOSS_MS);
-    const taken = await this.take(topic, count, invisibleMs, NO_MISHAP);
+    for (const pauseMs of [50, HIDDEN_MS_MAX + 50, 50]) {
+      if (taken.length > 0) break;
+      await this.#cluster.pass(pauseMs);
+      taken = await this.take(topic, count, invisibleMs, NO_MISHAP);
+    }
     this.#takesAgain = false;
+    expect(taken.length > 0, 'leases whose time is over block a group', topic);
     return taken;
   }
 

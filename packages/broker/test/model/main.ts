@@ -2,11 +2,11 @@
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { Violation } from './reference-model.ts';
-import { stories, storiesWithPromotions, type Story } from './steps.ts';
+import { stories, storiesOfJobs, storiesWithPromotions, type Story } from './steps.ts';
 import { tell } from './story.ts';
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
-const USAGE = 'usage: npm run model -- [--promotions] [--first SEED] [--minutes N] | --seed SEED';
+const USAGE = 'usage: npm run model -- [--promotions | --jobs] [--first SEED] [--minutes N] | --seed SEED';
 
 function exitWithUsage(): never {
   print(USAGE);
@@ -18,6 +18,7 @@ function readOptions(): {
   readonly minutes: string;
   readonly seed?: string;
   readonly promotions?: boolean;
+  readonly jobs?: boolean;
 } {
   try {
     return parseArgs({
@@ -26,6 +27,7 @@ function readOptions(): {
         minutes: { type: 'string', default: '1' },
         seed: { type: 'string' },
         promotions: { type: 'boolean' },
+        jobs: { type: 'boolean' },
       },
     }).values;
   } catch {
@@ -68,10 +70,12 @@ async function shorten(story: Story, rule: string | undefined): Promise<Story> {
   return shortest;
 }
 
+const kind =
+  values.promotions === true ? storiesWithPromotions : values.jobs === true ? storiesOfJobs : stories;
 const failed = new Map<string | undefined, number[]>();
 let passed = 0;
 for (let seed = first; seed === first || (values.seed === undefined && Date.now() < until); seed += 1) {
-  const [story] = fc.sample(values.promotions === true ? storiesWithPromotions : stories, {
+  const [story] = fc.sample(kind, {
     seed,
     numRuns: 1,
     unbiased: true,

@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { stories } from './steps.ts';
+import { stories, storiesOfJobs } from './steps.ts';
 import { tell, WALL_MS_MAX } from './story.ts';
 
 // `npm run model` tells more stories, for as long as it is asked to.
@@ -16,3 +16,14 @@ for (const seed of [1, 2, 3]) {
     );
   });
 }
+
+test('random stories of a topic with priorities, keys and limits keep to the reference model', async (t) => {
+  await t.notThrowsAsync(
+    fc.assert(fc.asyncProperty(storiesOfJobs, tell), {
+      seed: 1,
+      numRuns: 15,
+      interruptAfterTimeLimit: WALL_MS_MAX,
+      markInterruptAsFailure: true,
+    }),
+  );
+});

@@ -160,7 +160,7 @@ const BUGS: readonly PlantedBug[] = [
     plant: (t) =>
       replace(t, DeliveryLimits, 'allowance', (allowanceOf, ...args) => {
         const allowance = allowanceOf(...args);
-        return allowance?.limit == null
+        return allowance === null || allowance.limit === null
           ? allowance
           : { ...allowance, count: allowance.count + 1, limit: null };
       }),

@@ -265,6 +265,30 @@ export const stories: fc.Arbitrary<Story> = fc
     steps: steps.filter(({ type }) => !without.includes(type)),
   }));
 
+const inT = { mishap, topic: one('T') };
+const configureT = fc.record({
+  type: one('configure'),
+  ...inT,
+  priorities: one(true, true, false),
+  windowSec: one(0, 2, 2, 3_600),
+});
+const limitT = fc.record({ type: one('limit'), ...inT, limit });
+const busyStep = weighted<Step>(
+  [8, fc.record({ type: one('send'), mishap, draft: draftTo(inT.topic), count: one(1, 3) })],
+  [12, fc.record({ type: take.type, ...inT, count: take.count, ms: one(1_000, 10_000) })],
+  [4, fc.record({ type: settle.type, mishap, pick, action: settle.action, ms: settle.ms })],
+  [3, fc.record({ type: one('emit'), mishap, pick, drafts })],
+  [4, fc.record({ type: one('pass'), mishap, ms: one(600, 2_500) })],
+  [1, configureT],
+  [1, limitT],
+  [8, weighted(...KINDS)],
+);
+
+/** One topic has features and limits from the start, and most steps are takes and sends in it. Other stories seldom reach a limit. */
+export const storiesOfJobs: fc.Arbitrary<Story> = fc
+  .tuple(configureT, limitT, fc.array(busyStep, { minLength: 10, maxLength: 50, size: 'max' }))
+  .map(([configured, limited, steps]) => ({ retained: 0, steps: [configured, limited, ...steps] }));
+
 const rescue: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ type: one('back up'), mishap: one({ type: 'none' }) }),
   fc.record({ type: one('restore'), mishap: one({ type: 'none' }), mistake: fc.boolean() }),
