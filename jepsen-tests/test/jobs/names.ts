@@ -1,0 +1,8 @@
+// What tests and the processes of their workers agree on.
+
+export type Role = 'pipeline' | 'limited';
+
+/** Three handlers connect these topics. Each has a consumer group with the name of its output. */
+export const STAGES = ['ordered', 'paid', 'packed', 'shipped'] as const;
+export const LIMITED = { group: 'crawlers', jobs: 'pages', reports: 'visits' } as const;
+export const WORKERS_PER_PROCESS = 5;
