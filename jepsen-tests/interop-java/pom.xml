@@ -13,6 +13,7 @@
     <programs>*</programs>
     <only.5.x>none</only.5.x>
     <only.openmessaging>**/OpenMessaging.java</only.openmessaging>
+    <only.priorities>**/Priorities.java</only.priorities>
     <maven.compiler.source>11</maven.compiler.source>
     <maven.compiler.target>11</maven.compiler.target>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -87,7 +88,7 @@
         <version>3.1</version>
         <configuration>
           <includes><include>**/${programs}.java</include><include>**/Refusals.java</include></includes>
-          <excludes><exclude>${left.out}</exclude><exclude>${only.5.x}</exclude><exclude>${only.openmessaging}</exclude></excludes>
+          <excludes><exclude>${left.out}</exclude><exclude>${only.5.x}</exclude><exclude>${only.openmessaging}</exclude><exclude>${only.priorities}</exclude></excludes>
         </configuration>
       </plugin>
       <plugin>

@@ -110,8 +110,11 @@ const commands = {
     });
     return `${messageId}\t${recallHandle}`;
   },
-  async priority(topic) {
-    await producer.send({ ...message(topic, 'priority'), priority: 1 });
+  async priority(topic, body, priority) {
+    await producer.send({ ...message(topic, body), priority: Number(priority) });
+  },
+  async keyed(topic, body, key) {
+    await producer.send({ ...message(topic, body), properties: new Map([['DEDUP_KEY', key]]) });
   },
   async transaction(topic, body, end) {
     const transaction = producer.beginTransaction();

@@ -12,7 +12,10 @@ export type Command =
   | readonly ['producer', ...topics: string[]]
   /** Answers with the message id and the recall handle. */
   | readonly ['send', topic: string, body: string, tag: string, messageGroup: string, dueMs: number | '']
-  | readonly ['priority', topic: string]
+  /** The programs for Python and Go always send the body `priority` with priority 1. */
+  | readonly ['priority', topic: string, body: string, priority: number]
+  /** With the property `DEDUP_KEY`. */
+  | readonly ['keyed', topic: string, body: string, key: string]
   | readonly ['transaction', topic: string, body: string, end: 'commit' | 'rollback' | 'open']
   | readonly ['recall', topic: string, handle: string]
   /** The listener of a push consumer fails if the body begins with `fail`, and takes its time if it begins with `wait N ms`. */
@@ -49,7 +52,7 @@ export interface Arrival {
 const COMMAND_MS_MAX = 90_000;
 const OUTPUT_LINES_MAX = 12;
 
-/** The SDK has no method for a command. */
+/** The program of an SDK lacks a command. */
 export class LackingError extends Error {}
 
 /** A running program that uses one of the SDKs. */
@@ -94,7 +97,7 @@ export class Application implements AsyncDisposable {
 
   /** The words of the answer. Rejects with the error of the SDK. */
   async run(...command: Command): Promise<readonly string[]> {
-    if (!this.has(command[0])) throw new LackingError(`the SDK has no ${command[0]}`);
+    if (!this.has(command[0])) throw new LackingError(`its program has no command ${command[0]}`);
     if (this.#hasExited) throw new Error(this.#lastWords());
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), COMMAND_MS_MAX);
     this.#child.stdin.write(`${command.join('\t')}\n`);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { DefaultMQProducer } from '@ledgermq/client';
+import { Admin, DefaultMQProducer } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
 import { clientOptions } from '@ledgermq/harness/cluster';
 import { decodeProperties } from '@ledgermq/protocol';
 import { storedPayloads, storedRecords } from '../interop/stored-payloads.ts';
-import type { Application, Arrival } from './application.ts';
+import { LackingError, type Application, type Arrival } from './application.ts';
 import type { Arrangement } from './arrangement.ts';
 import type { Sdk } from './sdks.ts';
 
@@ -191,11 +191,47 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     );
   },
 
-  async 'a wrong message type and priorities are refused'({ application, arrangement, name }) {
+  async 'a wrong message type is refused, and a priority in a topic without levels'({
+    application,
+    arrangement,
+    name,
+  }) {
     await arrangement.topic(name, 'FIFO');
     await assert.rejects(application.run('send', name, 'normal', 'tag', '', ''), /type/i);
-    if (application.has('priority')) await assert.rejects(application.run('priority', name), /type|priorit/i);
+    if (application.has('priority'))
+      await assert.rejects(application.run('priority', name, 'priority', 1), /type|priorit/i);
     assert.deepEqual(await storedPayloads(arrangement.cluster, name), []);
+  },
+
+  async 'priorities: the highest first'({ sdk, application, arrangement, name }) {
+    if (!['java', 'node'].includes(sdk.name)) throw new LackingError('its program cannot choose a priority');
+    await using admin = new Admin(clientOptions(arrangement.cluster));
+    await admin.ensureTopic(name, { priorityLevels: 4 });
+    await application.run('producer', name);
+    await application.run('send', name, 'unmarked', 'tag', '', '');
+    for (const priority of [0, 2, 9, 1])
+      await application.run('priority', name, `priority ${priority}`, priority);
+    await application.run('simple', name, name, 'TAG', '*');
+    const expected = ['priority 9', 'priority 2', 'priority 1', 'unmarked', 'priority 0'];
+    assert.deepEqual(bodiesOf(await receive(application, expected.length)), expected);
+    for (const body of expected) await application.run('ack', body);
+  },
+
+  async 'deduplication: a key is stored once, whichever client sends it'({ application, arrangement, name }) {
+    const { cluster } = arrangement;
+    await using admin = new Admin(clientOptions(cluster));
+    // In a spread topic, the gateway and the client must agree on the broker group of each key.
+    await admin.ensureTopic(name, { deduplicationWindow: 3_600_000, oneBrokerGroup: false });
+    await application.run('producer', name);
+    const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'grün'];
+    for (const key of keys)
+      for (const body of [key, 'again']) await application.run('keyed', name, body, key);
+    await using producer = new DefaultMQProducer(name, clientOptions(cluster));
+    const results = await producer.send(
+      keys.map((key) => ({ topic: name, body: 'again', deduplicationKey: key })),
+    );
+    assert.ok(results.every(({ duplicate }) => duplicate));
+    assert.deepEqual((await storedPayloads(cluster, name)).toSorted(), keys);
   },
 
   async 'users and policies'({ sdk, arrangement, name }) {

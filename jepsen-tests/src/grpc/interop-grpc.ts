@@ -40,6 +40,7 @@ Installs RocketMQ's gRPC SDKs, and runs these parts with all of them:
   retirement, kills       sends and receives while a broker group retires, and while masters are killed
   --only NAMES   of ${SDKS.map(({ name }) => name).join(', ')}, separated by commas; default: all whose languages are installed
   --parts NAMES  separated by commas; default: all
+  --cases TEXT   only the features and situations whose titles match this regular expression
   --kills N      masters to kill; default 100
   --from BUILD   the revision, or built checkout, from which to upgrade`;
 
@@ -53,6 +54,7 @@ interface Options {
   readonly sdks: readonly Sdk[];
   readonly kills: number;
   readonly parts: readonly string[];
+  readonly cases: RegExp;
   readonly from: string | undefined;
 }
 
@@ -60,6 +62,7 @@ function readOptions(args: string[]): Options {
   const options = {
     only: { type: 'string' },
     parts: { type: 'string' },
+    cases: { type: 'string', default: '' },
     from: { type: 'string' },
     kills: { type: 'string', default: '100' },
   } as const;
@@ -74,7 +77,13 @@ function readOptions(args: string[]): Options {
   for (const part of parts) if (!PARTS.includes(part)) throw new Error(`--parts: there is no part "${part}"`);
   if (values.parts !== undefined && parts.includes('upgrade') !== (values.from !== undefined))
     throw new Error('--parts: the part "upgrade" and --from need each other');
-  return { sdks: named ?? SDKS, kills: Number(values.kills), parts, from: values.from };
+  return {
+    sdks: named ?? SDKS,
+    kills: Number(values.kills),
+    parts,
+    cases: new RegExp(values.cases),
+    from: values.from,
+  };
 }
 
 const total = { passed: 0, failed: 0 };
@@ -135,6 +144,7 @@ async function runFeatures(
       ...features,
       ...(sdk.name === 'node' && onlyForNode),
     }).entries()) {
+      if (!cases.test(title)) continue;
       try {
         await feature({ sdk, arrangement, application, name: `${sdk.name}-${i}` });
         report(sdk, `${part}: ${title}`, null);
@@ -156,7 +166,7 @@ async function runDisturbed(sdks: readonly Sdk[], disturbance: Disturbance): Pro
   }
 }
 
-const { sdks: wanted, kills, parts, from } = optionsOrExit(USAGE, readOptions);
+const { sdks: wanted, kills, parts, cases, from } = optionsOrExit(USAGE, readOptions);
 const sdks = wanted.filter((sdk) => sdk.isAvailable());
 for (const sdk of wanted) {
   if (sdks.includes(sdk)) install(sdk);

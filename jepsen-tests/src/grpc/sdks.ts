@@ -22,7 +22,7 @@ export interface Sdk {
   /** Whether `install` finds changes of the program by itself, and must run each time. */
   readonly compiles: boolean;
   readonly command: readonly string[];
-  /** The commands of its program for which the SDK has no method. */
+  /** The commands that its program lacks, mostly because the SDK has no method. */
   readonly lacks?: readonly string[];
 }
 
@@ -72,6 +72,7 @@ export const SDKS: readonly Sdk[] = [
     ],
     compiles: false,
     command: ['target/venv/bin/python', '-X', 'utf8', 'application.py'],
+    lacks: ['keyed'],
   },
   {
     name: 'go',
@@ -82,6 +83,7 @@ export const SDKS: readonly Sdk[] = [
     install: [['go', 'build', '-o', 'target/application', '.']],
     compiles: true,
     command: ['target/application'],
+    lacks: ['keyed'],
   },
   {
     name: 'rust',
@@ -91,7 +93,7 @@ export const SDKS: readonly Sdk[] = [
     install: [['cargo', 'build', '--quiet', '--locked']],
     compiles: true,
     command: ['target/debug/application'],
-    lacks: ['push', 'change', 'recall', 'priority'],
+    lacks: ['push', 'change', 'recall', 'priority', 'keyed'],
   },
 ];
 

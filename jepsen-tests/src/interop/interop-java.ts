@@ -21,7 +21,7 @@ import { IDLE_GROUPS, runDefaultCases, runSamples, withGatewayCluster } from './
 import { runDelayCases } from './delay-cases.ts';
 import { runOrderCase } from './order-cases.ts';
 import { runNoMasterCase, runOffsetCases } from './offset-cases.ts';
-import { POP_VERSION, runPopCases, runProxyCases, runUpstreamTests } from './pop-cases.ts';
+import { POP_VERSION, runPopCases, runPriorityCases, runProxyCases, runUpstreamTests } from './pop-cases.ts';
 import { runResetCase } from './reset-cases.ts';
 import { runRoleCases } from './role-cases.ts';
 import { withSecuredCluster } from './secured-cluster.ts';
@@ -45,7 +45,7 @@ const USAGE = `npm run interop:java -- [--only PART] [--versions ${JAVA_VERSIONS
   [--rocketmq DIR]
 --save: store the results, and write docs/reference/compatibility.md
 --compile: only compile the Java programs, of all parts or of the one that --only names
-parts, of which the last three run only with --only:
+parts, of which the last four run only with --only:
   counting   counts the stored messages of retried sends and of sends with equal ids
   failovers  kills masters during delays, orderly consumption and transactions
   outage     starts a consumer of 4.9.8 while there is no master
@@ -61,6 +61,7 @@ parts, of which the last three run only with --only:
              beside --groups idle consumer groups
   security   runs all these clients and mqadmin with keys and TLS; with --sample only the refusals
              and the basic sends and consumers of the --versions, while a master is killed
+  priorities runs Java 5.5.0 with priorities and POP, and with deduplication keys
   tools      runs RocketMQ's dashboard and exporter from the given JAR files, the dashboard also with keys and TLS
 Succeeds with a message if Java or Maven is not installed.`;
 
@@ -219,6 +220,7 @@ const PARTS: Readonly<Record<string, (table: CaseTable, backlog: Backlog) => Pro
       await runPopCases(table, cluster);
     });
   },
+  priorities: (table) => withGatewayCluster((cluster) => runPriorityCases(table, cluster)),
   roles: (table) =>
     runRoleCases(
       table,
@@ -233,7 +235,7 @@ const LANES = [
   ['clients', 'mqadmin', 'roles'],
 ];
 /** These run only with `--only`: the default timeouts of the clients need an idle machine. */
-const PARTS_ON_REQUEST = ['defaults', 'security', 'tools'];
+const PARTS_ON_REQUEST = ['defaults', 'security', 'priorities', 'tools'];
 /** No other part runs beside them: one has default timeouts, and the other measures a send rate. */
 const LAST_PARTS = ['legacy', 'backlog'];
 
@@ -258,7 +260,7 @@ async function main(): Promise<number> {
     console.log('SKIPPED interop:java: Java or Maven is not installed\n0 passed, 0 failed');
     return 0;
   }
-  if (!['legacy', 'defaults', 'tools'].includes(values.only ?? ''))
+  if (!['legacy', 'defaults', 'priorities', 'tools'].includes(values.only ?? ''))
     for (const version of VERSIONS) compileJava(version);
   if ((values.only ?? 'outage') === 'outage') compileJava('4.9.8');
   const usesSamples = values.only === 'defaults' || (values.only === 'security' && !values.sample);

@@ -10,7 +10,7 @@ import type { CaseTable } from './case-table.ts';
 import { CheckingProgram } from './checking-program.ts';
 import type { ClientProgram } from './client-program.ts';
 import { UPSTREAM } from './compatibility-page.ts';
-import { javaProgram, JVM_OPTIONS } from './java-programs.ts';
+import { compileJava, javaProgram, JVM_OPTIONS } from './java-programs.ts';
 
 /** Of the client, the proxy and the tests. */
 export const POP_VERSION = '5.3.3';
@@ -40,6 +40,14 @@ export async function runPopCases(table: CaseTable, cluster: LocalCluster): Prom
   await waitForMasters(cluster);
   program.go();
   for (const result of await program.results) table.add(result);
+}
+
+/** `setPriority` with POP, and deduplication keys. Clients have priorities from 5.4 on. */
+export async function runPriorityCases(table: CaseTable, { namesrvAddr }: LocalCluster): Promise<void> {
+  const [program, version] = ['Priorities', '5.5.0'];
+  compileJava(version, { program, options: ['-Donly.priorities=none'] });
+  for (const result of await new CheckingProgram(javaProgram(program, version), [namesrvAddr]).results)
+    table.add(result);
 }
 
 /** The gRPC SDK for Java through Apache's proxy, which listens on all interfaces meanwhile. */

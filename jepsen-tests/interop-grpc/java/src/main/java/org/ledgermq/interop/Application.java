@@ -79,7 +79,10 @@ public final class Application {
                 SendReceipt receipt = producer.send(builder.build());
                 return receipt.getMessageId() + "\t" + receipt.getRecallHandle();
             case "priority":
-                producer.send(message(words[1], "priority").setPriority(1).build());
+                producer.send(message(words[1], words[2]).setPriority(Integer.parseInt(words[3])).build());
+                return "";
+            case "keyed":
+                producer.send(message(words[1], words[2]).addProperty("DEDUP_KEY", words[3]).build());
                 return "";
             case "transaction":
                 Transaction transaction = producer.beginTransaction();
