@@ -20,6 +20,7 @@ import { DEFAULT_GROUPS, measureKills, startDefaultCluster } from './default-clu
 import { FloorCluster } from './floor/floor-cluster.ts';
 import { watchHeap } from './heap-watch.ts';
 import { benchIdle } from './idle-bench.ts';
+import { benchJobs } from './jobs/jobs-bench.ts';
 import { benchKeys } from './key-bench.ts';
 import { benchLeases } from './lease-bench.ts';
 import type { LoadResult } from './load.ts';
@@ -35,6 +36,7 @@ interface Arguments {
   readonly rounds: number;
   readonly seconds: number;
   readonly waiting: number;
+  readonly remembered: number;
   readonly heapMinutes: number;
   readonly compare?: string;
   readonly json?: string;
@@ -50,6 +52,7 @@ const PARTS = {
   read: 'one consumer reads stored messages',
   keys: 'order by key: a worker against a consumer that pulls, and a million messages behind one key',
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
+  jobs: 'steps against a send and an acknowledgement; turns and memory with many schedules and keys',
   latency: 'time from a send to its listener',
   idle: 'CPU time of `ledgermq up`, and of 30 broker groups, without clients; takes two minutes',
   console: 'the screens of the console with 10,000 topics, and sends while it is open; takes six minutes',
@@ -77,6 +80,7 @@ const args = new Command('bench')
   .option('--rounds <n>', 'repetitions of each measurement', count, 3)
   .option('--seconds <n>', 'duration of a round', positive, 4)
   .option('--waiting <n>', 'delayed messages in the part timers', positive, 1_000_000)
+  .option('--remembered <n>', 'keys in the part jobs, with a schedule for every 100', count, 1_000_000)
   .option('--heap-minutes <n>', 'also watch the heap of the brokers under load for this long', notNegative, 0)
   .option('--compare <revision>', 'instead of the parts, compare sends with those of a git revision')
   .option('--json <file>', 'also write the report to this file')
@@ -368,6 +372,16 @@ async function benchAll(): Promise<void> {
     if (wanted('read')) await benchTailRead(dir);
     if (wanted('keys')) await benchKeyed(dir);
     if (wanted('leases')) await benchLeased(dir);
+    if (wanted('jobs'))
+      report.verdicts.push(
+        ...(await benchJobs({
+          directory: dir,
+          rounds,
+          durationMs,
+          bodyBytes: BODY_BYTES,
+          keys: args.remembered,
+        })),
+      );
     if (wanted('latency')) await benchLatency(dir);
     if (wanted('idle')) report.verdicts.push(...(await benchIdle(dir)));
     if (wanted('console')) report.verdicts.push(...(await benchConsole(dir, rounds, BODY_BYTES)));
