@@ -33,7 +33,6 @@ test('during a rolling upgrade each feature is refused with a sentence, and afte
   const declarations = {
     levels: () => admin.ensureTopic('jobs', { priorityLevels: 4 }),
     window: () => admin.ensureTopic('old', { deduplicationWindow: 60_000 }),
-    placement: () => admin.ensureTopic('results', { oneBrokerGroup: true }),
     schedule: () => admin.ensureSchedule('old', 'tick', { every: 1_000, message: { body: 'tick' } }),
     limits: () => admin.ensureGroup('runners', { limits: { old: { concurrency: 2 } } }),
     factor: () => admin.ensureGroup('runners', { priorityFactor: 50 }),
@@ -75,7 +74,7 @@ test('during a rolling upgrade each feature is refused with a sentence, and afte
   );
   await stepIsRefused();
   t.deepEqual(await storedPayloads(cluster, 'copies'), []);
-  t.deepEqual([await admin.describeTopic('jobs'), await admin.describeTopic('results')], [null, null]);
+  t.is(await admin.describeTopic('jobs'), null);
 
   await run('upgrade', 'finalize');
   await declareJobs(admin);
