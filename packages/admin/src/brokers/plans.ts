@@ -144,16 +144,23 @@ export function topicToCopy(places: readonly TopicOnBroker[], target: string): T
     .sort((a, b) => (b.perm & READ_WRITE) - (a.perm & READ_WRITE) || usablePerm(b) - usablePerm(a));
   if (model === undefined) return null;
   if (own === undefined) return model;
-  return allowsAsMuch(own, model)
-    ? null
-    : {
-        ...own,
-        perm: own.perm | model.perm,
-        readQueueNums: own.readQueueNums || model.readQueueNums,
-        writeQueueNums: own.writeQueueNums || model.writeQueueNums,
-        attributes:
-          isDraining(own) && !isDraining(model) ? { ...own.attributes, [DRAINING]: 'false' } : own.attributes,
-      };
+  if (allowsAsMuch(own, model)) return null;
+  // Changes of the topic have not reached a copy that took no sends.
+  if (isDraining(own) && !isDraining(model)) {
+    return {
+      ...own,
+      perm: own.perm | model.perm,
+      readQueueNums: Math.max(own.readQueueNums, model.readQueueNums),
+      writeQueueNums: Math.max(own.writeQueueNums, model.writeQueueNums),
+      attributes: { ...own.attributes, ...model.attributes, [DRAINING]: 'false' },
+    };
+  }
+  return {
+    ...own,
+    perm: own.perm | model.perm,
+    readQueueNums: own.readQueueNums || model.readQueueNums,
+    writeQueueNums: own.writeQueueNums || model.writeQueueNums,
+  };
 }
 
 /** Whether producers or consumers would lose the topic together with this broker. */

@@ -11,7 +11,7 @@ import { backlogOf, type Backlog } from './backlog.ts';
 import { unlessActive, unlessDispensable, unlessRemoved } from './end-state.ts';
 import { Evacuation } from './evacuation.ts';
 import { limitSteps, requireShares, unlessDivided } from './limit-steps.ts';
-import { DRAINING, isSingle } from '../survey/topic-places.ts';
+import { DRAINING, isSingle, usablePerm } from '../survey/topic-places.ts';
 import { dependsOn, rivalsOf, topicToCopy } from './plans.ts';
 import {
   CHECK_MS,
@@ -209,6 +209,11 @@ async function cancelTask(scaling: Scaling, name: string): Promise<Task> {
       ...rivals.flatMap(({ brokerName, config }) =>
         keyWarnings([[config.topicName, [{ brokerName, config }]]], brokerName),
       ),
+      ...rivals.map(
+        ({ brokerName, config: { topicName } }) =>
+          `${topicName} stays readable on ${brokerName}, which keeps a share of any limits. When it is consumed there, ` +
+          `run \`ledgermq topics delete ${shellWord(topicName)} --broker ${shellWord(brokerName)}\` and set the limits again`,
+      ),
     ],
     unmet: async () => [
       ...(await unlessActive(await readScaling(scaling), name)),
@@ -264,11 +269,18 @@ function heirOf(state: ClusterView, name: string, wanted?: string): string {
   throw new CommandError(`--to must be another active broker group: ${active.join(', ')}`);
 }
 
-/** The topics of a group that no active one could serve in its place. */
+/**
+ * The topics of a group that no active one could serve in its place. If it has topics with `placement=single`, the heir also gets all
+ * others that it lacks, because steps may store their outputs there.
+ */
 function orphansOf(topics: Topics, name: string, heir: string): Spread[] {
+  const isIn = (places: readonly TopicOnBroker[], wanted: string): boolean =>
+    places.some(({ brokerName, config }) => brokerName === wanted && usablePerm(config) !== 0);
+  const hasSingles = topics.some(([, all]) => isSingle(all) && isIn(all, name));
   return topics.flatMap(([, all]) => {
     const places = all.filter(({ brokerName }) => brokerName === name || brokerName === heir);
-    const config = dependsOn(all, name) ? topicToCopy(places, heir) : null;
+    const follows = hasSingles && !isSingle(all) && isIn(all, name) && !isIn(all, heir);
+    const config = follows || dependsOn(all, name) ? topicToCopy(places, heir) : null;
     return config === null ? [] : { config, places };
   });
 }

@@ -107,7 +107,12 @@ export async function chosenTopics(
       config: resized ? { ...config, readQueueNums: queues, writeQueueNums: queues } : config,
     };
   });
-  const warnings = staying.length === 0 ? [] : [`left out because of placement=single: ${listed(staying)}`];
+  const warnings =
+    staying.length === 0
+      ? []
+      : [
+          `left out because of placement=single: ${listed(staying)}. Workers cannot emit to them from messages on ${target}`,
+        ];
   return { topics, spreads, warnings };
 }
 
@@ -160,7 +165,10 @@ export async function spreadSteps(
       spreads.map(({ config }) => ({
         description: `open ${config.topicName} on ${target}`,
         run: () =>
-          admin.topics.put([{ brokerName: target, config }], DRAINING in config.attributes ? [DRAINING] : []),
+          admin.topics.put(
+            [{ brokerName: target, config }],
+            DRAINING in config.attributes ? Object.keys(config.attributes) : [],
+          ),
       })),
     ),
   ];

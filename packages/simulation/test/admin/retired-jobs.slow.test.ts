@@ -105,8 +105,10 @@ for (const ending of ['rerun', 'cancel'] as const) {
           times.map((_, i) => (times[0] ?? 0) + i * 1_000),
         );
         if (ending === 'rerun') return;
+        await administer(cluster, (admin) => admin.ensureTopic('orders', { deduplicationWindow: 60_000 }));
         await cluster.command(retire('broker-b'));
         t.deepEqual(await writableOn(cluster, 'orders'), ['broker-a']);
+        t.is(cluster.master('broker-a')?.topics.get('orders')?.attributes['deduplication.window'], '1m');
       },
       { groups: 2 },
     ),
@@ -121,6 +123,12 @@ test.serial(
         const features = { 'message.type': 'PRIORITY', 'deduplication.window': '1h' };
         await createSingle(cluster, 'orders');
         await createSingle(cluster, 'payments', features);
+        const spreadTopic = plainTopic('results', 1, 6);
+        await cluster.command(({ admin }) =>
+          admin.topics.put(
+            ['broker-a', 'broker-b'].map((brokerName) => ({ brokerName, config: spreadTopic })),
+          ),
+        );
         const first = cluster.begin(retire('broker-b', { to: 'broker-c' }));
         await cluster.until(
           'one is open',
@@ -132,6 +140,8 @@ test.serial(
         });
         const { warnings = [] } = await cluster.command(retire('broker-b'));
         t.regex(warnings.join(), /deduplication keys of payments do not move/);
+        // Steps of the moved topics may store their outputs in it.
+        t.deepEqual(await writableOn(cluster, 'results'), ['broker-a', 'broker-c']);
         t.like(await cluster.command(({ admin }) => admin.topics.find('payments')), [
           {
             brokerName: 'broker-c',
