@@ -138,16 +138,19 @@ async function put(
 }
 
 async function awaitLeases(
-  { admin, ports }: Scaling,
-  { group, topic }: Division,
-  { brokerName, next }: LimitPart,
+  scaling: Scaling,
+  division: Division,
+  part: LimitPart,
   progress: Progress,
 ): Promise<void> {
+  const [{ admin, ports }, { group, topic }, { brokerName, next }] = [scaling, division, part];
   if (next.concurrency === undefined) return;
   const share = shareOf(next.concurrency, next);
   for (; ; await sleep(ports.clock, CHECK_MS)) {
     const excess = ((await admin.explainer.limitsOn(brokerName, group, topic))?.held ?? 0) - share;
     if (excess <= 0) return;
+    // An application that has started meanwhile may have raised the share again.
+    await put(scaling, division, part, null, part.meanwhile);
     progress(`waiting for ${group} to finish ${countOf(excess, 'message')} of ${topic} on ${brokerName}`);
   }
 }

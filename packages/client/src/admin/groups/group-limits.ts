@@ -18,7 +18,7 @@ const NAMES: Names<GroupLimits> = { concurrency: true, rate: true };
 /**
  * Divides limits among the broker groups that have a topic. One that is retiring comes first, so that it can always empty itself.
  *
- * @throws MQClientException for invalid limits, for a topic that does not exist, and if a writable broker group would get nothing
+ * @throws MQClientException for invalid limits, for a topic that does not exist, and if a broker group that stays would get nothing
  */
 export async function divideLimits(
   cluster: Cluster,
@@ -35,11 +35,18 @@ export async function divideLimits(
   const writable = [...brokersOf(route?.publishQueues ?? []), ...down].sort();
   const readOnly = brokersOf(route?.subscribeQueues ?? []).filter((one) => !writable.includes(one));
   const lowest = Math.min(limits.concurrency ?? Infinity, limits.rate?.count ?? Infinity);
-  if (lowest < writable.length)
+  const holders = [...readOnly.sort(), ...writable];
+  // An heir may wait for its share, but not behind a broker group that stays.
+  const view =
+    lowest < holders.length && readOnly[0] !== undefined ? await cluster.viewOf(readOnly[0]) : null;
+  const staying = holders.filter(
+    (one) => !view?.groups.some(({ brokerName, state }) => brokerName === one && state === 'retiring'),
+  );
+  if (lowest < staying.length)
     throw badOptions(
-      `a limit of ${lowest} cannot be divided among the ${writable.length} broker groups of ${topic}: use a topic with oneBrokerGroup`,
+      `a limit of ${lowest} cannot be divided among the ${staying.length} broker groups of ${topic}: use a topic with oneBrokerGroup`,
     );
-  return { limits, holders: [...readOnly.sort(), ...writable], down };
+  return { limits, holders, down };
 }
 
 /** The value of the attribute in one broker group. One that lacks the topic gets the first part, so that it can deliver if that changes. */
