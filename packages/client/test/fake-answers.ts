@@ -120,6 +120,10 @@ export function answerRequest(
         body: encodeJavaJson(topicConfigToJson(config)),
       });
     }
+    case RequestCode.LEDGERMQ_GET_TOPIC_QUEUES:
+      return createResponse(command, ResponseCode.SUCCESS, {
+        extFields: { ...group.topics.get(ext['topic'] ?? '')?.attributes },
+      });
     case RequestCode.DELETE_TOPIC_IN_BROKER:
       return createResponse(command, ResponseCode.SUCCESS);
     default:

@@ -1,9 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
-  asJsonObject,
-  parseFastjson,
   ResponseCode,
-  topicConfigFromJson,
   createRequest,
   encodeSendHeaderV2,
   queueOfShardingKey,
@@ -12,8 +9,7 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { staysInOneBrokerGroup, type StepResult } from '@ledgermq/protocol/internal';
-import { AccessDeniedException } from '../network/access-denied.ts';
-import { unexpectedAnswer } from '../network/broker-requests.ts';
+import { unexpectedAnswer, requireSuccess } from '../network/broker-requests.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import { keyIn } from '../producer/moved-keys.ts';
 import { badMessage, type OutgoingMessage } from '../producer/outgoing-message.ts';
@@ -66,16 +62,12 @@ export async function placeKeyedOutputs(
   return own;
 }
 
-/** A topic that stays in one broker group is in two for a part of a retirement. True also if the user may not see its settings. */
+/** A topic that stays in one broker group is in two for a part of a retirement. */
 async function mayBeMoving(ports: SettlerPorts, brokerName: string, topic: string): Promise<boolean> {
-  const request = createRequest(RequestCode.GET_TOPIC_CONFIG, { topic });
-  const response = await askPersistently(ports, { topic, brokerName }, request).catch((error: unknown) => {
-    if (error instanceof AccessDeniedException) return null;
-    throw error;
-  });
-  if (response?.code !== ResponseCode.SUCCESS) return response?.code !== ResponseCode.TOPIC_NOT_EXIST;
-  const { attributes } = topicConfigFromJson(asJsonObject(parseFastjson(response.body), 'TopicConfig'));
-  return staysInOneBrokerGroup(attributes);
+  const request = createRequest(RequestCode.LEDGERMQ_GET_TOPIC_QUEUES, { topic });
+  return staysInOneBrokerGroup(
+    requireSuccess(await askPersistently(ports, { topic, brokerName }, request)).extFields,
+  );
 }
 
 /** A `msgId` alone is no identity, because RocketMQ's clients may create equal ones. */

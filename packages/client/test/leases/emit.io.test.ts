@@ -280,27 +280,17 @@ test('a keyed output for a spread topic fails the attempt', async (t) => {
   t.regex(logger.lines.join(), /is in broker-a, broker-b: create it with colocateWith/);
 });
 
-for (const maySee of [true, false]) {
-  test(`a keyed output waits while its topic moves, if the user may ${maySee ? '' : 'not '}see the topic`, async (t) => {
-    const { start, settled, nameServer, group, heir } = await world(t);
-    group.topics.set('results', { ...plainTopic('results', 1, 6), attributes: { placement: 'single' } });
-    const usual = group.intervene;
-    group.intervene = (command, replica) =>
-      command.code === RequestCode.GET_TOPIC_CONFIG && !maySee
-        ? {
-            type: 'answer',
-            code: ResponseCode.NO_PERMISSION,
-            remark: 'User:worker has no permission to access Topic:results',
-          }
-        : usual(command, replica);
-    nameServer.setTopic('results', heir.brokerName, 1);
-    await start((_, { emit }) => emit(keyed));
-    await group.watch.until(() => group.count(RequestCode.GET_TOPIC_CONFIG) + group.count(SETTLE) > 0);
-    nameServer.setTopic('results', group.brokerName, 1, 4);
-    t.deepEqual(await settled(1), ['acknowledge 0']);
-    t.deepEqual(heir.storage.bodies('results', 0), ['out']);
-  });
-}
+test('a keyed output waits while its topic moves', async (t) => {
+  const { start, settled, nameServer, group, heir } = await world(t);
+  group.topics.set('results', { ...plainTopic('results', 1, 6), attributes: { placement: 'single' } });
+  nameServer.setTopic('results', heir.brokerName, 1);
+  await start((_, { emit }) => emit(keyed));
+  await group.watch.until(() => group.count(RequestCode.LEDGERMQ_GET_TOPIC_QUEUES) + group.count(SETTLE) > 0);
+  nameServer.setTopic('results', group.brokerName, 1, 4);
+  t.deepEqual(await settled(1), ['acknowledge 0']);
+  t.deepEqual(heir.storage.bodies('results', 0), ['out']);
+  t.is(group.count(RequestCode.GET_TOPIC_CONFIG), 0, 'which a user with Pub may not send');
+});
 
 test('in a retiring broker group, keyed outputs go ahead to the heir with the same ids at each delivery', async (t) => {
   const { start, stepped, steps, nameServer, group, heir } = await world(t);

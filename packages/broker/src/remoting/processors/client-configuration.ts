@@ -1,5 +1,10 @@
 import { defaultSubscriptionGroup, readText, SystemTopic, TopicPerm } from '@ledgermq/protocol';
-import { encodeDeliveryPolicy, encodeTopicQueues, type TopicQueues } from '@ledgermq/protocol/internal';
+import {
+  encodeDeliveryPolicy,
+  encodeTopicQueues,
+  type TopicQueues,
+  PLACEMENT,
+} from '@ledgermq/protocol/internal';
 import { DelayLevels } from '../../service/delay/delay-levels.ts';
 import { FIRST_RETRY_LEVEL } from '../../service/send/send-back.ts';
 import { writableQueues } from '../../service/keys/key-answer.ts';
@@ -34,9 +39,17 @@ export function clientConfigurationProcessors({ service, group }: ProcessorParts
     return Array.from({ length: levels.max - first + 1 }, (_, i) => levels.delayMs(first + i));
   };
   return {
-    LEDGERMQ_GET_TOPIC_QUEUES: ({ extFields }) => ({
-      extFields: encodeTopicQueues(queuesOf(readText(extFields, 'topic'))),
-    }),
+    LEDGERMQ_GET_TOPIC_QUEUES({ extFields }) {
+      const name = readText(extFields, 'topic');
+      // For a worker that may only send to the topic.
+      const placement = topics.stored(name)?.attributes[PLACEMENT];
+      return {
+        extFields: {
+          ...encodeTopicQueues(queuesOf(name)),
+          ...(placement !== undefined && { [PLACEMENT]: placement }),
+        },
+      };
+    },
     LEDGERMQ_GET_DELIVERY_POLICY({ extFields }) {
       const name = readText(extFields, 'consumerGroup');
       const config = group.groups.get(name) ?? defaultSubscriptionGroup(name);
