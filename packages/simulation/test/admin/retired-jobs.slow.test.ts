@@ -313,3 +313,23 @@ test.serial(
       t.deepEqual(shares(cluster), [5]);
     }),
 );
+
+test.serial('a schedule that its target refuses goes on where it was', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await createSingle(cluster, 'orders');
+      await administer(cluster, (admin) =>
+        admin.ensureSchedule('orders', 'tick', { every: 1_000, message: { body: 'x' } }),
+      );
+      const moving = cluster.command(async ({ admin: { schedules } }) => {
+        for (const schedule of await schedules.list()) await schedules.move(schedule, ['broker-a']);
+      });
+      await t.throwsAsync(moving, { message: /has no queues in broker-a/ });
+      const lastAt = (): number => cluster.master('broker-b')?.tables.schedules.all()[0]?.lastAt ?? 0;
+      const before = lastAt();
+      await cluster.pass(3_000);
+      t.true(lastAt() > before);
+    },
+    { groups: 2 },
+  ),
+);

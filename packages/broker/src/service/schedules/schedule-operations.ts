@@ -102,7 +102,9 @@ export class ScheduleOperations {
         old.timeZone === wanted.timeZone &&
         (wanted.paused || !old.paused);
       const nextAt = keepsNext ? wanted.nextAt : plannedAfter(wanted, Math.max(now, wanted.lastAt));
-      return this.#putCommand({ ...wanted, nextAt, changedBy }, keepsNext);
+      // A pause must not move the schedule to the quota of the operator.
+      const author = definition === undefined ? wanted.changedBy : changedBy;
+      return this.#putCommand({ ...wanted, nextAt, changedBy: author }, keepsNext);
     });
   }
 
@@ -117,6 +119,8 @@ export class ScheduleOperations {
     return this.#change(named, (old) => {
       if (move.action === 'release')
         return old !== undefined && old.movingTo !== '' ? deleteCommand(old) : null;
+      if (move.action === 'keep')
+        return old?.movingTo ? this.#putCommand({ ...old, movingTo: '' }, true) : null;
       if (move.action === 'hold')
         return old?.movingTo === '' ? this.#putCommand({ ...old, movingTo: move.to }, true) : null;
       // One that is on its way out must not pass for the one that arrives.

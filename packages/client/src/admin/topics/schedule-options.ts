@@ -72,7 +72,7 @@ export interface ScheduleDescription {
   readonly nextAt: number | null;
   /** The planned time of its last message; null if it has sent none. */
   readonly lastAt: number | null;
-  /** Who changed it last: `User:NAME` or, without access control, an address. */
+  /** Who declared it as it is: `User:NAME` or, without access control, an address. */
   readonly changedBy: string;
   /** Why it cannot send its message now; null if nothing has failed. */
   readonly problem: string | null;

@@ -10,7 +10,7 @@ import {
   type ScheduleMove,
   type StoredSchedule,
 } from '@ledgermq/protocol/internal';
-import { badOptions, MQClientException } from '../../errors.ts';
+import { badOptions, MQClientException, MQBrokerException } from '../../errors.ts';
 import { isRetiring } from '../../network/topic-growth.ts';
 import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
 import { NoResponseError, NotFoundError, notPossible, refusalBy } from '../errors.ts';
@@ -31,6 +31,7 @@ interface Holders {
 }
 
 const PAUSE_MS = 200;
+const NOT_TAKEN = /\[LIMIT\]|has no queues in/;
 const TOO_OLD: readonly number[] = [
   ResponseCode.REQUEST_CODE_NOT_SUPPORTED,
   ResponseCode.VERSION_NOT_SUPPORTED,
@@ -114,7 +115,14 @@ export class Schedules {
     const to = schedule.movingTo ?? brokerGroupFor(`${topic} ${name}`, targets);
     const [held] = await step(source, { action: 'hold', to });
     if (held === undefined) return;
-    await step(held.movingTo ?? to, { action: 'accept', schedule: held });
+    try {
+      await step(held.movingTo ?? to, { action: 'accept', schedule: held });
+    } catch (error) {
+      // After these refusals the target does not have it, so it can go on where it was.
+      if (error instanceof MQBrokerException && NOT_TAKEN.test(error.message))
+        await step(source, { action: 'keep' });
+      throw error;
+    }
     await step(source, { action: 'release' });
   }
 

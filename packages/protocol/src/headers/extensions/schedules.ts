@@ -63,12 +63,13 @@ export interface SchedulePage {
 
 /**
  * LEDGERMQ_MOVE_SCHEDULE. `hold` stops it at its broker group. `accept` creates
- * it at the other group if it is not there. `release` deletes the held one. Each may be repeated.
+ * it at the other group if it is not there. `release` deletes the held one, and `keep` lets it go on after a refusal. Each may be repeated.
  */
 export type ScheduleMove =
   | { readonly action: 'hold'; readonly to: string }
   | { readonly action: 'accept'; readonly schedule: StoredSchedule }
-  | { readonly action: 'release' };
+  | { readonly action: 'release' }
+  | { readonly action: 'keep' };
 
 /** Null if the name is valid. */
 export function scheduleNameFault(name: string): string | null {
@@ -102,7 +103,7 @@ const isStored = object({
 const MOVES = [
   object({ action: oneOf('hold'), to: (to) => typeof to === 'string' && to.length > 0 && to.length <= 255 }),
   object({ action: oneOf('accept'), schedule: isStored }),
-  object({ action: oneOf('release') }),
+  object({ action: oneOf('release', 'keep') }),
 ];
 
 export interface BodyCodec<Value> {
