@@ -64,12 +64,14 @@ export function messageOf({ number, bytes }: Line, format: LineFormat, common: M
   const tags = text('tags') ?? common.tags;
   const shardingKey = text('shardingKey') ?? common.shardingKey;
   const keys = keysOf(fields.get('keys')) ?? common.keys;
-  const deduplicationKey = text('deduplicationKey') ?? common.deduplicationKey;
-  const priority = fields.get('priority') ?? common.priority;
+  let deduplicationKey = text('deduplicationKey') ?? common.deduplicationKey;
+  let priority = fields.get('priority') ?? common.priority;
   if (priority !== undefined && typeof priority !== 'number')
     throw fail('has a priority that is not a number');
   const properties = { ...common.properties, ...propertiesOf(fields.get('properties'), fail) };
-  // A printed message has both a field and its property.
+  // A printed message has both a field and its property. Unlike the field, the property is accepted by every topic.
+  if (properties[JobProperty.PRIORITY] === String(priority)) priority = undefined;
+  if (properties[JobProperty.DEDUPLICATION_KEY] === deduplicationKey) deduplicationKey = undefined;
   if (priority !== undefined) delete properties[JobProperty.PRIORITY];
   if (deduplicationKey !== undefined) delete properties[JobProperty.DEDUPLICATION_KEY];
   fields.delete('priority');
@@ -89,7 +91,7 @@ export function messageOf({ number, bytes }: Line, format: LineFormat, common: M
     ...(tags === undefined ? {} : { tags }),
     ...(shardingKey === undefined ? {} : { shardingKey }),
     ...(keys === undefined ? {} : { keys }),
-    ...(priority === undefined ? {} : { priority }),
+    ...(typeof priority === 'number' ? { priority } : {}),
     ...(deduplicationKey === undefined ? {} : { deduplicationKey }),
   };
 

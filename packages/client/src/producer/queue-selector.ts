@@ -35,7 +35,8 @@ export class QueueSelector {
     if (message.messageQueue !== undefined) return canonicalQueue(route, message.messageQueue);
     const queues = queuesFor(route, isKeyed(message, selector));
     if (selector !== undefined) return canonicalQueue(route, selector(queues, message));
-    const key = hashedKeyOf(message);
+    // Programs could always set this property, so it must not keep a send from moving when a broker group is down.
+    const key = hashedKeyOf(message) ?? message.properties?.[JobProperty.DEDUPLICATION_KEY];
     if (key !== undefined) {
       const queue = queueOfShardingKey(queues, key);
       if (queue !== undefined) return queue;
@@ -75,8 +76,8 @@ export class QueueSelector {
 }
 
 /** The key that decides where a message goes. Only the broker group that has seen a deduplication key can recognise it. */
-export function hashedKeyOf({ shardingKey, deduplicationKey, properties }: MessageInit): string | undefined {
-  return shardingKey ?? deduplicationKey ?? properties?.[JobProperty.DEDUPLICATION_KEY];
+export function hashedKeyOf({ shardingKey, deduplicationKey }: MessageInit): string | undefined {
+  return shardingKey ?? deduplicationKey;
 }
 
 /** Whether the queue of the message follows from a key, or from a selector, which usually hashes a key too. */
