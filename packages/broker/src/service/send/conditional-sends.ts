@@ -121,7 +121,7 @@ export class ConditionalSends {
 
   #targetOf(message: SentMessage, caller: Caller, staysHere: boolean): SendTarget | Refusal {
     const { replica } = this.#context;
-    const { topic, properties, sysFlag } = message;
+    const { topic, properties } = message;
     if (isRetryTopic(topic)) return refused('message-illegal', `topic[${topic}] is only for retries`);
     if (replica.topics.get(topic) === undefined)
       return refused('topic-missing', `topic[${topic}] has no queues in ${replica.brokerName}`);
@@ -129,7 +129,7 @@ export class ConditionalSends {
     if (found.type === 'refused') return found;
     if (found.half === true)
       return refused('message-illegal', 'this message cannot be part of a transaction');
-    const target = withLevel(found, sysFlag, properties);
+    const target = withLevel(found, message, properties);
     const key = valueOf(properties, MessageProperty.SHARDING_KEY);
     if (target.type === 'refused' || key === null) return target;
     const fenced = this.#parts.fence.queueOf(message, caller);

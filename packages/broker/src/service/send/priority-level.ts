@@ -3,6 +3,7 @@ import { hasPriorities, JobProperty, priorityIn } from '@ledgermq/protocol/inter
 import { refused, type Refusal } from '../common/refusal.ts';
 import { valueOf } from '../properties/stored-properties.ts';
 import type { SendTarget } from './send-target.ts';
+import type { SentMessage } from './sent-message.ts';
 
 /** LedgerMQ's client and the gateway set one of these. */
 const OWN_SENDER = SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT;
@@ -13,7 +14,7 @@ const OWN_SENDER = SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT;
  */
 export function withLevel(
   target: SendTarget,
-  sysFlag: number,
+  { sysFlag, queueId }: Pick<SentMessage, 'sysFlag' | 'queueId'>,
   properties: string | Buffer,
 ): SendTarget | Refusal {
   const { topic, config } = target;
@@ -27,7 +28,7 @@ export function withLevel(
   const text = valueOf(pairs, JobProperty.PRIORITY);
   if (text === null) {
     const isChosen = (sysFlag & OWN_SENDER) === 0 || (sysFlag & SysFlag.QUEUE_BY_CALLER) !== 0;
-    return isChosen ? target : { ...target, queueId: 0 };
+    return isChosen && queueId >= 0 ? target : { ...target, queueId: 0 };
   }
   const priority = priorityIn(text);
   if (priority === null)

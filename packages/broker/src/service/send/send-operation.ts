@@ -106,7 +106,7 @@ export class SendOperation {
   ): void {
     try {
       const found = findSendTarget(this.#context, this.#parts, message, caller);
-      const target = found.type === 'refused' ? found : withLevel(found, message.sysFlag, message.properties);
+      const target = found.type === 'refused' ? found : withLevel(found, message, message.properties);
       if (target.type === 'refused') settle(target);
       else if (this.#lacksSlaves(message)) settle(SLAVES_MISSING);
       else this.#store(message, body, target, caller, settle, deferred);
@@ -317,7 +317,7 @@ export class SendOperation {
           const refusal = this.#parts.delays.askedIn(message.topic, item.properties, completed.initials)
             ? DELAYED_IN_BATCH
             : (propertiesRefusal(properties) ?? this.#ignored.refusal(target, message.sysFlag, completed));
-          const place = refusal ?? withLevel(target, message.sysFlag, properties);
+          const place = refusal ?? withLevel(target, message, properties);
           if (place.type === 'refused') {
             settle(place);
             return;
