@@ -26,17 +26,18 @@ export function checkSchedule(
 ): void {
   const { active, pausedAt, outages } = times;
   const report = (rule: string, planned: number, what: string): void =>
-    world.report(`schedule-${rule}`, `${name}, planned for ${planned} ms, ${what}`);
+    world.report(rule, `${name}, planned for ${planned} ms, ${what}`);
   const storedAt = new Map<number, number>();
   for (const { schedule, at } of stored) {
     if (schedule?.name !== name) continue;
     const planned = schedule.plannedAt - WALL_START_MS;
-    if (storedAt.has(planned)) report('twice', planned, `is stored at ${storedAt.get(planned)} and ${at}`);
+    if (storedAt.has(planned))
+      report('schedule-twice', planned, `is stored at ${storedAt.get(planned)} and ${at}`);
     if (schedule.plannedAt % everyMs !== 0 || planned > pausedAt + SKEW_MS)
-      report('unplanned', planned, 'is no time of the schedule');
-    if (at < planned - SKEW_MS) report('early', planned, `is stored at ${at}`);
+      report('schedule-unplanned', planned, 'is no time of the schedule');
+    if (at < planned - SKEW_MS) report('schedule-early', planned, `is stored at ${at}`);
     if (timeOutside(outages, { from: planned, to: at }) > LATE_MS)
-      report('late', planned, `is stored at ${at}`);
+      report('schedule-late', planned, `is stored at ${at}`);
     storedAt.set(planned, at);
     world.count(at > planned + LATE_MS ? 'planned time sent after an outage' : 'planned time sent');
   }
@@ -51,6 +52,6 @@ export function checkSchedule(
     const passedAt = storedAt.get(sendsOne ? from : planned + everyMs) ?? from;
     const isOutage = passedAt + SKEW_MS > to && timeOutside(outages, { from, to }) <= LATE_MS;
     if (isOutage) world.count('planned times passed over in an outage');
-    else report('missed', planned, `is missing, as are all since ${from} ms`);
+    else report('schedule-missed', planned, `is missing, as are all since ${from} ms`);
   }
 }
