@@ -36,7 +36,11 @@ test('a priority and a deduplication key replace the properties that a printed m
   const line = { body: 'b', priority: 0, deduplicationKey: 'new', schedule: { name: 'n' }, properties };
   t.deepEqual(parse(JSON.stringify(line)), { ...common, body: 'b', priority: 0, deduplicationKey: 'new' });
   const printed = { body: 'b', priority: 1, deduplicationKey: 'old', properties };
-  t.deepEqual(parse(JSON.stringify(printed)), { ...common, body: 'b', properties });
+  t.deepEqual(parse(JSON.stringify(printed)), {
+    ...common,
+    body: 'b',
+    properties: { ...common.properties, ...properties },
+  });
   t.throws(() => parse('{"body":"b","priority":"1"}'), { message: /^line 7 has a priority/ });
 });
 

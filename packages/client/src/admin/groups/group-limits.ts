@@ -39,9 +39,9 @@ export async function divideLimits(
   // An heir may wait for its share, but not behind a broker group that stays.
   const view =
     lowest < holders.length && readOnly[0] !== undefined ? await cluster.viewOf(readOnly[0]) : null;
-  const staying = holders.filter(
-    (one) => !view?.groups.some(({ brokerName, state }) => brokerName === one && state === 'retiring'),
-  );
+  const stays = (one: string): boolean =>
+    view?.groups.some(({ brokerName, state }) => brokerName === one && state === 'active') === true;
+  const staying = [...readOnly.filter(stays), ...writable];
   if (lowest < staying.length)
     throw badOptions(
       `a limit of ${lowest} cannot be divided among the ${staying.length} broker groups of ${topic}: use a topic with oneBrokerGroup`,
