@@ -33,20 +33,25 @@ export class RouteFinder {
     return route !== null && queuesFor(route, keyed).length > 0 ? route : null;
   }
 
-  /** Looks until the deadline, which is monotonic time. Creates the topic if the brokers allow it. */
+  /**
+   * Looks until the deadline, which is monotonic time. Creates the topic if the brokers allow it.
+   *
+   * @param mayCreate false for a message that needs features which a topic created on first use would lack
+   */
   async find(
     topic: string,
     deadline: number,
     signal: AbortSignal | null,
     keyed = false,
+    mayCreate = true,
   ): Promise<TopicRoute> {
     const { core } = this.#ports;
     const known = this.known(topic, keyed);
     if (known !== null) return known;
-    const name = `${keyed} ${topic}`;
+    const name = `${keyed} ${mayCreate} ${topic}`;
     let search = this.#searches.get(name);
     if (search === undefined) {
-      search = core.search(() => this.#look(topic, keyed));
+      search = core.search(() => this.#look(topic, keyed, mayCreate));
       this.#searches.set(name, search);
     }
     try {
@@ -56,9 +61,10 @@ export class RouteFinder {
     }
   }
 
-  async #look(topic: string, keyed: boolean): Promise<TopicRoute> {
+  async #look(topic: string, keyed: boolean, mayCreate: boolean): Promise<TopicRoute> {
     const { route: found, absent } = await this.#ports.core.routes.lookUp(topic);
     const awaited = [...absent.keys()];
+    if (found === null && awaited.length === 0 && !mayCreate) throw notCreated(topic);
     // To create a topic that a stopped broker group may have would add queues to it, and so move its keys.
     const route = found ?? (awaited.length === 0 ? await this.#create(topic) : null);
     if (route === null || queuesFor(route, keyed).length === 0)
@@ -83,6 +89,11 @@ export class RouteFinder {
     await atMost(clock, CREATION_MS, Promise.all(creating));
     return (await core.routes.refresh(topic)) ?? planned;
   }
+}
+
+function notCreated(topic: string): MQClientException {
+  const text = `the topic ${topic} does not exist, and a message with a priority or a deduplication key does not create it: use ensureTopic`;
+  return new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable' });
 }
 
 export function groupsDown(topic: string, brokerNames: readonly string[]): MQClientException {

@@ -258,7 +258,13 @@ export class Sender {
       deadline = this.#keyOrder.renewed(deadline, retryDeadline);
     }
     try {
-      const route = await this.#routes.find(message.topic, deadline, null, isKeyed(message));
+      const route = await this.#routes.find(
+        message.topic,
+        deadline,
+        null,
+        isKeyed(message),
+        mayCreateTopic(encoded),
+      );
       const queue = isQueueFixed(message, undefined)
         ? this.#queues.select(route, message, undefined)
         : this.#queues.next(route);
@@ -401,6 +407,7 @@ export class Sender {
           deadline,
           signal ?? null,
           isKeyed(message, options.messageQueueSelector),
+          mayCreateTopic(encoded),
         ));
       const queue = this.#select(route, message, options);
       const queueFixed = isQueueFixed(message, options.messageQueueSelector);
@@ -477,6 +484,10 @@ export class Sender {
     const request = decodeCommand(frame);
     this.#handlers.get(request.code)?.(request, connection);
   }
+}
+
+function mayCreateTopic({ sysFlag }: OutgoingMessage): boolean {
+  return (sysFlag & SysFlag.NEEDS_FEATURES) === 0;
 }
 
 /** The result of the send, or an error if the signal is aborted; the message may have been sent by then. */

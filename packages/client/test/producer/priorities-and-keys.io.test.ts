@@ -103,3 +103,15 @@ test('invalid priorities and keys are refused', async (t) => {
     });
   t.is(sendsAt(onlyGroup(cluster)), 0);
 });
+
+test('a message with a key waits for its topic instead of creating one that would refuse it', async (t) => {
+  const { namesrvAddr, groups } = await startFakeCluster(t, { groups: 2 });
+  await using producer = new Producer('shop', { namesrvAddr, logger: false });
+  await t.throwsAsync(producer.send(keyed('a'), { timeout: 300 }), {
+    code: 'ERR_MQ_NO_ROUTE',
+    message: /use ensureTopic/,
+  });
+  t.false(groups.some(({ topics }) => topics.has('jobs')));
+  await producer.send({ topic: 'jobs', body: 'x' });
+  t.true(groups.some(({ topics }) => topics.has('jobs')));
+});

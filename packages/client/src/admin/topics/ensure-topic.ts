@@ -91,7 +91,13 @@ export class TopicGrowth {
     } = options;
     requireCount('queues', queues, 1, QUEUES_MAX);
     requireCount('priorityLevels', priorityLevels, 2, PRIORITY_LEVELS_MAX);
-    requireCount('deduplicationWindow', deduplicationWindow ?? undefined, 1_000, DEDUPLICATION_WINDOW_MS_MAX);
+    requireCount(
+      'deduplicationWindow',
+      deduplicationWindow ?? undefined,
+      1_000,
+      DEDUPLICATION_WINDOW_MS_MAX,
+      ' ms',
+    );
     if (priorityLevels !== undefined && options.queues !== undefined)
       throw badOptions('priorityLevels replaces queues: each level is a queue');
     if (oneBrokerGroup !== undefined && typeof oneBrokerGroup !== 'boolean')
@@ -126,6 +132,7 @@ export class TopicGrowth {
     const places = await this.#placesOf(topic, before);
     const home = down.length > 0 && places.length === 0 ? null : await this.#home(found, places, brokers);
     const attributes = { ...this.#features, ...(home !== null && { [PLACEMENT]: 'single' }) };
+    this.#warnOfExisting(places);
     const counts = new Map(places.map(({ brokerName, config }) => [brokerName, config.writeQueueNums]));
     const plan = this.#plan(home === null ? brokers : [home], before, places, counts);
     const outdated = places.filter(({ config }) =>
@@ -164,6 +171,27 @@ export class TopicGrowth {
     // A send or another caller may have created the topic elsewhere meanwhile.
     if (this.#asksForOne && before.length === 0 && brokersOf(after).length > 1) return this.run(running);
     return after;
+  }
+
+  /** An existing topic keeps its broker groups and its queues, so it may differ from what a new one would be. */
+  #warnOfExisting(places: readonly TopicOnBroker[]): void {
+    const { priorityLevels, deduplicationWindow, oneBrokerGroup } = this.#options;
+    const levels = Math.max(0, ...places.map(({ config }) => config.writeQueueNums));
+    if (levels > (priorityLevels ?? Infinity))
+      this.#warn(
+        { levels, wanted: priorityLevels },
+        'a topic has more priority levels than wanted, because each of its queues is one',
+      );
+    if (
+      places.length > 1 &&
+      oneBrokerGroup === undefined &&
+      typeof (priorityLevels ?? deduplicationWindow) === 'number' &&
+      !places.some(({ config }) => staysInOneBrokerGroup(config.attributes))
+    )
+      this.#warn(
+        { brokerNames: brokersOf(places) },
+        'a topic is spread, so priorities and keys hold only within each broker group; accept that with oneBrokerGroup: false',
+      );
   }
 
   get #asksForOne(): boolean {
@@ -280,7 +308,13 @@ function mayBeDown(topic: string, absent: RouteLookup['absent']): NoResponseErro
   return new NoResponseError(text, { outcome: 'unavailable' });
 }
 
-function requireCount(name: string, value: number | undefined, min: number, max: number): void {
+function requireCount(
+  name: string,
+  value: number | undefined,
+  min: number,
+  max: number,
+  unit: string = '',
+): void {
   if (value !== undefined && !(Number.isInteger(value) && value >= min && value <= max))
-    throw badOptions(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
+    throw badOptions(`${name} must be a whole number from ${min} to ${max}${unit}, not ${value}`);
 }
