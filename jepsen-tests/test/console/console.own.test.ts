@@ -24,6 +24,7 @@ const VIEWS = {
   'dead-letters': 'shipping',
   'dead-letters/shipping': 'order-6',
   waiting: 'half-1',
+  schedules: 'Schedules',
   changes: 'reminders',
 };
 

@@ -97,7 +97,10 @@ export class StepSender {
       const { code, remark } = result;
       const hasMoved = layoutInRemark(remark) !== null;
       if (!(hasMoved || PASSING.includes(code)) || clock.monotonic() >= deadline) {
-        const hint = code === ResponseCode.TOPIC_NOT_EXIST ? '; create it with colocateWith' : '';
+        const hint =
+          code === ResponseCode.TOPIC_NOT_EXIST
+            ? '; an output needs a topic that was created with colocateWith'
+            : '';
         throw new MQBrokerException(`an output was refused: ${remark}${hint}`, {
           outcome: 'rejected',
           responseCode: code,
