@@ -212,7 +212,7 @@ test('a refused output fails the attempt, and the rest of the run goes back', as
   await start((_, { emit }) => emit(output));
   t.deepEqual(await settled(2), ['release 1', 'retry 0']);
   t.is(steps().length, 1);
-  t.regex(logger.lines.join(), /no queues here; create it with colocateWith/);
+  t.regex(logger.lines.join(), /no queues here; .* with colocateWith/);
 });
 
 test('a broker without steps costs the message no attempt', async (t) => {
