@@ -6,6 +6,7 @@ import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from 
 import { GrpcClient, type Keys, type Received } from './grpc-client.ts';
 
 const [OK, STALE, UNAUTHORIZED, NO_MESSAGE, UNSUPPORTED] = [20_000, 40_013, 40_100, 40_401, 50_500];
+const WRONG_TYPE = 40_014;
 const AT_ONCE = { longPollingTimeout: { seconds: 0 } };
 
 let cluster: LocalCluster;
@@ -303,9 +304,9 @@ test.serial('settings with a wrong secret do not change the client whose id they
   t.deepEqual(await drain(client, 'own', 0), ['body']);
 });
 
-test.serial('priorities and lite topics are refused', async (t) => {
+test.serial('lite topics are refused, and so is a priority for a topic without levels', async (t) => {
   const client = connect(t);
-  t.is((await client.send('plain', 'body', { priority: 1 })).status?.code, UNSUPPORTED);
+  t.is((await client.send('plain', 'body', { priority: 1 })).status?.code, WRONG_TYPE);
   t.is((await client.send('plain', 'body', { liteTopic: 'session' })).status?.code, UNSUPPORTED);
   t.is(
     m.StatusResponse.decode(await client.call('SyncLiteSubscription', Buffer.alloc(0))).status?.code,

@@ -105,7 +105,7 @@ test('invalid priorities and keys are refused', async (t) => {
 });
 
 test('a message with a key waits for its topic instead of creating one that would refuse it', async (t) => {
-  const { namesrvAddr, groups } = await startFakeCluster(t, { groups: 2 });
+  const { namesrvAddr, groups } = await startFakeCluster(t, { groups: 2, topics: { TBW102: 8 } });
   await using producer = new Producer('shop', { namesrvAddr, logger: false });
   await t.throwsAsync(producer.send(keyed('a'), { timeout: 300 }), {
     code: 'ERR_MQ_NO_ROUTE',

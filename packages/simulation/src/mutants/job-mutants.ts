@@ -17,7 +17,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'outputs-lose-their-level',
     breaks: 'the priority of an output is ignored',
     module: service('send/conditional-sends'),
-    find: 'withLevel(found, sysFlag, properties)',
+    find: 'withLevel(found, message, properties)',
     replace: 'found',
     expectedCheckers: ['output-level'],
   },
