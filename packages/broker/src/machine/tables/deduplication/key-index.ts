@@ -2,7 +2,8 @@ import { BLOCK_KEYS, type KeyBlock } from './key-block.ts';
 
 /** Each grows by itself, so that no step takes long. The lowest byte of a hash selects one. */
 const SHARDS = 256;
-const CELLS_MIN = 8;
+/** Shards fill at the same pace. They start with one to two times this size, so that they do not all double in the same turn. */
+const CELLS_MIN = 32;
 const FREE = 0;
 
 /** A hash table with linear probing. A cell holds the number of a block and a slot in it, plus one. */
@@ -26,8 +27,9 @@ export class KeyIndex {
 
   /** The key takes the place of an earlier one with the same hash. */
   add(block: KeyBlock, slot: number): void {
-    const shard = (this.#shards[block.wordOf(slot) % SHARDS] ??= {
-      cells: new Uint32Array(CELLS_MIN),
+    const shardNumber = block.wordOf(slot) % SHARDS;
+    const shard = (this.#shards[shardNumber] ??= {
+      cells: new Uint32Array(CELLS_MIN + (shardNumber % CELLS_MIN)),
       count: 0,
     });
     if (4 * shard.count >= 3 * shard.cells.length) this.#resize(shard, 2 * shard.cells.length);
@@ -74,7 +76,7 @@ export class KeyIndex {
     }
     cells[gap] = FREE;
     shard.count -= 1;
-    if (length > CELLS_MIN && 8 * shard.count < length) this.#resize(shard, length / 2);
+    if (length >= 2 * CELLS_MIN && 8 * shard.count < length) this.#resize(shard, length / 2);
   }
 
   #resize(shard: Shard, length: number): void {
