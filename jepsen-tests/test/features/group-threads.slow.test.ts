@@ -84,6 +84,26 @@ test.serial('users, the audit log, orders and backups span the threads of secure
   }
 });
 
+test.serial(
+  'the nodes of a local cluster start threads only if asked, however many cores they have',
+  async (t) => {
+    const { LEDGERMQ_GROUP_THREADS: asked = '' } = process.env;
+    t.teardown(() => void (process.env['LEDGERMQ_GROUP_THREADS'] = asked));
+    const sixteenCores =
+      'data:text/javascript,import os from "node:os"; import module from "node:module"; os.availableParallelism = () => 16; module.syncBuiltinESMExports();';
+    const threadsWith = async (variable: string) => {
+      process.env['LEDGERMQ_GROUP_THREADS'] = variable;
+      const broker = { memoryBudgetBytes: THREADS.memoryBudgetBytes };
+      const cluster = await start(t, { nodes: 1, broker, nodeArguments: ['--import', sixteenCores] });
+      const { groupThreads } = JSON.parse(await get(cluster, '/status'));
+      await cluster.stop();
+      return groupThreads;
+    };
+    t.is(await threadsWith(''), 1);
+    t.is(await threadsWith('0'), 2, 'the default of a node that runs by itself');
+  },
+);
+
 test.serial('the metrics of a node have the same samples with and without threads', async (t) => {
   const pages = [];
   for (const groupThreads of [1, 2]) {

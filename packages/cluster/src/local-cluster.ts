@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defaultGroupThreads, replaceFile, usableCores } from '@ledgermq/platform/internal/program';
+import { replaceFile } from '@ledgermq/platform/internal/program';
 import { freePorts, isPortFree, type TlsOptions } from '@ledgermq/protocol/net';
 import {
   freeClientPorts,
@@ -285,12 +285,11 @@ export class LocalCluster {
 
   #nodeProcess(node: NodeLayout): ServerProcess {
     const { nodeArguments = [], nodeModulePath } = this.#options;
-    const { nodes, groups } = this.layout;
-    // The nodes share the cores. The file may be read by an earlier release, which does not know the setting.
-    const threads = defaultGroupThreads(usableCores() / nodes.length, groups.length);
     return new ServerProcess({
       name: node.id,
-      env: { LEDGERMQ_GROUP_THREADS: process.env['LEDGERMQ_GROUP_THREADS'] || String(threads) },
+      // Threads cost memory and start-up time that a local cluster rarely earns back. This is not in the file, because an earlier
+      // release may read that and does not know the setting.
+      env: { LEDGERMQ_GROUP_THREADS: process.env['LEDGERMQ_GROUP_THREADS'] || '1' },
       modulePath: () =>
         nodeModulePath?.(node.id) ?? fileURLToPath(import.meta.resolve('@ledgermq/broker/main')),
       args: ['--config', this.#configFile(node)],

@@ -106,7 +106,7 @@ export function addUp(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nThe nodes divide the cores. LEDGERMQ_GROUP_THREADS sets the threads for the broker groups of each node instead.',
+      '\nEach node runs its broker groups in one thread. Set LEDGERMQ_GROUP_THREADS for more.',
     )
     .action(up);
 }
