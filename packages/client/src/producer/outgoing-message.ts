@@ -97,6 +97,8 @@ export interface OutgoingMessage {
   readonly bornTimestamp: number;
   /** Whether it has a deduplication key. */
   readonly deduplicated?: boolean;
+  /** Whether it has a key as a plain property, which only a topic with a window looks at. */
+  readonly hasKeyProperty?: boolean;
   /** Brokers accept delayed messages only one by one. */
   readonly delayed: boolean;
 }
@@ -185,6 +187,7 @@ export function encodeMessage(
     sysFlag,
     bornTimestamp: now,
     deduplicated: message.deduplicationKey !== undefined,
+    hasKeyProperty: message.properties?.[JobProperty.DEDUPLICATION_KEY] !== undefined,
     delayed: delay !== '',
   };
 }

@@ -45,7 +45,7 @@ export interface SendResult {
   /** The handle for `recall`, if the message has an individual delivery time. */
   readonly recallHandle?: string;
   /**
-   * Set for a message with a `deduplicationKey`. True if another message had the key first: this one was not stored, and `offsetMsgId`,
+   * Set for a message whose key was looked up. True if another message had the key first: this one was not stored, and `offsetMsgId`,
    * `messageQueue` and `queueOffset` are those of the other.
    */
   readonly duplicate?: boolean;
@@ -173,8 +173,8 @@ export class SendOperation implements AttemptOwner {
   answered(attempt: Attempt, frame: Frame, decoded: RemotingCommand | null): void {
     this.#end(attempt);
     if (this.#settled) return;
-    const { delayed, deduplicated = false } = (this.#sends[0] as PendingSend).message;
-    const isPlain = decoded === null && this.#sends.length === 1 && !delayed && !deduplicated;
+    const { message } = this.#sends[0] as PendingSend;
+    const isPlain = decoded === null && this.#sends.length === 1 && !message.delayed && !hasKey(message);
     const scanned = isPlain ? scanSendResponse(frame) : null;
     if (scanned !== null) this.#resolveOne(scanned);
     else if (!this.#takeAnswer(decoded ?? decodeCommand(frame), attempt)) this.#goOn();
@@ -497,8 +497,9 @@ export class SendOperation implements AttemptOwner {
     this.#settle();
     const attempts = this.#attemptsMade();
     for (const [i, send] of this.#sends.entries()) {
-      const duplicate = send.message.deduplicated === true ? (answer.duplicates?.[i] ?? null) : undefined;
-      if (duplicate === null) this.#ports.keyIgnored(this.#queue.brokerName);
+      const duplicate = hasKey(send.message) ? answer.duplicates?.[i] : undefined;
+      if (duplicate === undefined && send.message.deduplicated === true)
+        this.#ports.keyIgnored(this.#queue.brokerName);
       send.resolve({
         sendStatus: answer.status,
         msgId: send.message.uniqKey,
@@ -507,7 +508,7 @@ export class SendOperation implements AttemptOwner {
         queueOffset: answer.queueOffsets[i] ?? -1,
         attempts,
         ...(answer.recallHandle === null ? {} : { recallHandle: answer.recallHandle }),
-        ...(typeof duplicate === 'boolean' && { duplicate }),
+        ...(duplicate !== undefined && { duplicate }),
       });
     }
   }
@@ -562,4 +563,8 @@ function earliestDeadline(sends: readonly PendingSend[]): number {
   let earliest = Number.POSITIVE_INFINITY;
   for (const { deadline } of sends) if (deadline < earliest) earliest = deadline;
   return earliest;
+}
+
+function hasKey({ deduplicated, hasKeyProperty }: OutgoingMessage): boolean {
+  return deduplicated === true || hasKeyProperty === true;
 }
