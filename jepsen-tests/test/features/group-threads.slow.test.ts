@@ -95,7 +95,7 @@ test.serial(
       process.env['LEDGERMQ_GROUP_THREADS'] = variable;
       const broker = { memoryBudgetBytes: THREADS.memoryBudgetBytes };
       const cluster = await start(t, { nodes: 1, broker, nodeArguments: ['--import', sixteenCores] });
-      const { groupThreads } = JSON.parse(await get(cluster, '/status'));
+      const { groupThreads } = JSON.parse(await get(cluster, '/status')) as { groupThreads: number };
       await cluster.stop();
       return groupThreads;
     };
