@@ -8,8 +8,7 @@ export async function freePortsOfUp(
   groups = 1,
 ): Promise<{ readonly base: number; readonly ports: readonly number[] }> {
   for (let attempt = 0; attempt < 100; attempt += 1) {
-    // All ports are then below those that Linux assigns to outgoing connections, and only those for peers are in the range
-    // of `freePorts`.
+    // All ports are then below those that Linux assigns to outgoing connections, and none is in the range of `freePorts`.
     const base = randomInt(1_100, 1_700);
     const layout = layoutCluster({
       nodes,

@@ -3,7 +3,8 @@ import { createServer, type Server } from 'node:net';
 
 /** Systems take the local ports of outgoing connections from above this range, so no connection can take one of these. */
 const PORT_MIN = 15_000;
-const PORT_MAX = 32_767;
+/** The ports from here to 32,767 are left to the nodes of `up` with a low `--port`, which reserve no block. */
+const PORT_MAX = 31_999;
 const BLOCK_PORTS = 64;
 const BLOCKS = Math.floor((PORT_MAX + 1 - PORT_MIN) / BLOCK_PORTS);
 const ATTEMPTS_MAX = 1_000;
