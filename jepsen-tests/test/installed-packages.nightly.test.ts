@@ -15,6 +15,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { consolePortFrom } from '@ledgermq/cluster';
+import { freePortOfUp } from '@ledgermq/harness/cluster';
 import {
   createRequest,
   decodeClusterInfo,
@@ -25,7 +26,6 @@ import {
 } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 import { askServer } from '../src/cluster/node-request.ts';
-import { freePortOfUp } from './free-port-of-up.ts';
 import { nodesOfImage, replayImage, type Image } from './image-steps.ts';
 
 const NODE_VERSIONS = ['22.23.3', '24.21.0'];

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { freePortOfUp } from '@ledgermq/harness/cluster';
 import { ROOT } from '../docs/pages.ts';
-import { freePortOfUp } from '../free-port-of-up.ts';
 
 export interface Keys {
   readonly accessKey: string;

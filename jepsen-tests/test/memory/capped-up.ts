@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { freePortOfUp } from '../free-port-of-up.ts';
+import { freePortOfUp } from '@ledgermq/harness/cluster';
 
 export const MIB: number = 1024 * 1024;
 export const CAP_MIB = 512;

@@ -100,7 +100,7 @@ async function killOnce(
   number: number,
   note: (text: string) => void,
 ): Promise<FailoverReport['kills'][number]> {
-  const before = await fetchClusterStatus(cluster.layout);
+  const before = await waitHealthy(cluster.layout, RECOVER_TIMEOUT_MS);
   const victim = findLeader(before, brokerName);
   if (victim === null) throw new Error(`${brokerName} has no master to kill`);
   const since = performance.now();
@@ -119,8 +119,8 @@ async function killOnce(
   return { brokerName, node: victim, firstAckMs };
 }
 
-/** Waits until every node responds, every group has a leader, and no replica is far behind. */
-async function waitHealthy(layout: ClusterLayout, timeoutMs: number): Promise<void> {
+/** Waits until every node responds, every group has a leader, and no replica is far behind. Returns those statuses. */
+async function waitHealthy(layout: ClusterLayout, timeoutMs: number): ReturnType<typeof fetchClusterStatus> {
   const lagMax = 100;
   const deadline = performance.now() + timeoutMs;
   for (;;) {
@@ -136,7 +136,7 @@ async function waitHealthy(layout: ClusterLayout, timeoutMs: number): Promise<vo
         replicas.every((replica) => replica !== undefined && commit - replica.appliedIndex <= lagMax)
       );
     });
-    if (healthy) return;
+    if (healthy) return statuses;
     if (performance.now() > deadline)
       throw new Error(`the cluster did not become healthy within ${timeoutMs} ms`);
     await delay(50);

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { AccessDeniedException, Consumer, Producer, type Credentials } from '@ledgermq/client';
 import { portsWithTls } from '@ledgermq/client/internal';
 import { runCli, scratchFolder, startCli, type Program, type RunResult } from '@ledgermq/harness';
+import { freePortOfUp } from '@ledgermq/harness/cluster';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import { signCommand } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS } from '@ledgermq/protocol/net';
 import test from 'ava';
-import { freePortsOfUp } from '../ports-of-up.ts';
 
 const data = scratchFolder();
 const adminFile = join(data, 'config', 'admin-credentials.json');
@@ -55,7 +55,7 @@ const DENIED = { instanceOf: AccessDeniedException };
 const shopFile = join(data, 'shop.json');
 
 test.before(async () => {
-  ({ base: port } = await freePortsOfUp(1, 2));
+  port = await freePortOfUp();
   await start('--secure');
 });
 
@@ -96,7 +96,7 @@ test.serial('other accounts cannot enter the directories of the servers', (t) =>
 });
 
 test.serial('up says in words why a node does not start, and its new directory is private', async (t) => {
-  const { base } = await freePortsOfUp(1, 1);
+  const base = await freePortOfUp();
   const other = join(data, 'other');
   const { code, stderr } = await run(`up --nodes 1 --groups 1 --port ${base} --data ${other}`, {
     LEDGERMQ_GROUP_THREADS: 'many',

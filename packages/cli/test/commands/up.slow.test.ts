@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { DefaultMQProducer } from '@ledgermq/client';
 import { consolePortFrom, findPortOwner, grpcPortFrom } from '@ledgermq/cluster';
 import { runCli, scratchFolder, startCli, until } from '@ledgermq/harness';
+import { freePortOfUp, portsOfUp } from '@ledgermq/harness/cluster';
 import test from 'ava';
-import { freePortsOfUp } from '../ports-of-up.ts';
 
 /** A server may take 10 s for an orderly stop. */
 const GONE_MS_MAX = 20_000;
@@ -28,7 +28,8 @@ function isRunning(pid: number): boolean {
 }
 
 test('up restarts a name server that was killed, and leaves no server behind when it is killed itself', async (t) => {
-  const { base, ports } = await freePortsOfUp();
+  const base = await freePortOfUp();
+  const ports = portsOfUp(base, 2, 1);
   const data = scratchFolder(t);
   const options = ['--nodes', '2', '--groups', '1', '--mode', 'classic-async', '--port', String(base)];
   const up = startCli(['up', ...options, '--data', data]);
@@ -77,7 +78,7 @@ test('up restarts a name server that was killed, and leaves no server behind whe
 });
 
 test.serial('up follows the mode that a cluster was changed to', async (t) => {
-  const { base } = await freePortsOfUp();
+  const base = await freePortOfUp();
   const data = scratchFolder(t);
   const args = ['up', '--nodes', '2', '--groups', '1', '--port', String(base), '--data', data];
   const bannerOf = async (mode: string, meanwhile?: () => Promise<unknown>): Promise<string> => {

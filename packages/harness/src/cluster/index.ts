@@ -8,3 +8,4 @@ export {
   type TestCluster,
 } from './test-cluster.ts';
 export { masterOf, statusOf, waitForCatchUp, waitForMasters, waitForRoutes } from './cluster-state.ts';
+export { freePortOfUp, portsOfUp } from './ports-of-up.ts';

@@ -1,12 +1,13 @@
 // Runs the commands and programs of the README and of docs/getting-started.md, against the cluster that their `npm run up` starts.
+// The demo gives a verdict on sends with deadlines, so it does not share the disk with tests that install packages.
 import { until } from '@ledgermq/harness';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { freePortOfUp } from '@ledgermq/harness/cluster';
 import test, { type ExecutionContext } from 'ava';
-import { freePortOfUp } from '../free-port-of-up.ts';
 import { ROOT, Steps } from './pages.ts';
 
 const TEST_MS_MAX = 900_000;
