@@ -461,7 +461,10 @@ export class GroupReplica implements HostedReplica {
       random,
       logger,
       onRole: () => this.#onRole(),
-      onTurn: () => this.#slaves.check(),
+      onTurn: () => {
+        this.#slaves.check();
+        if (this.#driver.durableIndex === this.#driver.lastIndex) this.#proposer.logSynced();
+      },
       onTick: () => {
         this.#slaves.tick();
         this.#retention.group.tick();

@@ -134,6 +134,11 @@ export class RaftNode implements LeaderView {
     return this.#raft.configuration.state;
   }
 
+  /** The highest index that was reported to `persisted`. */
+  get durableIndex(): number {
+    return this.#raft.log.durableIndex;
+  }
+
   get transferTarget(): string | null {
     return this.#raft.leading?.transferTarget ?? null;
   }

@@ -176,6 +176,11 @@ export class RaftDriver implements RaftView {
     return this.#node.lastIndex;
   }
 
+  /** See RaftNode.durableIndex. */
+  get durableIndex(): number {
+    return this.#node.durableIndex;
+  }
+
   get leaseValid(): boolean {
     return this.#life.running && this.#node.leaseValid;
   }

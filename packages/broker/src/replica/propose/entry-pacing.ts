@@ -6,19 +6,27 @@ const EXPECTED_MIN = 4;
 const EXPECTED_MAX = 256;
 /** Callers are expected back within this multiple of their commit's duration. With less, stock clients behind a gateway split into small entries. */
 const RETURN_FACTOR = 1.5;
-/** The members are distant after this many lightly loaded commits that took longer than `WAIT_MS_MAX`, until a faster one. */
-const SLOW_COMMITS_MIN = 8;
-/** Between distant members entries overlap while fewer records and commands are pending. */
-const OVERLAP_PENDING_MAX = 64;
+/** The processors are short while the average commit takes this many times as long as a commit without load. */
+const LOADED_FACTOR = 2;
+/** If a commit without load is faster, overlapping entries save too little time for their cost, in ms. */
+const OVERLAP_COMMIT_MS_MIN = 2;
+/** Overlapping entries are spread so that about this many are in flight. */
+const OVERLAPPING_ENTRIES = 4;
+/** Weight of the latest commit in the moving averages. */
+const AVERAGE_SHARE = 1 / 8;
 
-/** What the next entry waits for. */
-export type EntryWait = 'nothing' | 'earlier-entry' | 'callers';
+/** What the next entry waits for: `gap` is the least time between overlapping entries. */
+export type EntryWait = 'nothing' | 'earlier-entry' | 'gap' | 'callers';
 
 /**
  * Decides when the next entry is proposed. An entry costs each replica as much as about a hundred messages, so a master has one in
- * flight and collects the next meanwhile. Callers that were answered together usually send again at once, and the next entry
- * briefly waits for them: otherwise they would split into groups that each wait for the entry of the other. A lone caller does not
- * wait for itself. Times are monotonic, in ms.
+ * flight and collects the next meanwhile. What else it does depends on where the time of a commit goes:
+ *
+ * - To disks and links. The next entry follows as soon as the master has synced the last one, so it travels while followers sync.
+ * - To the processors. The next entry briefly waits for the callers that were just answered, who usually send again at once.
+ *   Otherwise they would split into groups that each wait for the entry of the other. A lone caller does not wait for itself.
+ *
+ * Times are monotonic, in ms.
  */
 export class EntryPacing {
   /** Time of the newest proposal; null if it was applied. */
@@ -27,8 +35,9 @@ export class EntryPacing {
   #inFlight = 0;
   #expected = 0;
   #expectedUntil = 0;
-  /** Since the last fast commit. Until the first one the members count as distant. */
-  #slowCommits = SLOW_COMMITS_MIN;
+  /** The duration of a commit without load; null before the first commit, until which no entry waits. */
+  #unloadedMs: number | null = null;
+  #averageMs = 0;
 
   /** @param pending records and commands in entries that are not applied, including this one */
   proposed(pending: number, now: number): void {
@@ -37,30 +46,49 @@ export class EntryPacing {
     this.#expected = 0;
   }
 
+  /** An entry was applied or has timed out, this long after its proposal. The next one has `collected` records and commands. */
+  committed(ms: number, collected: number): void {
+    if (this.#unloadedMs === null) this.#averageMs = ms;
+    this.#averageMs += (ms - this.#averageMs) * AVERAGE_SHARE;
+    // Under load a slow commit says nothing about links and disks.
+    if (this.#unloadedMs === null || ms < this.#unloadedMs) this.#unloadedMs = ms;
+    else if (this.#inFlight + collected < EXPECTED_MIN)
+      this.#unloadedMs += (ms - this.#unloadedMs) * AVERAGE_SHARE;
+  }
+
   /** All proposed entries are applied, and the next has `collected` records and commands. */
   drained(collected: number, now: number): void {
     if (this.#proposedAt === null) return;
     const commitMs = now - this.#proposedAt;
     this.#proposedAt = null;
     const callers = this.#inFlight + collected;
-    // Under load a slow commit says nothing about links and disks.
-    if (commitMs <= WAIT_MS_MAX) this.#slowCommits = 0;
-    else if (callers < EXPECTED_MIN) this.#slowCommits += 1;
-    this.#expected = callers < EXPECTED_MIN || this.#distant ? 0 : Math.min(callers, EXPECTED_MAX);
+    this.#expected = callers >= EXPECTED_MIN && this.#isLoaded ? Math.min(callers, EXPECTED_MAX) : 0;
     this.#expectedUntil = now + Math.min(commitMs * RETURN_FACTOR, WAIT_MS_MAX);
   }
 
-  waitsFor(collected: number, pending: number, now: number): EntryWait {
-    if (pending > 0) return this.#distant && pending < OVERLAP_PENDING_MAX ? 'nothing' : 'earlier-entry';
-    return collected < this.#expected && this.limitMs('callers', now) > 0 ? 'callers' : 'nothing';
+  /** Whether an entry may follow one that is only synced here. */
+  get overlaps(): boolean {
+    return (this.#unloadedMs ?? 0) >= OVERLAP_COMMIT_MS_MIN && !this.#isLoaded;
+  }
+
+  /** @param isSynced whether all proposed entries are on the master's disk */
+  waitsFor(collected: number, pending: number, isSynced: boolean, now: number): EntryWait {
+    if (this.#unloadedMs === null) return 'nothing';
+    if (pending === 0)
+      return collected < this.#expected && this.limitMs('callers', now) > 0 ? 'callers' : 'nothing';
+    if (!isSynced || !this.overlaps) return 'earlier-entry';
+    return this.limitMs('gap', now) > 0 ? 'gap' : 'nothing';
   }
 
   /** How long a wait that begins now may last, in the whole milliseconds that timers have. */
   limitMs(wait: EntryWait, now: number): number {
-    return wait === 'callers' ? Math.round(this.#expectedUntil - now) : WAIT_MS_MAX;
+    if (wait === 'callers') return Math.round(this.#expectedUntil - now);
+    if (wait !== 'gap') return WAIT_MS_MAX;
+    const gapMs = Math.min((this.#unloadedMs ?? 0) / OVERLAPPING_ENTRIES, WAIT_MS_MAX);
+    return Math.round((this.#proposedAt ?? -Infinity) + gapMs - now);
   }
 
-  get #distant(): boolean {
-    return this.#slowCommits >= SLOW_COMMITS_MIN;
+  get #isLoaded(): boolean {
+    return this.#averageMs > LOADED_FACTOR * (this.#unloadedMs ?? 0);
   }
 }

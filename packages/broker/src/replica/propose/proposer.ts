@@ -86,9 +86,11 @@ const ignore = (): void => undefined;
  * has been applied or replaced, or has timed out.
  */
 export class Proposer extends DeprecatedProposer implements GroupProposer {
-  readonly pending: PendingEntries = new PendingEntries((deadline, records) =>
-    this.latency.add(deadline - this.#config.proposalTimeoutMs, records),
-  );
+  readonly pending: PendingEntries = new PendingEntries((deadline, records) => {
+    const proposedAt = deadline - this.#config.proposalTimeoutMs;
+    this.latency.add(proposedAt, records);
+    this.#pacing.committed(this.#ports.clock.monotonic() - proposedAt, this.#batch?.waiters.count ?? 0);
+  });
   readonly latency: PutLatency;
   readonly #config: ProposerConfig;
   readonly #ports: ProposerPorts;
@@ -100,6 +102,8 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   /** What the current entry waits for, and the timer that ends the wait. */
   #wait: EntryWait = 'nothing';
   #waitTimer: TimerHandle | null = null;
+  /** Whether the master's disk has all entries that were proposed. */
+  #isSynced = true;
   #leading = false;
   #leader: string | null = null;
   #diskFull = false;
@@ -267,6 +271,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
           now + this.#config.proposalTimeoutMs,
         );
         this.#pacing.proposed(this.pending.count, now);
+        this.#isSynced = false;
         this.#armTimer(this.#config.proposalTimeoutMs);
         break;
       }
@@ -295,7 +300,14 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   entriesApplied(): void {
     if (this.pending.count === 0)
       this.#pacing.drained(this.#batch?.waiters.count ?? 0, this.#ports.clock.monotonic());
-    if (this.#wait === 'earlier-entry') this.#schedule();
+    if (this.#wait === 'earlier-entry' || this.#wait === 'gap') this.#schedule();
+  }
+
+  /** To be called when the disk of this member has its whole log. */
+  logSynced(): void {
+    if (this.#isSynced) return;
+    this.#isSynced = true;
+    if (this.#wait === 'earlier-entry' && this.#pacing.overlaps) this.#schedule();
   }
 
   #finish(batch: EntryBatch): Buffer {
@@ -389,7 +401,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     const now = this.#ports.clock.monotonic();
     const wait = batch.atomic
       ? 'nothing'
-      : this.#pacing.waitsFor(batch.waiters.count, this.pending.count, now);
+      : this.#pacing.waitsFor(batch.waiters.count, this.pending.count, this.#isSynced, now);
     if (wait === 'nothing') {
       this.#flushAndStart();
     } else if (wait !== this.#wait) {

@@ -386,26 +386,6 @@ test('a proposal within a callback is part of the next entry', async (t) => {
   t.deepEqual(second, []);
 });
 
-test('between distant members only many sends in flight make the next entry wait, for 10 ms at most', async (t) => {
-  const fixture = new Fixture();
-  const sendMany = (): void => {
-    for (let i = 0; i < 64; i += 1) fixture.send({ topic: 'T' });
-    fixture.clock.endTurn();
-  };
-  sendMany();
-  sendMany();
-  t.is(fixture.log.entries.length, 1);
-  await fixture.apply();
-  fixture.proposer.entriesApplied();
-  fixture.clock.endTurn();
-  t.is(fixture.log.entries.length, 2, 'proposed once the earlier entry is applied');
-  sendMany();
-  fixture.clock.advance(9);
-  t.is(fixture.log.entries.length, 2);
-  fixture.clock.advance(1);
-  t.is(fixture.log.entries.length, 3, 'the earlier entry is not applied, but time is up');
-});
-
 /** Sends in one iteration, and returns the number of entries that this has added. */
 function entriesAfterSending(fixture: Fixture, count: number): number {
   const before = fixture.log.entries.length;
@@ -421,38 +401,91 @@ async function commitAfter(fixture: Fixture, ms: number): Promise<void> {
   fixture.clock.endTurn();
 }
 
-test('one entry is in flight, unless every commit has taken more than 10 ms', async (t) => {
+/** After lone sends that took `unloadedMs`, and then some of `senders` each that took `loadedMs`. */
+async function pacedFixture(unloadedMs: number, loadedMs = 0, senders = 4): Promise<Fixture> {
   const fixture = new Fixture();
   entriesAfterSending(fixture, 1);
-  await commitAfter(fixture, 11);
-  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 1]);
-  await commitAfter(fixture, 4);
-  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 0]);
-  await commitAfter(fixture, 4);
-  t.is(fixture.log.entries.length, 5, 'proposed once the earlier entry is applied');
-  await commitAfter(fixture, 50);
-  t.deepEqual([entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1)], [1, 0]);
-  fixture.clock.advance(10);
-  t.is(fixture.log.entries.length, 7, 'the earlier entry is not applied, but time is up');
+  await commitAfter(fixture, unloadedMs);
+  for (let i = 0; i < (loadedMs === 0 ? 0 : 12); i += 1) {
+    entriesAfterSending(fixture, senders);
+    await commitAfter(fixture, loadedMs);
+    fixture.clock.advance(10);
+  }
+  return fixture;
+}
+
+/** The master syncs its log after this time. Returns the number of entries that this has added. */
+function entriesAfterSync(fixture: Fixture, ms: number): number {
+  const before = fixture.log.entries.length;
+  fixture.clock.advance(ms);
+  fixture.proposer.logSynced();
+  fixture.clock.endTurn();
+  return fixture.log.entries.length - before;
+}
+
+test('with fast commits one entry is in flight, and the next waits 10 ms at most', async (t) => {
+  const fixture = await pacedFixture(1);
+  t.deepEqual(
+    [entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1), entriesAfterSync(fixture, 1)],
+    [1, 0, 0],
+  );
+  await commitAfter(fixture, 0);
+  t.is(fixture.log.entries.length, 3, 'proposed once the earlier entry is applied');
+  entriesAfterSending(fixture, 1);
+  fixture.clock.advance(9);
+  t.is(fixture.log.entries.length, 3);
+  fixture.clock.advance(1);
+  t.is(fixture.log.entries.length, 4, 'the earlier entry is not applied, but time is up');
 });
 
-test('entries overlap again after eight slow commits, unless load explains them', async (t) => {
-  for (const [senders, entries] of [
-    [1, 1],
-    [4, 0],
+test('with a slow disk the next entry follows as soon as the master has synced', async (t) => {
+  const fixture = await pacedFixture(6);
+  t.deepEqual(
+    [entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 100), entriesAfterSync(fixture, 4)],
+    [1, 0, 1],
+  );
+  t.deepEqual([entriesAfterSync(fixture, 4), entriesAfterSending(fixture, 1)], [0, 1]);
+});
+
+test('between distant members entries are a quarter of a commit apart, and 10 ms at most', async (t) => {
+  for (const [commitMs, gapMs] of [
+    [8, 2],
+    [200, 10],
   ] as const) {
-    const fixture = new Fixture();
-    for (const ms of [1, 50, 50, 50, 50, 50, 50, 50, 50]) {
-      entriesAfterSending(fixture, senders);
-      await commitAfter(fixture, ms);
-    }
-    entriesAfterSending(fixture, senders);
-    t.is(entriesAfterSending(fixture, 1), entries);
+    const fixture = await pacedFixture(commitMs);
+    t.deepEqual(
+      [entriesAfterSending(fixture, 1), entriesAfterSync(fixture, 0), entriesAfterSending(fixture, 1)],
+      [1, 0, 0],
+    );
+    t.deepEqual([entriesAfterSync(fixture, gapMs - 1), entriesAfterSync(fixture, 1)], [0, 1]);
   }
 });
 
-test('an entry waits for the callers of the last one, for 1.5 times its commit', async (t) => {
-  const fixture = new Fixture();
+test('entries do not overlap if load explains the slow commits', async (t) => {
+  for (const [unloadedMs, senders, entries] of [
+    [1, 1, 1],
+    [1, 4, 0],
+    [3, 4, 0],
+  ] as const) {
+    const fixture = await pacedFixture(unloadedMs, 9, senders);
+    entriesAfterSending(fixture, senders);
+    entriesAfterSending(fixture, 1);
+    t.is(entriesAfterSync(fixture, 4), entries);
+  }
+});
+
+test('no entry waits for callers while commits take about as long as without load', async (t) => {
+  for (const unloadedMs of [1, 6]) {
+    const fixture = await pacedFixture(unloadedMs, 1.5 * unloadedMs);
+    entriesAfterSending(fixture, 64);
+    await commitAfter(fixture, 1.5 * unloadedMs);
+    t.is(entriesAfterSending(fixture, 1), 1);
+  }
+});
+
+test('under load an entry waits for the callers of the last one, for 1.5 times its commit', async (t) => {
+  const fixture = await pacedFixture(1, 4);
+  const before = fixture.log.entries.length;
   entriesAfterSending(fixture, 6);
   await commitAfter(fixture, 4);
   t.deepEqual([entriesAfterSending(fixture, 5), entriesAfterSending(fixture, 1)], [0, 1]);
@@ -460,9 +493,9 @@ test('an entry waits for the callers of the last one, for 1.5 times its commit',
   await commitAfter(fixture, 4);
   t.is(entriesAfterSending(fixture, 5), 0, 'the two that waited do not replace any of the six');
   fixture.clock.advance(5);
-  t.is(fixture.log.entries.length, 2);
+  t.is(fixture.log.entries.length, before + 2);
   fixture.clock.advance(1);
-  t.is(fixture.log.entries.length, 3);
+  t.is(fixture.log.entries.length, before + 3);
   await commitAfter(fixture, 4);
   fixture.clock.advance(6);
   t.is(entriesAfterSending(fixture, 1), 1, 'a later send does not wait');
@@ -471,7 +504,7 @@ test('an entry waits for the callers of the last one, for 1.5 times its commit',
 });
 
 test('an entry waits for 256 callers at most', async (t) => {
-  const fixture = new Fixture();
+  const fixture = await pacedFixture(1, 4);
   entriesAfterSending(fixture, 300);
   await commitAfter(fixture, 8);
   t.deepEqual([entriesAfterSending(fixture, 255), entriesAfterSending(fixture, 1)], [0, 1]);
