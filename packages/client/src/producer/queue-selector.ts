@@ -4,6 +4,7 @@ import { JobProperty } from '@ledgermq/protocol/internal';
 import { MQClientException } from '../errors.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { MessageInit } from './outgoing-message.ts';
+import { QueueRotation } from './queue-rotation.ts';
 
 /** Chooses one of the queues of the topic for a message. */
 export type MessageQueueSelector = (queues: readonly MessageQueue[], message: MessageInit) => MessageQueue;
@@ -22,7 +23,7 @@ export class QueueSelector {
   /** All messages of one event-loop turn that may go to any queue share one, so that they fit in one batch. */
   readonly #onePerTurn: boolean;
   readonly #turnQueues: Map<string, MessageQueue> = new Map();
-  readonly #rotation: Map<string, number> = new Map();
+  readonly #rotation: Map<string, QueueRotation> = new Map();
   #turnEnds = false;
 
   constructor(onePerTurn: boolean, ports: QueueSelectorPorts) {
@@ -48,9 +49,13 @@ export class QueueSelector {
   next(route: TopicRoute): MessageQueue {
     const { length } = route.publishQueues;
     if (length === 0) throw noRoute(route.topic);
-    const next = this.#rotation.get(route.topic) ?? this.#ports.random.nextInt(length);
-    this.#rotation.set(route.topic, next + 1);
-    return route.publishQueues[next % length] as MessageQueue;
+    const now = this.#ports.clock.monotonic();
+    let rotation = this.#rotation.get(route.topic);
+    if (rotation === undefined) {
+      rotation = new QueueRotation(this.#ports.random.nextInt(length), now);
+      this.#rotation.set(route.topic, rotation);
+    }
+    return rotation.next(route.publishQueues, now);
   }
 
   /** A random queue of another broker group than the one that failed; null if there is none. */
@@ -61,7 +66,10 @@ export class QueueSelector {
 
   #turnQueue(route: TopicRoute): MessageQueue {
     const chosen = this.#turnQueues.get(route.topic);
-    if (chosen !== undefined) return chosen;
+    if (chosen !== undefined) {
+      this.#rotation.get(route.topic)?.shared();
+      return chosen;
+    }
     const queue = this.next(route);
     this.#turnQueues.set(route.topic, queue);
     if (!this.#turnEnds) {
