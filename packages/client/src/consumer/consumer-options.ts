@@ -64,7 +64,10 @@ export interface PushConsumerOptions extends ConsumerOptions {
   readonly enableMsgTrace?: boolean | undefined;
   /** Maximum number of messages per call of a registered listener. Default 1. */
   readonly consumeMessageBatchMaxSize?: number | undefined;
-  /** Maximum number of messages per pull. Default 32. */
+  /**
+   * Maximum number of messages per pull. Default: 32, and up to `pullThresholdForQueue` while the handlers are faster than the pulls.
+   * Brokers also limit the bytes of a response.
+   */
   readonly pullBatchSize?: number | undefined;
   /** Pulling from a queue pauses while this many of its messages follow an unfinished one. Default 2000. */
   readonly consumeConcurrentlyMaxSpan?: number | undefined;
@@ -99,6 +102,8 @@ export interface ConsumerConfig extends ClientConfig {
   /** Ms since 1970. */
   readonly consumeTimestamp: number;
   readonly pullBatchSize: number;
+  /** Pulls grow from `pullBatchSize` up to this while the application waits for them. */
+  readonly pullBatchSizeMax: number;
   readonly pullThresholdForQueue: number;
   readonly pullThresholdBytesForQueue: number;
   readonly consumeConcurrentlyMaxSpan: number;
@@ -139,14 +144,18 @@ export function parseConsumerOptions(
   ports: Pick<ClientPorts, 'clock' | 'process'>,
 ): PushConsumerConfig {
   const faults: string[] = [];
+  const shared = parseSharedOptions(consumerGroup, options, faults, ports);
+  const consumeConcurrentlyMaxSpan = options.consumeConcurrentlyMaxSpan ?? 2000;
+  const heldMax = Math.min(shared.pullThresholdForQueue, consumeConcurrentlyMaxSpan);
   const config: PushConsumerConfig = {
-    ...parseSharedOptions(consumerGroup, options, faults, ports),
+    ...shared,
     concurrency: options.concurrency ?? 20,
     handlerTimeout: options.handlerTimeout ?? Number.POSITIVE_INFINITY,
     enableMsgTrace: options.enableMsgTrace ?? false,
     consumeMessageBatchMaxSize: options.consumeMessageBatchMaxSize ?? 1,
     pullBatchSize: options.pullBatchSize ?? 32,
-    consumeConcurrentlyMaxSpan: options.consumeConcurrentlyMaxSpan ?? 2000,
+    pullBatchSizeMax: options.pullBatchSize ?? Math.min(Math.max(heldMax, 32), 1024),
+    consumeConcurrentlyMaxSpan,
     persistConsumerOffsetInterval: options.persistConsumerOffsetInterval ?? 5000,
     maxReconsumeTimes: options.maxReconsumeTimes ?? -1,
     orderly: options.orderly ?? false,
@@ -178,7 +187,7 @@ export function parseConsumerOptions(
 
 export type SharedConfig = Omit<
   ConsumerConfig,
-  'pullBatchSize' | 'consumeConcurrentlyMaxSpan' | 'persistConsumerOffsetInterval'
+  'pullBatchSize' | 'pullBatchSizeMax' | 'consumeConcurrentlyMaxSpan' | 'persistConsumerOffsetInterval'
 >;
 
 /** The options of all consumers. Adds their errors to `faults`. */

@@ -47,6 +47,8 @@ interface RunningCall {
 }
 
 type Ending = (failure: Failure | null) => void;
+/** Adds the result of a call to the message trace. */
+type Recording = (code: ConsumeCode) => void;
 
 /** The name of the error after `handlerTimeout`, as with `AbortSignal.timeout`. */
 const TIMEOUT = 'TimeoutError';
@@ -89,20 +91,20 @@ export class ListenerCalls {
     const { signal } = this.#stopping;
     const context = call.createContext?.(signal) ?? new CallContext(call.source, signal);
     const record = this.#options.trace()?.consuming(call.messages) ?? null;
-    const end: Ending = (failure) => this.#end(call, failure, record);
+
     let result: unknown;
     try {
       result = this.#invoke(call, context);
     } catch (error) {
       context.end();
-      end(failureOfError(error));
+      this.#end(call, failureOfError(error), record);
       return;
     }
     if (isPromise(result)) {
-      this.#await(call, context, result, end);
+      this.#await(call, context, result, record);
     } else {
       context.end();
-      end(failureOfResult(result));
+      this.#end(call, failureOfResult(result), record);
     }
   }
 
@@ -137,12 +139,19 @@ export class ListenerCalls {
     });
   }
 
-  #invoke({ source, messages }: Call, context: CallContext): unknown {
-    const first = messages[0] as MessageExt;
-    const listener = this.#options.listenerFor(source, first);
+  #invoke(call: Call, context: CallContext): unknown {
+    const first = call.messages[0] as MessageExt;
+    const listener = this.#options.listenerFor(call.source, first);
     if (listener === null) throw new Error(`no listener for the topic ${first.topic}`);
-    const run = (): unknown =>
-      listener.type === 'one' ? listener.handle(first, context) : listener.handle(messages, context);
+    // The usual call creates no closures.
+    if (this.#options.openTelemetry === null && !isObserved('process'))
+      return handle(listener, call.messages, context);
+    return this.#invokeObserved(listener, call, context);
+  }
+
+  #invokeObserved(listener: MessageListener, { source, messages }: Call, context: CallContext): unknown {
+    const first = messages[0] as MessageExt;
+    const run = (): unknown => handle(listener, messages, context);
     const { openTelemetry, consumerGroup } = this.#options;
     const traced = openTelemetry === null ? run : () => inTraceOf(openTelemetry, first.properties, run);
     if (!isObserved('process')) return traced();
@@ -150,7 +159,7 @@ export class ListenerCalls {
     return observe('process', event, async () => traced());
   }
 
-  #await(call: Call, context: CallContext, result: PromiseLike<unknown>, end: Ending): void {
+  #await(call: Call, context: CallContext, result: PromiseLike<unknown>, record: Recording | null): void {
     const { clock, handlerTimeout } = this.#options;
     const running: RunningCall = {
       call,
@@ -170,7 +179,7 @@ export class ListenerCalls {
       if (hasEnded) return;
       hasEnded = true;
       this.#decompressedBytes -= bytes;
-      end(failure);
+      this.#end(call, failure, record);
       this.#release();
     };
     running.stopTimer = atDeadline(clock, running.startedAt + handlerTimeout, () => {
@@ -194,7 +203,7 @@ export class ListenerCalls {
     );
   }
 
-  #end(call: Call, failure: Failure | null, record: ((code: ConsumeCode) => void) | null): void {
+  #end(call: Call, failure: Failure | null, record: Recording | null): void {
     record?.(codeOf(failure));
     if (failure !== null) {
       const { logger } = this.#options;
@@ -228,6 +237,12 @@ export class ListenerCalls {
     if (this.#timer !== null) this.#options.clock.clearTimer(this.#timer);
     this.#timer = null;
   }
+}
+
+function handle(listener: MessageListener, messages: readonly MessageExt[], context: CallContext): unknown {
+  return listener.type === 'one'
+    ? listener.handle(messages[0] as MessageExt, context)
+    : listener.handle(messages, context);
 }
 
 function codeOf(failure: Failure | null): ConsumeCode {

@@ -37,6 +37,7 @@ export function parseLitePullOptions(
   const config: LitePullConfig = {
     ...parseSharedOptions(consumerGroup, options, faults, ports),
     pullBatchSize: options.pullBatchSize ?? 10,
+    pullBatchSizeMax: options.pullBatchSize ?? 10,
     // Messages are finished in order, so the limit on their number is sufficient.
     consumeConcurrentlyMaxSpan: Number.POSITIVE_INFINITY,
     persistConsumerOffsetInterval: autoCommit ? autoCommitIntervalMillis : null,

@@ -59,6 +59,8 @@ export class PullLoop implements MessageSource {
   #wake: (() => void) | null = null;
   #waitsForRoom = false;
   #backoffMs = 0;
+  /** Messages that the next pull asks for. */
+  #batchSize: number;
   /** Why the last pull failed; empty after a successful one. */
   #failure = '';
 
@@ -68,6 +70,7 @@ export class PullLoop implements MessageSource {
     this.#replicas = new ReplicaChoice(ports.routes, ports.connections, queue.brokerName);
     this.#processQueue = new ProcessQueue(startOffset);
     this.#suspended = suspended;
+    this.#batchSize = ports.config.pullBatchSize;
   }
 
   start(): void {
@@ -223,7 +226,7 @@ export class PullLoop implements MessageSource {
       topic,
       queueId,
       queueOffset: this.#processQueue.nextOffset,
-      maxMsgNums: config.pullBatchSize,
+      maxMsgNums: this.#batchSize,
       sysFlag: PullSysFlag.suspend | (sent === undefined ? 0 : PullSysFlag.subscription),
       commitOffset: 0,
       suspendTimeoutMillis: SUSPEND_MS,
@@ -270,13 +273,23 @@ export class PullLoop implements MessageSource {
   #takeMessages(response: RemotingCommand): void {
     const processQueue = this.#processQueue;
     const { nextBeginOffset } = decodePullResponseHeader(response.extFields);
+    const wasIdle = processQueue.count === 0;
     const { messages, firstSlot, fault } = this.#decode(response.body, processQueue);
+    this.#resize(wasIdle, messages.length);
     if (fault === null) processQueue.advanceTo(nextBeginOffset);
     if (messages.length > 0) {
       this.#ports.deliver({ source: this, processQueue, messages, firstSlot });
     } else if (fault !== null) {
       throw fault;
     }
+  }
+
+  /** Large pulls cost less per message. But handlers take messages in the order of the pulls, so with slow ones other queues would wait. */
+  #resize(wasIdle: boolean, received: number): void {
+    const { pullBatchSize, pullBatchSizeMax } = this.#ports.config;
+    this.#batchSize = wasIdle
+      ? Math.min(Math.max(2 * received, pullBatchSize), pullBatchSizeMax)
+      : pullBatchSize;
   }
 
   /** Decodes up to the first invalid record, which the next pull returns first. */
