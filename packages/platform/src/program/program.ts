@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import process from 'node:process';
-import { setFlagsFromString } from 'node:v8';
 import { printable, printableLines } from '../text/printable.ts';
 import { standardLog } from './log-output.ts';
+import { optimizeSoonerUnderLightLoad } from './optimize-sooner.ts';
 import { sourceStack } from './source-stack.ts';
 
 /** Exit codes, by which a supervisor can distinguish an invalid configuration from a disk failure. */
@@ -39,7 +39,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     report({ event, error, exitCode });
     process.exit(exitCode);
   }
-  optimizeSooner();
+  optimizeSoonerUnderLightLoad();
   let server: Server;
   try {
     server = create(fail);
@@ -72,14 +72,6 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     // Otherwise the result of the shutdown decides.
     if (!stopping.signal.aborted) fail('startup failed', error, ExitCode.START);
   }
-}
-
-/**
- * Node 20 optimises a function after thousands of calls, which code that runs once per log entry or pull needs minutes for. Later
- * versions have a faster first tier, and not this flag.
- */
-function optimizeSooner(): void {
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=8000');
 }
 
 /** Reports a failure on standard error, with a stack unless the operator can correct it. */
