@@ -1,3 +1,5 @@
+import { ClosedLoop } from './closed-loop.ts';
+
 /** Longest wait for an earlier entry, and longest wait for the callers that it answered, in ms. */
 const WAIT_MS_MAX = 10;
 /** Fewer callers are not waited for: little would be saved, and one of them is often a duty of the master. */
@@ -12,6 +14,8 @@ const LOADED_FACTOR = 2;
 const OVERLAP_COMMIT_MS_MIN = 2;
 /** Overlapping entries are spread so that about this many are in flight. */
 const OVERLAPPING_ENTRIES = 4;
+/** The fastest of this many syncs has hardly waited for a processor. */
+const SYNCS_COMPARED = 32;
 /** Weight of the latest commit in the moving averages. */
 const AVERAGE_SHARE = 1 / 8;
 
@@ -20,15 +24,17 @@ export type EntryWait = 'nothing' | 'earlier-entry' | 'gap' | 'callers';
 
 /**
  * Decides when the next entry is proposed. An entry costs each replica as much as about a hundred messages, so a master has one in
- * flight and collects the next meanwhile. What else it does depends on where the time of a commit goes:
+ * flight and collects the next meanwhile. Callers that were answered together often send again at once. The next entry briefly waits for
+ * them where that is seen to pay: in a closed loop, and while the processors are short. Otherwise they would split into groups that
+ * each wait for the entry of the other.
  *
- * - To disks and links. The next entry follows as soon as the master has synced the last one, so it travels while followers sync.
- * - To the processors. The next entry briefly waits for the callers that were just answered, who usually send again at once.
- *   Otherwise they would split into groups that each wait for the entry of the other. A lone caller does not wait for itself.
+ * Other senders only lose by a wait. If disks or links are slow, their next entry follows as soon as the master has synced the last
+ * one, so it travels while the followers sync.
  *
  * Times are monotonic, in ms.
  */
 export class EntryPacing {
+  readonly #closedLoop = new ClosedLoop();
   /** Time of the newest proposal; null if it was applied. */
   #proposedAt: number | null = null;
   /** Records and commands that were pending after it. */
@@ -38,6 +44,8 @@ export class EntryPacing {
   /** The duration of a commit without load; null before the first commit, until which no entry waits. */
   #unloadedMs: number | null = null;
   #averageMs = 0;
+  #syncs = 0;
+  #fastestSyncMs = Infinity;
 
   /** @param pending records and commands in entries that are not applied, including this one */
   proposed(pending: number, now: number): void {
@@ -46,14 +54,25 @@ export class EntryPacing {
     this.#expected = 0;
   }
 
-  /** An entry was applied or has timed out, this long after its proposal. The next one has `collected` records and commands. */
-  committed(ms: number, collected: number): void {
+  /** An entry was applied or has timed out, this long after its proposal. `callers` records and commands waited, in it or in later ones. */ committed(
+    ms: number,
+    callers: number,
+  ): void {
+    this.#closedLoop.committed(callers < EXPECTED_MIN ? 0 : callers);
     if (this.#unloadedMs === null) this.#averageMs = ms;
     this.#averageMs += (ms - this.#averageMs) * AVERAGE_SHARE;
     // Under load a slow commit says nothing about links and disks.
     if (this.#unloadedMs === null || ms < this.#unloadedMs) this.#unloadedMs = ms;
-    else if (this.#inFlight + collected < EXPECTED_MIN)
-      this.#unloadedMs += (ms - this.#unloadedMs) * AVERAGE_SHARE;
+    else if (callers < EXPECTED_MIN) this.#unloadedMs += (ms - this.#unloadedMs) * AVERAGE_SHARE;
+  }
+
+  /** The newest entry is on the master's disk. That shows a disk that has become slower, even if no commit is without load. */
+  synced(now: number): void {
+    if (this.#proposedAt === null || this.#unloadedMs === null) return;
+    this.#fastestSyncMs = Math.min(this.#fastestSyncMs, now - this.#proposedAt);
+    if (++this.#syncs % SYNCS_COMPARED !== 0) return;
+    this.#unloadedMs = Math.max(this.#unloadedMs, this.#fastestSyncMs);
+    this.#fastestSyncMs = Infinity;
   }
 
   /** All proposed entries are applied, and the next has `collected` records and commands. */
@@ -62,13 +81,13 @@ export class EntryPacing {
     const commitMs = now - this.#proposedAt;
     this.#proposedAt = null;
     const callers = this.#inFlight + collected;
-    this.#expected = callers >= EXPECTED_MIN && this.#isLoaded ? Math.min(callers, EXPECTED_MAX) : 0;
+    this.#expected = callers >= EXPECTED_MIN && this.#waitingPays ? Math.min(callers, EXPECTED_MAX) : 0;
     this.#expectedUntil = now + Math.min(commitMs * RETURN_FACTOR, WAIT_MS_MAX);
   }
 
   /** Whether an entry may follow one that is only synced here. */
   get overlaps(): boolean {
-    return (this.#unloadedMs ?? 0) >= OVERLAP_COMMIT_MS_MIN && !this.#isLoaded;
+    return (this.#unloadedMs ?? 0) >= OVERLAP_COMMIT_MS_MIN && !this.#waitingPays;
   }
 
   /** @param isSynced whether all proposed entries are on the master's disk */
@@ -88,7 +107,7 @@ export class EntryPacing {
     return Math.round((this.#proposedAt ?? -Infinity) + gapMs - now);
   }
 
-  get #isLoaded(): boolean {
-    return this.#averageMs > LOADED_FACTOR * (this.#unloadedMs ?? 0);
+  get #waitingPays(): boolean {
+    return this.#closedLoop.isSeen || this.#averageMs > LOADED_FACTOR * (this.#unloadedMs ?? 0);
   }
 }

@@ -21,12 +21,12 @@ interface PendingEntry {
  */
 export class PendingEntries {
   readonly #byIndex = new Map<number, PendingEntry>();
-  readonly #onWaited: (deadline: number, records: number) => void;
+  readonly #onWaited: (deadline: number, waiters: EntryWaiters) => void;
   #count = 0;
   #bytes = 0;
 
   /** @param onWaited called for each entry that was applied or has timed out */
-  constructor(onWaited: (deadline: number, records: number) => void = () => undefined) {
+  constructor(onWaited: (deadline: number, waiters: EntryWaiters) => void = () => undefined) {
     this.#onWaited = onWaited;
   }
 
@@ -60,7 +60,7 @@ export class PendingEntries {
     let entry = this.#take(index);
     while (entry !== null) {
       if (entry.term === term) {
-        this.#onWaited(entry.deadline, entry.waiters.recordCount);
+        this.#onWaited(entry.deadline, entry.waiters);
         entry.waiters.settleApplied(outcomes, replies);
       } else {
         entry.waiters.settleRefused('not-leader', leader());
@@ -81,7 +81,7 @@ export class PendingEntries {
   expire(now: number): number | null {
     for (const entry of this.#byIndex.values()) {
       if (entry.deadline > now) return entry.deadline;
-      this.#onWaited(entry.deadline, entry.waiters.recordCount);
+      this.#onWaited(entry.deadline, entry.waiters);
       this.#settleUnknown(entry.index, 'not confirmed in time');
     }
     return null;

@@ -86,10 +86,10 @@ const ignore = (): void => undefined;
  * has been applied or replaced, or has timed out.
  */
 export class Proposer extends DeprecatedProposer implements GroupProposer {
-  readonly pending: PendingEntries = new PendingEntries((deadline, records) => {
+  readonly pending: PendingEntries = new PendingEntries((deadline, { count, recordCount }) => {
     const proposedAt = deadline - this.#config.proposalTimeoutMs;
-    this.latency.add(proposedAt, records);
-    this.#pacing.committed(this.#ports.clock.monotonic() - proposedAt, this.#batch?.waiters.count ?? 0);
+    this.latency.add(proposedAt, recordCount);
+    this.#pacing.committed(this.#ports.clock.monotonic() - proposedAt, count + this.pendingCount);
   });
   readonly latency: PutLatency;
   readonly #config: ProposerConfig;
@@ -307,6 +307,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   logSynced(): void {
     if (this.#isSynced) return;
     this.#isSynced = true;
+    this.#pacing.synced(this.#ports.clock.monotonic());
     if (this.#wait === 'earlier-entry' && this.#pacing.overlaps) this.#schedule();
   }
 

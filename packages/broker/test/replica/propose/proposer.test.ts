@@ -407,7 +407,8 @@ async function pacedFixture(unloadedMs: number, loadedMs = 0, senders = 4): Prom
   entriesAfterSending(fixture, 1);
   await commitAfter(fixture, unloadedMs);
   for (let i = 0; i < (loadedMs === 0 ? 0 : 12); i += 1) {
-    entriesAfterSending(fixture, senders);
+    // Their number changes, as that of independent senders does.
+    entriesAfterSending(fixture, senders * (1 + (i % 2)));
     await commitAfter(fixture, loadedMs);
     fixture.clock.advance(10);
   }
