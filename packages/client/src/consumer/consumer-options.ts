@@ -65,7 +65,7 @@ export interface PushConsumerOptions extends ConsumerOptions {
   /** Maximum number of messages per call of a registered listener. Default 1. */
   readonly consumeMessageBatchMaxSize?: number | undefined;
   /**
-   * Maximum number of messages per pull. Default: 32, and up to `pullThresholdForQueue` while the handlers are faster than the pulls.
+   * Maximum number of messages per pull. Default: 32, and up to `pullThresholdForQueue` while the handlers finish a pull within 2 ms.
    * Brokers also limit the bytes of a response.
    */
   readonly pullBatchSize?: number | undefined;

@@ -20,6 +20,7 @@ import { MessageExt, type CodecFinder } from '../message/message-ext.ts';
 import { ProcessQueue } from './process-queue.ts';
 import { ReplicaChoice } from '../network/replica-choice.ts';
 import type { RouteCache } from '../network/route-cache.ts';
+import { PullSize } from './pull-size.ts';
 import type { Subscriptions } from './subscriptions.ts';
 
 export interface PullPorts {
@@ -50,6 +51,7 @@ export class PullLoop implements MessageSource {
   readonly queue: MessageQueue;
   readonly #ports: PullPorts;
   readonly #replicas: ReplicaChoice;
+  readonly #size: PullSize;
   readonly #revoked: AbortController = new AbortController();
   #processQueue: ProcessQueue;
   #pulling = true;
@@ -59,8 +61,6 @@ export class PullLoop implements MessageSource {
   #wake: (() => void) | null = null;
   #waitsForRoom = false;
   #backoffMs = 0;
-  /** Messages that the next pull asks for. */
-  #batchSize: number;
   /** Why the last pull failed; empty after a successful one. */
   #failure = '';
 
@@ -70,7 +70,7 @@ export class PullLoop implements MessageSource {
     this.#replicas = new ReplicaChoice(ports.routes, ports.connections, queue.brokerName);
     this.#processQueue = new ProcessQueue(startOffset);
     this.#suspended = suspended;
-    this.#batchSize = ports.config.pullBatchSize;
+    this.#size = new PullSize(ports.config);
   }
 
   start(): void {
@@ -144,6 +144,7 @@ export class PullLoop implements MessageSource {
   finish(processQueue: ProcessQueue, slot: number): void {
     if (!this.holds(processQueue)) return;
     processQueue.finish(slot);
+    if (processQueue.count === 0) this.#size.finished(this.#ports.clock.monotonic());
     if (this.#waitsForRoom && !this.#suspended && this.#hasRoom()) this.#wake?.();
   }
 
@@ -226,7 +227,7 @@ export class PullLoop implements MessageSource {
       topic,
       queueId,
       queueOffset: this.#processQueue.nextOffset,
-      maxMsgNums: this.#batchSize,
+      maxMsgNums: this.#size.next(this.#processQueue.count),
       sysFlag: PullSysFlag.suspend | (sent === undefined ? 0 : PullSysFlag.subscription),
       commitOffset: 0,
       suspendTimeoutMillis: SUSPEND_MS,
@@ -273,23 +274,16 @@ export class PullLoop implements MessageSource {
   #takeMessages(response: RemotingCommand): void {
     const processQueue = this.#processQueue;
     const { nextBeginOffset } = decodePullResponseHeader(response.extFields);
-    const wasIdle = processQueue.count === 0;
+    const unfinished = processQueue.count;
     const { messages, firstSlot, fault } = this.#decode(response.body, processQueue);
-    this.#resize(wasIdle, messages.length);
+
     if (fault === null) processQueue.advanceTo(nextBeginOffset);
     if (messages.length > 0) {
+      this.#size.received(messages.length, unfinished, this.#ports.clock.monotonic());
       this.#ports.deliver({ source: this, processQueue, messages, firstSlot });
     } else if (fault !== null) {
       throw fault;
     }
-  }
-
-  /** Large pulls cost less per message. But handlers take messages in the order of the pulls, so with slow ones other queues would wait. */
-  #resize(wasIdle: boolean, received: number): void {
-    const { pullBatchSize, pullBatchSizeMax } = this.#ports.config;
-    this.#batchSize = wasIdle
-      ? Math.min(Math.max(2 * received, pullBatchSize), pullBatchSizeMax)
-      : pullBatchSize;
   }
 
   /** Decodes up to the first invalid record, which the next pull returns first. */

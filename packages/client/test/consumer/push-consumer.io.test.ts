@@ -10,6 +10,8 @@ import {
   UnrecoverableError,
   type MessageExt,
 } from '../../src/index.ts';
+import { nodeClientPorts } from '../../src/options/node-ports.ts';
+import { withPorts } from '../../src/options/ports-option.ts';
 import { append, Inbox, newConsumer, offsetOf } from '../consumer-fixture.ts';
 import { onlyGroup, startFakeCluster } from '../fake-cluster.ts';
 import { turns, Watch } from '../signals.ts';
@@ -177,28 +179,31 @@ test('a queue is pulled only up to its limits while a handler is blocked', async
   t.is(bodies.length, 100);
 });
 
-test('pulls grow while the handlers wait for them, within the limits that the application has set', async (t) => {
-  const sizesOf = async (options: object, handle: () => unknown = () => undefined): Promise<number[]> => {
+test('pulls grow for fast handlers, within the limits that the application has set', async (t) => {
+  // Handlers take no time by this clock, unless they advance it.
+  const largestPull = async (options: object, handlerMs = 0): Promise<number> => {
     const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
     const group = onlyGroup(cluster);
     for (let i = 0; i < 500; i += 1) append(group, 'Orders', 0, `m${i}`);
-    await newConsumer(t, cluster, options).subscribe('Orders', handle).start();
+    let now = 0;
+    const ports = { ...nodeClientPorts, clock: { ...nodeClientPorts.clock, monotonic: () => now } };
+    await newConsumer(t, cluster, withPorts(options, ports))
+      .subscribe('Orders', () => void (now += handlerMs))
+      .start();
     const pulls = () =>
       group.of(RequestCode.PULL_MESSAGE).filter(({ extFields }) => extFields['topic'] === 'Orders');
     await group.watch.until(() => pulls().length >= 4);
-    return pulls()
-      .slice(0, 4)
-      .map(({ extFields }) => Number(extFields['maxMsgNums']));
+    return Math.max(
+      ...pulls()
+        .slice(0, 4)
+        .map(({ extFields }) => Number(extFields['maxMsgNums'])),
+    );
   };
-  t.deepEqual(await sizesOf({}), [32, 64, 128, 256]);
-  t.deepEqual(await sizesOf({ pullBatchSize: 32 }), [32, 32, 32, 32]);
-  t.deepEqual(await sizesOf({ pullThresholdForQueue: 100 }), [32, 64, 100, 100]);
-  t.deepEqual(await sizesOf({ consumeConcurrentlyMaxSpan: 10 }), [32, 32, 32, 32]);
-  let release = (): void => undefined;
-  const blocked = new Promise<void>((resolve) => (release = resolve));
-  const whileBlocked = await sizesOf({}, () => blocked);
-  release();
-  t.deepEqual(whileBlocked, [32, 64, 32, 32]);
+  t.is(await largestPull({}), 256);
+  t.is(await largestPull({}, 1), 32);
+  t.is(await largestPull({ pullBatchSize: 32 }), 32);
+  t.is(await largestPull({ pullThresholdForQueue: 100 }), 100);
+  t.is(await largestPull({ consumeConcurrentlyMaxSpan: 10 }), 32);
 });
 
 test('sent, consumed and acknowledged ids are equal', async (t) => {
