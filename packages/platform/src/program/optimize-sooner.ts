@@ -1,8 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 
 const LOOK_MS = 1_000;
-/** Shares of the time in which the event loop works. */
-const LIGHT_LOAD = { min: 0.05, max: 0.6 };
+/** A light load uses this share of a processor at least, in any thread, and keeps the main event loop busy for this share at most. */
+const CPU_SHARE_MIN = 0.05;
+const LOOP_SHARE_MAX = 0.6;
 const LIGHT_LOOKS_MIN = 3;
 
 /**
@@ -12,13 +13,15 @@ const LIGHT_LOOKS_MIN = 3;
  */
 export function optimizeSoonerUnderLightLoad(): void {
   if (!process.versions.v8.startsWith('11.')) return;
-  let before = performance.eventLoopUtilization();
+  let before = { loop: performance.eventLoopUtilization(), cpu: process.cpuUsage() };
   let lightLooks = 0;
   const timer = setInterval(() => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, before);
-    before = now;
-    lightLooks = utilization > LIGHT_LOAD.min && utilization < LIGHT_LOAD.max ? lightLooks + 1 : 0;
+    const { user, system } = process.cpuUsage(before.cpu);
+    const isLight =
+      (user + system) / 1_000 > CPU_SHARE_MIN * LOOK_MS &&
+      performance.eventLoopUtilization(before.loop).utilization < LOOP_SHARE_MAX;
+    before = { loop: performance.eventLoopUtilization(), cpu: process.cpuUsage() };
+    lightLooks = isLight ? lightLooks + 1 : 0;
     if (lightLooks < LIGHT_LOOKS_MIN) return;
     clearInterval(timer);
     setFlagsFromString('--interrupt-budget=8000');
