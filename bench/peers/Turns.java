@@ -1,9 +1,12 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * The loads of `npm run bench:peers`, the same for every client library. A line of input is a turn, as words NAME=VALUE. The lines "open"
@@ -82,6 +86,8 @@ final class Turns {
                 return fill();
             case "send":
                 return send();
+            case "independent":
+                return independent();
             case "backlog":
                 return backlog();
             case "latency":
@@ -105,12 +111,14 @@ final class Turns {
         }
     }
 
-    /** Also reports the messages of each second since the turn began. */
+    /** Also reports the messages of each second since the turn began, and the latencies of a lone sender. */
     private String send() throws Exception {
         long began = System.nanoTime();
         int batch = number("batch");
         AtomicIntegerArray bySecond = new AtomicIntegerArray((number("leadInMs") + number("ms")) / 1000);
         AtomicLong acknowledged = new AtomicLong();
+        boolean isAlone = number("inFlight") == 1;
+        List<Long> ends = new ArrayList<>();
         try (Sender sender = sender()) {
             CountDownLatch closed = new CountDownLatch(1);
             long[] window = new long[2];
@@ -128,10 +136,12 @@ final class Turns {
             timer.start();
             sendWhile(sender, () -> closed.getCount() > 0, () -> {
                 acknowledged.addAndGet(batch);
+                if (isAlone) ends.add(System.nanoTime());
                 int second = (int) ((System.nanoTime() - began) / (1000 * MS));
                 if (second < bySecond.length()) bySecond.addAndGet(second, batch);
             });
-            return result(window[0], window[1]) + ",\"bySecond\":" + bySecond;
+            long[] nanos = IntStream.range(1, ends.size()).mapToLong(i -> ends.get(i) - ends.get(i - 1)).toArray();
+            return result(window[0], window[1]) + ",\"bySecond\":" + bySecond + (nanos.length > 0 ? percentiles(nanos) : "");
         }
     }
 
@@ -159,6 +169,40 @@ final class Turns {
             }
         }
         places.acquire(calls);
+    }
+
+    /** Sends at random times, as many callers do that know nothing of each other. A latency ends with the acknowledgement. */
+    private String independent() throws Exception {
+        int rate = number("rate");
+        int leadIn = (int) ((long) rate * number("leadInMs") / 1000);
+        long[] nanos = new long[leadIn + (int) ((long) rate * number("ms") / 1000)];
+        Random random = new Random(1);
+        Semaphore places = new Semaphore(PACED_IN_FLIGHT_MAX);
+        byte[] body = body();
+        long openedAt = 0;
+        try (Sender sender = sender()) {
+            long planned = System.nanoTime();
+            for (int i = 0; i < nanos.length; i++) {
+                planned += (long) (random.nextExponential() * 1000 * MS / rate);
+                sleepUntil(planned);
+                if (i == leadIn) {
+                    System.out.println("open");
+                    openedAt = planned;
+                }
+                places.acquire();
+                int at = i;
+                long since = planned;
+                sender.send(body, 1, error -> {
+                    if (error != null) fail(error);
+                    nanos[at] = System.nanoTime() - since;
+                    places.release();
+                });
+            }
+            places.acquire(PACED_IN_FLIGHT_MAX);
+            long took = System.nanoTime() - openedAt;
+            System.out.println("close");
+            return result(nanos.length - leadIn, took) + percentiles(Arrays.copyOfRange(nanos, leadIn, nanos.length));
+        }
     }
 
     /** New groups read the topic until the time is over. The first messages of each do not count, because it is still joining. */
@@ -238,9 +282,7 @@ final class Turns {
             last = Math.max(last, at);
             nanos[i - leadIn] = at - (start + i * interval);
         }
-        Arrays.sort(nanos);
-        return result(nanos.length, last - start - leadIn * interval) + ",\"p50Ms\":" + percentile(nanos, 0.5)
-            + ",\"p99Ms\":" + percentile(nanos, 0.99) + ",\"p999Ms\":" + percentile(nanos, 0.999);
+        return result(nanos.length, last - start - leadIn * interval) + percentiles(nanos);
     }
 
     /** Returns after a first acknowledgement, for which a system that has just started may need several attempts. */
@@ -271,6 +313,11 @@ final class Turns {
 
     private static void sleepUntil(long time) {
         for (long left = time - System.nanoTime(); left > 0; left = time - System.nanoTime()) LockSupport.parkNanos(left);
+    }
+
+    private static String percentiles(long[] nanos) {
+        Arrays.sort(nanos);
+        return ",\"p50Ms\":" + percentile(nanos, 0.5) + ",\"p99Ms\":" + percentile(nanos, 0.99) + ",\"p999Ms\":" + percentile(nanos, 0.999);
     }
 
     private static double percentile(long[] sorted, double share) {

@@ -31,6 +31,7 @@ export async function createTopicAndGroup(
   const plain = plainTopic(name, queuesPerGroup, TopicPerm.read | TopicPerm.write);
   const config = { ...plain, attributes: { 'message.type': 'NORMAL' } };
   const create = async (): Promise<true> => {
+    cluster.forgetInfo();
     await topics.put(
       brokerNames.map((brokerName) => ({ brokerName, config })),
       ['message.type'],

@@ -1,7 +1,5 @@
-import { DefaultMQPushConsumer } from '@ledgermq/client';
 import { execFileSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
-import { runSendLoad } from '../cluster-load.ts';
 import { JavaProgram, librariesOf, mavenProject } from '../java/processes.ts';
 import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
 import type { LoadWindow } from '../load.ts';
@@ -9,10 +7,9 @@ import { BACKLOG, BODY_BYTES, QUEUES, TOPICS, type Load, type Outcome, type Timi
 
 export const PEERS_PROJECT: string = mavenProject('peers');
 export const KAFKA_LOG_LEVEL = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error';
-const PATIENCE_MS = 60_000;
 
 export interface Client {
-  readonly name: 'RocketMQ Java' | 'Kafka Java' | '@ledgermq/client';
+  readonly name: 'RocketMQ Java' | 'Kafka Java' | '@ledgermq/client' | 'BullMQ';
   readonly pid: number;
   /** The settings that it tries for a load, of which the best counts; none if it cannot produce the load. */
   variants(load: Load): readonly string[];
@@ -41,6 +38,7 @@ export class JavaClient extends JavaProgram implements Client {
   }
 
   variants(load: Load): readonly string[] {
+    if (load.action === 'jobs') return [];
     if (this.name !== 'Kafka Java' || load.action === 'backlog') return ['defaults'];
     if (load.action === 'send' && load.batch > 1) return [];
     // A single send has nothing to wait for.
@@ -68,57 +66,4 @@ export class JavaClient extends JavaProgram implements Client {
       if (line === 'open' || line === 'close') window?.[line]();
     });
   }
-}
-
-/** `@ledgermq/client` with its default options, in this process. Its loads are those of Turns.java. */
-export const ownClient: Client = {
-  name: '@ledgermq/client',
-  pid: process.pid,
-  variants: (load) =>
-    load.action === 'backlog' || (load.action === 'send' && load.batch === 1) ? ['defaults'] : [],
-  async turn(namesrvAddr, load, _variant, { leadInMs, ms }, window) {
-    if (load.action !== 'send') return readBacklog(namesrvAddr, ms, window);
-    const { acknowledged, messagesPerSecond, failed } = await runSendLoad({
-      ...{ namesrvAddr, topic: TOPICS.send, inFlight: load.inFlight, bodyBytes: BODY_BYTES },
-      ...{ warmupMs: leadInMs, durationMs: ms, batch: true, window },
-    });
-    return { messages: acknowledged, seconds: acknowledged / messagesPerSecond, failed };
-  },
-};
-
-async function readBacklog(namesrvAddr: string, ms: number, window: LoadWindow): Promise<Outcome> {
-  let [messages, seconds] = [0, 0];
-  for (let end = Infinity; performance.now() < end;) {
-    const pass = await readOnce(namesrvAddr, ms, window);
-    messages += pass.messages;
-    seconds += pass.seconds;
-    end = Math.min(end, performance.now() - pass.seconds * 1000 + ms);
-  }
-  return { messages, seconds, failed: 0 };
-}
-
-async function readOnce(namesrvAddr: string, ms: number, window: LoadWindow): Promise<Outcome> {
-  await using consumer = new DefaultMQPushConsumer(`reader${process.hrtime.bigint()}`, {
-    namesrvAddr,
-    consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
-    pullBatchSize: 256,
-  });
-  let received = 0;
-  let openedAt = 0;
-  let timer: NodeJS.Timeout | undefined;
-  const ended = new Promise<void>((resolve, reject) => {
-    timer = setTimeout(() => reject(new Error('the backlog does not arrive')), PATIENCE_MS);
-    consumer.subscribe(TOPICS.backlog, '*', () => {
-      if (++received === BACKLOG.messages) resolve();
-      if (received !== BACKLOG.leadInMessages) return;
-      window.open();
-      openedAt = performance.now();
-      clearTimeout(timer);
-      timer = setTimeout(resolve, ms);
-    });
-  });
-  await Promise.all([consumer.start(), ended]).finally(() => clearTimeout(timer));
-  const seconds = (performance.now() - openedAt) / 1000;
-  window.close();
-  return { messages: received - BACKLOG.leadInMessages, seconds, failed: 0 };
 }

@@ -1,14 +1,25 @@
 export const BODY_BYTES = 1024;
 /** Of each topic in every system: what three broker groups have by default. */
 export const QUEUES = 12;
-export const TOPICS = { send: 'Sends', backlog: 'Backlog', latency: 'Latency' } as const;
+export const TOPICS = {
+  send: 'Sends',
+  backlog: 'Backlog',
+  latency: 'Latency',
+  independent: 'Sends',
+  jobs: 'Backlog',
+} as const;
 /** It is written once with single sends, and stays in the page cache. */
 export const BACKLOG = { messages: 160_000, leadInMessages: 10_000 } as const;
 
-export type Load = { readonly title: string } & (
+/** Handlers that run at once in a load of jobs. */
+export const CONCURRENCY = 100;
+
+/** `syncMs` is added to each sync. */
+export type Load = { readonly title: string; readonly syncMs?: number } & (
   | { readonly action: 'send'; readonly inFlight: number; readonly batch: number }
   | { readonly action: 'backlog' }
-  | { readonly action: 'latency'; readonly rate: number }
+  | { readonly action: 'latency' | 'independent'; readonly rate: number }
+  | { readonly action: 'jobs'; readonly handlerMs: number }
 );
 
 export type LoadName =
@@ -18,7 +29,15 @@ export type LoadName =
   | 'batches'
   | 'backlog'
   | 'latency-1000'
-  | 'latency-10000';
+  | 'latency-10000'
+  | 'slow-1'
+  | 'slow-64'
+  | 'slow-500'
+  | 'slow-2000'
+  | 'jobs-0'
+  | 'jobs-10';
+
+const SLOW = { syncMs: 4 } as const;
 
 /** `inFlight` counts messages. */
 export const LOADS: Readonly<Record<LoadName, Load>> = {
@@ -29,8 +48,19 @@ export const LOADS: Readonly<Record<LoadName, Load>> = {
   backlog: { title: 'reading a backlog', action: 'backlog' },
   'latency-1000': { title: 'send to handler at 1,000 msg/s', action: 'latency', rate: 1_000 },
   'latency-10000': { title: 'send to handler at 10,000 msg/s', action: 'latency', rate: 10_000 },
+  'slow-1': { title: 'slow disk, 1 send in flight', action: 'send', inFlight: 1, batch: 1, ...SLOW },
+  'slow-64': { title: 'slow disk, 64 sends in flight', action: 'send', inFlight: 64, batch: 1, ...SLOW },
+  'slow-500': { title: 'slow disk, 500 independent sends/s', action: 'independent', rate: 500, ...SLOW },
+  'slow-2000': { title: 'slow disk, 2,000 independent sends/s', action: 'independent', rate: 2_000, ...SLOW },
+  'jobs-0': { title: 'jobs with empty handlers', action: 'jobs', handlerMs: 0 },
+  'jobs-10': { title: 'jobs with handlers of 10 ms', action: 'jobs', handlerMs: 10 },
 };
 export const LOAD_NAMES = Object.keys(LOADS) as readonly LoadName[];
+
+/** Whether the rate is given, so that the latency is what counts. */
+export function isPaced(name: LoadName): boolean {
+  return 'rate' in LOADS[name];
+}
 
 export interface Timing {
   /** Under load, but not measured. */
@@ -43,7 +73,7 @@ export interface Outcome {
   readonly messages: number;
   readonly seconds: number;
   readonly failed: number;
-  /** From the planned time of the send to the handler. */
+  /** From the planned time of the send to the handler, or to the acknowledgement of an independent send. */
   readonly p50Ms?: number;
   readonly p99Ms?: number;
   readonly p999Ms?: number;

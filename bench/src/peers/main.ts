@@ -1,4 +1,4 @@
-/** `npm run bench:peers`: LedgerMQ, RocketMQ and Kafka in turns, at equal durability. bench/peers/README.md has the method. */
+/** `npm run bench:peers`: LedgerMQ, RocketMQ, Kafka and BullMQ in turns. bench/peers/README.md has the method. */
 import { Command, InvalidArgumentError } from 'commander';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,12 +8,14 @@ import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
 import { count, notNegative, positive } from '../options.ts';
 import { machine, printVerdicts, writeReport } from '../report.ts';
 import { rotated } from '../turns.ts';
-import { JavaClient, ownClient, PEERS_PROJECT, type Client } from './clients.ts';
+import { JavaClient, PEERS_PROJECT, type Client } from './clients.ts';
 import { judge } from './goals.ts';
-import { LOAD_NAMES, LOADS, type Load, type LoadName, type Timing } from './loads.ts';
+import { LOAD_NAMES, LOADS, type Load, type LoadName, type Timing, TOPICS } from './loads.ts';
+import { bullClient, downloadBullMQ, ownClient } from './node-clients.ts';
 import { plot } from './plot.ts';
 import { rampAfterKill, rampAfterStart, type Ramp } from './ramps.ts';
 import { printResults, summarize } from './results.ts';
+import { SlowDisk } from './slow-disk.ts';
 import { Stage, type Cell, type Measurement } from './stage.ts';
 import {
   startSystem,
@@ -23,11 +25,12 @@ import {
   type System,
   type SystemName,
 } from './systems.ts';
+import { warmUp } from './warm-up.ts';
 
 interface Arguments {
   readonly systems: readonly SystemName[];
   readonly loads: readonly (LoadName | 'ramps')[];
-  readonly clients?: readonly ('java' | 'own')[];
+  readonly clients: readonly ('java' | 'own')[];
   readonly warmup: number;
   readonly rounds: number;
   readonly seconds: number;
@@ -37,16 +40,17 @@ interface Arguments {
 }
 
 const HELP = `
-Systems, each with three replicas; LedgerMQ with its gateway. A send is acknowledged when:
+Systems, each with three replicas except Redis; LedgerMQ with its gateway. A send is acknowledged when:
 ${SYSTEM_NAMES.map((name) => `  ${name.padEnd(17)}${SYSTEMS[name].durability}`).join('\n')}
 
 Loads:
 ${LOAD_NAMES.map((name) => `  ${name.padEnd(17)}${LOADS[name].title}`).join('\n')}
-  ramps            send-512 after a cold start of "default", and after "one-group" has lost its master
+  ramps            send-512 after a cold start of "default", and after "one-group" has lost its master;
+                   1,500 sends at once after a cold start
 
-Needs a JDK, Maven, 12 GiB of memory, 30 GB of disk, and Linux with unshare and ip. Takes 18 minutes.
-  --systems default,rocketmq                          7 minutes
-  --systems default --loads send-512 --warmup 15      half a minute`;
+Needs a JDK, Maven, cc, redis-server, 16 GiB of memory, 50 GB of disk, and Linux with unshare and ip. Takes 35 minutes.
+  --systems default,rocketmq                          10 minutes
+  --systems default --loads send-512 --warmup 15      1 minute`;
 
 function listOf(choices: readonly string[]): (text: string) => string[] {
   return (text) => {
@@ -57,20 +61,16 @@ function listOf(choices: readonly string[]): (text: string) => string[] {
 }
 
 const ALL_LOADS = [...LOAD_NAMES, 'ramps'];
-const WARMUP_SECONDS = 70;
+const WARMUP_SECONDS = 60;
 const ROUNDS = 3;
 const args = new Command('bench:peers')
-  .description('compare LedgerMQ with RocketMQ and Kafka')
+  .description('compare LedgerMQ with RocketMQ, Kafka and BullMQ')
   .option('--systems <names>', 'separated by commas', listOf(SYSTEM_NAMES), [...SYSTEM_NAMES])
   .option('--loads <names>', 'separated by commas', listOf(ALL_LOADS), ALL_LOADS)
-  .option(
-    '--clients <names>',
-    'of LedgerMQ: java, own (default: java, and both for one-group-async)',
-    listOf(['java', 'own']),
-  )
+  .option('--clients <names>', 'of LedgerMQ', listOf(['java', 'own']), ['java', 'own'])
   .option(
     '--warmup <seconds>',
-    'load on each system before the rounds, with its backlog',
+    'least load on each system before the rounds; up to four times as much while its rate rises',
     notNegative,
     WARMUP_SECONDS,
   )
@@ -85,16 +85,18 @@ const args = new Command('bench:peers')
   .opts<Arguments>();
 
 const LEAD_IN_MS = 500;
+const WARM_UP: Timing = { leadInMs: 0, ms: 1_500 };
 /** Long loads that no goal needs. They run only if `--loads` names them. */
 const SPARED: Partial<Record<SystemName, readonly Load['action'][]>> = {
-  'one-group': ['latency'],
+  'one-group': ['latency', 'jobs'],
+  'one-group-async': ['jobs'],
   'rocketmq-async': ['backlog', 'latency'],
 };
-/** Too few messages to get code compiled, so they are warmed up only once. */
-const LIGHT: readonly LoadName[] = ['send-1', 'latency-1000'];
 const loads = LOAD_NAMES.filter((name) => args.loads.includes(name));
 const measurements: Measurement[] = [];
 const ramps: Ramp[] = [];
+/** The systems whose rates still rose at the end of their warm-up. */
+const unlevel: SystemName[] = [];
 
 function timingOf(load: LoadName): Timing {
   const factor = LOADS[load].action === 'latency' ? 2 : 1;
@@ -102,13 +104,14 @@ function timingOf(load: LoadName): Timing {
 }
 
 function cellsOf(system: System, java: JavaClient): Cell[] {
-  const usual = system.name === 'one-group-async' ? ['java', 'own'] : ['java'];
-  const names = SYSTEMS[system.name].product === 'LedgerMQ' ? (args.clients ?? usual) : ['java'];
-  const clients = names.map((name): Client => (name === 'own' ? ownClient : java));
+  const { product, fsync } = SYSTEMS[system.name];
+  const names = product === 'LedgerMQ' ? args.clients : ['java'];
+  const clients =
+    product === 'Redis' ? [bullClient] : names.map((name): Client => (name === 'own' ? ownClient : java));
   const spared = args.loads === ALL_LOADS ? (SPARED[system.name] ?? []) : [];
   return loads.flatMap((load) =>
     clients.flatMap((client) =>
-      spared.includes(LOADS[load].action)
+      spared.includes(LOADS[load].action) || (!fsync && LOADS[load].syncMs !== undefined)
         ? []
         : client.variants(LOADS[load]).map((variant) => ({ system, client, load, variant })),
     ),
@@ -126,48 +129,36 @@ async function runTurn(stage: Stage, title: string, cell: Cell, timing: Timing):
   return turn;
 }
 
-/** Each system stores its backlog, and then they go through their loads in turns, each until it has had its time. */
-async function warmUp(
+/** Stores the backlog of a system, and warms it up. */
+async function prepare(
   stage: Stage,
+  system: System,
   cells: readonly Cell[],
-  javaFor: (name: SystemName) => JavaClient,
+  java: JavaClient,
 ): Promise<void> {
-  const plans: { readonly own: readonly Cell[]; leftMs: number }[] = [];
-  for (const system of new Set(cells.map((cell) => cell.system))) {
-    const own = cells.filter((cell) => cell.system === system);
-    const startedAt = performance.now();
-    if (own.some(({ load }) => load === 'backlog')) {
-      console.log(`${process.uptime().toFixed(0)} s, ${system.name} stores the backlog`);
-      stage.give(system, javaFor(system.name));
-      await javaFor(system.name).fillBacklog(system.address);
-    }
-    plans.push({ own, leftMs: args.warmup * 1000 - (performance.now() - startedAt) });
+  if (cells.length === 0) return;
+  if (system.name !== 'redis' && cells.some(({ load }) => TOPICS[LOADS[load].action] === TOPICS.backlog)) {
+    console.log(`${process.uptime().toFixed(0)} s, ${system.name} stores the backlog`);
+    await stage.give(system, java);
+    await java.fillBacklog(system.address);
   }
-  // However slow a system is, each of its loads is warmed up once.
-  const unfinished = (step: number): typeof plans =>
-    plans.filter(({ own, leftMs }) => leftMs > 0 || step < own.length);
-  for (let step = 0; unfinished(step).length > 0; step++) {
-    for (const plan of unfinished(step)) {
-      const startedAt = performance.now();
-      const heavy = plan.own.filter(({ load }) => !LIGHT.includes(load));
-      const choice = step < plan.own.length || heavy.length === 0 ? plan.own : heavy;
-      for (const cell of rotated(choice, step).slice(0, 1))
-        await runTurn(stage, 'warm-up', cell, { leadInMs: 0, ms: 2000 });
-      plan.leftMs -= performance.now() - startedAt;
-    }
-  }
+  const isLevel = await warmUp(cells, args.warmup, (cell) => runTurn(stage, 'warm-up', cell, WARM_UP));
+  if (!isLevel) unlevel.push(system.name);
 }
 
 async function runRamps(stage: Stage, system: System, surroundings: Surroundings): Promise<void> {
-  const measure = {
-    default: () => rampAfterStart(stage, 'default', surroundings),
-    'one-group': () => rampAfterKill(stage, system, surroundings),
+  const measures: Partial<Record<SystemName, (() => Promise<Ramp>)[]>> = {
+    default: (['a cold start', 'a burst'] as const).map(
+      (event) => () => rampAfterStart(stage, event, surroundings),
+    ),
+    'one-group': [() => rampAfterKill(stage, system, surroundings)],
   };
-  if (system.name !== 'default' && system.name !== 'one-group') return;
-  for (let round = 0; round < args.rounds; round++) {
-    const ramp = await measure[system.name]();
-    console.log(`after ${ramp.event}, ${system.name}, msg/s in each second: ${ramp.bySecond.join(' ')}`);
-    ramps.push(ramp);
+  for (const measure of measures[system.name] ?? []) {
+    for (let round = 0; round < args.rounds; round++) {
+      const ramp = await measure();
+      console.log(`after ${ramp.event}, ${system.name}, msg/s in each second: ${ramp.bySecond.join(' ')}`);
+      ramps.push(ramp);
+    }
   }
 }
 
@@ -176,6 +167,7 @@ async function runPart(
   directory: string,
   names: readonly SystemName[],
   javaFor: (name: SystemName) => JavaClient,
+  disk: SlowDisk | null,
 ): Promise<void> {
   const nodeArguments = args.nodeArguments?.split(' ') ?? [];
   const surroundings = (name: SystemName): Surroundings => ({
@@ -186,9 +178,15 @@ async function runPart(
     for (const name of names) systems.push(await startSystem(name, surroundings(name)));
     for (const system of systems)
       console.log(`${system.name}: ${[...system.pids()].map(([name, pid]) => `${name} ${pid}`).join(', ')}`);
-    using stage = new Stage(directory, systems, [...new Set(names.map(javaFor))]);
+    using stage = new Stage(directory, systems, [...new Set(names.map(javaFor))], disk);
     const cells = systems.flatMap((system) => cellsOf(system, javaFor(system.name)));
-    await warmUp(stage, cells, javaFor);
+    for (const system of systems)
+      await prepare(
+        stage,
+        system,
+        cells.filter((cell) => cell.system === system),
+        javaFor(system.name),
+      );
     for (let round = 0; round < args.rounds; round++) {
       for (const load of loads) {
         for (const cell of rotated(
@@ -207,12 +205,13 @@ async function runPart(
 }
 
 async function runParts(directory: string): Promise<void> {
+  const disk = loads.some((load) => LOADS[load].syncMs !== undefined) ? new SlowDisk(directory) : null;
   await using stock = new JavaClient(directory, 'RocketMQ');
   for (const fsync of [true, false]) {
     const names = SYSTEM_NAMES.filter((name) => args.systems.includes(name) && SYSTEMS[name].fsync === fsync);
     if (names.length === 0) continue;
-    await using kafka = names.includes('kafka') ? new JavaClient(directory, 'Kafka') : null;
-    await runPart(join(directory, 'data'), names, (name) => (name === 'kafka' ? kafka : null) ?? stock);
+    await using kafka = names.some(isKafka) ? new JavaClient(directory, 'Kafka') : null;
+    await runPart(join(directory, 'data'), names, (name) => (isKafka(name) ? kafka : null) ?? stock, disk);
   }
 }
 
@@ -227,6 +226,7 @@ function report(): void {
   console.log('');
   printResults(results);
   printVerdicts(verdicts);
+  if (unlevel.length > 0) console.log(`not level at the end of the warm-up: ${unlevel.join(', ')}`);
   if (args.rounds < ROUNDS || args.warmup < WARMUP_SECONDS)
     console.log(
       `These verdicts are unreliable: they need ${ROUNDS} rounds and a warm-up of ${WARMUP_SECONDS} s.`,
@@ -239,6 +239,7 @@ function report(): void {
     results,
     verdicts,
     ramps,
+    unlevel,
     measurements,
   });
   if (args.svg === undefined) return;
@@ -248,7 +249,12 @@ function report(): void {
 
 function download(): void {
   downloadLibraries(ROCKETMQ_PROJECT);
-  if (args.systems.includes('kafka')) downloadLibraries(PEERS_PROJECT);
+  if (args.systems.some(isKafka)) downloadLibraries(PEERS_PROJECT);
+  if (args.systems.includes('redis')) downloadBullMQ();
+}
+
+function isKafka(name: SystemName): boolean {
+  return SYSTEMS[name].product === 'Kafka';
 }
 
 // One cluster of LedgerMQ needs no namespaces, which would hide its processes from a profiler.

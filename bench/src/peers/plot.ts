@@ -1,10 +1,10 @@
-import { LOAD_NAMES, LOADS, type LoadName } from './loads.ts';
+import { LOAD_NAMES, LOADS, type LoadName, isPaced } from './loads.ts';
 import type { Result } from './results.ts';
 import { SYSTEMS } from './systems.ts';
 
-const COLORS = { LedgerMQ: '#0072b2', RocketMQ: '#e69f00', Kafka: '#767676' };
+const COLORS = { LedgerMQ: '#0072b2', RocketMQ: '#e69f00', Kafka: '#767676', Redis: '#cc79a7' };
 /** In pixels. */
-const SIZE = { margin: 16, column: 520, label: 235, bar: 170, row: 20 };
+const SIZE = { margin: 16, column: 520, label: 245, bar: 140, row: 20 };
 
 /** An SVG with a panel of bars for each load, and a column for each durability. The panels of a load share their scale. */
 export function plot(results: readonly Result[]): string {
@@ -27,7 +27,7 @@ export function plot(results: readonly Result[]): string {
   const width = 2 * SIZE.margin + columns.length * SIZE.column;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${y}" width="${width}" font-family="sans-serif" font-size="12">`,
-    '<title>Rates and latencies of LedgerMQ, RocketMQ and Kafka</title>',
+    '<title>Rates and latencies of LedgerMQ and its peers</title>',
     '<rect width="100%" height="100%" fill="white"/>',
     ...shapes,
     '</svg>\n',
@@ -35,21 +35,20 @@ export function plot(results: readonly Result[]): string {
 }
 
 function titleOf(load: LoadName, fsync: boolean): string {
-  const unit = LOADS[load].action === 'latency' ? 'p50 / p99 / p99.9 in ms; bar: p99' : 'msg/s';
+  const unit = isPaced(load) ? 'p50 / p99 / p99.9 in ms; bar: p99' : 'msg/s';
   return `${LOADS[load].title}, ${fsync ? 'with' : 'without'} fsync (${unit})`;
 }
 
 function lengthOf(one: Result): number {
-  return LOADS[one.load].action === 'latency' ? one.p99Ms : one.messagesPerSecond;
+  return isPaced(one.load) ? one.p99Ms : one.messagesPerSecond;
 }
 
 function bar(x: number, y: number, one: Result, longest: number): string[] {
   const { title, product } = SYSTEMS[one.system];
   const width = Math.max(1, Math.round((SIZE.bar * lengthOf(one)) / longest));
-  const figure =
-    LOADS[one.load].action === 'latency'
-      ? [one.p50Ms, one.p99Ms, one.p999Ms].map((ms) => ms.toFixed(ms < 10 ? 1 : 0)).join(' / ')
-      : Math.round(one.messagesPerSecond).toLocaleString('en');
+  const figure = isPaced(one.load)
+    ? [one.p50Ms, one.p99Ms, one.p999Ms].map((ms) => ms.toFixed(ms < 10 ? 1 : 0)).join(' / ')
+    : Math.round(one.messagesPerSecond).toLocaleString('en');
   return [
     text(x, y, one.client === '@ledgermq/client' ? `${title}, own client` : title),
     `<rect x="${x + SIZE.label}" y="${y}" width="${width}" height="${SIZE.row - 5}" fill="${COLORS[product]}"/>`,

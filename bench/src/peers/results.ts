@@ -1,5 +1,5 @@
 import { median, printCells, sum } from '../report.ts';
-import { LOADS } from './loads.ts';
+import { isPaced } from './loads.ts';
 import type { Measurement } from './stage.ts';
 
 /** From the first round to the last; a smaller rise may be noise. */
@@ -12,7 +12,7 @@ export interface Result extends Pick<
 > {
   /** The rate of each round. */
   readonly rates: readonly number[];
-  /** NaN where the load has no fixed rate. */
+  /** NaN unless the load has a fixed rate, or one send of a Java client in flight. */
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly p999Ms: number;
@@ -27,8 +27,7 @@ export interface Result extends Pick<
 export function summarize(measurements: readonly Measurement[]): Result[] {
   const cellOf = ({ system, client, load }: Measurement | Result): string => `${system} ${client} ${load}`;
   const results = groupsOf(measurements, (one) => `${cellOf(one)} ${one.variant}`).map(resultOf);
-  const merit = (one: Result): number =>
-    LOADS[one.load].action === 'latency' ? -one.p99Ms : one.messagesPerSecond;
+  const merit = (one: Result): number => (isPaced(one.load) ? -one.p99Ms : one.messagesPerSecond);
   return groupsOf(results, cellOf).map((all) => all.reduce((a, b) => (merit(b) > merit(a) ? b : a)));
 }
 

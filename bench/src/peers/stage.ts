@@ -2,6 +2,7 @@ import { cpuSeconds } from '@ledgermq/cluster';
 import { execFileSync } from 'node:child_process';
 import type { Client } from './clients.ts';
 import { LOADS, type LoadName, type Outcome, type Timing } from './loads.ts';
+import type { SlowDisk } from './slow-disk.ts';
 import type { System, SystemName } from './systems.ts';
 
 export interface Cell {
@@ -27,21 +28,32 @@ export class Stage implements Disposable {
   readonly #systems: readonly System[];
   readonly #clients: readonly Client[];
 
-  constructor(directory: string, systems: readonly System[], clients: readonly Client[]) {
+  readonly #disk: SlowDisk | null;
+  #running: System | null = null;
+
+  constructor(
+    directory: string,
+    systems: readonly System[],
+    clients: readonly Client[],
+    disk: SlowDisk | null,
+  ) {
+    this.#disk = disk;
     this.#directory = directory;
     this.#systems = systems;
     this.#clients = clients.filter(({ pid }) => pid !== process.pid);
   }
 
   /** Also writes out what the previous turn has left in the page cache. */
-  give(system: System | null, client: Client): void {
+  async give(system: System | null, client: Client): Promise<void> {
     this.#signal('SIGSTOP', (one) => one !== system && one !== client);
     execFileSync('sync', ['--file-system', this.#directory]);
     this.#signal('SIGCONT', (one) => one === system || one === client);
+    if (system !== this.#running) await system?.recovered?.();
+    this.#running = system;
   }
 
   async measure({ system, client, load, variant }: Cell, timing: Timing): Promise<Measurement> {
-    this.give(system, client);
+    await this.give(system, client);
     const pids = [...system.pids(), ['client', client.pid] as const];
     const used = new Map<string, number>();
     const add = (sign: number): void => {
@@ -49,7 +61,9 @@ export class Stage implements Disposable {
         used.set(name, (used.get(name) ?? 0) + sign * (cpuSeconds(pid) ?? Number.NaN));
     };
     const window = { open: () => add(-1), close: () => add(1) };
+    this.#disk?.delay(LOADS[load].syncMs ?? 0);
     const outcome = await client.turn(system.address, LOADS[load], variant, timing, window);
+    this.#disk?.delay(0);
     return {
       ...{ system: system.name, client: client.name, load, variant, ...outcome },
       messagesPerSecond: outcome.messages / outcome.seconds,

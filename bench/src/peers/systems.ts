@@ -1,10 +1,13 @@
+import { once } from 'node:events';
+import { Cluster } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
+import { retryUntil } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
 import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { prepareKafka } from '../java/kafka.ts';
 import { kill, librariesOf, SERVER_JVM_OPTIONS } from '../java/processes.ts';
-import { createTopicAndGroup, HOST, NAMESRV, RocketMQServers } from '../java/rocketmq.ts';
+import { createTopicAndGroup, HOST, NAMESRV, RocketMQServers, BROKER_NAME } from '../java/rocketmq.ts';
 import { KAFKA_LOG_LEVEL, PEERS_PROJECT, type JavaClient } from './clients.ts';
 import { QUEUES, TOPICS } from './loads.ts';
 
@@ -12,13 +15,16 @@ export type SystemName =
   | 'default'
   | 'one-group'
   | 'rocketmq'
+  | 'dledger'
+  | 'kafka-fsync'
+  | 'redis'
   | 'one-group-async'
   | 'rocketmq-async'
   | 'kafka';
 
 export interface SystemKind {
   readonly title: string;
-  readonly product: 'LedgerMQ' | 'RocketMQ' | 'Kafka';
+  readonly product: 'LedgerMQ' | 'RocketMQ' | 'Kafka' | 'Redis';
   readonly fsync: boolean;
   /** Only of LedgerMQ. */
   readonly groups?: number;
@@ -36,8 +42,20 @@ export const SYSTEMS: Readonly<Record<SystemName, SystemKind>> = {
     durability: 'SYNC_FLUSH: two of three replicas have synced it',
   },
   rocketmq: {
-    ...{ title: 'RocketMQ 5.3.3', product: 'RocketMQ', fsync: true },
+    ...{ title: 'RocketMQ 5.3.3, controller mode', product: 'RocketMQ', fsync: true },
     durability: 'SYNC_FLUSH, inSyncReplicas=2: the master has synced it, and a slave has it in memory',
+  },
+  dledger: {
+    ...{ title: 'RocketMQ 5.3.3, DLedger mode', product: 'RocketMQ', fsync: true },
+    durability: 'SYNC_FLUSH, which this mode ignores: two of three replicas have it in memory',
+  },
+  'kafka-fsync': {
+    ...{ title: 'Kafka 4.1', product: 'Kafka', fsync: true },
+    durability: 'acks=all, log.flush.interval.messages=1: all three replicas have synced it',
+  },
+  redis: {
+    ...{ title: 'BullMQ, one Redis server', product: 'Redis', fsync: true },
+    durability: 'appendfsync always: the only server has synced it',
   },
   'one-group-async': {
     ...{ title: 'LedgerMQ, one group', product: 'LedgerMQ', fsync: false, groups: 1 },
@@ -54,7 +72,7 @@ export const SYSTEMS: Readonly<Record<SystemName, SystemKind>> = {
 };
 export const SYSTEM_NAMES = Object.keys(SYSTEMS) as readonly SystemName[];
 
-/** Three replicas with the topics of the loads. */
+/** Running servers with the topics of the loads. */
 export interface System extends AsyncDisposable {
   readonly name: SystemName;
   /** What a client is given. */
@@ -63,6 +81,8 @@ export interface System extends AsyncDisposable {
   pids(): ReadonlyMap<string, number>;
   /** Only of LedgerMQ. */
   readonly cluster?: LocalCluster;
+  /** Resolves when it has recovered from a suspension, if it takes that for a failure. */
+  readonly recovered?: () => Promise<void>;
 }
 
 export interface Surroundings {
@@ -72,11 +92,12 @@ export interface Surroundings {
 }
 
 /** A system is suspended while it waits for its turn, and must not take that for a failure of its members. */
-const SUSPENSION_MS_MAX = 600_000;
+const SUSPENSION_MS_MAX = 3_600_000;
+const TOPIC_NAMES = new Set(Object.values(TOPICS));
 
 export function startSystem(name: SystemName, surroundings: Surroundings): Promise<System> {
   mkdirSync(surroundings.directory, { recursive: true });
-  const start = { LedgerMQ: startLedgerMQ, RocketMQ: startRocketMQ, Kafka: startKafka };
+  const start = { LedgerMQ: startLedgerMQ, RocketMQ: startRocketMQ, Kafka: startKafka, Redis: startRedis };
   return start[SYSTEMS[name].product](name, surroundings);
 }
 
@@ -93,7 +114,7 @@ async function startLedgerMQ(
   const cluster = await startCluster({ ...shape, dataDir, flushDiskType: flushOf(name), nodeArguments });
   const { layout } = cluster;
   const brokerNames = layout.groups.map(({ brokerName }) => brokerName);
-  for (const topic of Object.values(TOPICS))
+  for (const topic of TOPIC_NAMES)
     await createTopicAndGroup(cluster.namesrvAddr, topic, QUEUES / groups, brokerNames);
   const servers = [
     ...layout.nodes.map(({ id }, at) => [`broker-${at}`, cluster.node(id)] as const),
@@ -108,13 +129,35 @@ async function startLedgerMQ(
 }
 
 const CONTROLLER = `${HOST}:9878`;
+const REDIS_PORT = 6379;
+/** The ports of the two modes differ, so that both can run. */
+const DLEDGER = { namesrvPort: 9886, firstOrdinal: 3, preferredMaster: `${HOST}:10941` };
+/** Longer than DLedger needs to notice that heartbeats were missing. */
+const STEADY_MS = 2_500;
 
-/**
- * Controller mode, with the controller in the name server. Slaves answer before they sync, whatever their settings.
- * `allAckInSyncStateSet` stays off, which is faster, although an elected slave may then lack acknowledged messages.
- */
 async function startRocketMQ(name: SystemName, { directory }: Surroundings): Promise<System> {
   const servers = new RocketMQServers(directory);
+  try {
+    const address = await (name === 'dledger'
+      ? startDLedgerMode(servers)
+      : startControllerMode(name, servers));
+    for (const topic of TOPIC_NAMES) await createTopicAndGroup(address, topic, QUEUES);
+    return {
+      ...{ name, address, pids: () => servers.pids },
+      ...(name === 'dledger' && { recovered: () => preferredMasterLeads(address) }),
+      [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
+    };
+  } catch (error) {
+    await servers[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/**
+ * With the controller in the name server. Slaves answer before they sync, whatever their settings. `allAckInSyncStateSet` stays off,
+ * which is faster, although an elected slave may then lack acknowledged messages.
+ */
+async function startControllerMode(name: SystemName, servers: RocketMQServers): Promise<string> {
   await servers.startNamesrv({
     ...{ enableControllerInNamesrv: true, controllerDLegerGroup: 'controllers' },
     ...{ controllerDLegerPeers: `n0-${CONTROLLER}`, controllerDLegerSelfId: 'n0' },
@@ -130,10 +173,60 @@ async function startRocketMQ(name: SystemName, { directory }: Surroundings): Pro
     clientCloseSocketIfTimeout: false,
   };
   await Promise.all([0, 1, 2].map((ordinal) => servers.startBroker(ordinal, broker)));
-  for (const topic of Object.values(TOPICS)) await createTopicAndGroup(NAMESRV, topic, QUEUES);
+  return NAMESRV;
+}
+
+async function startDLedgerMode(servers: RocketMQServers): Promise<string> {
+  const namesrvAddr = `${HOST}:${DLEDGER.namesrvPort}`;
+  await servers.startNamesrv({ listenPort: DLEDGER.namesrvPort });
+  const members = [0, 1, 2];
+  const broker = {
+    ...{ namesrvAddr, flushDiskType: 'SYNC_FLUSH', enableDLegerCommitLog: true, dLegerGroup: BROKER_NAME },
+    dLegerPeers: members.map((at) => `n${at}-${HOST}:${20_911 + at}`).join(';'),
+    ...{ totalReplicas: 1, inSyncReplicas: 1, preferredLeaderId: 'n0', clientCloseSocketIfTimeout: false },
+  };
+  await Promise.all(
+    members.map((at) =>
+      servers.startBroker(DLEDGER.firstOrdinal + at, { ...broker, dLegerSelfId: `n${at}` }),
+    ),
+  );
+  await preferredMasterLeads(namesrvAddr);
+  return namesrvAddr;
+}
+
+/** A broker cannot set the timeouts of DLedger, so a suspension causes an election. The master then returns to the warm broker. */
+async function preferredMasterLeads(namesrvAddr: string): Promise<void> {
+  using cluster = new Cluster([namesrvAddr]);
+  let since = performance.now();
+  const isSteady = async (): Promise<boolean> => {
+    cluster.forgetInfo();
+    const { brokerAddrTable } = await cluster.info();
+    if (brokerAddrTable.get(BROKER_NAME)?.brokerAddrs.get(0) !== DLEDGER.preferredMaster)
+      since = performance.now();
+    return performance.now() - since > STEADY_MS;
+  };
+  await retryUntil(isSteady, 'the preferred master of DLedger leads', 120_000);
+}
+
+async function startRedis(name: SystemName, { directory }: Surroundings): Promise<System> {
+  const settings = {
+    bind: HOST,
+    port: REDIS_PORT,
+    dir: directory,
+    appendonly: 'yes',
+    appendfsync: 'always',
+    save: '',
+  };
+  const args = Object.entries(settings).flatMap(([key, value]) => [`--${key}`, String(value)]);
+  const child = spawn('redis-server', args, { stdio: ['ignore', 'ignore', 'inherit'] });
+  await once(child, 'spawn');
   return {
-    ...{ name, address: NAMESRV, pids: () => servers.pids },
-    [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
+    ...{
+      name,
+      address: `${HOST}:${REDIS_PORT}`,
+      pids: () => new Map([['broker-0', child.pid ?? Number.NaN]]),
+    },
+    [Symbol.asyncDispose]: () => kill(child),
   };
 }
 
@@ -146,6 +239,7 @@ async function startKafka(name: SystemName, { directory, client }: Surroundings)
       // Groups begin at once, and followers have few idle partitions to ask for.
       'group.initial.rebalance.delay.ms': 0,
       'offsets.topic.num.partitions': 3,
+      ...(SYSTEMS[name].fsync && { 'log.flush.interval.messages': 1 }),
       'broker.session.timeout.ms': SUSPENSION_MS_MAX,
       'controller.quorum.fetch.timeout.ms': SUSPENSION_MS_MAX,
       'replica.lag.time.max.ms': SUSPENSION_MS_MAX,
@@ -158,7 +252,7 @@ async function startKafka(name: SystemName, { directory, client }: Surroundings)
     }),
   );
   const address = servers.map((server) => server.address).join(',');
-  for (const topic of Object.values(TOPICS)) await client.createTopic(address, topic);
+  for (const topic of TOPIC_NAMES) await client.createTopic(address, topic);
   return {
     ...{ name, address },
     pids: () => new Map(children.map(({ pid }, at) => [`broker-${at}`, pid ?? Number.NaN])),
