@@ -40,7 +40,7 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
   {
     name: 'upgrade',
     title: 'rolling upgrade',
-    args: '--from 71521bbc --faults rolling-upgrade,kill-master --time 2m --seed 1',
+    args: '--from 383c0dd2 --faults rolling-upgrade,kill-master --time 2m --seed 1',
   },
 ];
 
