@@ -20,6 +20,7 @@ import {
   type StepResult,
 } from '@ledgermq/protocol/internal';
 import type { Tables } from '../../src/machine/tables.ts';
+import type { Proposer } from '../../src/replica/propose/proposer.ts';
 import { ask, done, post, putTopic, type Request } from '../conformance/changing-requests.ts';
 import { pairsOf, steps } from '../conformance/job-samples.ts';
 import { receive, settle } from '../conformance/lease-samples.ts';
@@ -98,6 +99,14 @@ export class JobGroup {
     for (const opaque of requests.map((request) => post(served, client, request)))
       answers.push(await served.answer(client, opaque));
     return answers;
+  }
+
+  /** Like `together`. An earlier entry is in flight, so what they propose in the next iterations shares an entry too. */
+  async inOneEntry(requests: readonly Request[]): Promise<RemotingCommand[]> {
+    const { replica } = await this.served.cluster.leader();
+    replica?.proposer.propose({ type: 'confirmAnswers', storedBefore: 0, earlierTerms: false });
+    (replica?.proposer as Proposer | undefined)?.flush();
+    return this.together(requests);
   }
 
   async fill(count: number): Promise<void> {

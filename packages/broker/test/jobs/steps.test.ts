@@ -47,7 +47,7 @@ test('a step is stale after the next delivery, even if that is in the same entry
   const [expired] = await group.receive({ count: 1, invisibleMs: 100 });
   const [valid] = await group.receive({ count: 1 });
   await group.pass(200);
-  const [stepped, received] = await group.together([
+  const [stepped, received] = await group.inOneEntry([
     steps([stepOf(expired, 'late'), stepOf(valid, 'valid')]),
     receive(),
   ]);

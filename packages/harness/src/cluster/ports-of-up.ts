@@ -26,7 +26,7 @@ export async function freePortOfUp(): Promise<number> {
     const lock = await listen(lockPort);
     if (lock === null) continue;
     const probes = await Promise.all([...ports].map(listen));
-    await Promise.all(probes.map((probe) => probe && once(probe.close(), 'close')));
+    await Promise.all(probes.flatMap((probe) => (probe === null ? [] : once(probe.close(), 'close'))));
     if (!probes.includes(null)) return base;
     lock.close();
   }
