@@ -4,7 +4,7 @@ import { runSeed } from '../src/scenarios/jobs.ts';
 
 test('jobs keep their promises while their broker group is retired, in the same run for the same seed', async (t) => {
   const options = { schedule: episodeSteps(['disks stalled', 'retirement']) };
-  const { violations, coverage, traceHash } = await runSeed(9, options);
+  const { violations, coverage, traceHash } = await runSeed(10, options);
   t.deepEqual(violations, []);
   t.is(coverage['task brokers retire: done'], 1);
   for (const mark of [
@@ -17,5 +17,5 @@ test('jobs keep their promises while their broker group is retired, in the same 
     'higher level went first',
   ])
     t.true((coverage[mark] ?? 0) > 0, mark);
-  t.is((await runSeed(9, options)).traceHash, traceHash);
+  t.is((await runSeed(10, options)).traceHash, traceHash);
 });

@@ -54,7 +54,8 @@ test.serial('a second member of three is not damaged while the first may still b
 test.serial('after a wiped member has recovered, another one may be damaged', async (t) => {
   const result = await run(
     { atMs: 2_500, fault: { kind: 'wipe', at, downMs: 50 } },
-    { atMs: 8_500, fault: { kind: 'wipe', at: { role: 'leader', group: 0, pick: 0 }, downMs: 50 } },
+    // At this moment no committed entry is on its way to the first member.
+    { atMs: 8_400, fault: { kind: 'wipe', at: { role: 'leader', group: 0, pick: 0 }, downMs: 50 } },
   );
   t.is(result.coverage['fault skipped wipe: unsafe'], undefined);
   t.is(result.faults, 2);
