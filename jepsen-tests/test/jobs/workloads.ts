@@ -246,7 +246,8 @@ export async function schedules({ t, cluster, options, admin, colocateWith }: Sc
         (await admin.schedules(topic)).every(({ lastAt }) => (lastAt ?? 0) > checkedAt);
       await until(hasReached, 'the schedules have reached the present');
       for (const name of ['interval', 'pattern']) {
-        const ticks = await ticksOf(cluster, topic, name);
+        // The queues are read one after the other, so a later time could be seen without its predecessor.
+        const ticks = (await ticksOf(cluster, topic, name)).filter(({ plannedAt }) => plannedAt <= checkedAt);
         t.deepEqual(irregular(ticks), [], name);
         t.true((ticks[0]?.plannedAt ?? Infinity) <= declaredAt + 1_000, 'the first time is sent');
         t.deepEqual(
