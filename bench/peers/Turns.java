@@ -294,7 +294,8 @@ final class Turns {
                 return sender;
             } catch (Exception error) {
                 if (System.nanoTime() > end) throw error;
-                fail(error);
+                // A name server forgets the routes of brokers that were suspended. A turn without a lead-in measures a start.
+                if (words.getOrDefault("leadInMs", "0").equals("0")) fail(error);
             }
         }
     }

@@ -32,6 +32,10 @@ export async function createTopicAndGroup(
   const config = { ...plain, attributes: { 'message.type': 'NORMAL' } };
   const create = async (): Promise<true> => {
     cluster.forgetInfo();
+    const { brokerAddrTable } = await cluster.info();
+    // A slave of RocketMQ would accept the topic, and then lose it to the configuration of its master.
+    if (!brokerNames.every((brokerName) => brokerAddrTable.get(brokerName)?.brokerAddrs.has(0)))
+      throw new Error('a broker group has no master');
     await topics.put(
       brokerNames.map((brokerName) => ({ brokerName, config })),
       ['message.type'],
