@@ -118,7 +118,7 @@ test('the README, and the pages that lead a new operator to a monitored cluster,
 test('the figures of the README are those of the performance page', (t) => {
   const section = (page: string, heading: string): string =>
     readPage(page).split(`## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
-  const measured = ['The default cluster', 'Beside RocketMQ and Kafka'].flatMap((heading) =>
+  const measured = ['Beside RocketMQ and Kafka', 'Failover'].flatMap((heading) =>
     section('docs/performance.md', heading).split(/\s+/),
   );
   const figures = section('README.md', 'Performance').match(/(?<=\| |continue in )\d[\d,.]*/g) ?? [];
