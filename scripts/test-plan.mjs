@@ -5,7 +5,7 @@
 //         nightly  only in `.ci/run --all`
 //   how   (none)   in virtual time, in one worker with the other files of its workspace
 //         io       the same, but with sockets, timers or processes
-//         alone    measures the event loop or the memory, so no other test runs in real time meanwhile
+//         alone    measures the event loop or the memory, or has deadlines, so no other test runs in real time meanwhile
 //         own      in a worker of its own, because it has hooks or a top-level await
 //
 // Files share workers because each worker loads and optimises all code again, which takes longer than most tests.

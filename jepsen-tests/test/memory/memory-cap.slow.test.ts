@@ -13,9 +13,9 @@ import ava, { type ExecutionContext } from 'ava';
 import { CAP_MIB, CappedUp, MIB, peakMibOf } from './capped-up.ts';
 
 const test = process.platform === 'linux' ? ava.serial : ava.serial.skip;
-const [OK, NO_MESSAGE] = [20_000, 40_401];
-/** Of HTTP and gRPC: there is no memory now, or the broker is late, as it is on a busy machine. */
-const TRY_AGAIN = [429, 503, 42_900, 50_002, 50_400];
+const [OK, NO_MESSAGE, TOO_MANY] = [20_000, 40_401, 42_900];
+/** Of HTTP and gRPC: the broker is late, as it is on a busy machine. */
+const LATE = [503, 50_002, 50_400];
 const LARGEST = deflateSync(Buffer.alloc(31 * MIB));
 const TENFOLD = deflateSync(Buffer.alloc(310 * MIB), { level: 1 });
 const PLAIN = randomBytes(4 * MIB);
@@ -84,10 +84,16 @@ function grpcReceive(group: string, topic: string): Promise<Response> {
 }
 
 /** Repeats a request that is refused for now, as a client does. */
-async function insist(attempt: () => Promise<Response>): Promise<Response> {
+async function insist(
+  attempt: () => Promise<Response>,
+  alsoAfter: readonly number[] = [],
+): Promise<Response> {
   for (; ; await delay(200)) {
     const response = await attempt();
-    if (![...TRY_AGAIN, NO_MESSAGE].includes(response.code) && !response.head.includes('"items":[]'))
+    if (
+      ![429, TOO_MANY, NO_MESSAGE, ...alsoAfter].includes(response.code) &&
+      !response.head.includes('"items":[]')
+    )
       return response;
   }
 }
@@ -152,13 +158,16 @@ capped('160 gRPC groups get a message of 4 MiB', async (t) => {
 });
 
 capped('a message that inflates to 310 MiB does not keep back the one behind it', async (t) => {
-  for (const { code, head } of await times(10, (i) => insist(() => grpcReceive(`t${i}`, 'tenfold'))))
+  for (const { code, head } of await times(10, (i) => insist(() => grpcReceive(`t${i}`, 'tenfold'), LATE)))
     t.true(head.includes('behind'), `gRPC ${code}: ${head.toString('latin1', 0, 200)}`);
   // HTTP delivers the first message without its body, and a response may have fewer messages than were asked for.
   const receiveBoth = async (group: string): Promise<void> => {
     const bodies = new Set<unknown>();
     while (!bodies.has('behind')) {
-      const { code, head } = await insist(() => http(`/groups/${group}/topics/tenfold/receive`, { max: 2 }));
+      const { code, head } = await insist(
+        () => http(`/groups/${group}/topics/tenfold/receive`, { max: 2 }),
+        LATE,
+      );
       t.is(code, 200, String(head));
       for (const { body } of (JSON.parse(String(head)) as { items: { body: unknown }[] }).items) {
         t.false(bodies.has(body), 'the first message was delivered again before the second');

@@ -91,7 +91,6 @@ export class ListenerCalls {
     const { signal } = this.#stopping;
     const context = call.createContext?.(signal) ?? new CallContext(call.source, signal);
     const record = this.#options.trace()?.consuming(call.messages) ?? null;
-
     let result: unknown;
     try {
       result = this.#invoke(call, context);

@@ -276,7 +276,6 @@ export class PullLoop implements MessageSource {
     const { nextBeginOffset } = decodePullResponseHeader(response.extFields);
     const unfinished = processQueue.count;
     const { messages, firstSlot, fault } = this.#decode(response.body, processQueue);
-
     if (fault === null) processQueue.advanceTo(nextBeginOffset);
     if (messages.length > 0) {
       this.#size.received(messages.length, unfinished, this.#ports.clock.monotonic());

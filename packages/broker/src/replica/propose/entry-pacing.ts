@@ -54,10 +54,8 @@ export class EntryPacing {
     this.#expected = 0;
   }
 
-  /** An entry was applied or has timed out, this long after its proposal. `callers` records and commands waited, in it or in later ones. */ committed(
-    ms: number,
-    callers: number,
-  ): void {
+  /** An entry was applied or has timed out, this long after its proposal. `callers` records and commands waited, in it or in later ones. */
+  committed(ms: number, callers: number): void {
     this.#closedLoop.committed(callers < EXPECTED_MIN ? 0 : callers);
     if (this.#unloadedMs === null) this.#averageMs = ms;
     this.#averageMs += (ms - this.#averageMs) * AVERAGE_SHARE;
