@@ -17,6 +17,8 @@ export class FakeNode {
   term = 1;
   /** What the next status requests find: no master, or one that has not heard from its followers. */
   handover: ('no master' | 'probe')[] = [];
+  /** The reasons for which the next orders are refused. */
+  refusals: string[] = [];
   /** Requested changes, and the tokens that came with them. */
   readonly orders: object[] = [];
   readonly tokens: (string | undefined)[] = [];
@@ -58,6 +60,8 @@ export class FakeNode {
 
   #order(body: Membership & { readonly to?: string }): object {
     this.orders.push(body);
+    const reason = this.refusals.shift();
+    if (reason !== undefined) return { accepted: false, reason };
     if (body.to !== undefined) {
       this.leader = body.to;
       return { accepted: true };

@@ -1,5 +1,5 @@
 import { shellWord } from '@ledgermq/platform/internal';
-import type { AdminPorts } from '../admin-ports/admin-ports.ts';
+import { HANDOVER_MS_MAX, type AdminPorts } from '../admin-ports/admin-ports.ts';
 import { preferLeader } from '../admin-ports/cluster-state.ts';
 import { refusalOf } from '../admin-ports/refusals.ts';
 import { CommandError } from '../errors.ts';
@@ -44,11 +44,7 @@ async function taskOf(ports: AdminPorts, brokerName: string, to: string, prefer:
   if (node.nodeId !== to)
     steps.push({
       description: `make ${to} the master of ${brokerName} in place of ${node.nodeId}`,
-      async run() {
-        const answer = await ports.order(address, brokerName, 'leader', { to });
-        if (!answer.accepted && answer.reason !== 'already-leader')
-          throw refusalOf(brokerName, answer.reason);
-      },
+      run: () => orderTransfer(ports, brokerName, to, address),
     });
   return {
     title: `transfer ${brokerName} to ${to}`,
@@ -59,4 +55,21 @@ async function taskOf(ports: AdminPorts, brokerName: string, to: string, prefer:
         : [`${to} did not become master of ${brokerName}; \`ledgermq status\` shows how far it is behind`],
     result: () => ({ fields: { brokerName, master: to }, sentence: `${to} is master of ${brokerName}` }),
   };
+}
+
+/** The role may be moving already, for example back to the preferred leader. The next master is asked then. */
+async function orderTransfer(
+  ports: AdminPorts,
+  brokerName: string,
+  to: string,
+  master: string,
+): Promise<void> {
+  let address = master;
+  await ports.poll(HANDOVER_MS_MAX, async (last) => {
+    const { accepted, reason } = await ports.order(address, brokerName, 'leader', { to });
+    if (accepted || reason === 'already-leader') return true;
+    if (last || (reason !== 'transferring' && reason !== 'not-leader')) throw refusalOf(brokerName, reason);
+    ({ address } = await ports.masterOf(brokerName));
+    return false;
+  });
 }

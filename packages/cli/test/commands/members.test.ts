@@ -71,6 +71,14 @@ test('a change that costs redundancy has to be confirmed', async (t) => {
   t.deepEqual(node.members.voters, ['n1', 'n2']);
 });
 
+test('a transfer waits for one that is under way, and asks the next master', async (t) => {
+  const node = await startNode(t);
+  node.refusals = ['transferring', 'not-leader'];
+  const result = await runCli(['transfer', 'broker-a', 'n2', '--admin', node.address]);
+  t.like(result, { code: 0, stdout: 'n2 is master of broker-a\n' });
+  t.is(node.orders.length, 3);
+});
+
 test('requests contain the admin token from the option or the environment', async (t) => {
   const node = await startNode(t);
   const transfer = ['transfer', 'broker-a', 'n2', '--admin', node.address];

@@ -161,7 +161,8 @@ test.serial('the grants suffice for nodes', async (t) => {
   await run(t, 'nodes resume', 'n2 --yes');
   await run(t, 'nodes replace', 'n2 n3 --yes');
   await run(t, 'members', 'broker-a --voters n1,n3');
-  await run(t, 'transfer', 'broker-a n3');
+  // Otherwise the role could return to n1 before it is fixed.
+  await run(t, 'transfer', 'broker-a n3 --prefer');
   await run(t, 'mode', 'broker-a classic-sync --yes');
 });
 
