@@ -1,5 +1,5 @@
 // Runs the compiled tests, which test-plan.mjs sorts by their paths. Those in virtual time share all processors, at a low
-// priority. Meanwhile those in real time, which mostly wait, run three at a time; those that measure follow them.
+// priority. Meanwhile those in real time, which mostly wait, run a few at a time; those that measure follow them.
 import { availableParallelism, constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
 // Tests start the bundled programs.
@@ -13,7 +13,8 @@ slow, nightly: the tests that .ci/run and .ci/run --all add
 long, clusters: the slow tests in virtual time, and in real time
 operations, installation: the tasks of operators under load; the tests that install the packages
 --all: also the slow and nightly tests of the workspaces`;
-const REAL_TIME_RUNS = 3;
+/** A slow test keeps a processor busy with its cluster. With more of them, requests time out on two cores. */
+const REAL_TIME_RUNS = { quick: 3, slow: 2 };
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const tests = findTests(process.cwd());
@@ -28,7 +29,9 @@ const all = process.argv.includes('--all') || process.env.TEST_ALL === '1';
 const isSelected = (test) =>
   words.some((word) => SELECTORS[word]?.(test)) ||
   ((words.length === 0 || words.includes(test.workspace)) && (all || test.tier === 'quick'));
-const runs = planRuns(tests.filter(isSelected));
+const selected = tests.filter(isSelected);
+const runs = planRuns(selected);
+const realTimeRuns = REAL_TIME_RUNS[selected.every(({ tier }) => tier === 'quick') ? 'quick' : 'slow'];
 
 const { env } = process;
 /** Node spends about 50 ms of each start on these certificates, and tests start hundreds of programs. Only npm needs them. */
@@ -58,7 +61,7 @@ async function runLane(lane, parallel, priority) {
 const { PRIORITY_NORMAL, PRIORITY_BELOW_NORMAL } = constants.priority;
 await Promise.all([
   runLane('computing', availableParallelism(), PRIORITY_BELOW_NORMAL),
-  runLane('waiting', REAL_TIME_RUNS, PRIORITY_NORMAL).then(() => runLane('alone', 1, PRIORITY_NORMAL)),
+  runLane('waiting', realTimeRuns, PRIORITY_NORMAL).then(() => runLane('alone', 1, PRIORITY_NORMAL)),
 ]);
 for (const line of [...total.skipped, ...total.failed]) console.log(line);
 console.log(summary(total));
