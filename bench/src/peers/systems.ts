@@ -46,7 +46,7 @@ export const SYSTEMS: Readonly<Record<SystemName, SystemKind>> = {
     durability: 'SYNC_FLUSH, inSyncReplicas=2: the master has synced it, and a slave has it in memory',
   },
   dledger: {
-    ...{ title: 'RocketMQ 5.3.3, DLedger mode', product: 'RocketMQ', fsync: true },
+    ...{ title: 'RocketMQ 5.3.3, DLedger (no sync)', product: 'RocketMQ', fsync: true },
     durability: 'SYNC_FLUSH, which this mode ignores: two of three replicas have it in memory',
   },
   'kafka-fsync': {

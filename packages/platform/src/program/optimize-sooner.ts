@@ -1,8 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 
 const LOOK_MS = 1_000;
-/** A light load uses this share of a processor at least, in any thread, and keeps the main event loop busy for this share at most. */
+/** A light load uses between these shares of a processor in all threads, and keeps the main event loop busy for this share at most. */
 const CPU_SHARE_MIN = 0.05;
+const CPU_SHARE_MAX = 0.9;
 const LOOP_SHARE_MAX = 0.6;
 const LIGHT_LOOKS_MIN = 3;
 
@@ -17,8 +18,10 @@ export function optimizeSoonerUnderLightLoad(): void {
   let lightLooks = 0;
   const timer = setInterval(() => {
     const { user, system } = process.cpuUsage(before.cpu);
+    const cpuShare = (user + system) / 1_000 / LOOK_MS;
     const isLight =
-      (user + system) / 1_000 > CPU_SHARE_MIN * LOOK_MS &&
+      cpuShare > CPU_SHARE_MIN &&
+      cpuShare < CPU_SHARE_MAX &&
       performance.eventLoopUtilization(before.loop).utilization < LOOP_SHARE_MAX;
     before = { loop: performance.eventLoopUtilization(), cpu: process.cpuUsage() };
     lightLooks = isLight ? lightLooks + 1 : 0;
