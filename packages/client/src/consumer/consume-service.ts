@@ -2,9 +2,13 @@ import { isRetryTopic, type MessageQueue } from '@ledgermq/protocol';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { ConsumeOptions, Work } from './consume-work.ts';
 import type { Delivery, MessageSource } from './delivery.ts';
-import { ListenerCalls } from './listener-calls.ts';
+import { ListenerCalls, type Call } from './listener-calls.ts';
 import { OrderedMessages } from './ordered-messages.ts';
 import { UnorderedMessages } from './unordered-messages.ts';
+
+/** If this many calls have taken longer than this, in ms, the event loop gets a turn before the next ones. */
+const SLICE_CALLS = 32;
+const SLICE_MS_MAX = 10;
 
 /**
  * Passes pulled messages to the listeners, with a limit for concurrent calls. The number of waiting messages is limited by the pull
@@ -17,6 +21,9 @@ export class ConsumeService {
   readonly #unordered: UnorderedMessages;
   /** In the order of their next calls. */
   readonly #ready: Work[] = [];
+  #sliceCalls = 0;
+  #sliceBeganAt = 0;
+  #yielding = false;
   #pumping = false;
   #suspended = false;
   #stopped = false;
@@ -113,16 +120,30 @@ export class ConsumeService {
     if (this.#pumping) return;
     this.#pumping = true;
     try {
-      while (this.#calls.hasRoom && !this.#suspended && !this.#stopped) {
+      while (this.#calls.hasRoom && !this.#yielding && !this.#suspended && !this.#stopped) {
         const work = this.#ready[0];
         if (work === undefined) break;
         const call = work.next();
         if (call === null || call.ordered) this.#ready.shift();
-        if (call !== null) this.#calls.run(call);
+        if (call !== null) this.#run(call);
       }
     } finally {
       this.#pumping = false;
     }
+  }
+
+  /** A handler can become slow within a large pull. Heartbeats, commits and lock renewals must not wait for its end. */
+  #run(call: Call): void {
+    const { clock } = this.#options;
+    if (this.#sliceCalls === 0) this.#sliceBeganAt = clock.monotonic();
+    this.#calls.run(call);
+    this.#sliceCalls = (this.#sliceCalls + 1) % SLICE_CALLS;
+    if (this.#sliceCalls > 0 || clock.monotonic() - this.#sliceBeganAt <= SLICE_MS_MAX) return;
+    this.#yielding = true;
+    clock.immediate(() => {
+      this.#yielding = false;
+      this.#pump();
+    });
   }
 
   /** Number of messages for one call. */

@@ -65,8 +65,8 @@ export interface PushConsumerOptions extends ConsumerOptions {
   /** Maximum number of messages per call of a registered listener. Default 1. */
   readonly consumeMessageBatchMaxSize?: number | undefined;
   /**
-   * Maximum number of messages per pull. Without this option, pulls grow up to `pullThresholdForQueue` while the handlers finish each
-   * within 2 ms. Default: 32 at first.
+   * Maximum number of messages per pull. Without this option, pulls grow while the handlers finish a whole pull within 2 ms. A broker
+   * returns at most 800 messages or 256 KiB. Default: 32 at first.
    */
   readonly pullBatchSize?: number | undefined;
   /** Pulling from a queue pauses while this many of its messages follow an unfinished one. Default 2000. */

@@ -17,6 +17,30 @@ test('a synchronous handler has processed everything before the call returns', (
   t.is(source.processQueue.committedOffset, 100);
 });
 
+for (const order of ['none', 'queue'] as const) {
+  test(`a handler that becomes slow within a pull leaves turns to the event loop; order: ${order}`, async (t) => {
+    for (const result of [undefined, Promise.resolve()]) {
+      const source = new Source();
+      const offsets: number[] = [];
+      const { service, clock } = serviceOf(
+        ({ queueOffset }) => {
+          offsets.push(queueOffset);
+          if (queueOffset >= 100) clock.leap(50);
+          return result;
+        },
+        { orderOf: () => order },
+      );
+      service.deliver(source.delivery(180));
+      for (const handled of [128, 160, 180]) {
+        await turns(2);
+        t.deepEqual(offsets, [...Array(handled).keys()]);
+        clock.turn();
+      }
+      t.is(source.processQueue.committedOffset, 180);
+    }
+  });
+}
+
 test('asynchronous handlers run up to the limit, and the offset waits for the slowest', async (t) => {
   const source = new Source();
   const calls = new OpenCalls();
