@@ -205,7 +205,9 @@ export class Rebalance {
         try {
           return await this.#rebalanceTopic(topic, members);
         } catch (error) {
-          this.#ports.config.logger.warn({ topic, error: String(error) }, 'rebalance failed');
+          // A shutdown closes the connections under a running round.
+          if (!this.#stopped)
+            this.#ports.config.logger.warn({ topic, error: String(error) }, 'rebalance failed');
           return false;
         }
       }),

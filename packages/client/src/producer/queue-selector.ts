@@ -20,14 +20,14 @@ export interface QueueSelectorPorts {
  */
 export class QueueSelector {
   readonly #ports: QueueSelectorPorts;
-  /** All messages of one event-loop turn that may go to any queue share one, so that they fit in one batch. */
-  readonly #onePerTurn: boolean;
-  readonly #turnQueues: Map<string, MessageQueue> = new Map();
+  /** So many messages of one event-loop turn that may go to any queue share one, so that they fit in one batch. */
+  readonly #batchMessages: number;
+  readonly #turnQueues: Map<string, { readonly queue: MessageQueue; messages: number }> = new Map();
   readonly #rotation: Map<string, QueueRotation> = new Map();
   #turnEnds = false;
 
-  constructor(onePerTurn: boolean, ports: QueueSelectorPorts) {
-    this.#onePerTurn = onePerTurn;
+  constructor(batchMessages: number, ports: QueueSelectorPorts) {
+    this.#batchMessages = batchMessages;
     this.#ports = ports;
   }
 
@@ -42,7 +42,7 @@ export class QueueSelector {
       const queue = queueOfShardingKey(queues, key);
       if (queue !== undefined) return queue;
     }
-    return this.#onePerTurn ? this.#turnQueue(route) : this.next(route);
+    return this.#batchMessages > 1 ? this.#turnQueue(route) : this.next(route);
   }
 
   /** The next queue in rotation. The first one is random, so that many producers do not start at the same queue. */
@@ -66,12 +66,13 @@ export class QueueSelector {
 
   #turnQueue(route: TopicRoute): MessageQueue {
     const chosen = this.#turnQueues.get(route.topic);
-    if (chosen !== undefined) {
+    if (chosen !== undefined && chosen.messages < this.#batchMessages) {
+      chosen.messages += 1;
       this.#rotation.get(route.topic)?.shared();
-      return chosen;
+      return chosen.queue;
     }
     const queue = this.next(route);
-    this.#turnQueues.set(route.topic, queue);
+    this.#turnQueues.set(route.topic, { queue, messages: 1 });
     if (!this.#turnEnds) {
       this.#turnEnds = true;
       this.#ports.clock.immediate(() => {

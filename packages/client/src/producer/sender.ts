@@ -105,7 +105,7 @@ export class Sender {
     this.config = parseProducerOptions(producerGroup, options, ports);
     this.#messageNames = new NameCheck(Object.keys(MESSAGE_NAMES), this.config.logger, 'misspelt');
     this.#optionNames = new NameCheck(Object.keys(SEND_OPTIONS), this.config.logger);
-    this.#queues = new QueueSelector(this.config.batch !== null, { clock, random });
+    this.#queues = new QueueSelector(this.config.batch?.maxMessages ?? 1, { clock, random });
     this.#flight = new FlightLimit(this.config.maxInFlight, clock, this.config.maxInFlightBytes);
     this.#keys = new UniqKeyGenerator({
       fillRandom: (target) => ports.process.fillUnique(target),

@@ -29,10 +29,25 @@ test('single messages go through all queues in turn, however fast they come', (t
   t.is(rotate([2, 2], 6, 1, 0, 1).join(' '), 'a1 b0 b1 a0 a1 b0');
 });
 
-test('a busy producer stays with a broker group for 1,024 messages or 100 ms', (t) => {
-  t.is(rotate([2, 2], 9, 256, 1).join(' '), 'a0 a1 a0 a1 b0 b1 b0 b1 a0');
-  t.is(rotate([2, 2], 9, 2, 25).join(' '), 'a0 a1 a0 a1 b0 b1 b0 b1 a0');
-  t.is(rotate([2, 2], 5, 2, 1_000).join(' '), 'a0 a1 b0 b1 a0');
+test('a producer that has long been busy stays with a broker group for 1,024 messages or 100 ms', (t) => {
+  const stays = (messagesPerTurn: number, turnMs: number): number[] => {
+    const groups = rotate([2, 2], 2_000, messagesPerTurn, turnMs).map((queue) => queue.charAt(0));
+    return (groups.join('').match(/a+|b+/g) ?? []).slice(-3, -1).map((stay) => stay.length);
+  };
+  t.deepEqual(stays(256, 1), [4, 4]);
+  t.deepEqual(stays(2, 25), [4, 4]);
+  t.deepEqual(stays(256, 1_000), [2, 2]);
+});
+
+test('a burst of any size is spread over the broker groups', (t) => {
+  const sizes = [fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 2, max: 64 }), fc.nat(11)] as const;
+  fc.assert(
+    fc.property(...sizes, (turns, messagesPerTurn, first) => {
+      const queues = rotate([4, 4, 4], turns, messagesPerTurn, 1, first);
+      const counts = ['a', 'b', 'c'].map((group) => queues.filter((queue) => queue.startsWith(group)).length);
+      t.true(Math.max(...counts) - Math.min(...counts) <= 8 + turns / 16);
+    }),
+  );
 });
 
 test('all queues get about the same number of messages, also in broker groups of different sizes', (t) => {
