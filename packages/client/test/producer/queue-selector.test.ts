@@ -9,7 +9,7 @@ const publishQueues = ['a', 'b', 'c'].flatMap((brokerName) =>
 /** How many messages of each turn the queues get. */
 function spread(batchMessages: number, turns: readonly number[]): number[] {
   const clock = new ManualClock();
-  const selector = new QueueSelector(batchMessages, { clock, random: { nextInt: () => 0 } as never });
+  const selector = new QueueSelector(batchMessages, { clock, random: { nextInt: () => 0 } });
   const route = { topic: 'T', publishQueues } as never;
   const chosen = turns.flatMap((length) => {
     clock.endTurn();
