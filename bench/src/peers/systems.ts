@@ -93,6 +93,11 @@ export interface Surroundings {
 
 /** A system is suspended while it waits for its turn, and must not take that for a failure of its members. */
 const SUSPENSION_MS_MAX = 3_600_000;
+/** RocketMQ closes a connection after two silent minutes, and its controller then replaces the master. */
+const KEEP_CONNECTIONS = {
+  serverChannelMaxIdleTimeSeconds: SUSPENSION_MS_MAX / 1_000,
+  clientChannelMaxIdleTimeSeconds: SUSPENSION_MS_MAX / 1_000,
+};
 const TOPIC_NAMES = new Set(Object.values(TOPICS));
 
 export function startSystem(name: SystemName, surroundings: Surroundings): Promise<System> {
@@ -161,6 +166,7 @@ async function startControllerMode(name: SystemName, servers: RocketMQServers): 
   await servers.startNamesrv({
     ...{ enableControllerInNamesrv: true, controllerDLegerGroup: 'controllers' },
     ...{ controllerDLegerPeers: `n0-${CONTROLLER}`, controllerDLegerSelfId: 'n0' },
+    ...KEEP_CONNECTIONS,
   });
   const broker = {
     ...{ enableControllerMode: true, controllerAddr: CONTROLLER, brokerId: -1, brokerRole: 'SLAVE' },
@@ -171,6 +177,7 @@ async function startControllerMode(name: SystemName, servers: RocketMQServers): 
     haHousekeepingInterval: SUSPENSION_MS_MAX,
     // A request that a suspension interrupts times out, and the controller takes a closed connection for a lost master.
     clientCloseSocketIfTimeout: false,
+    ...KEEP_CONNECTIONS,
   };
   await Promise.all([0, 1, 2].map((ordinal) => servers.startBroker(ordinal, broker)));
   return NAMESRV;
