@@ -3,6 +3,9 @@ import { join } from 'node:path';
 import { QUEUES_PER_BROKER, TOPIC } from '../bench-cluster.ts';
 import { createTopicAndGroup, HOST, NAMESRV, RocketMQServers } from '../java/rocketmq.ts';
 
+/** Apache's proxy refuses sends to a topic without a type. */
+const TOPIC_ATTRIBUTES = { 'message.type': 'NORMAL' };
+
 /** One broker group with three replicas, a name server, and a gRPC endpoint in a process of its own. */
 export interface System extends AsyncDisposable {
   readonly name: string;
@@ -24,7 +27,7 @@ export async function startLedgerMQ(directory: string): Promise<System> {
     logLevel: 'warn',
   });
   const { layout } = cluster;
-  await createTopicAndGroup(cluster.namesrvAddr, TOPIC, QUEUES_PER_BROKER);
+  await createTopicAndGroup(cluster.namesrvAddr, TOPIC, QUEUES_PER_BROKER, undefined, TOPIC_ATTRIBUTES);
   const servers = [cluster.gateway, cluster.namesrv(0), ...layout.nodes.map(({ id }) => cluster.node(id))];
   return {
     name: 'LedgerMQ',
@@ -51,7 +54,7 @@ export async function startRocketMQ(directory: string): Promise<System> {
   // A slave that registers after its master learns the master's address at once.
   await startBroker(0);
   await Promise.all([1, 2].map(startBroker));
-  await createTopicAndGroup(NAMESRV, TOPIC, QUEUES_PER_BROKER);
+  await createTopicAndGroup(NAMESRV, TOPIC, QUEUES_PER_BROKER, undefined, TOPIC_ATTRIBUTES);
   await servers.startProxy({ ...PROXY, rocketMQClusterName: 'DefaultCluster' });
   return {
     name: 'RocketMQ',

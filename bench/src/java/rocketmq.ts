@@ -20,16 +20,21 @@ export class RocketMQServers extends Servers {
   }
 }
 
-/** Creates a topic and a consumer group of the same name, in RocketMQ or LedgerMQ. Waits for the broker groups to register. */
+/**
+ * Creates a topic and a consumer group of the same name, in RocketMQ or LedgerMQ. Waits for the broker groups to register.
+ *
+ * @param attributes the slaves of RocketMQ 5.3.3 do not copy a topic that has any (apache/rocketmq#9804)
+ */
 export async function createTopicAndGroup(
   namesrvAddr: string,
   name: string,
   queuesPerGroup: number,
   brokerNames: readonly string[] = [BROKER_NAME],
+  attributes: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const { cluster, topics, groups } = new Administration(new Cluster(namesrvAddr.split(';')));
   const plain = plainTopic(name, queuesPerGroup, TopicPerm.read | TopicPerm.write);
-  const config = { ...plain, attributes: { 'message.type': 'NORMAL' } };
+  const config = { ...plain, attributes };
   const create = async (): Promise<true> => {
     cluster.forgetInfo();
     const { brokerAddrTable } = await cluster.info();
@@ -38,7 +43,7 @@ export async function createTopicAndGroup(
       throw new Error('a broker group has no master');
     await topics.put(
       brokerNames.map((brokerName) => ({ brokerName, config })),
-      ['message.type'],
+      Object.keys(attributes),
     );
     for (const brokerName of brokerNames)
       await groups.replace({ brokerName, config: defaultSubscriptionGroup(name) });
