@@ -23,7 +23,7 @@ export class RocketMQServers extends Servers {
 /**
  * Creates a topic and a consumer group of the same name, in RocketMQ or LedgerMQ. Waits for the broker groups to register.
  *
- * @param attributes the slaves of RocketMQ 5.3.3 do not copy a topic that has any (apache/rocketmq#9804)
+ * @param attributes the slaves of RocketMQ 5.3.3 may fail to copy a topic that has any (apache/rocketmq#9804)
  */
 export async function createTopicAndGroup(
   namesrvAddr: string,

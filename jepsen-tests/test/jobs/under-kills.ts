@@ -22,8 +22,7 @@ export async function runUnderKills(t: ExecutionContext, size: Size): Promise<vo
   await waitForRoutes(cluster);
   const options = { namesrvAddr: cluster.namesrvAddr, logger: false } as const;
   await using admin = new Admin(options);
-  // With these settings an election can take 20 s, which is twice the default deadline.
-  await using producer = new Producer('shop', { ...options, retryDeadline: 60_000 });
+  await using producer = new Producer('shop', options);
   const { topic, queues } = await admin.ensureTopic('home', { oneBrokerGroup: true });
   const scene = { t, size, cluster, options, admin, producer, colocateWith: topic };
   const workloads = await Promise.all(
