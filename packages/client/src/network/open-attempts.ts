@@ -20,7 +20,7 @@ export interface OpenAttempt {
 }
 
 export interface OpenAttemptsPorts {
-  readonly connections: Pick<BrokerConnections, 'peek' | 'noteSilence'>;
+  readonly connections: Pick<BrokerConnections, 'peek' | 'noteSilence' | 'isSilent'>;
   readonly routes: Pick<RouteCache, 'masterOf' | 'refresh'>;
   readonly patience: Patience;
   readonly clock: Clock;
@@ -96,7 +96,7 @@ export class OpenAttempts {
     for (const topic of topics) void routes.refresh(topic).catch(() => null);
   }
 
-  /** Adds the topic to those whose routes need a refresh if its master does not respond. */
+  /** Adds the topic to those whose routes need a refresh if the replica does not respond. */
   #shouldDouble(attempt: OpenAttempt, now: number, limitMs: number, topics: Set<string>): boolean {
     const { connections, routes, patience, timeoutMs } = this.#ports;
     const { address, brokerName, toMaster, startedAt, transferMs = 0 } = attempt;
@@ -104,13 +104,16 @@ export class OpenAttempts {
     // If the connection is closed, the attempt has already been notified.
     if (connection === null) return false;
     const master = routes.masterOf(brokerName);
-    if (toMaster && master !== null && master !== address) return true;
+    const masterIsElsewhere = master !== null && master !== address;
+    if (toMaster && masterIsElsewhere) return true;
     const silentMs = now - Math.max(startedAt, connection.lastReceivedMs);
     // Another replica forwards to the master or waits for one, which may take as long as an election.
     if (silentMs < (toMaster ? limitMs : timeoutMs / 2)) return false;
-    if (toMaster) topics.add(attempt.topic);
+    topics.add(attempt.topic);
     if (silentMs < transferMs) return false;
     if (toMaster) connections.noteSilence(address);
+    // The replica is at fault and the master is not overloaded, so the limit on second attempts does not apply.
+    else if (masterIsElsewhere && !connections.isSilent(master)) return true;
     return patience.tryHedge();
   }
 }

@@ -20,7 +20,11 @@ class Scene {
   constructor() {
     const connection = (): Connection => ({ lastReceivedMs: this.receivedAt }) as Connection;
     this.attempts = new OpenAttempts({
-      connections: { peek: connection, noteSilence: (address) => this.silent.push(address) },
+      connections: {
+        peek: connection,
+        noteSilence: (address) => this.silent.push(address),
+        isSilent: (address) => this.silent.includes(address),
+      },
       routes: {
         masterOf: () => this.master,
         refresh: async () => {
@@ -102,6 +106,26 @@ test('another replica may wait for a master as long as an election takes', (t) =
   scene.clock.advance(100);
   t.is(scene.doubled.length, 1);
   t.deepEqual(scene.silent, []);
+});
+
+test('all sends leave an unresponsive replica that the route did not name as master', (t) => {
+  const scene = new Scene();
+  scene.add(100, 'b');
+  scene.master = 'b';
+  scene.clock.advance(TIMEOUT_MS / 2 + 200);
+  t.is(scene.doubled.length, 10);
+  t.true(scene.looks > 1, 'the route is queried');
+  scene.master = 'c';
+  scene.clock.advance(100);
+  t.is(scene.doubled.length, 100);
+});
+
+test('few sends go back from another replica to a master that does not respond either', (t) => {
+  const scene = new Scene();
+  scene.silent.push('a');
+  scene.add(100, 'b');
+  scene.clock.advance(TIMEOUT_MS);
+  t.is(scene.doubled.length, 10);
 });
 
 test('without open attempts no timer runs', (t) => {
