@@ -22,6 +22,8 @@ export class StockOperations {
   /** The last object that was sent. */
   #held: StockMessage | null = null;
   #texts = 0;
+  /** CONSUME_START_TIME of the last message that was forwarded. */
+  #consumedAt = 0;
 
   /** @param received a message that was consumed on this machine. */
   constructor(ports: ClientPorts, received: () => MessageRecord | null) {
@@ -85,7 +87,9 @@ export class StockOperations {
   async #sendOn(client: StockClient, record: MessageRecord): Promise<void> {
     const { random, clock, topology } = this.#ports;
     const properties = new Map(decodeProperties(record.properties));
-    properties.set('MIN_OFFSET', '0').set('CONSUME_START_TIME', String(clock.now()));
+    // The checks require each copy to be stored, so two copies of one millisecond must differ. `#sendEqual` sends the equal ones.
+    this.#consumedAt = Math.max(clock.now(), this.#consumedAt + 1);
+    properties.set('MIN_OFFSET', '0').set('CONSUME_START_TIME', String(this.#consumedAt));
     const place = { brokerName: random.pick(topology.groups).brokerName, topic: record.topic, properties };
     const id = idOfText(record.body);
     const message =
