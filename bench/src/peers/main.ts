@@ -48,7 +48,7 @@ ${LOAD_NAMES.map((name) => `  ${name.padEnd(17)}${LOADS[name].title}`).join('\n'
   ramps            send-512 after a cold start of "default", and after "one-group" has lost its master;
                    1,500 sends at once after a cold start
 
-Needs a JDK, Maven, cc, redis-server, 16 GiB of memory, 50 GB of disk, and Linux with unshare and ip. Takes about an hour.
+Needs a JDK, Maven, cc, redis-server, 16 GiB of memory, 50 GB of disk, and Linux with unshare and ip. Takes more than half an hour.
   --systems default,rocketmq                          10 minutes
   --systems default --loads send-512 --warmup 15      1 minute`;
 

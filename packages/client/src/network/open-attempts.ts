@@ -35,7 +35,7 @@ const LOOK_MS = 50;
  * Monitors pending attempts. A single timer serves all of them, so the cost per send is negligible.
  *
  * A second attempt is made if the server has not responded to anything for longer than usual and `patience` allows it, or
- * if another replica has become master meanwhile, which indicates a failover and not an overload.
+ * if nothing indicates an overload: another replica has become master meanwhile, or only a replica other than the master is silent.
  */
 export class OpenAttempts {
   readonly #ports: OpenAttemptsPorts;
