@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { DefaultMQProducer, DefaultMQPushConsumer, MQError } from '@ledgermq/client';
+import { Cluster } from '@ledgermq/client/internal';
 import {
   fetchClusterStatus,
   type ClusterLayout,
@@ -14,6 +15,7 @@ import {
   startCluster,
   type TestCluster,
 } from '@ledgermq/harness/cluster';
+import { encodeSendHeaderV2, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import test, { type ExecutionContext } from 'ava';
 
 const GROUP = 'broker-a';
@@ -50,6 +52,24 @@ async function level(cluster: TestCluster): Promise<void> {
     const [first, ...others] = await replicas(cluster);
     return others.every((other) => other !== undefined && other.appliedIndex === first?.appliedIndex);
   }, 'all replicas have the same');
+}
+
+/** The slave that `promote` accepts. An entry that was under way when a node was killed may have reached only one of them. */
+async function slaveWithLongestLog(cluster: TestCluster): Promise<string> {
+  const [, n2, n3] = await replicas(cluster);
+  return (n3?.lastIndex ?? 0) > (n2?.lastIndex ?? 0) ? 'n3' : 'n2';
+}
+
+/** Sends one request. A producer repeats a slow send at another replica, and that copy may reach the log after the response. */
+async function sendOnce(cluster: TestCluster, topic: string, body: string): Promise<number> {
+  using client = new Cluster([cluster.namesrvAddr]);
+  const header = encodeSendHeaderV2({
+    ...{ producerGroup: 'once', topic, defaultTopic: 'TBW102', defaultTopicQueueNums: 1, queueId: 0 },
+    ...{ sysFlag: 0, bornTimestamp: 1, flag: 0, properties: '', unitMode: false, batch: false },
+    ...{ reconsumeTimes: 0, maxReconsumeTimes: null, brokerName: GROUP },
+  });
+  const options = { body: Buffer.from(body), timeoutMs: WAIT_MS_MAX };
+  return (await client.askBroker(GROUP, RequestCode.SEND_MESSAGE_V2, header, options)).code;
 }
 
 /** Counts how often each message is stored. */
@@ -93,7 +113,7 @@ test('a slave takes the place of a killed master, which follows it when it retur
 
   await cluster.killNode('n1');
   await until(
-    async () => (await replicas(cluster)).slice(1).every((slave) => slave?.leader === null),
+    async () => (await replicas(cluster)).slice(1).every((replica) => replica?.leader === null),
     'the slaves have lost their master',
   );
   for (const { id, adminAddress } of cluster.layout.nodes.slice(1)) {
@@ -104,10 +124,11 @@ test('a slave takes the place of a killed master, which follows it when it retur
   }
   const { stdout } = await runCli(['status', '-n', cluster.namesrvAddr]);
   t.regex(stdout, /2 of 3 .*classic-sync[^]*ledgermq promote broker-a n[23]`/);
-  await t.throwsAsync(ledgermq(cluster, 'promote', GROUP, 'n2'), { message: /Add --yes/ });
+  const slave = await slaveWithLongestLog(cluster);
+  await t.throwsAsync(ledgermq(cluster, 'promote', GROUP, slave), { message: /Add --yes/ });
   t.regex(
-    await ledgermq(cluster, 'promote', GROUP, 'n2', '--yes'),
-    /No message that was answered with SEND_OK is missing[^]*n2 is master/,
+    await ledgermq(cluster, 'promote', GROUP, slave, '--yes'),
+    new RegExp(`No message that was answered with SEND_OK is missing[^]*${slave} is master`),
   );
   await until(async () => {
     try {
@@ -121,9 +142,9 @@ test('a slave takes the place of a killed master, which follows it when it retur
   await cluster.startNode('n1');
   await until(async () => {
     const [n1] = await replicas(cluster);
-    return n1?.leader === 'n2' && n1.memberState === 'full';
+    return n1?.leader === slave && n1.memberState === 'full';
   }, 'the old master follows the new one and has everything');
-  await until(async () => (await masterOf(cluster, GROUP)) === 'n2', 'n2 is master');
+  await until(async () => (await masterOf(cluster, GROUP)) === slave, `${slave} is master`);
 
   t.regex(await ledgermq(cluster, 'promote', GROUP, 'n1', '--yes'), /No message is lost[^]*n1 is master/);
   const counts = await stored(cluster, 'Promotion', acknowledged);
@@ -145,7 +166,7 @@ test('messages that only the old master has are quarantined while its node runs,
     retryDeadline: WAIT_MS_MAX,
   });
   await ensureTopic(cluster.namesrvAddr, 'Surplus', 1);
-  await producer.send({ topic: 'Surplus', body: 'on all' });
+  t.is(await sendOnce(cluster, 'Surplus', 'on all'), ResponseCode.SUCCESS);
   await level(cluster);
   for (const id of ['n2', 'n3']) await cluster.killNode(id);
   for (let i = 0; i < 10; i += 1) await producer.send({ topic: 'Surplus', body: `only on n1 ${i}` });
@@ -153,9 +174,10 @@ test('messages that only the old master has are quarantined while its node runs,
   await until(() => tail.stdout.includes('only on n1 9'), 'tail has read what only n1 has');
   await cluster.killNode('n1');
   for (const id of ['n2', 'n3']) await cluster.startNode(id);
+  const slave = await slaveWithLongestLog(cluster);
   t.regex(
-    await ledgermq(cluster, 'promote', GROUP, 'n2', '--yes'),
-    /Messages that n1 accepted[^]*n2 is master/,
+    await ledgermq(cluster, 'promote', GROUP, slave, '--yes'),
+    new RegExp(`Messages that n1 accepted[^]*${slave} is master`),
   );
   await until(() => tail.stderr.includes('lost messages'), 'tail notices the loss');
   t.regex(tail.stderr, /queue 0 of broker-a has lost messages before offset 11.*continuing at offset 1\n/);
