@@ -27,7 +27,7 @@ export class Attempt implements Requester, OpenAttempt {
   readonly topic: string;
   readonly brokerName: string;
   readonly address: string;
-  readonly toMaster: boolean;
+  readonly master: string | null;
   readonly startedAt: number;
   readonly transferMs: number;
   readonly #owner: AttemptOwner;
@@ -40,7 +40,7 @@ export class Attempt implements Requester, OpenAttempt {
     this.topic = place.topic;
     this.brokerName = place.brokerName;
     this.address = place.address;
-    this.toMaster = place.toMaster;
+    this.master = place.master;
     this.startedAt = place.startedAt;
     this.transferMs = place.transferMs ?? 0;
   }
@@ -52,7 +52,7 @@ export class Attempt implements Requester, OpenAttempt {
   onResponse(frame: Frame, decoded: RemotingCommand | null): void {
     this.#ports.openAttempts.delete(this);
     // Late responses of an unresponsive replica must not affect the measured response time.
-    if (this.toMaster && !this.#silent) {
+    if (this.address === this.master && !this.#silent) {
       this.#ports.patience.answered(this.#ports.clock.monotonic() - this.startedAt);
     }
     this.#owner.answered(this, frame, decoded);

@@ -9,8 +9,8 @@ export interface OpenAttempt {
   readonly topic: string;
   readonly brokerName: string;
   readonly address: string;
-  /** Whether that replica was the master according to the route. */
-  readonly toMaster: boolean;
+  /** The master according to the route at the start. */
+  readonly master: string | null;
   /** Monotonic time. */
   readonly startedAt: number;
   /** Time in which a large frame may still be on its way, so that no response can be expected. Default 0. */
@@ -99,7 +99,8 @@ export class OpenAttempts {
   /** Adds the topic to those whose routes need a refresh if the replica does not respond. */
   #shouldDouble(attempt: OpenAttempt, now: number, limitMs: number, topics: Set<string>): boolean {
     const { connections, routes, patience, timeoutMs } = this.#ports;
-    const { address, brokerName, toMaster, startedAt, transferMs = 0 } = attempt;
+    const { address, brokerName, startedAt, transferMs = 0 } = attempt;
+    const toMaster = address === attempt.master;
     const connection = connections.peek(address);
     // If the connection is closed, the attempt has already been notified.
     if (connection === null) return false;
@@ -113,7 +114,13 @@ export class OpenAttempts {
     if (silentMs < transferMs) return false;
     if (toMaster) connections.noteSilence(address);
     // The replica is at fault and the master is not overloaded, so the limit on second attempts does not apply.
-    else if (masterIsElsewhere && !connections.isSilent(master)) return true;
+    else if (masterIsElsewhere && this.#mayRespond(master, attempt)) return true;
     return patience.tryHedge();
+  }
+
+  /** Unless the master is new, the send has already tried it: without a connection it is then unreachable. */
+  #mayRespond(master: string, attempt: OpenAttempt): boolean {
+    const { connections } = this.#ports;
+    return connections.peek(master) === null ? master !== attempt.master : !connections.isSilent(master);
   }
 }

@@ -194,9 +194,9 @@ export class SendOperation implements AttemptOwner {
 
   #attempt(address: string, connection: Connection, now: number): void {
     const { topic, brokerName } = this.#queue;
-    const toMaster = address === this.#ports.routes.masterOf(brokerName);
+    const master = this.#ports.routes.masterOf(brokerName);
     const transferMs = Math.floor((connection.bufferedBytes + this.#bytes()) / MIB) * TRANSFER_MS_PER_MIB;
-    const place = { topic, brokerName, address, toMaster, startedAt: now, transferMs };
+    const place = { topic, brokerName, address, master, startedAt: now, transferMs };
     const attempt = new Attempt(this, this.#ports, place);
     this.#open.push(attempt);
     this.#ports.openAttempts.add(attempt);

@@ -11,6 +11,7 @@ class Scene {
   readonly clock: ManualClock = new ManualClock();
   readonly patience: Patience = new Patience();
   readonly silent: string[] = [];
+  readonly unconnected: string[] = [];
   readonly doubled: number[] = [];
   readonly attempts: OpenAttempts;
   master: string = 'a';
@@ -18,7 +19,8 @@ class Scene {
   looks = 0;
 
   constructor() {
-    const connection = (): Connection => ({ lastReceivedMs: this.receivedAt }) as Connection;
+    const connection = (address: string): Connection | null =>
+      this.unconnected.includes(address) ? null : ({ lastReceivedMs: this.receivedAt } as Connection);
     this.attempts = new OpenAttempts({
       connections: {
         peek: connection,
@@ -40,7 +42,7 @@ class Scene {
 
   add(count: number, address: string = 'a'): OpenAttempt[] {
     const startedAt = this.clock.monotonic();
-    const place = { topic: 'T', brokerName: 'b', address, toMaster: address === this.master, startedAt };
+    const place = { topic: 'T', brokerName: 'b', address, master: this.master, startedAt };
     return Array.from({ length: count }, (_, i) => {
       const attempt = { ...place, onSilence: () => this.doubled.push(i) };
       this.attempts.add(attempt);
@@ -110,6 +112,7 @@ test('another replica may wait for a master as long as an election takes', (t) =
 
 test('all sends leave an unresponsive replica that the route did not name as master', (t) => {
   const scene = new Scene();
+  scene.unconnected.push('c');
   scene.add(100, 'b');
   scene.master = 'b';
   scene.clock.advance(TIMEOUT_MS / 2 + 200);
@@ -123,6 +126,21 @@ test('all sends leave an unresponsive replica that the route did not name as mas
 test('few sends go back from another replica to a master that does not respond either', (t) => {
   const scene = new Scene();
   scene.silent.push('a');
+  scene.add(100, 'b');
+  scene.clock.advance(TIMEOUT_MS);
+  t.is(scene.doubled.length, 10);
+});
+
+test('all sends go back from an unresponsive replica to a master that is connected', (t) => {
+  const scene = new Scene();
+  scene.add(100, 'b');
+  scene.clock.advance(TIMEOUT_MS);
+  t.is(scene.doubled.length, 100);
+});
+
+test('few sends leave a replica that holds them while the route names an unreachable master', (t) => {
+  const scene = new Scene();
+  scene.unconnected.push('a');
   scene.add(100, 'b');
   scene.clock.advance(TIMEOUT_MS);
   t.is(scene.doubled.length, 10);
