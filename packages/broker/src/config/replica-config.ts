@@ -20,6 +20,8 @@ export interface ReplicaConfigChange {
 
 /** Memory for the position of one log entry. */
 const POSITION_BYTES = 8;
+/** An event-loop iteration applies up to twice this. A MiB of the smallest records takes about 15 ms after a start. */
+const COMMITTED_BYTES_MAX = 1024 * 1024;
 
 /**
  * Derives the configuration of a replica from the settings of its node. `uniqKeyHashSeed`: see `DerivedStateConfig`.
@@ -38,7 +40,7 @@ export function replicaConfigOf(
       ...raftConfigDefaults,
       recentBytesMax: memory.recentBytes,
       inflightBytesMax: memory.replicationBytes,
-      committedBytesMax: Math.min(raftConfigDefaults.committedBytesMax, memory.replicationBytes),
+      committedBytesMax: COMMITTED_BYTES_MAX,
       electionTimeoutTicks: config.raft.electionTimeoutTicks,
       ...change.raft,
       preferredLeader,

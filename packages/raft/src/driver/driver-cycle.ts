@@ -13,10 +13,12 @@ export interface DriverCycleParts {
   readonly inbound: PeerMessages;
   readonly executor: ReadyExecutor;
   readonly exchange: SnapshotExchange;
+  /** A cycle ends when it has applied this many bytes, so that a long replay does not block the event loop. */
+  readonly appliedBytesMax: number;
   readonly onTurn: () => void;
 }
 
-/** Number of Readies processed before yielding to the event loop, so that a long replay does not block it. */
+/** Number of Readies processed before yielding to the event loop. */
 const READIES_PER_TURN_MAX = 16;
 
 /**
@@ -96,16 +98,19 @@ export class DriverCycle {
   }
 
   #drain(): void {
-    const { node, life, executor } = this.#parts;
+    const { node, life, executor, appliedBytesMax } = this.#parts;
     let handled = 0;
+    let appliedBytes = 0;
     while (life.running && node.hasReady()) {
-      if (++handled > READIES_PER_TURN_MAX) {
+      if (++handled > READIES_PER_TURN_MAX || appliedBytes >= appliedBytesMax) {
         this.schedule();
         return;
       }
       this.#readies++;
       const ready = this.#takeReady();
-      if (ready !== null) executor.handle(ready);
+      if (ready === null) continue;
+      for (const { frame } of ready.committed) appliedBytes += frame.length;
+      executor.handle(ready);
     }
   }
 

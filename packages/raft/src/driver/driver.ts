@@ -111,6 +111,7 @@ export class RaftDriver implements RaftView {
       inbound: this.#inbound,
       executor: this.#executor,
       exchange: this.#exchange,
+      appliedBytesMax: config.committedBytesMax,
       onTurn: () => {
         this.#call(() => options.onTurn?.());
         this.#reportSurplus();

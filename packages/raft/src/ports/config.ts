@@ -35,7 +35,7 @@ export interface RaftConfig {
   readonly unpersistedBytesMax: number;
   /** Bytes of durable entries kept in memory for followers that are nearly up to date. */
   readonly recentBytesMax: number;
-  /** Bytes of committed entries in one Ready; one entry is always allowed. */
+  /** Bytes of committed entries in one Ready; one entry is always allowed. A driver yields once it has applied this much. */
   readonly committedBytesMax: number;
   /** Messages in the core that wait for the next Ready. Further ones are dropped. */
   readonly outboxMessagesMax: number;

@@ -321,3 +321,19 @@ test('at startup exactly the committed entries after the applied index are appli
   t.is(member.log.committedIndex, 4);
   t.is(member.log.syncsStarted, 0);
 });
+
+test('a long log is replayed over several event-loop iterations', (t) => {
+  const { entries } = appendRequest('n2', 100);
+  const member = new DriverFixture({
+    id: 'n2',
+    entries,
+    hardState: { term: 1, votedFor: null, commit: 100, memberState: 'full' },
+    config: { committedBytesMax: 10 * (entries[0]?.frame.length ?? 0) },
+  });
+  member.driver.start();
+  const applied = Array.from({ length: 10 }, () => {
+    member.clock.turn();
+    return member.machine.appliedIndex;
+  });
+  t.deepEqual(applied, [10, 20, 30, 40, 50, 60, 70, 80, 90, 100]);
+});

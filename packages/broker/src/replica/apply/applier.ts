@@ -78,7 +78,7 @@ export interface SnapshotTaker {
 }
 
 /** Bytes of deferred entries that are read from the log and applied in one event-loop iteration. */
-const CATCH_UP_BYTES = 4 * 1024 * 1024;
+const CATCH_UP_BYTES = 2 * 1024 * 1024;
 
 /**
  * Applies committed entries to the state machine, answers the callers that wait for them, and writes checkpoints in the
