@@ -76,6 +76,6 @@ test('one group on a large machine has its caches at full size', (t) => {
   const config = nodeWith(1, 4 * GIB);
   const { log, raft } = replicaConfigOf(config, config.groups[0]!, 0);
   t.deepEqual(log, segmentLogDefaults);
-  t.deepEqual(raft, { ...raftConfigDefaults, recentBytesMax: 2 * MIB });
+  t.deepEqual(raft, { ...raftConfigDefaults, recentBytesMax: 2 * MIB, committedBytesMax: MIB });
   t.is(memoryPlanOf(config).heapGrowthPercent, 400);
 });

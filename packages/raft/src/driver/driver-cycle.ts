@@ -13,7 +13,10 @@ export interface DriverCycleParts {
   readonly inbound: PeerMessages;
   readonly executor: ReadyExecutor;
   readonly exchange: SnapshotExchange;
-  /** A cycle ends when it has applied this many bytes, so that a long replay does not block the event loop. */
+  /**
+   * A cycle ends when it has applied this many bytes more than it has appended. So a long replay does not block the event loop, and
+   * applying never falls behind a log that grows.
+   */
   readonly appliedBytesMax: number;
   readonly onTurn: () => void;
 }
@@ -100,16 +103,17 @@ export class DriverCycle {
   #drain(): void {
     const { node, life, executor, appliedBytesMax } = this.#parts;
     let handled = 0;
-    let appliedBytes = 0;
+    let bytesLeft = appliedBytesMax;
     while (life.running && node.hasReady()) {
-      if (++handled > READIES_PER_TURN_MAX || appliedBytes >= appliedBytesMax) {
+      if (++handled > READIES_PER_TURN_MAX || bytesLeft <= 0) {
         this.schedule();
         return;
       }
       this.#readies++;
       const ready = this.#takeReady();
       if (ready === null) continue;
-      for (const { frame } of ready.committed) appliedBytes += frame.length;
+      for (const { frame } of ready.entries) bytesLeft += frame.length;
+      for (const { frame } of ready.committed) bytesLeft -= frame.length;
       executor.handle(ready);
     }
   }

@@ -337,3 +337,18 @@ test('a long log is replayed over several event-loop iterations', (t) => {
   });
   t.deepEqual(applied, [10, 20, 30, 40, 50, 60, 70, 80, 90, 100]);
 });
+
+test('a follower with entries left to apply applies more than it appends', (t) => {
+  const all = appendRequest('n2', 130, 100);
+  const follower = new DriverFixture({
+    id: 'n2',
+    entries: all.entries.slice(0, 100),
+    hardState: { term: 1, votedFor: null, commit: 100, memberState: 'full' },
+    config: { committedBytesMax: 10 * (all.entries[0]?.frame.length ?? 0) },
+  });
+  follower.driver.start();
+  follower.clock.turn();
+  const before = follower.machine.appliedIndex;
+  follower.receive({ ...all, prevIndex: 100, prevTerm: 1, entries: all.entries.slice(100) });
+  t.is(follower.machine.appliedIndex - before, 40);
+});

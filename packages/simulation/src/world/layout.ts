@@ -206,6 +206,7 @@ export class Layout {
         appendEntriesMax: p.appendEntriesMax,
         appendBytesMax: p.appendBytesMax,
         catchUpBytesMax: p.catchUpBytesMax,
+        committedBytesMax: p.catchUpBytesMax,
         inflightMessagesMax: p.inflightMessagesMax,
         uncommittedEntriesMax: p.uncommittedEntriesMax,
         recentBytesMax: p.recentBytesMax,
