@@ -50,7 +50,7 @@ ${LOAD_NAMES.map((name) => `  ${name.padEnd(17)}${LOADS[name].title}`).join('\n'
 
 Needs a JDK, Maven, cc, redis-server, 16 GiB of memory, 50 GB of disk, and Linux with unshare and ip. Takes more than half an hour.
   --systems default,rocketmq                          10 minutes
-  --systems default --loads send-512 --warmup 15      1 minute`;
+  --systems default --loads send-512 --warmup 15      2 minutes`;
 
 function listOf(choices: readonly string[]): (text: string) => string[] {
   return (text) => {

@@ -20,7 +20,7 @@ export interface ReplicaConfigChange {
 
 /** Memory for the position of one log entry. */
 const POSITION_BYTES = 8;
-/** An event-loop iteration applies up to twice this. A MiB of the smallest records takes about 15 ms after a start. */
+/** A replay applies up to twice this per event-loop iteration. A MiB of small records takes about 15 ms after a start. */
 const COMMITTED_BYTES_MAX = 1024 * 1024;
 
 /**

@@ -15,7 +15,7 @@ export interface DriverCycleParts {
   readonly exchange: SnapshotExchange;
   /**
    * A cycle ends when it has applied this many bytes more than it has appended. So a long replay does not block the event loop, and
-   * applying never falls behind a log that grows.
+   * applying keeps pace with a log that grows.
    */
   readonly appliedBytesMax: number;
   readonly onTurn: () => void;
