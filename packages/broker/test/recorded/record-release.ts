@@ -2,10 +2,10 @@
  * Runs the broker of a built checkout of another commit, fills it as clients would, and records its directory in
  * testdata/releases for releases.io.test.ts:
  *
- *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases]
+ *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs]
  *
- * --plain is for commits that have no delayed messages, transactions, stored locks or administration of groups, and
- * --no-leases for those that have no leases or backups.
+ * --plain is for commits that have no delayed messages, transactions, stored locks or administration of groups,
+ * --no-leases for those that have no leases or backups, and --no-jobs for those below cluster version 4.
  */
 import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +20,12 @@ import {
   encodeSendHeaderV2,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { decodeReceivedMessages, encodeReceiveHeader, encodeSettlements } from '@ledgermq/protocol/internal';
+import {
+  decodeReceivedMessages,
+  encodeReceiveHeader,
+  encodeSettlements,
+  SCHEDULE_CHANGE,
+} from '@ledgermq/protocol/internal';
 import { CONNECTION_DEFAULTS, connect, freePorts, type Connection } from '@ledgermq/protocol/net';
 import { sendHeader } from '../server-fixture.ts';
 import { filesIn, writeRelease, type RecordedLease } from './release-directory.ts';
@@ -31,8 +36,11 @@ const HOST = '127.0.0.1';
 const [checkout, commit, ...flags] = process.argv.slice(2);
 const plain = flags.includes('--plain');
 const withLeases = !plain && !flags.includes('--no-leases');
+const withJobs = withLeases && !flags.includes('--no-jobs');
 if (checkout === undefined || commit === undefined)
-  throw new Error('usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases]');
+  throw new Error(
+    'usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs]',
+  );
 
 class Client {
   readonly queues: string[][] = [[], []];
@@ -87,6 +95,28 @@ class Client {
       encodeLockQueues({ consumerGroup: name, clientId: 'c1', onlyThisBroker: false, mqSet }),
     );
     if (withLeases) await this.#leaveLeases(name, queueId);
+    if (withJobs) await this.#leaveJobs(name, queueId);
+  }
+
+  /** In the topic J: a message with a priority and a deduplication key, a schedule, and a consumer group with limits. */
+  async #leaveJobs(name: string, priority: number): Promise<void> {
+    await this.send(`job ${name}`, { DEDUP_KEY: name, _SYS_MSG_PRIORITY_: String(priority) }, 0, 0, 'J');
+    const definition = {
+      cron: '0 3 29 2 *',
+      everyMs: null,
+      timeZone: 'Europe/Berlin',
+      catchUpMs: 60_000,
+      afterOutage: 'one',
+      properties: '',
+      body: Buffer.from(name).toString('base64'),
+      flag: 0,
+    } as const;
+    await this.ask(32_260, { topic: 'J', name }, SCHEDULE_CHANGE.encode({ definition }));
+    const group = {
+      groupName: `limited-${name}`,
+      attributes: { '+limits.J': 'concurrency:5;rate:100/1000' },
+    };
+    await this.ask(200, {}, Buffer.from(JSON.stringify(group)));
   }
 
   /**
@@ -131,8 +161,10 @@ class Client {
 
 async function fill(client: Client): Promise<void> {
   const queues = { readQueueNums: '2', writeQueueNums: '2', perm: '6', topicFilterType: 'SINGLE_TAG' };
-  for (const topic of withLeases ? ['T', 'L'] : ['T'])
-    await client.ask(17, { topic, defaultTopic: 'TBW102', topicSysFlag: '0', order: 'false', ...queues });
+  const settings = { defaultTopic: 'TBW102', topicSysFlag: '0', order: 'false', ...queues };
+  for (const topic of withLeases ? ['T', 'L'] : ['T']) await client.ask(17, { topic, ...settings });
+  const attributes = '+message.type=PRIORITY,+deduplication.window=1d';
+  if (withJobs) await client.ask(17, { topic: 'J', ...settings, attributes });
   const consumerDataSet = [
     {
       groupName: 'g',

@@ -50,11 +50,11 @@ async function restore({
   );
 }
 
-async function bodiesOf({ queues }: GroupReplica, queueId: number): Promise<string[]> {
+async function bodiesOf({ queues }: GroupReplica, queueId: number, topic = 'T'): Promise<string[]> {
   const bodies: string[] = [];
   const limits = { countMax: 32, bytesMax: 100_000, filter: null };
   for (;;) {
-    const { body } = await readQueue(queues, 'T', queueId, bodies.length, limits);
+    const { body } = await readQueue(queues, topic, queueId, bodies.length, limits);
     if (body === null || body.length === 0) return bodies;
     for (const record of readRecords(body, { verifyBody: true })) bodies.push(record.body.toString());
   }
@@ -75,24 +75,41 @@ function checkWaiting(t: ExecutionContext, replica: GroupReplica): void {
 }
 
 /** Queue 0 has its leases from before the snapshots, queue 1 from after them. */
-function checkLeases(t: ExecutionContext, { tables }: GroupReplica): void {
+function checkLeases(t: ExecutionContext, { tables }: GroupReplica, version: number): void {
+  // From version 4 on, a message that waits behind its key has no row.
+  const passedOver = version < ClusterVersion.V4 ? [2, 3, 4] : [];
   for (const queueId of [0, 1]) {
     t.like(tables.leases.of('g', 'L', queueId)?.list(0, 10), [
       { offset: 0, held: true, attempts: 1, owner: 'c1' },
       { offset: 1, held: false, attempts: 1, owner: null },
-      ...[2, 3, 4].map((offset) => ({ offset, held: false, attempts: 0 })),
+      ...passedOver.map((offset) => ({ offset, held: false, attempts: 0 })),
     ]);
   }
 }
 
-for (const [commit, version] of Object.entries({ c484ee7: 2, e2a4339b: 2, '383c0dd2': 3 })) {
+async function checkJobs(t: ExecutionContext, replica: GroupReplica): Promise<void> {
+  t.is(replica.tables.deduplicationKeys.count, 2);
+  for (const [priority, name] of ['early', 'late'].entries()) {
+    t.deepEqual(await bodiesOf(replica, priority, 'J'), [`job ${name}`]);
+    t.like(replica.tables.schedules.get({ topic: 'J', name }), {
+      cron: '0 3 29 2 *',
+      timeZone: 'Europe/Berlin',
+    });
+    t.like(replica.groups.get(`limited-${name}`), {
+      attributes: { 'limits.J': 'concurrency:5;rate:100/1000' },
+    });
+  }
+}
+
+for (const [commit, version] of Object.entries({ c484ee7: 2, e2a4339b: 2, '383c0dd2': 3, a34c7ca3: 4 })) {
   const check = async (t: ExecutionContext, group: RealGroup, { queues }: RecordedRelease): Promise<void> => {
     const { live, lines } = group.member('n1');
     for (const [queueId, bodies] of queues.entries())
       t.deepEqual(await group.finish(bodiesOf(live, queueId)), bodies);
     t.deepEqual([live.offsets.get('g', 'T', 0), live.offsets.get('g', 'T', 1)], [3, 40]);
     if (commit !== 'c484ee7') checkWaiting(t, live);
-    if (version >= ClusterVersion.V3) checkLeases(t, live);
+    if (version >= ClusterVersion.V3) checkLeases(t, live, version);
+    if (version >= ClusterVersion.V4) await group.finish(checkJobs(t, live));
     t.deepEqual(
       lines.filter(({ level }) => level !== 'info'),
       [],
@@ -143,9 +160,15 @@ for (const [commit, version] of Object.entries({ c484ee7: 2, e2a4339b: 2, '383c0
 /** The steps of the test below, after one of which the cluster version is raised. */
 const RAISED = ['at once', 'after a take', 'within a key', 'never', 'by a restore'] as const;
 
-for (const raised of RAISED) {
-  test(`the leases of 383c0dd2 are delivered in order and settled, with the version raised ${raised}`, async (t) => {
-    const release = unpackRelease(t, '383c0dd2', () => raised !== 'by a restore');
+const LEASE_CASES = [
+  ...RAISED.map((raised) => ['383c0dd2', ClusterVersion.V3, raised] as const),
+  ['a34c7ca3', ClusterVersion.V4, 'never'],
+  ['a34c7ca3', ClusterVersion.V4, 'by a restore'],
+] as const;
+
+for (const [commit, version, raised] of LEASE_CASES) {
+  test(`the leases of ${commit} are delivered in order and settled, with the version raised ${raised}`, async (t) => {
+    const release = unpackRelease(t, commit, () => raised !== 'by a restore');
     if (raised === 'by a restore') await restore(release);
     const group = await opened(release.root, release);
     // Serving uses nothing in which members on a real disk differ.
@@ -184,7 +207,7 @@ for (const raised of RAISED) {
       [offsets.get('g', 'L', 0), offsets.get('g', 'L', 1), tables.leases.count, tables.leases.bytes],
       [8, 8, 0, 0],
     );
-    t.is(clusterVersion, raised === 'never' ? ClusterVersion.V3 : ClusterVersion.CURRENT);
+    t.is(clusterVersion, raised === 'never' ? version : ClusterVersion.CURRENT);
     service.stop();
     await group.stop('n1');
     t.deepEqual(await findingsIn(release.directory), []);
