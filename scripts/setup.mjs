@@ -1,10 +1,12 @@
 // Prepares a clone for running the programs: installs the dependencies in the lock file and compiles the sources. Does
-// nothing (in a few milliseconds) if neither has changed since the last run.
-import { spawnSync } from 'node:child_process';
+// nothing (in a few milliseconds) if neither has changed since the last run. Set-ups that start together wait for each other.
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { lockUntilExit } from './folder-lock.mjs';
 import { runNpm } from './run-npm.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -18,13 +20,14 @@ if (!(major > 22 || (major === 22 && minor >= 2) || (major === 20 && minor >= 19
   process.exit(1);
 }
 
-function run(command, args) {
+async function run(command, args) {
   // The output of the tools goes to stderr, so that a program's own stdout stays clean.
   const options = { cwd: root, stdio: ['ignore', 2, 2] };
-  const result = command === 'npm' ? runNpm(args, options) : spawnSync(command, args, options);
-  if (result.status !== 0) {
+  const child = command === 'npm' ? runNpm(args, options, spawn) : spawn(command, args, options);
+  const [status] = await once(child, 'exit').catch(() => [null]);
+  if (status !== 0) {
     console.error(`setup: "${command} ${args.join(' ')}" failed`);
-    process.exit(result.status ?? 1);
+    process.exit(status ?? 1);
   }
 }
 
@@ -76,11 +79,14 @@ function readStamp() {
   }
 }
 
+await lockUntilExit(join(root, '.setup-lock'), (pid) =>
+  console.error(`setup: waiting for another set-up (pid ${pid})`),
+);
 const stamp = readStamp();
 const lock = digest(readFileSync(join(root, 'package-lock.json')) + process.versions.modules);
 if (stamp.lock !== lock || !existsSync(join(root, 'node_modules', 'typescript-compiler'))) {
   console.error('setup: installing dependencies (npm ci)');
-  run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error']);
+  await run('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error']);
 }
 
 await import('./generate.mjs');
@@ -101,7 +107,7 @@ if (stamp.sources !== sources || !existsSync(join(root, 'packages', 'cli', 'dist
     ...readdirSync(join(root, 'packages')).map((name) => join('packages', name)),
   ];
   for (const workspace of workspaces) removeStale(join(root, workspace, 'dist'), join(root, workspace));
-  run(process.execPath, [join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc'), '-b']);
+  await run(process.execPath, [join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc'), '-b']);
 }
 await import('./build-console.mjs');
 await import('./bundle.mjs');
