@@ -3,7 +3,7 @@ import { DefaultMQProducer } from '@ledgermq/client';
 import { Administration, type Cluster } from '@ledgermq/client/internal';
 import type { Credentials } from '@ledgermq/protocol/internal';
 import { ResponseGaps } from './gaps.ts';
-import { Impatience } from './impatience.ts';
+import { AdaptiveTimeout, CONFIRMED_SILENCE_MS } from './adaptive-timeout.ts';
 import { Kept } from './kept.ts';
 import { WatchedCluster } from './watched-cluster.ts';
 
@@ -28,7 +28,6 @@ export interface Reading<Value> {
   readonly gaps: ResponseGaps;
 }
 
-const BROKER_MS = 2_000;
 const SILENT_BROKER_MS = 300;
 
 /** One user's connections to the cluster. Every request is signed with its keys, so the cluster decides what it may do. */
@@ -37,7 +36,7 @@ export class Caller {
   readonly cluster: WatchedCluster;
   readonly namesrvs: readonly string[];
   readonly probes: Probes;
-  readonly #impatience: Impatience = new Impatience(BROKER_MS, SILENT_BROKER_MS);
+  readonly #timeout: AdaptiveTimeout = new AdaptiveTimeout(CONFIRMED_SILENCE_MS, SILENT_BROKER_MS);
   readonly #figures: Map<object, Kept<Reading<unknown>>> = new Map();
   readonly #requireClusterGet: (cluster: Cluster) => Promise<void>;
   #producer: DefaultMQProducer | null = null;
@@ -69,7 +68,7 @@ export class Caller {
   }
 
   newGaps(): ResponseGaps {
-    return new ResponseGaps(this.cluster, this.#impatience);
+    return new ResponseGaps(this.cluster, this.#timeout);
   }
 
   /** A recent value, which was read with the keys of this user. Adds what it lacks to `gaps`. */

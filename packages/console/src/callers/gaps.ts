@@ -1,12 +1,12 @@
 import { Gaps, MQError, NoResponseError, problemOf, type Cluster } from '@ledgermq/client/internal';
 import { Problem } from '../errors.ts';
-import type { Impatience } from './impatience.ts';
+import type { AdaptiveTimeout } from './adaptive-timeout.ts';
 
 /** What a response leaves out. It does not wait for broker groups that hang. */
 export class ResponseGaps extends Gaps {
-  constructor(cluster: Cluster, impatience: Impatience) {
+  constructor(cluster: Cluster, timeout: AdaptiveTimeout) {
     const late = (): Error => new NoResponseError('no response', { outcome: 'unavailable' });
-    super(cluster, (brokerName, answer) => impatience.wait(brokerName, answer, late));
+    super(cluster, (brokerName, answer) => timeout.wait(brokerName, answer, late));
   }
 
   /** For a part of a response: null if the cluster fails or refuses. */

@@ -1,9 +1,9 @@
 import { AccessDeniedException, asError, Cluster, type Gap } from '@ledgermq/client/internal';
 import { RequestCode, type ClusterInfo, type RemotingCommand } from '@ledgermq/protocol';
 import { ConnectionError } from '@ledgermq/protocol/net';
-import { Impatience } from './impatience.ts';
+import { AdaptiveTimeout, CONFIRMED_SILENCE_MS } from './adaptive-timeout.ts';
 
-/** A server answers these from memory, so one that takes longer hangs. */
+/** A server answers these from memory, so its silence means that it hangs. */
 const QUICK: ReadonlySet<number> = new Set([
   RequestCode.GET_BROKER_RUNTIME_INFO,
   RequestCode.LEDGERMQ_GET_NODE_REPORT,
@@ -12,7 +12,6 @@ const QUICK: ReadonlySet<number> = new Set([
   RequestCode.LEDGERMQ_GET_TOPIC_TRAFFIC,
   RequestCode.LEDGERMQ_GET_GROUP_TRAFFIC,
 ]);
-const QUICK_MS = 700;
 const SILENT_MS = 100;
 const INFO_MS = 1_000;
 /** After this time a broker group that is gone counts as retired. */
@@ -24,7 +23,7 @@ export class WatchedCluster extends Cluster {
   #nameServerProblem: string | null = null;
   /** When each broker group was last registered. */
   readonly #seenAt: Map<string, number> = new Map();
-  readonly #impatience: Impatience = new Impatience(QUICK_MS, SILENT_MS);
+  readonly #timeout: AdaptiveTimeout = new AdaptiveTimeout(CONFIRMED_SILENCE_MS, SILENT_MS);
   #lastInfo: ClusterInfo | null = null;
   #infoAt = -Infinity;
 
@@ -38,7 +37,7 @@ export class WatchedCluster extends Cluster {
     const last = this.#lastInfo;
     const asked = super.info().then((info) => (this.#lastInfo = info));
     try {
-      const info = await (last === null ? asked : this.#impatience.wait('', asked, late));
+      const info = await (last === null ? asked : this.#timeout.wait('', asked, late));
       this.#nameServerProblem = null;
       for (const name of info.brokerAddrTable.keys()) this.#seenAt.set(name, now);
       return info;
@@ -67,10 +66,15 @@ export class WatchedCluster extends Cluster {
     ];
   }
 
+  /** For a server that is known to hang, so that its silence needs no confirmation. */
+  expectSilence(address: string): void {
+    this.#timeout.markSilent(address);
+  }
+
   override askServer(...request: Parameters<Cluster['askServer']>): Promise<RemotingCommand> {
     const [address, code] = request;
     const answer = super.askServer(...request);
-    return QUICK.has(code) ? this.#impatience.wait(address, answer, late) : answer;
+    return QUICK.has(code) ? this.#timeout.wait(address, answer, late) : answer;
   }
 }
 

@@ -179,6 +179,8 @@ async function actOnProcess(
     await caller.cluster.nameServers.request(announcement);
     await local.act(node, action, caller.user);
     if (isNew) expireKnownCluster(caller);
+    if (action === 'pause')
+      for (const address of addressesOf(node, states)) caller.cluster.expectSilence(address);
   }
   if (isNew) {
     const effect = `${node} starts on this machine and joins the cluster, without replicas`;
@@ -193,6 +195,14 @@ async function actOnProcess(
       .map(({ state }) => `${state.brokerName} accepts no messages without ${node}`),
     command: action === 'start' || pid === null ? null : `kill -${SIGNALS[action]} ${pid}`,
   };
+}
+
+/** The addresses at which the replicas of a node respond. For a master, that includes the gateway. */
+function addressesOf(node: string, brokers: Survey['brokers']): string[] {
+  return brokers
+    .flatMap(({ state }) => state.replicas.filter(({ nodeId }) => nodeId === node))
+    .flatMap(({ address, listenAddress }) => [address, listenAddress])
+    .filter((address) => address !== null);
 }
 
 function needs({ voters, replicas, failuresTolerated }: BrokerState, node: string): boolean {

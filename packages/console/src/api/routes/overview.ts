@@ -16,7 +16,8 @@ import type { Finding as FindingJson } from '../schemas/overview.ts';
 import { nodesOf } from './cluster.ts';
 import { groupsByLag, summaryJson } from './groups.ts';
 
-const DIAGNOSIS_MS_MAX = 4_000;
+/** Leaves time to confirm the silence of a name server, a gateway and a node, one after the other. */
+const DIAGNOSIS_MS_MAX = 15_000;
 const MOST_BEHIND = 5;
 const OF_GROUPS: readonly Check[] = ['no-consumers', 'stuck-queue', 'blocked-keys', 'idle-members'];
 
