@@ -150,6 +150,20 @@ test('nine of ten faults of a kind must hit, and skipped ones count', async (t) 
   t.is(await coverage(2), 'unknown: kill-master 8 of 9 (2 skipped)');
 });
 
+test('a fault that is tried again counts once, and must hit in the end', async (t) => {
+  const coverage = async (...effects: boolean[]): Promise<string> => {
+    const write = (run: RunScript): void => {
+      for (const [fault, effective] of effects.entries()) {
+        run.mark('nemesis', 'fault-start', { fault, kind: 'slow-sync', targets: ['n1'], retry: fault > 0 });
+        run.send(100).mark('nemesis', 'fault-end', { fault, effective });
+      }
+    };
+    return (await judged(write, { faults: ['slow-sync'] })).case('coverage');
+  };
+  t.regex(await coverage(false, false, false, true), /^valid/);
+  t.is(await coverage(false, false, false), 'unknown: slow-sync 0 of 1 (3 without effect)');
+});
+
 test('a final offset that could not be read makes a run unknown', async (t) => {
   const result = await judged((run) => run.send(100).mark('checker', 'final-offset-failed'));
   t.is(result.case('coverage'), 'unknown: 1 final offsets could not be read');

@@ -11,6 +11,13 @@ const MASTER_MS_MAX = 10_000;
 const RETRY_MS = 100;
 /** On a busy machine, a fault may last until the next one is due. Then the cluster first works for a moment. */
 const WORK_MS = 1_000;
+/** How often a fault without an effect is injected. Some depend on a race, such as who wins an election. */
+const ATTEMPTS_MAX = 5;
+
+interface Attempt extends ScheduledFault {
+  /** Whether an earlier attempt had no effect. */
+  readonly retry?: boolean;
+}
 
 /** Executes a schedule, and records each fault with its effect. */
 export class FaultInjector {
@@ -27,8 +34,8 @@ export class FaultInjector {
   }
 
   /**
-   * Faults that take longer than planned delay the others. Those that would begin after `deadlineMs` are skipped. A single fault
-   * that had no effect is tried once more.
+   * Faults that take longer than planned delay the others. Those that would begin after `deadlineMs` are skipped. A fault that
+   * had no effect is tried again with other targets, together with the one that it is combined with.
    */
   async run(schedule: readonly ScheduledFault[], deadlineMs: number): Promise<void> {
     const startedAt = performance.now();
@@ -43,47 +50,60 @@ export class FaultInjector {
       }
       if (elapsed < first.atMs) await delay(first.atMs - elapsed);
       else if (first !== schedule[0]) await delay(WORK_MS);
-      if (second !== undefined) await this.#strikeBoth(first, second);
-      else if (!(await this.#strike(first))) {
-        await delay(WORK_MS);
-        await this.#strike({ ...first, id: schedule.length + first.id, pick: first.pick + 1 });
-      }
+      await this.#strikeUntilEffective(first, second, schedule.length);
+    }
+  }
+
+  /** @param idStep is added to the ids for each further attempt */
+  async #strikeUntilEffective(
+    first: ScheduledFault,
+    second: ScheduledFault | undefined,
+    idStep: number,
+  ): Promise<void> {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      if (attempt > 0) await delay(WORK_MS);
+      const varied = (fault: ScheduledFault): Attempt => ({
+        ...fault,
+        id: fault.id + attempt * idStep,
+        pick: fault.pick + attempt,
+        retry: attempt > 0,
+      });
+      const effective = await (second === undefined
+        ? this.#strike(varied(first))
+        : this.#strikeBoth(varied(first), varied(second)));
+      await this.#cluster.recordConvergence(this.#lastEnded);
+      if (effective) return;
     }
   }
 
   /** Returns whether the fault took effect. */
-  async #strike(scheduled: ScheduledFault): Promise<boolean> {
-    const effective = await this.#end(scheduled, await this.#begin(scheduled));
-    await this.#cluster.recordConvergence(this.#lastEnded);
-    return effective;
+  async #strike(attempt: Attempt): Promise<boolean> {
+    return this.#end(attempt, await this.#begin(attempt));
   }
 
-  /** The first fault does not end before the second has begun. */
-  async #strikeBoth(first: ScheduledFault, second: ScheduledFault): Promise<void> {
+  /** The first fault does not end before the second has begun. Returns whether both took effect. */
+  async #strikeBoth(first: Attempt, second: Attempt): Promise<boolean> {
     const detail = leavesMajority([first.kind, second.kind]) ? {} : { quorum: false };
     const secondBegun = delay(second.atMs - first.atMs).then(() =>
       this.#begin(second, { ...detail, during: first.id }),
     );
-    const endFirst = async (): Promise<void> => {
+    const endFirst = async (): Promise<boolean> => {
       const fault = await this.#begin(first, detail);
       await secondBegun;
-      await this.#end(first, fault);
+      return this.#end(first, fault);
     };
-    await Promise.all([endFirst(), secondBegun.then((fault) => this.#end(second, fault))]);
-    await this.#cluster.recordConvergence(this.#lastEnded);
+    const effects = await Promise.all([endFirst(), secondBegun.then((fault) => this.#end(second, fault))]);
+    return effects.every(Boolean);
   }
 
-  #skip({ id, kind }: ScheduledFault, reason: string): void {
-    this.#recorder.mark('nemesis', 'fault-skipped', { fault: id, kind, reason });
+  #skip({ id, kind, retry = false }: Attempt, reason: string): void {
+    this.#recorder.mark('nemesis', 'fault-skipped', { fault: id, kind, reason, retry });
     this.#report(`${kind} skipped: ${reason}`);
   }
 
   /** Returns null if the fault is not possible at the moment. */
-  async #begin(
-    scheduled: ScheduledFault,
-    more: Readonly<Record<string, unknown>> = {},
-  ): Promise<Fault | null> {
-    const { id, kind } = scheduled;
+  async #begin(scheduled: Attempt, more: Readonly<Record<string, unknown>> = {}): Promise<Fault | null> {
+    const { id, kind, retry = false } = scheduled;
     const planned = await this.#plan(scheduled);
     if (typeof planned === 'string') {
       this.#skip(scheduled, planned);
@@ -91,7 +111,7 @@ export class FaultInjector {
     }
     const { targets, detail = {} } = planned;
     this.#recorder.mark('nemesis', 'fault-start', {
-      ...{ fault: id, kind, targets },
+      ...{ fault: id, kind, targets, retry },
       detail: { ...detail, ...more },
     });
     await planned.begin();

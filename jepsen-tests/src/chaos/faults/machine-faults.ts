@@ -1,25 +1,47 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ChaosCluster } from '../run/chaos-cluster.ts';
 import type { NodeOrder, NodeReport } from '../nodes/node-orders.ts';
 import { pickOne, rotate, type Effect, type Fault, type FaultPlanner } from './fault.ts';
 
-/** A fault of the clock or disk of one node, which reports what happened at its start and end. */
+const REPORT_INTERVAL_MS = 100;
+
+/**
+ * A fault of the clock or disk of one node. Another fault may kill the process, and its counters with it, so it reports throughout.
+ *
+ * @param effectOf gets the first and the last report of the process that had the fault
+ */
 function order(
   cluster: ChaosCluster,
   node: string,
   orders: { readonly begin: NodeOrder; readonly end: NodeOrder },
-  effectOf: (before: NodeReport, after: NodeReport) => Effect,
+  effectOf: (first: NodeReport, last: NodeReport) => Effect,
 ): Fault {
-  let before: NodeReport | null = null;
+  const control = cluster.control(node);
+  let pid: number | null = null;
+  let first: NodeReport | null = null;
+  let last: NodeReport | null = null;
+  let isOver = false;
+  const isSameProcess = (): boolean => pid !== null && cluster.process(node).pid === pid;
+  const isActive = (): boolean => !isOver && isSameProcess();
+  const watch = async (): Promise<void> => {
+    while (isActive()) {
+      last = (await control.order({ type: 'report' })) ?? last;
+      await delay(REPORT_INTERVAL_MS);
+    }
+  };
   return {
     targets: [node],
     detail: orders.begin,
     async begin() {
-      before = await cluster.control(node).order(orders.begin);
+      ({ pid } = cluster.process(node));
+      first = await control.order(orders.begin);
+      void watch();
     },
     async end() {
-      const after = await cluster.control(node).order(orders.end);
-      if (before === null || after === null) return { effective: false, text: 'the node did not answer' };
-      return effectOf(before, after);
+      isOver = true;
+      if (isSameProcess()) last = (await control.order(orders.end)) ?? last;
+      if (first === null) return { effective: false, text: 'the node did not answer' };
+      return effectOf(first, last ?? first);
     },
   };
 }
@@ -29,8 +51,9 @@ const HOUR_MS = 3_600_000;
 export const jumpClock: FaultPlanner = async (cluster, { pick }) => {
   const offsetMs = (pick % 2 === 0 ? 1 : -1) * (60_000 + (pick % HOUR_MS));
   const orders = { begin: { type: 'set-clock', offsetMs }, end: { type: 'set-clock', offsetMs: 0 } } as const;
-  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ now }, after) => {
-    const jumped = Math.abs(now - after.now) > Math.abs(offsetMs) / 2;
+  const plannedAt = Date.now();
+  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ now }) => {
+    const jumped = Math.abs(now - plannedAt) > Math.abs(offsetMs) / 2;
     return { effective: jumped, text: `clock moved by ${offsetMs} ms and back` };
   });
 };
@@ -38,17 +61,17 @@ export const jumpClock: FaultPlanner = async (cluster, { pick }) => {
 export const slowSyncs: FaultPlanner = async (cluster, { pick }) => {
   const ms = 100 + (pick % 900);
   const orders = { begin: { type: 'slow-syncs', ms }, end: { type: 'heal-disk' } } as const;
-  return order(cluster, pickOne(cluster.nodes, pick), orders, (before, after) => {
-    const count = after.slowSyncs - before.slowSyncs;
+  return order(cluster, pickOne(cluster.nodes, pick), orders, (first, last) => {
+    const count = last.slowSyncs - first.slowSyncs;
     return { effective: count > 0, text: `${count} syncs took ${ms} ms longer` };
   });
 };
 
 export const fillDisk: FaultPlanner = async (cluster, { pick }) => {
   const orders = { begin: { type: 'fill-disk' }, end: { type: 'heal-disk' } } as const;
-  return order(cluster, pickOne(cluster.nodes, pick), orders, (before, after) => ({
-    effective: before.freeBytes === 0 && after.freeBytes > 0,
-    text: `${before.freeBytes} bytes free, then ${after.freeBytes}`,
+  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ freeBytes }) => ({
+    effective: freeBytes === 0,
+    text: `${freeBytes} bytes were free`,
   }));
 };
 

@@ -62,6 +62,8 @@ const disk = new FaultyNodeDisk({
 
 function execute(order: NodeOrder): void {
   switch (order.type) {
+    case 'report':
+      return;
     case 'set-clock':
       clock.offsetMs = order.offsetMs;
       return;

@@ -1,5 +1,7 @@
 /** Commands that the harness sends to a node with fault injection, over its IPC channel. */
 export type NodeOrder =
+  /** Changes nothing. */
+  | { readonly type: 'report' }
   | { readonly type: 'set-clock'; readonly offsetMs: number }
   | { readonly type: 'slow-syncs'; readonly ms: number }
   | { readonly type: 'fail-sync' }

@@ -21,24 +21,35 @@ export function coverageGaps(
       !operations.some(({ f, outcome }) => f === name && outcome === 'ok') &&
       !marks.some(({ f }) => f === name),
   );
+  const retries = marks.flatMap(({ process, value }) => {
+    const { kind, retry } = (value ?? {}) as Readonly<Record<string, unknown>>;
+    return process === 'nemesis' && retry === true ? [kind] : [];
+  });
+  const retriesOf = (kind: string): number => retries.filter((one) => one === kind).length;
   const unread = marks.filter(({ f }) => f === 'final-offset-failed').length;
   return [
     ...functions.map((name) => `no successful ${name}`),
     ...(unread === 0 ? [] : [`${unread} final offsets could not be read`]),
-    ...run.faults.flatMap((kind) => gapOf(kind, faults, run.expected.faultsPerKind) ?? []),
+    ...run.faults.flatMap((kind) => gapOf(kind, faults, run.expected.faultsPerKind, retriesOf(kind)) ?? []),
   ];
 }
 
-function gapOf(kind: string, { faults, skipped }: FaultHistory, fewest: number): string | null {
+/** @param retries the number of attempts that only repeat a fault without an effect */
+function gapOf(
+  kind: string,
+  { faults, skipped }: FaultHistory,
+  fewest: number,
+  retries: number,
+): string | null {
   const own = faults.filter((fault) => fault.kind === kind);
   const effective = own.filter((fault) => fault.effective).length;
   const hit = own.filter(hasHit).length;
   const left = skipped.filter((fault) => fault.kind === kind).length;
-  // One fault of a combination can undo the other, as when it kills the node whose disk is slow.
+  // One fault of a combination can undo the other, and the runs of release 0.2.0 do not try it again.
   const undone = own.filter(
     (fault) => !fault.effective && faults.some((other) => overlap(fault, other)),
   ).length;
-  const planned = own.length + left - undone;
+  const planned = own.length + left - (retries > 0 ? retries : undone);
   const needed = Math.max(fewest, planned - Math.ceil(planned / FAULTS_PER_MISS));
   if (hit >= needed) return null;
   const why = [

@@ -50,7 +50,8 @@ type Open = Omit<Ended, 'endedAt' | 'effective' | 'effect'>;
 
 /**
  * Reads the marks of the process `nemesis`: `fault-start` `{fault, kind, targets, detail?}`, `fault-end`
- * `{fault, effective, effect}`, `fault-skipped` `{kind, reason}`, `converged` and `not-converged` `{fault}`.
+ * `{fault, effective, effect}`, `fault-skipped` `{kind, reason}`, `converged` and `not-converged` `{fault}`. The start or skip
+ * of a fault that is tried again has `retry: true`.
  *
  * @throws CheckerError OPERATION_INVALID
  */
