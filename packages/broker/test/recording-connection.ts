@@ -83,6 +83,10 @@ export class RecordingConnection implements DispatchConnection {
     for (const task of tasks) task();
   }
 
+  yieldTurn(): void {
+    this.mustWait = true;
+  }
+
   spent(ms: number): void {
     this.spentMs += ms;
   }

@@ -231,6 +231,11 @@ export class Connection implements MemoryHolder, IntakeOwner {
     if (!this.#closed) this.#intake.rest(this.#net.turn.spend(ms));
   }
 
+  /** Makes `mustWait` true for the rest of this event-loop iteration, so that a long step can begin in one of its own. */
+  yieldTurn(): void {
+    if (!this.#closed) this.#intake.rest(1);
+  }
+
   onTask(task: () => void): void {
     this.#guard(task);
     this.#countHeld();

@@ -9,7 +9,7 @@ import {
 } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, EntryKind, type Entry } from '@ledgermq/raft';
 import { hashKeyOfTopic, hashTopic } from '@ledgermq/store';
-import { locateBody } from '../../machine/entry-body.ts';
+import { locateBody, recordSizeAt } from '../../machine/entry-body.ts';
 import { RecordKeys } from './record-keys.ts';
 
 const keys = new RecordKeys();
@@ -45,6 +45,15 @@ export function visitKeys({ kind, frame, address }: Entry, sink: KeySink): void 
     }
     at += recordTotalSize(frame, at);
   }
+}
+
+/** The number of messages in an entry that has been applied. */
+export function countRecords({ kind, frame }: Entry): number {
+  if (kind !== EntryKind.Data) return 0;
+  const { recordsAt, recordsEnd } = locateBody(frame, ENTRY_HEADER_BYTES);
+  let count = 0;
+  for (let at = recordsAt; at < recordsEnd; at += recordSizeAt(frame, at, recordsEnd)) count += 1;
+  return count;
 }
 
 function locate(frame: Buffer, at: number): RecordParts | null {

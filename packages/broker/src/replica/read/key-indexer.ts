@@ -12,7 +12,7 @@ import {
   type SegmentLog,
   type StoreMetrics,
 } from '@ledgermq/store';
-import { visitKeys } from './entry-keys.ts';
+import { countRecords, visitKeys } from './entry-keys.ts';
 
 export interface KeyIndexerConfig {
   /** Whether messages can be found by key (RocketMQ: `messageIndexEnable`). */
@@ -47,6 +47,8 @@ const NO_INDEX = 'it does not exist';
 const MARK_MISSING = 'its marker is missing';
 /** A checkpoint is also written after this many keys. */
 const CHECKPOINT_ENTRIES = 262_144;
+/** Applying an entry with more messages uses up an event-loop iteration, so they are indexed in a later one. */
+const INDEXED_WITH_APPLY_MAX = 3_072;
 
 export interface KeyIndexerPorts {
   readonly disk: Disk;
@@ -255,6 +257,7 @@ export class KeyIndexer {
     let left = this.#config.sliceBytes / 2;
     for (const entry of entries) {
       if (entry.index > to || left <= 0) break;
+      if (entry.frame.length > left && countRecords(entry) > INDEXED_WITH_APPLY_MAX) break;
       addEntry(index, entry);
       left -= entry.frame.length;
     }

@@ -23,6 +23,8 @@ export interface CallerConnection {
   later(task: () => void): void;
   /** A request used the event loop for this time. The client's next request is delayed accordingly. */
   spent(ms: number): void;
+  /** Makes `mustWait` true for the rest of this event-loop iteration. */
+  yieldTurn?(): void;
 }
 
 /** A client's connection on which the broker can also send requests of its own. */

@@ -13,7 +13,12 @@ import { DeferredSends, type Deferred } from './retries/deferred-sends.ts';
 import type { ReplicationStatus } from '../../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, SendOutcome } from '../../replica/outcome.ts';
 import { type Delay, type MessageDelays } from '../delay/message-delays.ts';
-import type { RetriedSends, TrackedSend } from './retries/retried-sends.ts';
+import {
+  contentKeyOf,
+  type MessageId,
+  type RetriedSends,
+  type TrackedSend,
+} from './retries/retried-sends.ts';
 import { HALF_PLACE, halfMessage, withoutTransaction } from './half-message.ts';
 import type { HeldMessages } from './held-messages.ts';
 import type { KeyFence } from './key-fence.ts';
@@ -54,12 +59,15 @@ const DELAYED_IN_BATCH: Refusal = refused(
 
 /** Messages of a batch that are encoded before checking whether the event-loop iteration has time left. */
 const BATCH_MESSAGES_AT_ONCE = 256;
+/** A batch with more messages is checked, proposed, applied and answered in separate event-loop iterations. */
+const SMALL_BATCH_MAX = 1_024;
 
 /** A message of a batch that is being sent. */
 interface BatchMessage {
   readonly sent: SentMessage;
   readonly spec: RecordSpec;
   readonly completed: CompletedProperties<string | Buffer>;
+  readonly id: MessageId;
   readonly key: RecordKey | null;
 }
 
@@ -329,8 +337,11 @@ export class SendOperation {
           }
           const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
           const spec = specOf(this.#context, sent, place, item.body, properties, origin, item.flag);
-          messages.push({ sent, spec, completed, key });
+          const { uniqKey, generated } = completed;
+          const id = generated ? { uniqKey, generated, contentKey: contentKeyOf(item.body) } : completed;
+          messages.push({ sent, spec, completed, id, key });
         }
+        if (end === items.length && end > SMALL_BATCH_MAX) caller.connection.yieldTurn?.();
         if (caller.connection.mustWait) {
           caller.connection.later(() => {
             settling(settle, goOn);
@@ -354,8 +365,8 @@ export class SendOperation {
   ): void {
     const { retried } = this.#parts;
     const sends: TrackedSend[] = [];
-    for (const { sent, spec, completed, key } of messages) {
-      const send = retried.begin(sent, spec, completed, deferred.origin, caller, deferred.ms);
+    for (const { sent, spec, id, key } of messages) {
+      const send = retried.begin(sent, spec, id, deferred.origin, caller, deferred.ms);
       if (typeof send === 'string') {
         for (const begun of sends) retried.end(begun, 'refused');
         this.#deferred.defer(send, batch.bytes, deferred, caller, settle, (longer) => {
@@ -382,17 +393,27 @@ export class SendOperation {
           settle(notDone(failed));
           return;
         }
-        const stored = this.#storedBatch(target, outcomes, messages);
         this.#countBatch(target, outcomes, sends);
         this.#whenReplicated(message, settle, (status) => {
-          for (const one of stored) one.replication = status;
-          this.#whenAnnounced(target, settle, () => {
-            for (const send of sends) retried.end(send, 'answered');
-            settle({ type: 'stored', messages: stored });
-          });
+          const answer = (): void => {
+            this.#whenAnnounced(target, settle, () => {
+              const stored = this.#storedBatch(target, outcomes, messages);
+              for (const one of stored) one.replication = status;
+              for (const send of sends) retried.end(send, 'answered');
+              settle({ type: 'stored', messages: stored });
+            });
+          };
+          if (sends.length <= SMALL_BATCH_MAX) answer();
+          else this.#afterThisTurn(answer);
         });
       });
     });
+  }
+
+  /** A single `immediate` would still run before the sockets are read. */
+  #afterThisTurn(work: () => void): void {
+    const { clock } = this.#context;
+    clock.immediate(() => clock.immediate(work));
   }
 
   #countBatch({ topic }: SendTarget, outcomes: readonly SendOutcome[], sends: readonly TrackedSend[]): void {

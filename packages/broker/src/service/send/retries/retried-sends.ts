@@ -31,9 +31,15 @@ import { FETCHES_MAX } from '../../../replica/read-ports.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
 
 /** The UNIQ_KEY of a message, and whether the broker generated it. */
-interface MessageId extends Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'> {
-  /** Identifies the request in place of the body, if the UNIQ_KEY does not. */
-  readonly content?: string;
+export interface MessageId extends Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'> {
+  /** Identifies the request if the UNIQ_KEY does not. Default: the `contentKeyOf` its body. */
+  readonly contentKey?: Buffer;
+}
+
+/** See `RecordSender.contentKey`. */
+export function contentKeyOf(content: string | Buffer): Buffer {
+  // A buffer from the pool is cheaper than the one that `hash` would allocate.
+  return Buffer.from(hash('md5', content, 'binary'), 'latin1');
 }
 
 /** A message that is being sent. */
@@ -138,7 +144,7 @@ export class RetriedSends {
   begin(
     { producerGroup, sysFlag, properties }: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>,
     spec: RecordSpec,
-    { uniqKey, generated, content }: MessageId,
+    { uniqKey, generated, contentKey: knownKey }: MessageId,
     origin: ClientOrigin,
     caller: Pick<Caller, 'user' | 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp' | 'repeated'>,
     waitedMs: number,
@@ -156,10 +162,9 @@ export class RetriedSends {
       const isAmbiguous = this.#sharedIds.has(producerGroup, caller.user, caller.arrivedAt);
       return isAmbiguous ? asNew(send, NEVER_STORED) : send;
     }
-    const contentKey = generated ? hash('md5', content ?? spec.body, 'binary') : null;
-    if (contentKey !== null) sender = { ...sender, contentKey: Buffer.from(contentKey, 'latin1') };
+    const contentKey = generated ? (knownKey ?? contentKeyOf(spec.body)) : null;
     const attempt = this.#attempts.begin(
-      contentKey ?? uniqKey,
+      contentKey === null ? uniqKey : contentKey.toString('latin1'),
       spec.body,
       origin,
       caller.arrivedAt,
@@ -174,7 +179,8 @@ export class RetriedSends {
     if (typeof attempt === 'string') return attempt;
     // A master may have confirmed a response that the repeating node never read; see `#isOtherRequest`.
     const storedFrom = caller.repeated === true ? ANYWHERE : this.#attempts.storedFrom(attempt);
-    if (storedFrom !== null) sender = { ...sender, storedFrom };
+    if (contentKey !== null) sender = { producerGroup: sender.producerGroup, storedFrom, contentKey };
+    else if (storedFrom !== null) sender = { producerGroup: sender.producerGroup, storedFrom };
     return new TrackedSend(producerGroup, spec, sender, attempt);
   }
 
@@ -194,7 +200,7 @@ export class RetriedSends {
     spec: RecordSpec,
     caller: Caller,
   ): TrackedSend {
-    const id = { uniqKey: '', generated: true, content: `${offset} ${group}` };
+    const id = { uniqKey: '', generated: true, contentKey: contentKeyOf(`${offset} ${group}`) };
     const waiting = {
       user: null,
       clientWaits: caller.clientWaits,

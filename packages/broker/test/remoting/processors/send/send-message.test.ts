@@ -286,3 +286,16 @@ test('a large batch is encoded over several iterations and stored in one entry',
   t.is(fixture.connection.answer(opaque)?.code, 0);
   t.is(fixture.group.queueTable.get('T|0')?.records.length, 1_000);
 });
+
+test('the largest batch is checked, proposed and answered in separate iterations, however fast the machine is', (t) => {
+  const fixture = withTopic();
+  const items = Array.from({ length: 4_096 }, () => ({ flag: 0, body: Buffer.alloc(1), properties: '' }));
+  const opaque = fixture.request(320, encodeSendHeaderV2(sendHeader({ batch: true })), encodeBatch(items));
+  t.deepEqual(fixture.group.proposals, []);
+  fixture.connection.free();
+  t.deepEqual(fixture.group.proposals, ['messages']);
+  fixture.clock.turn();
+  t.falsy(fixture.connection.answer(opaque));
+  fixture.clock.turn();
+  t.is(fixture.connection.answer(opaque)?.extFields['msgId']?.split(',').length, 4_096);
+});
