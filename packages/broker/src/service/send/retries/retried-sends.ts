@@ -180,7 +180,7 @@ export class RetriedSends {
     // A master may have confirmed a response that the repeating node never read; see `#isOtherRequest`.
     const storedFrom = caller.repeated === true ? ANYWHERE : this.#attempts.storedFrom(attempt);
     if (contentKey !== null) sender = { producerGroup: sender.producerGroup, storedFrom, contentKey };
-    else if (storedFrom !== null) sender = { producerGroup: sender.producerGroup, storedFrom };
+    else if (storedFrom !== null) sender = { ...sender, storedFrom };
     return new TrackedSend(producerGroup, spec, sender, attempt);
   }
 
