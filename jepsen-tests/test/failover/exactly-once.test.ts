@@ -11,13 +11,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import type { LocalCluster } from '@ledgermq/cluster';
-import {
-  masterOf,
-  PATIENT_FOLLOWERS,
-  startCluster,
-  waitForCatchUp,
-  waitForMasters,
-} from '@ledgermq/harness/cluster';
+import { masterOf, startCluster, waitForCatchUp, waitForMasters } from '@ledgermq/harness/cluster';
 import test from 'ava';
 import { responseOf } from '../../src/cluster/node-request.ts';
 
@@ -59,7 +53,7 @@ async function offsetOf(cluster: LocalCluster, uniqKey: string): Promise<number>
 }
 
 test('a message sent twice with one key, before and after a failover, lies once in the queue', async (t) => {
-  const cluster = await startCluster({ nodes: 3, groups: 1, broker: PATIENT_FOLLOWERS }, t);
+  const cluster = await startCluster({ nodes: 3, groups: 1 }, t);
   await using admin = new DefaultMQAdmin({ namesrvAddr: cluster.namesrvAddr });
   await admin.ensureTopic(TOPIC, { queues: 2 });
   const key = 'C0A8010A1A2B18B4AAC20012D6870001';

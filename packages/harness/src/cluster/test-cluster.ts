@@ -18,6 +18,8 @@ export interface ClusterOptions extends Shape, Omit<LocalClusterOptions, 'layout
   readonly secured?: boolean;
   /** Whether a restarted node gets its master role back after some seconds; default: true. Fixed masters need it. */
   readonly preferredLeaders?: boolean;
+  /** Whether elected masters get `PATIENT_FOLLOWERS`. Default: true if a test owns the cluster. Tests of election timeouts need false. */
+  readonly patientFollowers?: boolean;
   /** Changes the layout, for example its names or the members of a broker group. */
   readonly arrange?: (layout: ClusterLayout) => ClusterLayout;
 }
@@ -51,6 +53,8 @@ export async function createCluster(options: ClusterOptions, owner?: Owner): Pro
   const { dataDir = scratchFolder(), secured = false, arrange = (same) => same } = options;
   const layout = arrange(await layoutOnFreePorts({ ...options, dataDir }));
   const unpreferred = { groups: layout.groups.map((group) => ({ ...group, preferredLeader: null })) };
+  const { patientFollowers = owner !== undefined, mode = 'raft' } = options;
+  const isPatient = patientFollowers && mode === 'raft' && layout.nodes.length > 1;
   const cluster = new TestCluster({
     ephemeral: options.dataDir === undefined,
     readyTimeoutMs: READY_TIMEOUT_MS,
@@ -59,7 +63,11 @@ export async function createCluster(options: ClusterOptions, owner?: Owner): Pro
     dataDir,
     tls: options.tls ?? secured,
     accessControl: options.accessControl ?? secured,
-    broker: { ...(options.preferredLeaders === false && unpreferred), ...options.broker },
+    broker: {
+      ...(isPatient && PATIENT_FOLLOWERS),
+      ...(options.preferredLeaders === false && unpreferred),
+      ...options.broker,
+    },
   });
   owner?.teardown(() => cluster.stop());
   return cluster;

@@ -10,7 +10,7 @@ const TOPIC = 'Paused';
 const WITHOUT_TIMEOUT_MS = 700;
 
 test('sends go on as soon as a paused master has a successor', async (t) => {
-  const cluster = await startCluster({ nodes: 3, groups: 1 }, t);
+  const cluster = await startCluster({ nodes: 3, groups: 1, patientFollowers: false }, t);
   await using producer = new DefaultMQProducer('producers', { namesrvAddr: cluster.namesrvAddr });
   await ensureTopic(cluster.namesrvAddr, TOPIC, 1);
   await producer.send({ topic: TOPIC, body: 'before' });
