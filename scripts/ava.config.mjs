@@ -1,5 +1,6 @@
 // For scripts/test.mjs, which names the files in TEST_FILES.
 import { setFlagsFromString } from 'node:v8';
+import './report-cpu.mjs';
 
 // V8 optimises functions after four times as much work as by default. Most tests end before optimised code pays off; this
 // saves a tenth of their CPU time.

@@ -6,20 +6,21 @@ import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { failureLine } from './failure-line.mjs';
 
-const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial'];
+const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
 
 /**
  * The tests of a file run one after the other, so that fewer objects and processes are alive at a time.
  *
- * @returns the number of tests that `passed`, and one line for each that `failed` or was `skipped`
+ * @param onTest called whenever a test has ended
+ * @returns the number of tests that `passed`, one line for each that `failed` or was `skipped`, and the `cpuSeconds`
  */
-export async function runAva({ title, files }, env, priority) {
+export async function runAva({ title, files }, env, priority, onTest) {
   const TEST_FILES = JSON.stringify(files.map((file) => relative('', file)));
   const child = spawn(process.execPath, [...AVA, '--config', join('scripts', 'ava.config.mjs')], {
     env: { ...env, TEST_FILES, FORCE_COLOR: '0' },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   });
   // Only root may raise a priority above the inherited one.
   if (child.pid !== undefined && priority > getPriority()) setPriority(child.pid, priority);
@@ -38,7 +39,8 @@ export async function runAva({ title, files }, env, priority) {
     if (recent.push(`  | ${line}`) > RECENT_LINES_MAX) recent.shift();
   });
 
-  const result = { passed: 0, failed: [], skipped: [] };
+  const result = { passed: 0, failed: [], skipped: [], cpuSeconds: 0 };
+  child.stdio[3].on('data', (seconds) => (result.cpuSeconds = Number(seconds.toString())));
   let failure;
   let last = 'no test';
   // A failure is printed as a whole, because several runs print at the same time.
@@ -53,6 +55,7 @@ export async function runAva({ title, files }, env, priority) {
     if (outcome === undefined) return failure?.lines.push(line);
     endFailure();
     last = line;
+    onTest();
     if (skipped) result.skipped.push(`SKIPPED ${title}: ${name}`);
     else if (outcome === 'ok') result.passed++;
     else failure = { lines: [line], output: takeRecent() };

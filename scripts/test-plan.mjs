@@ -5,7 +5,7 @@
 //         nightly  only in `.ci/run --all`
 //   how   (none)   in virtual time, in one worker with the other files of its workspace
 //         io       the same, but with sockets, timers or processes
-//         alone    measures the event loop or the memory, or has deadlines, so no other test runs in real time meanwhile
+//         alone    measures time or memory, or has deadlines, so no other test runs meanwhile; implies `slow`
 //         own      in a worker of its own, because it has hooks or a top-level await
 //
 // Files share workers because each worker loads and optimises all code again, which takes longer than most tests.
@@ -24,7 +24,8 @@ export const SELECTORS = {
   slow: (test) => test.tier === 'slow',
   nightly: (test) => test.tier === 'nightly',
   long: (test) => test.tier === 'slow' && test.lane === 'computing',
-  clusters: (test) => test.tier === 'slow' && test.lane !== 'computing',
+  clusters: (test) => test.tier === 'slow' && test.lane === 'waiting',
+  alone: (test) => test.tier === 'slow' && test.lane === 'alone',
   operations: (test) => test.name.startsWith(`operations${sep}`),
   installation: (test) => basename(test.name).startsWith('installed-'),
 };
@@ -38,7 +39,9 @@ export function findTests(root) {
     const startsProcesses = WITH_PROCESSES.includes(workspace);
     const describe = (name) => {
       const tags = basename(name).split('.').slice(1, -2);
-      const tier = tags.find((tag) => tag === 'slow' || tag === 'nightly') ?? 'quick';
+      const tier =
+        tags.find((tag) => tag === 'slow' || tag === 'nightly') ??
+        (tags.includes('alone') ? 'slow' : 'quick');
       const waits = startsProcesses || tags.includes('io');
       const lane = tags.includes('alone') ? 'alone' : waits ? 'waiting' : 'computing';
       const isShared = !tags.includes('own') && lane !== 'alone' && !(startsProcesses && tier !== 'quick');

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execute } from '../../src/chaos/network/network-namespaces.ts';
 
-test('a program of an npm package does not replace the one of the system', async (t) => {
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
+onUnix('a program of an npm package does not replace the one of the system', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'ledgermq-path-'));
   const path = process.env['PATH'] ?? '';
   t.teardown(() => {

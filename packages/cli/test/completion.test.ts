@@ -2,7 +2,9 @@ import { spawnSync } from 'node:child_process';
 import test from 'ava';
 import { runCli } from '@ledgermq/harness';
 
-test('bash quotes the names that it inserts, and runs nothing of the line', async (t) => {
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
+onUnix('bash quotes the names that it inserts, and runs nothing of the line', async (t) => {
   const { stdout: script } = await runCli(['completion', 'bash']);
   const input = `${script}
     exec 3>&1

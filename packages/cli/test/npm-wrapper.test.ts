@@ -1,13 +1,15 @@
 import test from 'ava';
 import { LEDGERMQ, Program, scratchFolder } from '@ledgermq/harness';
 
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
 /** Starts a command in a shell, as npm does, and waits for its first line. */
 const NPM = `
   const { spawn } = require('node:child_process');
   spawn('sh', ['-c', process.argv[1] + '; exit $?'], { stdio: 'inherit' });
 `;
 
-test('a server stops when the npm process that started it was killed', async (t) => {
+onUnix('a server stops when the npm process that started it was killed', async (t) => {
   const folder = scratchFolder(t);
   const command = `'${process.execPath}' '${LEDGERMQ}' namesrv --listen 127.0.0.1:0 --data '${folder}'`;
   const npm = new Program(process.execPath, ['-e', NPM, command], { env: { npm_command: 'exec' } }, t);

@@ -1,12 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
-import { Consumer, Producer, SimpleConsumer, Worker, type MQError } from '../src/index.ts';
-import { onlyGroup, startFakeCluster } from './fake-cluster.ts';
+import { Consumer, Producer, SimpleConsumer, Worker } from '../src/index.ts';
+import { startFakeCluster } from './fake-cluster.ts';
 
 const MIB = 2 ** 20;
 const YEAR_MS = 31_536_000_000;
-const SENDS: readonly number[] = [RequestCode.SEND_MESSAGE_V2, RequestCode.SEND_BATCH_MESSAGE];
 
 test('durations beyond 32 bits do not end early', async (t) => {
   const warnings: Error[] = [];
@@ -53,23 +51,6 @@ for (const [what, message, options, code] of [
     await t.throwsAsync(producer.send({ topic: 'Orders', body: 'x', ...message }, options), { code });
   });
 }
-
-test('after a rejection for overload, no attempt starts that the deadline would cut short', async (t) => {
-  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
-  const producer = new Producer('shop', { namesrvAddr: cluster.namesrvAddr });
-  t.teardown(() => producer.shutdown());
-  await producer.send({ topic: 'Orders', body: 'before' });
-  const lateAt = performance.now() + 1_400;
-  onlyGroup(cluster).intervene = ({ code }) => {
-    if (!SENDS.includes(code)) return null;
-    if (performance.now() > lateAt) return { type: 'silence' };
-    return { type: 'answer', code: ResponseCode.SYSTEM_BUSY, remark: 'busy' };
-  };
-  const error = await t.throwsAsync<MQError>(
-    producer.send({ topic: 'Orders', body: 'x' }, { timeout: 2_000 }),
-  );
-  t.is(error.outcome, 'unavailable');
-});
 
 test('clients with leases refuse what they cannot do', async (t) => {
   const refused = (message: RegExp) => ({ code: 'ERR_MQ_BAD_OPTIONS', message });

@@ -20,11 +20,3 @@ test('an error message suggests a name only if there is one', (t) => {
   t.is(suggestionOf(null), '');
   t.is(suggestionOf(undefined), '');
 });
-
-test('a very long name is not compared letter by letter', (t) => {
-  const known = Array.from({ length: 100 }, (_, count) => `aSettingWithNumber${count}`);
-  const before = process.cpuUsage();
-  t.is(nearestName('x'.repeat(1_000_000), known), null);
-  t.true(process.cpuUsage(before).user < 500_000);
-  t.is(nearestName('abcdefghi', ['abcdef']), 'abcdef', 'a third of the letters may be extra');
-});

@@ -3,6 +3,8 @@ import fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import { printable, printableLines, shellWord } from '../src/text/printable.ts';
 
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
 test('controls are shown as escapes, and other text stays as it is', (t) => {
   t.is(printable('a\u001b[2Jb\r\n\u009b\u007f'), 'a\\u001b[2Jb\\r\\n\\u009b\\u007f');
   t.is(printable('\u202egpj.exe\u2066\u200f\u061c\u2028'), '\\u202egpj.exe\\u2066\\u200f\\u061c\\u2028');
@@ -34,7 +36,7 @@ test('JSON keeps its value', (t) => {
   );
 });
 
-test('a shell passes a quoted name on unchanged', (t) => {
+onUnix('a shell passes a quoted name on unchanged', (t) => {
   const names = ['broker-a', 'broker-a # master', "it's", 'a|b', '$HOME', '*', ''];
   const printed = execFileSync('sh', ['-c', `printf '%s\\n' ${names.map(shellWord).join(' ')}`], {
     encoding: 'utf8',

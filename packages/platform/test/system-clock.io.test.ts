@@ -13,7 +13,8 @@ test('a timer fires once and not early; an ended one does not', async (t) => {
   await new Promise<void>((resolve) => clock.setTimer(4.5, resolve));
   clearInterval(keepAlive);
   t.true(clock.monotonic() - from >= 4);
-  t.true(Math.abs(clock.now() - Date.now()) < 1_000);
+  const [before, now, after] = [Date.now(), clock.now(), Date.now()];
+  t.true(before <= now && now <= after);
 });
 
 test('immediates keep their order', async (t) => {

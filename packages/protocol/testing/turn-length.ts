@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { cpuUsage, env } from 'node:process';
+import { cpuUsage } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
@@ -7,7 +7,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
  * shared, so tests make several attempts.
  */
 export const TURN_MS_MAX = 50;
-const NOISE_FACTOR = env['CI'] === undefined ? 2 : 4;
+/** For machines of half the speed. Tests that measure have the tag `alone`, so no other test runs beside them. */
+const NOISE_FACTOR = 2;
 const ATTEMPTS = 6;
 const ANSWER_MS_MAX = 20_000;
 

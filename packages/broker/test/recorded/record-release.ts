@@ -1,6 +1,6 @@
 /*
  * Runs the broker of a built checkout of another commit, fills it as clients would, and records its directory in
- * testdata/releases for releases.io.test.ts:
+ * testdata/releases for releases.slow.io.test.ts:
  *
  *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs]
  *

@@ -4,7 +4,9 @@ import test from 'ava';
 import { scratchFolder } from '@ledgermq/harness';
 import { localMachine } from '../../src/tasks/backup/local-machine.ts';
 
-test('only its owner can enter a directory that a backup or a restore creates', async (t) => {
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
+onUnix('only its owner can enter a directory that a backup or a restore creates', async (t) => {
   const parent = scratchFolder(t);
   const lock = await localMachine().lock(join(parent, 'data'));
   await lock.release();

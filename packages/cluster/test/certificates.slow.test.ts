@@ -14,6 +14,8 @@ import test from 'ava';
 import { TlsFiles } from '@ledgermq/settings/internal';
 import { createCertificates, createDeploymentSecrets } from '../src/index.ts';
 
+const onUnix = process.platform === 'win32' ? test.skip : test.serial;
+
 const DAY_MS = 86_400_000;
 const root = mkdtempSync(join(tmpdir(), 'ledgermq-certificates-'));
 const first = await createCertificates(join(root, 'first'), ['mq.example.test', '10.0.0.7']);
@@ -44,7 +46,7 @@ function serverFiles(contents: Contents = {}, skew = { ms: 0 }) {
 
 test.after.always(() => rmSync(root, { recursive: true }));
 
-test('certificates name loopback and the given hosts, and only the owner can read keys', (t) => {
+onUnix('certificates name loopback and the given hosts, and only the owner can read keys', (t) => {
   const [server, authority] = [new X509Certificate(CERT), new X509Certificate(CA)];
   for (const host of ['localhost', 'mq.example.test']) t.truthy(server.checkHost(host), host);
   for (const address of ['127.0.0.1', '::1', '10.0.0.7']) t.truthy(server.checkIP(address), address);
@@ -69,7 +71,7 @@ test('certificates are kept until they lack a host or a file', async (t) => {
   t.not(await authorityFor('b.test'), extended);
 });
 
-test.serial('the secrets of a deployment are private, and only the certificate ever changes', async (t) => {
+onUnix('the secrets of a deployment are private, and only the certificate ever changes', async (t) => {
   const [directory, caKey] = [join(root, 'deployment'), join(root, 'deployment.key')];
   const [cert, ca] = [join(directory, 'server.pem'), join(directory, 'ca.pem')];
   const create = (...hosts: string[]) => createDeploymentSecrets(directory, { hosts, caKey });

@@ -5,6 +5,8 @@ import { DefaultMQAdmin, DefaultMQProducer, DefaultMQPushConsumer } from '@ledge
 import { processesOf, Program, until } from '@ledgermq/harness';
 import { startTestCluster } from '../src/index.ts';
 
+const onUnix = process.platform === 'win32' ? test.skip : test.serial;
+
 const GONE_MS_MAX = 20_000;
 
 test.serial('one node: sends and delivers, and leaves nothing behind', async (t) => {
@@ -34,7 +36,7 @@ test.serial('one node: sends and delivers, and leaves nothing behind', async (t)
   if (existsSync('/proc/self/cmdline')) t.deepEqual(processesOf(dirname(logDir)), []);
 });
 
-test.serial('three nodes: sends succeed while masters are killed and suspended', async (t) => {
+onUnix('three nodes: sends succeed while masters are killed and suspended', async (t) => {
   await using mq = await startTestCluster({ nodes: 3 });
   await using producer = new DefaultMQProducer('shop', {
     namesrvAddr: mq.namesrvAddr,

@@ -12,7 +12,9 @@ import {
 import { ClusterError, type LocalCluster } from '../src/index.ts';
 import { ANSWER_MS_MAX, connectTo, newCluster } from './cluster-fixture.ts';
 
-test('a local cluster has its own secret, and only brokers that know it can register', async (t) => {
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
+onUnix('a local cluster has its own secret, and only brokers that know it can register', async (t) => {
   const dataDir = scratchFolder(t);
   const cluster = await newCluster(t, { dataDir });
   await cluster.start();

@@ -7,6 +7,8 @@ import { freePorts } from '@ledgermq/protocol/net';
 import test from 'ava';
 import { buildProgram } from '../src/program.ts';
 
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
 function commandsOf(program: ReturnType<typeof buildProgram>): ReturnType<typeof buildProgram>[] {
   return program.commands.flatMap((command) => [command, ...commandsOf(command)]);
 }
@@ -48,7 +50,7 @@ test('a mode without a broker is answered with an example', async (t) => {
   t.regex(stderr, /which broker group\? .*ledgermq mode broker-a raft/);
 });
 
-test('bash reads the completion script twice without errors', async (t) => {
+onUnix('bash reads the completion script twice without errors', async (t) => {
   const { stdout } = await runCli(['completion', 'bash']);
   const twice = spawnSync('bash', ['--norc'], { input: `${stdout}\n${stdout}`, encoding: 'utf8' });
   t.like(twice, { status: 0, stderr: '' });
