@@ -36,6 +36,13 @@ export {
   OffsetQueries,
 } from './net/offset-queries.ts';
 export { BROKER_REQUESTS, brokerRequest } from './frame/broker-requests.ts';
+export { canGoStale } from './frame/request-descriptor.ts';
+export {
+  CLIENT_EPOCH,
+  STALE_EPOCH,
+  decodeClientEpoch,
+  encodeClientEpoch,
+} from './headers/extensions/client-epoch.ts';
 export type { BrokerRequest, BrokerRequestName } from './frame/broker-requests.ts';
 export { isExecuted, isUnknownOutcome, NOT_LEADER, unknownOutcomeRemark } from './frame/outcome.ts';
 export type { MasterNeed } from './frame/request-descriptor.ts';

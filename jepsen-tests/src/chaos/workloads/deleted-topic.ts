@@ -88,7 +88,7 @@ export class DeletedTopic {
     });
     const send = async (): Promise<string> => {
       const id = `deleted-${++this.#ids}`;
-      const options = { body: Buffer.from(id), repeatable: false };
+      const options = { body: Buffer.from(id) };
       const call = (): Promise<unknown> =>
         this.#admin.cluster.call(brokerName, RequestCode.SEND_MESSAGE_V2, header, options);
       await this.#record('fill', { id }, call, () => null);

@@ -148,7 +148,6 @@ async function store(
   });
   const options = {
     body: Buffer.from(record.body),
-    repeatable: false,
     masterOnly: true,
     patienceMs: ELECTION_MS,
   };

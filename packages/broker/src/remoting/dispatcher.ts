@@ -19,6 +19,8 @@ import {
   takesAnyResponseForSuccess,
   BROKER_REQUESTS,
   brokerRequest,
+  canGoStale,
+  STALE_EPOCH,
   type BrokerRequest,
   AFTER_LOST_OFFSET_QUERY,
   asksForStart,
@@ -120,6 +122,7 @@ const ONEWAY_PAUSE_MS = 10;
 /** Limit of the requests that need no identity. They may wait, and stay in memory meanwhile. */
 const OPEN_REQUEST_BYTES_MAX = 8_192;
 
+const SUPERSEDED = { extFields: { [STALE_EPOCH]: 'true' }, remark: 'the client has abandoned this attempt' };
 const OVERLOADED = finalRefusal('overloaded');
 
 const SEND = brokerRequest('SEND_MESSAGE_V2');
@@ -304,7 +307,7 @@ export class Dispatcher {
       context.respond(ResponseCode.SYSTEM_ERROR, { remark: AFTER_LOST_OFFSET_QUERY });
       return;
     }
-    const { access, audit } = this.#ports;
+    const { access, audit, stale } = this.#ports;
     const execute = (): void => {
       audit.executing(request, command, context);
       const reply = processor(command, context);
@@ -324,8 +327,11 @@ export class Dispatcher {
       answerMs: this.#options.forwardTimeoutMs,
       parkMs: request.refusal === 'silent-query' ? OFFSET_QUERY_HOLD_MS : undefined,
       command: () => this.#withClient(command, context),
+      isStale: () => canGoStale(request) && stale.mayPrecedeStall(context.arrivedAt),
       run: () => {
-        if (context.repeated && !this.#isRepeatable(request)) answer(context, NOT_REPEATED);
+        if (stale.isSuperseded(command) && canGoStale(request))
+          context.respond(ResponseCode.SERVICE_NOT_AVAILABLE, SUPERSEDED);
+        else if (context.repeated && !this.#isRepeatable(request)) answer(context, NOT_REPEATED);
         else if (this.#commitPath.admits(request, command, context)) run();
       },
     });
@@ -429,8 +435,12 @@ export class Dispatcher {
   }
 
   #pull(header: PullHeader, source: RequestSource, bytes: number, context: RequestContext): void {
-    const { router, pull } = this.#ports;
+    const { router, pull, stale } = this.#ports;
     let kept = source;
+    const forwarded = (): RemotingCommand => {
+      const command = this.#withSubscription(this.#withClient(commandOf(kept), context), header);
+      return stale.mayPrecedeStall(context.arrivedAt) ? withoutCommit(command) : command;
+    };
     const request: MasterRequest = {
       context,
       need: 'stored',
@@ -438,7 +448,7 @@ export class Dispatcher {
       mayWait: (header.sysFlag & PullSysFlag.suspend) !== 0,
       bytes,
       answerMs: Math.max(0, header.suspendTimeoutMillis) + PULL_ANSWER_MARGIN_MS,
-      command: () => this.#withSubscription(this.#withClient(commandOf(kept), context), header),
+      command: forwarded,
       run: () => pull.pull(header, context, bytes),
     };
     context.onRetry(() => router.defer(request));
@@ -502,6 +512,12 @@ export class Dispatcher {
     };
     answerThrown(new RequestContext(this.#ports.group, connection, identity, arrivedAt), error);
   }
+}
+
+/** A pull that only reads. Its consumer commits again with the next one. */
+function withoutCommit(pull: RemotingCommand): RemotingCommand {
+  const sysFlag = String(Number(pull.extFields['sysFlag']) & ~PullSysFlag.commitOffset);
+  return { ...pull, extFields: { ...pull.extFields, sysFlag } };
 }
 
 function sizeOf({ header, body }: Frame): number {

@@ -31,6 +31,7 @@ import { RequestAudit } from './audit/request-audit.ts';
 import { Dispatcher, type DispatchConnection } from './dispatcher.ts';
 import { GroupRequests } from './group-requests.ts';
 import type { MasterClient } from './master-client.ts';
+import { StaleRequests } from './stale-requests.ts';
 import { MasterRouter } from './master-router.ts';
 import { MasterWatches } from './master-watches.ts';
 import { allProcessors } from './processors/all-processors.ts';
@@ -116,6 +117,7 @@ export class GroupServer {
   readonly #access: AccessControl | null;
   readonly #quotas: UserQuotas | null;
   readonly #dispatcher: Dispatcher;
+  readonly #stale: StaleRequests;
   #scanTimer: TimerHandle | null = null;
 
   constructor(config: BrokerConfig, groupConfig: GroupConfig, storePort: number, ports: GroupServerPorts) {
@@ -165,6 +167,7 @@ export class GroupServer {
     this.#ports = ports;
     this.#service = service;
     this.#router = router;
+    this.#stale = new StaleRequests(clock);
     this.#masterWatches = masterWatches;
     const changes = ports.changes ?? new RecentChanges();
     const audit = ports.audit ?? new AuditLog({ logger, recent: changes, node: config.nodeId, clock });
@@ -222,6 +225,7 @@ export class GroupServer {
         quotas: this.#quotas,
         clients: service.clients,
         requesters: service.requesters,
+        stale: this.#stale,
         router,
         clock,
         logger,
@@ -243,6 +247,7 @@ export class GroupServer {
 
   /** Starts the regular removal of inactive clients. */
   start(): void {
+    this.#stale.start();
     this.#scanTimer ??= this.#ports.clock.setTimer(this.#ports.limits.channelScanMs, () => {
       this.#scanTimer = null;
       this.#service.scan();
@@ -257,6 +262,7 @@ export class GroupServer {
     this.#quotas?.stop();
     this.#masterWatches.stop();
     this.#router.stop();
+    this.#stale.stop();
     this.#service.stop();
   }
 

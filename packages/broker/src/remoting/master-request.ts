@@ -16,6 +16,8 @@ export interface MasterRequest {
   readonly answerMs: number;
   /** Time for which the request waits for a master, ms. Default: `sendParkMs`. */
   readonly parkMs?: number | undefined;
+  /** Whether its client may have gone on without it, so that another master must not execute it. Default: false. */
+  isStale?(): boolean;
   /** Executes the request here. Called only while this replica is the master. */
   run(): void;
   /** Encodes the request for forwarding. */

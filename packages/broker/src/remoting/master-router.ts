@@ -51,6 +51,7 @@ interface Parked {
 /** Waiting requests executed in one event-loop iteration. */
 const TRIED_PER_TURN = 1_000;
 const BINARY_CODE_MAX = 32_767;
+const STALLED = 'this replica has stalled and is not the master; send the request again';
 const TOO_MANY_PULLS =
   '[LIMIT]too many pulls of this user or client address wait for messages over this replica; connect to the master';
 
@@ -199,6 +200,8 @@ export class MasterRouter {
     const address = this.#masterElsewhere();
     if (context.forwardedFor !== null && !leading) {
       this.#refuse(request, 'this replica is not the master');
+    } else if (!leading && request.isStale?.() === true) {
+      this.#refuse(request, STALLED);
     } else if (address === null) {
       this.#park(request, deadline, 0);
     } else {

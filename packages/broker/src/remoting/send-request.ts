@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import type { MasterNeed } from '@ledgermq/protocol/internal';
+import type { StaleRequests } from './stale-requests.ts';
 import { NOT_REPEATED } from '../service/common/refusal.ts';
 import { answer } from './request/reply.ts';
 import type { RequestContext } from './request/request-context.ts';
@@ -12,6 +13,7 @@ import type { SendMessageProcessor } from './processors/send-message.ts';
 export interface SendRequestPorts {
   readonly send: SendMessageProcessor;
   readonly router: MasterRouter;
+  readonly stale: StaleRequests;
   /** Whether a repeated send is detected: it has an id, and its topic is deduplicated. */
   isRepeatableSend(header: SendHeader, body: Buffer): boolean;
 }
@@ -59,6 +61,12 @@ export class SendRequest implements MasterRequest {
 
   command(): RemotingCommand {
     return commandOf(this.#source);
+  }
+
+  /** Nobody repeats a one-way send. */
+  isStale(): boolean {
+    const { clientWaits, arrivedAt } = this.context;
+    return clientWaits && this.#ports.stale.mayPrecedeStall(arrivedAt, this.#header.bornTimestamp);
   }
 
   run(): void {

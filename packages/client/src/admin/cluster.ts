@@ -1,4 +1,3 @@
-import { sleep } from '@ledgermq/platform/internal';
 import {
   createRequest,
   RequestCode,
@@ -24,6 +23,7 @@ import type { ClientPorts } from '../options/client-ports.ts';
 import { MQBrokerException, MQClientException, RemotingConnectException } from '../errors.ts';
 import { NameServers } from '../network/name-servers.ts';
 import { nodeClientPorts } from '../options/node-ports.ts';
+import { isRepeatable } from '../network/retry-policy.ts';
 import { RouteCache } from '../network/route-cache.ts';
 import { NoResponseError, NotFoundError, notPossible, refusalBy } from './errors.ts';
 
@@ -32,8 +32,6 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const PAGE_ROWS = 2_000;
 /** How often a table may change while it is read. */
 const TABLE_READS_MAX = 10;
-/** Time between two rounds through the replicas of a broker. */
-const ROUND_MS = 250;
 /** How long a broker that says it is not available is asked again. One that has just started learns the users in this time. */
 const STARTING_MS = 2_000;
 /** Long enough for an election. */
@@ -44,11 +42,9 @@ type Header = Readonly<Record<string, string>>;
 /** Names of brokers. Where they are not given, all brokers are meant. */
 export type Brokers = readonly string[];
 
-/** By default a request is repeatable and not hedged. */
+/** By default a request is not hedged. */
 export interface RequestOptions extends Partial<RequestLimits> {
   readonly body?: Buffer;
-  /** How long to retry while a broker has no reachable master, ms. Default 0: each replica is tried once. */
-  readonly patienceMs?: number;
 }
 
 /** Brokers of a cluster, or one broker by its name or address. */
@@ -79,7 +75,11 @@ export class Cluster implements Disposable {
     this.#connections = new BrokerConnections({ onRequest() {}, onSilent() {} }, ports.net, credentials);
     this.nameServers = new NameServers(namesrvs, this.#connections, ports.clock);
     this.routes = new RouteCache(this.nameServers);
-    this.requests = new BrokerRequests(this.#connections, this.routes, ports.clock);
+    const refresh = (): Promise<ClusterInfo> => {
+      this.forgetInfo();
+      return this.info();
+    };
+    this.requests = new BrokerRequests(this.#connections, this.routes, { ...ports, refresh });
   }
 
   /** The brokers and their addresses. Cached until `forgetInfo`. */
@@ -141,36 +141,26 @@ export class Cluster implements Disposable {
     brokerName: string,
     code: number,
     header: Header = {},
-    { body, patienceMs = 0, ...options }: RequestOptions = {},
+    { body, ...options }: RequestOptions = {},
   ): Promise<RemotingCommand> {
-    const { clock } = this.ports;
-    const limits = { timeoutMs: REQUEST_TIMEOUT_MS, repeatable: true, hedged: false, ...options };
-    for (const startedAt = clock.monotonic(); ; this.forgetInfo()) {
-      await this.info();
-      try {
-        return await this.requests.request(brokerName, createRequest(code, header, body), limits);
-      } catch (error) {
-        limits.signal?.throwIfAborted();
-        if (!(error instanceof RemotingConnectException)) throw error;
-        const last = error.attempts.at(-1);
-        const failure =
-          last === undefined ? 'it has no registered replica' : `${last.address}: ${last.error}`;
-        if (error.outcome === 'unknown' && !limits.repeatable) {
-          const text = `${brokerName} may or may not have executed the request (${failure})`;
-          throw new RemotingConnectException(text, error);
-        }
-        const limitMs =
-          error.cause instanceof MQBrokerException ? Math.max(patienceMs, STARTING_MS) : patienceMs;
-        if (clock.monotonic() - startedAt >= limitMs) {
-          const text =
-            error.cause instanceof MQBrokerException
-              ? `${brokerName}: ${error.cause.message}`
-              : `${brokerName} does not respond (${failure})`;
-          throw new NoResponseError(text, error);
-        }
-      }
-      await sleep(clock, ROUND_MS);
+    const limits = { timeoutMs: REQUEST_TIMEOUT_MS, unavailableMs: STARTING_MS, hedged: false, ...options };
+    await this.info();
+    try {
+      return await this.requests.request(brokerName, createRequest(code, header, body), limits);
+    } catch (error) {
       limits.signal?.throwIfAborted();
+      if (!(error instanceof RemotingConnectException)) throw error;
+      const last = error.attempts.at(-1);
+      const failure = last === undefined ? 'it has no registered replica' : `${last.address}: ${last.error}`;
+      if (error.outcome === 'unknown' && !isRepeatable(code)) {
+        const text = `${brokerName} may or may not have executed the request (${failure})`;
+        throw new RemotingConnectException(text, error);
+      }
+      const text =
+        error.cause instanceof MQBrokerException
+          ? `${brokerName}: ${error.cause.message}`
+          : `${brokerName} does not respond (${failure})`;
+      throw new NoResponseError(text, error);
     }
   }
 

@@ -65,6 +65,7 @@ export class Handover implements QueueOwnership {
       },
       requests,
       clock,
+      advisory: true,
       onLost: () => undefined,
     });
   }

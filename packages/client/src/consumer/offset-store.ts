@@ -24,7 +24,7 @@ export interface OffsetStore {
   forget(queue: MessageQueue): void;
 }
 
-export const OFFSET_LIMITS: RequestLimits = { timeoutMs: 3000, repeatable: true };
+export const OFFSET_LIMITS: RequestLimits = { timeoutMs: 3000 };
 
 /** Commits an offset. A failure is only logged, because the next commit makes up for it. */
 export async function tryCommit(

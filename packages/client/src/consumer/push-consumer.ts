@@ -261,7 +261,7 @@ export class DefaultMQPushConsumer extends EventEmitter<ConsumerEvents> implemen
     const { consumerGroup, maxReconsumeTimes } = this.#config;
     const header = encodeSendBackHeader(consumerGroup, message, maxReconsumeTimes, failure);
     const command = createRequest(RequestCode.CONSUMER_SEND_MSG_BACK, header);
-    const limits = { timeoutMs: SEND_BACK_TIMEOUT_MS, repeatable: false };
+    const limits = { timeoutMs: SEND_BACK_TIMEOUT_MS };
     const response = requireSuccess(await this.#member.requests.request(message.brokerName, command, limits));
     const isExhausted = maxReconsumeTimes >= 0 && message.reconsumeTimes >= maxReconsumeTimes;
     // RocketMQ brokers do not report that their own limit was reached.

@@ -8,7 +8,7 @@ import {
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { requireSuccess, type BrokerRequests } from '../network/broker-requests.ts';
+import { requireSuccess, type BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';
 import { queueKey } from '../network/message-queue.ts';
 import type { PushConsumerConfig } from './consumer-options.ts';
 
@@ -19,6 +19,8 @@ export interface QueueLocksPorts {
   >;
   readonly requests: Pick<BrokerRequests, 'request'>;
   readonly clock: Pick<Clock, 'monotonic'>;
+  /** Others wait only briefly for such locks, so an unlock is not repeated. Default: false. */
+  readonly advisory?: boolean;
   /** A lock has expired, or another member has the queue. */
   readonly onLost: (queue: MessageQueue) => void;
 }
@@ -29,7 +31,10 @@ interface Lock {
   validUntil: number;
 }
 
-const LOCK_TIMEOUT_MS = 1000;
+/** A slave of RocketMQ would grant a second copy of a request for a lock, without asking its master. */
+const ONCE: RequestLimits = { timeoutMs: 1000, repeatable: false };
+/** Long enough for an election. A shutdown does not wait for a broker group that is down. */
+const THROUGH_ELECTION: RequestLimits = { timeoutMs: 1000, hedged: false, reachableMs: 5000 };
 
 /**
  * This member's locks on queues. The broker reassigns a lock long after this member has stopped relying
@@ -38,6 +43,8 @@ const LOCK_TIMEOUT_MS = 1000;
 export class QueueLocks {
   readonly #ports: QueueLocksPorts;
   readonly #locks: Map<string, Lock> = new Map();
+  /** The unlocks that are under way, by queue. */
+  readonly #unlocking: Map<string, Promise<unknown>> = new Map();
   #renewAt = 0;
   #renewing: Promise<void> | null = null;
 
@@ -56,6 +63,8 @@ export class QueueLocks {
 
   /** False while another member has the queue. Rejects if no broker responds. */
   async lock(queue: MessageQueue): Promise<boolean> {
+    // A repeated unlock would release the new lock.
+    while (this.#unlocking.has(queueKey(queue))) await this.#unlocking.get(queueKey(queue));
     const sentAt = this.#ports.clock.monotonic();
     const locked = await this.#request([queue]);
     if (!locked.has(queueKey(queue))) return false;
@@ -77,27 +86,37 @@ export class QueueLocks {
   /** Releases the queues for other members. Never rejects: the locks expire anyway. */
   async unlock(queues: readonly MessageQueue[]): Promise<void> {
     for (const queue of queues) this.#locks.delete(queueKey(queue));
-    // A renewal that arrives after this request would lock them again.
-    await this.#renewing;
     await Promise.all(
       [...byBroker(queues)].map(async ([brokerName, some]) => {
-        try {
-          await this.#ask(brokerName, RequestCode.UNLOCK_BATCH_MQ, some);
-        } catch (error) {
-          this.#ports.config.logger.warn({ brokerName, error: String(error) }, 'queues were not unlocked');
-        }
+        const keys = some.map(queueKey);
+        const earlier = keys.flatMap((key) => this.#unlocking.get(key) ?? []);
+        const unlocking = Promise.all([this.#release(brokerName, some), ...earlier]);
+        for (const key of keys) this.#unlocking.set(key, unlocking);
+        await unlocking;
+        for (const key of keys) if (this.#unlocking.get(key) === unlocking) this.#unlocking.delete(key);
       }),
     );
   }
 
   /** Releases the lock of another client, if it has one. Rejects if no broker responds. */
   async unlockFor(clientId: string, queue: MessageQueue): Promise<void> {
-    await this.#ask(queue.brokerName, RequestCode.UNLOCK_BATCH_MQ, [queue], clientId);
+    await this.#ask(queue.brokerName, RequestCode.UNLOCK_BATCH_MQ, [queue], ONCE, clientId);
   }
 
   /** The queues that this member has locked. */
   queues(): MessageQueue[] {
     return [...this.#locks.values()].map(({ queue }) => queue);
+  }
+
+  async #release(brokerName: string, queues: readonly MessageQueue[]): Promise<void> {
+    const { advisory = false, config } = this.#ports;
+    // A renewal that arrives after this request would lock them again.
+    await this.#renewing;
+    try {
+      await this.#ask(brokerName, RequestCode.UNLOCK_BATCH_MQ, queues, advisory ? ONCE : THROUGH_ELECTION);
+    } catch (error) {
+      config.logger.warn({ brokerName, error: String(error) }, 'queues were not unlocked');
+    }
   }
 
   /** A broker that does not respond is asked again with the next check. */
@@ -147,13 +166,12 @@ export class QueueLocks {
     brokerName: string,
     code: number,
     mqSet: readonly MessageQueue[],
+    limits: RequestLimits = ONCE,
     clientId: string = this.#ports.config.clientId,
   ): Promise<RemotingCommand> {
     const { config, requests } = this.#ports;
     const { consumerGroup } = config;
     const body = encodeLockQueues({ consumerGroup, clientId, onlyThisBroker: false, mqSet });
-    // A second copy might lock a queue after this member has released it.
-    const limits = { timeoutMs: LOCK_TIMEOUT_MS, repeatable: false };
     return requireSuccess(await requests.request(brokerName, createRequest(code, {}, body), limits));
   }
 }

@@ -258,7 +258,6 @@ export class Rebalance {
     const command = createRequest(RequestCode.GET_CONSUMER_LIST_BY_GROUP, header);
     const response = await requests.request(brokerName, command, {
       timeoutMs: MEMBERS_TIMEOUT_MS,
-      repeatable: true,
     });
     // An error means that the group has no member there, because this member's heartbeat has not arrived yet.
     return response.code === ResponseCode.SUCCESS ? decodeConsumerList(response.body) : [];

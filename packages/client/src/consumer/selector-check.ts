@@ -5,7 +5,7 @@ import type { RouteCache } from '../network/route-cache.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import type { Subscription } from './subscriptions.ts';
 
-const CHECK_LIMITS = { timeoutMs: 3000, repeatable: true };
+const CHECK_LIMITS = { timeoutMs: 3000 };
 
 /**
  * Asks a broker to check each subscription that does not use tags. Topics without a route and brokers that do not respond are

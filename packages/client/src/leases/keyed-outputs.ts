@@ -16,7 +16,7 @@ import { badMessage, type OutgoingMessage } from '../producer/outgoing-message.t
 import { noRoute } from '../producer/queue-selector.ts';
 import { readSendAnswer } from '../producer/send-answer.ts';
 import type { Lease } from './lease.ts';
-import { askPersistently } from './persistent-request.ts';
+import { PERSISTENT } from './lease-answers.ts';
 import type { SettlerPorts } from './settler.ts';
 
 export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
@@ -66,7 +66,7 @@ export async function placeKeyedOutputs(
 async function mayBeMoving(ports: SettlerPorts, brokerName: string, topic: string): Promise<boolean> {
   const request = createRequest(RequestCode.LEDGERMQ_GET_TOPIC_QUEUES, { topic });
   return staysInOneBrokerGroup(
-    requireSuccess(await askPersistently(ports, { topic, brokerName }, request)).extFields,
+    requireSuccess(await ports.core.requests.request(brokerName, request, PERSISTENT)).extFields,
   );
 }
 
@@ -102,10 +102,10 @@ async function send(ports: SettlerPorts, route: TopicRoute, output: OutgoingMess
     batch: false,
     brokerName: null,
   });
-  const response = await askPersistently(
-    ports,
-    queue,
+  const response = await ports.core.requests.request(
+    queue.brokerName,
     createRequest(RequestCode.SEND_MESSAGE_V2, header, body),
+    { ...PERSISTENT, repeatable: true },
   );
   if (readSendAnswer(response, 1).type !== 'stored') throw unexpectedAnswer(response);
 }

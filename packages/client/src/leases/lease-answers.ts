@@ -1,20 +1,14 @@
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { isUnknownOutcome } from '@ledgermq/protocol/internal';
-import { unexpectedAnswer } from '../network/broker-requests.ts';
+import { unexpectedAnswer, type RequestLimits } from '../network/broker-requests.ts';
 import { MQClientException, type MQError } from '../errors.ts';
 
-/** Whether the master is changing, so that the request may or may not have had an effect. */
-export function mustRepeat({ code, remark }: RemotingCommand): boolean {
-  return (
-    code === ResponseCode.SERVICE_NOT_AVAILABLE ||
-    (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(remark))
-  );
-}
-
-/** Whether the same request may succeed soon. */
-export function isPassing(response: RemotingCommand): boolean {
-  return response.code === ResponseCode.SYSTEM_BUSY || mustRepeat(response);
-}
+/** A settlement is repeated for this long. The broker accepts it even after the end of a lease, unless another member has the message. */
+export const PERSISTENCE_MS = 30_000;
+export const PERSISTENT: RequestLimits = {
+  timeoutMs: 5_000,
+  patienceMs: PERSISTENCE_MS,
+  busyMs: PERSISTENCE_MS,
+};
 
 /** The error for a response that is no success. */
 export function refusalOf(brokerName: string, response: RemotingCommand): MQError {

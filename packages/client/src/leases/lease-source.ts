@@ -21,7 +21,8 @@ import { countRetry, type CodecFinder, type MessageExt } from '../message/messag
 import { onAbort } from '../network/abort-signal.ts';
 import { RemotingConnectException } from '../errors.ts';
 import { ReplicaChoice } from '../network/replica-choice.ts';
-import { isPassing, mustRepeat, refusalOf } from './lease-answers.ts';
+import { isPassing, mustRepeat } from '../network/retry-policy.ts';
+import { refusalOf } from './lease-answers.ts';
 import { Lease } from './lease.ts';
 import { Settler, type SettlerPorts } from './settler.ts';
 
@@ -61,7 +62,7 @@ const FRESH_MS = 500;
 const WAIT_MS = 15_000;
 const TIMEOUT_MS = 30_000;
 const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
-const CHECK_LIMITS = { timeoutMs: 3_000, repeatable: true };
+const CHECK_LIMITS = { timeoutMs: 3_000 };
 const PAUSE_MS_MIN = 20;
 const PAUSE_MS_MAX = 500;
 /** Pause after a refusal that an operator has to resolve. */

@@ -11,9 +11,8 @@ import {
 import type { MessageExt } from '../message/message-ext.ts';
 import type { ClientCore } from '../network/client-core.ts';
 import { asError } from '../errors.ts';
-import { refusalOf } from './lease-answers.ts';
+import { PERSISTENT, refusalOf } from './lease-answers.ts';
 import type { LeaseConfig } from './lease-options.ts';
-import { askPersistently } from './persistent-request.ts';
 
 /** Gets the broker's result, or the error because of which there is none. */
 export type Settled = (result: SettleResult | Error, message: MessageExt) => void;
@@ -92,7 +91,7 @@ export class Settler {
     const { consumerGroup, maxReconsumeTimes } = this.#ports.config;
     const header = encodeSettleHeader({ consumerGroup, topic: this.topic, maxReconsumeTimes });
     const command = createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, encodeSettlements(entries));
-    const response = await askPersistently(this.#ports, this, command);
+    const response = await this.#ports.core.requests.request(this.brokerName, command, PERSISTENT);
     if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
     return decodeSettleResults(response.body, entries.length);
   }

@@ -28,7 +28,8 @@ import {
 } from '../producer/outgoing-message.ts';
 import { isKeyed, placeKeyedOutputs } from './keyed-outputs.ts';
 import type { Lease } from './lease.ts';
-import { askPersistently, pauseMs, PERSISTENCE_MS } from './persistent-request.ts';
+import { pauseMs } from '../network/retry-policy.ts';
+import { PERSISTENCE_MS, PERSISTENT } from './lease-answers.ts';
 import type { SettlerPorts } from './settler.ts';
 import { bytesOf } from './worker-context.ts';
 
@@ -153,7 +154,7 @@ export class StepSender {
       encodeStepHeader(header),
       encodeSteps(steps, header),
     );
-    const response = await askPersistently(this.#ports, queue, command);
+    const response = await this.#ports.core.requests.request(queue.brokerName, command, PERSISTENT);
     if (response.code === ResponseCode.SUCCESS) return decodeStepResults(response.body, batch.length);
     if (!TOO_OLD.includes(response.code)) throw unexpectedAnswer(response);
     const text = `${queue.brokerName} cannot store what handlers emit: upgrade all nodes and run \`ledgermq upgrade finalize\``;

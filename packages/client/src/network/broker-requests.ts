@@ -1,12 +1,17 @@
-import type { Clock } from '@ledgermq/platform';
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { sleep } from '@ledgermq/platform/internal';
+import { STALE_EPOCH } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
+import type { ClientPorts } from '../options/client-ports.ts';
+import { ClientEpochs } from './client-epochs.ts';
+import { isInDoubt, isRepeatable, pauseMs } from './retry-policy.ts';
 import { accessDenied, refusalIn, requireAccess } from './access-denied.ts';
 import type { BrokerConnections } from './broker-connections.ts';
 import {
   MQBrokerException,
   MQError,
   RemotingConnectException,
+  shutDownError,
   TlsException,
   type SendAttempt,
 } from '../errors.ts';
@@ -18,8 +23,16 @@ import type { RouteCache } from './route-cache.ts';
 export interface RequestLimits {
   /** Request timeout for each replica, ms. */
   readonly timeoutMs: number;
-  /** Whether the broker may safely execute the request twice. */
-  readonly repeatable: boolean;
+  /** How long to go on while the broker group has no reachable master, ms. Default 0: each replica is tried once. */
+  readonly patienceMs?: number;
+  /** The same while a replica answers SERVICE_NOT_AVAILABLE (14), if that is longer. */
+  readonly unavailableMs?: number;
+  /** The same while a replica accepts requests, whether or not it answers them, if that is longer. */
+  readonly reachableMs?: number;
+  /** How long to go on after SYSTEM_BUSY (2), ms. Default 0. */
+  readonly busyMs?: number;
+  /** Whether an attempt may follow one that was perhaps executed. Default: as the protocol's table of requests says. */
+  readonly repeatable?: boolean;
   /** Whether another replica is asked while the first is still silent. Default: if the request is repeatable. */
   readonly hedged?: boolean;
   /** Asks no other replica if the master does not respond. Default false. */
@@ -29,40 +42,104 @@ export interface RequestLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
+export interface BrokerRequestsPorts extends Pick<ClientPorts, 'clock' | 'process'> {
+  /** Asks the name servers for the addresses of a broker group. Default: by a cached route that names it. */
+  readonly refresh?: (brokerName: string) => Promise<unknown>;
+  /** Aborted when the client is shut down. */
+  readonly stopped?: AbortSignal;
+}
+
+/** A request, through all its attempts. */
+interface Call {
+  readonly brokerName: string;
+  readonly command: RemotingCommand;
+  readonly limits: RequestLimits;
+  readonly repeatable: boolean;
+  /** The number of attempts that a broker may have executed without saying so. */
+  inDoubt: number;
+}
+
 /**
- * Sends requests to a broker group by name: to the master first, to other replicas if it is unreachable or unresponsive.
+ * Sends requests to a broker group by name: to the master first, to other replicas if it is unreachable or unresponsive. The protocol's
+ * table of requests says what may be repeated.
  */
 export class BrokerRequests {
   readonly #connections: BrokerConnections;
   readonly #routes: RouteCache;
-  readonly #clock: Clock;
+  readonly #ports: BrokerRequestsPorts;
+  readonly #epochs: ClientEpochs;
   readonly #patience: Patience = new Patience();
 
-  constructor(connections: BrokerConnections, routes: RouteCache, clock: Clock) {
+  constructor(connections: BrokerConnections, routes: RouteCache, ports: BrokerRequestsPorts) {
     this.#connections = connections;
     this.#routes = routes;
-    this.#clock = clock;
+    this.#ports = ports;
+    this.#epochs = new ClientEpochs(ports.process);
   }
 
   /**
-   * Returns the first response of any replica, whatever its code. After SERVICE_NOT_AVAILABLE the next replica is tried.
+   * Repeats the request as far as its limits allow, and returns the last response, whatever its code.
    *
-   * @throws RemotingConnectException if none serves it; its outcome is `unknown` if one may have executed the request, and its
-   *   cause is the first SERVICE_NOT_AVAILABLE, if any, as an MQBrokerException.
+   * @throws RemotingConnectException if no replica serves it; its outcome is `unknown` if one may have executed the request, and its
+   *   cause is the first SERVICE_NOT_AVAILABLE of the last round, if any, as an MQBrokerException.
    *   AccessDeniedException if access control refuses it.
    */
   async request(
     brokerName: string,
     command: RemotingCommand,
-    { timeoutMs, repeatable, hedged = repeatable, masterOnly = false, onSend, signal }: RequestLimits,
+    limits: RequestLimits,
   ): Promise<RemotingCommand> {
+    const { clock, stopped, refresh = (name) => this.#routes.refreshBroker(name) } = this.#ports;
+    const { patienceMs = 0, unavailableMs = 0, reachableMs = 0, busyMs = 0, signal } = limits;
+    const call: Call = {
+      brokerName,
+      command,
+      limits,
+      repeatable: limits.repeatable ?? isRepeatable(command.code),
+      inDoubt: 0,
+    };
+    const startedAt = clock.monotonic();
+    const goesOn = (ms: number): boolean =>
+      (call.repeatable || call.inDoubt === 0) &&
+      signal?.aborted !== true &&
+      clock.monotonic() - startedAt < ms;
+    for (let pauses = 0; ; pauses += 1) {
+      const before = call.inDoubt;
+      try {
+        const response = await this.#round(call);
+        const isBusy = response.code === ResponseCode.SYSTEM_BUSY;
+        if (!goesOn(isBusy ? busyMs : isInDoubt(response) ? Math.max(patienceMs, reachableMs) : 0))
+          return requireAccess(response);
+      } catch (error) {
+        if (!(error instanceof RemotingConnectException)) throw error;
+        const isRefused = error.cause instanceof MQBrokerException;
+        const isReached = isRefused || call.inDoubt > before;
+        if (!goesOn(Math.max(patienceMs, isRefused ? unavailableMs : 0, isReached ? reachableMs : 0)))
+          throw error;
+      }
+      if (stopped?.aborted !== true) void refresh(brokerName).catch(() => null);
+      await sleep(clock, pauseMs(pauses));
+      if (stopped?.aborted === true) throw shutDownError('unknown');
+    }
+  }
+
+  /** Asks each replica at most once, and returns the first response other than SERVICE_NOT_AVAILABLE. */
+  async #round(call: Call): Promise<RemotingCommand> {
+    const { brokerName, command, repeatable } = call;
+    const { timeoutMs, hedged = repeatable, masterOnly = false, signal } = call.limits;
     const asked = new Set<string>();
     const attempts: SendAttempt[] = [];
-    let maybeExecuted = false;
     const refusals: MQError[] = [];
+    let open = 0;
+    /** The replica that was asked last, until the round ends. Attempts at others are abandoned, but their response still counts. */
+    let current: string | null = null;
+    const moveOn = (address: string | null): void => {
+      if (open > 0) this.#epochs.abandon(brokerName, command);
+      current = address;
+    };
     const candidates: Candidates<RemotingCommand> = {
       next: () => {
-        if ((maybeExecuted && !repeatable) || signal?.aborted === true) return null;
+        if ((call.inDoubt > 0 && !repeatable) || signal?.aborted === true) return null;
         const replicas = masterOnly
           ? [this.#routes.masterOf(brokerName)]
           : replicasInOrder(this.#routes, this.#connections, brokerName);
@@ -70,27 +147,22 @@ export class BrokerRequests {
       },
       ask: async (address) => {
         asked.add(address);
-        try {
-          const connection = this.#connections.peek(address) ?? (await this.#connections.get(address));
-          onSend?.();
-          const response = await connection.request(command, timeoutMs, signal);
-          if (response.code !== ResponseCode.SERVICE_NOT_AVAILABLE) return response;
-          const refusal = unexpectedAnswer(response);
-          refusals.push(refusal);
-          throw refusal;
-        } catch (error) {
-          const certainlyNot = error instanceof ConnectionError ? !error.written : error instanceof MQError;
-          maybeExecuted ||= !certainlyNot;
-          throw error;
-        }
+        moveOn(address);
+        open += 1;
+        const response = await this.#attempt(call, address, () => current === address).finally(
+          () => (open -= 1),
+        );
+        if (response.code !== ResponseCode.SERVICE_NOT_AVAILABLE) return response;
+        const refusal = unexpectedAnswer(response);
+        refusals.push(refusal);
+        throw refusal;
       },
       onSilent: (address) => this.#noteSilence(brokerName, address, timeoutMs),
       onFailure: (attempt) => attempts.push({ brokerName, ...attempt }),
     };
-    const waiting = { patience: hedged ? this.#patience : null, timeoutMs, clock: this.#clock };
-    let response: RemotingCommand;
+    const patience = hedged && repeatable ? this.#patience : null;
     try {
-      response = await firstAnswer(candidates, waiting);
+      return await firstAnswer(candidates, { patience, timeoutMs, clock: this.#ports.clock });
     } catch (cause) {
       if (cause instanceof TlsException) throw cause;
       const [refusal] = refusals;
@@ -99,19 +171,45 @@ export class BrokerRequests {
           ? `no replica of ${brokerName} responded to request ${command.code}`
           : `${brokerName} cannot serve request ${command.code}: ${refusal.message}`;
       throw new RemotingConnectException(text, {
-        outcome: maybeExecuted ? 'unknown' : 'unavailable',
+        outcome: call.inDoubt > 0 ? 'unknown' : 'unavailable',
         attempts,
         cause: refusal ?? cause,
       });
+    } finally {
+      moveOn(null);
     }
-    return requireAccess(response);
+  }
+
+  async #attempt(call: Call, address: string, isCurrent: () => boolean): Promise<RemotingCommand> {
+    const { brokerName, command, limits } = call;
+    const lose = (): void => {
+      call.inDoubt += 1;
+      if (isCurrent()) this.#epochs.abandon(brokerName, command);
+    };
+    // The epoch is taken before connecting, because the attempt may be abandoned meanwhile.
+    const epoch = this.#epochs.of(brokerName);
+    const stamped = this.#epochs.stamp(brokerName, command);
+    let response: RemotingCommand;
+    try {
+      const connection = this.#connections.peek(address) ?? (await this.#connections.get(address));
+      limits.onSend?.();
+      response = await connection.request(stamped, limits.timeoutMs, limits.signal);
+    } catch (error) {
+      if (!(error instanceof ConnectionError) || error.written) lose();
+      throw error;
+    }
+    if (isInDoubt(response)) lose();
+    // Another request has raised the epoch and overtaken this one.
+    const isOvertaken = response.extFields[STALE_EPOCH] !== undefined && epoch < this.#epochs.of(brokerName);
+    return isOvertaken && isCurrent() ? this.#attempt(call, address, isCurrent) : response;
   }
 
   /** Only the master must respond immediately; another replica may be waiting for a master. */
   #noteSilence(brokerName: string, address: string, timeoutMs: number): void {
     if (address !== this.#routes.masterOf(brokerName)) return;
     const quietMs =
-      this.#clock.monotonic() - (this.#connections.peek(address)?.lastReceivedMs ?? Number.POSITIVE_INFINITY);
+      this.#ports.clock.monotonic() -
+      (this.#connections.peek(address)?.lastReceivedMs ?? Number.POSITIVE_INFINITY);
     if (quietMs >= this.#patience.limitMs(timeoutMs)) this.#connections.noteSilence(address);
   }
 }

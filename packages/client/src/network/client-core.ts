@@ -77,7 +77,7 @@ export class ClientCore {
     config: ClientConfig,
     groups: () => ClientGroups,
     events: CoreEvents,
-    ports: Pick<ClientPorts, 'net' | 'clock'>,
+    ports: Pick<ClientPorts, 'net' | 'clock' | 'process'>,
   ) {
     this.config = config;
     this.#ports = ports;
@@ -93,7 +93,7 @@ export class ClientCore {
     );
     this.nameServers = new NameServers(config.namesrvAddresses, this.connections, ports.clock);
     this.routes = new RouteCache(this.nameServers);
-    this.requests = new BrokerRequests(this.connections, this.routes, ports.clock);
+    this.requests = new BrokerRequests(this.connections, this.routes, { ...ports, stopped: this.stopped });
     this.search = loggedSearches(config.logger, ports.clock, this.stopped);
   }
 

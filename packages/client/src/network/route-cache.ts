@@ -79,6 +79,15 @@ export class RouteCache {
     return (await this.lookUp(topic)).route;
   }
 
+  /** Updates the addresses of a broker group, if a cached route names it. */
+  async refreshBroker(name: string): Promise<void> {
+    const isThere = ({ brokerName }: MessageQueue): boolean => brokerName === name;
+    const route = [...this.#routes.values()].find(
+      (one) => one.subscribeQueues.some(isThere) || one.keyQueues.some(isThere),
+    );
+    if (route !== undefined) await this.refresh(route.topic);
+  }
+
   /** Like `refresh`, and also tells which broker groups are down. */
   lookUp(topic: string): Promise<RouteLookup> {
     return sharedCall(this.#looking, topic, () => this.#look(topic));

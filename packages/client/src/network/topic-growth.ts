@@ -45,7 +45,7 @@ export async function growTopic(
     growOnly: !mayShrink,
   });
   const command = createRequest(RequestCode.UPDATE_AND_CREATE_TOPIC, header);
-  requireSuccess(await requests.request(brokerName, command, { timeoutMs: TIMEOUT_MS, repeatable: true }));
+  requireSuccess(await requests.request(brokerName, command, { timeoutMs: TIMEOUT_MS }));
 }
 
 /** Creates a topic as a send would. On LedgerMQ brokers that needs only the permission to send. */
@@ -56,7 +56,7 @@ export async function createOnFirstUse(
   queues: number,
 ): Promise<void> {
   const command = createRequest(RequestCode.LEDGERMQ_AUTO_CREATE_TOPIC, { topic, queueNums: String(queues) });
-  const response = await requests.request(brokerName, command, { timeoutMs: TIMEOUT_MS, repeatable: true });
+  const response = await requests.request(brokerName, command, { timeoutMs: TIMEOUT_MS });
   if (response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
     await growTopic(requests, brokerName, topic, queues);
   else requireSuccess(response);

@@ -14,7 +14,7 @@ export async function recallMessage(sender: Sender, recallHandle: string): Promi
   await sender.routeOf(topic);
   const { producerGroup, sendMsgTimeout } = sender.config;
   const fields = { producerGroup, topic, recallHandle, bname: brokerName };
-  const limits = { timeoutMs: sendMsgTimeout, repeatable: true };
+  const limits = { timeoutMs: sendMsgTimeout };
   const command = createRequest(RequestCode.RECALL_MESSAGE, fields);
   requireSuccess(await sender.requests.request(brokerName, command, limits));
 }

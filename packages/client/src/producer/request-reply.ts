@@ -133,7 +133,7 @@ export class RequestReply {
     });
     const command = createRequest(RequestCode.SEND_REPLY_MESSAGE_V2, header, Buffer.from(body));
     // The requester ignores a second reply.
-    const limits = { timeoutMs: REPLY_TIMEOUT_MS, repeatable: true };
+    const limits = { timeoutMs: REPLY_TIMEOUT_MS };
     requireSuccess(await requests.request(brokerName, command, limits));
   }
 

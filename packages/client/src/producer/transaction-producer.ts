@@ -157,7 +157,7 @@ export class TransactionMQProducer extends DefaultMQProducer {
       tranStateTableOffset: queueOffset,
       fromTransactionCheck: false,
     };
-    const limits = { timeoutMs: this.#sender.config.sendMsgTimeout, repeatable: true };
+    const limits = { timeoutMs: this.#sender.config.sendMsgTimeout };
     try {
       await this.#sender.requests.request(messageQueue.brokerName, this.#endOf(half, state), limits);
     } catch (error) {

@@ -161,7 +161,7 @@ export class MessageTrace {
     });
     const body = Buffer.from(records.map(({ text }) => text).join(''));
     const command = createRequest(RequestCode.SEND_MESSAGE_V2, header, body);
-    const limits = { timeoutMs: TIMEOUT_MS, repeatable: false };
+    const limits = { timeoutMs: TIMEOUT_MS };
     requireSuccess(await this.#core.requests.request(queue.brokerName, command, limits));
   }
 }

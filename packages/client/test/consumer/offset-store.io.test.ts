@@ -5,6 +5,7 @@ import { BrokerConnections } from '../../src/network/broker-connections.ts';
 import { BrokerRequests } from '../../src/network/broker-requests.ts';
 import { NameServers } from '../../src/network/name-servers.ts';
 import { BrokerOffsetStore, MemoryOffsetStore } from '../../src/consumer/offset-store.ts';
+import { nodeClientPorts } from '../../src/options/node-ports.ts';
 import { RouteCache } from '../../src/network/route-cache.ts';
 import { onlyGroup, startFakeCluster, type FakeCluster } from '../fake-cluster.ts';
 
@@ -18,7 +19,7 @@ async function requestsTo(t: ExecutionContext, cluster: FakeCluster): Promise<Br
   t.teardown(() => connections.stop());
   const routes = new RouteCache(new NameServers([cluster.namesrvAddr], connections, nodeNet.clock));
   await routes.refresh('Orders');
-  return new BrokerRequests(connections, routes, nodeNet.clock);
+  return new BrokerRequests(connections, routes, nodeClientPorts);
 }
 
 test('an unchanged offset is not committed, whether it was read or committed before', async (t) => {

@@ -140,3 +140,16 @@ test('a queue is released after the renewal that is under way, so that it does n
   t.is(scene.sent.at(-1), 'unlock broker-a 0');
   t.deepEqual(scene.lost, []);
 });
+
+test('a lock waits for the unlock of its queue, which may be repeated, but not for that of another', async (t) => {
+  const scene = new Scene();
+  const held: (() => void)[] = (scene.held = []);
+  void scene.locks.unlock([queue(0)]);
+  await turns(2);
+  scene.held = null;
+  const again = scene.locks.lock(queue(0));
+  await scene.locks.lock(queue(1));
+  t.deepEqual(scene.sent, ['unlock broker-a 0', 'lock broker-a 1']);
+  for (const respond of held) respond();
+  t.true(await again);
+});

@@ -19,7 +19,12 @@ const RULES = {
   },
   // A promoted slave that lacks the recall delivers the message, and nothing makes up for that.
   RECALL_MESSAGE: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'topic', 'topic']], allCopies: true },
-  END_TRANSACTION: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'transaction', 'commitLogOffset']] },
+  END_TRANSACTION: {
+    place: 'proposals',
+    repeat: 'safe',
+    neverStale: true,
+    needs: [['Pub', 'transaction', 'commitLogOffset']],
+  },
   LEDGERMQ_END_TIMER: {
     place: 'proposals',
     repeat: 'never',
@@ -104,6 +109,7 @@ const RULES = {
   LEDGERMQ_ACKNOWLEDGE_AND_SEND: {
     place: 'proposals',
     repeat: 'safe',
+    neverStale: true,
     needs: [
       ['Sub', 'group', 'consumerGroup'],
       ['Sub', 'topic', 'topic'],
@@ -113,6 +119,7 @@ const RULES = {
   LEDGERMQ_SETTLE_LEASES: {
     place: 'proposals',
     repeat: 'safe',
+    neverStale: true,
     needs: [
       ['Sub', 'group', 'consumerGroup'],
       ['Sub', 'topic', 'topic'],
@@ -147,6 +154,7 @@ const RULES = {
   ACK_MESSAGE: {
     place: 'proposals',
     repeat: 'safe',
+    neverStale: true,
     needs: [
       ['Sub', 'group', 'consumerGroup'],
       ['Sub', 'topic', 'topic'],
@@ -155,6 +163,7 @@ const RULES = {
   CHANGE_MESSAGE_INVISIBLETIME: {
     place: 'proposals',
     repeat: 'safe',
+    neverStale: true,
     needs: [
       ['Sub', 'group', 'consumerGroup'],
       ['Sub', 'topic', 'topic'],
@@ -163,6 +172,7 @@ const RULES = {
   BATCH_ACK_MESSAGE: {
     place: 'proposals',
     repeat: 'safe',
+    neverStale: true,
     needs: [
       ['Sub', 'group', 'body.acks.c'],
       ['Sub', 'topic', 'body.acks.t'],
@@ -188,6 +198,7 @@ const RULES = {
   UPDATE_CONSUMER_OFFSET: {
     place: 'proposals',
     repeat: 'never',
+    clientRepeats: true,
     needs: [
       ['Sub/Update', 'group', 'consumerGroup'],
       ['Sub/Update', 'topic', 'topic'],
@@ -429,12 +440,12 @@ const RULES = {
   LEDGERMQ_LIST_SCHEDULES: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
 
   // Users and policies. A repeated change could undo a later one.
-  AUTH_CREATE_USER: { place: 'proposals', repeat: 'never', needs: 'super' },
-  AUTH_UPDATE_USER: { place: 'proposals', repeat: 'never', needs: 'super' },
-  AUTH_DELETE_USER: { place: 'proposals', repeat: 'never', needs: 'super' },
-  AUTH_CREATE_ACL: { place: 'proposals', repeat: 'never', needs: 'super' },
-  AUTH_UPDATE_ACL: { place: 'proposals', repeat: 'never', needs: 'super' },
-  AUTH_DELETE_ACL: { place: 'proposals', repeat: 'never', needs: 'super' },
+  AUTH_CREATE_USER: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
+  AUTH_UPDATE_USER: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
+  AUTH_DELETE_USER: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
+  AUTH_CREATE_ACL: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
+  AUTH_UPDATE_ACL: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
+  AUTH_DELETE_ACL: { place: 'proposals', repeat: 'never', clientRepeats: true, needs: 'super' },
   AUTH_GET_USER: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
   AUTH_LIST_USER: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },
   AUTH_GET_ACL: { place: 'current', repeat: 'safe', needs: [['Get', 'cluster']] },

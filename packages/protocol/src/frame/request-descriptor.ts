@@ -25,6 +25,10 @@ export interface RequestRules {
    * - `never`: the client gets an unknown outcome.
    */
   readonly repeat: 'safe' | 'if-recognised' | 'never';
+  /** Our client repeats it although nodes and gateways do not, because it makes no later change before this one has ended. */
+  readonly clientRepeats?: true;
+  /** It reports on one lease or transaction, so it cannot undo a later change, however late it arrives. */
+  readonly neverStale?: true;
   /** Who may send the request while access control is on. */
   readonly needs: WrittenNeeds;
   /**
@@ -47,4 +51,9 @@ export interface RequestDescriptor<Name extends string = string> extends Omit<Re
   /** As in `RequestCode`. */
   readonly name: Name;
   readonly needs: Needs;
+}
+
+/** Whether the request could undo a later one if it took effect after its client has abandoned it. */
+export function canGoStale({ place, neverStale }: RequestDescriptor): boolean {
+  return (place === 'proposals' || place === 'exclusive') && neverStale !== true;
 }

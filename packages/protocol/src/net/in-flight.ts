@@ -18,13 +18,15 @@ export interface Requester {
   onResponse(frame: Frame, decoded: RemotingCommand | null): void;
   /** A `ConnectionError`. */
   onFailure(error: Error): void;
+  /** Called at the deadline. If it returns a later monotonic time, the request waits on until then. */
+  extendedDeadline?(): number;
 }
 
 /** A request that waits for its response. */
 export interface Waiter {
   requester: Requester;
   /** Monotonic time in milliseconds. */
-  readonly deadlineMs: number;
+  deadlineMs: number;
   /** Sequence number of the request's frame in the write queue. */
   readonly sequence: number;
   /** Removes the listener on the caller's signal, if there is one. */
@@ -113,6 +115,8 @@ export class InFlight {
     const expired: Waiter[] = [];
     let earliest = Number.POSITIVE_INFINITY;
     for (const [opaque, waiter] of this.#waiters) {
+      if (waiter.deadlineMs <= nowMs)
+        waiter.deadlineMs = waiter.requester.extendedDeadline?.() ?? waiter.deadlineMs;
       if (waiter.deadlineMs <= nowMs) {
         this.#waiters.delete(opaque);
         waiter.release?.();

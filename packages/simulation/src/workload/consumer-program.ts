@@ -24,7 +24,7 @@ export abstract class ConsumerProgram implements Program {
   protected abstract subscribe(consumer: DefaultMQPushConsumer, topic: string): void;
 
   start(): Promise<void> {
-    this.#consumer = this.create();
+    this.#consumer = this.#create();
     void this.#run(this.#consumer);
     return Promise.resolve();
   }
@@ -42,7 +42,7 @@ export abstract class ConsumerProgram implements Program {
     }
   }
 
-  protected create(): DefaultMQPushConsumer {
+  #create(): DefaultMQPushConsumer {
     const { id, life, topology } = this.ports;
     const consumer = createPushConsumer(
       this.#group,

@@ -33,8 +33,6 @@ export class OrderlyClient extends ConsumerProgram {
   readonly #open: Set<OpenOperation> = new Set();
   /** Remaining number of failures, by queue. */
   readonly #stuck: Map<string, number> = new Map();
-  /** How often it has lost each queue. When it gets one back, it continues at the committed offset, as another member would. */
-  readonly #losses: Map<string, number> = new Map();
 
   constructor(ports: ClientPorts, ledger: DeliveryLedger) {
     super(ports, GROUP, {
@@ -47,12 +45,6 @@ export class OrderlyClient extends ConsumerProgram {
     this.#ledger = ledger;
     ports.onEnd(() => {
       for (const call of this.#open) call.fail('the process ended');
-    });
-  }
-
-  protected override create(): DefaultMQPushConsumer {
-    return super.create().on('revoked', (queues) => {
-      for (const queue of queues.map(queueName)) this.#losses.set(queue, (this.#losses.get(queue) ?? 0) + 1);
     });
   }
 
@@ -71,8 +63,7 @@ export class OrderlyClient extends ConsumerProgram {
     const offsets = messages.map(({ queueOffset }) => queueOffset);
     const [first = 0] = offsets;
     const last = offsets.at(-1) ?? first;
-    const client = `${id}-${life}.${this.#losses.get(queue) ?? 0}`;
-    const call = history.invoke('consume', { group: GROUP, queue, client, first, last });
+    const call = history.invoke('consume', { group: GROUP, queue, client: `${id}-${life}`, first, last });
     this.#open.add(call);
     const slow = random.chance(SLOW_CHANCE) && !draining();
     await sleep(clock, slow ? random.nextInt(SLOW_MS_MAX) : random.exponential(WORK_MS));

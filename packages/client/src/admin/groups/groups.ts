@@ -154,7 +154,7 @@ export class Groups {
   /** Deletes a group, its offsets and its retry topic on one broker. */
   async deleteOn(groupName: string, brokerName: string): Promise<void> {
     const header = encodeDeleteGroupHeader({ groupName, cleanOffset: true });
-    await this.#cluster.call(brokerName, RequestCode.DELETE_SUBSCRIPTIONGROUP, header, { repeatable: false });
+    await this.#cluster.call(brokerName, RequestCode.DELETE_SUBSCRIPTIONGROUP, header);
   }
 
   /** As `deleteOn`, and deletes the route of the retry topic. */

@@ -208,7 +208,7 @@ export class Offsets {
       const header = encodeResetOffsetHeader({ topic, group, timestamp, force: true, ...place });
       // A second reset would undo what the group has consumed since the first.
       const code = RequestCode.INVOKE_BROKER_TO_RESET_OFFSET;
-      const { body } = await this.#cluster.call(brokerName, code, header, { repeatable: false });
+      const { body } = await this.#cluster.call(brokerName, code, header);
       return decodeResetOffsetBody(body);
     };
     if (typeof to !== 'object' && reset.queueId === undefined) {

@@ -1,4 +1,3 @@
-import { sleep } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
@@ -7,7 +6,8 @@ import {
 } from '@ledgermq/protocol/internal';
 import { encodeSettleHeader, encodeSettlements } from '@ledgermq/protocol/internal';
 import type { ReceivedMessage, ReceiveHeader, Settlement, SettleResult } from '@ledgermq/protocol/internal';
-import { mustRepeat, refusalOf } from '../../leases/lease-answers.ts';
+import { mustRepeat } from '../../network/retry-policy.ts';
+import { refusalOf } from '../../leases/lease-answers.ts';
 import { ELECTION_MS, type Cluster, type RequestOptions } from '../cluster.ts';
 import { NoResponseError, refusalBy } from '../errors.ts';
 
@@ -31,7 +31,6 @@ export interface Wanted {
 
 /** Long enough for an election. */
 const PATIENCE_MS = 5_000;
-const PAUSE_MS = 50;
 
 /**
  * Takes the messages that are there now. A copy of the request that is still on its way, as in a paused gateway, could take messages
@@ -93,16 +92,11 @@ async function ask(
   header: Record<string, string>,
   options: RequestOptions = {},
 ): ReturnType<Cluster['askBroker']> {
-  const { clock } = cluster.ports;
-  for (const deadline = clock.monotonic() + PATIENCE_MS; ; await sleep(clock, PAUSE_MS)) {
-    const patienceMs = deadline - clock.monotonic();
-    const response = await cluster.askBroker(brokerName, code, header, {
-      ...options,
-      hedged: true,
-      patienceMs,
-    });
-    if (response.code === ResponseCode.SUCCESS) return response;
-    if (!mustRepeat(response)) throw refusalOf(brokerName, response);
-    if (clock.monotonic() >= deadline) throw refusalBy(brokerName, response);
-  }
+  const response = await cluster.askBroker(brokerName, code, header, {
+    ...options,
+    hedged: true,
+    patienceMs: PATIENCE_MS,
+  });
+  if (response.code === ResponseCode.SUCCESS) return response;
+  throw (mustRepeat(response) ? refusalBy : refusalOf)(brokerName, response);
 }

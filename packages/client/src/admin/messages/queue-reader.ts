@@ -1,4 +1,3 @@
-import { sleep } from '@ledgermq/platform/internal';
 import {
   decodeOffsetHeader,
   decodePullResponseHeader,
@@ -11,7 +10,6 @@ import {
   ResponseCode,
   type MessageQueue,
   type MessageRecord,
-  type RemotingCommand,
   type TopicQueueStats,
 } from '@ledgermq/protocol';
 import { TOOLS_GROUP } from '@ledgermq/protocol/internal';
@@ -50,7 +48,6 @@ export interface ReadOptions {
 
 const MESSAGES_PER_PULL = 64;
 const BYTES_PER_PULL = 262_144;
-const BUSY_PAUSE_MS = 100;
 const BUSY_MS_MAX = 10_000;
 const TIMEOUT_MS = 10_000;
 export const QUEUES_AT_ONCE = 32;
@@ -119,23 +116,14 @@ export async function pull(
     maxMsgBytes: options.bytesMax ?? BYTES_PER_PULL,
     brokerName,
   });
-  const ask = (): Promise<RemotingCommand> =>
-    cluster.askBroker(brokerName, RequestCode.PULL_MESSAGE, header, {
-      timeoutMs: TIMEOUT_MS + holdMs,
-      patienceMs,
-      masterOnly,
-      signal,
-    });
-  let answer = await ask();
-  // A broker reads only a few large messages from its disk at once.
-  for (
-    let leftMs = Math.min(patienceMs, BUSY_MS_MAX);
-    answer.code === ResponseCode.SYSTEM_BUSY && leftMs > 0;
-    leftMs -= BUSY_PAUSE_MS
-  ) {
-    await sleep(cluster.ports.clock, BUSY_PAUSE_MS);
-    answer = await ask();
-  }
+  const answer = await cluster.askBroker(brokerName, RequestCode.PULL_MESSAGE, header, {
+    timeoutMs: TIMEOUT_MS + holdMs,
+    patienceMs,
+    // A broker reads only a few large messages from its disk at once.
+    busyMs: Math.min(patienceMs, BUSY_MS_MAX),
+    masterOnly,
+    signal,
+  });
   if (!PULL_RESULTS.has(answer.code)) throw refusalBy(brokerName, answer);
   return {
     records: answer.code === ResponseCode.SUCCESS ? readRecords(answer.body) : [],

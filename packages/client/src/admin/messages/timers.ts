@@ -49,7 +49,6 @@ export class Timers {
     const header = { offset: String(message.record.physicalOffset), action };
     await this.#cluster.call(message.brokerName, RequestCode.LEDGERMQ_END_TIMER, header, {
       patienceMs: ELECTION_MS,
-      repeatable: false,
     });
   }
 }

@@ -165,7 +165,7 @@ export class Topics {
   async deleteOn(topic: string, brokerName: string): Promise<void> {
     const header = encodeDeleteTopicHeader({ topic, clusterName: null });
     // If repeated later, the deletion could hit a new topic.
-    await this.#cluster.call(brokerName, RequestCode.DELETE_TOPIC_IN_BROKER, header, { repeatable: false });
+    await this.#cluster.call(brokerName, RequestCode.DELETE_TOPIC_IN_BROKER, header);
   }
 
   /** Removes the queues of one cluster from the name servers, or those of all brokers. */

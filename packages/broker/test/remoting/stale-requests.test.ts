@@ -1,0 +1,57 @@
+import test from 'ava';
+import { encodeSendHeaderV2 } from '@ledgermq/protocol';
+import { CLIENT_EPOCH, STALE_EPOCH } from '@ledgermq/protocol/internal';
+import { pullFields, sendHeader, withTopic } from '../server-fixture.ts';
+
+const QUEUE = { consumerGroup: 'g', topic: 'T', queueId: '0' };
+const BODY = Buffer.from('a');
+
+function afterStall(ms: number, master = 'n2') {
+  const fixture = withTopic();
+  fixture.server.start();
+  const before = fixture.clock.now();
+  fixture.clock.leap(ms);
+  fixture.lead(master);
+  const send = (bornTimestamp: number, flag = 0) =>
+    fixture.request(310, encodeSendHeaderV2(sendHeader({ bornTimestamp })), BODY, { flag });
+  const commit = () => fixture.request(15, { ...QUEUE, commitOffset: '0' });
+  const forwarded = () => fixture.master.forwarded.map(({ command }) => command.code);
+  return { fixture, before, send, commit, forwarded };
+}
+
+test('a replica that has slept forwards no change from its sockets', (t) => {
+  const { fixture, before, send, commit, forwarded } = afterStall(600_000);
+  for (const opaque of [send(before), commit(), fixture.request(215, { topic: 'T' })])
+    t.like(fixture.connection.answer(opaque), { code: 14, extFields: { leaderAddress: '127.0.0.1:10921' } });
+  t.deepEqual(forwarded(), []);
+  fixture.request(11, pullFields({ sysFlag: '5', subscription: '*' }));
+  t.is(fixture.master.forwarded[0]?.command.extFields['sysFlag'], '4', 'a pull loses only its commit');
+});
+
+test('a replica that has slept forwards new and one-way sends, reads and decisions, and after a second everything', (t) => {
+  const { fixture, before, send, commit, forwarded } = afterStall(600_000);
+  send(fixture.clock.now());
+  send(before, 2);
+  fixture.request(30, QUEUE);
+  fixture.request(37, {});
+  fixture.clock.advance(1_000);
+  commit();
+  t.deepEqual(forwarded(), [310, 310, 30, 37, 15]);
+});
+
+test('a short stall, or one that a master survives, refuses nothing', (t) => {
+  const short = afterStall(2_000);
+  short.commit();
+  t.deepEqual(short.forwarded(), [15]);
+  const { fixture, send, before } = afterStall(600_000, 'n1');
+  t.is(fixture.connection.answer(send(before))?.code, 0);
+});
+
+test('the master refuses a change from an earlier epoch of its client, and no other request', (t) => {
+  const fixture = withTopic();
+  const commit = (epoch: string) => fixture.ask(15, { ...QUEUE, commitOffset: '0', [CLIENT_EPOCH]: epoch });
+  const read = (epoch: string) => fixture.ask(30, { ...QUEUE, [CLIENT_EPOCH]: epoch }).code;
+  t.deepEqual([read('aa:2'), read('aa:1')], [0, 0]);
+  t.like(commit('aa:1'), { code: 14, extFields: { [STALE_EPOCH]: 'true' } });
+  for (const epoch of ['aa:2', 'bb:0', 'nonsense']) t.is(commit(epoch).code, 0, epoch);
+});
