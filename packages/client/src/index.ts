@@ -24,6 +24,7 @@ export type { ProducerOptions, SendOptions } from './producer/producer-options.t
 export type { MessageDetails, MessageInit, ValueInit } from './producer/outgoing-message.ts';
 export type { MessageQueueSelector } from './producer/queue-selector.ts';
 export type { SendResult } from './producer/send-operation.ts';
+export type { SendListError } from './producer/list-results.ts';
 export type { ReplyInit } from './producer/request-reply.ts';
 export type { SendStatus } from './producer/send-answer.ts';
 export { TransactionMQProducer } from './producer/transaction-producer.ts';

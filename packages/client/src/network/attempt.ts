@@ -14,6 +14,8 @@ export interface AttemptOwner {
   failed(attempt: Attempt, error: Error): void;
   /** The replica does not respond. The attempt stays open, and another may be made in parallel. */
   silent(): void;
+  /** The monotonic time until which the attempt waits for its response, as of now. */
+  deadlineOf(attempt: Attempt): number;
 }
 
 export interface AttemptPorts {
@@ -61,6 +63,10 @@ export class Attempt implements Requester, OpenAttempt {
   onFailure(error: Error): void {
     this.#ports.openAttempts.delete(this);
     this.#owner.failed(this, error);
+  }
+
+  extendedDeadline(): number {
+    return this.#owner.deadlineOf(this);
   }
 
   onSilence(): void {

@@ -1,9 +1,10 @@
 import type { Clock } from '@ledgermq/platform';
-import { atDeadline, sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform/internal';
 import { abortedBeforeSend, onAbort } from './abort-signal.ts';
 import { AccessDeniedException } from './access-denied.ts';
 import type { Logger } from '../options/config.ts';
 import { asError, MQClientException, RemotingTimeoutException, shutDownError } from '../errors.ts';
+import { atMovingDeadline } from './deadline.ts';
 
 export interface SearchPorts {
   readonly clock: Clock;
@@ -43,8 +44,8 @@ export class Search<T> {
     return this.#waiters.size === 0;
   }
 
-  /** Rejects with the last failure at the deadline, which is monotonic time. */
-  find(deadline: number, signal: AbortSignal | null = null): Promise<T> {
+  /** Rejects with the last failure at the deadline, which is monotonic time and may move. */
+  find(deadline: number | (() => number), signal: AbortSignal | null = null): Promise<T> {
     const { clock, stopped } = this.#ports;
     return new Promise((resolve, reject) => {
       const waiter: Waiter<T> = {
@@ -58,7 +59,9 @@ export class Search<T> {
         },
       };
       const endings = [
-        atDeadline(clock, deadline, () => waiter.failed(this.#failure ?? noAnswer())),
+        atMovingDeadline(clock, typeof deadline === 'number' ? () => deadline : deadline, () =>
+          waiter.failed(this.#failure ?? noAnswer()),
+        ),
         onAbort(stopped, () => waiter.failed(shutDownError())),
       ];
       if (signal !== null) endings.push(onAbort(signal, () => waiter.failed(abortedBeforeSend(signal))));

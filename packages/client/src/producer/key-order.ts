@@ -142,7 +142,10 @@ export class Place {
     this.send = send;
     this.#line.advance();
     if (!this.#line.waits(this)) return;
-    const latestStart = (): number => this.deadlineOf(send) - neededMs;
+    const latestStart = (): number => {
+      const deadline = this.deadlineOf(send);
+      return (send.extend?.(deadline, this.#clock.monotonic()) ?? deadline) - neededMs;
+    };
     this.#stopTimer = atMovingDeadline(this.#clock, latestStart, () => {
       const text = 'earlier sends with the same shardingKey are still pending';
       send.reject(new RemotingTooMuchRequestException(text, { outcome: 'unavailable' }));

@@ -2,7 +2,7 @@ import type { MQError } from '../errors.ts';
 import type { FlightLimit } from './flight-limit.ts';
 import type { Place } from './key-order.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
-import type { PendingSend, SendResult } from './send-operation.ts';
+import type { DeadlineExtension, PendingSend, SendResult } from './send-operation.ts';
 
 /** A send whose caller waits for a promise. Releases its slot and its place, if any, when it is completed. */
 export class OpenSend implements PendingSend {
@@ -10,6 +10,7 @@ export class OpenSend implements PendingSend {
   readonly queueFixed: boolean;
   /** Moves while the send waits behind others of its key. */
   deadline: number;
+  extend: DeadlineExtension | undefined = undefined;
   readonly #resolve: (result: SendResult) => void;
   readonly #reject: (error: MQError) => void;
   readonly #place: Place | null;

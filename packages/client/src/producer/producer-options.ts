@@ -13,12 +13,12 @@ import type { BatchLimits } from './turn-batcher.ts';
 
 /** Options of all producers. */
 export interface ProducerOptions extends ClientOptions {
-  /** Timeout of one attempt, ms, plus a second for each whole MiB that has to be transmitted. Default 3000. */
+  /** An attempt ends when its broker has been silent for this time, ms, plus a second for each whole MiB that has to be transmitted. Default 3000. */
   readonly sendMsgTimeout?: number | undefined;
   /**
    * Timeout of a send over all its attempts, ms, including the time to find the cluster and the topic. It should outlast an
    * election. `Infinity`: until the producer is shut down. For a send that waits behind those of a `shardingKey`, it starts again
-   * whenever one of them is stored. Default 10000.
+   * whenever one of them is stored. Of each time that the event loop is blocked, only 250 ms count. Default 10000.
    */
   readonly retryDeadline?: number | undefined;
   /** Maximum number of pending sends; further ones wait. Default 4096. */
@@ -49,7 +49,7 @@ export interface ProducerOptions extends ClientOptions {
 
 /** Options of a single send. */
 export interface SendOptions {
-  /** Timeout of this send over all its attempts, ms. Default: `retryDeadline`. */
+  /** Timeout of this send over all its attempts, ms. It also runs while the event loop is blocked. Default: `retryDeadline`. */
   readonly timeout?: number | undefined;
   /**
    * Stops waiting for the response. The message may still be stored: then the error has the outcome `unknown`. Default: none.

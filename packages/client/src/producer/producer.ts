@@ -7,6 +7,7 @@ import type { ProducerOptions, SendOptions } from './producer-options.ts';
 import { recallMessage } from './recall.ts';
 import { RequestReply, type ReplyInit } from './request-reply.ts';
 import type { SendResult } from './send-operation.ts';
+import { listResults } from './list-results.ts';
 import { Sender } from './sender.ts';
 import { argumentFault, encodeValue, messageOf } from './typed-message.ts';
 
@@ -64,11 +65,11 @@ export class DefaultMQProducer implements AsyncDisposable {
     if ('codec' in first) {
       const messages = second as ValueInit<T> | readonly ValueInit<T>[];
       if (!isList(messages)) return this.#sendValue(first, messages, third);
-      return Promise.all(messages.map((one) => this.#sendValue(first, one, third)));
+      return listResults(messages.map((one) => this.#sendValue(first, one, third)));
     }
     const options = (second ?? {}) as SendOptions;
     if (!isList(first)) return this.#sender.send(first, options);
-    return Promise.all(first.map((one) => this.#sender.send(one, options)));
+    return listResults(first.map((one) => this.#sender.send(one, options)));
   }
 
   /** Resolves when the message was passed to the connection. Whether it is stored is unknown. */

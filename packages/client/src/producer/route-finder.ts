@@ -40,7 +40,7 @@ export class RouteFinder {
    */
   async find(
     topic: string,
-    deadline: number,
+    deadline: number | (() => number),
     signal: AbortSignal | null,
     keyed = false,
     mayCreate = true,

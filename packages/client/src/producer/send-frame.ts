@@ -1,5 +1,6 @@
 import {
   SystemTopic,
+  CommandFlag,
   encodeBatch,
   flatText,
   FRAME_PREFIX_BYTES,
@@ -22,6 +23,8 @@ export interface SendAddress {
   readonly opaque: number;
   /** No response is expected. */
   readonly oneway: boolean;
+  /** The master stores the messages only if it would recognise another copy of them. Default: false. */
+  readonly repeated?: boolean;
 }
 
 const ONEWAY_FLAG = 2;
@@ -111,11 +114,12 @@ function encodeMany(to: SendAddress, messages: readonly OutgoingMessage[]): Buff
 
 const TAIL_START = '},"flag":0,"language":"JAVA","opaque":';
 const ONEWAY_TAIL_START = flatText(`},"flag":${ONEWAY_FLAG},"language":"JAVA","opaque":`);
+const REPEATED_TAIL_START = `},"flag":${CommandFlag.repeated},"language":"JAVA","opaque":`;
 const TAIL_END = flatText(`,"serializeTypeCurrentRPC":"JSON","version":${PROTOCOL_VERSION}}`);
 
 /** The header after the last ext field. */
-function tailOf({ oneway, opaque }: SendAddress): string {
-  return `${oneway ? ONEWAY_TAIL_START : TAIL_START}${opaque}${TAIL_END}`;
+function tailOf({ oneway, repeated = false, opaque }: SendAddress): string {
+  return `${oneway ? ONEWAY_TAIL_START : repeated ? REPEATED_TAIL_START : TAIL_START}${opaque}${TAIL_END}`;
 }
 
 interface HeaderStart {

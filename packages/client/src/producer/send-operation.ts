@@ -16,6 +16,7 @@ import type { BrokerConnections } from '../network/broker-connections.ts';
 import { isKnownAsNewer, isRocketMQ4, notInRocketMQ4 } from '../network/broker-version.ts';
 import type { MQError, SendAttempt, SendOutcome } from '../errors.ts';
 import { asError } from '../errors.ts';
+import type { LoopStalls } from './loop-stalls.ts';
 import { arePlacedByKey, framesFor, layoutWithout } from './moved-keys.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
@@ -51,12 +52,17 @@ export interface SendResult {
   readonly duplicate?: boolean;
 }
 
+/** Adds to a deadline the time for which the event loop was blocked while it ran. */
+export type DeadlineExtension = (deadline: number, now: number) => number;
+
 /** A pending message, and the callbacks for its result. */
 export interface PendingSend {
   readonly message: OutgoingMessage;
   readonly queueFixed: boolean;
   /** Monotonic time by which a response must have arrived. */
   readonly deadline: number;
+  /** Absent if the caller has set its own `timeout`, which holds in real time. */
+  readonly extend?: DeadlineExtension | undefined;
   resolve(result: SendResult): void;
   reject(error: MQError): void;
 }
@@ -68,6 +74,7 @@ export interface SendOperationPorts extends AttemptPorts {
   readonly connections: BrokerConnections;
   readonly routes: RouteCache;
   readonly random: Random;
+  readonly stalls: Pick<LoopStalls, 'between'>;
   /** Another queue for a message that was certainly not stored on `failed`; null if there is none. */
   readonly otherQueue: (topic: string, failed: string) => MessageQueue | null;
   readonly isStopped: () => boolean;
@@ -96,12 +103,14 @@ const keepShape = shapeKeeper();
  * the messages, retries go to the same group, which deduplicates them. Only messages that were certainly not stored may go
  * to another group.
  *
- * An attempt whose replica does not respond stays open while the next one is made; the first response counts.
+ * An attempt whose replica does not respond stays open while the next one is made; the first response counts. The master
+ * stores such an early copy only if it would recognise the other one.
  */
 export class SendOperation implements AttemptOwner {
   readonly #ports: SendOperationPorts;
   readonly #sends: readonly PendingSend[];
-  readonly #deadline: number;
+  /** Without extensions; see `#deadline`. */
+  readonly #latestDeadline: number;
   #queue: MessageQueue;
   /** Pending attempts. */
   readonly #open: Attempt[] = [];
@@ -118,6 +127,10 @@ export class SendOperation implements AttemptOwner {
   #refused = false;
   #lastFailure: SendAnswer | Error | null = null;
   #settled = false;
+  /** The attempt that is being encoded is an early copy. */
+  #early = false;
+  /** A master has not accepted an early copy. */
+  #earlyRefused = false;
   #running = false;
   /** An attempt has ended, or its replica does not respond; checked by `#run`. */
   #news = false;
@@ -141,7 +154,7 @@ export class SendOperation implements AttemptOwner {
     this.#ports = ports;
     this.#queue = queue;
     this.#sends = sends;
-    this.#deadline = earliestDeadline(sends);
+    this.#latestDeadline = latestDeadline(sends);
     this.#maybeStored = maybeStored;
   }
 
@@ -151,7 +164,9 @@ export class SendOperation implements AttemptOwner {
     const { routes, connections } = this.#ports;
     const address = routes.masterOf(this.#queue.brokerName);
     const connection = address === null ? null : connections.peek(address);
-    if (address === null || connection === null || this.#doubtfulFeature(connection) !== null) {
+    if (now >= this.#latestDeadline && now >= this.#deadline) {
+      this.#fail();
+    } else if (address === null || connection === null || this.#doubtfulFeature(connection) !== null) {
       void this.#run();
     } else if (connections.isSilent(address)) {
       this.#moveElsewhere();
@@ -165,7 +180,7 @@ export class SendOperation implements AttemptOwner {
   encode(opaque: number): Buffer {
     const { producerGroup, signer } = this.#ports;
     return encodeSends(
-      { producerGroup, signer, queueId: this.#queue.queueId, opaque, oneway: false },
+      { producerGroup, signer, queueId: this.#queue.queueId, opaque, oneway: false, repeated: this.#early },
       this.#sends,
     );
   }
@@ -192,16 +207,42 @@ export class SendOperation implements AttemptOwner {
     this.#goOn();
   }
 
+  /** A replica that responds to other requests is working through its backlog, to which another attempt would only add. */
+  deadlineOf({ address, startedAt, transferMs }: Attempt): number {
+    if (this.#settled) return startedAt;
+    const { connections, stalls, clock, sendMsgTimeout } = this.#ports;
+    const heardAt = Math.max(startedAt, connections.peek(address)?.lastReceivedMs ?? startedAt);
+    const blockedMs = stalls.between(heardAt, clock.monotonic());
+    return Math.min(heardAt + blockedMs + sendMsgTimeout + transferMs, this.#deadline);
+  }
+
+  get #deadline(): number {
+    return (
+      this.#sends[0]?.extend?.(this.#latestDeadline, this.#ports.clock.monotonic()) ?? this.#latestDeadline
+    );
+  }
+
+  /** Whether the present master may still execute an attempt that is open. */
+  #isAwaited(): boolean {
+    if (this.#open.length === 0) return false;
+    const master = this.#ports.routes.masterOf(this.#queue.brokerName);
+    return this.#open.some((attempt) => master === null || attempt.master === master);
+  }
+
   #attempt(address: string, connection: Connection, now: number): void {
     const { topic, brokerName } = this.#queue;
     const master = this.#ports.routes.masterOf(brokerName);
     const transferMs = Math.floor((connection.bufferedBytes + this.#bytes()) / MIB) * TRANSFER_MS_PER_MIB;
     const place = { topic, brokerName, address, master, startedAt: now, transferMs };
     const attempt = new Attempt(this, this.#ports, place);
+    this.#early = this.#isAwaited();
     this.#open.push(attempt);
     this.#ports.openAttempts.add(attempt);
     try {
-      connection.requestFor(attempt, Math.min(now + this.#ports.sendMsgTimeout + transferMs, this.#deadline));
+      connection.requestFor(
+        attempt,
+        Math.min(now + this.#ports.sendMsgTimeout + transferMs, this.#latestDeadline),
+      );
     } catch (error) {
       attempt.onFailure(asError(error));
     }
@@ -236,7 +277,8 @@ export class SendOperation implements AttemptOwner {
       if (this.#followRoute()) return;
       const isLate = this.#busy && !this.#maybeStored && remaining < this.#attemptMs();
       if (isLate && this.#open.length === 0) break;
-      const address = this.#refused || isLate ? null : this.#nextAddress();
+      const waits = this.#refused || isLate || (this.#earlyRefused && this.#isAwaited());
+      const address = waits ? null : this.#nextAddress();
       this.#news = false;
       if (address !== null) {
         this.#markTried(address);
@@ -269,6 +311,7 @@ export class SendOperation implements AttemptOwner {
     if (connection === null || this.#settled) return;
     const feature = this.#doubtfulFeature(connection);
     if (feature !== null && !(await this.#supports(feature, address, connection))) return;
+    if (clock.monotonic() >= this.#deadline) return;
     this.#attempt(address, connection, clock.monotonic());
     await this.#newsWithin(null);
   }
@@ -425,6 +468,7 @@ export class SendOperation implements AttemptOwner {
     if (this.#follow(layoutInRemark(answer.remark))) return true;
     if (answer.type === 'not-stored') this.#leaderHint = answer.leaderAddress;
     if (answer.type === 'unknown') this.#maybeStored = true;
+    if (answer.type === 'unknown' && this.#isAwaited()) this.#earlyRefused = true;
     if (answer.type !== 'rejected') return false;
     this.#refused = true;
     if (this.#open.length > 0) return false;
@@ -529,9 +573,9 @@ export class SendOperation implements AttemptOwner {
   /** Each send waits for the result of the one before, whose retry it could otherwise overtake. Never rejects. */
   async #sendInTurn(): Promise<void> {
     for (const send of this.#sends) {
-      const { message, queueFixed, deadline } = send;
+      const { message, queueFixed, deadline, extend } = send;
       await new Promise<SendResult>((resolve, reject) => {
-        this.#sendAlone({ message, queueFixed, deadline, resolve, reject });
+        this.#sendAlone({ message, queueFixed, deadline, extend, resolve, reject });
       }).then(
         (result) => send.resolve(result),
         (error: MQError) => send.reject(error),
@@ -540,10 +584,9 @@ export class SendOperation implements AttemptOwner {
   }
 
   #sendAlone(send: PendingSend): void {
-    const operation = new SendOperation(this.#ports, this.#queue, [send], this.#maybeStored);
-    const now = this.#ports.clock.monotonic();
-    if (now < send.deadline) operation.start(now);
-    else operation.#fail();
+    new SendOperation(this.#ports, this.#queue, [send], this.#maybeStored).start(
+      this.#ports.clock.monotonic(),
+    );
   }
 
   #error(): MQError {
@@ -559,10 +602,10 @@ export class SendOperation implements AttemptOwner {
   }
 }
 
-function earliestDeadline(sends: readonly PendingSend[]): number {
-  let earliest = Number.POSITIVE_INFINITY;
-  for (const { deadline } of sends) if (deadline < earliest) earliest = deadline;
-  return earliest;
+function latestDeadline(sends: readonly PendingSend[]): number {
+  let latest = Number.NEGATIVE_INFINITY;
+  for (const { deadline } of sends) if (deadline > latest) latest = deadline;
+  return latest;
 }
 
 function hasKey({ deduplicated, hasKeyProperty }: OutgoingMessage): boolean {

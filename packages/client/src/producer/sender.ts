@@ -31,6 +31,7 @@ import { isObserved, observe, withTraceContext } from '../options/telemetry.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { FlightLimit } from './flight-limit.ts';
 import { KeyOrder, type OpenFrame, type Place } from './key-order.ts';
+import { LoopStalls } from './loop-stalls.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import { OpenSend } from './open-send.ts';
 import {
@@ -53,6 +54,7 @@ import { groupsDown, RouteFinder } from './route-finder.ts';
 import { encodeSingle, SendSigner } from './send-frame.ts';
 import {
   SendOperation,
+  type DeadlineExtension,
   type PendingSend,
   type SendOperationPorts,
   type SendResult,
@@ -83,6 +85,11 @@ export class Sender {
   readonly #routes: RouteFinder;
   readonly #flight: FlightLimit;
   readonly #keyOrder: KeyOrder;
+  readonly #stalls: LoopStalls;
+  readonly #extend: DeadlineExtension = (deadline, now) =>
+    deadline === Infinity
+      ? deadline
+      : deadline + this.#stalls.between(deadline - this.config.retryDeadline, now);
   readonly #messageNames: NameCheck;
   readonly #optionNames: NameCheck;
   readonly #openAttempts: OpenAttempts;
@@ -107,6 +114,7 @@ export class Sender {
     this.#optionNames = new NameCheck(Object.keys(SEND_OPTIONS), this.config.logger);
     this.#queues = new QueueSelector(this.config.batch?.maxMessages ?? 1, { clock, random });
     this.#flight = new FlightLimit(this.config.maxInFlight, clock, this.config.maxInFlightBytes);
+    this.#stalls = new LoopStalls(clock, () => this.#flight.size > 0 && !this.core.stopped.aborted);
     this.#keys = new UniqKeyGenerator({
       fillRandom: (target) => ports.process.fillUnique(target),
       now: () => clock.now(),
@@ -138,6 +146,7 @@ export class Sender {
       patience,
       clock,
       random,
+      stalls: this.#stalls,
       otherQueue: (topic, failed) => this.#queues.onOtherBroker(routes.peek(topic), failed),
       isStopped: () => stopped.aborted,
       keyIgnored: (brokerName) => {
@@ -228,6 +237,7 @@ export class Sender {
       if (options.timeout !== undefined) requireTimeout(options.timeout);
       const encoded = this.#encode(message, marks, options.messageQueueSelector !== undefined);
       const now = this.clock.monotonic();
+      this.#stalls.watch(now);
       const deadline = now + (options.timeout ?? this.config.retryDeadline);
       const route = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       if (signal !== undefined || route === null || !this.#flight.tryEnter(encoded.body.length)) {
@@ -251,16 +261,17 @@ export class Sender {
     this.#ensureStarted();
     const encoded = this.#encode(message, null, false);
     const { retryDeadline } = this.config;
+    this.#stalls.watch(this.clock.monotonic());
     let deadline = this.clock.monotonic() + retryDeadline;
     const bytes = encoded.body.length;
     if (!this.#flight.tryEnter(bytes)) {
-      await this.#awaitSlot(bytes, deadline, retryDeadline, undefined);
+      await this.#awaitSlot(bytes, deadline, {});
       deadline = this.#keyOrder.renewed(deadline, retryDeadline);
     }
     try {
       const route = await this.#routes.find(
         message.topic,
-        deadline,
+        () => this.#extended(deadline, {}),
         null,
         isKeyed(message),
         mayCreateTopic(encoded),
@@ -325,6 +336,7 @@ export class Sender {
     const deadline = this.clock.monotonic() + graceMs;
     await this.#finishSends(graceMs);
     this.#openAttempts.stop();
+    this.#stalls.stop();
     await this.#finishOneway(deadline);
     if (this.#trace !== null) await atMost(this.clock, NO_CONTACT_MS, this.#trace.stop());
     await this.core.stop({ producerGroup: this.config.producerGroup, consumerGroup: null });
@@ -377,6 +389,7 @@ export class Sender {
       const place = this.#placeOf(message);
       const { timeout = this.config.retryDeadline } = options;
       const send = new OpenSend(encoded, queueFixed, deadline, this.#flight, place, resolve, reject);
+      if (options.timeout === undefined) send.extend = this.#extend;
       if (place === null) this.#ship(queue, send, now);
       else place.ready(queue, send, timeout, this.#neededMs(timeout));
     });
@@ -395,16 +408,17 @@ export class Sender {
     const place = this.#placeOf(message);
     let entered = !waits;
     try {
-      if (waits) await this.#awaitSlot(bytes, firstDeadline, timeout, signal);
+      if (waits) await this.#awaitSlot(bytes, firstDeadline, options);
       entered = true;
       const deadline = waits ? this.#keyOrder.renewed(firstDeadline, timeout) : firstDeadline;
-      if (waits && deadline - this.clock.monotonic() < this.#neededMs(timeout)) throw this.#flight.refusal();
+      if (waits && this.#extended(deadline, options) - this.clock.monotonic() < this.#neededMs(timeout))
+        throw this.#flight.refusal();
       const known = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       const route =
         known ??
         (await this.#routes.find(
           message.topic,
-          deadline,
+          () => this.#extended(deadline, options),
           signal ?? null,
           isKeyed(message, options.messageQueueSelector),
           mayCreateTopic(encoded),
@@ -413,6 +427,7 @@ export class Sender {
       const queueFixed = isQueueFixed(message, options.messageQueueSelector);
       const settled = new Promise<SendResult>((resolve, reject) => {
         const send = new OpenSend(encoded, queueFixed, deadline, null, place, resolve, reject);
+        if (options.timeout === undefined) send.extend = this.#extend;
         if (place === null) this.#ship(queue, send, this.clock.monotonic());
         else place.ready(queue, send, timeout, this.#neededMs(timeout));
       });
@@ -432,13 +447,14 @@ export class Sender {
     return queue;
   }
 
-  #awaitSlot(
-    bytes: number,
-    deadline: number,
-    timeout: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    return this.#flight.enter(deadline, signal, bytes, () => this.#keyOrder.renewed(deadline, timeout));
+  #awaitSlot(bytes: number, deadline: number, options: SendOptions): Promise<void> {
+    const { signal, timeout = this.config.retryDeadline } = options;
+    const renewed = (): number => this.#extended(this.#keyOrder.renewed(deadline, timeout), options);
+    return this.#flight.enter(deadline, signal, bytes, renewed);
+  }
+
+  #extended(deadline: number, { timeout }: SendOptions): number {
+    return timeout === undefined ? this.#extend(deadline, this.clock.monotonic()) : deadline;
   }
 
   #placeOf({ topic, shardingKey }: MessageInit): Place | null {

@@ -2,6 +2,8 @@ import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import type { PendingSend } from './send-operation.ts';
 
+const DEADLINE_SPREAD_MS = 20;
+
 /** How many sends share a frame. */
 export interface BatchLimits {
   /** Maximum number of messages per frame. More than 4096 counts as 4096. Default 64. */
@@ -94,6 +96,13 @@ function canShare(first: PendingSend | undefined, next: PendingSend): boolean {
     (first.message.sysFlag === next.message.sysFlag &&
       !first.message.delayed &&
       !next.message.delayed &&
-      first.queueFixed === next.queueFixed)
+      first.queueFixed === next.queueFixed &&
+      canShareDeadline(first, next))
   );
+}
+
+/** A frame has the latest deadline of its messages, which may exceed a caller's own `timeout` only by a moment. */
+function canShareDeadline(first: PendingSend, next: PendingSend): boolean {
+  if (first.extend !== undefined || next.extend !== undefined) return first.extend === next.extend;
+  return first.deadline === next.deadline || Math.abs(first.deadline - next.deadline) <= DEADLINE_SPREAD_MS;
 }

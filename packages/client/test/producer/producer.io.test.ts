@@ -8,6 +8,7 @@ import {
 import test, { type ExecutionContext } from 'ava';
 import { inspect } from 'node:util';
 import {
+  type SendListError,
   DefaultMQProducer,
   json,
   MQBrokerException,
@@ -464,4 +465,25 @@ test('values of a typed topic are encoded', async (t) => {
   t.deepEqual(onlyGroup(cluster).storage.bodies('Orders', 0), ['{"id":1}', '{"id":2}', '{"id":3}']);
   const broken = topic('Orders', json<bigint>());
   t.is((await errorOf(producer.send(broken, { value: 1n }))).code, 'ERR_MQ_BAD_MESSAGE');
+});
+
+test('the error of a list gives the result of each message, and does not deny those that are stored', async (t) => {
+  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
+  await using producer = new DefaultMQProducer('producers', { namesrvAddr: cluster.namesrvAddr });
+  const invalid = { topic: 'no such name', body: 'b' };
+  const alone = await t.throwsAsync<SendListError>(producer.send([invalid]));
+  t.is(alone.outcome, 'rejected');
+  const list = [{ topic: 'Orders', body: 'a' }, invalid, { topic: 'Orders', body: 'c' }];
+  const error = await t.throwsAsync<SendListError>(producer.send(list), {
+    name: 'MQClientException',
+    code: alone.code,
+    message: alone.message,
+  });
+  t.is(error.outcome, 'unknown');
+  t.like(error.results, [
+    { value: { queueOffset: 0 } },
+    { reason: { outcome: 'rejected' } },
+    { value: { queueOffset: 1 } },
+  ]);
+  t.deepEqual(onlyGroup(cluster).storage.bodies('Orders', 0), ['a', 'c']);
 });

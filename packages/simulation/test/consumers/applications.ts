@@ -70,6 +70,12 @@ export class Applications {
     return this.#world.node(leader.id);
   }
 
+  /** Holds back the packets from one machine to another, until the result is called. */
+  holdPackets(from: ProgramHost, to: ProgramHost): () => void {
+    this.#world.network.block(from.id, to.id);
+    return () => this.#world.network.unblock(from.id, to.id);
+  }
+
   async pass(ms: number): Promise<void> {
     await this.#world.scheduler.run(this.now + ms);
   }
