@@ -1,5 +1,5 @@
 import { ElectionTimer } from './election-timer.ts';
-import type { AppendRequest, HeartbeatRequest, Message } from '../wire/message.ts';
+import type { AppendRequest, HeartbeatRequest, Message, SnapshotChunk } from '../wire/message.ts';
 import { promotedBetween } from './promotion.ts';
 import type { RaftMember } from './raft-member.ts';
 import type { RoleBehaviour } from './role-behaviour.ts';
@@ -48,7 +48,7 @@ export class Follower implements RoleBehaviour {
         if (this.#acceptLeader(message.from)) this.#onHeartbeat(message);
         return;
       case 'snapshot-chunk':
-        this.#acceptLeader(message.from);
+        if (this.#acceptLeader(message.from) && this.#replacesSurplus(message)) this.#raft.surplusFound(1);
         return;
       case 'timeout-now':
         this.#takeoverDue = true;
@@ -173,6 +173,20 @@ export class Follower implements RoleBehaviour {
     if (surplus === undefined) return false;
     this.#raft.surplusFound(surplus.index);
     return true;
+  }
+
+  /**
+   * Whether the snapshot of a promoted leader would replace committed entries that only this member may have. That leader no longer
+   * has the entries that would show where the logs diverge.
+   */
+  #replacesSurplus({ term: leaderTerm, snapshot }: SnapshotChunk): boolean {
+    const { id, log, configuration } = this.#raft;
+    if (log.installing || log.lastIndex === 0 || !promotedBetween(log.lastTerm, leaderTerm)) return false;
+    const { index, term, hash } = snapshot.position;
+    if (index <= log.commitIndex) return log.contradicts(index, term, hash);
+    const continuesLog = term >= log.lastTerm && !promotedBetween(log.lastTerm, term);
+    // A learner is usually just behind.
+    return configuration.isVoter(id) && !continuesLog && !log.holds(index, term, hash);
   }
 
   /** Responds now if everything that the leader asked about is durable; otherwise `persisted` responds later. */

@@ -312,6 +312,7 @@ export class Raft implements RaftMember {
       entryTerm > term ||
       from !== this.#leader ||
       this.#behaviour.role !== 'follower' ||
+      this.#surplusFrom !== null ||
       log.installing
     ) {
       return 'stale';
