@@ -23,6 +23,8 @@ interface Sighting {
   readonly address: number;
   /** Start of the log at that time. */
   readonly logStart: number;
+  /** Term of the last entry of the log at that time. */
+  readonly lastTerm: number;
 }
 
 /** What was read from one replica since its start. */
@@ -57,6 +59,8 @@ export class PromiseCheck {
   readonly #readings: WeakMap<GroupReplica, Reading> = new WeakMap();
   /** The messages in the history that counts, by log address. */
   readonly #came: Map<number, Sighting> = new Map();
+  /** Each has discarded what the logs of earlier terms have from the address `end` on. */
+  readonly #promotions: { readonly term: number; readonly end: number }[] = [];
 
   /** @param otherTopics are read too, for `idsIn` */
   constructor(promises: Promises, otherTopics: readonly string[], reporter: Reporter) {
@@ -79,7 +83,7 @@ export class PromiseCheck {
       if (queue === undefined || bounds === null) continue;
       const from = Math.max(reading.readTo.get(queue) ?? 0, bounds.minOffset);
       for (const record of recordsFrom(replica, { topic, queueId }, from, bounds.maxOffset)) {
-        const sighting = this.#sighted(record, replica.logRange().start);
+        const sighting = this.#sighted(record, replica);
         reading.readTo.set(queue, record.queueOffset + 1);
         reading.sightings.set(record.physicalOffset, sighting);
         if (counts) this.#count(record.physicalOffset, sighting);
@@ -91,7 +95,14 @@ export class PromiseCheck {
   promoted(replica: GroupReplica): void {
     const { end } = replica.logRange();
     for (const address of this.#came.keys()) if (address >= end) this.#came.delete(address);
-    for (const [address, sighting] of this.#readingOf(replica).sightings) this.#count(address, sighting);
+    for (const [address, sighting] of this.#readingOf(replica).sightings) {
+      // A replica that returned by snapshot was not opened again, so its reading includes its former history.
+      const discarded = this.#promotions.some(
+        (earlier) => sighting.lastTerm < earlier.term && address >= earlier.end,
+      );
+      if (!discarded) this.#count(address, sighting);
+    }
+    this.#promotions.push({ term: replica.status().term, end });
   }
 
   idsIn(topics: readonly string[]): string[] {
@@ -145,13 +156,14 @@ export class PromiseCheck {
     );
   }
 
-  #sighted({ topic, body, properties, physicalOffset }: MessageRecord, logStart: number): Sighting {
+  #sighted({ topic, body, properties, physicalOffset }: MessageRecord, replica: GroupReplica): Sighting {
     const sighting = {
       topic,
       id: idOfText(body) ?? '?',
       at: this.#promises.now,
       address: physicalOffset,
-      logStart,
+      logStart: replica.logRange().start,
+      lastTerm: replica.status().lastTerm,
     };
     const promised = this.#promises.get(topic, sighting.id);
     if (promised === undefined) return sighting;
