@@ -49,6 +49,8 @@ export class RaftDriver implements RaftView {
   #diskLow = false;
   #dataMissing = false;
   #surplusReported = false;
+  /** For how long the leader has been a drained member. */
+  #drainedLeaderTicks = 0;
 
   /** Loads the hard state. Throws `CONFIG_INVALID` or `STATE_INVALID`. */
   constructor(options: RaftDriverOptions) {
@@ -438,10 +440,26 @@ export class RaftDriver implements RaftView {
     this.#call(() => this.#options.onSurplus?.(surplusFrom));
   }
 
+  /**
+   * Whether to decline leadership because clients would wait until the backlog is applied. A drained leader that is still in office
+   * after an election timeout has found no better successor.
+   */
+  get #declinesForBacklog(): boolean {
+    const { config, machine } = this.#options;
+    return (
+      this.#node.commitIndex - machine.appliedIndex > config.caughtUpLagMax &&
+      this.#drainedLeaderTicks < config.electionTimeoutTicks
+    );
+  }
+
   #onTicks(ticks: number): void {
+    const { leader } = this.#node;
+    this.#drainedLeaderTicks =
+      leader !== null && this.#isDrained(leader) ? this.#drainedLeaderTicks + ticks : 0;
     const drained = this.#isDrained(this.#options.id);
-    // A drained member still obeys a leader that transfers to it, because that one has found no other.
-    this.#node.acceptsLeadership = this.#mayLead && !this.#executor.writer.diskFull && !drained;
+    // A drained or lagging member still obeys a leader that transfers to it, because that one has found no other.
+    this.#node.acceptsLeadership =
+      this.#mayLead && !this.#executor.writer.diskFull && !drained && !this.#declinesForBacklog;
     this.#node.campaignsLast = drained;
     this.#cycle.turn(this.#grace.lasts(this.#node) ? 0 : ticks);
     if (!this.#life.running) return;

@@ -73,7 +73,7 @@ export interface RaftConfig {
   readonly snapshotRetryMsMax: number;
   /** Time for which the preferred leader must be caught up before leadership returns to it. */
   readonly preferredReturnMs: number;
-  /** Number of entries by which a member may lag and still count as caught up. */
+  /** Number of entries by which a member may lag, in its log or in applying it, and still count as caught up. */
   readonly caughtUpLagMax: number;
   /** Interval at which an append is retried when the disk is full. */
   readonly diskFullRetryMs: number;

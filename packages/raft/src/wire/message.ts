@@ -129,7 +129,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly round: number;
   /** True if the sender does not vote because it has lost its state. Omitted means false. */
   readonly repairing?: boolean;
-  /** True if the sender would not accept leadership, because its disk is full or slow. Omitted means false. */
+  /** True if the sender does not want leadership, for example because its disk is full or slow. Omitted means false. */
   readonly declinesLeadership?: boolean;
 }
 
