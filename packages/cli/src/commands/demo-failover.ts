@@ -9,6 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { ErrorTally } from '../failover-demo/error-tally.ts';
 import type { LedgerSummary } from '../failover-demo/ledger.ts';
 import { Workload } from '../failover-demo/workload.ts';
 import { print, warn } from '../screen/output.ts';
@@ -62,6 +63,10 @@ export async function demoFailover(options: DemoFailoverOptions): Promise<number
       `${options.rate} messages/s, ${options.kills} kills, ${options.flush}`,
   );
   await cluster.start();
+  const errors = new ErrorTally();
+  const noteErrors = (): void => {
+    for (const line of errors.takeLines()) note(line);
+  };
   const workload = new Workload(
     {
       namesrvAddr: cluster.namesrvAddr,
@@ -70,7 +75,7 @@ export async function demoFailover(options: DemoFailoverOptions): Promise<number
       queuesPerBroker: QUEUES_PER_BROKER,
       rate: options.rate,
     },
-    note,
+    (message) => errors.add(message),
   );
   try {
     await waitHealthy(layout, RECOVER_TIMEOUT_MS);
@@ -79,8 +84,10 @@ export async function demoFailover(options: DemoFailoverOptions): Promise<number
     for (let i = 0; i < options.kills; i++) {
       await delay(SETTLE_MS);
       kills.push(await killOnce(cluster, workload, brokerNames[i % brokerNames.length] ?? '', i + 1, note));
+      noteErrors();
     }
     await workload.drain(DRAIN_TIMEOUT_MS);
+    noteErrors();
     const report = summarize(kills, workload.ledger.summary());
     if (options.json) printJson(report);
     else printReport(report);
@@ -88,6 +95,7 @@ export async function demoFailover(options: DemoFailoverOptions): Promise<number
     return isClean(report.summary) ? 0 : 1;
   } finally {
     await workload.stop();
+    noteErrors();
     await cluster.stop();
     rmSync(dataDir, { recursive: true, force: true });
   }
