@@ -44,7 +44,13 @@ export {
   encodeClientEpoch,
 } from './headers/extensions/client-epoch.ts';
 export type { BrokerRequest, BrokerRequestName } from './frame/broker-requests.ts';
-export { isExecuted, isUnknownOutcome, NOT_LEADER, unknownOutcomeRemark } from './frame/outcome.ts';
+export {
+  isExecuted,
+  isUnknownOutcome,
+  NOT_LEADER,
+  NOT_REPEATABLE,
+  unknownOutcomeRemark,
+} from './frame/outcome.ts';
 export type { MasterNeed } from './frame/request-descriptor.ts';
 export { sendResponseFields } from './headers/send/send-response-template.ts';
 export { isHostPort, joinHostPort, normalHostPort, splitHostPort } from '@ledgermq/platform/internal';

@@ -53,7 +53,7 @@ export class LeaseClients {
   }
 
   /**
-   * Releases the locks of the members that pulled, which must have left. A member asks for that only once. If a fault swallows its request,
+   * Releases the locks of the members that pulled, which must have left. A member asks for that for 5 s at most. After a longer fault,
    * the lock lasts until a minute has passed without an election, and the faults of a run leave no such minute.
    */
   async releaseLocks(consumerGroup: string, queue: MessageQueue): Promise<void> {

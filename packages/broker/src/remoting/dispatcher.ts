@@ -318,6 +318,7 @@ export class Dispatcher {
       run();
       return;
     }
+    const isStale = (): boolean => canGoStale(request) && stale.mayPrecedeStall(context.arrivedAt);
     this.#submit({
       context,
       need: request.place,
@@ -326,8 +327,9 @@ export class Dispatcher {
       bytes,
       answerMs: this.#options.forwardTimeoutMs,
       parkMs: request.refusal === 'silent-query' ? OFFSET_QUERY_HOLD_MS : undefined,
-      command: () => this.#withClient(command, context),
-      isStale: () => canGoStale(request) && stale.mayPrecedeStall(context.arrivedAt),
+      // Nobody repeats a one-way request, so it is still forwarded. Without its client, such a commit cannot move an offset back.
+      command: () => (isStale() ? command : this.#withClient(command, context)),
+      isStale: () => context.clientWaits && isStale(),
       run: () => {
         if (stale.isSuperseded(command) && canGoStale(request))
           context.respond(ResponseCode.SERVICE_NOT_AVAILABLE, SUPERSEDED);

@@ -66,7 +66,12 @@ export class SendRequest implements MasterRequest {
   /** Nobody repeats a one-way send. */
   isStale(): boolean {
     const { clientWaits, arrivedAt } = this.context;
-    return clientWaits && this.#ports.stale.mayPrecedeStall(arrivedAt, this.#header.bornTimestamp);
+    const { stale } = this.#ports;
+    return (
+      clientWaits &&
+      stale.mayPrecedeStall(arrivedAt) &&
+      stale.isOldSend(this.#header.bornTimestamp, this.repeatable)
+    );
   }
 
   run(): void {

@@ -3,6 +3,7 @@ import { untilBeat } from '@ledgermq/platform/internal';
 import type { RemotingCommand } from '@ledgermq/protocol';
 import { CLIENT_EPOCH, decodeClientEpoch } from '@ledgermq/protocol/internal';
 import { LRUCache } from 'lru-cache';
+import { RETRY_MS_MAX } from '../service/common/caller.ts';
 
 /** Clients whose epoch is remembered. Only those that have abandoned an attempt need a place. */
 const CLIENTS_MAX = 10_000;
@@ -53,16 +54,24 @@ export class StaleRequests {
    * Whether a request may have waited through a stall of this thread that was longer than its client's timeout.
    *
    * @param arrivedAt monotonic time at which it was read
-   * @param sentAt the time on the client's wall clock, if the request contains it
    */
-  mayPrecedeStall(arrivedAt: number, sentAt: number = -Infinity): boolean {
+  mayPrecedeStall(arrivedAt: number): boolean {
     if (this.#timer !== null) this.#noteRunning();
-    return arrivedAt < this.#wokeAt + BACKLOG_MS && this.#clock.now() - sentAt > ABANDONED_MS;
+    return arrivedAt < this.#wokeAt + BACKLOG_MS;
+  }
+
+  /**
+   * Whether a send is so old that it could be stored beside its retry.
+   *
+   * @param bornAt the time on the client's wall clock
+   */
+  isOldSend(bornAt: number, isDeduplicated: boolean): boolean {
+    return this.#clock.now() - bornAt > (isDeduplicated ? RETRY_MS_MAX : ABANDONED_MS);
   }
 
   #noteRunning(): void {
     const now = this.#clock.monotonic();
-    if (now - this.#ranAt > ABANDONED_MS) this.#wokeAt = now;
+    if (now - this.#ranAt > TICK_MS + ABANDONED_MS) this.#wokeAt = now;
     this.#ranAt = now;
   }
 }

@@ -28,15 +28,29 @@ test('a replica that has slept forwards no change from its sockets', (t) => {
   t.is(fixture.master.forwarded[0]?.command.extFields['sysFlag'], '4', 'a pull loses only its commit');
 });
 
-test('a replica that has slept forwards new and one-way sends, reads and decisions, and after a second everything', (t) => {
+test('a replica that has slept forwards recent and one-way sends, reads and decisions, and after a second everything', (t) => {
   const { fixture, before, send, commit, forwarded } = afterStall(600_000);
-  send(fixture.clock.now());
+  send(fixture.clock.now() - 10_000);
   send(before, 2);
   fixture.request(30, QUEUE);
   fixture.request(37, {});
   fixture.clock.advance(1_000);
   commit();
   t.deepEqual(forwarded(), [310, 310, 30, 37, 15]);
+});
+
+test('a one-way commit from the socket of a replica that has slept can only advance the offset', (t) => {
+  const master = withTopic();
+  master.heartbeat('g', ['T']);
+  for (let i = 0; i < 3; i += 1) master.ask(310, encodeSendHeaderV2(sendHeader()), Buffer.from(`${i}`));
+  const offsetAfter = (stallMs: number, commitOffset: string) => {
+    const { fixture } = afterStall(stallMs);
+    fixture.heartbeat('g', ['T']);
+    fixture.request(15, { ...QUEUE, commitOffset }, Buffer.alloc(0), { flag: 2 });
+    for (const { command } of fixture.master.forwarded) master.request(15, command.extFields);
+    return master.group.offsets.get('g', 'T', 0);
+  };
+  t.deepEqual([offsetAfter(9_000, '3'), offsetAfter(9_000, '1'), offsetAfter(0, '1')], [3, 3, 1]);
 });
 
 test('a short stall, or one that a master survives, refuses nothing', (t) => {

@@ -62,6 +62,7 @@ export class Cluster implements Disposable {
   readonly routes: RouteCache;
   readonly requests: BrokerRequests;
   readonly #connections: BrokerConnections;
+  readonly #stop: AbortController = new AbortController();
   #info: Promise<ClusterInfo> | null = null;
 
   constructor(
@@ -79,7 +80,11 @@ export class Cluster implements Disposable {
       this.forgetInfo();
       return this.info();
     };
-    this.requests = new BrokerRequests(this.#connections, this.routes, { ...ports, refresh });
+    this.requests = new BrokerRequests(this.#connections, this.routes, {
+      ...ports,
+      refresh,
+      stopped: this.#stop.signal,
+    });
   }
 
   /** The brokers and their addresses. Cached until `forgetInfo`. */
@@ -221,6 +226,7 @@ export class Cluster implements Disposable {
   }
 
   close(): void {
+    this.#stop.abort();
     this.#connections.stop();
   }
 

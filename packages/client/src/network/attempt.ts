@@ -5,11 +5,11 @@ import type { OpenAttempt, OpenAttempts } from './open-attempts.ts';
 import type { Patience } from './patience.ts';
 
 /** The target of an attempt, and its monotonic start time. */
-export type AttemptPlace = Omit<OpenAttempt, 'onSilence'>;
+export type AttemptPlace = Omit<OpenAttempt, 'onSilence'> & Pick<Attempt, 'isEarly'>;
 
 /** The content of an attempt, and its callbacks. */
 export interface AttemptOwner {
-  encode(opaque: number): Buffer;
+  encode(opaque: number, attempt: Attempt): Buffer;
   answered(attempt: Attempt, frame: Frame, decoded: RemotingCommand | null): void;
   failed(attempt: Attempt, error: Error): void;
   /** The replica does not respond. The attempt stays open, and another may be made in parallel. */
@@ -32,6 +32,8 @@ export class Attempt implements Requester, OpenAttempt {
   readonly master: string | null;
   readonly startedAt: number;
   readonly transferMs: number;
+  /** Whether the master may still execute an earlier attempt. */
+  readonly isEarly: boolean;
   readonly #owner: AttemptOwner;
   readonly #ports: AttemptPorts;
   #silent = false;
@@ -45,10 +47,11 @@ export class Attempt implements Requester, OpenAttempt {
     this.master = place.master;
     this.startedAt = place.startedAt;
     this.transferMs = place.transferMs ?? 0;
+    this.isEarly = place.isEarly;
   }
 
   encode(opaque: number): Buffer {
-    return this.#owner.encode(opaque);
+    return this.#owner.encode(opaque, this);
   }
 
   onResponse(frame: Frame, decoded: RemotingCommand | null): void {

@@ -9,7 +9,7 @@ import { accessDenied, refusalIn, requireAccess } from './access-denied.ts';
 import type { BrokerConnections } from './broker-connections.ts';
 import {
   MQBrokerException,
-  MQError,
+  type MQError,
   RemotingConnectException,
   shutDownError,
   TlsException,
@@ -48,6 +48,9 @@ export interface BrokerRequestsPorts extends Pick<ClientPorts, 'clock' | 'proces
   /** Aborted when the client is shut down. */
   readonly stopped?: AbortSignal;
 }
+
+/** A round counts as at most this many timeouts, so that a blocked event loop does not use up the patience of a request. */
+const ROUND_TIMEOUTS_MAX = 3;
 
 /** A request, through all its attempts. */
 interface Call {
@@ -98,18 +101,25 @@ export class BrokerRequests {
       repeatable: limits.repeatable ?? isRepeatable(command.code),
       inDoubt: 0,
     };
-    const startedAt = clock.monotonic();
-    const goesOn = (ms: number): boolean =>
-      (call.repeatable || call.inDoubt === 0) &&
-      signal?.aborted !== true &&
-      clock.monotonic() - startedAt < ms;
+    let startedAt = clock.monotonic();
+    let busySince: number | null = null;
+    const goesOn = (ms: number, since: number = startedAt): boolean =>
+      (call.repeatable || call.inDoubt === 0) && signal?.aborted !== true && clock.monotonic() - since < ms;
+    let roundEndedAt = startedAt;
+    const endRound = (): void => {
+      const now = clock.monotonic();
+      startedAt += Math.max(0, now - roundEndedAt - ROUND_TIMEOUTS_MAX * limits.timeoutMs);
+      roundEndedAt = now;
+    };
     for (let pauses = 0; ; pauses += 1) {
       const before = call.inDoubt;
       try {
-        const response = await this.#round(call);
-        const isBusy = response.code === ResponseCode.SYSTEM_BUSY;
-        if (!goesOn(isBusy ? busyMs : isInDoubt(response) ? Math.max(patienceMs, reachableMs) : 0))
-          return requireAccess(response);
+        const response = await this.#round(call).finally(endRound);
+        const isRepeated =
+          response.code === ResponseCode.SYSTEM_BUSY
+            ? goesOn(busyMs, (busySince ??= roundEndedAt))
+            : isInDoubt(response) && goesOn(Math.max(patienceMs, reachableMs));
+        if (!isRepeated) return requireAccess(response);
       } catch (error) {
         if (!(error instanceof RemotingConnectException)) throw error;
         const isRefused = error.cause instanceof MQBrokerException;

@@ -13,7 +13,7 @@ import type { BatchLimits } from './turn-batcher.ts';
 
 /** Options of all producers. */
 export interface ProducerOptions extends ClientOptions {
-  /** An attempt ends when its broker has been silent for this time, ms, plus a second for each whole MiB that has to be transmitted. Default 3000. */
+  /** Timeout of one attempt, ms, plus a second for each whole MiB that has to be transmitted. Default 3000. */
   readonly sendMsgTimeout?: number | undefined;
   /**
    * Timeout of a send over all its attempts, ms, including the time to find the cluster and the topic. It should outlast an

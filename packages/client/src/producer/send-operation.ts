@@ -9,7 +9,7 @@ import {
   type ScannedSendResponse,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { layoutInRemark, type KeyLayout } from '@ledgermq/protocol/internal';
+import { layoutInRemark, NOT_REPEATABLE, type KeyLayout } from '@ledgermq/protocol/internal';
 import { ConnectionError, type Connection } from '@ledgermq/protocol/net';
 import { Attempt, type AttemptOwner, type AttemptPorts } from '../network/attempt.ts';
 import type { BrokerConnections } from '../network/broker-connections.ts';
@@ -127,8 +127,6 @@ export class SendOperation implements AttemptOwner {
   #refused = false;
   #lastFailure: SendAnswer | Error | null = null;
   #settled = false;
-  /** The attempt that is being encoded is an early copy. */
-  #early = false;
   /** A master has not accepted an early copy. */
   #earlyRefused = false;
   #running = false;
@@ -177,10 +175,10 @@ export class SendOperation implements AttemptOwner {
   }
 
   /** Encoded for each attempt, because there is usually only one and its text need not be kept. */
-  encode(opaque: number): Buffer {
+  encode(opaque: number, { isEarly }: Attempt): Buffer {
     const { producerGroup, signer } = this.#ports;
     return encodeSends(
-      { producerGroup, signer, queueId: this.#queue.queueId, opaque, oneway: false, repeated: this.#early },
+      { producerGroup, signer, queueId: this.#queue.queueId, opaque, oneway: false, repeated: isEarly },
       this.#sends,
     );
   }
@@ -207,13 +205,10 @@ export class SendOperation implements AttemptOwner {
     this.#goOn();
   }
 
-  /** A replica that responds to other requests is working through its backlog, to which another attempt would only add. */
-  deadlineOf({ address, startedAt, transferMs }: Attempt): number {
-    if (this.#settled) return startedAt;
-    const { connections, stalls, clock, sendMsgTimeout } = this.#ports;
-    const heardAt = Math.max(startedAt, connections.peek(address)?.lastReceivedMs ?? startedAt);
-    const blockedMs = stalls.between(heardAt, clock.monotonic());
-    return Math.min(heardAt + blockedMs + sendMsgTimeout + transferMs, this.#deadline);
+  deadlineOf({ startedAt, transferMs }: Attempt): number {
+    const { stalls, clock, sendMsgTimeout } = this.#ports;
+    const blockedMs = stalls.between(startedAt, clock.monotonic());
+    return Math.min(startedAt + blockedMs + sendMsgTimeout + transferMs, this.#deadline);
   }
 
   get #deadline(): number {
@@ -233,9 +228,16 @@ export class SendOperation implements AttemptOwner {
     const { topic, brokerName } = this.#queue;
     const master = this.#ports.routes.masterOf(brokerName);
     const transferMs = Math.floor((connection.bufferedBytes + this.#bytes()) / MIB) * TRANSFER_MS_PER_MIB;
-    const place = { topic, brokerName, address, master, startedAt: now, transferMs };
+    const place = {
+      topic,
+      brokerName,
+      address,
+      master,
+      startedAt: now,
+      transferMs,
+      isEarly: this.#isAwaited(),
+    };
     const attempt = new Attempt(this, this.#ports, place);
-    this.#early = this.#isAwaited();
     this.#open.push(attempt);
     this.#ports.openAttempts.add(attempt);
     try {
@@ -450,7 +452,7 @@ export class SendOperation implements AttemptOwner {
   }
 
   /** True if the response settled every message. */
-  #takeAnswer(response: RemotingCommand, { address, startedAt }: Attempt): boolean {
+  #takeAnswer(response: RemotingCommand, { address, startedAt, isEarly }: Attempt): boolean {
     let answer: SendAnswer;
     try {
       answer = readSendAnswer(response, this.#sends.length);
@@ -463,12 +465,15 @@ export class SendOperation implements AttemptOwner {
       return true;
     }
     this.#note(address, startedAt, `${answer.code}: ${answer.remark}`);
+    if (isEarly && answer.remark.endsWith(NOT_REPEATABLE)) {
+      this.#earlyRefused = true;
+      return false;
+    }
     this.#lastFailure = answer;
     this.#busy = answer.code === ResponseCode.SYSTEM_BUSY;
     if (this.#follow(layoutInRemark(answer.remark))) return true;
     if (answer.type === 'not-stored') this.#leaderHint = answer.leaderAddress;
     if (answer.type === 'unknown') this.#maybeStored = true;
-    if (answer.type === 'unknown' && this.#isAwaited()) this.#earlyRefused = true;
     if (answer.type !== 'rejected') return false;
     this.#refused = true;
     if (this.#open.length > 0) return false;

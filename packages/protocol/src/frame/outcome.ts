@@ -22,3 +22,7 @@ export function isExecuted(code: number): boolean {
     code === ResponseCode.FLUSH_SLAVE_TIMEOUT
   );
 }
+
+/** Why a master has not executed a request with `CommandFlag.repeated`. Clients recognise this text, which earlier releases have too. */
+export const NOT_REPEATABLE =
+  'the response to an earlier attempt was lost, and this request cannot be repeated safely';

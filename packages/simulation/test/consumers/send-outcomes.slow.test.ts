@@ -71,23 +71,3 @@ test.serial(
     });
   },
 );
-
-test.serial('a send that is slow is not repeated while its master responds to others', (t) =>
-  Applications.run(1, async (apps) => {
-    const master = apps.master();
-    await apps.start(({ options, ports, sleep }) => {
-      const producer = createProducer(
-        'shop',
-        { ...options, sendMsgTimeout: 200, heartbeatBrokerInterval: 50 },
-        ports,
-      );
-      const start = async () => {
-        await producer.send({ topic: TOPIC, body: 'warm' });
-        master.setDiskStalled(true);
-        void sleep(700).then(() => master.setDiskStalled(false));
-        t.like(await producer.send({ topic: TOPIC, body: 'slow' }), { attempts: 1, queueOffset: 1 });
-      };
-      return { start, stop: () => producer.shutdown() };
-    });
-  }),
-);

@@ -1,5 +1,5 @@
 import { ProtocolError } from '@ledgermq/protocol';
-import { RETIRING } from '@ledgermq/protocol/internal';
+import { NOT_REPEATABLE, RETIRING } from '@ledgermq/protocol/internal';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { errorText } from '../../metrics/faults.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -68,7 +68,7 @@ export const SLAVES_MISSING: Refusal = refused('slaves-missing', 'in-sync replic
 /** The result for a repetition of a request whose first attempt could not be recognised. */
 export const NOT_REPEATED: OutcomeUnknown = Object.freeze({
   type: 'unknown',
-  reason: 'the response to an earlier attempt was lost, and this request cannot be repeated safely',
+  reason: NOT_REPEATABLE,
 });
 
 /** The ways in which an operation can fail on any replica. */
