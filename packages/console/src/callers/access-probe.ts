@@ -1,6 +1,6 @@
 import { AccessDeniedException, type Cluster } from '@ledgermq/client/internal';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
-import { AdaptiveTimeout } from './adaptive-timeout.ts';
+import { AdaptiveTimeout, CONFIRMED_SILENCE_MS } from './adaptive-timeout.ts';
 
 /** Requests without an effect, which any replica answers. The first needs a user, the second `Get` on the cluster. */
 const REQUESTS = {
@@ -16,7 +16,7 @@ export interface Verdict {
 
 /** Finds out what the cluster allows, by trying it. The console has no copy of users or policies that could be out of date. */
 export class AccessProbe {
-  readonly #timeout: AdaptiveTimeout = new AdaptiveTimeout(1_000, 150);
+  readonly #timeout: AdaptiveTimeout = new AdaptiveTimeout(CONFIRMED_SILENCE_MS, 150);
 
   /** Asks the brokers or, if none responds, a name server. Rejects if that does not respond either. */
   async ask(cluster: Cluster, what: keyof typeof REQUESTS): Promise<Verdict> {

@@ -10,6 +10,8 @@ import { TlsError } from './tls/tls-error.ts';
 
 /** A server that is reachable may have many handshakes waiting, as after a failover. Giving up early would add to them. */
 const HANDSHAKE_MS_MAX = 5_000;
+/** Time to read the socket when a timer has fired late. */
+const READ_MS = 50;
 
 /**
  * Opens a connection. Rejects with a `ConnectionError` of code `CONNECT_FAILED` (refused, unreachable, or
@@ -52,10 +54,16 @@ export function connect(
     const onAbort = (): void => {
       fail(new ConnectionError('ABORTED', `Cancelled connecting to ${address}`, false, signal?.reason));
     };
-    const failAfter = (ms: number, what: string): TimerHandle =>
-      net.clock.setTimer(ms, () => {
+    const failAfter = (ms: number, what: string): TimerHandle => {
+      const dueAt = net.clock.monotonic() + ms;
+      const giveUp = (): void =>
         fail(new ConnectionError('CONNECT_FAILED', `${address} did not ${what} within ${ms} ms`, false));
+      return net.clock.setTimer(ms, () => {
+        // After a stall of this process, the peer's answer may still be unread.
+        if (net.clock.monotonic() > dueAt + READ_MS) timer = net.clock.setTimer(READ_MS, giveUp);
+        else giveUp();
       });
+    };
     let timer = failAfter(connectTimeoutMs, 'accept');
     const cleanUp = (): void => {
       net.clock.clearTimer(timer);

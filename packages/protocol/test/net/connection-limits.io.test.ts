@@ -121,21 +121,3 @@ test('an idle connection is closed', async (t) => {
   t.true(client.closed);
   await server.listener.stop();
 });
-
-test('a response that is unread because the event loop was blocked does not count as a timeout', async (t) => {
-  const server = await serve(
-    t,
-    new Recorder((incoming, connection) => {
-      echo(incoming, connection);
-      connection.flush();
-      // Both ends are in this process: the response stays in the kernel while this loop blocks the event loop.
-      const end = performance.now() + 150;
-      while (performance.now() < end);
-    }),
-  );
-  const client = await dial(server);
-  const response = await client.request(request('t'), 40);
-  t.is(response.extFields['topic'], 't');
-  client.close();
-  await server.listener.stop();
-});

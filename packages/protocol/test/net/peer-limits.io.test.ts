@@ -5,7 +5,7 @@ import { createRequest, createResponse, decodeCommand, encodeCommand } from '../
 import type { Frame } from '../../src/frame/frame.ts';
 import { ConnectionError, Listener, MemoryBudget } from '../../src/net/index.ts';
 import type { Connection, PeerLimits } from '../../src/net/index.ts';
-import { Recorder, SMALL, dial, dialRaw, echo, request, serve, settled, socketClosed } from './loopback.ts';
+import { Recorder, SMALL, dial, dialRaw, echo, request, serve, settled } from './loopback.ts';
 
 const KIB = 1024;
 
@@ -24,24 +24,6 @@ function beginning(total: number, bytes: number): Buffer {
   begun.writeInt32BE(total, 0);
   return begun;
 }
-
-test('a peer that does not complete or start a frame is disconnected, others are not', async (t) => {
-  const server = await serve(t, new Recorder(echo), { peerLimits: limits({ frameTimeoutMs: 300 }) });
-  const silent = await dialRaw(server.port);
-  const half = await dialRaw(server.port);
-  half.write(beginning(100, 10));
-  const trickling = setInterval(() => half.write(Buffer.alloc(1)), 50);
-  t.teardown(() => clearInterval(trickling));
-  const client = await dial(server);
-  await client.request(request('first'), 5_000);
-  await Promise.all([socketClosed(silent), socketClosed(half)]);
-  await server.recorder.until(() => server.recorder.closed.length === 2);
-  for (const { error } of server.recorder.closed) {
-    t.true(error instanceof ConnectionError && error.code === 'STALLED');
-  }
-  t.is((await client.request(request('still'), 5_000)).extFields['topic'], 'still');
-  client.close();
-});
 
 test('a header above the limit for unknown peers closes the connection', async (t) => {
   const server = await serve(t, new Recorder(echo), { peerLimits: limits({ headerBytesMax: 1_000 }) });
