@@ -2,7 +2,7 @@ import type { HistoryRecorder } from '@ledgermq/checker';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChaosCluster } from '../run/chaos-cluster.ts';
 import type { Fault } from './fault.ts';
-import { leavesMajority } from './fault-kinds.ts';
+import { FAULTS, leavesMajority } from './fault-kinds.ts';
 import { faultPlanners } from './fault-planners.ts';
 import type { ScheduledFault } from './fault-schedule.ts';
 
@@ -26,6 +26,8 @@ export class FaultInjector {
   readonly #report: (line: string) => void;
   /** Id of the fault that ended last. */
   #lastEnded = 0;
+  /** Time spent on further attempts, which does not count towards the deadline. */
+  #retriedMs = 0;
 
   constructor(cluster: ChaosCluster, recorder: HistoryRecorder, report: (line: string) => void) {
     this.#cluster = cluster;
@@ -43,7 +45,7 @@ export class FaultInjector {
       if (first.during !== null) continue;
       const second = schedule.find(({ during }) => during === first.id);
       const elapsed = performance.now() - startedAt;
-      if (elapsed > deadlineMs) {
+      if (elapsed - this.#retriedMs > deadlineMs) {
         for (const late of second === undefined ? [first] : [first, second])
           this.#skip(late, 'the run took too long');
         continue;
@@ -61,6 +63,7 @@ export class FaultInjector {
     idStep: number,
   ): Promise<void> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      const startedAt = performance.now();
       if (attempt > 0) await delay(WORK_MS);
       const varied = (fault: ScheduledFault): Attempt => ({
         ...fault,
@@ -72,7 +75,8 @@ export class FaultInjector {
         ? this.#strike(varied(first))
         : this.#strikeBoth(varied(first), varied(second)));
       await this.#cluster.recordConvergence(this.#lastEnded);
-      if (effective) return;
+      if (attempt > 0) this.#retriedMs += performance.now() - startedAt;
+      if (effective || FAULTS[first.kind].once === true) return;
     }
   }
 
