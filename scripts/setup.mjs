@@ -24,7 +24,11 @@ async function run(command, args) {
   // The output of the tools goes to stderr, so that a program's own stdout stays clean.
   const options = { cwd: root, stdio: ['ignore', 2, 2] };
   const child = command === 'npm' ? runNpm(args, options, spawn) : spawn(command, args, options);
+  // A tool that outlived this process would work without the lock.
+  const passOn = (signal) => child.kill(signal);
+  process.on('SIGTERM', passOn);
   const [status] = await once(child, 'exit').catch(() => [null]);
+  process.off('SIGTERM', passOn);
   if (status !== 0) {
     console.error(`setup: "${command} ${args.join(' ')}" failed`);
     process.exit(status ?? 1);

@@ -1,7 +1,7 @@
 import { deepStrictEqual, strictEqual } from 'node:assert';
 import test from 'ava';
 import fc from 'fast-check';
-import { LeaseEnding, LeaseTable } from '../../src/machine/tables/leases/lease-table.ts';
+import { LeaseEnding, type LeaseTable } from '../../src/machine/tables/leases/lease-table.ts';
 import type { LeaseView } from '../../src/machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { ENTRY, NO_CURSORS, range, Subject } from './lease-subject.ts';

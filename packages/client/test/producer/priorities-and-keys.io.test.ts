@@ -1,3 +1,4 @@
+import { until } from '@ledgermq/harness';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { encodeSendDetails, RETIRING } from '@ledgermq/protocol/internal';
 import test from 'ava';
@@ -107,10 +108,12 @@ test('invalid priorities and keys are refused', async (t) => {
 test('a message with a key waits for its topic instead of creating one that would refuse it', async (t) => {
   const { namesrvAddr, groups } = await startFakeCluster(t, { groups: 2, topics: { TBW102: 8 } });
   await using producer = new Producer('shop', { namesrvAddr, logger: false });
-  await t.throwsAsync(producer.send(keyed('a'), { timeout: 300 }), {
-    code: 'ERR_MQ_NO_ROUTE',
-    message: /use ensureTopic/,
-  });
+  const error = await until(async () => {
+    const failure = await t.throwsAsync(producer.send(keyed('a'), { timeout: 300 }));
+    return failure.name !== 'RemotingTimeoutException' && failure;
+  }, 'the name server has responded before the deadline');
+  t.like(error, { code: 'ERR_MQ_NO_ROUTE' });
+  t.regex(error.message, /use ensureTopic/);
   t.false(groups.some(({ topics }) => topics.has('jobs')));
   await producer.send({ topic: 'jobs', body: 'x' });
   t.true(groups.some(({ topics }) => topics.has('jobs')));
