@@ -23,7 +23,7 @@ export { DefaultMQProducer, DefaultMQProducer as Producer } from './producer/pro
 export type { ProducerOptions, SendOptions } from './producer/producer-options.ts';
 export type { MessageDetails, MessageInit, ValueInit } from './producer/outgoing-message.ts';
 export type { MessageQueueSelector } from './producer/queue-selector.ts';
-export type { SendResult } from './producer/send-operation.ts';
+export type { SendResult } from './producer/pending-send.ts';
 export type { SendListError } from './producer/list-results.ts';
 export type { ReplyInit } from './producer/request-reply.ts';
 export type { SendStatus } from './producer/send-answer.ts';

@@ -2,7 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
 import { RemotingTooMuchRequestException } from '../errors.ts';
-import type { PendingSend } from './send-operation.ts';
+import type { PendingSend } from './pending-send.ts';
 
 /** Identifies a frame that is being filled. */
 export type OpenFrame = object;

@@ -1,5 +1,5 @@
 import { MQError } from '../errors.ts';
-import type { SendResult } from './send-operation.ts';
+import type { SendResult } from './pending-send.ts';
 
 /** The error of `send` for a list. It has the class, code and message of the first message that failed. */
 export interface SendListError extends MQError {

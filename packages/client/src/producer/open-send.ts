@@ -2,7 +2,7 @@ import type { MQError } from '../errors.ts';
 import type { FlightLimit } from './flight-limit.ts';
 import type { Place } from './key-order.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
-import type { DeadlineExtension, PendingSend, SendResult } from './send-operation.ts';
+import type { DeadlineExtension, PendingSend, SendResult } from './pending-send.ts';
 
 /** A send whose caller waits for a promise. Releases its slot and its place, if any, when it is completed. */
 export class OpenSend implements PendingSend {

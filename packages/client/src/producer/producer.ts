@@ -6,7 +6,7 @@ import type { MessageInit, ValueInit } from './outgoing-message.ts';
 import type { ProducerOptions, SendOptions } from './producer-options.ts';
 import { recallMessage } from './recall.ts';
 import { RequestReply, type ReplyInit } from './request-reply.ts';
-import type { SendResult } from './send-operation.ts';
+import type { SendResult } from './pending-send.ts';
 import { listResults } from './list-results.ts';
 import { Sender } from './sender.ts';
 import { argumentFault, encodeValue, messageOf } from './typed-message.ts';

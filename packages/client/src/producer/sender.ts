@@ -52,13 +52,8 @@ import {
 import { isKeyed, isQueueFixed, noRoute, QueueSelector } from './queue-selector.ts';
 import { groupsDown, RouteFinder } from './route-finder.ts';
 import { encodeSingle, SendSigner } from './send-frame.ts';
-import {
-  SendOperation,
-  type DeadlineExtension,
-  type PendingSend,
-  type SendOperationPorts,
-  type SendResult,
-} from './send-operation.ts';
+import type { DeadlineExtension, PendingSend, SendResult } from './pending-send.ts';
+import { SendOperation, type SendOperationPorts } from './send-operation.ts';
 import { TurnBatcher } from './turn-batcher.ts';
 
 /** Interval for checking whether a shutdown still has to wait. */

@@ -16,7 +16,7 @@ import type { Topic } from '../message/topic.ts';
 import type { MessageInit, ValueInit } from './outgoing-message.ts';
 import type { ProducerOptions, SendOptions } from './producer-options.ts';
 import { DefaultMQProducer, senderOf } from './producer.ts';
-import type { SendResult } from './send-operation.ts';
+import type { SendResult } from './pending-send.ts';
 import type { Sender } from './sender.ts';
 import { messageOf } from './typed-message.ts';
 

@@ -1,6 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
-import type { PendingSend } from './send-operation.ts';
+import type { PendingSend } from './pending-send.ts';
 
 const DEADLINE_SPREAD_MS = 20;
 

@@ -2,7 +2,7 @@ import type { MessageQueue } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import test from 'ava';
 import fc from 'fast-check';
-import type { PendingSend } from '../../src/producer/send-operation.ts';
+import type { PendingSend } from '../../src/producer/pending-send.ts';
 import { TurnBatcher } from '../../src/producer/turn-batcher.ts';
 import { turns } from '../signals.ts';
 

@@ -1,0 +1,42 @@
+import type { MessageQueue } from '@ledgermq/protocol';
+import type { MQError } from '../errors.ts';
+import type { OutgoingMessage } from './outgoing-message.ts';
+import type { SendStatus } from './send-answer.ts';
+
+/** Where and how a message was stored. */
+export interface SendResult {
+  /** `SEND_OK` unless a group with a fixed master could not wait for its disk or its slave. */
+  readonly sendStatus: SendStatus;
+  /** The id of the message: equal for all attempts and all consumers. */
+  readonly msgId: string;
+  /** The id assigned by the broker: its address and the physical offset. */
+  readonly offsetMsgId: string;
+  /** The queue that has the message. */
+  readonly messageQueue: MessageQueue;
+  /** Position in the queue, from 0. */
+  readonly queueOffset: number;
+  /** Number of attempts, from 1. */
+  readonly attempts: number;
+  /** The handle for `recall`, if the message has an individual delivery time. */
+  readonly recallHandle?: string;
+  /**
+   * Set for a message whose key was looked up. True if another message had the key first: this one was not stored, and `offsetMsgId`,
+   * `messageQueue` and `queueOffset` are those of the other.
+   */
+  readonly duplicate?: boolean;
+}
+
+/** Adds to a deadline the time for which the event loop was blocked while it ran. */
+export type DeadlineExtension = (deadline: number, now: number) => number;
+
+/** A pending message, and the callbacks for its result. */
+export interface PendingSend {
+  readonly message: OutgoingMessage;
+  readonly queueFixed: boolean;
+  /** Monotonic time by which a response must have arrived. */
+  readonly deadline: number;
+  /** Absent if the caller has set its own `timeout`, which holds in real time. */
+  readonly extend?: DeadlineExtension | undefined;
+  resolve(result: SendResult): void;
+  reject(error: MQError): void;
+}
