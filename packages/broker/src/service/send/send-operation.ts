@@ -341,7 +341,9 @@ export class SendOperation {
           const id = generated ? { uniqKey, generated, contentKey: contentKeyOf(item.body) } : completed;
           messages.push({ sent, spec, completed, id, key });
         }
-        if (end === items.length && end > SMALL_BATCH_MAX) caller.connection.yieldTurn?.();
+        // A one-way sender may disconnect at once, which would discard the postponed work.
+        if (end === items.length && end > SMALL_BATCH_MAX && caller.clientWaits)
+          caller.connection.yieldTurn?.();
         if (caller.connection.mustWait) {
           caller.connection.later(() => {
             settling(settle, goOn);

@@ -299,3 +299,11 @@ test('the largest batch is checked, proposed and answered in separate iterations
   fixture.clock.turn();
   t.is(fixture.connection.answer(opaque)?.extFields['msgId']?.split(',').length, 4_096);
 });
+
+test('a large one-way batch does not wait for another iteration, in which its sender may be gone', (t) => {
+  const fixture = withTopic();
+  const items = Array.from({ length: 2_000 }, () => ({ flag: 0, body: Buffer.alloc(1), properties: '' }));
+  fixture.request(320, encodeSendHeaderV2(sendHeader({ batch: true })), encodeBatch(items), { flag: 2 });
+  fixture.connection.close();
+  t.is(fixture.group.queueTable.get('T|0')?.records.length, 2_000);
+});
