@@ -8,13 +8,13 @@ const REPORT_INTERVAL_MS = 100;
 /**
  * A fault of the clock or disk of one node. Another fault may kill the process, and its counters with it, so it reports throughout.
  *
- * @param effectOf gets the first and the last report of the process that had the fault
+ * @param effectOf gets the first and the last report of the process that had the fault. Unless that was killed, the last one is from after the fault.
  */
 function order(
   cluster: ChaosCluster,
   node: string,
   orders: { readonly begin: NodeOrder; readonly end: NodeOrder },
-  effectOf: (first: NodeReport, last: NodeReport) => Effect,
+  effectOf: (first: NodeReport, last: NodeReport, wasKilled: boolean) => Effect,
 ): Fault {
   const control = cluster.control(node);
   let pid: number | null = null;
@@ -39,9 +39,11 @@ function order(
     },
     async end() {
       isOver = true;
-      if (isSameProcess()) last = (await control.order(orders.end)) ?? last;
-      if (first === null) return { effective: false, text: 'the node did not answer' };
-      return effectOf(first, last ?? first);
+      const after = isSameProcess() ? await control.order(orders.end) : null;
+      const wasKilled = after === null && !isSameProcess();
+      const latest = wasKilled ? (last ?? first) : after;
+      if (first === null || latest === null) return { effective: false, text: 'the node did not answer' };
+      return effectOf(first, latest, wasKilled);
     },
   };
 }
@@ -52,8 +54,8 @@ export const jumpClock: FaultPlanner = async (cluster, { pick }) => {
   const offsetMs = (pick % 2 === 0 ? 1 : -1) * (60_000 + (pick % HOUR_MS));
   const orders = { begin: { type: 'set-clock', offsetMs }, end: { type: 'set-clock', offsetMs: 0 } } as const;
   const plannedAt = Date.now();
-  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ now }) => {
-    const jumped = Math.abs(now - plannedAt) > Math.abs(offsetMs) / 2;
+  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ now }, last, wasKilled) => {
+    const jumped = Math.abs(now - (wasKilled ? plannedAt : last.now)) > Math.abs(offsetMs) / 2;
     return { effective: jumped, text: `clock moved by ${offsetMs} ms and back` };
   });
 };
@@ -69,9 +71,9 @@ export const slowSyncs: FaultPlanner = async (cluster, { pick }) => {
 
 export const fillDisk: FaultPlanner = async (cluster, { pick }) => {
   const orders = { begin: { type: 'fill-disk' }, end: { type: 'heal-disk' } } as const;
-  return order(cluster, pickOne(cluster.nodes, pick), orders, ({ freeBytes }) => ({
-    effective: freeBytes === 0,
-    text: `${freeBytes} bytes were free`,
+  return order(cluster, pickOne(cluster.nodes, pick), orders, (first, last, wasKilled) => ({
+    effective: first.freeBytes === 0 && (wasKilled || last.freeBytes > 0),
+    text: `${first.freeBytes} bytes free, then ${wasKilled ? 'the node was killed' : last.freeBytes}`,
   }));
 };
 
