@@ -17,6 +17,7 @@ const HOUSEKEEPING: ReadonlySet<CommandType> = new Set([
   'passGroupTime',
   'lockQueues',
   'unlockQueues',
+  'ageLocks',
   'countTransactionChecks',
   'resizeDedupWindow',
   'raiseClusterVersion',

@@ -3,7 +3,7 @@ import type { ClusterView } from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { BrokerError } from '../errors.ts';
-import { ClusterVersion } from '../machine/cluster-version.ts';
+import { Since } from '../machine/cluster-version.ts';
 import type { PeerLinks } from '../replica/peers/peer-directory.ts';
 import { removalMessage } from './admission.ts';
 import type { Change, ChangeRefusal } from './changes.ts';
@@ -203,12 +203,12 @@ export class NodeCluster {
 
   /** Why the state cannot be relied on yet; null if it can. A node of an earlier release has none, and may still return. */
   upgradeFault(): string | null {
-    const isOld = (id: string): boolean => (this.#links.versionOf(id) ?? Infinity) < ClusterVersion.V3;
+    const isOld = (id: string): boolean => (this.#links.versionOf(id) ?? Infinity) < Since.clusterState;
     const nodes = this.topology.nodes.map(({ id }) => id).filter(isOld);
     if (nodes.length > 0) return `this needs an upgrade of the nodes ${nodes.join(', ')}`;
     const groups = this.#ports.outdatedGroups();
     if (groups.length === 0) return null;
-    return `this needs cluster version ${ClusterVersion.V3} in ${groups.join(', ')}; upgrade all nodes, then run \`ledgermq upgrade finalize\``;
+    return `this needs cluster version ${Since.clusterState} in ${groups.join(', ')}; upgrade all nodes, then run \`ledgermq upgrade finalize\``;
   }
 
   /** Executes an operator's request. Resolves with null when it is on the disk of this node and on its way to the others. */

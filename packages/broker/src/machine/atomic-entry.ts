@@ -1,6 +1,6 @@
 import { recordQueueId, type TopicConfig } from '@ledgermq/protocol';
 import { BrokerError } from '../errors.ts';
-import { ClusterVersion } from './cluster-version.ts';
+import { supports } from './cluster-version.ts';
 import type { Command, CommandBatch, CommandOf } from './command.ts';
 import { partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
@@ -94,7 +94,7 @@ export function recordsRefusal(
     const destination = destinationOf(name, frame, parts);
     const origin = origins.next().value ?? step?.ends ?? step?.moves ?? NO_ORIGIN;
     const belongs = destination === changed?.topicName || stillExists(state.topics, destination, origin);
-    if (!belongs && state.clusterVersion >= ClusterVersion.V3)
+    if (!belongs && supports(state, 'incarnations'))
       return { reply: 'invalid', fate: RecordFate.TOPIC_MISSING };
     // Two records of one new queue are counted twice. That only rejects an entry slightly too early.
     if (held?.queues.get(queueId) === undefined) queuesMax += 1;

@@ -13,7 +13,7 @@ import type { RecordKey } from './entry-keys.ts';
 import { machineLimits } from './machine-limits.ts';
 import type { Arrivals } from './tables/arrivals.ts';
 import { atomicRefusal, recordsRefusal } from './atomic-entry.ts';
-import { ClusterVersion } from './cluster-version.ts';
+import { supports } from './cluster-version.ts';
 import { decodeCommandBatch, type Command, type CommandType, type Condition } from './command.ts';
 import { locateBody, partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
@@ -266,7 +266,7 @@ export class BrokerMachine extends Tables {
   }
 
   #applyCommand(command: Command, { term, address }: Entry): CommandReply {
-    const incarnation = this.clusterVersion >= ClusterVersion.V3 ? address : 0;
+    const incarnation = supports(this, 'incarnations') ? address : 0;
     // The compiler does not see that the rule and the command are of the same type.
     return this.commands[command.type].apply(command as never, this, { term, incarnation });
   }
@@ -364,7 +364,7 @@ export class BrokerMachine extends Tables {
 
   /** Null if the cluster version has no incarnations. */
   #destinationOf(topicName: string, frame: Buffer, parts: RecordParts): string | null {
-    return this.clusterVersion >= ClusterVersion.V3 ? destinationOf(topicName, frame, parts) : null;
+    return supports(this, 'incarnations') ? destinationOf(topicName, frame, parts) : null;
   }
 
   #belongsTo(destination: string | null, origin: number): boolean {
@@ -374,7 +374,7 @@ export class BrokerMachine extends Tables {
   /** Whether the current record is a dead letter with the key of its send-back. Retries wait in deduplicated topics. */
   #isSentBack(topicName: string): boolean {
     return (
-      this.clusterVersion >= ClusterVersion.V3 &&
+      supports(this, 'receipts') &&
       this.#repeated.hasContentKey(this.outcomes.count) &&
       topicName.startsWith(DLQ_TOPIC_PREFIX)
     );

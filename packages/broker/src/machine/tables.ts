@@ -1,5 +1,5 @@
 import type { ConsumeQueueStore, DedupWindow, TimerIndex } from '@ledgermq/store';
-import { ClusterVersion } from './cluster-version.ts';
+import { supports } from './cluster-version.ts';
 import { ConfigurationTable } from './tables/configuration.ts';
 import { ConsumerOffsetTable } from './tables/consumer-offsets.ts';
 import { DeduplicationKeyTable } from './tables/deduplication/key-table.ts';
@@ -35,13 +35,13 @@ export class Tables {
   readonly configuration: ConfigurationTable = new ConfigurationTable();
   readonly topics: TopicTable = new TopicTable();
   readonly groups: SubscriptionGroupTable = new SubscriptionGroupTable();
-  readonly transactions: TransactionTable = new TransactionTable(
-    () => this.configuration.clusterVersion >= ClusterVersion.V3,
+  readonly transactions: TransactionTable = new TransactionTable(() =>
+    supports(this.configuration, 'receipts'),
   );
   readonly endedTransactions: Receipts = this.transactions.receipts;
   readonly queueLocks: QueueLockTable = new QueueLockTable();
   readonly deletedLetters: DeletedLetterTable = new DeletedLetterTable();
-  readonly leases: LeaseTable = new LeaseTable(() => this.configuration.clusterVersion >= ClusterVersion.V4);
+  readonly leases: LeaseTable = new LeaseTable(() => supports(this.configuration, 'resetKeepsRetries'));
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly leaseAttempts: Receipts = this.leases.attempts;
   readonly users: UserTable = new UserTable();

@@ -4,7 +4,7 @@ import { groupsOf } from '../config/config.ts';
 import { clientsOfThread, descriptorBudget } from '../config/descriptor-budget.ts';
 import { memoryPlanOf } from '../config/memory-plan.ts';
 import { announcementOf } from '../config/node-announcement.ts';
-import { ClusterVersion } from '../machine/cluster-version.ts';
+import { supports } from '../machine/cluster-version.ts';
 import { ClientCounters } from '../metrics/client-counters.ts';
 import type { DiskFigures } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';
@@ -137,7 +137,7 @@ export class LocalGroups implements NodeGroups {
 
   outdated(): string[] {
     return this.#running
-      .filter(({ replica }) => replica.clusterVersion < ClusterVersion.V3 && replica.status().lastIndex > 0)
+      .filter(({ replica }) => !supports(replica, 'clusterState') && replica.status().lastIndex > 0)
       .map(({ replica }) => replica.brokerName);
   }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path/posix';
 import { RaftDriver, type Entry, type Placement, type RaftStatus } from '@ledgermq/raft';
 import type { ConsumeQueueStore } from '@ledgermq/store';
 import { firstCommands } from '../machine/bootstrap.ts';
-import { ClusterVersion } from '../machine/cluster-version.ts';
+import { supports } from '../machine/cluster-version.ts';
 import type { MemberAddresses } from '../machine/machine-settings.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { Faults } from '../metrics/faults.ts';
@@ -118,7 +118,7 @@ export class GroupReplica implements HostedReplica {
       clock,
       complete: (proposal, records) =>
         completeCommand(proposal, records, { machine, clock, time: this.#time }),
-      time: () => (machine.clusterVersion >= ClusterVersion.V4 ? clock.now() : null),
+      time: () => (supports(machine, 'exactRestore') ? clock.now() : null),
       propose: (kind, frame) => this.#driver.propose(kind, frame),
       startWork: () => this.#driver.flush(),
       report: (error) => this.faults.report('callback', 'a callback threw an exception', error),

@@ -23,7 +23,7 @@ export type SubscriptionGroupsPort = Pick<
 export type ConsumerOffsetsPort = Pick<Tables['offsets'], 'get' | 'startedAt' | 'wasForced' | 'beyondEnd'> &
   Pick<Tables['offsets'], 'groups' | 'groupsOf' | 'topicsOf' | 'topicCount' | 'queuesOf' | 'queueCount'>;
 
-export type StoredLocksPort = Pick<Tables['queueLocks'], 'count' | 'holderOf' | 'of' | 'all'>;
+export type StoredLocksPort = Pick<Tables['queueLocks'], 'count' | 'holderOf' | 'ageOf' | 'of' | 'all'>;
 
 export type TransactionsPort = Pick<
   Tables['transactions'],

@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { ClusterVersion } from '../machine/cluster-version.ts';
+import { supports } from '../machine/cluster-version.ts';
 import type { RemoveTimers } from '../machine/command.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { GroupClock } from './group-clock.ts';
@@ -74,7 +74,7 @@ export class TimeKeeper {
     const { clock } = this;
     const { wallOffset } = clock;
     const state = { now: clock.now(), wallAhead: clock.wallAhead() };
-    const known = wallOffset !== null && this.#ports.machine.clusterVersion >= ClusterVersion.V3;
+    const known = wallOffset !== null && supports(this.#ports.machine, 'wallOffset');
     return known ? { ...state, wallOffset } : state;
   }
 

@@ -34,6 +34,7 @@ import { NO_OTHER_GROUPS, type OtherGroups } from './keys/other-groups.ts';
 import { LeaderHistory } from './leader-history.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { QueueLockOperations } from './locks/queue-lock-operations.ts';
+import { lockAges } from './locks/lock-ages.ts';
 import { QueueLocks } from './locks/queue-locks.ts';
 import { MasterSurvey } from './master-survey.ts';
 import { OffsetAdmission } from './offsets/offset-admission.ts';
@@ -301,6 +302,7 @@ export class GroupService {
     const duties: readonly Duty[] = [
       retried.confirmations,
       windowSizing(context),
+      lockAges(context, locks),
       new TransactionChecks(context, messages, this.producerChecks),
       idleGroups,
       this.inheritance,

@@ -70,7 +70,7 @@ test('a learner of the earlier release holds the version back, and a refusal nam
   const { live } = cluster.member('n1');
   t.is(live.administration.finalizeUpgrade(), 'needs-upgrade');
   t.is(live.clusterVersion, ClusterVersion.LOWEST);
-  t.deepEqual(live.monitor.memberVersions(), { n2: 4, n3: 2 });
+  t.deepEqual(live.monitor.memberVersions(), { n2: ClusterVersion.CURRENT, n3: 2 });
   t.is(
     needsUpgrade('A lease', ClusterVersion.V3, live).remark,
     'A lease needs cluster version 3, and broker-a has version 2: upgrade or start n3, then run "ledgermq upgrade finalize"',
@@ -92,7 +92,7 @@ test('the version rises when all members have supported it for the whole settlin
   await cluster.pass(2_000);
   t.deepEqual(
     cluster.members.map((member) => member.live.clusterVersion),
-    [4, 4, 4],
+    Array(3).fill(ClusterVersion.CURRENT),
   );
 });
 

@@ -1,5 +1,5 @@
 import type { DedupWindow } from '@ledgermq/store';
-import { ClusterVersion } from '../cluster-version.ts';
+import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Commands, MachineRow, MachineRowFields } from '../table.ts';
 
@@ -13,7 +13,7 @@ export class WindowSize {
 
   readonly commands: Commands<'resizeDedupWindow'> = {
     resizeDedupWindow: {
-      since: ClusterVersion.V3,
+      since: Since.windowSizing,
       apply: ({ messages }) => {
         if (messages < 1 || messages > machineLimits.uniqKeyCountMax) return 'invalid';
         if (messages === this.#messages) return 'unchanged';

@@ -1,6 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attributesWithinLimits, normalizeAttributes } from '../attributes.ts';
-import { ClusterVersion, clusterVersionOf, formatVersionOf, requireSupported } from '../cluster-version.ts';
+import {
+  ClusterVersion,
+  Since,
+  supports,
+  clusterVersionOf,
+  formatVersionOf,
+  requireSupported,
+} from '../cluster-version.ts';
 import { MACHINE_VERSION } from '../command.ts';
 import type { KeyEpochTable } from './key-epochs.ts';
 import { readSettings, settingsOf, withoutSurroundings, type MachineSettings } from '../machine-settings.ts';
@@ -45,11 +52,11 @@ export class ConfigurationTable {
     },
     putSettings: { since: ClusterVersion.LOWEST, apply: ({ settings }) => this.#put(settings) },
     restoreGroup: {
-      since: ClusterVersion.V3,
+      since: Since.restore,
       apply: (_, { queueLocks, keyEpochs }, { incarnation }) => {
         const ofMembers = { addresses: undefined, fixedMaster: undefined, replicaCounts: undefined };
         this.settings = settingsOf({ ...this.settings, ...ofMembers, restoredAt: 0 });
-        if (this.clusterVersion < ClusterVersion.V4) return 'changed';
+        if (!supports(this, 'exactRestore')) return 'changed';
         this.settings = settingsOf(withoutSurroundings(this.settings));
         keyEpochs.endGuards(incarnation);
         const ofTasks = [...queueLocks.of(TASK_LOCK_GROUP)];
@@ -68,7 +75,7 @@ export class ConfigurationTable {
       apply: (command, { topics, groups }, { incarnation }) => {
         if (this.bootstrapped) return 'unchanged';
         this.bootstrapped = true;
-        if (this.clusterVersion >= ClusterVersion.V4) this.foundedAt = command.timestamp;
+        if (supports(this, 'inheritance')) this.foundedAt = command.timestamp;
         this.settings = command.settings;
         const creation = { autoCreate: true, timestamp: command.timestamp };
         for (const topic of command.topics) topics.put(topic, creation, incarnation);

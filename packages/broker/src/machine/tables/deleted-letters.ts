@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../cluster-version.ts';
+import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Encodable, Plain } from '../proto-fields.ts';
 import {
@@ -84,7 +84,7 @@ export class DeletedLetterTable extends RowTable<Row> {
 
   readonly commands: Commands<'deleteLetters', { topics: Pick<TopicTable, 'queueByNumber'> }> = {
     deleteLetters: {
-      since: ClusterVersion.V3,
+      since: Since.letterDeletion,
       apply: ({ queueNumber, start, offsets }, { topics }) => {
         for (const number of this.#queues.keys())
           if (topics.queueByNumber(number) === undefined) this.#forget(number);

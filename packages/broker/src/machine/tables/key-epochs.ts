@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../cluster-version.ts';
+import { Since } from '../cluster-version.ts';
 import type { CommandOf } from '../command.ts';
 import type { Incarnations } from '../incarnation.ts';
 import { machineLimits } from '../machine-limits.ts';
@@ -21,12 +21,12 @@ export class KeyEpochTable extends RowTable<Row> {
 
   readonly commands: Commands<KeyCommand, { topics: Incarnations; groups: Incarnations }> = {
     guardKeys: {
-      since: ClusterVersion.V4,
+      since: Since.keyEpochs,
       apply: (command, { topics }, { incarnation }) =>
         topics.incarnationOf(command.topic) === undefined ? 'invalid' : this.#guard(command, incarnation),
     },
     enterKeyEpoch: {
-      since: ClusterVersion.V4,
+      since: Since.keyEpochs,
       apply: ({ epoch, share, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row?.guarded !== true || epoch <= row.epoch) return 'unchanged';
@@ -34,7 +34,7 @@ export class KeyEpochTable extends RowTable<Row> {
       },
     },
     openKeyEpoch: {
-      since: ClusterVersion.V4,
+      since: Since.keyEpochs,
       apply: ({ layout, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row === undefined || !isSwitching(row)) return 'unchanged';
@@ -42,11 +42,11 @@ export class KeyEpochTable extends RowTable<Row> {
       },
     },
     passKeyEpoch: {
-      since: ClusterVersion.V4,
+      since: Since.keyEpochs,
       apply: (command, { groups }) => this.#pass(command, groups),
     },
     endKeyGuard: {
-      since: ClusterVersion.V4,
+      since: Since.keyEpochs,
       apply: ({ forget, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row === undefined || isSwitching(row)) return 'unchanged';

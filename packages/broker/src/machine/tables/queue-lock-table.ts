@@ -1,6 +1,7 @@
 import { ledgermq } from '#generated/command.js';
 import { nameWithinLimits } from '../attributes.ts';
-import { ClusterVersion } from '../cluster-version.ts';
+import { ClusterVersion, Since } from '../cluster-version.ts';
+import type { CommandOf } from '../command.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Encodable, Plain } from '../proto-fields.ts';
 import type { QueueLockChange } from '../queue-lock-change.ts';
@@ -28,16 +29,22 @@ export interface LockedQueue {
 
 type Row = ledgermq.machine.QueueLockRow;
 
+interface Holder {
+  readonly clientId: string;
+  readonly ageMs: number;
+}
+
 /**
  * The clients that may consume queues in order, to the extent that the next master needs to know. The master decides who gets a
  * lock and when it ends; see `QueueLocks`.
  */
 export class QueueLockTable extends RowTable<Row> {
-  /** Client ids by group, topic and queue id. */
-  #groups = new Map<string, Map<string, Map<number, string>>>();
+  /** By group, topic and queue id. */
+  #groups = new Map<string, Map<string, Map<number, Holder>>>();
   #count = 0;
 
-  readonly commands: Commands<QueueLockChange['type']> = {
+  readonly commands: Commands<QueueLockChange['type'] | 'ageLocks'> = {
+    ageLocks: { since: Since.lockAges, apply: (command) => changedIf(this.age(command)) },
     lockQueues: { since: ClusterVersion.LOWEST, apply: (change) => this.apply(change) },
     unlockQueues: { since: ClusterVersion.LOWEST, apply: (change) => this.apply(change) },
   };
@@ -52,13 +59,18 @@ export class QueueLockTable extends RowTable<Row> {
   }
 
   holderOf(group: string, topic: string, queueId: number): string | undefined {
-    return this.#groups.get(group)?.get(topic)?.get(queueId);
+    return this.#groups.get(group)?.get(topic)?.get(queueId)?.clientId;
+  }
+
+  /** The lock has not been renewed for at least this time, ms. */
+  ageOf(group: string, topic: string, queueId: number): number {
+    return this.#groups.get(group)?.get(topic)?.get(queueId)?.ageMs ?? 0;
   }
 
   /** The locks of one group. */
   *of(group: string): IterableIterator<LockedQueue> {
     for (const [topic, clients] of this.#groups.get(group) ?? []) {
-      for (const [queueId, clientId] of clients) yield { group, topic, queueId, clientId };
+      for (const [queueId, { clientId }] of clients) yield { group, topic, queueId, clientId };
     }
   }
 
@@ -78,13 +90,28 @@ export class QueueLockTable extends RowTable<Row> {
     let changed = false;
     for (const { topic, queueIds } of queues) {
       for (const queueId of queueIds) {
-        if (this.holderOf(group, topic, queueId) === clientId) continue;
+        if (this.holderOf(group, topic, queueId) === clientId && this.ageOf(group, topic, queueId) === 0)
+          continue;
         this.willChange(pairKey(group, topic));
-        this.#put({ group, topic, queueId, clientId });
+        this.#put({ group, topic, queueId, clientId }, 0);
         changed = true;
       }
     }
     return changedIf(changed);
+  }
+
+  /** Ignores queues that the client no longer holds. Returns whether it holds any. */
+  age({ group, clientId, queues, ageMs }: Omit<CommandOf<'ageLocks'>, 'type'>): boolean {
+    let changed = false;
+    for (const { topic, queueIds } of queues) {
+      for (const queueId of queueIds) {
+        if (this.holderOf(group, topic, queueId) !== clientId) continue;
+        this.willChange(pairKey(group, topic));
+        this.#put({ group, topic, queueId, clientId }, ageMs);
+        changed = true;
+      }
+    }
+    return changed;
   }
 
   override *prepareRestore(rows: readonly DecodedRow<Row>[]): Pausing<() => void> {
@@ -99,12 +126,15 @@ export class QueueLockTable extends RowTable<Row> {
   protected rowOf(key: string): Encodable<Row> | undefined {
     const [group, topic] = splitPairKey(key);
     const clients = this.#groups.get(group)?.get(topic);
-    return clients && { group, topic, queueIds: [...clients.keys()], clientIds: [...clients.values()] };
+    if (clients === undefined) return undefined;
+    const clientIds = Array.from(clients.values(), ({ clientId }) => clientId);
+    const ages = Array.from(clients.values(), ({ ageMs }) => ageMs);
+    return { group, topic, queueIds: [...clients.keys()], clientIds, ages: ages.some(Boolean) ? ages : [] };
   }
 
-  protected addRow({ group, topic, queueIds, clientIds }: Plain<Row>): void {
+  protected addRow({ group, topic, queueIds, clientIds, ages }: Plain<Row>): void {
     queueIds.forEach((queueId, position) =>
-      this.#put({ group, topic, queueId, clientId: clientIds[position] ?? '' }),
+      this.#put({ group, topic, queueId, clientId: clientIds[position] ?? '' }, ages[position] ?? 0),
     );
   }
 
@@ -113,11 +143,11 @@ export class QueueLockTable extends RowTable<Row> {
     this.#count = 0;
   }
 
-  #put({ group, topic, queueId, clientId }: LockedQueue): void {
-    const topics = this.#groups.get(group) ?? new Map<string, Map<number, string>>();
-    const clients = topics.get(topic) ?? new Map<number, string>();
+  #put({ group, topic, queueId, clientId }: LockedQueue, ageMs: number): void {
+    const topics = this.#groups.get(group) ?? new Map<string, Map<number, Holder>>();
+    const clients = topics.get(topic) ?? new Map<number, Holder>();
     if (!clients.has(queueId)) this.#count += 1;
-    this.#groups.set(group, topics.set(topic, clients.set(queueId, clientId)));
+    this.#groups.set(group, topics.set(topic, clients.set(queueId, { clientId, ageMs })));
   }
 
   /** Ignores queues that another client has locked meanwhile. */
@@ -127,7 +157,7 @@ export class QueueLockTable extends RowTable<Row> {
     for (const { topic, queueIds } of queues) {
       const clients = topics?.get(topic);
       for (const queueId of queueIds) {
-        if (clients?.get(queueId) !== clientId) continue;
+        if (clients?.get(queueId)?.clientId !== clientId) continue;
         this.willChange(pairKey(group, topic));
         clients.delete(queueId);
         this.#count -= 1;

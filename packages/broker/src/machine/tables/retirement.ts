@@ -1,4 +1,4 @@
-import { ClusterVersion } from '../cluster-version.ts';
+import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import { Ending, Receipts } from './receipts.ts';
 import { changedIf, type Commands, type MachineRow, type MachineRowFields } from '../table.ts';
@@ -16,7 +16,7 @@ export class RetirementTable {
 
   readonly commands: Commands<'setClosed' | 'acceptMoved' | 'endInheritance'> = {
     endInheritance: {
-      since: ClusterVersion.V4,
+      since: Since.inheritance,
       apply: () => {
         const changed = !this.hasInherited;
         this.hasInherited = true;
@@ -24,7 +24,7 @@ export class RetirementTable {
       },
     },
     setClosed: {
-      since: ClusterVersion.V3,
+      since: Since.retirement,
       apply: ({ closed }) => {
         const changed = closed !== this.closed;
         this.closed = closed;
@@ -33,7 +33,7 @@ export class RetirementTable {
       },
     },
     acceptMoved: {
-      since: ClusterVersion.V3,
+      since: Since.retirement,
       apply: ({ keys }) => {
         for (const key of keys)
           this.accepted.add(key, { ending: Ending.CONTINUED, queueOffset: 0, successor: 0 });

@@ -4,7 +4,7 @@ import type { DataVersion, TopicConfig } from '@ledgermq/protocol';
 import type { ConsumeQueueStore } from '@ledgermq/store';
 import { Arrivals } from './arrivals.ts';
 import { attributesWithinLimits, nameWithinLimits } from '../attributes.ts';
-import { ClusterVersion } from '../cluster-version.ts';
+import { ClusterVersion, Since } from '../cluster-version.ts';
 import { readTopicConfig, type Creation } from '../command.ts';
 import type { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { CreatorCounts } from './creator-counts.ts';
@@ -87,7 +87,7 @@ export class TopicTable extends RowTable<Row> {
       },
     },
     expireMessages: {
-      since: ClusterVersion.V3,
+      since: Since.topicRetention,
       apply: ({ topicName, before }) => changedIf(this.#expire(topicName, before)),
     },
   };

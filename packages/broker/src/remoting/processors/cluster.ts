@@ -11,7 +11,7 @@ import { encodeClusterView, publicView } from '@ledgermq/protocol/internal';
 import { DONE, failed } from '../../service/common/refusal.ts';
 import { REQUESTER_TIMEOUT_MS } from '../../service/send/replies.ts';
 import { groupsOf, PRODUCER_GROUP } from '../../service/transaction/producer-checks.ts';
-import { ASKS_FOR_LOG, CLIENTS_ENDED, FORWARDED_FOR } from '../request/forwarded-fields.ts';
+import { ASKS_FOR_LOG, CLIENTS_ENDED, FORWARDED_FOR, RELAYED } from '../request/forwarded-fields.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 
 type Name =
@@ -49,9 +49,14 @@ export function clusterProcessors({
       return { extFields: { nodeId: id, raftRole: role, raftLastIndex: String(lastIndex) } };
     },
     LEDGERMQ_GET_CLUSTER: () => ({ body: encodeClusterView(publicView(clusterView())) }),
-    /** Clients whose requests another replica forwarded have disconnected. */
+    /** Clients whose requests another replica forwarded have disconnected, or have been given their responses. */
     LEDGERMQ_CLIENTS_CLOSED({ extFields, body }, { connection }) {
       const now = clock.monotonic();
+      const step = extFields[RELAYED];
+      if (step === 'mark' || step === 'confirm') {
+        retried.origins.relayedOver(connection)[step](now);
+        return DONE;
+      }
       const ended = extFields[CLIENTS_ENDED] !== undefined;
       const addresses = new Set(body.toString().split('\n'));
       longPolls.forwardedClosed(connection, addresses);

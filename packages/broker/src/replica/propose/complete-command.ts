@@ -1,7 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import { BrokerError } from '../../errors.ts';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import type { Command, OffsetCommit } from '../../machine/command.ts';
 import { NO_ORIGIN } from '../../machine/incarnation.ts';
 import type { BrokerMachine } from '../../machine/machine.ts';
@@ -27,7 +27,7 @@ export function completeCommand(
 ): Command {
   if (!machine.allows(proposal.type))
     throw new BrokerError('INVARIANT_BROKEN', `${proposal.type} needs a later cluster version`);
-  const hasIncarnations = machine.clusterVersion >= ClusterVersion.V3;
+  const hasIncarnations = supports(machine, 'incarnations');
   if (proposal.type === 'removeTimers') {
     const origins = hasIncarnations ? records.map(({ origin = NO_ORIGIN }) => origin) : [];
     return { ...time.state(), ...proposal, origins };

@@ -4,7 +4,7 @@ import type { PropertyChanges } from '@ledgermq/protocol/internal';
 import { needsUpgrade, refused, type Refusal } from '../common/refusal.ts';
 import { RETRY_MS_MAX } from '../common/caller.ts';
 import { SCHEDULE_QUEUES } from '../../machine/bootstrap.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { RecordTimer } from '../../machine/entry-timers.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { initialOf, valueOf } from '../properties/stored-properties.ts';
@@ -80,15 +80,17 @@ export class MessageDelays {
     const delay = this.of(...args);
     const { replica } = this.#context;
     if (delay?.type !== 'delay') return delay;
-    if (replica.clusterVersion >= ClusterVersion.V3) return { ...delay, recallable: false };
+    if (supports(replica, 'delayedTransactions')) return { ...delay, recallable: false };
     const passed = delay.timer.due <= delay.timer.now + 1;
-    return passed ? null : needsUpgrade('a delayed message in a transaction', ClusterVersion.V3, replica);
+    return passed
+      ? null
+      : needsUpgrade('a delayed message in a transaction', Since.delayedTransactions, replica);
   }
 
   /** The times of a half message without a delay; null if the group cannot keep them. */
   undelayedHalf(): RecordTimer | null {
     const { clusterVersion, timers } = this.#context.replica;
-    return clusterVersion >= ClusterVersion.V3 ? { due: 0, now: timers.stamp() } : null;
+    return clusterVersion >= Since.delayedTransactions ? { due: 0, now: timers.stamp() } : null;
   }
 
   /** Whether a message of a batch requests a delay, according to its encoded properties. */

@@ -12,7 +12,7 @@ import {
   type TimerEnding,
   type TimerList,
 } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import type { Caller } from '../common/caller.ts';
@@ -100,8 +100,8 @@ export class TimerOperations {
   /** Delivers a message before its time, or drops it. Cancelling one that was recalled succeeds. */
   *end(address: number, ending: TimerEnding, caller: Caller): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (replica.clusterVersion < ClusterVersion.V3)
-      return needsUpgrade('ending the wait of a delayed message', ClusterVersion.V3, replica);
+    if (!supports(replica, 'timerCommands'))
+      return needsUpgrade('ending the wait of a delayed message', Since.timerCommands, replica);
     const found = yield* this.#records.find(address, caller);
     if (found.type === 'refused') return found;
     const message = found.type === 'found' ? readRecord(found.record, 0) : null;

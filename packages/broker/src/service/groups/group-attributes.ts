@@ -6,7 +6,7 @@ import {
   LIMITS_PREFIX,
 } from '@ledgermq/protocol/internal';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since } from '../../machine/cluster-version.ts';
 
 interface AttributeRule {
   /** The name, or with `perTopic` the part of it before a topic. */
@@ -26,7 +26,7 @@ const RULES: readonly AttributeRule[] = [
     name: REQUEST_MODE_PREFIX,
     perTopic: true,
     feature: 'POP consumption',
-    since: ClusterVersion.V3,
+    since: Since.leases,
     usual: 'PULL',
     fault(name, value, topic) {
       if (value !== 'POP') return `attribute ${name} must be POP or PULL, not "${value}"`;
@@ -37,7 +37,7 @@ const RULES: readonly AttributeRule[] = [
     name: LIMITS_PREFIX,
     perTopic: true,
     feature: 'a limit of a consumer group',
-    since: ClusterVersion.V4,
+    since: Since.jobs,
     usual: '',
     fault(name, value, topic) {
       if (isRetryTopic(topic))
@@ -51,7 +51,7 @@ const RULES: readonly AttributeRule[] = [
     name: PRIORITY_FACTOR,
     perTopic: false,
     feature: PRIORITY_FACTOR,
-    since: ClusterVersion.V4,
+    since: Since.jobs,
     usual: '100',
     fault: (name, value) =>
       /^\d{1,2}$/.test(value) ? null : `attribute ${name} must be from 0 to 100, not "${value}"`,

@@ -7,7 +7,7 @@ import {
   type HeldQueue,
   type QueueReading,
 } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
@@ -145,7 +145,7 @@ function jumpsOf(
   const stored = offsets.jumpsOf(group, topic, queueId);
   // Leases store the offsets of a retry topic without a time.
   const fromBeginning =
-    replica.clusterVersion >= ClusterVersion.V3 &&
+    supports(replica, 'offsetHistory') &&
     (place === 'retry' || offsets.startedAt(group, topic) !== 0) &&
     stored.length < machineLimits.offsetJumpsMax;
   return {

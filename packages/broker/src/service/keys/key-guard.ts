@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KeyAnswer, KeyGuardStatus, KeyLayout, KeyQuestion, KeyWait } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import { isSwitching, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { Proposal } from '../../replica/group-port.ts';
@@ -53,8 +53,8 @@ export class KeyGuard implements Duty {
   /** Begins or extends the guard. The partners must respond, because sends would otherwise wait for them after the next change. */
   async guard(topic: string, brokerNames: readonly string[]): Promise<Done | NotDone> {
     const { replica } = this.#context;
-    if (replica.clusterVersion < ClusterVersion.V4)
-      return needsUpgrade('keeping the order of keys', ClusterVersion.V4, replica);
+    if (!supports(replica, 'keyEpochs'))
+      return needsUpgrade('keeping the order of keys', Since.keyEpochs, replica);
     if (replica.topics.get(topic) === undefined) return DONE;
     const named = new Set(brokerNames.filter((name) => name !== replica.brokerName));
     const known = this.#others.names();
@@ -77,7 +77,7 @@ export class KeyGuard implements Duty {
     const { tables, brokerName, clusterVersion } = this.#context.replica;
     const row = tables.keyEpochs.get(topic);
     return {
-      partners: clusterVersion < ClusterVersion.V4 ? [] : [brokerName, ...this.#others.names()],
+      partners: clusterVersion < Since.keyEpochs ? [] : [brokerName, ...this.#others.names()],
       switching: row !== undefined && this.stopsSends(row),
     };
   }

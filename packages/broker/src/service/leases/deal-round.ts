@@ -1,7 +1,7 @@
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf, TopicPerm } from '@ledgermq/protocol';
 import { hasPriorities } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, MessageFilter } from '../../replica/group-port.ts';
@@ -54,7 +54,7 @@ export class DealRound implements Round {
   readonly topic: string;
   readonly order: number;
   readonly hold: KeyHold | null;
-  readonly isCurrent: boolean;
+  readonly hasKeyCursors: boolean;
   readonly now: number;
   readonly exhausted: (place: GroupQueue, offset: number, lease: number) => void;
   /** The earliest time at which a further message may be available. */
@@ -110,7 +110,7 @@ export class DealRound implements Round {
     this.demand = demand;
     this.topic = topic;
     this.order = order;
-    this.isCurrent = replica.clusterVersion >= ClusterVersion.V4;
+    this.hasKeyCursors = supports(replica, 'keyCursors');
     this.exhausted = exhausted;
     this.now = replica.timers.now();
     this.hold = hold;

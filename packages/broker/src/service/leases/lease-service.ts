@@ -1,5 +1,5 @@
 import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
 import { pairKey } from '../../machine/table.ts';
@@ -132,8 +132,7 @@ export class LeaseService implements LeaseOperations {
     const { group, topic } = request;
     const fault = this.#fault();
     if (fault !== null) return fault;
-    if (replica.clusterVersion < ClusterVersion.V4)
-      return needsUpgrade('emitting messages', ClusterVersion.V4, replica);
+    if (!supports(replica, 'jobs')) return needsUpgrade('emitting messages', Since.jobs, replica);
     this.#heard(group, caller.clientId, caller);
     this.#parts.clients.acknowledged(group, caller);
     const result = yield* performSteps(replica, this.#parts, request, caller);
@@ -220,9 +219,7 @@ export class LeaseService implements LeaseOperations {
   #fault(): NotDone | null {
     const { replica, leadership } = this.#context;
     if (!leadership.current().leading) return NOT_MASTER;
-    return replica.clusterVersion < ClusterVersion.V3
-      ? needsUpgrade('consuming by leases', ClusterVersion.V3, replica)
-      : null;
+    return !supports(replica, 'leases') ? needsUpgrade('consuming by leases', Since.leases, replica) : null;
   }
 
   #begin(request: TakeRequest, purpose: Purpose, caller: Caller, settle: Settle<Taken | NotDone>): void {

@@ -221,7 +221,7 @@ export class Line {
       else if (leftMs > 0) this.#wakeIn(Math.ceil(leftMs));
       else if (!round.cold && !round.spent) this.#end(waiter);
     }
-    this.#propose(plans, round.isCurrent);
+    this.#propose(plans, round.hasKeyCursors);
     if (round.spent && plans.size === 0) this.#wakeIn(1);
     this.#wakeIn(Math.max(1, round.nextVisibleAt - round.now));
   }
@@ -271,7 +271,7 @@ export class Line {
     return !waiter.paused;
   }
 
-  #propose(plans: ReadonlyMap<Waiter, TakePlan>, isCurrent: boolean): void {
+  #propose(plans: ReadonlyMap<Waiter, TakePlan>, hasKeyCursors: boolean): void {
     const { group } = this;
     const bytes = [...plans.values()].reduce((sum, plan) => sum + plan.bytes, 0);
     if (plans.size === 0) return;
@@ -283,7 +283,7 @@ export class Line {
     const groupIncarnation = this.#context.replica.groups.incarnationOf(group) ?? 0;
     for (const waiter of plans.keys()) this.#proposed.add(waiter);
     if (endangered.length === 0) {
-      this.#proposeTakes(plans, groupIncarnation, isCurrent);
+      this.#proposeTakes(plans, groupIncarnation, hasKeyCursors);
       return;
     }
     perform<Copies | NotDone>(storeCopies(this.#context, group, endangered), (copies) => {
@@ -292,22 +292,26 @@ export class Line {
         this.#proposeTakes(
           new Map([...plans].filter(([waiter]) => !waiter.orphaned)),
           groupIncarnation,
-          isCurrent,
+          hasKeyCursors,
         );
         for (const command of copies.commands) this.#context.replica.proposer.propose(command);
       } else for (const [waiter, plan] of plans) this.#finish(waiter, plan, copies);
     });
   }
 
-  #proposeTakes(plans: ReadonlyMap<Waiter, TakePlan>, groupIncarnation: number, isCurrent: boolean): void {
+  #proposeTakes(
+    plans: ReadonlyMap<Waiter, TakePlan>,
+    groupIncarnation: number,
+    hasKeyCursors: boolean,
+  ): void {
     const { proposer, timers } = this.#context.replica;
     const { group } = this;
     const now = this.#context.clock.monotonic();
     const time = timers.stamp();
     for (const [waiter, plan] of plans) {
       const { owner, invisibleMs, confirms = false } = waiter.request;
-      const queues = plan.queues.map((part) => part.toCommand(isCurrent));
-      const excuse = isCurrent ? { excused: confirms || !plan.suspect } : {};
+      const queues = plan.queues.map((part) => part.toCommand(hasKeyCursors));
+      const excuse = hasKeyCursors ? { excused: confirms || !plan.suspect } : {};
       plan.waitedMs = Math.floor(now - waiter.caller.arrivedAt);
       if (owner !== null) this.#parts.owners.heard(group, owner, waiter.caller);
       const attemptKey = plan.count > 0 ? waiter.attemptKey : '';

@@ -1,4 +1,4 @@
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since } from '../../machine/cluster-version.ts';
 import type { CommandOf } from '../../machine/command.ts';
 import { LeaseEnding, type SettledQueue } from '../../machine/tables/leases/lease-table.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
@@ -48,7 +48,7 @@ export function discardCommand(
   { group, topic, queueId }: GroupQueue,
   { offsets, leases }: Pick<SettledQueue, 'offsets' | 'leases'>,
 ): CommandOf<'settleLeases'> {
-  const ending = clusterVersion >= ClusterVersion.V4 ? LeaseEnding.DISCARD : LeaseEnding.ACKNOWLEDGE;
+  const ending = clusterVersion >= Since.keyCursors ? LeaseEnding.DISCARD : LeaseEnding.ACKNOWLEDGE;
   const lists = { offsets, leases, endings: offsets.map(() => ending), delays: offsets.map(() => 0) };
   return { type: 'settleLeases', group, queues: [{ topic, queueId, ...lists }], time: 0 };
 }

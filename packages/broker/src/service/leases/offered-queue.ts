@@ -33,7 +33,7 @@ export interface Round {
   /** Null unless the group consumes in order, and has messages left from before keys moved. */
   readonly hold: KeyHold | null;
   /** Whether the cluster version allows cursors, runs and excused attempts. */
-  readonly isCurrent: boolean;
+  readonly hasKeyCursors: boolean;
   /** By the group clock, ms. */
   readonly now: number;
   /** Rows and cursors that the table still accepts from this group. */
@@ -93,7 +93,7 @@ export class OfferedQueue {
     this.holdsRetries = topic === retryTopicOf(group);
     this.topicKey = topic === round.topic ? null : hashOf(round.topic);
     // Below version 4 a row cannot say that it has only inherited its order, which would then never end.
-    const inFlight = round.isCurrent && !this.holdsRetries ? leased?.rows.strictestOrder : undefined;
+    const inFlight = round.hasKeyCursors && !this.holdsRetries ? leased?.rows.strictestOrder : undefined;
     this.order = this.topicKey === null ? Math.max(round.order, inFlight ?? Order.NONE) : Order.NONE;
     this.#size = leased?.size ?? 0;
   }
@@ -129,10 +129,10 @@ export class OfferedQueue {
 
   /** What a take changes in this queue. `from` is the next offset to look at. */
   newPart({ rules }: TakePlan, from: number): PlannedQueue {
-    const { replica, isCurrent, order } = this.round;
+    const { replica, hasKeyCursors, order } = this.round;
     const { topic, queueId } = this.place;
     const retry = this.topicKey !== null;
-    const hasRuns = isCurrent && this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
+    const hasRuns = hasKeyCursors && this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
     // Only a consumer that has asked for the order of the queue works through a response in sequence.
     const isSingle =
       this.order === Order.QUEUE && (rules.order !== 'queue' || (this.leased?.cursors.size ?? 0) > 0);

@@ -43,7 +43,7 @@ export class QueueOffer {
     const { leased, round, order } = queue;
     const { group, topic, queueId } = queue.place;
     const { offsets, queueLocks } = round.replica;
-    const keepsKeys = order === Order.KEY || (round.isCurrent && !queue.holdsRetries);
+    const keepsKeys = order === Order.KEY || (round.hasKeyCursors && !queue.holdsRetries);
     this.#queue = queue;
     this.#rows = leased === undefined ? null : new RowOffer(queue, leased);
     this.#cursors = leased === undefined || leased.cursors.size === 0 ? null : new CursorOffer(queue, leased);
@@ -154,7 +154,7 @@ export class QueueOffer {
   /** Whether the take can neither have the next message nor pass over it, as far as that is known without reading it. */
   #mustStop(plan: TakePlan): boolean {
     const queue = this.#queue;
-    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.isCurrent);
+    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.hasKeyCursors);
     const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
     queue.round.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
@@ -167,7 +167,7 @@ export class QueueOffer {
     const keyName = this.#keyName;
     const isFiltered = plan.rules.filter === round.demand.filter;
     const hasCursors =
-      round.isCurrent && !queue.holdsRetries && (queue.order === Order.KEY || this.#cursors !== null);
+      round.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || this.#cursors !== null);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
       const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
@@ -232,7 +232,7 @@ export class QueueOffer {
       part,
       recordQueueOffset(bytes, at),
       key,
-      queue.round.isCurrent || part.retry ? null : bytes,
+      queue.round.hasKeyCursors || part.retry ? null : bytes,
       at,
     );
     return true;

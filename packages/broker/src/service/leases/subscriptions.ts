@@ -1,5 +1,5 @@
 import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import {
   sizeOfSubscription,
@@ -216,7 +216,7 @@ export class Subscriptions implements Duty {
     subscription.interests = interests;
     this.#size -= subscription.size;
     this.#size += subscription.size = sizeOfSubscription(rowOf(subscription, Infinity));
-    subscription.isStored = replica.clusterVersion >= ClusterVersion.V4;
+    subscription.isStored = supports(replica, 'subscriptions');
     if (!subscription.isStored) return;
     replica.proposer.propose(
       { type: 'putSubscription', ...rowOf(subscription, STORED_MEMBERS_MAX) },

@@ -129,8 +129,8 @@ export class PlannedQueue {
     });
   }
 
-  /** @param isCurrent false leaves out the fields of cluster version 4 */
-  toCommand(isCurrent: boolean): TakenQueue {
+  /** @param hasKeyCursors false leaves out the fields of cluster version 4 */
+  toCommand(hasKeyCursors: boolean): TakenQueue {
     const { topic, topicIncarnation, queueId, to, offsets, resumed } = this;
     const keys = this.#keys.some((key) => key !== 0) ? this.#keys : [];
     const deferred = [...this.#deferred.values()];
@@ -146,7 +146,7 @@ export class PlannedQueue {
       resumed,
       deferred,
     };
-    return isCurrent
+    return hasKeyCursors
       ? { ...common, sizes: this.#sizes, order: this.#askedOrder, runs: this.hasRuns }
       : { ...common, sizes: [], order: Order.UNSTATED, runs: false };
   }

@@ -26,7 +26,7 @@ export class QueueLockOperations {
     this.#locks = locks;
   }
 
-  /** A renewed lock needs no proposal. A new lock takes effect when a majority has stored it. */
+  /** A timely renewal needs no proposal. A new lock takes effect when a majority has stored it. */
   *lock(group: string, clientId: string, queues: readonly MessageQueue[]): Operation<QueuesLocked | NotDone> {
     const { replica, clock } = this.#context;
     const illegal = queues.find(({ queueId }) => queueId < 0 || queueId > QUEUE_ID_MAX);
@@ -68,12 +68,12 @@ export class QueueLockOperations {
   }
 }
 
-function changeOf(
-  type: QueueLockChange['type'],
+export function changeOf<Type extends string>(
+  type: Type,
   group: string,
   clientId: string,
   locks: readonly LockedQueue[],
-): QueueLockChange {
+): Omit<QueueLockChange, 'type'> & { readonly type: Type } {
   const queues = Array.from(
     groupBy(locks, ({ topic }) => topic),
     ([topic, ofTopic]) => ({ topic, queueIds: [...new Set(ofTopic.map(({ queueId }) => queueId))] }),

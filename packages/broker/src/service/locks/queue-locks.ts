@@ -7,7 +7,7 @@ import type { StoredLocksPort } from '../../replica/group-port.ts';
 export interface Lease extends LockedQueue {
   /** Monotonic time of the client's last request, in ms; -Infinity if the lock has ended. */
   refreshedAt: number;
-  /** Whether the lock is stored, so that the next master knows it. */
+  /** Whether the lock is stored without an age, so that the next master would take it as just renewed. */
   stored: boolean;
   /** Requests that were to store the lock and have not been refused. A client may have several on their way. */
   requests: number;
@@ -17,7 +17,7 @@ export interface Lease extends LockedQueue {
 export interface LockableQueues {
   /** Queues that the client had already locked. The locks are renewed. */
   readonly renewed: readonly MessageQueue[];
-  /** Queues that the client gets when their locks are stored; see `granted`. */
+  /** Queues that the client gets or keeps when their locks are stored; see `granted`. */
   readonly free: readonly { readonly queue: MessageQueue; readonly lease: Lease }[];
 }
 
@@ -28,9 +28,8 @@ const LOCKS_PER_ROUND = 10_000;
  * Decides on the master which member of a group may consume a queue in order. A lock ends when its client releases it,
  * or has not renewed it for `lockMaxLiveTimeMs`.
  *
- * The holder of a lock is replicated, but the time of its last renewal is not. A new master assumes that all locks were
- * renewed when it became master. So a lock may last longer after a failover, but never ends while its client relies on
- * it.
+ * The holder of a lock is replicated, and so is the age of one that may be abandoned. A new master continues from that age, or from
+ * zero. So a lock may last longer after a failover, but never ends while its client relies on it.
  */
 export class QueueLocks {
   readonly #stored: StoredLocksPort;
@@ -140,6 +139,19 @@ export class QueueLocks {
     return ended;
   }
 
+  /**
+   * The age to store for a lock whose renewal is overdue, or which this master has never renewed; null for any other. The next renewal
+   * must then be stored too.
+   */
+  age({ group, topic, queueId, clientId }: LockedQueue, now: number): number | null {
+    const lease = this.#leaseOf(group, topic, queueId);
+    if (lease?.clientId !== clientId || !this.#lives(lease, now)) return null;
+    const ageMs = Math.floor(now - lease.refreshedAt);
+    if (lease.refreshedAt > this.#masterSince && ageMs < this.#lifeOf(group) / 2) return null;
+    this.#leases.set(keyOf(group, topic, queueId), { ...lease, stored: false });
+    return ageMs;
+  }
+
   /** From now on a new lock must be stored, even for the same client, because this one is being removed. */
   #end(lock: LockedQueue): void {
     const key = keyOf(lock.group, lock.topic, lock.queueId);
@@ -150,13 +162,26 @@ export class QueueLocks {
     const lease = this.#leases.get(keyOf(group, topic, queueId));
     if (lease !== undefined) return lease;
     const clientId = this.#stored.holderOf(group, topic, queueId);
+    const ageMs = this.#stored.ageOf(group, topic, queueId);
     return clientId === undefined
       ? null
-      : { group, topic, queueId, clientId, refreshedAt: this.#masterSince, stored: true, requests: 0 };
+      : {
+          group,
+          topic,
+          queueId,
+          clientId,
+          refreshedAt: this.#masterSince - ageMs,
+          stored: ageMs === 0,
+          requests: 1,
+        };
   }
 
   #lives({ group, refreshedAt }: Lease, now: number): boolean {
-    return now - refreshedAt <= (group === TASK_LOCK_GROUP ? TASK_LOCK_MS : this.#lockMaxLiveTimeMs);
+    return now - refreshedAt <= this.#lifeOf(group);
+  }
+
+  #lifeOf(group: string): number {
+    return group === TASK_LOCK_GROUP ? TASK_LOCK_MS : this.#lockMaxLiveTimeMs;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { LeaseReset } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 
@@ -12,7 +12,7 @@ export function leaseReset(
   if (queue === undefined) return null;
   const { cursors, next } = queue;
   const effect = queue.resetEffect(offset);
-  const kept = replica.clusterVersion >= ClusterVersion.V4 ? effect.kept : 0;
+  const kept = supports(replica, 'resetKeepsRetries') ? effect.kept : 0;
   // What retention has removed is lost with or without the reset.
   const start = Math.min(offset, replica.queues.bounds(topic, queueId)?.minOffset ?? 0);
   const removed = queue.waitingCount - cursors.countFrom(start) + Math.max(0, start - next);

@@ -8,7 +8,7 @@ import { OffsetStalls } from './offset-stalls.ts';
 import { PacedCommits } from './paced-commits.ts';
 import { QueuePullers, type Puller } from './queue-pullers.ts';
 import { notDone, type NotDone } from '../common/refusal.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import type { CommandSettled } from '../../replica/outcome.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
@@ -117,7 +117,7 @@ export class OffsetCommitRules {
    * is just starting could not be told from one that has consumed the topic for long.
    */
   startedAt(group: string, topic: string): number | null {
-    if (this.#replica.clusterVersion < ClusterVersion.V3) return null;
+    if (!supports(this.#replica, 'offsetHistory')) return null;
     return this.#replica.offsets.startedAt(group, topic) ?? null;
   }
 
@@ -303,7 +303,7 @@ export class OffsetCommitRules {
     const timestamp = this.#clock.now();
     const stamped = commits.map((commit) => {
       const { group, topic, queueId, offset } = commit;
-      return clusterVersion >= ClusterVersion.V3
+      return clusterVersion >= Since.offsetHistory
         ? { ...commit, timestamp }
         : { group, topic, queueId, offset };
     });

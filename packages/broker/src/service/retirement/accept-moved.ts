@@ -10,7 +10,7 @@ import {
   type MessageRecord,
 } from '@ledgermq/protocol';
 import type { MovedMessages } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
 import type { RecordWriter } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
@@ -52,8 +52,8 @@ export function* acceptMoved(
   messages: readonly MessageRecord[],
 ): Operation<Done | NotDone> {
   const { replica } = context;
-  if (replica.clusterVersion < ClusterVersion.V3)
-    return needsUpgrade('taking over messages', ClusterVersion.V3, replica);
+  if (!supports(replica, 'retirement'))
+    return needsUpgrade('taking over messages', Since.retirement, replica);
   if ([keys.length, new Set(keys).size, delays.length].some((count) => count !== messages.length))
     return refused('parameter-illegal', 'each message needs a key of its own and a delay');
   const isNew = ({ key }: Moved): boolean => !replica.tables.retirement.hasAccepted(key);

@@ -6,7 +6,7 @@ import {
   type RetirementStatus,
   type TakenTimers,
 } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
@@ -85,7 +85,7 @@ export class Departures {
 
   *setClosed(closed: boolean): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (replica.clusterVersion < ClusterVersion.V3) return this.#needsUpgrade();
+    if (!supports(replica, 'retirement')) return this.#needsUpgrade();
     const first = yield* proposed(replica, { type: 'setClosed', closed });
     if (first.type !== 'applied') return notDone(first);
     // Sends were accepted until the first entry was applied. They precede the second one.
@@ -125,7 +125,7 @@ export class Departures {
   /** A message that was relocated since it was taken stays held, and is taken again. */
   *release({ timers, letters }: ReleasedMessages): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (replica.clusterVersion < ClusterVersion.V3) return this.#needsUpgrade();
+    if (!supports(replica, 'retirement')) return this.#needsUpgrade();
     if (timers.some(({ due }) => due >= HELD))
       return refused('parameter-illegal', 'no message has such a due time');
     if (letters !== null) {
@@ -188,6 +188,6 @@ export class Departures {
   }
 
   #needsUpgrade(): Refusal {
-    return needsUpgrade('retiring a broker group', ClusterVersion.V3, this.#context.replica);
+    return needsUpgrade('retiring a broker group', Since.retirement, this.#context.replica);
   }
 }

@@ -12,7 +12,7 @@ import {
   type SchedulePage,
   type StoredSchedule,
 } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { scheduleBytes, scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
 import type { Proposal } from '../../replica/group-port.ts';
@@ -175,8 +175,7 @@ export class ScheduleOperations {
     const { schedules } = replica.tables;
     const fault = scheduleNameFault(named.name);
     if (fault !== null) return refused('parameter-illegal', fault);
-    if (replica.clusterVersion < ClusterVersion.V4)
-      return needsUpgrade('a schedule', ClusterVersion.V4, replica);
+    if (!supports(replica, 'jobs')) return needsUpgrade('a schedule', Since.jobs, replica);
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (!leadership.current().leading) return NOT_MASTER;
       const command = plan(schedules.get(named));

@@ -27,7 +27,7 @@ import { countFailure } from './send-counting.ts';
 import { deadLetterTarget } from './send-target.ts';
 import type { SendTarget, SendTargetFound } from './send-target.ts';
 import type { ServiceContext } from '../common/service-context.ts';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import { type Operation, waitFor } from '../common/operation.ts';
 
 /** The message is stored for another delivery, or as a dead letter. */
@@ -98,7 +98,7 @@ export class SendBackOperation {
   /** Whether a repeated request stores no second copy: the state machine deduplicates retries and dead letters. */
   get repeatable(): boolean {
     const { config, replica } = this.#context;
-    return config.enableSendDeduplication && replica.clusterVersion >= ClusterVersion.V3;
+    return config.enableSendDeduplication && supports(replica, 'receipts');
   }
 
   *sendBack(message: SentBack, caller: Caller): Operation<StoredAgain | NotDone> {

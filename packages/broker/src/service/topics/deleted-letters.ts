@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { DLQ_TOPIC_PREFIX, readRecord } from '@ledgermq/protocol';
 import { DELETED_AT_ONCE_MAX, type DeleteLettersHeader } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import { BLOCK_OFFSETS } from '../../machine/tables/deleted-letters.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -34,8 +34,8 @@ export function* deleteLetters(
     );
   if (letters.length > DELETED_AT_ONCE_MAX)
     return refused('parameter-illegal', `a request deletes at most ${DELETED_AT_ONCE_MAX} dead letters`);
-  if (replica.clusterVersion < ClusterVersion.V3)
-    return needsUpgrade('deleting single dead letters', ClusterVersion.V3, replica);
+  if (!supports(replica, 'letterDeletion'))
+    return needsUpgrade('deleting single dead letters', Since.letterDeletion, replica);
   const { queues, tables } = replica;
   // A copy of the letter may be on its way to another broker group.
   if (tables.retirement.closed) return refusedWhileRetiring(replica.brokerName, 'deletions of dead letters');

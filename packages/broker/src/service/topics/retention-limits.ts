@@ -1,6 +1,6 @@
 import type { TopicConfig } from '@ledgermq/protocol';
 import { RESERVE_TIME, reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import { needsUpgrade, refused, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 
@@ -16,8 +16,8 @@ export function retentionRefusal(
 ): Refusal | null {
   const ms = reserveTimeMs(attributes);
   if (ms === null || ms === reserveTimeMs(before)) return null;
-  if (replica.clusterVersion < ClusterVersion.V3)
-    return needsUpgrade('a retention per topic', ClusterVersion.V3, replica);
+  if (!supports(replica, 'topicRetention'))
+    return needsUpgrade('a retention per topic', Since.topicRetention, replica);
   const { fileReservedTime } = config.store.retention;
   const hours = reservedHours(ms);
   if (hours <= fileReservedTime) return null;

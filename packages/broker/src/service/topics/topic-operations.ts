@@ -1,6 +1,6 @@
 import { isSystemTopic, validateTopic, type CreateTopicHeader } from '@ledgermq/protocol';
 import type { TopicConfig } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { Caller } from '../common/caller.ts';
 import { refused, refusedWhileRetiring, needsUpgrade } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
@@ -50,8 +50,8 @@ export class TopicOperations {
     const changed = changeAttributes(known?.attributes ?? null, change.attributes);
     if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
     const feature = featureOfVersion4(changed.attributes);
-    if (feature !== null && this.#replica.clusterVersion < ClusterVersion.V4)
-      return needsUpgrade(feature, ClusterVersion.V4, this.#replica);
+    if (feature !== null && !supports(this.#replica, 'jobs'))
+      return needsUpgrade(feature, Since.jobs, this.#replica);
     const tooLong = retentionRefusal(this.#context, changed.attributes, known?.attributes);
     if (tooLong !== null) return tooLong;
     const unread =

@@ -1,6 +1,6 @@
 import type { RecordFeed } from '@ledgermq/access/internal';
 import type { TimerHandle } from '@ledgermq/platform';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { supports } from '../../machine/cluster-version.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupUsers } from './node-users.ts';
 
@@ -50,7 +50,7 @@ export class UserTableReader {
     const { leading } = leadership.current();
     // Below version 3 the table is empty, and the master may be of a release without users.
     if (leading ? leadership.readsAreCurrent() : this.#followsClosely())
-      this.#node.tableIsCurrent(leading || replica.clusterVersion < ClusterVersion.V3);
+      this.#node.tableIsCurrent(leading || !supports(replica, 'users'));
     this.#timer ??= clock.setTimer(CATCH_UP_CHECK_MS, () => {
       this.#timer = null;
       this.#readSoon();

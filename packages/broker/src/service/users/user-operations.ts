@@ -1,6 +1,6 @@
 import { AccessError, type User, type UserChange, type UserDirectory } from '@ledgermq/access/internal';
 import { addressList } from '@ledgermq/settings';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
+import { Since, supports } from '../../machine/cluster-version.ts';
 import type { Caller } from '../common/caller.ts';
 import { clientAddressOf } from '../common/client-address.ts';
 import { proposed, waitFor, type Operation } from '../common/operation.ts';
@@ -67,8 +67,8 @@ export class UserOperations {
   /** Every requested change of a user passes here. It ends when the connected nodes and name servers have the change. */
   *change(change: UserChange): Operation<UserChanged | NotDone> {
     const { replica, clock } = this.#context;
-    if (replica.clusterVersion < ClusterVersion.V3)
-      return needsUpgrade('a change of users or policies', ClusterVersion.V3, replica);
+    if (!supports(replica, 'users'))
+      return needsUpgrade('a change of users or policies', Since.users, replica);
     const unready = yield* this.whenReady();
     if (unready !== null) return unready;
     const waiting = this.#waiting;

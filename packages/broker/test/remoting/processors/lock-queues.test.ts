@@ -41,8 +41,10 @@ test('a new master grants a locked queue to nobody else until the lock has certa
   fixture.lead('n1', 3);
   t.deepEqual(lock(fixture, 'c2', [0, 1, 2]), [2]);
   t.deepEqual(lock(fixture, 'c1', [0]), [0], 'its owner goes on at once');
-  fixture.clock.advance(MINUTE);
-  t.deepEqual(lock(fixture, 'c2', [1]), []);
+  fixture.clock.advance(MINUTE / 2);
+  t.deepEqual(lock(fixture, 'c2', [1]), [], 'a minute after it was locked');
+  fixture.clock.advance(MINUTE / 2);
+  t.deepEqual(lock(fixture, 'c2', [0, 1]), [1], 'a minute after the renewal');
   fixture.clock.advance(1);
   t.deepEqual(lock(fixture, 'c2', [0, 1]), [0, 1]);
 });
@@ -91,7 +93,10 @@ test('the master removes locks that were not renewed', (t) => {
   t.is(fixture.server.status().lockedQueues, 3);
   fixture.clock.advance(MINUTE + 10_000);
   t.is(fixture.server.status().lockedQueues, 0);
-  t.deepEqual(fixture.group.proposals.slice(2), ['unlockQueues g c1 T 0,1', 'unlockQueues g c2 T 2']);
+  t.deepEqual(
+    fixture.group.proposals.slice(2).filter((one) => one !== 'ageLocks'),
+    ['unlockQueues g c1 T 0,1', 'unlockQueues g c2 T 2'],
+  );
   fixture.server.stop();
 });
 

@@ -25,6 +25,16 @@ class Fixture {
     return [...renewed, ...granted.map((one) => one.queue)].map(({ queueId }) => queueId);
   }
 
+  /** Stores the ages that are due, and returns them. */
+  age(now: number): number[] {
+    return [...this.table.all()].flatMap((lock) => {
+      const ageMs = this.locks.age(lock, now);
+      if (ageMs !== null)
+        this.table.age({ ...lock, queues: [{ topic: 'T', queueIds: [lock.queueId] }], ageMs });
+      return ageMs ?? [];
+    });
+  }
+
   /** Removes the locks that have ended. */
   removeEnded(now: number): number {
     const ended = this.locks.ended(now);
@@ -122,4 +132,33 @@ test('a released queue stays free until its lock is no longer stored', (t) => {
   t.is(fixture.locks.holderOf('g', 'T', 0, 20), null);
   t.deepEqual(fixture.lock('c2', [0], 30), [0]);
   t.is(fixture.removeEnded(40), 0);
+});
+
+test('an abandoned lock ends although the master changes every ten seconds, and a renewed one stays', (t) => {
+  const fixture = new Fixture();
+  fixture.lock('gone', [0], 0);
+  for (let now = 0; now <= LIFE_MS; now += 10_000) {
+    fixture.age(now);
+    if (now % 20_000 === 0) t.deepEqual(fixture.lock('alive', [1], now), [1]);
+    fixture.locks.masterChanged(now + 2, now);
+    t.deepEqual(fixture.lock('next', [0, 1], now), []);
+  }
+  t.deepEqual(fixture.lock('next', [0, 1], LIFE_MS + 1), [0]);
+  t.deepEqual(fixture.lock('next', [1], 2 * LIFE_MS), []);
+});
+
+test('a lock gets an age only when its renewal is overdue', (t) => {
+  const fixture = new Fixture();
+  fixture.lock('c1', [0], 1_000);
+  t.deepEqual(fixture.age(22_000), []);
+  t.deepEqual(fixture.age(32_000), [31_000]);
+});
+
+test('a renewal that cannot be stored does not end the lock', (t) => {
+  const fixture = new Fixture();
+  fixture.lock('c1', [0], 0);
+  fixture.locks.masterChanged(2, 1_000);
+  fixture.age(3_000);
+  fixture.locks.refused(fixture.locks.lock('g', 'c1', [queue(0)], 4_000).free[0]?.lease ?? t.fail());
+  t.deepEqual(fixture.lock('c2', [0], 5_000), []);
 });

@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../../cluster-version.ts';
+import { Since } from '../../cluster-version.ts';
 import type { RecordKey } from '../../entry-keys.ts';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { changedIf, RowTable, type Commands, type DecodedRow, type Pausing } from '../../table.ts';
@@ -48,7 +48,7 @@ export class DeduplicationKeyTable extends RowTable<Row> {
 
   readonly commands: Commands<'forgetDeduplicationKeys', { topics: Topics }> = {
     forgetDeduplicationKeys: {
-      since: ClusterVersion.V4,
+      since: Since.jobs,
       apply: ({ topicNumber, time }, { topics }) => {
         let dropped = 0;
         for (; dropped < FORGOTTEN_BLOCKS_MAX && this.hasUseless(topicNumber, time, topics); dropped += 1)

@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../../cluster-version.ts';
+import { Since } from '../../cluster-version.ts';
 import type { CommandOf, ConsumerOffset } from '../../command.ts';
 import type { ConsumerOffsetTable } from '../consumer-offsets.ts';
 import type { Incarnations } from '../../incarnation.ts';
@@ -90,22 +90,22 @@ export class LeaseTable extends RowTable<Row> {
     'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease' | 'copyLeases',
     Needs
   > = {
-    takeLeases: { since: ClusterVersion.V3, apply: (command, tables) => this.#take(command, tables) },
+    takeLeases: { since: Since.leases, apply: (command, tables) => this.#take(command, tables) },
     settleLeases: {
-      since: ClusterVersion.V3,
+      since: Since.leases,
       apply: ({ group, time, queues }, { offsets }) =>
         changedIf(queues.filter((part) => this.#settle(group, part, time, offsets)).length > 0),
     },
-    releaseOwners: { since: ClusterVersion.V3, apply: (command) => changedIf(this.#releaseOwners(command)) },
+    releaseOwners: { since: Since.leases, apply: (command) => changedIf(this.#releaseOwners(command)) },
     deadLetterLease: {
-      since: ClusterVersion.V3,
+      since: Since.leases,
       apply: ({ group, topic, queueId, offset, lease }, { offsets }) => {
         const item = { offsets: [offset], leases: [lease], endings: [LeaseEnding.DISCARD], delays: [0] };
         return changedIf(this.#settle(group, { topic, queueId, ...item }, 0, offsets));
       },
     },
     copyLeases: {
-      since: ClusterVersion.V3,
+      since: Since.leases,
       apply: (command, { topics }) =>
         changedIf(topics.incarnationOf(command.topic) === command.topicIncarnation && this.#copy(command)),
     },

@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../../cluster-version.ts';
+import { Since } from '../../cluster-version.ts';
 import { machineLimits } from '../../machine-limits.ts';
 import type { Plain } from '../../proto-fields.ts';
 import {
@@ -28,7 +28,7 @@ export class SubscriptionTable extends RowTable<Row> {
 
   readonly commands: Commands<'putSubscription'> = {
     putSubscription: {
-      since: ClusterVersion.V4,
+      since: Since.subscriptions,
       apply: ({ group, topic, interests }) => this.#put({ group, topic, interests }),
     },
   };

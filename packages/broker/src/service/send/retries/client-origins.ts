@@ -2,6 +2,7 @@ import { encodeHostAddress } from '@ledgermq/protocol';
 import type { HostAddress } from '@ledgermq/protocol';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import type { Caller, CallerConnection } from '../../common/caller.ts';
+import { RelayedResponses } from './relayed-responses.ts';
 
 const UNKNOWN_HOST: HostAddress = encodeHostAddress('0.0.0.0', 0);
 
@@ -13,6 +14,8 @@ export interface ClientOrigin {
    * Id of the connection over which another replica forwards the client's requests; null for clients of this replica.
    */
   readonly link: number | null;
+  /** What that replica has confirmed; null if there is none, or if it may be of a release that confirms nothing. */
+  relayed: RelayedResponses | null;
   /** Monotonic time at which the connection closed, ms; Infinity while it is open. */
   closedAt: number;
   /** Whether the client closed the connection normally, after reading everything written before. */
@@ -25,6 +28,7 @@ interface ConnectionOrigins {
   readonly own: ClientOrigin;
   /** Clients of the replica that forwards over this connection, by "ip:port". */
   readonly forwarded: Map<string, ClientOrigin>;
+  readonly relayed: RelayedResponses;
 }
 
 /** Limit of remembered clients per forwarding connection. The oldest are removed first. */
@@ -36,11 +40,24 @@ const FORWARDED_MAX = 10_000;
  */
 export class ClientOrigins {
   readonly #connections = new WeakMap<CallerConnection, ConnectionOrigins>();
+  readonly #relaysConfirm: () => boolean;
+
+  /** @param relaysConfirm whether all replicas confirm the responses that they pass on */
+  constructor(relaysConfirm: () => boolean) {
+    this.#relaysConfirm = relaysConfirm;
+  }
 
   of(caller: Caller): ClientOrigin {
     const { connection, forwardedFor } = caller;
     const origins = this.#originsOf(connection);
-    return forwardedFor === null ? origins.own : forwardedOrigin(origins, forwardedFor, connection.id);
+    if (forwardedFor === null) return origins.own;
+    const origin = forwardedOrigin(origins, forwardedFor, connection.id);
+    if (this.#relaysConfirm()) origin.relayed = origins.relayed;
+    return origin;
+  }
+
+  relayedOver(connection: CallerConnection): RelayedResponses {
+    return this.#originsOf(connection).relayed;
   }
 
   /**
@@ -71,7 +88,7 @@ export class ClientOrigins {
     let origins = this.#connections.get(connection);
     if (origins === undefined) {
       const bornHost = encoded(connection.remoteHost, connection.remotePort) ?? UNKNOWN_HOST;
-      origins = { own: originOf(bornHost, null), forwarded: new Map() };
+      origins = { own: originOf(bornHost, null), forwarded: new Map(), relayed: new RelayedResponses() };
       this.#connections.set(connection, origins);
     }
     return origins;
@@ -79,7 +96,7 @@ export class ClientOrigins {
 }
 
 function originOf(bornHost: HostAddress, link: number | null): ClientOrigin {
-  return { bornHost, link, closedAt: Infinity, ended: false, unanswered: 0 };
+  return { bornHost, link, relayed: null, closedAt: Infinity, ended: false, unanswered: 0 };
 }
 
 function forwardedOrigin({ own, forwarded }: ConnectionOrigins, address: string, link: number): ClientOrigin {

@@ -8,6 +8,9 @@ import { CLOSE_NOTICE_MS_MAX, type Deferral } from './send-attempts.ts';
 /** Limit of deferred messages. Above it messages are not deferred, and a retry among them may be stored twice. */
 const DEFERRED_BYTES_MAX = 32 * 1024 * 1024;
 
+/** The wait has this many timers, so that a master that has stalled still reads its sockets several times. */
+const WAIT_STEPS = 10;
+
 /** Where a send came from, and for how long it has been deferred. */
 export interface Deferred {
   readonly origin: ClientOrigin;
@@ -41,9 +44,16 @@ export class DeferredSends {
       return;
     }
     this.#bytes += bytes;
-    this.#clock.setTimer(CLOSE_NOTICE_MS_MAX, () => {
+    this.#wait(WAIT_STEPS, () => {
       this.#bytes -= bytes;
       if (!caller.abandoned) settling(settle, () => again({ origin, ms: ms + CLOSE_NOTICE_MS_MAX }));
     });
+  }
+
+  #wait(steps: number, then: () => void): void {
+    this.#clock.setTimer(
+      CLOSE_NOTICE_MS_MAX / WAIT_STEPS,
+      steps === 1 ? then : () => this.#wait(steps - 1, then),
+    );
   }
 }

@@ -1,6 +1,6 @@
 import { decodeProperties, MessageProperty, readRecord, SysFlag, SystemTopic } from '@ledgermq/protocol';
 import type { RecordSpec } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../../machine/cluster-version.ts';
+import { supports } from '../../../machine/cluster-version.ts';
 import { isDeduplicationDisabled } from '../../../machine/retries/deduplicated-topics.ts';
 import { fateOf } from '../../../machine/tables/transaction-fate.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
@@ -39,7 +39,7 @@ export function judgeFirstCopy(replica: GroupPort, spec: RecordSpec, address: nu
   }
   // Without receipts, a copy that was committed or replaced looks like a cancelled one, and each further attempt would begin
   // another transaction. A key that stands for one send can be cancelled only by a check, which the state machine knows.
-  if (replica.clusterVersion < ClusterVersion.V3 && isVouchedFor(spec)) return COUNTS;
+  if (!supports(replica, 'receipts') && isVouchedFor(spec)) return COUNTS;
   const fate = fateOf(replica.transactions, address);
   if (fate.type === 'undecided') return { type: 'undecided', address: fate.transaction.address };
   return fate.type === 'committed' ? COUNTS : VOID;

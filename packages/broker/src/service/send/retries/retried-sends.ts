@@ -19,7 +19,7 @@ import type { Caller } from '../../common/caller.ts';
 import { ClientOrigins, type ClientOrigin } from './client-origins.ts';
 import { SendAttempts, type AttemptEnd, type Deferral } from './send-attempts.ts';
 import type { MessageProposer, RecordWriter } from '../../../replica/group-port.ts';
-import { ClusterVersion } from '../../../machine/cluster-version.ts';
+import { supports } from '../../../machine/cluster-version.ts';
 import type { RecordTimer } from '../../../machine/entry-timers.ts';
 import { variantOf } from '../../../machine/retries/send-deduplication.ts';
 import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../../machine/retries/senders.ts';
@@ -34,6 +34,8 @@ import type { ServiceContext } from '../../common/service-context.ts';
 export interface MessageId extends Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'> {
   /** Identifies the request if the UNIQ_KEY does not. Default: the `contentKeyOf` its body. */
   readonly contentKey?: Buffer;
+  /** Whether the message was received before, and has kept its key. */
+  readonly forwarded?: boolean;
 }
 
 /** See `RecordSender.contentKey`. */
@@ -110,7 +112,9 @@ export class RetriedSends {
   readonly #sharedIds: SharedProducerIds;
   readonly #attempts: SendAttempts;
   readonly confirmations: AnswerConfirmations;
-  readonly origins: ClientOrigins = new ClientOrigins();
+  readonly origins: ClientOrigins = new ClientOrigins(() =>
+    supports(this.#context.replica, 'relayConfirmations'),
+  );
   /** Senders of new messages, by producer group. */
   readonly #senders: Map<string, RecordSender> = new Map();
   readonly #repeated: Map<string, number> = new Map();
@@ -144,7 +148,7 @@ export class RetriedSends {
   begin(
     { producerGroup, sysFlag, properties }: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>,
     spec: RecordSpec,
-    { uniqKey, generated, contentKey: knownKey }: MessageId,
+    { uniqKey, generated, forwarded, contentKey: knownKey }: MessageId,
     origin: ClientOrigin,
     caller: Pick<Caller, 'user' | 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp' | 'repeated'>,
     waitedMs: number,
@@ -174,7 +178,8 @@ export class RetriedSends {
       this.#context.replica.appliedEnd,
       caller.mayBeGivenUp,
       waitedMs,
-      unansweredOnly,
+      unansweredOnly ? 'send-back' : generated || forwarded === true ? 'shared-key' : 'own-key',
+      sender.producerGroup,
     );
     if (typeof attempt === 'string') return attempt;
     // A master may have confirmed a response that the repeating node never read; see `#isOtherRequest`.
@@ -334,10 +339,7 @@ export class RetriedSends {
    * versions go by the address, and all masters must compute the same checksum for a send.
    */
   #namesClient(producerGroup: string): boolean {
-    return (
-      producerGroup.startsWith(GRPC_SENDER_PREFIX) &&
-      this.#context.replica.clusterVersion >= ClusterVersion.V4
-    );
+    return producerGroup.startsWith(GRPC_SENDER_PREFIX) && supports(this.#context.replica, 'namedSenders');
   }
 
   #isSame({ producerGroup, spec, sender }: TrackedSend, address: number): boolean {

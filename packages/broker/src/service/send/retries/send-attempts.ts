@@ -21,7 +21,11 @@ export const CLOSE_NOTICE_MS_MAX = 100;
 /** Approximate number of body bytes that are hashed to distinguish messages with equal keys. */
 const BODY_SAMPLES = 16;
 
-const FORGOTTEN: Pick<ClientOrigin, 'closedAt' | 'ended'> = { closedAt: 0, ended: false };
+const FORGOTTEN: Pick<ClientOrigin, 'closedAt' | 'ended' | 'relayed'> = {
+  closedAt: 0,
+  ended: false,
+  relayed: null,
+};
 
 /** Positions of the numbers stored for each attempt. */
 const Field = {
@@ -55,13 +59,22 @@ const State = { OPEN: 0, ANSWERED: 1, REFUSED: 2, UNKNOWN: 3 } as const;
  */
 export type Deferral = 'early' | 'overtaken';
 
+/**
+ * What it means if an equal message came before:
+ *
+ * - `own-key`: its producer has made the key, so this is most likely a retry.
+ * - `shared-key`: little, because the key is made from the body, or is that of a received message.
+ * - `send-back`: nothing, if the client may have got a response to that one.
+ */
+export type SendKind = 'own-key' | 'shared-key' | 'send-back';
+
 /** Result of an attempt, as reported to its client. */
 export type AttemptEnd = 'answered' | 'refused' | 'unknown';
 
 /**
  * The sends that this master has processed in its term, with enough data to distinguish a retry from a new message with the
  * same UNIQ_KEY. A send is a retry only if the response to the previous attempt may not have reached the client: there was
- * none, it came after the client's timeout, or the connection closed before it or broke soon after. Stored as numbers in a
+ * none, it was written or passed on after the client's timeout, or the connection closed before it or broke soon after. Stored as numbers in a
  * ring, because there is one attempt per message. The ring doubles in size until it has the wanted number of slots, and
  * further, up to ATTEMPTS_MAX, rather than forget an attempt that has no response yet.
  */
@@ -104,7 +117,7 @@ export class SendAttempts {
    *
    * @param mayBeGivenUp as in `Caller`; without it no send is `overtaken`.
    * @param waitedMs how long this send was deferred, because it was `early`.
-   * @param unansweredOnly the send is new if the client may have got a response to the previous attempt
+   * @param producerGroup its checksum
    */
   begin(
     uniqKey: string,
@@ -115,14 +128,16 @@ export class SendAttempts {
     appliedEnd: number,
     mayBeGivenUp: boolean,
     waitedMs: number,
-    unansweredOnly = false,
+    kind: SendKind = 'shared-key',
+    producerGroup = 0,
   ): number | Deferral {
-    const hash = withSample(this.#keys.read(uniqKey), body);
+    const hash = withSample(this.#keys.read(uniqKey) ^ producerGroup, body);
     const latest = this.#keys.isHighest ? 0 : this.#latest(hash);
     if (latest > 0 && mayBeGivenUp && this.#isOvertaken(latest, origin, bornTimestamp)) return 'overtaken';
-    if (latest > 0 && this.#mayBeClosed(latest, origin, arrivedAt, bornTimestamp, waitedMs)) return 'early';
+    if (latest > 0 && this.#mayBeClosed(latest, origin, arrivedAt, bornTimestamp, waitedMs, kind))
+      return 'early';
     let storedFrom = latest > 0 ? this.#judge(latest, arrivedAt, bornTimestamp) : Number.NaN;
-    if (unansweredOnly && (latest === 0 || this.#mayBeAcknowledged(latest))) storedFrom = NEVER_STORED;
+    if (kind === 'send-back' && (latest === 0 || this.#mayBeAcknowledged(latest))) storedFrom = NEVER_STORED;
     this.#makeRoom();
     if (latest > 0) this.#unchain(latest);
     const attempt = this.#head;
@@ -287,9 +302,9 @@ export class SendAttempts {
   }
 
   /**
-   * Whether the client may have closed the connection of the attempt, although this is not known yet: another replica forwarded it
-   * recently and has to report that, or it has no response yet. After a network outage, attempts and the closing of their
-   * connections are seen at the same time.
+   * Whether the client may have closed the connection of the attempt, although this is not known yet. The end of a connection can
+   * arrive after the retry: it waits behind unread requests, or another replica has to report it. New messages with shared keys are
+   * common, so they wait only if the attempt has no response yet or was just forwarded.
    */
   #mayBeClosed(
     known: number,
@@ -297,12 +312,13 @@ export class SendAttempts {
     arrivedAt: number,
     bornTimestamp: number,
     waitedMs: number,
+    kind: SendKind,
   ): boolean {
     const first = this.#originOf(known);
     if (first === undefined || first === origin || first.closedAt !== Infinity) return false;
     const state = this.#get(known, Field.STATE);
     const samePath = first.link === null || first.link === origin.link;
-    if (state === State.REFUSED || (samePath && state !== State.OPEN)) return false;
+    if (state === State.REFUSED || (samePath && state !== State.OPEN && kind !== 'own-key')) return false;
     if (first.bornHost.host !== origin.bornHost.host) return false;
     if (arrivedAt - this.#get(known, Field.ARRIVED_AT) > RETRY_MS_MAX) return false;
     const answeredAt = state === State.OPEN ? Infinity : this.#get(known, Field.ANSWERED_AT);
@@ -311,6 +327,7 @@ export class SendAttempts {
       ? 0
       : Math.min(this.#extraTransitMs(known, arrivedAt, bornTimestamp), CLIENT_TIMEOUT_MS_MIN);
     const newsMs = CLOSE_NOTICE_MS_MAX + slowMs;
+    if (kind === 'own-key') return arrivedAt - answeredAt < ANSWER_READ_MS_MAX && waitedMs < newsMs;
     return Math.max(0, arrivedAt - answeredAt) + waitedMs < newsMs;
   }
 
@@ -329,11 +346,12 @@ export class SendAttempts {
     // The client sent this attempt first and retried after its timeout: the retry overtook it.
     if (this.#get(known, Field.BORN_AT) - bornTimestamp >= CLIENT_TIMEOUT_MS_MIN) return true;
     const answeredAt = state === State.OPEN ? Infinity : this.#get(known, Field.ANSWERED_AT);
-    const { closedAt, ended } = this.#originOf(known) ?? FORGOTTEN;
+    const { closedAt, ended, relayed } = this.#originOf(known) ?? FORGOTTEN;
     if (closedAt < answeredAt + (ended ? 0 : ANSWER_READ_MS_MAX)) return true;
     // The client may have waited longer than the time measured here.
     const extraTransitMs = this.#extraTransitMs(known, arrivedAt, bornTimestamp);
-    return Math.min(answeredAt, arrivedAt) - firstArrivedAt + extraTransitMs >= CLIENT_TIMEOUT_MS_MIN;
+    const passedOnAt = relayed?.passedOnAt(answeredAt) ?? answeredAt;
+    return Math.min(passedOnAt, arrivedAt) - firstArrivedAt + extraTransitMs >= CLIENT_TIMEOUT_MS_MIN;
   }
 }
 

@@ -1,5 +1,5 @@
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
-import { ClusterVersion } from '../../../machine/cluster-version.ts';
+import { supports } from '../../../machine/cluster-version.ts';
 import type { Duty } from '../../../replica/duties/duty.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
 
@@ -13,7 +13,7 @@ export function windowSizing({ replica, config, logger }: ServiceContext): Duty 
     name: 'window-sizing',
     *work(run) {
       while (replica.tables.windowSize.messages !== messages) {
-        if (replica.clusterVersion >= ClusterVersion.V3) {
+        if (supports(replica, 'windowSizing')) {
           yield* run.wait((done) => replica.proposer.propose({ type: 'resizeDedupWindow', messages }, done));
         }
         if (replica.tables.windowSize.messages === messages)

@@ -3,6 +3,7 @@ import test from 'ava';
 import fc from 'fast-check';
 import { encodeHostAddress } from '@ledgermq/protocol';
 import type { ClientOrigin } from '../../../../src/service/send/retries/client-origins.ts';
+import { RelayedResponses } from '../../../../src/service/send/retries/relayed-responses.ts';
 import { SendAttempts, type AttemptEnd } from '../../../../src/service/send/retries/send-attempts.ts';
 import { NEVER_STORED } from '../../../../src/machine/retries/senders.ts';
 
@@ -10,7 +11,7 @@ const BODY = Buffer.from('a body of some length');
 
 function origin(): ClientOrigin {
   const bornHost = encodeHostAddress('10.0.0.1', 1);
-  return { bornHost, link: null, closedAt: Infinity, ended: false, unanswered: 0 };
+  return { bornHost, link: null, relayed: null, closedAt: Infinity, ended: false, unanswered: 0 };
 }
 
 /** Begins an attempt that has not been delayed. */
@@ -328,5 +329,67 @@ test('beyond the wanted number the oldest attempt is forgotten, unless it has no
     for (let i = 0; i < 1_024; i += 1) begin(attempts, `key-${i}`, BODY, origin(), 1, 1, 600);
     const retry = begin(attempts, 'first', BODY, origin(), 3_000, 3_000, 900);
     t.is(attempts.storedFrom(retry), answered ? null : 500);
+  }
+});
+
+test('a retry that arrives before the end of its first connection waits for it, and other sends do not', (t) => {
+  const table = [
+    ['a retry', 'own-key', 1, 800, 0, true],
+    ['after the wait', 'own-key', 1, 800, 100, false],
+    ['the response was read long ago', 'own-key', 1, 3_100, 0, false],
+    ['another producer group sends the same object', 'own-key', 2, 20, 0, false],
+    ['a consumer sends it on', 'shared-key', 1, 20, 0, false],
+  ] as const;
+  for (const [what, kind, group, at, waitedMs, waits] of table) {
+    const attempts = new SendAttempts(7);
+    const first = attempts.begin('K', BODY, origin(), 0, 0, 500, false, 0, 'own-key', 1);
+    attempts.end(first as number, 'answered', 5, 600);
+    t.is(
+      attempts.begin('K', BODY, origin(), at, 0, 900, false, waitedMs, kind, group) === 'early',
+      waits,
+      what,
+    );
+  }
+});
+
+test('a forwarded response is in doubt unless the other replica has confirmed it in time', (t) => {
+  const table: [string, [marked: number, confirmed: number][], number, number][] = [
+    ['confirmed at once', [[25, 26]], 3_000, NEVER_STORED],
+    [
+      'only a later one was confirmed late',
+      [
+        [25, 26],
+        [50, 2_900],
+      ],
+      3_000,
+      NEVER_STORED,
+    ],
+    ['not confirmed, too early to give up', [], 900, NEVER_STORED],
+    ['not confirmed', [], 3_000, 500],
+    ['only an earlier one was confirmed', [[4, 6]], 3_000, 500],
+    [
+      'confirmed late',
+      [
+        [25, 2_900],
+        [2_920, 2_921],
+      ],
+      3_000,
+      500,
+    ],
+  ];
+  for (const [what, rounds, at, expected] of table) {
+    const attempts = new SendAttempts(7);
+    const relayed = new RelayedResponses();
+    attempts.end(
+      begin(attempts, 'K', BODY, { ...origin(), link: 7, relayed }, 0, 0, 500),
+      'answered',
+      5,
+      600,
+    );
+    for (const [marked, confirmed] of rounds) {
+      relayed.mark(marked);
+      relayed.confirm(confirmed);
+    }
+    t.is(attempts.storedFrom(begin(attempts, 'K', BODY, origin(), at, at, 900)), expected, what);
   }
 });
