@@ -25,6 +25,7 @@ import { benchKeys } from './key-bench.ts';
 import { benchLeases } from './lease-bench.ts';
 import type { LoadResult } from './load.ts';
 import { count, notNegative, positive } from './options.ts';
+import { benchOverload } from './overload-bench.ts';
 import { machine, median, printTable, printVerdicts, type Report, type Row, writeReport } from './report.ts';
 import { benchSecurity } from './security-bench.ts';
 import { runStockLoad } from './stock-client.ts';
@@ -47,6 +48,7 @@ const PARTS = {
   send: 'sends without a gateway, alternating with a baseline that only replicates and syncs',
   cost: 'CPU time of a send relative to the baseline, for a fixed workload; takes 15 seconds',
   threads: 'three groups in one thread and in three, and the CPU time of each thread; needs Linux',
+  overload: 'sends at twice the capacity of slowed nodes, also while the master is killed; takes 90 seconds',
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',
@@ -367,6 +369,7 @@ async function benchAll(): Promise<void> {
     if (wanted('send')) await benchSends(dir);
     if (wanted('cost')) report.extra['cost'] = await benchCost(dir);
     if (wanted('threads')) report.extra['threads'] = await benchThreads(dir, rounds * durationMs);
+    if (wanted('overload')) report.verdicts.push(...(await benchOverload(dir)));
     if (wanted('modes')) await benchModes(dir);
     if (wanted('security')) await benchSecured(dir);
     if (wanted('read')) await benchTailRead(dir);

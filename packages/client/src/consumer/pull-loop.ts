@@ -18,6 +18,7 @@ import type { Delivery, MessageSource } from './delivery.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { MessageExt, type CodecFinder } from '../message/message-ext.ts';
 import { ProcessQueue } from './process-queue.ts';
+import { PAUSE_MS_MIN, spreadPauseMs } from '../network/retry-policy.ts';
 import { ReplicaChoice } from '../network/replica-choice.ts';
 import type { RouteCache } from '../network/route-cache.ts';
 import { PullSize } from './pull-size.ts';
@@ -40,8 +41,6 @@ export interface PullPorts {
 /** Time for which a broker may hold a pull without messages, and the request timeout. */
 const SUSPEND_MS = 15_000;
 const PULL_TIMEOUT_MS = 30_000;
-const BACKOFF_MS_MIN = 20;
-const BACKOFF_MS_MAX = 500;
 
 /**
  * Pulls from one assigned queue, one request at a time, and passes the messages to the listeners. It continues to pull
@@ -60,7 +59,7 @@ export class PullLoop implements MessageSource {
   #request: { readonly address: string; readonly abort: AbortController } | null = null;
   #wake: (() => void) | null = null;
   #waitsForRoom = false;
-  #backoffMs = 0;
+  #pauses = 0;
   /** Why the last pull failed; empty after a successful one. */
   #failure = '';
 
@@ -188,9 +187,9 @@ export class PullLoop implements MessageSource {
     const askedFor = this.#processQueue;
     const response = await this.#ask(address);
     if (response === null || !this.#pulling) return;
-    if (response.code === ResponseCode.PULL_NOT_FOUND && clock.monotonic() - startedAt < BACKOFF_MS_MIN) {
+    if (response.code === ResponseCode.PULL_NOT_FOUND && clock.monotonic() - startedAt < PAUSE_MS_MIN) {
       // Normally the broker holds such a pull. If it does not, this avoids a busy loop.
-      await this.#sleep(BACKOFF_MS_MIN);
+      await this.#sleep(PAUSE_MS_MIN);
     }
     // Ignores the response to a pull from before the queue was reset.
     if (askedFor === this.#processQueue) await this.#take(response);
@@ -243,12 +242,12 @@ export class PullLoop implements MessageSource {
   async #take(response: RemotingCommand): Promise<void> {
     switch (response.code) {
       case ResponseCode.SUCCESS:
-        this.#backoffMs = 0;
+        this.#pauses = 0;
         this.#takeMessages(response);
         return;
       case ResponseCode.PULL_NOT_FOUND:
       case ResponseCode.PULL_RETRY_IMMEDIATELY:
-        this.#backoffMs = 0;
+        this.#pauses = 0;
         this.#processQueue.advanceTo(decodePullResponseHeader(response.extFields).nextBeginOffset);
         return;
       case ResponseCode.PULL_OFFSET_MOVED:
@@ -342,9 +341,7 @@ export class PullLoop implements MessageSource {
   }
 
   #backOff(): Promise<void> {
-    this.#backoffMs = Math.min(BACKOFF_MS_MAX, Math.max(BACKOFF_MS_MIN, 2 * this.#backoffMs));
-    const half = this.#backoffMs / 2;
-    return this.#sleep(half + this.#ports.random.nextInt(half));
+    return this.#sleep(spreadPauseMs(this.#pauses++, this.#ports.random));
   }
 
   /** Ends early when the loop has work to do; null = no time limit. */

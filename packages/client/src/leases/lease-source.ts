@@ -21,7 +21,7 @@ import { countRetry, type CodecFinder, type MessageExt } from '../message/messag
 import { onAbort } from '../network/abort-signal.ts';
 import { RemotingConnectException } from '../errors.ts';
 import { ReplicaChoice } from '../network/replica-choice.ts';
-import { isPassing, mustRepeat } from '../network/retry-policy.ts';
+import { isPassing, mustRepeat, PAUSE_MS_MAX, spreadPauseMs } from '../network/retry-policy.ts';
 import { refusalOf } from './lease-answers.ts';
 import { Lease } from './lease.ts';
 import { Settler, type SettlerPorts } from './settler.ts';
@@ -63,8 +63,6 @@ const WAIT_MS = 15_000;
 const TIMEOUT_MS = 30_000;
 const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 const CHECK_LIMITS = { timeoutMs: 3_000 };
-const PAUSE_MS_MIN = 20;
-const PAUSE_MS_MAX = 500;
 /** Pause after a refusal that an operator has to resolve. */
 const REFUSED_PAUSE_MS = 2_000;
 
@@ -242,8 +240,7 @@ export class LeaseSource {
     if (address !== null && (response === null || !mustRepeat(response))) return response;
     this.#replicas.forgive();
     await this.#refreshRoute();
-    const half = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** tries) / 2;
-    await this.#pause(take, half + this.#ports.random.nextInt(half));
+    await this.#pause(take, spreadPauseMs(tries, this.#ports.random));
     return null;
   }
 
@@ -292,13 +289,13 @@ export class LeaseSource {
   }
 
   /** A refusal that is repeated is a warning only once. */
-  async #refused(take: Take, error: string, pauseMs: number): Promise<void> {
+  async #refused(take: Take, error: string, ms: number): Promise<void> {
     const { topic, brokerName } = this;
     const level = error === this.#refusal ? 'debug' : 'warn';
     this.#ports.config.logger[level]({ topic, brokerName, error }, 'cannot receive messages');
     this.#refusal = error;
     await this.#refreshRoute();
-    if (!take.cancelled) await this.#pause(take, pauseMs);
+    if (!take.cancelled) await this.#pause(take, ms);
   }
 
   /** Never rejects: the cached route may still work. */

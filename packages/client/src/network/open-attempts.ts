@@ -41,6 +41,8 @@ export class OpenAttempts {
   readonly #ports: OpenAttemptsPorts;
   /** In the order of their start. */
   readonly #open: Set<OpenAttempt> = new Set();
+  /** By replica, the last attempt that got a slow response. Times are monotonic. */
+  readonly #slow: Map<string, { readonly startedAt: number; readonly answeredAt: number }> = new Map();
   /** Null if no timer is running. */
   #stopTimer: (() => void) | null = null;
   #stopped = false;
@@ -56,6 +58,18 @@ export class OpenAttempts {
 
   delete(attempt: OpenAttempt): void {
     this.#open.delete(attempt);
+  }
+
+  answered({ address, startedAt }: OpenAttempt, now: number): void {
+    if (now - startedAt > LOOK_MS) this.#slow.set(address, { startedAt, answeredAt: now });
+  }
+
+  /** When the timeout of an attempt began. It does not run while the replica answers earlier ones: a copy would join the same queue. */
+  timedFrom({ address, startedAt }: OpenAttempt): number {
+    const ahead = this.#slow.get(address);
+    return ahead !== undefined && ahead.startedAt <= startedAt
+      ? Math.max(startedAt, ahead.answeredAt)
+      : startedAt;
   }
 
   stop(): void {

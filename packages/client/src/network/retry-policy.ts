@@ -1,12 +1,19 @@
+import type { Random } from '@ledgermq/platform';
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { BROKER_REQUESTS, isUnknownOutcome } from '@ledgermq/protocol/internal';
 
-const PAUSE_MS_MIN = 20;
-const PAUSE_MS_MAX = 500;
+export const PAUSE_MS_MIN = 20;
+export const PAUSE_MS_MAX = 500;
 
 /** The pause before the next attempt, after this many earlier pauses. */
 export function pauseMs(pauses: number): number {
   return Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** pauses);
+}
+
+/** The same for long polls, of which many fail together and should not return together. */
+export function spreadPauseMs(pauses: number, random: Random): number {
+  const half = pauseMs(pauses) / 2;
+  return half + random.nextInt(half);
 }
 
 /** Whether a request may be sent again although a broker may have executed it. */

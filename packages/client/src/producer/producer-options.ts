@@ -13,7 +13,10 @@ import type { BatchLimits } from './turn-batcher.ts';
 
 /** Options of all producers. */
 export interface ProducerOptions extends ClientOptions {
-  /** Timeout of one attempt, ms, plus a second for each whole MiB that has to be transmitted. Default 3000. */
+  /**
+   * Timeout of one attempt, ms, plus a second for each whole MiB that has to be transmitted. It starts again when a slow master answers
+   * an earlier send. Default 3000.
+   */
   readonly sendMsgTimeout?: number | undefined;
   /**
    * Timeout of a send over all its attempts, ms, including the time to find the cluster and the topic. It should outlast an

@@ -168,10 +168,11 @@ export class SendOperation implements AttemptOwner {
     this.#goOn();
   }
 
-  deadlineOf({ startedAt, transferMs }: Attempt): number {
-    const { stalls, clock, sendMsgTimeout } = this.#ports;
-    const blockedMs = stalls.between(startedAt, clock.monotonic());
-    return Math.min(startedAt + blockedMs + sendMsgTimeout + transferMs, this.#deadline);
+  deadlineOf(attempt: Attempt): number {
+    const { stalls, clock, sendMsgTimeout, openAttempts } = this.#ports;
+    const from = openAttempts.timedFrom(attempt);
+    const blockedMs = stalls.between(from, clock.monotonic());
+    return Math.min(from + blockedMs + sendMsgTimeout + attempt.transferMs, this.#deadline);
   }
 
   get #deadline(): number {

@@ -62,6 +62,8 @@ const SHUTDOWN_LOOK_MS = 100;
 const NO_CONTACT_MS = 1000;
 /** Interval at which a one-way send checks whether its connection has room. */
 const CONGESTED_LOOK_MS = 5;
+/** Under overload, a send may still wait for its slot for the rest of its timeout. */
+const AMPLE_SHARE_MAX = 0.8;
 
 /** Answers a request of a broker. */
 export type RequestHandler = (request: RemotingCommand, connection: Connection) => void;
@@ -93,6 +95,8 @@ export class Sender {
   readonly #onewayTo: Set<string> = new Set();
   /** Null unless it is enabled and the producer was started. */
   #trace: MessageTrace | null = null;
+  /** Monotonic time at which a send last got its slot too late. */
+  #tooLateAt = -Infinity;
   #started = false;
   #warnedOfTag = false;
   #warnedOfKey = false;
@@ -406,8 +410,7 @@ export class Sender {
       if (waits) await this.#awaitSlot(bytes, firstDeadline, options);
       entered = true;
       const deadline = waits ? this.#keyOrder.renewed(firstDeadline, timeout) : firstDeadline;
-      if (waits && this.#extended(deadline, options) - this.clock.monotonic() < this.#neededMs(timeout))
-        throw this.#flight.refusal();
+      if (waits && this.#isTooLate(this.#extended(deadline, options), timeout)) throw this.#flight.refusal();
       const known = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       const route =
         known ??
@@ -459,6 +462,21 @@ export class Sender {
   /** A send that starts with less time left would end with an unknown outcome. */
   #neededMs(timeout: number): number {
     return Math.min(2 * this.#ports.patience.usualMs, this.config.sendMsgTimeout, timeout / 2);
+  }
+
+  /**
+   * Whether a send that has waited for its slot should not start. Under lasting overload some sends must fail anyway. Those that start then
+   * get enough time for a slow master or an election, so that the failures are certain and not unknown.
+   */
+  #isTooLate(deadline: number, timeout: number): boolean {
+    const now = this.clock.monotonic();
+    const { sendMsgTimeout, retryDeadline } = this.config;
+    const ampleMs = Math.min(2 * this.#ports.patience.usualMs + sendMsgTimeout, AMPLE_SHARE_MAX * timeout);
+    if (deadline - now >= (now - this.#tooLateAt < sendMsgTimeout ? ampleMs : this.#neededMs(timeout)))
+      return false;
+    // One impatient caller is no sign of overload.
+    if (timeout >= retryDeadline) this.#tooLateAt = now;
+    return true;
   }
 
   #ship(queue: MessageQueue, send: PendingSend, now: number): OpenFrame | null {

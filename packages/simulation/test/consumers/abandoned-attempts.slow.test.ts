@@ -1,5 +1,7 @@
 import test from 'ava';
 import { createProducer } from '@ledgermq/client/ports';
+import { RawConnections } from '../../src/workload/raw-connections.ts';
+import { sendRequest } from '../../src/workload/raw-requests.ts';
 import { Applications, TOPIC } from './applications.ts';
 import { consumers } from './consumer-programs.ts';
 
@@ -16,6 +18,7 @@ async function offsetsOf(apps: Applications) {
 }
 
 const DELAYS = {
+  'in the socket of a master that sleeps for minutes': 150_000,
   'in the socket of a master that sleeps for most of a minute': 45_000,
   'in the socket of a master that sleeps for seconds': 5_000,
   'in the network': 0,
@@ -90,3 +93,61 @@ test.serial('short stalls of the master store no send twice, although deduplicat
     t.deepEqual(handled, bodies);
   }),
 );
+
+test.serial('the lock of a killed consumer ends although no master lasts as long as a lock', (t) =>
+  inThreeNodes(async (apps) => {
+    const first = await apps.start(ordered(async () => undefined));
+    await apps.pass(1_000);
+    first.kill('kill');
+    const handled: string[] = [];
+    await apps.start(ordered(async (body) => void handled.push(body), { rebalanceLockInterval: 1_000 }));
+    await apps.send(16);
+    for (let elections = 0; elections < 12 && handled.length === 0; elections += 1) {
+      const master = apps.master();
+      master.kill('kill');
+      await apps.pass(4_000);
+      master.start();
+      await apps.pass(1_500);
+    }
+    t.true(handled.length > 0);
+  }),
+);
+
+for (const [what, isFrozen, copies] of [
+  ['is stored once if the follower froze before it passed the response on', true, 1],
+  ['is stored again if the follower passed the response on', false, 2],
+] as const) {
+  test.serial(`a message that a stock client sends through a follower, and again later, ${what}`, (t) =>
+    inThreeNodes(async (apps) => {
+      const follower = apps.followers()[0] ?? t.fail();
+      const [near, master] = [apps.addressOf(follower), apps.addressOf(apps.master())];
+      const outcomes: unknown[] = [];
+      await apps.start(({ ports, sleep }) => {
+        const connections = new RawConnections(ports.net);
+        const send = (address: string, key: string) => {
+          const header = { producerGroup: 'shop', topic: TOPIC, bornTimestamp: ports.clock.now() };
+          const request = sendRequest(
+            { ...header, properties: `UNIQ_KEY\u0001${key}\u0002` },
+            Buffer.from(key),
+          );
+          return connections.request(address, request, 3_000).then(
+            ({ extFields }) => Number(extFields['queueOffset']),
+            () => 'timeout',
+          );
+        };
+        const start = async () => {
+          await send(near, 'warm');
+          await sleep(500);
+          if (isFrozen) {
+            apps.holdPackets(apps.master(), follower);
+            void sleep(50).then(() => follower.pause());
+          }
+          const [first] = await Promise.all([send(near, 'order'), sleep(3_000)]);
+          outcomes.push(first, await send(master, 'between'), await send(master, 'order'));
+        };
+        return { start, stop: async () => connections.stop() };
+      });
+      t.deepEqual(outcomes, copies === 1 ? ['timeout', 2, 1] : [1, 2, 3]);
+    }),
+  );
+}

@@ -70,6 +70,15 @@ export class Applications {
     return this.#world.node(leader.id);
   }
 
+  followers(): ProgramHost[] {
+    return this.#world.nodes.filter((node) => node !== this.master());
+  }
+
+  /** Where clients reach the node's replica of the first broker group. */
+  addressOf({ id }: ProgramHost): string {
+    return `${this.#world.addressOf(id)}:10911`;
+  }
+
   /** Holds back the packets from one machine to another, until the result is called. */
   holdPackets(from: ProgramHost, to: ProgramHost): () => void {
     this.#world.network.block(from.id, to.id);

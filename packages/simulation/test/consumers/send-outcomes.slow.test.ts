@@ -71,3 +71,28 @@ test.serial(
     });
   },
 );
+
+test.serial('under lasting overload, sends fail as not stored, also when the master stalls', (t) =>
+  Applications.run(1, async (apps) => {
+    const outcomes = new Set<string>();
+    const master = apps.master();
+    master.setDiskLatency(40);
+    apps.launch(({ options, ports, sleep }) => {
+      const producer = createProducer('shop', { ...options, maxInFlight: 1 }, ports);
+      const start = async () => {
+        for (; ; await sleep(10))
+          producer.send({ topic: TOPIC, body: 'x' }).then(
+            () => outcomes.add('ok'),
+            ({ outcome }: MQError) => outcomes.add(outcome),
+          );
+      };
+      return { start, stop: () => producer.shutdown() };
+    });
+    await apps.pass(25_000);
+    master.pause();
+    await apps.pass(2_000);
+    master.resume();
+    await apps.pass(2_000);
+    t.deepEqual([...outcomes], ['ok', 'unavailable']);
+  }),
+);
