@@ -169,6 +169,16 @@ export const plants: Readonly<Record<AnomalyType, Plant>> = {
     const elsewhere = NODES.map((node) => ({ node, queue: 'other/Push/0', logStart: 0, entries }));
     return { ...run, finalLogs: [...run.finalLogs, ...elsewhere] };
   },
+  'duplicate-unread-response'(run) {
+    const end = entriesOf(run, LOG).length;
+    const sent = append(run, ['cut', 'cut'], [['send', [LOG, 'cut', null], [LOG, 'cut', end + 1]]]);
+    const value = { fault: 1, kind: 'client-cut', targets: ['clients'] };
+    return insert(
+      sent,
+      [{ ...PROMISE, process: 'nemesis', f: 'fault-start', value }],
+      sent.records.length - 1,
+    );
+  },
   'merged-sends'(run) {
     const end = entriesOf(run, LOG).length;
     return append(

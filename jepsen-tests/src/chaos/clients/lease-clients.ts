@@ -1,9 +1,6 @@
-import { hostname } from 'node:os';
 import type { HistoryRecorder } from '@ledgermq/checker';
 import { Consumer as PushConsumer, MQError, SimpleConsumer, Worker } from '@ledgermq/client';
 import type { LeasedMessage, LeaseOptions, MessageExt } from '@ledgermq/client';
-import { Cluster } from '@ledgermq/client/internal';
-import { encodeLockQueues, RequestCode, type MessageQueue } from '@ledgermq/protocol';
 import type { Consumer, ConsumerOptions, Delivery, Listener } from './client-library.ts';
 
 const LEASE_MS = 3_000;
@@ -23,8 +20,6 @@ export interface LeaseClientsPorts {
 export class LeaseClients {
   readonly lockWaitMs: number = 0;
   readonly #ports: LeaseClientsPorts;
-  /** Client ids of all members that have pulled. */
-  readonly #pullers: string[] = [];
   #leasing = false;
   #members = 0;
   #received = 0;
@@ -52,18 +47,6 @@ export class LeaseClients {
     }
   }
 
-  /**
-   * Releases the locks of the members that pulled, which must have left. A member asks for that for 5 s at most. After a longer fault,
-   * the lock lasts until a minute has passed without an election, and the faults of a run leave no such minute.
-   */
-  async releaseLocks(consumerGroup: string, queue: MessageQueue): Promise<void> {
-    using cluster = new Cluster(this.#ports.namesrvAddr.split(';'));
-    for (const clientId of this.#pullers) {
-      const body = encodeLockQueues({ consumerGroup, clientId, onlyThisBroker: false, mqSet: [queue] });
-      await cluster.call(queue.brokerName, RequestCode.UNLOCK_BATCH_MQ, {}, { body });
-    }
-  }
-
   changeOver(): void {
     this.#leasing = true;
   }
@@ -81,7 +64,6 @@ export class LeaseClients {
 
   #pulling({ name, group, topic }: ConsumerOptions, listener: Listener): Promise<Consumer> {
     const options = { ...this.#options(name), consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' } as const;
-    this.#pullers.push(`${hostname()}@${name}`);
     return new PushConsumer(group, options)
       .subscribe(topic, { order: 'key' }, (message) => listener(deliveryOf(message)))
       .start();

@@ -28,6 +28,7 @@ export type FaultKind =
   | 'kill-lone-master'
   | 'kill-voters'
   | 'pause-master'
+  | 'sleep-master'
   | 'pause-follower'
   | 'pause-gateway'
   | 'isolate-master'
@@ -53,7 +54,8 @@ export type FaultKind =
   | 'member-replace'
   | 'namesrv-kill'
   | 'namesrv-cut'
-  | 'client-cut';
+  | 'client-cut'
+  | 'block-clients';
 
 /** All kinds of faults, and how long they last. */
 export const FAULTS: Readonly<Record<FaultKind, Span>> = {
@@ -64,6 +66,7 @@ export const FAULTS: Readonly<Record<FaultKind, Span>> = {
   'kill-lone-master': { shortest: 2_000, longest: 3_000, restart: 5_000 },
   'kill-voters': { shortest: 3_000, longest: 4_000, restart: 7_000 },
   'pause-master': ELECTIONS,
+  'sleep-master': { shortest: 125_000, longest: 140_000, once: true },
   'pause-follower': ELECTIONS,
   'pause-gateway': MODERATE,
   'isolate-master': ELECTIONS,
@@ -90,6 +93,7 @@ export const FAULTS: Readonly<Record<FaultKind, Span>> = {
   'namesrv-kill': MODERATE,
   'namesrv-cut': MODERATE,
   'client-cut': MODERATE,
+  'block-clients': { ...ONCE, restart: 4_000 },
 };
 
 export const FAULT_KINDS: readonly FaultKind[] = Object.keys(FAULTS) as FaultKind[];
@@ -122,7 +126,7 @@ export function leavesMajority(kinds: readonly FaultKind[]): boolean {
 }
 
 /** Without elections no other member could become master unasked, or vote for a new configuration. A transfer promotes a slave. */
-const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set(['kill-voters', 'member-replace']);
+const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set(['kill-voters', 'member-replace', 'sleep-master']);
 
 /** Only proxies can delay packets. */
 const NEEDS_PROXIES: ReadonlySet<FaultKind> = new Set(['kill-voters', 'network-delay']);
@@ -136,6 +140,8 @@ export interface FaultConditions {
   readonly hasEarlierBuild: boolean;
   /** Default: false. */
   readonly gateway?: boolean;
+  /** Whether a fault may take minutes. Default: false. */
+  readonly lengthy?: boolean;
 }
 
 /** The faults and combinations that are possible under these conditions. */
@@ -144,10 +150,12 @@ export function faultsFor({
   network,
   hasEarlierBuild,
   gateway = false,
+  lengthy = false,
 }: FaultConditions): readonly FaultName[] {
   const isPossible = (kind: FaultKind): boolean =>
     (mode === 'raft' || !NEEDS_ELECTIONS.has(kind)) &&
     !(network === 'proxies' ? NEEDS_NAMESPACES : NEEDS_PROXIES).has(kind) &&
+    (lengthy || kind !== 'sleep-master') &&
     (gateway || kind !== 'pause-gateway') &&
     (hasEarlierBuild || kind !== 'rolling-upgrade');
   return [...FAULT_KINDS, ...COMBINATIONS].filter((name) => kindsOf(name).every(isPossible));

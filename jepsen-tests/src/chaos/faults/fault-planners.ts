@@ -20,6 +20,7 @@ import {
   throttle,
 } from './network-faults.ts';
 import {
+  blockClients,
   killAll,
   killFollower,
   killLoneMaster,
@@ -41,6 +42,7 @@ export const faultPlanners: Readonly<Record<FaultKind, FaultPlanner>> = {
   'kill-lone-master': killLoneMaster,
   'kill-voters': killVoters,
   'pause-master': pauseMaster,
+  'sleep-master': pauseMaster,
   'pause-gateway': pauseGateway,
   'pause-follower': pauseFollower,
   'isolate-master': isolateMaster,
@@ -67,4 +69,5 @@ export const faultPlanners: Readonly<Record<FaultKind, FaultPlanner>> = {
   'namesrv-kill': killNameServer,
   'namesrv-cut': cutNameServer,
   'client-cut': cutClients,
+  'block-clients': blockClients,
 };

@@ -1,5 +1,6 @@
 import { fetchNodeStatus } from '@ledgermq/cluster';
 import { setTimeout as delay } from 'node:timers/promises';
+import { CLIENTS } from '../network/network.ts';
 import type { ChaosCluster } from '../run/chaos-cluster.ts';
 import { majorityOf, NO_MASTER, pickOne, rolesOf, rotate, type Fault, type FaultPlanner } from './fault.ts';
 
@@ -104,6 +105,18 @@ export const pauseFollower: FaultPlanner = async (cluster, scheduled) => {
 };
 
 export const pauseGateway: FaultPlanner = async (cluster) => pause(cluster, 'gateway');
+
+/** Longer than the timeout of a request, and than a lease of the workloads. */
+const BLOCKED_MS = 4_000;
+
+/** Blocks the event loop of the workloads. In a run with proxies, their connections stand still too. */
+export const blockClients: FaultPlanner = async () => ({
+  targets: [CLIENTS],
+  async begin() {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCKED_MS);
+  },
+  end: async () => ({ effective: true, text: `their event loop stood still for ${BLOCKED_MS} ms` }),
+});
 
 /** Restarts one node after the other. */
 export const rollingRestart: FaultPlanner = async (cluster, { pick }) => {

@@ -28,6 +28,16 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
     args: '--client go --faults kill-master,kill-follower,kill-all,pause-master,isolate-master,partition-halves,power-loss,leadership-transfer --pace 2 --time 3m --seed 1',
   },
   {
+    name: 'gateway',
+    title: 'official Java client through a gateway',
+    args: '--gateway --client java-5.3.3 --pace 2 --time 5m --seed 1',
+  },
+  {
+    name: 'sleep',
+    title: 'a master that sleeps for minutes, and blocked clients',
+    args: '--faults sleep-master,block-clients --pace 2 --time 3m --seed 1',
+  },
+  {
     name: 'leases',
     title: 'leases with deletions, elected masters',
     args: '--workload leases --faults kill-master --time 60s --seed 1',
@@ -40,7 +50,7 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
   {
     name: 'upgrade',
     title: 'rolling upgrade',
-    args: '--from 383c0dd2 --faults rolling-upgrade,kill-master --time 2m --seed 1',
+    args: '--from a34c7ca3 --faults rolling-upgrade,kill-master --time 2m --seed 1',
   },
 ];
 

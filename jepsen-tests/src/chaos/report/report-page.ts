@@ -10,7 +10,7 @@ export interface ReportResults {
 
 const HEAD = `# Chaos results
 
-\`npm run chaos:report\` repeats these [runs with faults](testing.md#faults-on-real-processes) in about 90 minutes, and writes this page.
+\`npm run chaos:report\` repeats these [runs with faults](testing.md#faults-on-real-processes) in about 100 minutes, and writes this page.
 \`jepsen-tests/results/chaos\` has the details and the tested commit of each. Runs may share their machine, so the times are upper bounds.
 `;
 
@@ -59,7 +59,7 @@ function verdicts(runs: readonly Titled<ChaosResult>[]): string {
 All workloads run together while all faults that the setup allows take turns, unless the [command](#commands) selects some.
 The workload \`leases\` deletes topics and consumer groups only when it runs alone. \`lost\` counts acknowledged messages.
 The official clients do not mark their retries, so one is [stored twice](../reference/differences.md#retried-sends) if the first response is lost on a connection
-that the master still sees as open. The checker allows no such duplicate, and judges a run with one invalid.
+that the master still sees as open. The checker [allows that](checker.md#anomalies) only at the moment at which the clients are cut off.
 
 ${table(head, rows)}${allowed.length === 0 ? '' : `\n${allowed.join('')}`}`;
 }
@@ -73,7 +73,7 @@ function availabilities(runs: readonly Titled<ChaosResult>[]): string {
   return `## Availability
 
 Times are maxima, in seconds. Sends are not counted during a fault that [may stop sends](checker.md#faults), or in the 3 s after it.
-Each send names its queue and uses no gateway, so an official client may fail until it refreshes its routes.
+Each send names its queue, so without a gateway an official client may fail until it refreshes its routes.
 Convergence lasts from the end of a fault until all replicas have caught up.
 A pause is a time during a fault in which a broker group acknowledged no send, even if it had no majority or no fixed master.
 

@@ -35,7 +35,7 @@ export interface RunSummary {
 }
 
 const LOST = ['lost-prefix', 'lost-middle', 'lost-suffix', 'lost-transaction', 'lost-timer'];
-const REPEATED = ['duplicate', 'duplicate-across-groups'];
+const REPEATED = ['duplicate', 'duplicate-across-groups', 'duplicate-unread-response'];
 
 export function readSummary(directory: string): RunSummary {
   return JSON.parse(readFileSync(join(directory, RUN_FILES.summary), 'utf8')) as RunSummary;

@@ -132,8 +132,8 @@ function oneOf<Name extends string>(option: string, value: string, all: readonly
 
 /** Any two possible faults can be combined. */
 function selectFaults(text: string | undefined, conditions: FaultConditions): readonly FaultName[] {
-  const possible = faultsFor(conditions);
-  if (text === undefined || text === 'all') return possible;
+  if (text === undefined || text === 'all') return faultsFor(conditions);
+  const possible = faultsFor({ ...conditions, lengthy: true });
   return text.split(',').map((name) => {
     if (isFaultName(name) && kindsOf(name).every((kind) => possible.includes(kind))) return name;
     throw new Error(`there is no fault ${name}; choose from ${possible.join(' ')}`);

@@ -121,13 +121,11 @@ export class LeaseWorkload implements Workload {
     this.#changedAt = performance.now();
   }
 
-  /** If a fault hides the offsets or keeps the locks, the group pulls on until the next attempt. */
+  /** If a fault hides the offsets, the group pulls on until the next attempt. */
   async #changeOver(): Promise<void> {
     await using admin = new Admin({ namesrvAddr: this.#ports.cluster.namesrvAddr, logger: false });
     try {
-      const { queues } = await admin.lag(GROUP, TOPIC);
-      for (const { messageQueue } of queues) await this.#clients.releaseLocks(GROUP, messageQueue);
-      for (const { messageQueue, consumerOffset: offset } of queues)
+      for (const { messageQueue, consumerOffset: offset } of (await admin.lag(GROUP, TOPIC)).queues)
         this.#ports.recorder.mark('checker', 'changeover', {
           group: GROUP,
           queue: queueName(messageQueue),

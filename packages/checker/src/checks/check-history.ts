@@ -15,6 +15,8 @@ import {
 } from '../linearizability/check-linearizable.ts';
 import type { Model } from '../linearizability/model.ts';
 import { AnomalyList, type AnomalyType, type AnomalyVerdict } from '../log/anomaly.ts';
+import { topicOf } from '../history/queue-name.ts';
+import { pendingAtClientCut } from '../log/unread-responses.ts';
 import { checkLogOperations, type LogCheckOptions, type LogCheckResult } from '../log/check-log.ts';
 import { groupModel, topicModel } from '../models/configuration-model.ts';
 import { consumerOffsetModel } from '../models/consumer-offset-model.ts';
@@ -71,9 +73,15 @@ export function checkHistory(
   const collected = 'operations' in history ? history : collectHistory(history);
   const { operations, finalLogs } = collected;
   const { allowed = [] } = options;
-  const log = checkLogOperations(operations, finalLogs, { ...options.log, allowed });
-  const order = checkConsumeOrder(operations, finalLogs, { ...options.order, allowed });
   const workloads = workloadsByTopic(operations, collected.marks);
+  const wasCutOff = pendingAtClientCut(collected.marks);
+  const log = checkLogOperations(operations, finalLogs, {
+    // The workload `leases` always uses LedgerMQ's client, which marks its retries.
+    mayBeUnread: (send, queue) => workloads.get(topicOf(queue)) !== 'leases' && wasCutOff(send),
+    ...options.log,
+    allowed,
+  });
+  const order = checkConsumeOrder(operations, finalLogs, { ...options.order, allowed });
   const done = workloadsCaughtUp(collected.marks);
   const caughtUp = new Set(
     [...workloads].flatMap(([topic, workload]) => (done.has(workload) ? [topic] : [])),

@@ -30,6 +30,8 @@ export const LOG_ANOMALY_TYPES = [
 ] as const;
 
 const OTHER_ANOMALY_TYPES = [
+  // Needs the faults of the history: pendingAtClientCut.
+  'duplicate-unread-response',
   // Consumption in order: checkConsumeOrder.
   'consumed-at-once',
   'consumed-past',

@@ -44,6 +44,11 @@ export class Message {
       this.firstAcknowledged = operation;
   }
 
+  /** The number of offsets at which it has been found. */
+  get copies(): number {
+    return Number(this.offset !== -1) + (this.#otherOffsets?.size ?? 0);
+  }
+
   /** False if this other offset was already known. */
   addOtherOffset(offset: number): boolean {
     this.#otherOffsets ??= new Set();

@@ -3,6 +3,7 @@ import { Message, type Witness } from './message.ts';
 import type { QueueHistory } from './queue-history.ts';
 import type { SendOperation } from './queue-operation.ts';
 import type { SendCounts } from './send-counts.ts';
+import type { MayBeUnread } from './unread-responses.ts';
 
 /**
  * Determines the id at each offset. The first source for an offset or id is trusted, and contradictions are anomalies; the
@@ -16,8 +17,14 @@ export class Placement {
   readonly #told = new Set<string>();
   /** Sends of ids that are counted: each of their offsets is a separate message. */
   readonly #counted: ReadonlyMap<string, readonly SendOperation[]>;
+  readonly #mayBeUnread: MayBeUnread;
 
-  constructor(anomalies: AnomalyList, counted: ReadonlyMap<string, readonly SendOperation[]> = new Map()) {
+  constructor(
+    anomalies: AnomalyList,
+    counted: ReadonlyMap<string, readonly SendOperation[]>,
+    mayBeUnread: MayBeUnread,
+  ) {
+    this.#mayBeUnread = mayBeUnread;
     this.#anomalies = anomalies;
     this.#counted = counted;
   }
@@ -55,8 +62,9 @@ export class Placement {
       message.offset = offset;
       message.offsetWitness = witness;
     } else if (message.offset !== offset && message.addOtherOffset(offset)) {
+      const { copies, firstEffective: send } = message;
       this.#anomalies.add(
-        'duplicate',
+        copies === 2 && send !== null && this.#mayBeUnread(send) ? 'duplicate-unread-response' : 'duplicate',
         () => `${message.id} is at offset ${message.offset} and at offset ${offset}`,
         ...proofOf(message.offsetWitness, witness),
         offset,
@@ -79,9 +87,14 @@ export class Placement {
 }
 
 /** Combines sends, final logs, acknowledgements and reads of a queue. */
-export function placeAll(history: QueueHistory, anomalies: AnomalyList, counts: SendCounts): Placement {
+export function placeAll(
+  history: QueueHistory,
+  anomalies: AnomalyList,
+  counts: SendCounts,
+  mayBeUnread: MayBeUnread,
+): Placement {
   const counted = new Map<string, SendOperation[]>();
-  const placement = new Placement(anomalies, counted);
+  const placement = new Placement(anomalies, counted, mayBeUnread);
   for (const send of history.sends) {
     if (!counts.has(send.id)) placement.message(send.id).addSend(send);
     else if (counted.get(send.id)?.push(send) === undefined) counted.set(send.id, [send]);

@@ -4,6 +4,7 @@ import { brokerOf } from '../history/queue-name.ts';
 import type { AnomalyList } from './anomaly.ts';
 import type { QueueHistory } from './queue-history.ts';
 import type { SendOperation } from './queue-operation.ts';
+import type { MayBeUnread } from './unread-responses.ts';
 
 /** Ids for which the system may have stored more or fewer messages than were sent; see `LogCheckOptions.doubtful`. */
 export interface DoubtfulIds {
@@ -16,6 +17,7 @@ export interface DoubtfulIds {
 export interface SendCountRule {
   readonly retention: boolean;
   readonly doubtful: DoubtfulIds;
+  readonly mayBeUnread: MayBeUnread;
 }
 
 /** All sends of one id. */
@@ -88,13 +90,21 @@ export class SendCounts {
     counted.places.add(`${queue} ${offset}`);
   }
 
-  #checkId(counted: CountedId, anomalies: AnomalyList, { retention, doubtful }: SendCountRule): void {
+  #checkId(
+    counted: CountedId,
+    anomalies: AnomalyList,
+    { retention, doubtful, mayBeUnread }: SendCountRule,
+  ): void {
     const { id, queues, acknowledged, effective, places } = counted;
     // Deleted messages cannot be counted, and the system could not compare a retry with them either.
     if (retention && [...queues].some((queue) => this.#shortened.has(queue))) return;
     if (places.size > effective.size && !doubtful.repeated.has(id)) {
+      const unread = [...effective.values()].filter(mayBeUnread).length;
+      const inOneGroup = isOncePerGroup(places, effective.size + unread)
+        ? 'duplicate-unread-response'
+        : 'duplicate';
       anomalies.add(
-        isOncePerGroup(places, effective.size) ? 'duplicate-across-groups' : 'duplicate',
+        isOncePerGroup(places, effective.size) ? 'duplicate-across-groups' : inOneGroup,
         () =>
           `${id} was sent ${effective.size} times, but is stored at ${places.size} offsets: ${[...places].join(', ')}`,
         [...effective.values()],

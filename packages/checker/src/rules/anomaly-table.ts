@@ -37,6 +37,11 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
     'duplicate',
     [OTHER_CLIENTS],
   ),
+  'duplicate-unread-response': rule(
+    'a send that was pending when its client was cut off is stored twice: the master saw a prompt response on an open connection',
+    'duplicate',
+    [OTHER_CLIENTS],
+  ),
   'merged-sends': rule('several sends of equal messages were acknowledged, but fewer are stored', null, LOSS),
   'repeated-offset': rule('a replica lists an offset twice, or offsets decrease'),
   gap: rule('offsets that no replica has, between existing ones'),

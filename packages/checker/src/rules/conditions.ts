@@ -48,7 +48,7 @@ export const SLAVE_READS: Exception = {
 
 export const OTHER_CLIENTS: Exception = {
   when: "clients other than LedgerMQ's",
-  reason: 'they repeat a send without a response on another broker group',
+  reason: 'they repeat a send without marking it as a retry, also on another broker group',
   applies: ({ otherClients }) => otherClients,
 };
 

@@ -42,6 +42,7 @@ export const FAULT_TABLE: ReadonlyMap<string, FaultRule> = new Map([
     }),
   ],
   ['pause-master', fault('SIGSTOP of the master', { master: true })],
+  ['sleep-master', fault('the same, for more than two minutes', { master: true })],
   ['pause-follower', fault('SIGSTOP of a follower or slave')],
   ['pause-gateway', fault('SIGSTOP of the gateway', { progress: false })],
   ['isolate-master', fault('the master is cut off from the other replicas', { master: true })],
@@ -77,6 +78,7 @@ export const FAULT_TABLE: ReadonlyMap<string, FaultRule> = new Map([
   ['namesrv-kill', fault('SIGKILL of a name server')],
   ['namesrv-cut', fault('a name server is cut off')],
   ['client-cut', fault('clients are cut off', { progress: false })],
+  ['block-clients', fault('the event loop of the clients is blocked', { progress: false })],
 ]);
 
 /** Whether groups must make progress during a fault. An unknown kind counts as harmless. */

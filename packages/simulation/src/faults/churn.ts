@@ -9,18 +9,23 @@ const AWAY_MS_MAX = 3_000;
 const AWAKE_MEAN_MS = 20_000;
 /** After a longer pause a client could not know in time that it has lost its locks. */
 const PAUSE_MS_MAX = 1_000;
+/** The event loops of other clients are blocked for up to this time, which is longer than the deadline of a send. */
+const BLOCKED_MS_MAX = 12_000;
+const UNBLOCKED_MEAN_MS = 60_000;
 /** Mean time between two isolations, and their duration, ms. Some last longer than a queue lock. */
 const CONTACT_MEAN_MS = 40_000;
 const ISOLATED_MS_MIN = 5_000;
 const ISOLATED_MS_MAX = 22_000;
 
-/** Starts the faults of the clients that are members of a group. */
+/** Starts the faults of the clients that use the production library. */
 export function disturbClients(world: SimWorld): void {
-  const { pushConsumers, orderlyConsumers, transactionProducers } = world.layout;
+  const { producers, pushConsumers, orderlyConsumers, transactionProducers } = world.layout;
   for (const id of [...pushConsumers, ...orderlyConsumers, ...transactionProducers])
     churn(world, world.client(id));
+  for (const id of [...producers, ...pushConsumers])
+    pauses(world, world.client(id), UNBLOCKED_MEAN_MS, BLOCKED_MS_MAX);
   for (const id of orderlyConsumers) {
-    pauses(world, world.client(id));
+    pauses(world, world.client(id), AWAKE_MEAN_MS, PAUSE_MS_MAX);
     isolations(world, world.client(id));
   }
 }
@@ -41,15 +46,15 @@ function churn(world: SimWorld, host: ProgramHost): void {
 }
 
 /** Pauses the process of a client now and then, until the world recovers. */
-function pauses(world: SimWorld, host: ProgramHost): void {
+function pauses(world: SimWorld, host: ProgramHost, awakeMeanMs: number, pauseMsMax: number): void {
   const random = world.random(`pauses ${host.id}`);
   const next = (): void => {
-    world.after(random.exponential(AWAKE_MEAN_MS), () => {
+    world.after(random.exponential(awakeMeanMs), () => {
       if (world.healing) return;
       const { life } = host;
       host.pause();
       world.count('client paused');
-      world.after(random.nextInt(PAUSE_MS_MAX), () => {
+      world.after(random.nextInt(pauseMsMax), () => {
         if (host.life === life) host.resume();
       });
       next();

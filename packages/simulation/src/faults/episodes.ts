@@ -38,11 +38,14 @@ const masterKilled: Episode = async ({ master, random, replace, pass }) => {
   await pass(500, 4_000);
 };
 
-/** It finds the requests that were sent to it meanwhile when it continues. */
-const masterPaused: Episode = async ({ master, replace, pass }) => {
+/** It finds the requests that were sent to it meanwhile when it continues, sometimes after every timeout has passed. */
+const masterPaused: Episode = async ({ world, master, random, replace, pass }) => {
   master.pause();
   await replace();
   await pass(2_000, 7_000);
+  if (!random.chance(0.2)) return;
+  world.count('master slept for minutes');
+  await pass(125_000, 140_000);
 };
 
 /** Its log may grow far beyond that of its successor. */
