@@ -365,7 +365,8 @@ export class GroupService {
     const leadership = this.context.leadership.current();
     const { leading, term } = leadership;
     this.leaders.note(leadership, this.context.clock.now());
-    this.#queueLocks.masterChanged(leading ? term : null, this.context.clock.monotonic());
+    const isPromoted = leading && this.context.leadership.promoted();
+    this.#queueLocks.masterChanged(leading ? term : null, this.context.clock.monotonic(), isPromoted);
     if (leading === this.#wasLeading) return;
     this.#wasLeading = leading;
     this.commitRules.clear();
@@ -377,7 +378,7 @@ export class GroupService {
     this.leases.becameMaster();
     this.sessions.prepareKnownGroups();
     this.commitRules.correct();
-    if (this.context.leadership.promoted()) this.commitRules.fenceLostOffsets();
+    if (isPromoted) this.commitRules.fenceLostOffsets();
   }
 
   get limits(): ServiceLimits {

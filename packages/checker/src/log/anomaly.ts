@@ -30,7 +30,7 @@ export const LOG_ANOMALY_TYPES = [
 ] as const;
 
 const OTHER_ANOMALY_TYPES = [
-  // Needs the faults of the history: pendingAtClientCut.
+  // Needs the faults of the history: pendingAtPacketLoss.
   'duplicate-unread-response',
   // Consumption in order: checkConsumeOrder.
   'consumed-at-once',

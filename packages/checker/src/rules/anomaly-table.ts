@@ -38,7 +38,7 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
     [OTHER_CLIENTS],
   ),
   'duplicate-unread-response': rule(
-    'a send that was pending when its client was cut off is stored twice: the master saw a prompt response on an open connection',
+    'a send that was pending when its client was cut off or lost packets is stored twice: the master saw a prompt response on an open connection',
     'duplicate',
     [OTHER_CLIENTS],
   ),

@@ -57,7 +57,7 @@ export class Attempt implements Requester, OpenAttempt {
   onResponse(frame: Frame, decoded: RemotingCommand | null): void {
     this.#ports.openAttempts.delete(this);
     const now = this.#ports.clock.monotonic();
-    this.#ports.openAttempts.answered(this, now);
+    this.#ports.openAttempts.answered(this, frame, now);
     // Late responses of an unresponsive replica must not affect the measured response time.
     if (this.address === this.master && !this.#silent) this.#ports.patience.answered(now - this.startedAt);
     this.#owner.answered(this, frame, decoded);

@@ -1,4 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
+import { peekCode, ResponseCode, type Frame } from '@ledgermq/protocol';
 import type { BrokerConnections } from './broker-connections.ts';
 import type { Patience } from './patience.ts';
 import type { RouteCache } from './route-cache.ts';
@@ -60,8 +61,10 @@ export class OpenAttempts {
     this.#open.delete(attempt);
   }
 
-  answered({ address, startedAt }: OpenAttempt, now: number): void {
-    if (now - startedAt > LOOK_MS) this.#slow.set(address, { startedAt, answeredAt: now });
+  /** A rejection may have overtaken earlier attempts, so it says nothing about them. */
+  answered({ address, startedAt }: OpenAttempt, response: Frame, now: number): void {
+    if (now - startedAt > LOOK_MS && peekCode(response) !== ResponseCode.SYSTEM_BUSY)
+      this.#slow.set(address, { startedAt, answeredAt: now });
   }
 
   /** When the timeout of an attempt began. It does not run while the replica answers earlier ones: a copy would join the same queue. */

@@ -472,11 +472,12 @@ export class Sender {
     const now = this.clock.monotonic();
     const { sendMsgTimeout, retryDeadline } = this.config;
     const ampleMs = Math.min(2 * this.#ports.patience.usualMs + sendMsgTimeout, AMPLE_SHARE_MAX * timeout);
-    if (deadline - now >= (now - this.#tooLateAt < sendMsgTimeout ? ampleMs : this.#neededMs(timeout)))
-      return false;
-    // One impatient caller is no sign of overload.
-    if (timeout >= retryDeadline) this.#tooLateAt = now;
-    return true;
+    const isTooLate =
+      deadline - now < (now - this.#tooLateAt < sendMsgTimeout ? ampleMs : this.#neededMs(timeout));
+    // The overload is over when no send waits. One impatient caller is no sign of it.
+    if (!this.#flight.hasWaiters) this.#tooLateAt = -Infinity;
+    else if (isTooLate && timeout >= retryDeadline) this.#tooLateAt = now;
+    return isTooLate;
   }
 
   #ship(queue: MessageQueue, send: PendingSend, now: number): OpenFrame | null {

@@ -25,7 +25,12 @@ export function lockAges({ replica, clock }: ServiceContext, locks: QueueLocks):
     );
     for (const alike of byClient.values()) {
       const { group, clientId, ageMs } = alike[0];
-      replica.proposer.propose({ ...changeOf('ageLocks', group, clientId, alike), ageMs });
+      // A full disk refuses at once. Renewals then go on without the log.
+      let proposed: readonly LockedQueue[] = alike;
+      replica.proposer.propose({ ...changeOf('ageLocks', group, clientId, alike), ageMs }, ({ type }) => {
+        if (type === 'refused') proposed = [];
+      });
+      for (const lock of proposed) locks.aged(lock);
     }
   };
   return {

@@ -42,8 +42,11 @@ export class QueueLockOperations {
     }
     if (outcome.type === 'refused') for (const lease of leases) this.#locks.refused(lease);
     const failure = notDone(outcome);
-    // A client that gets an error regards none of its locks as renewed.
-    return failure.type === 'refused' && renewed.length > 0 ? { type: 'locked', queues: renewed } : failure;
+    // A client that gets an error regards none of its locks as renewed. It gives up at once those that a success leaves out.
+    const lacksOwn = leases.some(({ topic, queueId }) => this.holderOf(group, topic, queueId) === clientId);
+    return failure.type === 'refused' && renewed.length > 0 && !lacksOwn
+      ? { type: 'locked', queues: renewed }
+      : failure;
   }
 
   *unlock(group: string, clientId: string, queues: readonly MessageQueue[]): Operation<Done | NotDone> {

@@ -39,6 +39,7 @@ export class QueueLocks {
   /** Term in which this replica is master; null if it is not. */
   #term: number | null = null;
   #masterSince = 0;
+  #isPromoted = false;
   /** Position of `ended` in the stored locks. */
   #round: IterableIterator<LockedQueue> | null = null;
 
@@ -47,8 +48,12 @@ export class QueueLocks {
     this.#lockMaxLiveTimeMs = lockMaxLiveTimeMs;
   }
 
-  /** Must be called before a new master serves requests. `term` is null if this replica is not master. */
-  masterChanged(term: number | null, now: number): void {
+  /**
+   * Must be called before a new master serves requests. `term` is null if this replica is not master. A promoted slave ignores
+   * the stored ages, because it may lack the renewals that followed them.
+   */
+  masterChanged(term: number | null, now: number, isPromoted: boolean = false): void {
+    this.#isPromoted = isPromoted;
     if (term === this.#term) return;
     this.#term = term;
     this.#masterSince = now;
@@ -139,17 +144,18 @@ export class QueueLocks {
     return ended;
   }
 
-  /**
-   * The age to store for a lock whose renewal is overdue, or which this master has never renewed; null for any other. The next renewal
-   * must then be stored too.
-   */
+  /** The age to store for a lock whose renewal is overdue, or which this master has never renewed; null for any other. */
   age({ group, topic, queueId, clientId }: LockedQueue, now: number): number | null {
     const lease = this.#leaseOf(group, topic, queueId);
     if (lease?.clientId !== clientId || !this.#lives(lease, now)) return null;
     const ageMs = Math.floor(now - lease.refreshedAt);
-    if (lease.refreshedAt > this.#masterSince && ageMs < this.#lifeOf(group) / 2) return null;
-    this.#leases.set(keyOf(group, topic, queueId), { ...lease, stored: false });
-    return ageMs;
+    return lease.refreshedAt > this.#masterSince && ageMs < this.#lifeOf(group) / 2 ? null : ageMs;
+  }
+
+  /** The age of this lock was proposed, so its next renewal must be stored too. */
+  aged({ group, topic, queueId }: LockedQueue): void {
+    const lease = this.#leaseOf(group, topic, queueId);
+    if (lease !== null) this.#leases.set(keyOf(group, topic, queueId), { ...lease, stored: false });
   }
 
   /** From now on a new lock must be stored, even for the same client, because this one is being removed. */
@@ -170,7 +176,7 @@ export class QueueLocks {
           topic,
           queueId,
           clientId,
-          refreshedAt: this.#masterSince - ageMs,
+          refreshedAt: this.#masterSince - (this.#isPromoted ? 0 : ageMs),
           stored: ageMs === 0,
           requests: 1,
         };

@@ -29,9 +29,10 @@ class Fixture {
   age(now: number): number[] {
     return [...this.table.all()].flatMap((lock) => {
       const ageMs = this.locks.age(lock, now);
-      if (ageMs !== null)
-        this.table.age({ ...lock, queues: [{ topic: 'T', queueIds: [lock.queueId] }], ageMs });
-      return ageMs ?? [];
+      if (ageMs === null) return [];
+      this.locks.aged(lock);
+      this.table.age({ ...lock, queues: [{ topic: 'T', queueIds: [lock.queueId] }], ageMs });
+      return ageMs;
     });
   }
 
@@ -161,4 +162,13 @@ test('a renewal that cannot be stored does not end the lock', (t) => {
   fixture.age(3_000);
   fixture.locks.refused(fixture.locks.lock('g', 'c1', [queue(0)], 4_000).free[0]?.lease ?? t.fail());
   t.deepEqual(fixture.lock('c2', [0], 5_000), []);
+});
+
+test('a promoted slave ignores an age, because it may lack the renewal after it', (t) => {
+  const fixture = new Fixture();
+  fixture.lock('c1', [0], 0);
+  fixture.age(50_000);
+  fixture.locks.masterChanged(2, 100_000, true);
+  t.deepEqual(fixture.lock('c2', [0], 100_000 + LIFE_MS), []);
+  t.deepEqual(fixture.lock('c2', [0], 100_001 + LIFE_MS), [0]);
 });

@@ -136,7 +136,7 @@ export class SendAttempts {
     if (latest > 0 && mayBeGivenUp && this.#isOvertaken(latest, origin, bornTimestamp)) return 'overtaken';
     if (latest > 0 && this.#mayBeClosed(latest, origin, arrivedAt, bornTimestamp, waitedMs, kind))
       return 'early';
-    let storedFrom = latest > 0 ? this.#judge(latest, arrivedAt, bornTimestamp) : Number.NaN;
+    let storedFrom = latest > 0 ? this.#judge(latest, origin, arrivedAt, bornTimestamp) : Number.NaN;
     if (kind === 'send-back' && (latest === 0 || this.#mayBeAcknowledged(latest))) storedFrom = NEVER_STORED;
     this.#makeRoom();
     if (latest > 0) this.#unchain(latest);
@@ -278,10 +278,10 @@ export class SendAttempts {
   }
 
   /** The value of `storedFrom` for an attempt that follows this one. */
-  #judge(known: number, arrivedAt: number, bornTimestamp: number): number {
+  #judge(known: number, origin: ClientOrigin, arrivedAt: number, bornTimestamp: number): number {
     const storedFrom = this.#get(known, Field.STORED_FROM);
     if (this.#get(known, Field.STATE) === State.REFUSED) return storedFrom;
-    if (!this.#isLost(known, arrivedAt, bornTimestamp)) return NEVER_STORED;
+    if (!this.#isLost(known, origin, arrivedAt, bornTimestamp)) return NEVER_STORED;
     const own = this.#get(known, Field.ADDRESS);
     return Number.isNaN(storedFrom) ? own : Math.min(storedFrom, own);
   }
@@ -337,7 +337,7 @@ export class SendAttempts {
     return Math.max(0, bornTimestamp - this.#get(known, Field.BORN_AT) - passed);
   }
 
-  #isLost(known: number, arrivedAt: number, bornTimestamp: number): boolean {
+  #isLost(known: number, origin: ClientOrigin, arrivedAt: number, bornTimestamp: number): boolean {
     const state = this.#get(known, Field.STATE);
     const firstArrivedAt = this.#get(known, Field.ARRIVED_AT);
     const passed = arrivedAt - firstArrivedAt;
@@ -350,7 +350,11 @@ export class SendAttempts {
     if (closedAt < answeredAt + (ended ? 0 : ANSWER_READ_MS_MAX)) return true;
     // The client may have waited longer than the time measured here.
     const extraTransitMs = this.#extraTransitMs(known, arrivedAt, bornTimestamp);
-    const passedOnAt = relayed?.passedOnAt(answeredAt) ?? answeredAt;
+    // Only a timeout makes a client retry on the same connection. A confirmation is also late if this master has stalled.
+    const isPrompt =
+      origin === this.#originOf(known) &&
+      bornTimestamp - this.#get(known, Field.BORN_AT) < CLIENT_TIMEOUT_MS_MIN;
+    const passedOnAt = isPrompt ? answeredAt : (relayed?.passedOnAt(answeredAt) ?? answeredAt);
     return Math.min(passedOnAt, arrivedAt) - firstArrivedAt + extraTransitMs >= CLIENT_TIMEOUT_MS_MIN;
   }
 }
