@@ -31,7 +31,7 @@ export async function benchOverload(directory: string): Promise<Verdict[]> {
   try {
     await runSendLoad({ ...CAPACITY_LOAD, namesrvAddr, warmupMs: 0, durationMs: 3_000 });
     throttling = throttle(cluster, ended.signal);
-    const full = await runSendLoad({ ...CAPACITY_LOAD, namesrvAddr, warmupMs: 2_000, durationMs: 10_000 });
+    const full = await runSendLoad({ ...CAPACITY_LOAD, namesrvAddr, warmupMs: 2_000, durationMs: PHASE_MS });
     const capacity = full.messagesPerSecond;
     await using producer = new Producer('bench_overload', { namesrvAddr, logger: false });
     const offer = offering(producer, 2 * capacity);

@@ -148,6 +148,8 @@ export class QueueLocks {
   age({ group, topic, queueId, clientId }: LockedQueue, now: number): number | null {
     const lease = this.#leaseOf(group, topic, queueId);
     if (lease?.clientId !== clientId || !this.#lives(lease, now)) return null;
+    // The stored age may change from now on.
+    this.#leases.set(keyOf(group, topic, queueId), lease);
     const ageMs = Math.floor(now - lease.refreshedAt);
     return lease.refreshedAt > this.#masterSince && ageMs < this.#lifeOf(group) / 2 ? null : ageMs;
   }
