@@ -2,7 +2,7 @@
  * One member of a group, as a process: node member.js ROLE [mended]
  *
  * It prints `called BODY` and `handled BODY`. Until it is mended, by the argument or by a line of input, the body `poison` ends the
- * process, the first call for `hang` never returns, and bodies that begin with `fail` throw. It ends with its input.
+ * process, the first call for `hang` and all calls for `long…` never return, and bodies that begin with `fail` throw. It ends with its input.
  */
 import { writeSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,14 +14,15 @@ const subscription = { selector: tags, order: role.ordered ? 'key' : 'none' } as
 const options = { namesrvAddr, logger: false, consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' } as const;
 let isMended = process.argv[3] === 'mended';
 let hasHung = false;
-process.stdin.on('data', () => (isMended = true)).on('end', () => process.exit());
+let shutdown = (): Promise<void> => Promise.resolve();
+process.stdin.on('data', () => (isMended = true)).on('end', () => void shutdown().then(() => process.exit()));
 
 async function handle(body: string): Promise<void> {
   writeSync(1, `called ${body}\n`);
   if (!isMended) {
     if (body === 'poison') process.kill(process.pid, 'SIGKILL');
     if (body.startsWith('fail')) throw new Error('failed');
-    if (body === 'hang' && !hasHung) {
+    if (body.startsWith('long') || (body === 'hang' && !hasHung)) {
       hasHung = true;
       await new Promise(() => undefined);
     }
@@ -46,6 +47,7 @@ const PROGRAMS: Readonly<Record<Way, () => Promise<void>>> = {
     const { Worker } = await import('@ledgermq/client');
     const worker = new Worker(name, { ...options, leaseTime: leaseMs, handlerTimeout: leaseMs });
     worker.subscribe(name, subscription, ({ body }) => handle(body.toString()));
+    shutdown = () => worker.shutdown();
     await worker.start();
   },
   async Consumer() {
@@ -60,6 +62,7 @@ const PROGRAMS: Readonly<Record<Way, () => Promise<void>>> = {
       name,
       subscription,
     );
+    shutdown = () => consumer.shutdown();
     await poll(async () => {
       const messages = await consumer.receive({ max: BATCH, timeout: 10_000 });
       return messages.map((message) => ({

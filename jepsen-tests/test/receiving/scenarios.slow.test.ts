@@ -215,6 +215,44 @@ scenario(
   },
 );
 
+scenario('kills', 'long jobs all run again after two kills', { leaseMs: 4_000 }, async (team) => {
+  const jobs = numbered('long', 15);
+  await send(team, jobs);
+  team.start();
+  for (const round of [1, 2, 3]) {
+    // One at a time, they would take a minute.
+    await team.until(
+      `all have begun ${round} times`,
+      () => jobs.every((job) => team.callsOf(job) >= round),
+      round === 3 ? 40_000 : undefined,
+    );
+    team.kill();
+  }
+});
+
+scenario(
+  'absence',
+  'the messages of a filter wait for its next member',
+  { leaseMs: 5_000 },
+  async (team, way) => {
+    // Members that pull must all have the same filter.
+    const others = way === 'Consumer' ? [] : numbered('mail', 20);
+    await untilReceiving(team, [team.start('a')]);
+    await team.dismiss();
+    await send(team, numbered('m', 400), { tags: 'a' });
+    await send(team, others, { tags: 'mail' });
+    if (others.length > 0) team.start('mail');
+    await team.untilHandled(others);
+    if (way === 'Worker')
+      assert.match(
+        await command('groups', 'show', team.role.name),
+        /groups drop-filter \S+ --topic \S+ --filter a/,
+      );
+    team.start('a');
+    await team.untilHandled(numbered('m', 400));
+  },
+);
+
 scenario(
   'hot-key',
   'a key that fails keeps its order, and delays no other',

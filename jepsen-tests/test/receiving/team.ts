@@ -39,8 +39,7 @@ export class Team implements AsyncDisposable {
       for (const list of event === 'called' ? [this.called] : [this.handled, own]) list.push(body);
     });
     child.once('close', () => {
-      this.#running.delete(child);
-      if (this.#isStopped) return;
+      if (!this.#running.delete(child) || this.#isStopped) return;
       this.restarts += 1;
       this.start(tags, own);
     });
@@ -55,6 +54,15 @@ export class Team implements AsyncDisposable {
 
   kill(): void {
     for (const child of this.#running) child.kill('SIGKILL');
+  }
+
+  /** The newest member ends, and is not started again. */
+  async dismiss(): Promise<void> {
+    const child = [...this.#running].at(-1);
+    if (child === undefined) return;
+    this.#running.delete(child);
+    child.stdin.end();
+    await once(child, 'close');
   }
 
   callsOf(body: string): number {

@@ -24,6 +24,11 @@ class Story {
     return this;
   }
 
+  acknowledgeLate(): this {
+    this.#recorder.invoke('settle', { group: 'g', topic: 'T', id: 'm0', times: 0, action: 'ack' }).ok('late');
+    return this;
+  }
+
   changeOver(offset: number): this {
     this.#recorder.mark('checker', 'changeover', { group: 'g', queue: QUEUE, offset });
     return this;
@@ -59,6 +64,12 @@ test('only an acknowledgement that succeeded forbids later deliveries', (t) => {
   const after = (outcome: 'ok' | 'fail' | 'info'): string[] =>
     new Story().deliver(0, 0).settle(0, 'ack', 0, outcome).deliver(0, 1).anomalies();
   t.deepEqual([after('ok'), after('fail'), after('info')], [['acknowledged-redelivered'], [], []]);
+});
+
+test('one delivery may be under way at a late acknowledgement', (t) => {
+  const story = new Story().deliver(0, 0).acknowledgeLate().deliver(0, 1);
+  t.deepEqual(story.anomalies(), []);
+  t.deepEqual(story.deliver(0, 2).anomalies(), ['acknowledged-redelivered']);
 });
 
 test('an earlier delivery may reach its client after the acknowledgement of a later one', (t) => {

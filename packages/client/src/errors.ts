@@ -83,8 +83,8 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_NOT_SUPPORTED'
   /**
-   * The lease of a message has ended, and another member may have it. `ack` and the other methods of a leased
-   * message reject with it if the message has been delivered again. A `Worker` aborts the handler's `signal`
+   * The lease of a message has ended, and another member may have it. The methods of a leased
+   * message reject with it if the message has been delivered again, but a late `ack` usually succeeds. A `Worker` aborts the handler's `signal`
    * with it.
    *
    * Stop working on the message. With a `SimpleConsumer`, call `extend` in time or raise `leaseTime`.

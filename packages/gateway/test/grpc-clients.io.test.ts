@@ -46,7 +46,8 @@ test('a client is gone soon after its own connection, but not after that of a pr
 /** One client. Each message is named after its broker group. */
 class Consumer {
   readonly clock = new TestClock();
-  readonly deliveries = new Deliveries(this.clock);
+  isPresent = true;
+  readonly deliveries = new Deliveries(this.clock, () => this.isPresent);
   readonly got: string[] = [];
   readonly settlements: string[] = [];
   readonly settledElsewhere = new Set<string>();
@@ -65,7 +66,7 @@ class Consumer {
       ...more,
     };
     if (!(await this.deliveries.admit(delivery, 20_000, new Signal()))) return false;
-    this.deliveries.sending(delivery);
+    this.deliveries.sending(delivery, this.clock.monotonic() + delivery.invisibleMs);
     this.got.push(source);
     return true;
   }
@@ -104,13 +105,23 @@ test('a simple consumer that fails by silence does not wait for each suspect', a
 test('the lease of a pushed message is extended once, if it is still unsettled', async (t) => {
   const consumer = new Consumer();
   for (const name of ['quick', 'slow']) await consumer.offer(name);
-  await consumer.offer('simple', { pushed: null });
   consumer.deliveries.settled('quick', LEASE);
   for (let ms = 0; ms < HOUR_MS; ms += 5_000) {
     consumer.clock.advance(5_000);
     consumer.deliveries.sweep();
   }
   t.deepEqual([consumer.settlements, consumer.deliveries.bytes], [[`extend slow ${HOUR_MS - 10_000}`], 0]);
+});
+
+test('a simple consumer fails by silence only if it is there, and has not tried to settle', async (t) => {
+  const consumer = new Consumer();
+  for (const name of ['silent', 'settling', 'extending']) await consumer.offer(name, { pushed: null });
+  consumer.deliveries.settling('settling', LEASE);
+  consumer.deliveries.settling('extending', LEASE, 2 * HOUR_MS);
+  consumer.clock.advance(HOUR_MS);
+  consumer.isPresent = false;
+  consumer.clock.advance(HOUR_MS);
+  t.deepEqual([consumer.settlements, consumer.deliveries.bytes], [['start silent 500'], 0]);
 });
 
 test('a message group keeps its queue while a broker group is down, and a new gateway does not guess it', async (t) => {

@@ -83,9 +83,12 @@ export class LeaseClients {
     const consumer = await new SimpleConsumer(group, options).subscribe(topic, { order: 'key' }).start();
     const loop = async (): Promise<void> => {
       for await (const message of consumer) {
+        // A client hands a message on only while about half of its lease is left.
+        const leasedUntil = performance.now() + LEASE_MS / 3;
         if (message.reconsumeTimes === 0 && ++this.#received % ABANDONED_EACH === 0)
           await this.#settle(group, message, 'extend', EXTENSION_MS);
-        else if (await listener(deliveryOf(message))) await this.#settle(group, message, 'ack', 0);
+        else if (await listener(deliveryOf(message)))
+          await this.#settle(group, message, 'ack', 0, leasedUntil);
         else await this.#settle(group, message, 'retry', RETRY_MS);
       }
     };
@@ -104,6 +107,7 @@ export class LeaseClients {
     message: LeasedMessage,
     action: 'ack' | 'retry' | 'extend',
     ms: number,
+    leasedUntil: number = Infinity,
   ): Promise<void> {
     const { topic, body, reconsumeTimes: times } = message;
     const open = this.#ports.recorder.invoke('settle', {
@@ -120,7 +124,7 @@ export class LeaseClients {
         : action === 'retry'
           ? message.retryIn(ms)
           : message.extend(ms));
-      open.ok(null);
+      open.ok(performance.now() > leasedUntil ? 'late' : null);
     } catch (error) {
       if (!(error instanceof MQError)) throw error;
       open[error.code === 'ERR_MQ_LEASE_LOST' ? 'fail' : 'info']([error.code, error.message]);

@@ -18,7 +18,12 @@ export function checkGroup(facts: GroupFacts): Finding[] {
   if (facts.broadcasting) return [];
   const { group, queues, consumeEnable } = facts;
   if (consumeEnable && hasConsumers(facts))
-    return [...checkStuckQueues(facts), ...checkBlockedKeys(facts), ...checkIdleMembers(facts)];
+    return [
+      ...checkStuckQueues(facts),
+      ...checkAbsentFilters(facts),
+      ...checkBlockedKeys(facts),
+      ...checkIdleMembers(facts),
+    ];
   const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const oldestAgeMs = queues.reduce((oldest, queue) => Math.max(oldest, queue.oldestAgeMs), 0);
   return [withoutConsumers({ group, consumeEnable, lag, oldestAgeMs })];
@@ -44,7 +49,9 @@ export function withoutConsumers({
 }
 
 function checkStuckQueues({ group, queues }: GroupFacts): Finding[] {
-  const [worst, ...others] = queues.filter(isStuck).sort((a, b) => b.stalledMs - a.stalledMs);
+  const [worst, ...others] = queues
+    .filter((queue) => isStuck(queue) && (queue.holder !== null || queue.leases?.absentFilters === undefined))
+    .sort((a, b) => b.stalledMs - a.stalledMs);
   if (worst === undefined) return [];
   const { topic, brokerName, queueId, nextOffset, stalledMs, holder, leases } = worst;
   const more = others.length === 0 ? '' : `, like ${countOf(others.length, 'other queue')}`;
@@ -64,6 +71,27 @@ function checkStuckQueues({ group, queues }: GroupFacts): Finding[] {
       command: ledgermq('groups', 'show', operand(group)),
     },
   ];
+}
+
+function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
+  const awaited = queues.flatMap((queue) =>
+    (queue.leases?.absentFilters ?? []).map((filter) => ({ ...queue, filter })),
+  );
+  return Array.from(
+    groupBy(awaited, ({ topic, filter }) => `${topic} ${filter}`).values(),
+    (own): Finding => {
+      const { topic, filter } = own[0];
+      return {
+        severity: own.some(({ oldestAgeMs }) => oldestAgeMs >= UNATTENDED_MS) ? 'warning' : 'info',
+        check: 'absent-filter',
+        subject: group,
+        cause: `messages of ${topic} wait for the filter "${filter}", which has no member`,
+        remedy:
+          'start a member with this filter. If none will return, drop the filter, which skips these messages',
+        command: ledgermq('groups', 'drop-filter', operand(group), '--topic', topic, '--filter', filter),
+      };
+    },
+  );
 }
 
 /** Other keys go on, so such a queue is not stuck. But retention does not spare the messages that wait. */

@@ -31,6 +31,7 @@ export const CHECKS = [
   'no-consumers',
   'stuck-queue',
   'blocked-keys',
+  'absent-filter',
   'moved-keys',
   'idle-members',
   'subscriptions',

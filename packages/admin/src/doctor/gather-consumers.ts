@@ -20,7 +20,13 @@ interface Inspected {
   readonly brokers: Brokers;
 }
 
-export const OF_GROUPS: readonly Check[] = ['no-consumers', 'stuck-queue', 'blocked-keys', 'idle-members'];
+export const OF_GROUPS: readonly Check[] = [
+  'no-consumers',
+  'stuck-queue',
+  'blocked-keys',
+  'absent-filter',
+  'idle-members',
+];
 const GROUPS_AT_ONCE = 16;
 
 /** Reads the summaries of all groups, and the queues of only those that may have a problem. Never rejects. */

@@ -27,6 +27,7 @@ const ACTIONS: ReadonlyMap<string, string> = new Map([
   ['CLONE_GROUP_OFFSET', 'copy offsets'],
   ['DELETE_TOPIC_IN_BROKER', 'delete topic'],
   ['DELETE_SUBSCRIPTIONGROUP', 'delete group'],
+  ['LEDGERMQ_DROP_FILTER', 'drop filter'],
   ['LEDGERMQ_DELETE_LETTERS', 'discard dead letters'],
   ['UNLOCK_BATCH_MQ', 'resend dead letters'],
   ['LEDGERMQ_GUARD_KEYS', 'keep the order of keys'],

@@ -55,6 +55,12 @@ export const Since = {
   lockAges: 5,
   /** A replica confirms that it has passed on the responses to the sends that it forwarded. */
   relayConfirmations: 5,
+  /** An acknowledgement counts although its message has been handed out again. */
+  lateSuccess: 5,
+  /** Only the last attempt before a dead letter runs alone. */
+  lastAttemptAlone: 5,
+  /** A filter outlives its members, and the messages of a tag can wait at a cursor. */
+  absentFilters: 5,
 } as const;
 
 export type Capability = keyof typeof Since;

@@ -41,7 +41,7 @@ export class Tables {
   readonly endedTransactions: Receipts = this.transactions.receipts;
   readonly queueLocks: QueueLockTable = new QueueLockTable();
   readonly deletedLetters: DeletedLetterTable = new DeletedLetterTable();
-  readonly leases: LeaseTable = new LeaseTable(() => supports(this.configuration, 'resetKeepsRetries'));
+  readonly leases: LeaseTable = new LeaseTable((capability) => supports(this.configuration, capability));
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly leaseAttempts: Receipts = this.leases.attempts;
   readonly users: UserTable = new UserTable();

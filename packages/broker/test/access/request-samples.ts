@@ -152,6 +152,11 @@ function leases(): Sample[] {
       sample(one.code, [SUB_G, 'Sub Topic:U'], { ...one.fields, topic: 'U' }),
     ),
     sample(code, [SUB_G, SUB_T], { topic: 'Other' }, body),
+    sample(RequestCode.LEDGERMQ_DROP_FILTER, ['Update Group:g', 'Update Topic:T'], {
+      group: 'g',
+      topic: 'T',
+      expression: 'pdf',
+    }),
     sample(401, ['Create,Update Group:g'], {}, requestMode('PULL').body),
     sample(402, [GET_C]),
   ];

@@ -65,6 +65,7 @@ const RECORDED: Readonly<Record<string, object>> = {
   'a guard of keys': { resource: 'Topic:keyed' },
   'a new group': { resource: 'Group:g', before: null, after: { consumeEnable: true } },
   'a request mode': { resource: 'Group:g', after: { attributes: { 'request.mode.T': 'POP' } } },
+  'a drop of a filter': { resource: 'Group:g', before: { filters: { T: ['pdf'] } } },
   'a deletion of a group': { resource: 'Group:g', before: { groupName: 'g' }, after: null },
   'a deletion of a user': { resource: 'User:alice', after: null },
   'a closing': { before: { closed: false }, after: { closed: true } },

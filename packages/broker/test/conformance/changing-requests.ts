@@ -13,7 +13,7 @@ import { MOVED_MESSAGES, RELEASED_MESSAGES, TAKEN_TIMERS } from '@ledgermq/proto
 import type { GroupPort } from '../../src/replica/group-port.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { definition, deleteSchedule, moveSchedule, output, putSchedule, steps } from './job-samples.ts';
-import { ack, batchAck, changeInvisibleTime, pop, requestMode, settle } from './lease-samples.ts';
+import { ack, batchAck, changeInvisibleTime, pop, receive, requestMode, settle } from './lease-samples.ts';
 import type { ServedCluster, TestClient } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
 import { json } from '../access/request-samples.ts';
@@ -424,6 +424,18 @@ export const CHANGING_REQUESTS: readonly ChangingRequest[] = [
     once: true,
   },
   { name: 'a new group', prepare: () => putGroup('g'), effects: ({ groups }) => (groups.get('g') ? 1 : 0) },
+  {
+    name: 'a drop of a filter',
+    async prepare(served) {
+      await done(served, receive({ expression: 'pdf' }));
+      await served.cluster.pass(70_000);
+      return {
+        code: RequestCode.LEDGERMQ_DROP_FILTER,
+        fields: { group: 'g', topic: 'T', expression: 'pdf' },
+      };
+    },
+    effects: ({ tables }) => (tables.subscriptions.get('g', 'T') ? 0 : 1),
+  },
   {
     name: 'a deletion of a group',
     prepare: async (served) => {

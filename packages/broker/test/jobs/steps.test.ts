@@ -42,7 +42,7 @@ test('of equal steps only the first stores its outputs, whether they share an en
   t.is((await group.tables()).leases.count, 0);
 });
 
-test('a step is stale after the next delivery, even if that is in the same entry, and its neighbours are stored', async (t) => {
+test('only the first step of a message is stored, even if it is late and the next delivery is in the same entry', async (t) => {
   const group = await withInputs(2);
   const [expired] = await group.receive({ count: 1, invisibleMs: 100 });
   const [valid] = await group.receive({ count: 1 });
@@ -53,8 +53,8 @@ test('a step is stale after the next delivery, even if that is in the same entry
   ]);
   const [again] = received === undefined ? [] : decodeReceivedMessages(received);
   t.is(stepped?.body.toString(), '["stale","done"]');
-  t.deepEqual(await group.step(stepOf(expired, 'later'), stepOf(again, 'again')), ['stale', 'done']);
-  t.deepEqual(await group.bodies('U'), ['valid', 'again']);
+  t.deepEqual(await group.step(stepOf(expired, 'later'), stepOf(again, 'again')), ['done', 'done']);
+  t.deepEqual(await group.bodies('U'), ['valid', 'later']);
 });
 
 test('a step stores nothing for a message that a plain acknowledgement has finished, or that was never leased', async (t) => {

@@ -24,8 +24,12 @@ interface Held extends ReceivedMessage {
   readonly place: string;
   /** Those under which it was delivered. */
   readonly limits: Limits | undefined;
+  /** Of the master at its delivery. */
+  readonly term: number;
   hiddenUntil: number;
   released: boolean;
+  /** An earlier delivery has succeeded. This one may go on until it is settled. */
+  isOvertaken?: boolean;
 }
 
 const GROUP = 'leasing';
@@ -43,6 +47,7 @@ const NO_LIMIT: Limit = { concurrency: null, perSecond: null };
  *   topic's retention.
  * - A reset repeats the messages from its offset on, and changes nothing before it.
  * - A handle works while its message is invisible, and never after the next delivery or the deletion of its topic.
+ * - But the first success of a lease that ran out ends its message, unless the master has changed or the group was reset.
  * - A take whose answer was lost loses no message.
  * - In a topic with priorities, it gets no new message while one of a higher level waits.
  * - The outputs of a step are stored exactly if that step acknowledges its message.
@@ -62,6 +67,7 @@ export class Leaser {
   readonly #limits = new Map<string, Limits>();
   /** The topics that have ever had a concurrency. */
   readonly #limited = new Set<string>();
+  #resetInTerm = -1;
   #takes = 0;
   #takesAgain = false;
 
@@ -126,10 +132,12 @@ export class Leaser {
     const [result] = decodeStepResults(outcome.answer.body, 1);
     const what = `${place}: ${JSON.stringify(result)}`;
     const isOpen = held.incarnation === this.#model.incarnationOf(topic) && !this.#acknowledged.has(place);
-    if (!isOpen || this.#held.findLast((one) => one.place === place) !== held) {
+    const isLast = this.#held.findLast((one) => one.place === place) === held;
+    if (!isOpen || (!isLast && held.released)) {
       expect(result === 'stale' || (result === 'done' && !isOpen), 'a stale handle is accepted', what);
       return;
     }
+    if (result === 'stale' && !isLast && !this.#isRemembered(held)) return;
     expect(result !== 'stale', 'a valid handle is refused', what);
     if (result !== 'done') {
       const mayBeRefused = emissions.some((one) => one.mayBeRefused);
@@ -137,7 +145,7 @@ export class Leaser {
       return;
     }
     expect(!emissions.some((one) => one.mustBeRefused), 'a step with an illegal output is accepted', what);
-    this.#acknowledged.add(place);
+    this.#acknowledge(held);
     for (const emission of emissions) emission.stored(this.#cluster.exchange(askedAt, term, outcome));
   }
 
@@ -160,6 +168,7 @@ export class Leaser {
       { code: 222, fields: { ...place, group: GROUP, timestamp: '-1', isForce: 'true' } },
       mishap,
     );
+    this.#resetInTerm = this.#cluster.term;
     const repeated = this.#held.filter(
       (one) =>
         one.topic === topic &&
@@ -286,6 +295,7 @@ export class Leaser {
       incarnation: this.#model.incarnationOf(topic),
       place,
       limits: this.#limits.get(topic),
+      term: this.#cluster.term,
       hiddenUntil,
       released: false,
     };
@@ -300,20 +310,32 @@ export class Leaser {
     const isDeleted = held.incarnation !== this.#model.incarnationOf(topic);
     const isLast = this.#held.findLast((one) => one.place === place) === held;
     const isOpen = !isDeleted && !this.#acknowledged.has(place);
-    const mayHold = isOpen && isLast && !(action === 'extend' && held.released);
+    const isLateSuccess = action === 'acknowledge' && !isLast && !held.released;
+    const mayHold = isOpen && (isLast || isLateSuccess) && !(action === 'extend' && held.released);
     // What is acknowledged or deleted counts as done, except for an extension.
-    const mayBeGone = action !== 'extend' && !isOpen;
+    const mayBeGone = (action !== 'extend' || held.isOvertaken === true) && !isOpen;
     expect(!isDone || mayHold || mayBeGone, 'a stale handle is accepted', `${action} ${place}`);
-    const mayBeLate =
-      action === 'extend' && held.hiddenUntil <= this.#cluster.now && this.#limited.has(topic);
+    const mayBeLate = isLateSuccess
+      ? !this.#isRemembered(held)
+      : action === 'extend' && held.hiddenUntil <= this.#cluster.now && this.#limited.has(topic);
     expect(isDone || !mayHold || mayBeLate, 'a valid handle is refused', `${action} ${place}`);
     if (!isDone || !mayHold) return;
-    if (action === 'acknowledge') this.#acknowledged.add(place);
+    if (action === 'acknowledge') this.#acknowledge(held);
     held.hiddenUntil = askedAt + ms;
     held.released ||= action === 'retry';
     // A lease from before the limits may be above them.
     if (action === 'extend' && held.limits === this.#limits.get(topic))
       held.limits?.leasesRose(this.#validLeases(topic));
+  }
+
+  #acknowledge(held: Held): void {
+    const last = this.#held.findLast(({ place }) => place === held.place) ?? held;
+    last.isOvertaken = last !== held;
+    this.#acknowledged.add(held.place);
+  }
+
+  #isRemembered({ term }: Held): boolean {
+    return term === this.#cluster.term && term !== this.#resetInTerm;
   }
 
   async #isDone(held: Held, action: Settlement['action'], ms: number, mishap: Mishap): Promise<boolean> {

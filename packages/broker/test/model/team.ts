@@ -35,6 +35,7 @@ interface Job {
   /** Infinity while the group is not owed it. */
   dueAt: number;
   deadAt: number | null;
+  crashingDeliveries?: number;
   readonly calls: HandlerCall[];
 }
 
@@ -205,7 +206,10 @@ export class Team {
       const outcome = effect === 'succeeds' ? 'consumed' : 'failed';
       job.dueAt = Math.min(job.dueAt, now);
       job.calls.push({ startedAt: now, endedAt: now, outcome, restMs: effect === 'fails' ? RETRY_MS : 0 });
-      if (effect === 'crashes') return 'crashed';
+      if (effect === 'crashes') {
+        job.crashingDeliveries = message.attempt;
+        return 'crashed';
+      }
       if (effect === 'fails') failedSeries.add(series);
       settlements.push(
         effect === 'fails'

@@ -25,7 +25,7 @@ interface Settlement {
  * Checks what leases promise beyond delivery at least once. Returns the number of settlements.
  *
  * - `acknowledged-redelivered`: delivered after its acknowledgement had succeeded, or from below the offset at which the group
- *   changed over from pulling.
+ *   changed over from pulling. If the result of the acknowledgement is `late`, its lease may have run out, and one delivery may be under way.
  * - `leased-early`: delivered before the time of a successful `retry` or `extend` had passed.
  * - `key-overtaken`: delivered before an earlier message with the same key had been consumed, or had failed for the last time.
  *
@@ -40,8 +40,8 @@ export function checkLeases(history: History, anomalies: AnomalyList): number {
   const settlements = operations.map(parseSettlement).filter((one) => one !== null);
   for (const settlement of settlements) {
     if (settlement.operation.outcome !== 'ok') continue;
-    for (const delivery of byMessage.get(`${settlement.group} ${settlement.id}`) ?? [])
-      checkAfter(settlement, delivery, anomalies);
+    const own = byMessage.get(`${settlement.group} ${settlement.id}`) ?? [];
+    for (const delivery of own) checkAfter(settlement, delivery, delivery === own.at(-1), anomalies);
   }
   for (const { group, queue, offset, knownAt } of committedOffsets([], marks, 'changeover')) {
     for (const one of deliveries) {
@@ -57,11 +57,17 @@ export function checkLeases(history: History, anomalies: AnomalyList): number {
   return settlements.length;
 }
 
-function checkAfter(settlement: Settlement, delivery: Delivery, anomalies: AnomalyList): void {
+function checkAfter(
+  settlement: Settlement,
+  delivery: Delivery,
+  isLast: boolean,
+  anomalies: AnomalyList,
+): void {
   const { operation, id, times, action, ms } = settlement;
   const proof = [operation, delivery.operation];
   if (action === 'ack') {
-    if (delivery.times >= times && delivery.operation.invoked > operation.returned)
+    const isUnderWay = operation.output === 'late' && delivery.times > times && isLast;
+    if (!isUnderWay && delivery.times >= times && delivery.operation.invoked > operation.returned)
       anomalies.add('acknowledged-redelivered', () => `${id} was delivered after its acknowledgement`, proof);
     return;
   }

@@ -18,6 +18,8 @@ export interface MessageFate {
   readonly dueAt: number;
   /** In the order of their starts. */
   readonly calls: readonly HandlerCall[];
+  /** For a message that ends its consumer: how often it was delivered, also to consumers that another one ended first. */
+  readonly crashingDeliveries?: number;
   /** When it became a dead letter; null if it did not. */
   readonly deadAt: number | null;
   /** From this time on the group is no longer owed the message, as after a reset; default: never. */
@@ -46,6 +48,9 @@ export interface BrokenPromise {
   readonly text: string;
 }
 
+/** Deliveries beyond its attempts that a message gets if they end unsettled. */
+const FREE_DELIVERIES = 2;
+
 /** The messages of a series that have been examined. */
 interface Predecessors {
   finishedAt: number;
@@ -56,7 +61,8 @@ interface Predecessors {
 /**
  * Checks that a message pays only for its own failures, and waits only for its own key:
  *
- * - `unearned-dead-letter`: handlers saw a dead letter fail less often than it had attempts.
+ * - `unearned-dead-letter`: handlers saw a dead letter fail less often than it had attempts. One that ends its consumer must have
+ *   had all its deliveries.
  * - `late-delivery`: a message waited beyond the bound, while no handler had it, its retry was due, and its predecessors were finished.
  *
  * The group must have room for more messages than it gets.
@@ -69,7 +75,8 @@ export function checkFates(fates: readonly MessageFate[], promise: DeliveryPromi
   for (const fate of fates) {
     const { id, series, calls, deadAt, waivedAt = Infinity } = fate;
     const failures = calls.filter(({ outcome }) => outcome === 'failed').length;
-    if (deadAt !== null && failures < attempts) {
+    const isConvicted = failures > 0 && (fate.crashingDeliveries ?? 0) >= attempts + FREE_DELIVERIES;
+    if (deadAt !== null && failures < attempts && !isConvicted) {
       const text = `${id} is a dead letter after ${failures} of ${attempts} failures, in ${calls.length} handler calls`;
       broken.push({ type: 'unearned-dead-letter', id, text });
     }

@@ -1,8 +1,10 @@
 import {
   createGroup,
   deleteGroup,
+  dropFilter,
   updateGroup,
   UsageError,
+  type DroppedFilter,
   type GroupUpdate,
   type LimitChange,
   type Rate,
@@ -131,6 +133,16 @@ export function addGroups(program: ClusterCommand): void {
     .selects('cluster')
     .examples('ledgermq groups delete billing')
     .administer(remove);
+  groups
+    .command('drop-filter')
+    .description('end a filter that has no member, and skip the messages that wait for it')
+    .requires('group')
+    .addOption(topicOption('topic of the filter').makeOptionMandatory())
+    .requiredOption('--filter <expression>', 'the filter, as `groups show` prints it')
+    .confirms()
+    .selects('cluster')
+    .examples('ledgermq groups drop-filter workers --topic Jobs --filter pdf')
+    .administer(drop);
   addReset(groups);
 }
 
@@ -184,4 +196,8 @@ function limitChangesOf({ topic, concurrency, rate: perPeriod }: ChangeOptions):
 
 function remove(admin: Administration, group: string, options: ChangeOptions): Promise<void> {
   return runQuietly(deleteGroup(admin, group, options), options);
+}
+
+function drop(admin: Administration, group: string, options: ChangeOptions & DroppedFilter): Promise<void> {
+  return runQuietly(dropFilter(admin, group, options), options);
 }

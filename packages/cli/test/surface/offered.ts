@@ -116,6 +116,7 @@ async function printedFields(cli: CommandLine, namesrvAddr: string): Promise<str
     ['schedules show', 'orders yearly'],
     ['schedules resume', 'orders yearly'],
     ['schedules delete', 'orders yearly --yes'],
+    ['groups drop-filter', 'billing -t orders --filter pdf --yes'],
     ['groups delete', 'billing --yes'],
     ['topics delete', 'orders --yes'],
     ['status', ''],

@@ -19,12 +19,21 @@ export interface IsolationPorts {
 /** Work that has lasted this long is not waited for, so that a slow or hung handler does not stop the others. */
 const APART_MS = 3_000;
 const LOOK_MS = 50;
+/** A message that was delivered this often before never runs beside a suspect. */
+const REPEATED_FROM = 2;
 
-/** A crash ends all consumers of a process, which is known by its clock. This is the one that has last started a suspect. */
-const latestByClock = new WeakMap<Clock, Isolation>();
+/** A crash ends all consumers of a process. */
+interface Process {
+  /** The consumer that has last started a suspect. */
+  latest: Isolation;
+  /** The running messages that have come back several times. One of them may end the process too. */
+  readonly repeated: Set<Lease>;
+}
+
+const processByClock = new WeakMap<Clock, Process>();
 
 /**
- * Runs suspects: messages that have come back unsettled several times, one of which may be what ends the process. Each runs alone, and
+ * Runs suspects: messages that have come back unsettled until only one attempt is left, and may be what ends the process. Each runs alone, and
  * the broker is told just before it begins. So a crash counts against that message only.
  */
 export class Isolation {
@@ -35,13 +44,14 @@ export class Isolation {
   #current: { readonly lease: Lease; since: number; hasBegun: boolean } | null = null;
   /** When the application last began another message. */
   #lastBegunAt = -Infinity;
-  /** The application has let the time of a suspect run out and is still there. That is its way to fail, and waiting for it would only stall. */
-  #failsBySilence = false;
+  readonly #process: Process;
   #holdsBack = false;
   #timer: TimerHandle | null = null;
 
   constructor(ports: IsolationPorts) {
     this.#ports = ports;
+    this.#process = processByClock.get(ports.clock) ?? { latest: this, repeated: new Set() };
+    processByClock.set(ports.clock, this.#process);
   }
 
   /** Whether no other message may begin now. */
@@ -59,8 +69,18 @@ export class Isolation {
     this.#lastBegunAt = now;
   }
 
+  /** Whether this message, which is no suspect, may begin. If not, it is given back. Otherwise `ended` must follow. */
+  admits(lease: Lease, now: number): boolean {
+    if (lease.message.reconsumeTimes < REPEATED_FROM) return true;
+    const isFree = this.#current === null && !this.#hasRival(now);
+    if (isFree) this.#process.repeated.add(lease);
+    else lease.giveBack(APART_MS);
+    return isFree;
+  }
+
   /** The application has finished a message, suspect or not. */
   ended(lease: Lease): void {
+    if (this.#process.repeated.size > 0) this.#process.repeated.delete(lease);
     if (this.#current?.lease === lease) this.#current = null;
   }
 
@@ -70,14 +90,12 @@ export class Isolation {
     const { clock, leaseTime, isBusy, hasRoom, changed } = this.#ports;
     const now = clock.monotonic();
     this.#waiting = this.#waiting.filter(({ expiresAt }) => expiresAt > now);
-    if (this.#current?.hasBegun === true) {
-      const { lease } = this.#current;
-      this.#failsBySilence ||= !this.#ports.extendsLeases && lease.expiresAt <= now;
-      if (this.#failsBySilence) this.#current = null;
-    }
-    const isQuiet =
-      this.#failsBySilence || !isBusy() || now - this.#lastBegunAt >= Math.min(APART_MS, leaseTime / 3);
-    const hasTurn = this.#current === null && !this.#hasRival(now);
+    if (this.#current?.hasBegun === true && !this.#isRunning(this.#current.lease, now)) this.#current = null;
+    const isQuiet = !isBusy() || now - this.#lastBegunAt >= Math.min(APART_MS, leaseTime / 3);
+    const hasTurn =
+      this.#current === null &&
+      !this.#hasRival(now) &&
+      ![...this.#process.repeated].some(({ expiresAt }) => expiresAt > now);
     const next = hasTurn && isQuiet && hasRoom() ? this.#waiting.shift() : undefined;
     if (next !== undefined) this.#start(next);
     const before = this.#holdsBack;
@@ -95,15 +113,19 @@ export class Isolation {
     this.#holdsBack = false;
   }
 
+  #isRunning(lease: Lease, now: number): boolean {
+    return this.#ports.extendsLeases || lease.expiresAt > now;
+  }
+
   /** Whether the suspect of another consumer of this process is running. */
   #hasRival(now: number): boolean {
-    const latest = latestByClock.get(this.#ports.clock) ?? this;
+    const { latest } = this.#process;
     return latest !== this && latest.#current !== null && latest.#current.lease.expiresAt > now;
   }
 
   #start(lease: Lease): void {
     const { clock, leaseTime, hasRoom, run } = this.#ports;
-    latestByClock.set(clock, this);
+    this.#process.latest = this;
     this.#current = { lease, since: clock.monotonic(), hasBegun: false };
     lease.confirm('start', clock, leaseTime, (isValid) => {
       // If the broker was slow, other messages have begun meanwhile.

@@ -17,7 +17,9 @@ import { StepSender } from './step-sender.ts';
 
 /** What distinguishes `Worker` and `SimpleConsumer`. */
 export interface LeaseRole
-  extends Pick<IntakePorts, 'room' | 'deliver'>, Pick<SourcePorts, 'createMessage' | 'runMax'> {
+  extends
+    Pick<IntakePorts, 'room' | 'deliver'>,
+    Pick<SourcePorts, 'createMessage' | 'runMax' | 'repeatLeaseTime'> {
   /** Whether the application is working on messages. */
   readonly isBusy: () => boolean;
   /** Called when a take has ended, with or without messages. */
@@ -36,6 +38,7 @@ export class LeaseMember {
   readonly clock: Clock;
   readonly #config: LeaseConfig;
   readonly #core: ClientCore;
+  readonly #net: ClientPorts['net'];
   readonly #sourcePorts: SourcePorts;
   /** By topic and broker group. Those that have left their route may still have leases. */
   readonly #sources: Map<string, LeaseSource> = new Map();
@@ -69,6 +72,7 @@ export class LeaseMember {
     this.membership = new Membership(config, membershipRole, ports);
     const { core } = this.membership;
     this.#core = core;
+    this.#net = ports.net;
     this.intake = new Intake({
       ...role,
       clock,
@@ -88,6 +92,7 @@ export class LeaseMember {
         subscriptions: this.subscriptions,
         createMessage: role.createMessage,
         runMax: role.runMax,
+        repeatLeaseTime: role.repeatLeaseTime,
       },
       newAttemptId: () => `${prefix}.${(attempts += 1)}`,
       startOf: (topic) => this.#startOf(topic),
@@ -132,6 +137,13 @@ export class LeaseMember {
     this.intake.cancelAll();
     await Promise.all(this.#noteTopics().map((topic) => this.#lookAt(topic)));
     await this.#core.heartbeat();
+  }
+
+  /** Writes all settlements and steps to the sockets now. The end of this event-loop iteration may be far away. */
+  hurry(): void {
+    this.steps.flush();
+    for (const { settler } of this.#sources.values()) settler.hurry();
+    this.#net.turn.flush();
   }
 
   /** Takes no further messages. Leases can still be settled. */

@@ -34,6 +34,8 @@ export interface SourcePorts extends SettlerPorts {
   readonly createMessage: (...args: ConstructorParameters<typeof MessageExt>) => MessageExt;
   /** See `ReceiveHeader.runMax`. */
   readonly runMax: () => number;
+  /** The lease time for a message that was delivered before. */
+  readonly repeatLeaseTime: () => number;
   /** Differs from all others of the group. */
   readonly newAttemptId: () => string;
   /** Where the group starts in a topic if it has no offsets. Never rejects. */
@@ -194,12 +196,15 @@ export class LeaseSource {
 
   /** The runs whose leases certainly still last. */
   #valid(runs: Lease[]): Lease[] | Promise<Lease[]> {
-    const { clock, config } = this.#ports;
+    const { clock, config, repeatLeaseTime } = this.#ports;
     const [first] = runs;
-    if (first === undefined || first.expiresAt - first.receivedAt >= config.leaseTime - FRESH_MS) return runs;
+    const repeatMs = repeatLeaseTime();
+    const needsMore = repeatMs > config.leaseTime && runs.some(({ message }) => message.reconsumeTimes > 0);
+    const ms = needsMore ? repeatMs : config.leaseTime;
+    if (first === undefined || first.expiresAt - first.receivedAt >= ms - FRESH_MS) return runs;
     const leases = runs.flatMap((lease) => lease.run());
     const confirmations = leases.map(
-      (lease) => new Promise<boolean>((resolve) => lease.confirm('extend', clock, config.leaseTime, resolve)),
+      (lease) => new Promise<boolean>((resolve) => lease.confirm('extend', clock, ms, resolve)),
     );
     return Promise.all(confirmations).then((results) => {
       const isValid = !results.includes(false);

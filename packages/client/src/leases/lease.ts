@@ -17,6 +17,8 @@ export class Lease implements CallSource {
   /** For these two, see `ReceiveResult`. */
   isSuspect = false;
   isOrdered = false;
+  /** See `Overruns`. */
+  hasOverrun = false;
   /** The next message of its run, which may begin only when this one has succeeded. */
   follower: Lease | null = null;
   /** This message and all that follow it. */
@@ -28,6 +30,7 @@ export class Lease implements CallSource {
   readonly id: number;
   readonly #settler: Settler;
   #lost: AbortController | null = null;
+  #isWatched = false;
 
   constructor(settler: Settler, message: MessageExt, id: number, receivedAt: number, expiresAt: number) {
     this.#settler = settler;
@@ -43,6 +46,7 @@ export class Lease implements CallSource {
   }
 
   get signal(): AbortSignal {
+    this.#isWatched = true;
     return (this.#lost ??= new AbortController()).signal;
   }
 
@@ -52,6 +56,11 @@ export class Lease implements CallSource {
 
   get isLost(): boolean {
     return this.#lost?.signal.aborted ?? false;
+  }
+
+  /** Whether its handler has an aborted `signal`, and so may return without having done its work. */
+  get isAborted(): boolean {
+    return this.#isWatched && this.isLost;
   }
 
   /** Aborts `signal`. */

@@ -7,7 +7,8 @@ export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
   /**
    * The message is processed. Resolves when a majority of the broker group has stored that; it is never delivered to this group again.
    *
-   * @throws MQClientException ERR_MQ_LEASE_LOST if it was delivered again meanwhile. The other methods do so too.
+   * @throws MQClientException ERR_MQ_LEASE_LOST if the broker no longer knows this delivery. The other methods do so as soon as the message was
+   *   delivered again.
    */
   ack(): Promise<void>;
   /**

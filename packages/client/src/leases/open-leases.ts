@@ -1,6 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
 import { atDeadline } from '@ledgermq/platform/internal';
-import { INVISIBLE_MS_MAX } from '@ledgermq/protocol/internal';
+import { INVISIBLE_MS_MAX, lapseNoticeMs } from '@ledgermq/protocol/internal';
 import { summaryOfFailure, type Failure } from '../consumer/failure.ts';
 import type { MessageExt } from '../message/message-ext.ts';
 import { badOptions, shutDownError } from '../errors.ts';
@@ -16,12 +16,18 @@ export interface OpenLeasesPorts {
   readonly onDeadLetter: (message: MessageExt, failure: Failure) => void;
 }
 
+/** Leases that end within this multiple of the notice time share a report. */
+const REPORTED_TOGETHER = 1.25;
+
 /** The messages that the application of a `SimpleConsumer` has received and not yet settled. */
 export class OpenLeases {
   readonly #ports: OpenLeasesPorts;
   readonly #open: Set<Lease> = new Set();
   /** Messages for which a shutdown does not wait. */
   readonly #left: WeakSet<MessageExt<unknown>> = new WeakSet();
+  /** Leases whose end needs no report: it was made, or the application has tried to settle them. */
+  readonly #accounted: WeakSet<Lease> = new WeakSet();
+  #report: { readonly at: number; readonly cancel: () => void } | null = null;
   #prunedAt = -Infinity;
   #onChange: (() => void) | null = null;
   #closed = false;
@@ -38,6 +44,7 @@ export class OpenLeases {
   open(lease: Lease): LeasedMessage {
     this.#forgetExpired(lease.receivedAt);
     this.#open.add(lease);
+    this.#watch(lease);
     return connectMessage(lease, this.#settle);
   }
 
@@ -50,6 +57,8 @@ export class OpenLeases {
   /** Waits up to `graceMs` until all are settled, and has the others delivered again at once. */
   async close(graceMs: number): Promise<void> {
     const { clock } = this.#ports;
+    this.#report?.cancel();
+    this.#report = { at: -Infinity, cancel: () => undefined };
     await new Promise<void>((resolve) => {
       const stopTimer = atDeadline(clock, clock.monotonic() + graceMs, resolve);
       this.#onChange = () => {
@@ -88,21 +97,52 @@ export class OpenLeases {
           if (!isExtension) this.#reopen(lease);
           return reject(result);
         }
-        if (isExtension) lease.expiresAt = extendedTo;
+        if (isExtension) this.#extended(lease, extendedTo);
         if (result === 'dead-letter' && failure !== null) onDeadLetter(lease.message, failure);
         return resolve();
       };
       lease.settle(action, onResult, ms, (failure && summaryOfFailure(failure)) ?? undefined);
-      if (isExtension) return;
+      if (isExtension) return void this.#accounted.add(lease);
       lease.ending = action;
       this.#open.delete(lease);
       this.#ports.onEnded(lease);
       this.#onChange?.();
     });
 
+  #extended(lease: Lease, expiresAt: number): void {
+    lease.expiresAt = expiresAt;
+    this.#accounted.delete(lease);
+    this.#watch(lease);
+  }
+
+  #watch({ expiresAt }: Lease): void {
+    const { clock, leaseTime } = this.#ports;
+    const at = expiresAt - lapseNoticeMs(leaseTime);
+    if (this.#report !== null && this.#report.at <= at) return;
+    this.#report?.cancel();
+    this.#report = { at, cancel: atDeadline(clock, at, () => this.#reportLapses()) };
+  }
+
+  /** An application that lives and lets a lease run out reports a failure. The broker alone could not tell that from a crash. */
+  #reportLapses(): void {
+    const { clock, leaseTime } = this.#ports;
+    const now = clock.monotonic();
+    this.#report = null;
+    for (const lease of this.#open) {
+      const leftMs = Math.floor(lease.expiresAt - now);
+      if (leftMs <= 0 || this.#accounted.has(lease)) continue;
+      if (leftMs > REPORTED_TOGETHER * lapseNoticeMs(leaseTime)) this.#watch(lease);
+      else {
+        this.#accounted.add(lease);
+        lease.settle('start', null, leftMs);
+      }
+    }
+  }
+
   /** Its settlement has failed, so the application may settle it in another way. */
   #reopen(lease: Lease): void {
     lease.ending = null;
+    this.#accounted.add(lease);
     this.#open.add(lease);
   }
 

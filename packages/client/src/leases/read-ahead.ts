@@ -22,6 +22,11 @@ export class ReadAhead {
     return Math.max(1, Math.min(RUN_MAX, 2 * this.#successes, Math.floor(WINDOW_MS / this.#callMs)));
   }
 
+  /** Whether calls have lately succeeded within a few milliseconds. */
+  get isQuick(): boolean {
+    return this.#successes > 0 && this.#callMs < WINDOW_MS;
+  }
+
   /** How long a message without a slot is worth keeping: until a typical call has ended, if that is soon. */
   get patienceMs(): number {
     return this.#callMs < WINDOW_MS ? Math.ceil(2 * this.#callMs) : 0;

@@ -39,6 +39,8 @@ export class Settler {
   readonly #ports: SettlerPorts;
   #waiting: Entry[] = [];
   #requests = 0;
+  /** Requests that `hurry` has sent in this iteration. They do not count for the limit, because no response can be read yet. */
+  #hurried = 0;
   #scheduled = false;
 
   constructor(ports: SettlerPorts, topic: string, brokerName: string) {
@@ -53,7 +55,7 @@ export class Settler {
 
   /** The broker does not keep up, so no further messages should be taken from it. */
   get isBehind(): boolean {
-    return this.#requests === REQUESTS_MAX && this.#waiting.length >= SETTLED_AT_ONCE_MAX;
+    return this.#requests >= REQUESTS_MAX && this.#waiting.length >= SETTLED_AT_ONCE_MAX;
   }
 
   add(entry: Entry): void {
@@ -63,11 +65,23 @@ export class Settler {
     this.#ports.clock.immediate(this.#flush);
   }
 
+  /** Sends without waiting for the end of the iteration. */
+  hurry(): void {
+    const before = this.#requests;
+    this.#sendWaiting(REQUESTS_MAX + this.#hurried);
+    this.#hurried += this.#requests - before;
+  }
+
   readonly #flush = (): void => {
     this.#scheduled = false;
-    while (this.#waiting.length > 0 && this.#requests < REQUESTS_MAX)
-      void this.#send(this.#waiting.splice(0, SETTLED_AT_ONCE_MAX));
+    this.#hurried = 0;
+    this.#sendWaiting(REQUESTS_MAX);
   };
+
+  #sendWaiting(requestsMax: number): void {
+    while (this.#waiting.length > 0 && this.#requests < requestsMax)
+      void this.#send(this.#waiting.splice(0, SETTLED_AT_ONCE_MAX));
+  }
 
   async #send(entries: readonly Entry[]): Promise<void> {
     this.#requests += 1;

@@ -75,6 +75,7 @@ export class SimpleConsumer<T = unknown>
     const config = parseLeaseOptions(consumerGroup, options, ports);
     const role: LeaseRole = {
       runMax: () => 1,
+      repeatLeaseTime: () => config.leaseTime,
       room: () =>
         this.#isolation.holdsBack
           ? 0

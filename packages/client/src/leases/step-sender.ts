@@ -113,14 +113,14 @@ export class StepSender {
   }
 
   #enqueue(lease: Lease, outputs: readonly OutgoingMessage[]): Promise<StepResult> {
-    if (this.#waiting.length === 0) this.#ports.clock.immediate(this.#flush);
+    if (this.#waiting.length === 0) this.#ports.clock.immediate(this.flush);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ lease, outputs, outputTopics: topicsOf(outputs), resolve, reject });
     });
   }
 
   /** Access is denied to a request as a whole, so only steps with the same topics share one. */
-  readonly #flush = (): void => {
+  readonly flush = (): void => {
     const kinds = groupBy(
       this.#waiting,
       ({ lease: { queue }, outputTopics }) => `${queue.brokerName} ${queue.topic} ${outputTopics.join()}`,

@@ -26,6 +26,8 @@ import {
 } from './lease-options.ts';
 import { LeaseRenewal } from './lease-renewal.ts';
 import { type Lease, leaseLost } from './lease.ts';
+import { isInterruption, isOutage } from './outside-causes.ts';
+import { Overruns } from './overruns.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Settled } from './settler.ts';
 import { isNoFaultOfMessage } from './step-sender.ts';
@@ -33,8 +35,10 @@ import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
-/** Time after which a message is delivered again if the cluster could not store its outputs. */
-const STEP_PAUSE_MS = 5_000;
+/** Time after which a message is delivered again if the cluster could not store what its handler has sent or emitted. */
+const OUTAGE_PAUSE_MS = 5_000;
+/** A call that lasts this long may have blocked the event loop, and so may the next one. */
+const LONG_CALL_MS = 50;
 
 /**
  * Calls handlers for the messages of topics, as a member of a consumer group. The broker leases single messages to whichever member has
@@ -48,6 +52,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   readonly #backlog: Backlog;
   readonly #isolation: Isolation;
   readonly #renewal: LeaseRenewal;
+  readonly #overruns: Overruns;
   readonly #readAhead: ReadAhead = new ReadAhead();
   readonly #life: Lifecycle;
   /** Null unless it is enabled and the worker was started. */
@@ -56,6 +61,10 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   /** Messages that wait for a running one of their key. */
   #following = 0;
   #surplusTimer: TimerHandle | null = null;
+  /** Calls of `#pump` that are scheduled. */
+  #laterPumps = 0;
+  #hurriedAt = -Infinity;
+  #hasLeft = false;
   #pumping = false;
   #suspended = false;
   #stopping = false;
@@ -70,10 +79,12 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     const { clock } = ports;
     const config = parseWorkerOptions(consumerGroup, options, ports);
     this.#config = config;
+    this.#overruns = new Overruns(config);
     const role: LeaseRole = {
       room: () => this.#room(),
       deliver: (leases) => this.#deliver(leases),
       runMax: () => this.#readAhead.runMax,
+      repeatLeaseTime: () => this.#overruns.leaseTime,
       isBusy: () => this.#running > 0,
       createMessage: (body, at, brokerName, topic, codecOf) =>
         new MessageExt(body, at, brokerName, topic, codecOf),
@@ -101,7 +112,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         this.#member.intake.refill();
       },
     });
-    this.#renewal = new LeaseRenewal(config, clock);
+    this.#renewal = new LeaseRenewal(config, clock, this.#overruns);
     this.#life = new Lifecycle({
       member: this.#member,
       signal: config.signal,
@@ -197,20 +208,29 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     return Math.max(free - size, free + ahead - messages - this.#following);
   }
 
-  #deliver(leases: readonly Lease[]): void {
+  #deliver(received: readonly Lease[]): void {
+    const leases = this.#overruns.withoutRepeats(received, this.#member.clock.monotonic());
     if (leases[0]?.isSuspect === true) this.#isolation.add(leases[0]);
     else this.#backlog.add(leases);
     if (this.#suspended || this.#stopping) this.#giveBackAll();
     else this.#pump();
-    if (this.#backlog.size > 0)
-      this.#surplusTimer ??= this.#member.clock.setTimer(this.#readAhead.patienceMs, this.#shedSurplus);
+    if (this.#backlog.size > 0 && this.#laterPumps === 0) this.#watchSurplus();
+  }
+
+  #watchSurplus(): void {
+    this.#surplusTimer ??= this.#member.clock.setTimer(this.#readAhead.patienceMs, this.#shedSurplus);
   }
 
   /** Unless handlers are ending quickly, an idle member can start the waiting messages sooner. */
   readonly #shedSurplus = (): void => {
     const { clock, intake } = this.#member;
     this.#surplusTimer = null;
-    if (this.#backlog.size === 0 || this.#readAhead.count(clock.monotonic(), false) > 0) return;
+    if (
+      this.#backlog.size === 0 ||
+      this.#laterPumps > 0 ||
+      this.#readAhead.count(clock.monotonic(), false) > 0
+    )
+      return;
     intake.cancelAll();
     this.#backlog.giveBackAll();
   };
@@ -229,41 +249,76 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     while (this.#calls.hasRoom && this.#backlog.size > 0 && !this.#isolation.holdsBack) {
       const now = this.#member.clock.monotonic();
       const lease = this.#backlog.take(now);
-      if (lease !== null) this.#run(lease, now);
+      if (lease === null || !this.#isolation.admits(lease, now)) continue;
+      // Slow calls begin in callbacks of their own. Otherwise all could pass an `await` and compute before the first has ended.
+      const due = this.#readAhead.isQuick
+        ? 0
+        : Math.min(this.#backlog.size, this.#config.concurrency - this.#running - 1);
+      for (; this.#laterPumps < due; this.#laterPumps += 1) this.#member.clock.immediate(this.#pumpLater);
+      this.#run(lease, now);
+      if (due > 0) break;
     }
     this.#pumping = false;
   }
 
+  readonly #pumpLater = (): void => {
+    this.#laterPumps -= 1;
+    this.#pump();
+    if (this.#backlog.size > 0 && this.#laterPumps === 0) this.#watchSurplus();
+  };
+
+  /** Handlers that compute one after the other keep timers and sockets waiting for their total time. */
+  #hurry(startedAt: number, now: number): void {
+    if (now - Math.max(startedAt, this.#hurriedAt) < LONG_CALL_MS) return;
+    this.#hurriedAt = now;
+    this.#renewal.renew(now);
+    this.#member.hurry();
+  }
+
   #run(lease: Lease, startedAt: number): void {
+    const { clock } = this.#member;
     let hasEnded = false;
+    this.#renewal.start(startedAt);
     this.#running += 1;
     this.#following += lease.runLength - 1;
     if (!lease.isSuspect) this.#isolation.begun(startedAt);
     const finish = (failure: Failure | null, isSettled: boolean): void => {
+      const now = clock.monotonic();
+      const hasSucceeded = failure === null && this.#countsSuccess(lease);
       hasEnded = true;
       this.#running -= 1;
       this.#following -= lease.runLength - 1;
       this.#isolation.ended(lease);
-      this.#renewal.delete(lease);
-      this.#readAhead.finished(startedAt, this.#member.clock.monotonic(), failure === null);
+      this.#renewal.delete(lease, now);
+      if (lease.hasOverrun) this.#overruns.ended(lease, hasSucceeded, now);
+      this.#readAhead.finished(startedAt, now, failure === null);
       this.#member.intake.refill();
       const { follower } = lease;
       lease.follower = null;
       if (failure !== null || lease.isLost || this.#suspended || this.#stopping) follower?.giveBack();
       else if (follower !== null) this.#backlog.continueRun(follower);
-      // A handler may return without having done its work when its signal is aborted.
-      if (lease.isLost || isSettled) return;
-      if (failure === null) lease.settle('acknowledge', this.#acknowledged);
-      else this.#failed(lease, failure);
+      if (hasSucceeded && !isSettled) lease.settle('acknowledge', this.#acknowledged);
+      else if (failure !== null && !lease.isLost) this.#failed(lease, failure);
+      this.#hurry(startedAt, now);
     };
     const ended = (failure: Failure | null): void => {
-      if (failure !== null || lease.outputs === null || lease.isLost) finish(failure, false);
-      else this.#calls.occupy(this.#step(lease, lease.outputs, finish));
+      if (failure !== null || lease.outputs === null || !this.#countsSuccess(lease)) {
+        finish(failure, false);
+        return;
+      }
+      this.#renewal.add(lease);
+      this.#calls.occupy(this.#step(lease, lease.outputs, finish));
+      this.#hurry(startedAt, clock.monotonic());
     };
     const createContext = (stopping: AbortSignal): StepContext =>
       new StepContext(lease, stopping, this.#member.steps.encode);
     this.#calls.run({ source: lease, messages: [lease.message], ordered: false, createContext, ended });
     if (!hasEnded) this.#renewal.add(lease);
+  }
+
+  /** A success counts even after the end of its lease. */
+  #countsSuccess(lease: Lease): boolean {
+    return !lease.isAborted && !this.#hasLeft;
   }
 
   /**
@@ -286,7 +341,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         finish(failureOfError(result), false);
         return;
       }
-      lease.giveBack(STEP_PAUSE_MS);
+      lease.giveBack(OUTAGE_PAUSE_MS);
       finish(null, true);
       return;
     }
@@ -297,7 +352,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       );
       lease.lose(leaseLost(lease));
     }
-    finish(null, result === 'done');
+    finish(null, result !== 'unacknowledged');
   }
 
   readonly #acknowledged: Settled = (result, message) => {
@@ -308,8 +363,9 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
 
   #failed(lease: Lease, failure: Failure): void {
     const { error, timedOut = false } = failure;
-    if (this.#stopping && error instanceof Error && error.name === 'AbortError') {
-      lease.giveBack();
+    const isUndecided = !failure.final && failure.retryAfterMs === null;
+    if (isUndecided && ((this.#stopping && isInterruption(error)) || isOutage(error))) {
+      lease.giveBack(this.#stopping ? 0 : OUTAGE_PAUSE_MS);
       return;
     }
     const retryAfterMs = (timedOut ? this.#timeToEnd(lease) : null) ?? failure.retryAfterMs;
@@ -334,6 +390,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     if (!(await this.#calls.idle(graceMs)))
       this.#config.logger.warn({ ms: graceMs }, 'message handlers are still running at shutdown');
     this.#calls.abandon();
+    this.#hasLeft = true;
     for (const lease of this.#renewal.stop()) {
       lease.lose(shutDownError());
       lease.giveBack(this.#timeToEnd(lease) ?? 0);

@@ -2,7 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import { groupBy } from '@ledgermq/platform/internal';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';
-import { MQClientException } from '../errors.ts';
+import { MQClientException, RemotingConnectException } from '../errors.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { Search } from '../network/search.ts';
 import { atMost } from '../network/silence.ts';
@@ -98,5 +98,8 @@ function notCreated(topic: string): MQClientException {
 
 export function groupsDown(topic: string, brokerNames: readonly string[]): MQClientException {
   const text = `the queue for this message of ${topic} depends on broker groups that are down: ${brokerNames.join(', ')}. If one is gone for good, remove it or run \`mqadmin wipeWritePerm\``;
-  return new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable' });
+  const cause = new RemotingConnectException(`no master of ${brokerNames.join(', ')} is registered`, {
+    outcome: 'unavailable',
+  });
+  return new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable', cause });
 }

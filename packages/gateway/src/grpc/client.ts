@@ -76,6 +76,8 @@ export class GrpcClient implements MemoryHolder {
   toldPolicy: DeliveryPolicy | null = null;
   /** Refused takes, by what they asked for. An earlier repetition of them may hold messages. */
   readonly refusedTakes: Map<string, TakeAttempt> = new Map();
+  /** When each broker group last heard a filter of this client, by both; see `Reception`. */
+  readonly filtersToldAt: Map<number, number> = new Map();
   /** The receives that wait, each with the signal that ends it. */
   readonly waits: Set<Signal> = new Set();
   /** Of the consumer group of its latest receive, by broker name. */
@@ -103,7 +105,7 @@ export class GrpcClient implements MemoryHolder {
   constructor(context: EndpointContext, id: string, language: string, ends: ClientEnds, onClose: () => void) {
     keepShape(this);
     this.id = id;
-    this.deliveries = new Deliveries(context.clock);
+    this.deliveries = new Deliveries(context.clock, () => this.presence.isPresent && this.#streams.size <= 1);
     this.presence = new Presence(context.clock, () => this.close());
     this.#context = context;
     this.#ends = ends;
@@ -266,6 +268,7 @@ export class GrpcClient implements MemoryHolder {
     this.#onClose();
     this.#context.memory.leave(this);
     this.presence.stop();
+    this.deliveries.stop();
     this.endWaits();
     // The next iteration lets the receives that have just ended give back what they hold.
     this.#context.clock.immediate(() => this.#disconnect());

@@ -1,6 +1,6 @@
-import type { Clock } from '@ledgermq/platform';
+import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { within } from '@ledgermq/platform/internal';
-import type { Lease, Settlement, SettleResult } from '@ledgermq/protocol/internal';
+import { lapseNoticeMs, type Lease, type Settlement, type SettleResult } from '@ledgermq/protocol/internal';
 import type { CallConnection } from './presence.ts';
 import { Signal } from './signal.ts';
 
@@ -39,6 +39,8 @@ interface Tracked extends Delivery {
   /** The client has made its next receive, as it also does after a broken connection. */
   isFollowed: boolean;
   isExtended: boolean;
+  /** Of a simple consumer: ends shortly before its leases. */
+  lapseTimer: TimerHandle | null;
 }
 
 /**
@@ -62,10 +64,11 @@ export const LAPSE: LeaseChange = { action: 'extend', ms: 0 };
 
 /**
  * The unsettled messages that this gateway has given to one client. It does for the SDK what a `Worker` does for itself: it extends
- * leases, gives back lost responses, and lets a suspect run alone. Receipt handles do not depend on it.
+ * leases, reports those that run out, gives back lost responses, and lets a suspect run alone. Receipt handles do not depend on it.
  */
 export class Deliveries {
   readonly #clock: Clock;
+  readonly #isPresent: () => boolean;
   /** The oldest is first. */
   readonly #all = new Set<Tracked>();
   readonly #suspects = new Set<Tracked>();
@@ -77,7 +80,9 @@ export class Deliveries {
   #isolationMs = ISOLATION_MS;
   #shortenedAt = 0;
 
-  constructor(clock: Clock) {
+  /** @param isPresent whether the client is known to be running */
+  constructor(clock: Clock, isPresent: () => boolean) {
+    this.#isPresent = isPresent;
     this.#clock = clock;
   }
 
@@ -99,10 +104,29 @@ export class Deliveries {
     return isAdmitted;
   }
 
-  /** The response with an admitted delivery is about to be written. From now on it can get lost. */
-  sending({ source, leases: [first] }: Delivery): void {
+  /** The response with an admitted delivery is about to be written. From now on it can get lost. Its leases last at least until `endsAt`. */
+  sending({ source, leases: [first] }: Delivery, endsAt: number): void {
     const tracked = first && this.#byLease.get(keyOf(source, first));
-    if (tracked !== undefined) tracked.isSent = true;
+    if (tracked === undefined) return;
+    tracked.isSent = true;
+    if (tracked.pushed !== null || tracked.isSuspect) return;
+    const ms = endsAt - lapseNoticeMs(tracked.invisibleMs) - this.#clock.monotonic();
+    tracked.lapseTimer = this.#clock.setTimer(Math.max(0, ms), () => this.#reportLapse(tracked, endsAt));
+  }
+
+  /** The client asks to settle or extend this message. If the cluster fails to do that, the message has not failed. */
+  settling(source: string, lease: Lease, extensionMs: number = 0): void {
+    const tracked = this.#byLease.get(keyOf(source, lease));
+    if (tracked === undefined || tracked.lapseTimer === null) return;
+    this.forget(source, [lease]);
+    if (extensionMs === 0) return;
+    const extended = { ...tracked, leases: [lease], invisibleMs: extensionMs };
+    this.#add(extended);
+    this.sending(extended, this.#clock.monotonic() + extensionMs);
+  }
+
+  stop(): void {
+    for (const tracked of this.#all) if (tracked.lapseTimer !== null) this.#remove(tracked);
   }
 
   /** The client has settled this message, so it has got the whole response. */
@@ -146,6 +170,7 @@ export class Deliveries {
     const now = this.#clock.monotonic();
     if (now - this.#shortenedAt > ISOLATION_RESET_MS) this.#isolationMs = ISOLATION_MS;
     for (const tracked of this.#all) {
+      if (tracked.lapseTimer !== null) continue;
       const ageMs = now - tracked.sentAt;
       if (hasStream && tracked.isFollowed && ageMs >= EXTEND_AFTER_MS) tracked.hasArrived = true;
       if (ageMs >= (tracked.pushed === null ? ISOLATION_MS : tracked.invisibleMs)) this.#remove(tracked);
@@ -206,6 +231,7 @@ export class Deliveries {
       hasArrived: false,
       isFollowed: false,
       isExtended: false,
+      lapseTimer: null,
     };
     for (const key of unsettled.keys()) this.#byLease.set(key, tracked);
     this.#all.add(tracked);
@@ -222,9 +248,18 @@ export class Deliveries {
     const assignment = tracked.pushed?.assignment ?? '';
     for (const key of tracked.unsettled.keys()) this.#byLease.delete(key);
     if (this.#latest.get(assignment) === tracked) this.#latest.delete(assignment);
+    if (tracked.lapseTimer !== null) this.#clock.clearTimer(tracked.lapseTimer);
     this.#all.delete(tracked);
     this.#suspects.delete(tracked);
     this.#wake();
+  }
+
+  /** A simple consumer reports a failure by letting the time run out. If this gateway was stalled, it may not have read an acknowledgement. */
+  #reportLapse(tracked: Tracked, endsAt: number): void {
+    const ms = Math.floor(endsAt - this.#clock.monotonic());
+    if (ms > 0 && this.#isPresent())
+      void tracked.settle([...tracked.unsettled.values()], { action: 'start', ms });
+    this.#remove(tracked);
   }
 
   #lapse(tracked: Tracked): void {

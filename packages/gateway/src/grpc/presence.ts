@@ -38,6 +38,14 @@ export class Presence {
     return this.#clock.monotonic() - this.#heardAt;
   }
 
+  /** Whether the client has a call or a connection of its own open, and has given no sign of its end. */
+  get isPresent(): boolean {
+    return (
+      !this.#isInterrupted &&
+      (this.#openCalls > 0 || [...this.#connections].some(({ isMultiplexed }) => isMultiplexed))
+    );
+  }
+
   heard(): void {
     this.#heardAt = this.#clock.monotonic();
     this.#isInterrupted = false;

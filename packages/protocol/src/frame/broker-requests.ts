@@ -116,6 +116,14 @@ const RULES = {
       ['Pub', 'topic', 'outputTopics'],
     ],
   },
+  LEDGERMQ_DROP_FILTER: {
+    place: 'proposals',
+    repeat: 'safe',
+    needs: [
+      ['Update', 'group', 'group'],
+      ['Update', 'topic', 'topic'],
+    ],
+  },
   LEDGERMQ_SETTLE_LEASES: {
     place: 'proposals',
     repeat: 'safe',

@@ -222,6 +222,8 @@ export const RequestCode = {
   LEDGERMQ_SETTLE_LEASES: 32_171,
   /** Acknowledges leased messages, and stores what their handlers have emitted. */
   LEDGERMQ_ACKNOWLEDGE_AND_SEND: 32_172,
+  /** Ends a filter that no member of a consumer group uses any more. */
+  LEDGERMQ_DROP_FILTER: 32_173,
   /** LedgerMQ only: the copies of a message, and where a group stands; see journey.ts. */
   LEDGERMQ_GET_JOURNEY: 32_185,
   /** LedgerMQ only: delayed messages and retries by due time; see timers.ts. */

@@ -81,7 +81,7 @@ export class TakeCheck {
       for (const offset of topic === PARCELS ? offsets : []) {
         const slot = rows?.find(offset) ?? -1;
         taken.add(`${queueId}/${offset}`);
-        if (slot < 0 || rows?.isSuspect(slot) === false) lowest = Math.min(lowest, queueId);
+        if (slot < 0 || rows?.isSuspect(slot, RETRIES + 2) === false) lowest = Math.min(lowest, queueId);
       }
     }
     if (lowest < LEVELS && lowest > 0 && availableIn(replica, 0, take.time).length > 0)
@@ -139,7 +139,13 @@ function availableIn(replica: GroupReplica, level: number, time: number): number
   const due = queue?.list(0, Infinity).filter(({ offset, held, visibleAt }) => {
     const { rows } = queue;
     const slot = rows.find(offset);
-    return !held && visibleAt < time && !rows.isSuspect(slot) && rows.failures(slot) <= RETRIES;
+    return (
+      !held &&
+      visibleAt < time &&
+      !rows.isSuspect(slot, RETRIES + 2) &&
+      !rows.hasSucceeded(slot) &&
+      rows.failures(slot) <= RETRIES
+    );
   });
   return [...(due ?? []).map(({ offset }) => offset), ...newIn(replica, level)];
 }

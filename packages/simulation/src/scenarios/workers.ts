@@ -10,12 +10,15 @@ import { drawWorkerParameters } from '../seed/parameter-drawing.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { LAPSES } from '../workload/lease-ledger.ts';
 import { LEASE_MS, RELEASE_MS, WorkerTeam, type TeamOptions } from '../world/worker-team.ts';
+import { absentWorker, blockedLoop, failingHandlers, killedDeploy } from './everyday-work.ts';
 
 const EPISODES = ['poison', 'hot key', 'deploy', 'reset', 'pauses'] as const;
+/** Each run ends with one of these. */
+const EVERYDAY = ['killed deploy', 'blocked loop', 'failing handlers', 'absent worker'] as const;
 const OUTAGES = ['master killed', 'master paused', 'all killed', 'gateway paused'] as const;
 const EPISODES_PER_RUN = 3;
 /** `flooded key` is a hot key with more messages than a queue may have leases in order. */
-export type WorkerStep = EpisodeStep<(typeof EPISODES)[number] | 'flooded key' | 'upgrade'>;
+export type WorkerStep = EpisodeStep<(typeof EPISODES | typeof EVERYDAY)[number] | 'flooded key' | 'upgrade'>;
 
 /** Far below the lease time, and below the time for which a key is blocked. */
 const BOUND_MS = 3_000;
@@ -41,6 +44,7 @@ const workers: Scenario<WorkerStep> = {
         .shuffle([...EPISODES])
         .slice(0, EPISODES_PER_RUN)
         .map((name) => (name === 'hot key' && random.chance(FLOOD_CHANCE) ? 'flooded key' : name)),
+      random.pick(EVERYDAY),
     ]),
   script: (run, schedule) => new WorkerScript(run, schedule),
 };
@@ -100,13 +104,13 @@ class WorkerScript implements Script {
   check(): void {
     const { world } = this.#run;
     if (!this.#isFinished) world.report('lease-forgotten', 'the workers do not finish all jobs');
-    for (const { ledger, crashes, options } of this.#teams) {
+    for (const { ledger, crashes, blocks, options } of this.#teams) {
       // A master that fails, or a gateway that hangs, cannot tell that a worker has ended. Its leases then last their time.
       const unnoticed = this.#outages
         .filter(({ from, to }) => crashes.some((crash) => crash.from <= to && from <= crash.to))
         .map(({ from, to }) => ({ from, to: to + LEASE_MS }));
       const attempts = options.retries + 1;
-      const outages = [...this.#outages, ...crashes, ...unnoticed];
+      const outages = [...this.#outages, ...crashes, ...blocks, ...unnoticed];
       for (const { type, text } of ledger.check(
         { attempts, boundMs: BOUND_MS, outages, endedAt: world.now },
         attempts + LAPSES,
@@ -131,6 +135,18 @@ class WorkerScript implements Script {
         return this.#reset(random);
       case 'pauses':
         return this.#pauses(random);
+      case 'killed deploy':
+        return killedDeploy(this.#run, this.#team('retrying'), random);
+      case 'blocked loop':
+        return blockedLoop(
+          this.#run,
+          this.#team(random.pick(['once', 'retrying', 'keyed'] as const)),
+          random,
+        );
+      case 'failing handlers':
+        return failingHandlers(this.#run, this.#team('once'), random);
+      case 'absent worker':
+        return absentWorker(this.#run, this.#team('deployed'), random, () => this.#outage(random));
     }
   }
 

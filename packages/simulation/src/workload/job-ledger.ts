@@ -10,7 +10,12 @@ export interface Job {
   readonly retryMs: number;
   /** Whether it fails by ending the process. */
   readonly crashes: boolean;
+  /** Whether the event loop stands still during its work. */
+  readonly blocks: boolean;
 }
+
+/** An acknowledgement is committed within this time. */
+const SETTLE_MS = 1_000;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 export type OpenCall = Mutable<HandlerCall>;
@@ -48,6 +53,7 @@ export class JobLedger {
    * The rules of the checker, and:
    *
    * - `key-overtaken`: a handler got a job before an earlier one of its key was finished.
+   * - `success-repeated`: a job that blocks its worker began again after it had succeeded.
    * - `lease-attempts`: a job failed more often than its attempts and the free deliveries allow.
    */
   *check(
@@ -71,6 +77,8 @@ export class JobLedger {
       const failures = job.calls.filter(({ outcome }) => outcome === 'failed').length;
       if (failures > failuresMax)
         yield { type: 'lease-attempts', text: `${job.id} failed ${failures} times` };
+      if (job.blocks && job.calls.some(({ startedAt }) => startedAt > finishedAt(fateOf(job)) + SETTLE_MS))
+        yield { type: 'success-repeated', text: `${job.id} ran ${job.calls.length} times` };
       if (!job.ordered || job.key === null) continue;
       const fate = this.#isRewound(job) ? fateOf(job) : this.#lastFate(job);
       const before = previous.get(fate.series);

@@ -1,5 +1,5 @@
 import type { Period } from '@ledgermq/checker/internal';
-import type { DefaultMQProducer, SubscribeOptions } from '@ledgermq/client';
+import { RemotingConnectException, type DefaultMQProducer, type SubscribeOptions } from '@ledgermq/client';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import type { Program, ProgramHost } from '../machines/program-host.ts';
@@ -24,11 +24,21 @@ const RESTART_MS = 300;
 export const RELEASE_MS = 1_000;
 /** The longest back-off of a suspect with up to three failures. */
 const BACK_OFF_MS = 2_000;
+/** A worker gives a job back for this time if its handler cannot reach a broker. */
+const OUTAGE_PAUSE_MS = 5_000;
 const QUEUES = 2;
 const KEYS = 6;
 /** Mean time between two ordinary jobs, ms. */
 const GAP_MS = 400;
-const HEALTHY: Job = { key: null, tag: 'a', workMs: 0, failures: 0, retryMs: 0, crashes: false };
+const HEALTHY: Job = {
+  key: null,
+  tag: 'a',
+  workMs: 0,
+  failures: 0,
+  retryMs: 0,
+  crashes: false,
+  blocks: false,
+};
 
 /** A consumer group of production workers, each on its own machine, and an application that sends them jobs at a steady rate. */
 export class WorkerTeam {
@@ -39,6 +49,10 @@ export class WorkerTeam {
   readonly application: ProgramHost;
   /** From each crash of a worker until its messages are released. */
   readonly crashes: Period[] = [];
+  /** When the event loop of a worker stood still. Its waiting request may have leased jobs meanwhile. */
+  readonly blocks: Period[] = [];
+  /** Whether every handler fails, because the broker group of its results is down. */
+  isCutOff = false;
   /** For the workers that start from now on. */
   subscription: SubscribeOptions;
   /** The tags of the ordinary jobs, and whether they must keep their order. No tags: none are sent. */
@@ -148,10 +162,15 @@ export class WorkerTeam {
       const fails = job.calls.filter(({ outcome }) => outcome === 'failed').length < job.failures;
       const call: OpenCall = { startedAt: world.now, endedAt: Infinity, outcome: 'interrupted', restMs: 0 };
       job.calls.push(call);
+      if (this.isCutOff) {
+        Object.assign(call, { endedAt: world.now, restMs: OUTAGE_PAUSE_MS });
+        throw new RemotingConnectException('no replica responds', { outcome: 'unavailable' });
+      }
       running.add(call);
+      if (job.blocks) this.#block(this.workers[at] as ProgramHost, job.workMs);
       if (job.workMs > 0) await sleep(ports.clock, job.workMs);
       call.outcome = fails ? 'failed' : 'consumed';
-      if (fails && job.crashes) return this.#crash(this.workers[at] as ProgramHost);
+      if (fails && job.crashes) return this.crash(this.workers[at] as ProgramHost);
       running.delete(call);
       call.endedAt = world.now;
       call.restMs = fails ? job.retryMs : 0;
@@ -160,7 +179,16 @@ export class WorkerTeam {
     return { start: () => worker.start({ timeout: Infinity }), stop: () => worker.shutdown() };
   }
 
-  #crash(host: ProgramHost): Promise<never> {
+  #block(host: ProgramHost, ms: number): void {
+    const world = this.#world;
+    world.count('worker blocked');
+    this.blocks.push({ from: world.now, to: world.now + ms });
+    world.after(0, () => host.pause());
+    world.after(ms, () => host.resume());
+  }
+
+  /** Kills a worker and starts it again. */
+  crash(host: ProgramHost): Promise<never> {
     const world = this.#world;
     world.count('worker crashed');
     this.crashes.push({ from: world.now, to: world.now + RELEASE_MS });

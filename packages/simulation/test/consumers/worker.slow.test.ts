@@ -362,13 +362,13 @@ test.serial('a loop gets a message again until it is acknowledged', (t) =>
   }),
 );
 
-test.serial('a message that was delivered again cannot be settled with its old lease', (t) =>
+test.serial('a message that was delivered again cannot fail with its old lease', (t) =>
   scenario(1, async (apps) => {
     await apps.send(1);
     await withSimpleConsumer(apps, { leaseTime: 1_000 }, async (consumer) => {
       const [[first], [second]] = [await consumer.receive(), await consumer.receive()];
       if (first === undefined || second === undefined) throw new Error('no message');
-      await t.throwsAsync(first.ack(), { code: 'ERR_MQ_LEASE_LOST' });
+      await t.throwsAsync(first.retry(), { code: 'ERR_MQ_LEASE_LOST' });
       await t.throwsAsync(second.retryIn(Number.NaN), { code: 'ERR_MQ_BAD_OPTIONS' });
       const letters: unknown[] = [];
       consumer.on('dead-letter', (_, error) => letters.push(error));

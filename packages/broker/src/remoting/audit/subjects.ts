@@ -117,6 +117,15 @@ const FINDERS: Partial<Record<BrokerRequestName, Finder>> = {
       { state: extFields['action'] === 'cancel' ? 'cancelled' : 'delivered' },
     ),
   ],
+  LEDGERMQ_DROP_FILTER({ extFields }, { group: { tables } }) {
+    const [group, topic] = [readText(extFields, 'group'), readText(extFields, 'topic')];
+    const read = (): State => ({
+      filters: {
+        [topic]: tables.subscriptions.get(group, topic)?.interests.map(({ expression }) => expression) ?? [],
+      },
+    });
+    return [{ resource: `Group:${group}`, read }];
+  },
   // Resent letters are ordinary sends, so only their sender can count them.
   UNLOCK_BATCH_MQ(command) {
     const topic = firstTopicOf(command);

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { readText } from '@ledgermq/protocol';
 import {
   decodeReceiveHeader,
   decodeSettleHeader,
@@ -22,7 +23,11 @@ import { answering, responseCodeOf } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 import { piecesOf, take } from './take-messages.ts';
 
-type Name = 'LEDGERMQ_RECEIVE_MESSAGES' | 'LEDGERMQ_SETTLE_LEASES' | 'LEDGERMQ_ACKNOWLEDGE_AND_SEND';
+type Name =
+  | 'LEDGERMQ_RECEIVE_MESSAGES'
+  | 'LEDGERMQ_SETTLE_LEASES'
+  | 'LEDGERMQ_ACKNOWLEDGE_AND_SEND'
+  | 'LEDGERMQ_DROP_FILTER';
 
 /** The longest time for which an owner may hold a message without extending its lease. */
 const OWNED_MS = 3 * 3_600_000;
@@ -90,6 +95,14 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
       }));
       const request = { group: header.consumerGroup, topic: header.topic, steps };
       perform(service.leases.acknowledgeAndSend(request, context), settle);
+    },
+
+    LEDGERMQ_DROP_FILTER({ extFields }, context) {
+      const text = (name: string): string => readText(extFields, name);
+      perform(
+        service.leases.dropFilter(text('group'), text('topic'), text('expression')),
+        answering(context),
+      );
     },
   };
 }

@@ -69,7 +69,7 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
 
   /**
    * Java's push consumer and Apache's proxy give a message up when this number reaches the retries of the group. So attempts that were no
-   * failures never raise it that far.
+   * failures raise it that far only for a suspect.
    */
   function reconsumeTimesOf(
     { consumerGroup, topic }: PollHeader,
@@ -79,7 +79,9 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
     const slot = rows?.find(offset) ?? -1;
     if (rows === undefined || slot < 0) return attempt - 1;
     const failures = rows.failures(slot) - Number(!rows.isExcused(slot));
-    return Math.max(failures, Math.min(attempt, group.groups.get(consumerGroup)?.retryMaxTimes ?? 0) - 1);
+    const retries = group.groups.get(consumerGroup)?.retryMaxTimes ?? 0;
+    const isLast = rows.isUnreported(slot);
+    return Math.max(failures, isLast ? retries : Math.min(attempt, retries) - 1);
   }
 
   return {

@@ -14,7 +14,7 @@ import { machineLimits } from '../../machine/machine-limits.ts';
 import type { TimerOperations } from '../delay/timer-operations.ts';
 import type { FilterExpression, MessageFilters } from '../filter/message-filters.ts';
 import type { KeyHolds } from '../keys/key-holds.ts';
-import { hashOf } from '../leases/key-cache.ts';
+import { hashOf, tagCursorOf } from '../leases/key-cache.ts';
 import { queueHolders, type QueueHolderParts } from '../sessions/queue-holders.ts';
 import type { FoundCopy } from './find-copies.ts';
 import { higherPriorities } from './higher-priorities.ts';
@@ -102,13 +102,14 @@ function leaseOf(
   const { attempts, owner, held, visibleAt } = row;
   const { rows } = queue as LeasedQueue;
   const slot = rows.find(offset);
+  if (rows.hasSucceeded(slot)) return null;
   const hidden = visibleAt > context.replica.timers.now();
   const state = held ? (hidden ? 'held' : 'timed-out') : 'released';
   return {
     attempts,
     owner,
     state,
-    unsettled: rows.isSuspect(slot) || rows.isExcused(slot),
+    unsettled: rows.mayBeSuspect(slot) || rows.isUnreported(slot) || rows.isExcused(slot),
     visibleAt: timers.wallTimeOf(visibleAt),
   };
 }
@@ -119,8 +120,9 @@ function leaseOf(
  */
 function awaitedBy(
   { rows, cursors }: LeasedQueue,
-  { place, properties, message: { queueOffset } }: FoundCopy,
+  { place, properties, record, message: { queueOffset } }: FoundCopy,
 ): number | null {
+  if (cursors.tagCount > 0 && cursors.spans(tagCursorOf(record, 0), queueOffset)) return queueOffset;
   const shardingKey = place === 'topic' ? properties.get(MessageProperty.SHARDING_KEY) : undefined;
   const key = shardingKey === undefined ? null : hashOf(shardingKey);
   const cursor = key === null ? undefined : cursors.get(key);
@@ -165,9 +167,9 @@ function filtersOf(
   const expressions: FilterExpression[] = used.filters.filter(
     ({ usedAt }) => usedAt + FILTER_LASTS_MS >= storeTimestamp,
   );
-  const live = (replica.tables.subscriptions.get(group, topic)?.interests ?? []).map(
-    ({ expressionType, expression }) => ({ type: expressionType, text: expression }),
-  );
+  const live = (replica.tables.subscriptions.get(group, topic)?.interests ?? [])
+    .filter(({ members }) => members.length > 0 || replica.tables.leases.hasAny(group, topic))
+    .map(({ expressionType, expression }) => ({ type: expressionType, text: expression }));
   const subscription = clients.consumerGroup(group)?.subscriptions.get(topic);
   if (expressions.length + live.length === 0 && subscription !== undefined)
     expressions.push({ type: subscription.expressionType, text: subscription.subString });

@@ -1,9 +1,15 @@
+import type { Buffer } from 'node:buffer';
 import { recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
-import { messagesFrom, type KeyCursor } from '../../machine/tables/leases/key-cursors.ts';
+import {
+  CursorKind,
+  cursorIdOf,
+  messagesFrom,
+  type KeyCursor,
+} from '../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { MessageFilter, ReadLimits } from '../../replica/group-port.ts';
-import { keyOf, SHARDING_KEY } from './key-cache.ts';
+import { keyOf, SHARDING_KEY, tagCursorOf } from './key-cache.ts';
 import type { OfferedQueue } from './offered-queue.ts';
 import type { PlannedQueue, ResumedKey, TakePlan } from './take-plan.ts';
 
@@ -12,8 +18,9 @@ const SEARCHED_PER_MESSAGE = 1_024;
 /** Free cursors that a round looks at in one queue. */
 const LISTED_MAX = 1_024;
 const READ_FOR_KEYS: ReadLimits = { countMax: 256, bytesMax: 1_048_576, filter: null };
+const BY_INDEX = { needsRecord: false, matches: () => true, work: 0, costly: false, bytes: 0 };
 
-/** Deals out the messages at the cursors of one queue whose keys are free again, to the takes of one round. */
+/** Deals out the messages at the cursors of one queue, of tags and of keys that are free again, to the takes of one round. */
 export class CursorOffer {
   readonly #queue: OfferedQueue;
   readonly #leased: LeasedQueue;
@@ -42,25 +49,25 @@ export class CursorOffer {
       const share = Math.ceil((plan.rules.countMax - plan.count) / (free.length + 1));
       const resumed = {
         key: cursor.key,
+        kind: cursor.kind,
         from: cursor.first,
         to: Math.max(cursor.first, queue.minOffset),
         offsets: [],
         sizes: [],
       };
-      const isWarm = this.#resume(
-        plan,
-        part,
-        resumed,
-        Math.min(cursor.last + 1, queue.heldFrom(cursor.key)),
-        Math.min(share, part.runMax, part.countMax, queue.room()),
-      );
+      const end = Math.min(cursor.last + 1, queue.heldFrom(cursor.key));
+      const count = Math.min(share, part.countMax, queue.room());
+      const isWarm =
+        cursor.kind === CursorKind.KEY
+          ? this.#resume(plan, part, resumed, end, Math.min(count, part.runMax))
+          : this.#resumeTag(plan, part, resumed, end, this.#goesSingly(cursor) ? 1 : count);
       // Another take of this round may add messages behind the last one.
       resumed.to = Math.min(resumed.to, cursor.last + 1);
       if (resumed.to > resumed.from) {
         this.#moved.add(cursor);
         part.resumed.push(resumed);
         part.lost += cursor.count - messagesFrom(cursor, queue.minOffset);
-        if (resumed.to > cursor.last) part.finishedKeys.add(cursor.key);
+        if (resumed.to > cursor.last) part.finishedKeys.add(cursorIdOf(cursor));
       }
       if (!isWarm) break;
     }
@@ -77,6 +84,7 @@ export class CursorOffer {
     const list: KeyCursor[] = [];
     for (const cursor of this.#free()) {
       if (cursor.first >= this.#queue.heldFrom(cursor.key)) continue;
+      if (this.#goesSingly(cursor) && this.#leased.floor < cursor.first) continue;
       if (!this.#queue.isLeft(plan, cursor.first) && list.push(cursor) === LISTED_MAX) break;
     }
     this.#lists.set(plan.rules.filter, list);
@@ -109,20 +117,57 @@ export class CursorOffer {
         only: new Set(offsets),
       });
       if (read === null) return false;
-      const { bytes } = read;
-      for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
-        resumed.to = recordQueueOffset(bytes, at);
-        const recipient =
-          keyOf(bytes, at, SHARDING_KEY) === key ? queue.recipientOf(plan, bytes, at) : 'nobody';
-        round.spend(1, 0);
-        if (recipient === 'nobody') continue;
-        if (recipient === 'another-member' || !plan.addResumed(part, resumed, resumed.to, bytes, at))
-          return true;
-        queue.useRoom(recordTotalSize(bytes, at));
-      }
+      if (!this.#dealRecords(plan, part, resumed, read.bytes)) return true;
       resumed.to = Math.min(read.nextOffset, (offsets.at(-1) as number) + 1);
     }
     return true;
+  }
+
+  /** Like `#resume`. The index of the queue tells where the messages of a tag are. */
+  #resumeTag(plan: TakePlan, part: PlannedQueue, resumed: ResumedKey, end: number, count: number): boolean {
+    const queue = this.#queue;
+    const filter = { ...BY_INDEX, mayMatch: (tagsCode: number) => tagsCode >>> 0 === resumed.key };
+    while (resumed.to < end && resumed.offsets.length < count && !plan.full && !queue.round.spent) {
+      const countMax = count - resumed.offsets.length;
+      const read = queue.read(resumed.to, {
+        countMax,
+        bytesMax: plan.rules.bytesMax - plan.bytes,
+        filter,
+        end,
+      });
+      if (read === null) return false;
+      if (!this.#dealRecords(plan, part, resumed, read.bytes)) break;
+      resumed.to = read.nextOffset;
+    }
+    return true;
+  }
+
+  /** The group has asked for an order since these messages were passed over. Their keys are not known, so each waits for all before it. */
+  #goesSingly({ kind }: KeyCursor): boolean {
+    return kind === CursorKind.KEYED_TAG && this.#queue.order !== Order.NONE;
+  }
+
+  /** Returns false if the take has to stop at one of them, which is then `resumed.to`. */
+  #dealRecords(plan: TakePlan, part: PlannedQueue, resumed: ResumedKey, bytes: Buffer): boolean {
+    const queue = this.#queue;
+    for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
+      resumed.to = recordQueueOffset(bytes, at);
+      const recipient = this.#belongsTo(resumed, bytes, at) ? queue.recipientOf(plan, bytes, at) : 'nobody';
+      queue.round.spend(1, 0);
+      if (recipient === 'nobody') continue;
+      if (recipient === 'another-member' || !plan.addResumed(part, resumed, resumed.to, bytes, at))
+        return false;
+      queue.useRoom(recordTotalSize(bytes, at));
+    }
+    return true;
+  }
+
+  /** A message between the ends of its key's cursor may have gone to that of its tag. */
+  #belongsTo({ key, kind, to: offset }: ResumedKey, bytes: Buffer, at: number): boolean {
+    const { rows, cursors } = this.#leased;
+    if (kind !== CursorKind.KEY) return tagCursorOf(bytes, at).kind === kind;
+    if (keyOf(bytes, at, SHARDING_KEY) !== key || rows.find(offset) >= 0) return false;
+    return cursors.tagCount === 0 || !cursors.spans(tagCursorOf(bytes, at), offset);
   }
 
   #seek(key: number, from: number, to: number): number {

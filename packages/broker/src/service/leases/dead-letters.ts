@@ -95,7 +95,9 @@ export class LeasedLetters {
     const record = copy === undefined ? found.record : readRecord(found.record, 0).body;
     const original = { ...readRecord(record, 0), reconsumeTimes: row.attempts - 1 };
     const { rows } = replica.tables.leases.of(group, topic, queueId) as LeasedQueue;
-    const cause = failure === EXPIRED && rows.isSuspect(rows.find(offset)) ? UNSETTLED : failure;
+    const slot = rows.find(offset);
+    const cause =
+      failure === EXPIRED && (rows.mayBeSuspect(slot) || rows.isUnreported(slot)) ? UNSETTLED : failure;
     const delay = keepsDelay ? delayUntil(Math.ceil(row.visibleAt), replica.timers.stamp()) : null;
     const spec = retryRecord(this.#context, original, { group, failure: cause ?? EXPIRED }, target, delay);
     const properties =

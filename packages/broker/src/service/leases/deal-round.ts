@@ -9,6 +9,7 @@ import { HOLD_CHECK_MS, type KeyHold } from '../keys/key-holds.ts';
 import type { Allowance } from './delivery-limits.ts';
 import type { Demand } from './demand.ts';
 import type { KeyCache } from './key-cache.ts';
+import type { LapsedLeases } from './lapsed-leases.ts';
 import type { WatchRequest } from './lease-requests.ts';
 import type { LineReader } from './line-reader.ts';
 import { OfferedQueue, type Round } from './offered-queue.ts';
@@ -24,7 +25,7 @@ const FULL = 'has too many unacknowledged messages';
 
 export interface RoundPorts extends Pick<
   Round,
-  'replica' | 'reader' | 'keys' | 'demand' | 'topic' | 'order' | 'hold' | 'exhausted'
+  'replica' | 'reader' | 'keys' | 'lapsed' | 'demand' | 'topic' | 'order' | 'hold' | 'exhausted'
 > {
   readonly group: string;
   /** Rises with each round, so that the queues take turns at being first. */
@@ -50,6 +51,7 @@ export class DealRound implements Round {
   readonly replica: GroupPort;
   readonly reader: LineReader;
   readonly keys: KeyCache;
+  readonly lapsed: LapsedLeases;
   readonly demand: Demand;
   readonly topic: string;
   readonly order: number;
@@ -63,11 +65,12 @@ export class DealRound implements Round {
   roomLimit: string;
   limit: string | null = null;
   crowded = false;
+  skipped = false;
   cold = false;
   readonly allowance: Allowance | null;
   /** Messages that the allowance still has room for. */
   allowed: number;
-  /** Suspects that may be handed out now. */
+  /** Messages that may be handed out now, and are suspects for a take with few enough attempts. */
   suspectCount = 0;
   /** The rows that `unwanted` has named. */
   readonly discarded: Map<GroupQueue, { offsets: number[]; leases: number[] }> = new Map();
@@ -91,6 +94,7 @@ export class DealRound implements Round {
     replica,
     reader,
     keys,
+    lapsed,
     demand,
     group,
     topic,
@@ -107,6 +111,7 @@ export class DealRound implements Round {
     this.replica = replica;
     this.reader = reader;
     this.keys = keys;
+    this.lapsed = lapsed;
     this.demand = demand;
     this.topic = topic;
     this.order = order;

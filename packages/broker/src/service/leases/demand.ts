@@ -1,6 +1,8 @@
 import type { Buffer } from 'node:buffer';
-import { recordTotalSize } from '@ledgermq/protocol';
+import { ExpressionType, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
+import type { Interest } from './interest.ts';
 
 /** For whom a message is, seen from one take. */
 export type Recipient = 'this-take' | 'another-member' | 'nobody';
@@ -8,7 +10,7 @@ export type Recipient = 'this-take' | 'another-member' | 'nobody';
 /** Offsets that are remembered as left to another member. At the limit all are forgotten, and their messages are read again. */
 const LEFT_MAX = 250_000;
 
-/** What all live members of a group want from a topic. It is replaced when that changes. */
+/** What a group wants from a topic, also for members that are absent. It is replaced when that changes. */
 export class Demand {
   /** Accepts what any member accepts. */
   readonly filter: MessageFilter | null;
@@ -16,17 +18,33 @@ export class Demand {
   readonly order: number;
   /** Whether the members have different filters. */
   readonly isMixed: boolean;
+  /** Whether the tag of a message alone decides who wants it. */
+  readonly isByTags: boolean;
+  /** Whether a member has asked for an order, even if it is absent now. */
+  readonly hadOrder: boolean;
+  /** See `Interest.isAbandoned`. */
+  readonly hasAbandoned: boolean;
+  readonly #interests: readonly Interest[];
+  /** For each interest without members, the queues in which takes have left messages to it alone. */
+  readonly #awaited: Map<Interest, Set<number>>;
   /** By filter and queue. */
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
   #leftCount = 0;
 
-  constructor(filters: readonly (MessageFilter | null)[], order: number) {
-    const distinct = [...new Set(filters)];
+  constructor(interests: readonly Interest[], order: number) {
+    const distinct = [...new Set(interests.map(({ filter }) => filter))];
     const [only = null] = distinct;
     if (distinct.includes(null)) this.filter = null;
     else this.filter = distinct.length > 1 ? anyOf(distinct as MessageFilter[]) : only;
     this.order = order;
     this.isMixed = distinct.length > 1;
+    this.isByTags = interests.every(({ expressionType }) => expressionType === ExpressionType.tag);
+    this.hadOrder = interests.some((one) => one.order > Order.NONE);
+    this.hasAbandoned = interests.some(({ isAbandoned }) => isAbandoned);
+    this.#interests = interests;
+    this.#awaited = new Map(
+      interests.filter(({ members }) => members.size === 0).map((one) => [one, new Set()]),
+    );
   }
 
   recipientOf(own: MessageFilter | null, records: Buffer, at: number): Recipient {
@@ -38,7 +56,11 @@ export class Demand {
   }
 
   /** Takes with this filter need not read the message again. `queue` is its number, which no other queue ever has. */
-  leave(own: MessageFilter | null, queue: number, offset: number): void {
+  leave(own: MessageFilter | null, queue: number, records: Buffer, at: number): void {
+    const offset = recordQueueOffset(records, at);
+    const wanting = this.#awaited.size === 0 ? [] : this.#wanting(records, at);
+    if (wanting.every((one) => this.#awaited.has(one)))
+      for (const one of wanting) this.#awaited.get(one)?.add(queue);
     if ((this.#leftCount += 1) % LEFT_MAX === 0) this.#left.clear();
     const queues = this.#left.get(own) ?? new Map<number, Set<number>>();
     this.#left.set(own, queues.set(queue, (queues.get(queue) ?? new Set<number>()).add(offset)));
@@ -46,6 +68,22 @@ export class Demand {
 
   isLeft(own: MessageFilter | null, queue: number, offset: number): boolean {
     return this.#leftCount > 0 && this.#left.get(own)?.get(queue)?.has(offset) === true;
+  }
+
+  /** Whether only abandoned interests want the message. */
+  isAbandoned(records: Buffer, at: number): boolean {
+    return this.hasAbandoned && this.#wanting(records, at).every(({ isAbandoned }) => isAbandoned);
+  }
+
+  /** The expressions without a member for which messages wait in this queue. */
+  awaitedIn(queue: number): string[] {
+    return [...this.#awaited].flatMap(([{ expression }, queues]) => (queues.has(queue) ? expression : []));
+  }
+
+  #wanting(records: Buffer, at: number): Interest[] {
+    return this.#interests.filter(
+      ({ filter }) => filter?.matches(records, at, recordTotalSize(records, at)) !== false,
+    );
   }
 }
 

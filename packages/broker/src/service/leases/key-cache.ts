@@ -1,9 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { LRUCache } from 'lru-cache';
-import { findProperty, locateRecord, MessageProperty } from '@ledgermq/protocol';
+import { findProperty, locateRecord, MessageProperty, tagsCodeOfBytes } from '@ledgermq/protocol';
+import { tagCursorName, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
 
 export const SHARDING_KEY: Buffer = Buffer.from(MessageProperty.SHARDING_KEY);
+const TAGS = Buffer.from(MessageProperty.TAGS);
 
 const BLOCK_OFFSETS = 1_024;
 /** 8 MiB, for two million messages. */
@@ -22,6 +24,14 @@ export function keyOf(records: Buffer, at: number, name: Buffer): number {
   const { propertiesAt, propertiesBytes } = locateRecord(records, at);
   const found = findProperty(records, propertiesAt, propertiesBytes, name);
   return found === null ? 0 : hashOf(records.subarray(found.at, found.at + found.bytes));
+}
+
+/** The cursor of a tag to which the record would belong. */
+export function tagCursorOf(records: Buffer, at: number): CursorName {
+  const { propertiesAt, propertiesBytes } = locateRecord(records, at);
+  const tag = findProperty(records, propertiesAt, propertiesBytes, TAGS);
+  const hasKey = findProperty(records, propertiesAt, propertiesBytes, SHARDING_KEY) !== null;
+  return tagCursorName(tag === null ? 0 : tagsCodeOfBytes(records, tag.at, tag.bytes), hasKey);
 }
 
 /**

@@ -155,9 +155,9 @@ export interface Settlement extends LeaseHandle {
 }
 
 /**
- * A handle is valid until its message is handed out again, even after its time. `stale` has changed nothing. A message that is already
- * acknowledged or a dead letter gives `done`, except for an extension, so a repeated request succeeds. `dead-letter` is the success of
- * the request that made the message one.
+ * A handle is valid until its message is handed out again, even after its time. If it has lapsed, it can still acknowledge. `stale`
+ * has changed nothing. A message that is already acknowledged or a dead letter gives `done`, except for an extension, so a repeated
+ * request succeeds. `dead-letter` is the success of the request that made the message one.
  */
 export type SettlementResult = 'done' | 'dead-letter' | 'stale';
 

@@ -15,6 +15,7 @@ import { LeasedLetters } from './dead-letters.ts';
 import { DeliveryLimits } from './delivery-limits.ts';
 import { DepartingRetries } from './departing-retries.ts';
 import { KeyCache } from './key-cache.ts';
+import { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { LEASE_ID_MIN, leaseRequestLimits } from './lease-requests.ts';
 import type {
@@ -77,6 +78,7 @@ export class LeaseService implements LeaseOperations {
       ...parts,
       owners,
       subscriptions: new Subscriptions(context, parts),
+      lapsed: new LapsedLeases(context.replica),
       suspects: new SuspectTurns(context.replica),
       deliveryLimits: new DeliveryLimits(context),
       keys: () => this.#keyCache(),
@@ -138,6 +140,22 @@ export class LeaseService implements LeaseOperations {
     const result = yield* performSteps(replica, this.#parts, request, caller);
     this.#lineOf(group, topic)?.wake();
     return result;
+  }
+
+  /** See `Subscriptions.drop`. */
+  *dropFilter(group: string, topic: string, expression: string): Operation<Done | NotDone> {
+    const { replica } = this.#context;
+    if (!supports(replica, 'absentFilters'))
+      return needsUpgrade('dropping a filter', Since.absentFilters, replica);
+    return this.#fault() ?? (yield* this.#parts.subscriptions.drop(group, topic, expression));
+  }
+
+  /** The filters without a member for which messages wait in this queue. */
+  absentFilters({ group, topic, queueId }: GroupQueue): string[] {
+    const { topics, tables } = this.#context.replica;
+    const number = topics.topic(topic)?.queues.get(queueId)?.number;
+    if (number === undefined || tables.leases.of(group, topic, queueId) === undefined) return [];
+    return this.#parts.subscriptions.demandOf(group, topic).awaitedIn(number);
   }
 
   waiting(group: string, topic: string): number {

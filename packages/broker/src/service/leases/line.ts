@@ -78,6 +78,7 @@ export class Line {
   #discards = 0;
   #hasTakes = false;
   #toldOfCrowd = false;
+  #toldOfSkip = false;
   #limit: string | null = null;
 
   constructor(context: ServiceContext, parts: LineParts, group: string, topic: string) {
@@ -227,7 +228,7 @@ export class Line {
   }
 
   /** Acts on what a round has found besides messages. */
-  #tidy({ discarded, crowded, allowance }: DealRound): void {
+  #tidy({ discarded, crowded, skipped, allowance }: DealRound): void {
     const { replica, logger } = this.#context;
     const commands = Array.from(discarded, ([place, rows]) => discardCommand(replica, place, rows));
     if (allowance !== null && allowance.expired.length > 0)
@@ -244,10 +245,13 @@ export class Line {
         this.#wakeIn(outcome.type === 'applied' ? 0 : PAUSE_MS);
       });
     }
-    if (!crowded || this.#toldOfCrowd) return;
-    this.#toldOfCrowd = true;
     const fields = { group: this.group, topic: this.topic, waitingRowsMax: WAITING_ROWS_MAX };
-    logger.warn('so many messages were passed over that later ones have to wait too', fields);
+    if (crowded && !this.#toldOfCrowd)
+      logger.warn('so many messages were passed over that later ones have to wait too', fields);
+    if (skipped && !this.#toldOfSkip)
+      logger.warn('so many messages wait for a filter without members that further ones are skipped', fields);
+    this.#toldOfCrowd ||= crowded;
+    this.#toldOfSkip ||= skipped;
   }
 
   /** Whether a take can receive messages now. If not, the line is woken when it can. */

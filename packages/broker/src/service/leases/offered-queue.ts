@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform/internal';
-import { readRecord, recordQueueOffset, retryTopicOf } from '@ledgermq/protocol';
+import { readRecord, retryTopicOf } from '@ledgermq/protocol';
+import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
@@ -8,6 +9,7 @@ import type { GroupPort, ReadLimits } from '../../replica/group-port.ts';
 import type { KeyHold } from '../keys/key-holds.ts';
 import type { Demand, Recipient } from './demand.ts';
 import { hashOf, type KeyCache } from './key-cache.ts';
+import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LineReader, Records } from './line-reader.ts';
 import { PlannedQueue, type TakePlan } from './take-plan.ts';
 
@@ -16,6 +18,8 @@ import { PlannedQueue, type TakePlan } from './take-plan.ts';
  * round goes through all of those.
  */
 export const WAITING_ROWS_MAX = 10_000;
+/** From this number of rows on, the messages for other members wait at the cursors of their tags if they can. */
+const TAG_CURSORS_FROM = 256;
 /** Dealing out a message takes about as long as this work of a filter, or as scanning this many entries of the index. */
 const MESSAGE_NS = 1_000;
 const SCANNED_PER_MESSAGE = 8;
@@ -25,6 +29,7 @@ export interface Round {
   readonly replica: GroupPort;
   readonly reader: LineReader;
   readonly keys: KeyCache;
+  readonly lapsed: LapsedLeases;
   readonly demand: Demand;
   /** The topic that the takes have asked for. */
   readonly topic: string;
@@ -44,6 +49,8 @@ export interface Round {
   limit: string | null;
   /** Whether `WAITING_ROWS_MAX` has held back messages. That passes by itself, so no take is refused. */
   crowded: boolean;
+  /** Whether that limit has cost a message that only a filter without members accepts. */
+  skipped: boolean;
   /** Whether some messages have to be read from disk first. */
   cold: boolean;
   /** Whether the round has read enough for one event-loop iteration. */
@@ -55,7 +62,7 @@ export interface Round {
   lookAgainAt(time: number): void;
   /** The message has had its last attempt. */
   exhausted(place: GroupQueue, offset: number, lease: number): void;
-  /** The message has a row, was never attempted, and no member wants it any more. */
+  /** The message has a row, but has succeeded, or was never attempted and is no longer wanted. */
   unwanted(place: GroupQueue, offset: number, lease: number): void;
 }
 
@@ -101,6 +108,19 @@ export class OfferedQueue {
   /** See `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
     return this.#size >= WAITING_ROWS_MAX;
+  }
+
+  /** Whether a message for another member may begin a cursor of its tag. Such a cursor does not keep the order of keys among tags. */
+  takesTagCursor(hasKey: boolean): boolean {
+    const { demand, replica } = this.round;
+    if (this.#size < TAG_CURSORS_FROM || this.isCrowded || this.holdsRetries || this.room() <= 1)
+      return false;
+    const mayKeepOrder = this.order !== Order.NONE || demand.hadOrder || this.hasKeyCursors;
+    return demand.isByTags && !(hasKey && mayKeepOrder) && supports(replica, 'absentFilters');
+  }
+
+  get hasKeyCursors(): boolean {
+    return this.leased !== undefined && this.leased.cursors.size > this.leased.cursors.tagCount;
   }
 
   /** The offset from which the messages of a key wait for earlier ones in other queues; with key 0, from which all do. */
@@ -171,7 +191,7 @@ export class OfferedQueue {
     const workBefore = filter.work + (demand.filter?.work ?? 0);
     const recipient = demand.recipientOf(filter, records, at);
     this.round.spend((filter.work + (demand.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
-    if (recipient === 'another-member') demand.leave(filter, this.number, recordQueueOffset(records, at));
+    if (recipient === 'another-member') demand.leave(filter, this.number, records, at);
     return recipient;
   }
 

@@ -1,10 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { MessageProperty, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
 import { CursorOffer } from './cursor-offer.ts';
-import { keyOf, SHARDING_KEY } from './key-cache.ts';
+import { keyOf, SHARDING_KEY, tagCursorOf } from './key-cache.ts';
 import type { WatchRequest } from './lease-requests.ts';
 import type { OfferedQueue } from './offered-queue.ts';
 import { RowOffer } from './row-offer.ts';
@@ -32,6 +33,8 @@ export class QueueOffer {
   /** The keys of the new messages that this round has dealt out or passed over, and those that it has added to cursors. */
   readonly #busyKeys = new Set<number>();
   readonly #deferredKeys = new Set<number>();
+  /** The ids of the cursors of tags to which it has added. */
+  readonly #deferredTags = new Set<number>();
   /** The filters of takes for which nothing is left. */
   readonly #drained = new Set<MessageFilter | null>();
   #next: number;
@@ -155,7 +158,8 @@ export class QueueOffer {
   #mustStop(plan: TakePlan): boolean {
     const queue = this.#queue;
     const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.hasKeyCursors);
-    const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
+    const isCrowded =
+      queue.isCrowded && (needsRows || (queue.isLeft(plan, this.#next) && !queue.round.demand.hasAbandoned));
     queue.round.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
   }
@@ -167,13 +171,14 @@ export class QueueOffer {
     const keyName = this.#keyName;
     const isFiltered = plan.rules.filter === round.demand.filter;
     const hasCursors =
-      round.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || this.#cursors !== null);
+      round.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
       const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
       if (hasCursors) round.keys.note(queue.number, offset, key);
       round.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
+      if (this.#joinsTag(part, bytes, at)) continue;
       if (
         this.#isFree(part, key, offset) &&
         (isFiltered || queue.recipientOf(plan, bytes, at) === 'this-take')
@@ -186,6 +191,10 @@ export class QueueOffer {
           ? this.#defer(part, key, offset)
           : this.#passOver(plan, part, key, bytes, at))
       ) {
+        if (!queue.holdsRetries && round.demand.isAbandoned(bytes, at)) {
+          round.skipped = true;
+          continue;
+        }
         round.crowded = true;
         return offset;
       }
@@ -219,15 +228,37 @@ export class QueueOffer {
       queue.useRoom(0);
     }
     this.#deferredKeys.add(key);
-    part.defer(key, offset);
+    part.defer({ key, kind: CursorKind.KEY }, offset);
     return true;
+  }
+
+  /** While a tag has a cursor, all its further messages are added to it. Returns whether this is one. */
+  #joinsTag(part: PlannedQueue, bytes: Buffer, at: number): boolean {
+    const cursors = this.#queue.leased?.cursors;
+    if (this.#deferredTags.size + (cursors?.tagCount ?? 0) === 0) return false;
+    const name = tagCursorOf(bytes, at);
+    const id = cursorIdOf(name);
+    const exists =
+      this.#deferredTags.has(id) || (cursors?.get(id) !== undefined && !part.finishedKeys.has(id));
+    if (exists) this.#deferToTag(part, name, recordQueueOffset(bytes, at));
+    return exists;
+  }
+
+  #deferToTag(part: PlannedQueue, name: CursorName, offset: number): void {
+    this.#deferredTags.add(cursorIdOf(name));
+    part.defer(name, offset);
   }
 
   /** Returns false if there is no room. */
   #passOver(plan: TakePlan, part: PlannedQueue, key: number, bytes: Buffer, at: number): boolean {
     const queue = this.#queue;
     if (queue.isCrowded) return false;
+    const beginsCursor = queue.takesTagCursor(key !== 0);
     queue.useRoom(0);
+    if (beginsCursor) {
+      this.#deferToTag(part, tagCursorOf(bytes, at), recordQueueOffset(bytes, at));
+      return true;
+    }
     plan.passOver(
       part,
       recordQueueOffset(bytes, at),

@@ -48,14 +48,11 @@ export class RowOffer {
     if (rows.suspectCount === 0 || !this.hasVisible) return;
     const end = order === Order.QUEUE ? rows.start + 1 : rows.end;
     for (let slot = rows.start; slot < end; slot += 1) {
-      if (!rows.isUsed(slot) || !rows.isSuspect(slot) || this.#dealt.has(slot)) continue;
-      if (
-        plan !== null &&
-        (rows.failures(slot) >= plan.rules.attemptsMax || this.#queue.isLeft(plan, rows.offset(slot)))
-      )
+      if (!rows.isUsed(slot) || !rows.isSuspect(slot, plan?.rules.sharedAttempts ?? 0)) continue;
+      if (rows.hasSucceeded(slot) || this.#dealt.has(slot)) continue;
+      if (plan !== null && (!this.#hasAttempt(plan, slot) || this.#queue.isLeft(plan, rows.offset(slot))))
         continue;
-      // The back-off of a message whose owner is gone is part of its time.
-      const dueAt = rows.visibleAt(slot) + (rows.isHeld(slot) ? backOffMs(rows, slot) : 0);
+      const dueAt = this.#dueAt(slot);
       if (dueAt > round.now) round.lookAgainAt(dueAt);
       else if (this.#isNext(slot)) visit(slot, dueAt);
     }
@@ -74,8 +71,15 @@ export class RowOffer {
     let slot = this.#positions.get(plan.rules.filter) ?? rows.start;
     for (; slot < rows.end && plan.hasRoomIn(part) && !round.spent; slot += 1) {
       if (!rows.isUsed(slot) || !this.#isVisible(slot) || this.#dealt.has(slot)) continue;
+      if (rows.hasSucceeded(slot)) {
+        this.#discard(slot);
+        continue;
+      }
       if (!this.#isNext(slot) && !this.#continuesRun(part, slot)) continue;
-      const mustWait = this.#isExhausted(plan, slot) || rows.isSuspect(slot);
+      const mustWait =
+        this.#isExhausted(plan, slot) ||
+        rows.isSuspect(slot, plan.rules.sharedAttempts) ||
+        this.#dueAt(slot) > round.now;
       const outcome = mustWait ? 'waits' : this.#dealRow(plan, part, slot);
       if (outcome !== 'dealt') part.endRun(rows.key(slot));
       if (outcome === 'stop' || (outcome === 'waits' && order === Order.QUEUE)) break;
@@ -88,14 +92,14 @@ export class RowOffer {
   dealAgain(plan: TakePlan, part: PlannedQueue): boolean {
     const rows = this.#rows;
     for (let slot = rows.start; slot < rows.end; slot += 1) {
-      if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease) continue;
+      if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease || rows.hasSucceeded(slot)) continue;
       // The beginning of its run has gone to another take, after its time was over.
       if (rows.follows(slot) && rows.lease(this.#firstOfKey(slot)) !== plan.rules.lease) continue;
       const record = this.#read(slot);
       if (record === 'cold' || (record === 'gone' && this.#isElsewhere(slot))) return false;
       if (record === 'gone') continue;
       plan.add(part, rows.offset(slot), rows.key(slot), rows.attempts(slot), record, 0);
-      plan.suspect ||= rows.wasSuspect(slot);
+      plan.suspect ||= rows.wasSuspect(slot, plan.rules.sharedAttempts);
       part.hasRuns ||= rows.follows(slot);
       this.#dealt.add(slot);
     }
@@ -116,23 +120,40 @@ export class RowOffer {
     if (recipient === 'another-member') return 'waits';
     // A retry is never skipped: the group has wanted the message.
     if (recipient === 'nobody' && attempts === 0) {
-      queue.round.unwanted(queue.place, offset, rows.lease(slot));
-      this.#dealt.add(slot);
+      this.#discard(slot);
       return 'passed';
     }
     const attempt = (attempts || queue.earlierAttempts(record, 0)) + 1;
     if (!plan.add(part, offset, rows.key(slot), attempt, record, 0)) return 'stop';
+    queue.round.lapsed.superseded(this.#leased, slot);
     // What has failed or was lost before would probably take its followers with it.
     if (attempts > 0) part.endRun(rows.key(slot));
     this.#dealt.add(slot);
     return 'dealt';
   }
 
-  /** If so, the message is on its way to the dead letters. */
-  #isExhausted({ rules }: TakePlan, slot: number): boolean {
+  #discard(slot: number): void {
+    this.#queue.round.unwanted(this.#queue.place, this.#rows.offset(slot), this.#rows.lease(slot));
+    this.#dealt.add(slot);
+  }
+
+  /** The back-off of a message whose owner is gone is part of its time. */
+  #dueAt(slot: number): number {
     const rows = this.#rows;
-    if (rows.failures(slot) < rules.attemptsMax || this.#leasedMessages().placeOf(slot) === null)
-      return false;
+    return rows.visibleAt(slot) + (rows.isHeld(slot) ? backOffMs(rows, slot) : 0);
+  }
+
+  /** An attempt that has run alone and ended unsettled is the last one. */
+  #hasAttempt({ rules }: TakePlan, slot: number): boolean {
+    const rows = this.#rows;
+    if (rows.isUnreported(slot) && rows.wasSuspect(slot, rules.sharedAttempts)) return false;
+    return rows.failures(slot) < rules.attemptsMax;
+  }
+
+  /** If so, the message is on its way to the dead letters. */
+  #isExhausted(plan: TakePlan, slot: number): boolean {
+    const rows = this.#rows;
+    if (this.#hasAttempt(plan, slot) || this.#leasedMessages().placeOf(slot) === null) return false;
     this.#queue.round.exhausted(this.#queue.place, rows.offset(slot), rows.lease(slot));
     return true;
   }

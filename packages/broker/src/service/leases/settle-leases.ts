@@ -9,6 +9,7 @@ import { DONE, refused, type Done, type NotDone, type Refusal } from '../common/
 import type { LetterFailure } from '../properties/retry-properties.ts';
 import { FIRST_RETRY_LEVEL } from '../send/send-back.ts';
 import type { Buried, LeasedLetters } from './dead-letters.ts';
+import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import {
   LEASE_ID_MIN,
@@ -21,6 +22,7 @@ import {
 
 export interface SettleParts extends Pick<LeaseParts, 'levels' | 'counters' | 'commitRules'> {
   readonly letters: LeasedLetters;
+  readonly lapsed: LapsedLeases;
 }
 
 interface Part extends SettledQueue {
@@ -117,15 +119,21 @@ export function* settleLeases(
   settlements.forEach((settlement, at) => {
     const { queueId, offset, lease, action } = settlement;
     const topic = settlement.retry ? retryTopic : settlement.topic;
-    const rows = before.of(settlement).queue?.rows;
+    const { queue } = before.of(settlement);
+    const rows = queue?.rows;
     const slot = lease >= LEASE_ID_MIN ? (rows?.find(offset) ?? -1) : -1;
+    const isLate =
+      queue !== undefined &&
+      slot >= 0 &&
+      action.type === 'acknowledge' &&
+      parts.lapsed.has(queue, slot, lease, now);
     // The answer to a take follows its entry, so no entry under way can make a handle valid.
-    if (rows === undefined || slot < 0 || rows.lease(slot) !== lease) {
+    if (rows === undefined || slot < 0 || (rows.lease(slot) !== lease && !isLate)) {
       results[at] = judge(settlement, before);
       return;
     }
     const failures = rows.failures(slot) + Number(rows.isExcused(slot));
-    const failure = failureOf(action, failures, config);
+    const failure = rows.hasSucceeded(slot) ? null : failureOf(action, failures, config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));
       return;
@@ -139,7 +147,7 @@ export function* settleLeases(
     listed.push(at);
     part.offsets.push(offset);
     part.leases.push(lease);
-    part.endings.push(endingOf(action, rows, slot, now));
+    part.endings.push(isLate ? LeaseEnding.SUCCEED : endingOf(action, rows, slot, now));
     part.delays.push(delayOf(action, failures, config, parts));
     if (action.type === 'release' && action.counted && rows.isHeld(slot))
       parts.counters.retries.add(settlement.topic, group, 1, 0);
@@ -207,6 +215,7 @@ function resultIn({ queue, next }: QueueState, { offset, lease, action }: Settle
   if (lease < LEASE_ID_MIN || !Number.isInteger(offset) || offset < 0) return 'stale';
   const slot = queue?.rows.find(offset) ?? -1;
   if (queue !== undefined && slot >= 0) {
+    if (queue.rows.hasSucceeded(slot) && action.type !== 'extend') return 'done';
     // An acknowledgement that has left the row was out of the order of its run.
     if (action.type === 'acknowledge') return 'stale';
     const valid = queue.rows.lease(slot) === lease && (action.type !== 'extend' || queue.rows.isHeld(slot));
@@ -229,6 +238,7 @@ function failureOf(
 
 /** Below cluster version 4, which has `START` and `POSTPONE`, no attempt is excused. */
 function endingOf(action: LeaseAction, rows: LeasedQueue['rows'], slot: number, now: number): number {
+  if (rows.hasSucceeded(slot) && action.type !== 'extend') return LeaseEnding.DISCARD;
   const isExcused = rows.isExcused(slot);
   const lengthens =
     action.type === 'release' &&
@@ -237,7 +247,9 @@ function endingOf(action: LeaseAction, rows: LeasedQueue['rows'], slot: number, 
   if (lengthens && isExcused && rows.owner(slot) === 0) return LeaseEnding.POSTPONE;
   if (action.type === 'release') return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
   if (action.type !== 'extend') return LeaseEnding.ACKNOWLEDGE;
-  return action.starts === true && isExcused ? LeaseEnding.START : LeaseEnding.EXTEND;
+  return action.starts === true && (isExcused || rows.isUnreported(slot))
+    ? LeaseEnding.START
+    : LeaseEnding.EXTEND;
 }
 
 function delayOf(

@@ -6,8 +6,10 @@ import type { Caller } from '../common/caller.ts';
 import { waitFor, type Operation } from '../common/operation.ts';
 import { notDone, type NotDone, type Refusal } from '../common/refusal.ts';
 import type { CheckedMessage } from '../send/conditional-sends.ts';
+import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { LEASE_ID_MIN, type LeaseHandle } from './lease-requests.ts';
+import { discardCommand } from './lost-leases.ts';
 import { settlementResult } from './settle-leases.ts';
 
 /** A leased message, and what is to be stored exactly if this acknowledges it. */
@@ -28,7 +30,9 @@ export interface Stepped {
 }
 
 type Result = Stepped['results'][number] | NotDone;
-type StepParts = Pick<LeaseParts, 'conditionalSends' | 'commitRules' | 'counters'>;
+type StepParts = Pick<LeaseParts, 'conditionalSends' | 'commitRules' | 'counters'> & {
+  readonly lapsed: LapsedLeases;
+};
 
 /** Each step succeeds or fails by itself. After a failure of the request, some of them may have taken effect. */
 export function* performSteps(
@@ -56,7 +60,7 @@ export function* performSteps(
 
 function performStep(
   replica: GroupPort,
-  { conditionalSends, commitRules, counters }: StepParts,
+  { conditionalSends, commitRules, counters, lapsed }: StepParts,
   { group, topic: asked }: StepRequest,
   { outputs, ...handle }: LeaseStep,
   caller: Caller,
@@ -68,7 +72,18 @@ function performStep(
     settlementResult(replica, group, { ...handle, topic: asked, action: { type: 'acknowledge' } }) === 'done'
       ? 'done'
       : 'stale';
-  if (lease < LEASE_ID_MIN || !replica.tables.leases.has({ group, topic, queueId, offset, lease })) {
+  const queue = replica.tables.leases.of(group, topic, queueId);
+  const slot = queue?.rows.find(offset) ?? -1;
+  if (slot >= 0 && queue?.rows.hasSucceeded(slot) === true && queue.rows.lease(slot) === lease) {
+    const discard = discardCommand(replica, queue, { offsets: [offset], leases: [lease] });
+    replica.proposer.propose(discard, () => settle('done'));
+    return;
+  }
+  const isLate = queue !== undefined && slot >= 0 && lapsed.has(queue, slot, lease, replica.timers.now());
+  if (
+    !isLate &&
+    (lease < LEASE_ID_MIN || !replica.tables.leases.has({ group, topic, queueId, offset, lease }))
+  ) {
     settle(withoutLease());
     return;
   }
@@ -86,10 +101,15 @@ function performStep(
     queueId,
     offsets: [offset],
     leases: [lease],
-    endings: [LeaseEnding.ACKNOWLEDGE],
+    endings: [isLate ? LeaseEnding.SUCCEED : LeaseEnding.ACKNOWLEDGE],
     delays: [0],
   };
-  const command = { type: 'settleLeases', group, time: 0, queues: [part] } as const;
+  const command = {
+    type: 'settleLeases',
+    group,
+    time: isLate ? replica.timers.stamp() : 0,
+    queues: [part],
+  } as const;
   conditionalSends.append(command, checked as CheckedMessage[], (outcome) => {
     if (outcome.type !== 'stored') {
       settle(

@@ -9,12 +9,15 @@ import { machineLimits } from '../../machine/machine-limits.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
-import { refused } from '../common/refusal.ts';
+import { proposed, resultOf, type Operation } from '../common/operation.ts';
+import { refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { FilterFound } from '../filter/message-filters.ts';
 import { Demand } from './demand.ts';
+import { isReplaced, PRESENT, type Interest } from './interest.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { ORDERS, type TakeRequest } from './lease-requests.ts';
+import { declaredOrder } from './take-rules.ts';
 
 /** How long a member counts after it was last seen: two heartbeats, or the time for a restart, ms. */
 export const MEMBER_KEPT_MS = 60_000;
@@ -28,18 +31,6 @@ const STORED_MEMBERS_MAX = 16;
 const ANONYMOUS = '';
 const EVERYTHING = new Demand([], Order.NONE);
 
-/** A filter and an order that some members ask for. */
-interface Interest {
-  readonly expressionType: string;
-  readonly expression: string;
-  readonly order: number;
-  readonly filter: MessageFilter | null;
-  /** The longest time for which a member without an id has asked to count, ms. */
-  anonymousMs: number;
-  /** The monotonic time until which each counts, by client id. */
-  readonly members: Map<string, number>;
-}
-
 interface Subscription {
   readonly group: string;
   readonly topic: string;
@@ -52,8 +43,8 @@ interface Subscription {
 }
 
 /**
- * One subscription for each group and topic, made of what its live members ask for. They differ during every deploy. The master decides
- * from memory, and stores each change for its successor.
+ * One subscription for each group and topic, made of what its members ask for. They differ during every deploy, and a filter
+ * outlives its members unless it is replaced. The master decides from memory, and stores each change for its successor.
  */
 export class Subscriptions implements Duty {
   readonly name = 'lease-subscriptions';
@@ -72,9 +63,10 @@ export class Subscriptions implements Duty {
   demandOf(group: string, topic: string): Demand {
     const subscription = this.#all.get(pairKey(group, topic));
     if (subscription === undefined) return EVERYTHING;
-    const { interests } = subscription;
-    return (subscription.demand ??= new Demand(
-      interests.map(({ filter }) => filter),
+    if (subscription.demand !== null) return subscription.demand;
+    const interests = subscription.interests.filter(({ members }) => members.size > 0);
+    return (subscription.demand = new Demand(
+      subscription.interests,
       Math.max(Order.NONE, ...interests.map(({ order }) => order)),
     ));
   }
@@ -91,6 +83,11 @@ export class Subscriptions implements Duty {
       (one) => one.expression === expression && one.expressionType === expressionType && one.order === order,
     );
     if (interest === undefined) {
+      const oldest = subscription.interests.find(({ members }) => members.size === 0);
+      if (oldest !== undefined && (isFull || subscription.interests.length >= INTERESTS_MAX)) {
+        this.#end(subscription, oldest, 'the subscription is full');
+        this.#changed(subscription);
+      }
       if (isFull)
         return refused(
           'limit',
@@ -110,21 +107,26 @@ export class Subscriptions implements Duty {
         filter,
         anonymousMs: MEMBER_KEPT_MS,
         members: new Map(),
+        ...PRESENT,
       };
       subscription.interests.push(interest);
-      subscription.demand = null;
     }
     const { members } = interest;
     const isNamed = member !== null && (members.has(member) || (!isFull && members.size < MEMBERS_MAX));
     const name = isNamed ? member : ANONYMOUS;
     const isNew = !members.has(name);
+    if (members.size === 0) subscription.demand = null;
+    if (members.size === 0 || interest.isWithdrawn) Object.assign(interest, PRESENT);
     const busyMs = isNamed ? 0 : Math.min(request.invisibleMs, ANONYMOUS_KEPT_MS_MAX);
     keep(interest, name, now + Math.max(MEMBER_KEPT_MS, busyMs));
     if (isNew || busyMs > interest.anonymousMs) {
       interest.anonymousMs = Math.max(interest.anonymousMs, busyMs);
       // The former interest of this client ends by time: two processes may share its id.
-      for (const other of isNamed ? subscription.interests : [])
-        if (other !== interest && other.members.delete(name)) keep(other, ANONYMOUS, now + MEMBER_KEPT_MS);
+      for (const other of isNamed ? subscription.interests : []) {
+        if (other === interest || !other.members.delete(name)) continue;
+        keep(other, ANONYMOUS, now + MEMBER_KEPT_MS);
+        other.isWithdrawn = other.members.size === 1;
+      }
       this.#changed(subscription);
     }
     return { type: 'filter', filter: interest.filter };
@@ -139,6 +141,21 @@ export class Subscriptions implements Duty {
     }
   }
 
+  /** Ends a filter without members, so that the messages which only it accepts are skipped. */
+  *drop(group: string, topic: string, expression: string): Operation<Done | NotDone> {
+    const subscription = this.#open(group, topic);
+    const named = subscription.interests.filter((one) => one.expression === expression);
+    if (named.some(({ members }) => members.size > 0))
+      return refused(
+        'failed',
+        `a member of [${group}] uses this filter, or has done so within the last minute`,
+      );
+    for (const interest of named) this.#end(subscription, interest, 'an operator has dropped it');
+    this.#changed(subscription);
+    const row = rowOf(subscription, STORED_MEMBERS_MAX);
+    return resultOf(yield* proposed(this.#context.replica, { type: 'putSubscription', ...row }));
+  }
+
   *work(run: DutyRun): Steps {
     this.#run = run;
     for (const { group, topic } of this.#context.replica.tables.subscriptions.all()) {
@@ -148,7 +165,8 @@ export class Subscriptions implements Duty {
     for (;;) {
       yield this.#all.size === 0 ? Infinity : run.untilBeat(ROUND_MS);
       for (const [key, subscription] of this.#all) {
-        if (this.#expire(subscription) || !subscription.isStored) this.#changed(subscription);
+        const hasExpired = this.#expire(subscription);
+        if (this.#review(subscription) || hasExpired || !subscription.isStored) this.#changed(subscription);
         const isGone =
           this.#context.replica.tables.subscriptions.get(subscription.group, subscription.topic) ===
           undefined;
@@ -177,7 +195,7 @@ export class Subscriptions implements Duty {
       const members = new Map(
         one.members.map((name) => [name, now + (name === ANONYMOUS ? one.anonymousMs : MEMBER_KEPT_MS)]),
       );
-      return { ...one, filter: found.type === 'filter' ? found.filter : null, members };
+      return { ...one, ...PRESENT, filter: found.type === 'filter' ? found.filter : null, members };
     });
     const subscription = {
       group,
@@ -209,11 +227,49 @@ export class Subscriptions implements Duty {
     return changed;
   }
 
+  /** Looks at the interests without members. Returns whether one ends. */
+  #review(subscription: Subscription): boolean {
+    const { group, topic, interests } = subscription;
+    const absent = interests.filter(({ members }) => members.size === 0);
+    if (absent.length === 0) return false;
+    const now = this.#context.clock.monotonic();
+    const isOrdered =
+      Math.max(this.demandOf(group, topic).order, declaredOrder(this.#context, group, topic)) > Order.NONE;
+    for (const one of absent) {
+      one.absentSince = Math.min(one.absentSince, now);
+      one.replacedSince = isReplaced(one, interests, isOrdered) ? Math.min(one.replacedSince, now) : Infinity;
+      if (now - one.replacedSince >= MEMBER_KEPT_MS) this.#end(subscription, one, 'another has replaced it');
+      if (one.isAbandoned || now - one.absentSince < MEMBER_KEPT_MS) continue;
+      one.isAbandoned = true;
+      subscription.demand = null;
+    }
+    return absent.some(({ isWithdrawn }) => isWithdrawn) || !this.#keepsAbsent(subscription);
+  }
+
+  /** `#changed` must follow. */
+  #end({ group, topic }: Subscription, absent: Interest, reason: string): void {
+    absent.isWithdrawn = true;
+    this.#context.logger.info('a filter without members has ended', {
+      group,
+      topic,
+      filter: absent.expression,
+      reason,
+    });
+  }
+
+  /** A group or topic that was deleted has no offsets. */
+  #keepsAbsent({ group, topic }: Subscription): boolean {
+    const { replica } = this.#context;
+    return supports(replica, 'absentFilters') && replica.offsets.queueCount(group, topic) > 0;
+  }
+
   #changed(subscription: Subscription): void {
     const { replica } = this.#context;
-    const interests = subscription.interests.filter(({ members }) => members.size > 0);
-    if (interests.length < subscription.interests.length) subscription.demand = null;
-    subscription.interests = interests;
+    const keepsAbsent = this.#keepsAbsent(subscription);
+    if (subscription.interests.some(({ members }) => members.size === 0)) subscription.demand = null;
+    subscription.interests = subscription.interests.filter(
+      ({ members, isWithdrawn }) => members.size > 0 || (keepsAbsent && !isWithdrawn),
+    );
     this.#size -= subscription.size;
     this.#size += subscription.size = sizeOfSubscription(rowOf(subscription, Infinity));
     subscription.isStored = supports(replica, 'subscriptions');

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { recordTotalSize } from '@ledgermq/protocol';
+import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { TakenQueue } from '../../machine/tables/leases/taken-queue.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
@@ -11,13 +12,14 @@ export interface PlanRules {
   readonly countMax: number;
   readonly bytesMax: number;
   readonly attemptsMax: number;
+  /** The first attempts of a message, none of which has to run alone. */
+  readonly sharedAttempts: number;
   readonly order: LeaseOrder;
   readonly runMax: number;
   readonly filter: MessageFilter | null;
 }
 
-export interface ResumedKey {
-  readonly key: number;
+export interface ResumedKey extends CursorName {
   readonly from: number;
   to: number;
   readonly offsets: number[];
@@ -49,7 +51,7 @@ export class PlannedQueue {
   lost = 0;
   readonly offsets: number[] = [];
   readonly resumed: ResumedKey[] = [];
-  /** The keys whose cursors end with this take. */
+  /** The ids of the cursors that end with this take. */
   readonly finishedKeys: Set<number> = new Set();
   /** Those of one key by ascending offset. */
   readonly messages: PlannedMessage[] = [];
@@ -60,7 +62,7 @@ export class PlannedQueue {
   readonly #attempts: number[] = [];
   readonly #keys: number[] = [];
   readonly #sizes: number[] = [];
-  readonly #deferred = new Map<number, { key: number; first: number; last: number; count: number }>();
+  readonly #deferred = new Map<number, CursorName & { first: number; last: number; count: number }>();
   /** The messages of each key so far; `runMax` if no further one may follow. */
   readonly #runs = new Map<number, number>();
 
@@ -109,10 +111,11 @@ export class PlannedQueue {
     this.#sizes.push(size);
   }
 
-  /** Adds a message to the cursor of its key. */
-  defer(key: number, offset: number): void {
-    const known = this.#deferred.get(key);
-    if (known === undefined) this.#deferred.set(key, { key, first: offset, last: offset, count: 1 });
+  /** Adds a message to the cursor of its key or tag. */
+  defer(name: CursorName, offset: number): void {
+    const id = cursorIdOf(name);
+    const known = this.#deferred.get(id);
+    if (known === undefined) this.#deferred.set(id, { ...name, first: offset, last: offset, count: 1 });
     else {
       known.last = offset;
       known.count += 1;
@@ -232,7 +235,8 @@ export class TakePlan {
 
   /** Like `add`, for a message at a cursor. */
   addResumed(queue: PlannedQueue, resumed: ResumedKey, offset: number, records: Buffer, at: number): boolean {
-    const message = new PlannedMessage(queue, offset, resumed.key, this.rules.lease, 1, records, at);
+    const key = resumed.kind === CursorKind.KEY ? resumed.key : 0;
+    const message = new PlannedMessage(queue, offset, key, this.rules.lease, 1, records, at);
     if (!this.#fit(queue, message)) return false;
     resumed.offsets.push(offset);
     resumed.sizes.push(message.size);

@@ -1,4 +1,5 @@
 import { priorityFactorOf } from '@ledgermq/protocol/internal';
+import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import { leaseByteRoom } from '../common/held-bytes.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
@@ -7,6 +8,7 @@ import { EXPIRED, type LeasedLetters } from './dead-letters.ts';
 import { DealRound } from './deal-round.ts';
 import type { DeliveryLimits } from './delivery-limits.ts';
 import type { KeyCache } from './key-cache.ts';
+import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import {
   leaseRequestLimits,
@@ -28,6 +30,7 @@ const MIXED_WATCH_MS = 500;
 export interface PlannerParts extends LeaseParts {
   readonly letters: LeasedLetters;
   readonly subscriptions: Subscriptions;
+  readonly lapsed: LapsedLeases;
   readonly suspects: SuspectTurns;
   readonly deliveryLimits: DeliveryLimits;
   readonly keys: () => KeyCache;
@@ -75,6 +78,7 @@ export class TakePlanner {
       replica,
       reader: this.#reader,
       keys: this.#parts.keys(),
+      lapsed: this.#parts.lapsed,
       demand,
       group,
       topic,
@@ -133,7 +137,8 @@ export class TakePlanner {
     trial.deal(plan, watch.request, this.#maySuspect(trial, watch));
     round.include(trial);
     // Only a take gets past messages that nobody wants, and a hold may wait for that.
-    const available = plan.count > 0 || trial.spent || (trial.hold !== null && plan.queues.length > 0);
+    const available =
+      plan.count + trial.discarded.size > 0 || trial.spent || (trial.hold !== null && plan.queues.length > 0);
     round.trials.set(key, available);
     return available;
   }
@@ -168,7 +173,7 @@ export class TakePlanner {
 
   #maySuspect(round: DealRound, waiter: Waiter): boolean {
     if (round.suspectCount === 0) return false;
-    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount, round.now);
+    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount);
     round.lookAgainAt(nextAt);
     return nextAt <= round.now;
   }
@@ -181,11 +186,13 @@ export class TakePlanner {
       leaseRequestLimits.takenBytesMax,
       share.bytes,
     );
+    const attemptsMax = request.attemptsMax ?? Math.max(0, retriesMax) + 1;
     return {
       lease,
       countMax: Math.max(1, Math.min(request.countMax, leaseRequestLimits.takenMax, share.messages, allowed)),
       bytesMax: Math.max(1, bytesMax),
-      attemptsMax: request.attemptsMax ?? Math.max(0, retriesMax) + 1,
+      attemptsMax,
+      sharedAttempts: supports(this.#context.replica, 'lastAttemptAlone') ? attemptsMax + 1 : 0,
       order: request.order,
       runMax: Math.min(request.runMax ?? 1, leaseRequestLimits.runMax),
       filter,

@@ -6,6 +6,8 @@ import {
   type GroupQueues,
   type HeldQueue,
 } from '@ledgermq/protocol/internal';
+import { CursorKind, messagesFrom } from '../../machine/tables/leases/key-cursors.ts';
+import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { QueueLockOperations } from '../locks/queue-lock-operations.ts';
@@ -17,7 +19,10 @@ export interface QueueHolderParts {
   readonly clients: ClientRegistry;
   readonly commitRules: OffsetCommitRules;
   readonly locks: QueueLockOperations;
-  readonly leases: { isActive(group: string, topic: string): boolean };
+  readonly leases: {
+    isActive(group: string, topic: string): boolean;
+    absentFilters(queue: GroupQueue): string[];
+  };
 }
 
 /** Queues that are visited in one event-loop iteration. Their positions may have to be read from files. */
@@ -62,7 +67,7 @@ export function* queueHolders(
       leases: null,
     };
     const active = leases.isActive(group, topic);
-    const found = withLeases(queue, group, active, replica);
+    const found = withLeases(queue, group, active, leases.absentFilters(place), replica);
     held.push(waitsForTurn(found, group, active, replica) ? { ...found, stalledMs: 0 } : found);
   }
   const broadcasting = members?.messageModel === 'BROADCASTING';
@@ -90,6 +95,7 @@ function withLeases(
   queue: HeldQueue,
   group: string,
   active: boolean,
+  absentFilters: readonly string[],
   replica: ServiceContext['replica'],
 ): HeldQueue {
   const { topic, queueId, nextOffset } = queue;
@@ -100,8 +106,13 @@ function withLeases(
   // Messages that wait for their retry, or for one that does, are no sign that a consumer hangs.
   const end = nextOffset + queue.lag;
   const onlyWaits = inFlight === 0 && waitingForRetry > 0 && leased?.next === end;
-  const waitingForKey = leased?.cursors.countFrom(nextOffset) ?? 0;
-  const deletedBehindKey = (leased?.waitingCount ?? 0) - waitingForKey;
+  let [waitingForKey, deletedBehindKey] = [0, 0];
+  for (const cursor of leased?.cursors.all() ?? []) {
+    if (cursor.kind !== CursorKind.KEY) continue;
+    const kept = messagesFrom(cursor, nextOffset);
+    waitingForKey += kept;
+    deletedBehindKey += cursor.count - kept;
+  }
   return {
     ...queue,
     holder: leased?.list(0, 1)[0]?.owner ?? null,
@@ -113,6 +124,7 @@ function withLeases(
       waitingForRetry,
       waitingForKey,
       ...(deletedBehindKey > 0 && { deletedBehindKey }),
+      ...(absentFilters.length > 0 && { absentFilters }),
     },
   };
 }

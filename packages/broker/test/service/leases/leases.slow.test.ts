@@ -20,7 +20,7 @@ test('the consumer offset is the first unacknowledged message, and the others do
   t.deepEqual(await leases.take(), []);
   const again = await leases.take({ holdMs: 5_000 });
   t.like(again, [{ offset: 1, attempt: 2 }]);
-  t.deepEqual(await leases.settle(taken, ACK), ['done', 'stale', 'done']);
+  t.deepEqual(await leases.settle(taken, release(0)), ['done', 'stale', 'done']);
   t.deepEqual(await leases.settle(taken, extend(1)), ['stale', 'stale', 'stale']);
   await leases.settle(again, ACK);
   t.is(await leases.floor(), 3);

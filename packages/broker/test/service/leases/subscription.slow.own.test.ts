@@ -1,4 +1,5 @@
 import test from 'ava';
+import { perform } from '../../../src/service/common/operation.ts';
 import { INTERESTS_MAX, MEMBER_KEPT_MS } from '../../../src/service/leases/subscriptions.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
@@ -17,19 +18,66 @@ test('an old member leaves to a new one what only that wants, also at a master t
   t.is(await leases.floor(), 300);
 });
 
+const drop = async (leases: LeaseCluster, filter: string): Promise<string> => {
+  const results: { type: string }[] = [];
+  perform<{ type: string }>((await leases.master()).leases.dropFilter('g', 'T', filter), (one) =>
+    results.push(one),
+  );
+  return (await leases.result(results)).type;
+};
+
 for (const how of ['has left', 'is silent'] as const) {
-  test(`what waits for a member that ${how} is skipped, but not its retries`, async (t) => {
+  test(`a filter whose member ${how} keeps its messages until it is dropped, and its retries even then`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.send(['retry', 'unseen'], { tags: 'b' });
     await leases.settle(await leases.take({ ...wanting('b'), countMax: 1 }), release(0));
-    t.deepEqual(await leases.drain(wanting('a')), []);
+    t.is(await drop(leases, 'b'), 'refused');
     if (how === 'has left') await leave(leases, 'b');
     else await leases.cluster.pass(MEMBER_KEPT_MS + 6_000);
-    t.deepEqual(await leases.drain(wanting('a')), ['retry']);
-    t.is(await leases.floor(), 2);
-    await leave(leases, 'a');
-    await leases.cluster.pass(100);
-    t.deepEqual([...(await leases.cluster.leader()).live.tables.subscriptions.all()], []);
+    t.deepEqual([await leases.drain(wanting('a')), await leases.floor()], [[], 0]);
+    t.is(await drop(leases, 'b'), 'done');
+    t.deepEqual([await leases.drain(wanting('a')), await leases.floor()], [['retry'], 2]);
+  });
+}
+
+/** The member asks often enough to stay live. */
+async function keepAsking(leases: LeaseCluster, request: object): Promise<void> {
+  for (let ms = 0; ms < 3 * MEMBER_KEPT_MS; ms += 10_000) await leases.take({ ...request, holdMs: 10_000 });
+}
+
+for (const order of ['none', 'key'] as const) {
+  test(`a large backlog waits for its filter, and stops no other member (order ${order})`, async (t) => {
+    const leases = await LeaseCluster.start();
+    const [mail, pdf] = ['mail', 'pdf'].map((tag) => ({
+      ...wanting(tag),
+      order,
+      countMax: 1_000,
+      holdMs: 2_000,
+    }));
+    await leases.take(pdf);
+    await leave(leases, 'pdf');
+    for (const tags of ['pdf', 'nobody', 'mail', 'pdf', 'mail'])
+      await leases.send(numbered(tags === 'pdf' ? 6_000 : 5, tags), { tags });
+    t.is((await leases.drain(mail)).length, 10);
+    await keepAsking(leases, { ...mail });
+    await leases.restartAll();
+    t.deepEqual(await leases.drain(mail), []);
+    t.deepEqual(
+      (await leases.drain(pdf)).sort(),
+      [...numbered(6_000, 'pdf'), ...numbered(6_000, 'pdf')].sort(),
+    );
+    t.is(await leases.floor(), 12_015);
+  });
+}
+
+for (const wider of ['a || b', '*']) {
+  test(`a group whose members narrow the filter "${wider}" goes on by itself`, async (t) => {
+    const leases = await LeaseCluster.start();
+    await leases.take(wanting(wider));
+    await leave(leases, wider);
+    await leases.send(numbered(1_000), { tags: 'b' });
+    await keepAsking(leases, wanting('a'));
+    t.is(await leases.floor(), 1_000);
   });
 }
 
@@ -160,7 +208,7 @@ test('a new master waits for a member without an id for as long as its leases la
   t.deepEqual(await leases.bodies(slow), ['b']);
 });
 
-test('what waits for another member is read once, and removed with few entries when that member leaves', async (t) => {
+test('what waits for another member is read once, and removed with few entries when its filter is dropped', async (t) => {
   const leases = await LeaseCluster.start();
   const { live } = await leases.cluster.leader();
   await leases.take({ ...wanting('b'), countMax: 0 });
@@ -171,6 +219,7 @@ test('what waits for another member is read once, and removed with few entries w
   await leases.take({ ...wanting('a'), holdMs: 2_000 });
   live.queues.read = read;
   await leave(leases, 'b');
+  await drop(leases, 'b');
   const before = live.proposalCount;
   await leases.take({ ...wanting('a'), holdMs: 5_000 });
   t.is(await leases.floor(), 9_000);

@@ -6,6 +6,7 @@ const START: LeaseAction = { type: 'extend', invisibleMs: 100, starts: true };
 
 async function withSuspects(count: number): Promise<LeaseCluster> {
   const leases = await LeaseCluster.start();
+  await leases.putGroup({ retryMaxTimes: 0 });
   await leases.send(numbered(count));
   for (let lapse = 0; lapse < 2; lapse += 1)
     await leases.take({ invisibleMs: 10, holdMs: 1_000, countMax: count });
@@ -78,11 +79,13 @@ test('an owner has one suspect at a time, and other messages go on meanwhile', a
   t.is((await leases.take({ owner: 'c1' })).length, 1);
 });
 
-test('a member that has outlived the time of a suspect gets many in one lease time', async (t) => {
-  const leases = await withSuspects(100);
-  await leases.settle(await leases.take({ clientId: 'c1' }), extend(0));
-  for (let taken = 0; taken < 20; taken += 1)
-    t.is((await leases.take({ clientId: 'c1', holdMs: 300 })).length, 1);
+test('messages that come back unsettled stay together until their last attempt', async (t) => {
+  const leases = await withSuspects(30);
+  const request = { clientId: 'c1', attemptsMax: 4, invisibleMs: 100 };
+  for (const count of [30, 30, 30, 1]) {
+    t.is((await leases.take(request)).length, count);
+    await leases.cluster.pass(500);
+  }
 });
 
 test('members without an id get their suspects far apart, even after one has run out', async (t) => {
@@ -118,6 +121,7 @@ test('the suspects of a member that does not ask hide none of another', async (t
     clientId: text,
     expression: { type: 'TAG', text },
     countMax: 100,
+    attemptsMax: 1,
     invisibleMs: 10,
   });
   for (const [tags, count] of [

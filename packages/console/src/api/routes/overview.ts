@@ -19,7 +19,13 @@ import { groupsByLag, summaryJson } from './groups.ts';
 /** Leaves time to confirm the silence of a name server, a gateway and a node, one after the other. */
 const DIAGNOSIS_MS_MAX = 15_000;
 const MOST_BEHIND = 5;
-const OF_GROUPS: readonly Check[] = ['no-consumers', 'stuck-queue', 'blocked-keys', 'idle-members'];
+const OF_GROUPS: readonly Check[] = [
+  'no-consumers',
+  'stuck-queue',
+  'blocked-keys',
+  'absent-filter',
+  'idle-members',
+];
 
 const DIAGNOSIS: Figure<Diagnosis & { readonly groups: number }> = {
   freshMs: ({ groups }) => 3_000 + 30 * groups,

@@ -78,12 +78,14 @@ export async function deliver(receive: Receive, taken: Taken): Promise<ReceiveRe
     giveBack({ action: 'release', ms: isSuspect && !cancelled.isRaised ? SUSPECT_DELAY_MS : 0 });
     return NOTHING;
   }
-  const stale = await confirm(receive, delivery, taken.leasedAt);
+  const admittedAt = call.context.clock.monotonic();
+  const isFresh = !isSuspect && admittedAt - taken.leasedAt <= wanted.leaseMs * USED_SHARE_MAX;
+  const stale = isFresh ? [] : await confirm(receive, delivery);
   if (stale === null) {
     giveBack({ action: 'release' });
     return NOTHING;
   }
-  deliveries.sending(delivery);
+  deliveries.sending(delivery, (isFresh ? taken.leasedAt : admittedAt) + wanted.leaseMs);
   deliveries.forget(source, stale);
   for (const lease of stale) messages.delete(lease);
   return { messages: [...messages.values()], giveBack };
@@ -93,11 +95,9 @@ export async function deliver(receive: Receive, taken: Taken): Promise<ReceiveRe
 async function confirm(
   { call, wanted, leftMs }: Receive,
   { leases, isSuspect, settle }: Delivery,
-  leasedAt: number,
 ): Promise<Lease[] | null> {
   const { clock } = call.context;
   const askedAt = clock.monotonic();
-  if (!isSuspect && askedAt - leasedAt <= wanted.leaseMs * USED_SHARE_MAX) return [];
   const ms = Math.max(wanted.leaseMs, EXTENSION_MS_MIN);
   const results = await within(
     clock,

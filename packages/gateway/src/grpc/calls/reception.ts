@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 import { sleep, within } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode, type RemotingCommand, type SubscriptionData } from '@ledgermq/protocol';
 import {
@@ -50,6 +51,9 @@ const POLICY_FRESH_MS = 10_000;
 const PAUSE_MS = 100;
 const REPETITIONS_MAX = 75;
 const REFUSED_TAKES_MAX = 1_024;
+/** Half of the time for which a master counts a member that it does not hear from. */
+const FILTER_FRESH_MS = 30_000;
+const FILTERS_MAX = 256;
 
 /**
  * One receive, which gets the messages of the first broker group, or source, that has some. The sources are asked in turn, and then all of them wait.
@@ -135,7 +139,9 @@ export class Reception {
       const probe = this.#take(source, 0);
       takes.push(probe);
       await within(clock, PROBE_MS_MAX, probe);
-      if (this.#ended.isRaised) return;
+      if (!this.#ended.isRaised) continue;
+      for (const other of sources.slice(takes.length)) void this.#tellFilter(other);
+      return;
     }
     await Promise.all([...takes, ...sources.map((source) => this.#wait(source, endMs))]);
   }
@@ -149,10 +155,10 @@ export class Reception {
 
   /** Returns whether the source has said that it has nothing, while the receive goes on. */
   async #take(source: string, waitMs: number): Promise<boolean> {
-    const { group, subscription, count, leaseMs, pushed } = this.#wanted;
+    const { group, subscription, count, pushed } = this.#wanted;
     const ordered = await this.#isOrdered(source);
     if (ordered === null || this.#ended.isRaised) return false;
-    const { refusedTakes, id } = this.#call.client;
+    const { refusedTakes } = this.#call.client;
     // A refused take may be the repetition of one that has leased messages, so the next equal take continues it.
     const key = pushed?.assignment ?? `${group} ${subscription.topic} ${source} ${count}`;
     const attempt = refusedTakes.get(key) ?? {
@@ -161,24 +167,7 @@ export class Reception {
       repetition: -1,
     };
     refusedTakes.delete(key);
-    const header: ReceiveHeader = {
-      consumerGroup: group,
-      topic: subscription.topic,
-      queueId: null,
-      expressionType: subscription.expressionType,
-      expression: subscription.subString,
-      count,
-      maxBytes: TAKEN_BYTES_MAX,
-      invisibleMs: leaseMs,
-      owner: pushed === null ? null : id,
-      clientId: id,
-      confirms: true,
-      waitMs,
-      order: ordered ? 'key' : 'none',
-      attemptId: attempt.id,
-      start: 'auto',
-      maxReconsumeTimes: null,
-    };
+    const header = this.#header(ordered, attempt.id, waitMs);
     const response = await this.#definiteResponse(source, header, attempt);
     if (response.code !== ResponseCode.SUCCESS) {
       if (refusedTakes.size < REFUSED_TAKES_MAX) refusedTakes.set(key, attempt);
@@ -203,6 +192,44 @@ export class Reception {
       this.#ended.raise();
     }
     return !this.#ended.isRaised;
+  }
+
+  /** A source that this receive has not asked would otherwise skip what only this client wants. */
+  async #tellFilter(source: string): Promise<void> {
+    const { group, subscription } = this.#wanted;
+    const { filtersToldAt } = this.#call.client;
+    const key = crc32(`${source} ${group} ${subscription.topic} ${subscription.subString}`);
+    const now = this.#call.context.clock.monotonic();
+    if (now - (filtersToldAt.get(key) ?? -Infinity) < FILTER_FRESH_MS) return;
+    if (filtersToldAt.size >= FILTERS_MAX) filtersToldAt.clear();
+    filtersToldAt.set(key, now);
+    const ordered = await this.#isOrdered(source);
+    const header = { ...this.#header(ordered === true, randomUUID(), 0), count: 0 };
+    if (ordered === null || (await this.#request(source, header)).code !== ResponseCode.SUCCESS)
+      filtersToldAt.delete(key);
+  }
+
+  #header(ordered: boolean, attemptId: string, waitMs: number): ReceiveHeader {
+    const { group, subscription, count, leaseMs, pushed } = this.#wanted;
+    const { id } = this.#call.client;
+    return {
+      consumerGroup: group,
+      topic: subscription.topic,
+      queueId: null,
+      expressionType: subscription.expressionType,
+      expression: subscription.subString,
+      count,
+      maxBytes: TAKEN_BYTES_MAX,
+      invisibleMs: leaseMs,
+      owner: pushed === null ? null : id,
+      clientId: id,
+      confirms: true,
+      waitMs,
+      order: ordered ? 'key' : 'none',
+      attemptId,
+      start: 'auto',
+      maxReconsumeTimes: null,
+    };
   }
 
   #definiteResponse(source: string, first: ReceiveHeader, attempt: TakeAttempt): Promise<RemotingCommand> {

@@ -35,6 +35,7 @@ export async function ackMessage(
   await Promise.all(
     Array.from(byBroker, async ([brokerName, some]) => {
       const receipts = some.map(({ receipt }) => receipt);
+      for (const receipt of receipts) call.client.deliveries.settling(brokerName, receipt);
       try {
         const results = await acknowledge(call, names, brokerName, receipts);
         for (const receipt of receipts) call.client.deliveries.settled(brokerName, receipt);
@@ -94,6 +95,11 @@ async function settleOne(
     const receipt = servedReceiptOf(call, request.receiptHandle);
     if (receipt === null) return FOREIGN;
     const settlement = { ...receipt, ...change(receipt) };
+    call.client.deliveries.settling(
+      receipt.brokerName,
+      receipt,
+      settlement.action === 'extend' ? settlement.ms : 0,
+    );
     const [result] = await settle(call, names, receipt.brokerName, [settlement], retriesMax);
     if (settlement.action !== 'extend' || settlement.ms === 0)
       call.client.deliveries.settled(receipt.brokerName, receipt);

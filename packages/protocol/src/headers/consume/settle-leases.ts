@@ -25,7 +25,8 @@ const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'st
  * - `retry`: the attempt has failed. The message is handed out again after `ms`, or becomes a dead letter if it was the last.
  * - `release`: the same, but the attempt does not count.
  * - `dead-letter`: no further attempt is wanted.
- * - `start`: like `extend`, for a suspect that is about to run alone. From now on this attempt counts, even if it ends unsettled.
+ * - `start`: like `extend`, but from now on this attempt counts, even if it ends unsettled. For a suspect that is about to run alone,
+ *   and for a lease that a living consumer is about to let run out. From cluster version 5 on it never shortens the lease.
  */
 export type SettleAction = (typeof ACTIONS)[number];
 
@@ -141,4 +142,9 @@ export function decodeSettleResults(body: Buffer, count: number): SettleResult[]
 
 function invalid(why: string): ProtocolError {
   return new ProtocolError('BODY_INVALID', `the leases cannot be read: ${why}`);
+}
+
+/** How long before the end of a lease of this length a living consumer settles it with `start`, if it is still open. */
+export function lapseNoticeMs(leaseMs: number): number {
+  return Math.min(500, leaseMs / 4);
 }

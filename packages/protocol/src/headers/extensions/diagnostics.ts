@@ -99,6 +99,8 @@ export interface QueueLeases {
   readonly waitingForKey?: number;
   /** An estimate of those that retention has deleted meanwhile; absent if there are none. */
   readonly deletedBehindKey?: number;
+  /** The filters without a member for which messages wait; absent if there are none. */
+  readonly absentFilters?: readonly string[];
 }
 
 /** The response to LEDGERMQ_LIST_TRANSACTIONS. It lists the open transactions or, with the field `abandoned`, the abandoned ones. */
@@ -167,6 +169,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           waitingForRetry: natural,
           waitingForKey: optional(natural),
           deletedBehindKey: optional(natural),
+          absentFilters: optional(list(text)),
         }),
       ),
     }),

@@ -5,19 +5,41 @@ import type { LeaseRows } from './lease-rows.ts';
 /** See command.proto. */
 export type KeyCursor = Plain<ledgermq.machine.KeyCursor>;
 
+/** See `KeyCursor.kind`. The numbers are stored in the log. */
+export const CursorKind = { KEY: 0, TAG: 1, KEYED_TAG: 2 } as const;
+export type CursorName = Pick<KeyCursor, 'key' | 'kind'>;
+
+const KEYS = 2 ** 32;
+
+/** Tells the cursors of a queue apart. For that of a sharding key, it is the key. */
+export function cursorIdOf({ key, kind }: CursorName): number {
+  return key + kind * KEYS;
+}
+
+/** The cursor in which a message with this tag would wait. */
+export function tagCursorName(tagsCode: number, hasKey: boolean): CursorName {
+  return { key: tagsCode >>> 0, kind: hasKey ? CursorKind.KEYED_TAG : CursorKind.TAG };
+}
+
 /** The messages of a cursor from this offset on. If it begins earlier, they are taken to be evenly spread. */
 export function messagesFrom({ first, last, count }: KeyCursor, offset: number): number {
   return first >= offset ? count : Math.ceil((count * Math.max(0, last + 1 - offset)) / (last + 1 - first));
 }
 
-/** For each key of a queue that takes have passed over, where its remaining messages are. They have no state of their own. */
+/** For each key or tag of a queue that takes have passed over, where its remaining messages are. They have no state of their own. */
 export class KeyCursors {
-  /** Null until there is one: most queues never have any. */
+  /** By `cursorIdOf`. Null until there is one: most queues never have any. */
   #byKey: Map<number, KeyCursor> | null = null;
   /** The keys that may have no row, those that have waited longest first. Not replicated: it only saves going through all cursors. */
   #maybeFree: Set<number> | null = null;
   /** Null if it has to be searched for. */
   #first: number | null = Infinity;
+  #tagCount = 0;
+
+  /** The cursors of tags. */
+  get tagCount(): number {
+    return this.#tagCount;
+  }
 
   get size(): number {
     return this.#byKey?.size ?? 0;
@@ -35,12 +57,18 @@ export class KeyCursors {
     return this.#byKey?.get(key);
   }
 
+  /** Whether this offset lies within that cursor. */
+  spans(name: CursorName, offset: number): boolean {
+    const cursor = this.get(cursorIdOf(name));
+    return cursor !== undefined && cursor.first <= offset && offset <= cursor.last;
+  }
+
   /** In an order that differs between replicas. */
   all(): Iterable<KeyCursor> {
     return this.#byKey?.values() ?? [];
   }
 
-  /** The cursors of the keys that have no row. */
+  /** The cursors of tags, and of the keys that have no row. */
   *free(rows: Pick<LeaseRows, 'offsetsOf'>): IterableIterator<KeyCursor> {
     const keys = (this.#maybeFree ??= new Set(this.#byKey?.keys()));
     for (const key of keys) {
@@ -61,27 +89,32 @@ export class KeyCursors {
   }
 
   /** Adds messages behind those that the key has. */
-  append({ key, first, last, count }: KeyCursor): void {
-    const known = this.get(key);
-    (this.#byKey ??= new Map()).set(key, {
+  append({ key, kind, first, last, count }: KeyCursor): void {
+    const id = cursorIdOf({ key, kind });
+    const known = this.get(id);
+    (this.#byKey ??= new Map()).set(id, {
       key,
+      kind,
       first: known?.first ?? first,
       last,
       count: (known?.count ?? 0) + count,
     });
-    if (known === undefined) this.#maybeFree?.add(key);
+    if (known === undefined) this.#maybeFree?.add(id);
+    if (known === undefined && kind !== CursorKind.KEY) this.#tagCount += 1;
     if (this.#first !== null) this.#first = Math.min(this.#first, first);
   }
 
   /** Moves an existing cursor past `taken` messages, and removes it at its end. */
-  advance(key: number, to: number, taken: number): void {
-    const { first, last, count } = this.get(key) as KeyCursor;
+  advance(id: number, to: number, taken: number): void {
+    const { key, kind, first, last, count } = this.get(id) as KeyCursor;
     if (first === this.#first) this.#first = null;
-    if (to > last || taken > 0) this.#maybeFree?.delete(key);
-    if (to > last) this.#byKey?.delete(key);
+    if (to > last || (taken > 0 && kind === CursorKind.KEY)) this.#maybeFree?.delete(id);
+    if (to > last && kind !== CursorKind.KEY) this.#tagCount -= 1;
+    if (to > last) this.#byKey?.delete(id);
     else
-      this.#byKey?.set(key, {
+      this.#byKey?.set(id, {
         key,
+        kind,
         first: to,
         last,
         count: Math.max(1, Math.min(count - taken, last + 1 - to)),

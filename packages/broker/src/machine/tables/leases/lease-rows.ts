@@ -18,10 +18,12 @@ const ORDER_BITS = 3;
 const FOLLOWS = 4;
 const EXCUSED = 8;
 const PER_EXCUSED = 16;
+const SUCCEEDED = 2 ** 29;
+const UNREPORTED = 2 ** 30;
 
 /** A stricter order has a greater number. The numbers are stored in the log. */
 export const Order = { UNSTATED: 0, NONE: 1, KEY: 2, QUEUE: 3 } as const;
-/** Attempts that have ended unsettled, after which a message is a suspect. A rule of the log. */
+/** Attempts that have ended unsettled, from which on a message can be a suspect. A rule of the log. */
 export const SUSPECT_AFTER = 2;
 
 const GROWTH = 1.5;
@@ -37,6 +39,8 @@ export interface Holder {
   readonly order: number;
   /** See `LeaseRows.isExcused`. */
   readonly excused: boolean;
+  /** See `LeaseRows.isUnreported`. */
+  readonly unreported: boolean;
 }
 
 /**
@@ -78,7 +82,7 @@ export class LeaseRows {
     return this.#bytes;
   }
 
-  /** See `isSuspect`. */
+  /** See `mayBeSuspect`. */
   get suspectCount(): number {
     return this.#suspectCount;
   }
@@ -141,7 +145,7 @@ export class LeaseRows {
     return this.#word(slot, SIZE);
   }
 
-  /** The stored form of `order`, `follows`, `isExcused` and `failures`. 0 in rows of cluster version 3. */
+  /** The stored form of `order`, `follows`, `isExcused`, `failures`, `hasSucceeded` and `isUnreported`. 0 in rows of cluster version 3. */
   marks(slot: number): number {
     return this.#word(slot, MARKS);
   }
@@ -166,14 +170,37 @@ export class LeaseRows {
     return this.attempts(slot) - this.#excused(slot);
   }
 
-  /** Whether its next attempt must run alone, unless the present one is settled. */
-  isSuspect(slot: number): boolean {
+  /** Whether several attempts have ended unsettled, if the present one does. */
+  mayBeSuspect(slot: number): boolean {
     return this.#excused(slot) >= SUSPECT_AFTER;
   }
 
+  /** Whether its next attempt must run alone, if that is so for all after `sharedAttempts`. */
+  isSuspect(slot: number, sharedAttempts: number): boolean {
+    return this.mayBeSuspect(slot) && this.attempts(slot) >= sharedAttempts;
+  }
+
   /** Whether it was a suspect when it was last handed out. */
-  wasSuspect(slot: number): boolean {
-    return this.#excused(slot) - Number(this.isExcused(slot)) >= SUSPECT_AFTER;
+  wasSuspect(slot: number, sharedAttempts: number): boolean {
+    return (
+      this.#excused(slot) - Number(this.isExcused(slot)) >= SUSPECT_AFTER &&
+      this.attempts(slot) > sharedAttempts
+    );
+  }
+
+  /** Whether an earlier delivery was acknowledged. The row stays for the order and the limits, until the present one ends. */
+  hasSucceeded(slot: number): boolean {
+    return (this.marks(slot) & SUCCEEDED) !== 0;
+  }
+
+  /** Whether the last attempt was counted in advance, and its consumer has not said how it ended. */
+  isUnreported(slot: number): boolean {
+    return (this.marks(slot) & UNREPORTED) !== 0;
+  }
+
+  /** Whether a consumer holds the message, and its time is not over. */
+  isInFlight(slot: number, now: number): boolean {
+    return this.isHeld(slot) && this.visibleAt(slot) > now;
   }
 
   /** The ascending offsets of the rows with this key; undefined if there is none. */
@@ -290,11 +317,20 @@ export class LeaseRows {
     const order = Math.max(holder.order, this.order(slot));
     const flags = (holder.excused ? PER_EXCUSED + EXCUSED : 0) + (follows ? FOLLOWS : 0);
     this.#mark(slot, this.#excused(slot) * PER_EXCUSED + flags + order, size);
+    if (holder.unreported) this.setUnreported(slot, true);
   }
 
   /** Makes the last attempt one of the `failures`. */
   charge(slot: number): void {
     if (this.isExcused(slot)) this.#mark(slot, this.marks(slot) - PER_EXCUSED - EXCUSED, this.size(slot));
+  }
+
+  setSucceeded(slot: number): void {
+    this.#words[slot * WORDS + MARKS] = this.marks(slot) | SUCCEEDED;
+  }
+
+  setUnreported(slot: number, unreported: boolean): void {
+    this.#words[slot * WORDS + MARKS] = (this.marks(slot) & ~UNREPORTED) | (unreported ? UNREPORTED : 0);
   }
 
   assign(slot: number, lease: number, attempts: number, held: boolean): void {
@@ -342,7 +378,7 @@ export class LeaseRows {
   }
 
   #excused(slot: number): number {
-    return this.marks(slot) >>> 4;
+    return (this.marks(slot) & (SUCCEEDED - 1)) >>> 4;
   }
 
   #mark(slot: number, marks: number, size: number): void {
@@ -354,7 +390,7 @@ export class LeaseRows {
 
   #tally(slot: number, change: 1 | -1): void {
     this.#bytes += change * this.size(slot);
-    if (this.isSuspect(slot)) this.#suspectCount += change;
+    if (this.mayBeSuspect(slot)) this.#suspectCount += change;
     (this.#orderCounts[this.order(slot)] as number) += change;
   }
 

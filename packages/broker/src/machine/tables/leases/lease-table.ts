@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../../cluster-version.ts';
+import { Since, type Capability } from '../../cluster-version.ts';
 import type { CommandOf, ConsumerOffset } from '../../command.ts';
 import type { ConsumerOffsetTable } from '../consumer-offsets.ts';
 import type { Incarnations } from '../../incarnation.ts';
@@ -19,7 +19,8 @@ import {
 import { DroppedQueues } from './dropped-queues.ts';
 import { exceedsLimit } from './held-rows.ts';
 import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
-import { Order } from './lease-rows.ts';
+import { cursorIdOf } from './key-cursors.ts';
+import { Order, SUSPECT_AFTER } from './lease-rows.ts';
 import { blockOf, blockOfKey, HEAD, isInBlock, LeasedQueue, parseRowKey, rowKey } from './leased-queue.ts';
 import { backOffMs } from './suspect-back-off.ts';
 import {
@@ -46,6 +47,7 @@ export const LeaseEnding = {
   DISCARD: 5,
   POSTPONE: 6,
   EXPIRE: 7,
+  SUCCEED: 8,
 } as const;
 
 interface Needs {
@@ -82,7 +84,7 @@ export class LeaseTable extends RowTable<Row> {
   #count = 0;
   #bytes = 0;
   #queueCount = 0;
-  readonly #resetKeepsRetries: () => boolean;
+  readonly #supports: (capability: Capability) => boolean;
   /** The block that `#willChange` announced last, which saves building its key for each message. */
   #announced: { readonly queue: LeasedQueue; readonly block: number } | null = null;
 
@@ -111,9 +113,9 @@ export class LeaseTable extends RowTable<Row> {
     },
   };
 
-  constructor(resetKeepsRetries: () => boolean = () => false) {
+  constructor(supports: (capability: Capability) => boolean = () => false) {
     super('lease/', ledgermq.machine.LeaseRow, BLOCKS_PER_TURN);
-    this.#resetKeepsRetries = resetKeepsRetries;
+    this.#supports = supports;
   }
 
   /** Rows and cursors of all groups. */
@@ -168,7 +170,7 @@ export class LeaseTable extends RowTable<Row> {
   has({ group, topic, queueId, offset, lease }: Omit<CommandOf<'deadLetterLease'>, 'type'>): boolean {
     const rows = this.of(group, topic, queueId)?.rows;
     const slot = rows?.find(offset) ?? -1;
-    return slot >= 0 && rows?.lease(slot) === lease;
+    return slot >= 0 && rows?.lease(slot) === lease && !rows.hasSucceeded(slot);
   }
 
   /** The lease id of the last take with this key. */
@@ -288,13 +290,16 @@ export class LeaseTable extends RowTable<Row> {
     const { rows, cursors } = queue;
     for (const taken of [part, ...part.resumed])
       for (const offset of taken.offsets) this.#willChange(queue, offset);
-    for (const { key } of [...part.resumed, ...part.deferred]) this.#willChangeCursor(queue, key);
+    for (const cursor of [...part.resumed, ...part.deferred])
+      this.#willChangeCursor(queue, cursorIdOf(cursor));
     if (to > from) queue.next = to;
     const owner = this.#owners.retain(group, take.owner, handedOutIn(part));
     for (let i = 0, count = knownCount(part); i < count; i += 1)
       if (attempts[i] !== 0) this.#changeOwner(queue, rows.find(part.offsets[i] as number), 0);
-    addRows(rows, part, { lease, owner, visibleAt, order, excused });
-    for (const resumed of part.resumed) cursors.advance(resumed.key, resumed.to, resumed.offsets.length);
+    const unreported = !excused && this.#supports('lastAttemptAlone');
+    addRows(rows, part, { lease, owner, visibleAt, order, excused, unreported });
+    for (const resumed of part.resumed)
+      cursors.advance(cursorIdOf(resumed), resumed.to, resumed.offsets.length);
     for (const deferred of part.deferred) cursors.append(deferred);
     this.#storeFloor(queue, offsets);
     return 'changed';
@@ -319,7 +324,13 @@ export class LeaseTable extends RowTable<Row> {
     part.offsets.forEach((offset, i) => {
       const slot = rows.find(offset);
       const ending = part.endings[i];
+      if (slot >= 0 && ending === LeaseEnding.SUCCEED) {
+        changed = this.#succeed(queue, slot, part.leases[i], now) || changed;
+        return;
+      }
       if (slot < 0 || rows.lease(slot) !== part.leases[i]) return;
+      // A change would store the outputs of a step a second time.
+      if (ending === LeaseEnding.ACKNOWLEDGE && rows.hasSucceeded(slot)) return;
       const isExtension = ending === LeaseEnding.EXTEND || ending === LeaseEnding.START;
       if (isExtension && !rows.isHeld(slot)) return;
       if (ending === LeaseEnding.EXPIRE && (!rows.isHeld(slot) || rows.visibleAt(slot) > now)) return;
@@ -329,12 +340,27 @@ export class LeaseTable extends RowTable<Row> {
       this.#willChange(queue, offset);
       const visibleAt = now + (part.delays[i] ?? 0);
       if (ending === LeaseEnding.START || ending === LeaseEnding.RELEASE) rows.charge(slot);
+      if (!isExtension && ending !== LeaseEnding.EXPIRE) rows.setUnreported(slot, false);
       if (ending === LeaseEnding.ACKNOWLEDGE || ending === LeaseEnding.DISCARD) this.#remove(queue, slot);
-      else if (isExtension) rows.schedule(slot, visibleAt);
+      else if (!isExtension && rows.hasSucceeded(slot)) this.#remove(queue, slot);
+      else if (ending === LeaseEnding.START && this.#supports('lastAttemptAlone')) {
+        rows.setUnreported(slot, true);
+        rows.schedule(slot, Math.max(rows.visibleAt(slot), visibleAt));
+      } else if (isExtension) rows.schedule(slot, visibleAt);
       else this.#release(queue, slot, visibleAt, ending !== LeaseEnding.RELEASE_UNCOUNTED);
     });
     this.#storeFloor(queue, offsets);
     return changed;
+  }
+
+  /** Returns false unless this is the first success of the message. */
+  #succeed(queue: LeasedQueue, slot: number, lease: number | undefined, now: number): boolean {
+    const { rows } = queue;
+    if (rows.hasSucceeded(slot)) return false;
+    this.#willChange(queue, rows.offset(slot));
+    if (rows.lease(slot) !== lease && rows.isInFlight(slot, now)) rows.setSucceeded(slot);
+    else this.#remove(queue, slot);
+    return true;
   }
 
   /**
@@ -388,7 +414,10 @@ export class LeaseTable extends RowTable<Row> {
         if (blockOf(rows.offset(slot)) !== block && (blocks += 1) > RELEASED_BLOCKS_MAX) return true;
         block = blockOf(rows.offset(slot));
         this.#willChange(queue, block);
-        this.#release(queue, slot, time + backOffMs(rows, slot), true);
+        const doublings = this.#supports('lastAttemptAlone')
+          ? rows.attempts(slot) - SUSPECT_AFTER
+          : rows.failures(slot);
+        this.#release(queue, slot, time + backOffMs(rows, slot, doublings), true);
       }
     }
     return true;
@@ -418,16 +447,16 @@ export class LeaseTable extends RowTable<Row> {
       this.#willChange(queue, rows.offset(rows.start));
       this.#remove(queue, rows.start);
     }
-    for (const { key, first } of cursors.first < offset ? cursors.all() : []) {
-      if (first >= offset) continue;
-      this.#willChangeCursor(queue, key);
-      cursors.advance(key, offset, 0);
+    for (const cursor of cursors.first < offset ? cursors.all() : []) {
+      if (cursor.first >= offset) continue;
+      this.#willChangeCursor(queue, cursorIdOf(cursor));
+      cursors.advance(cursorIdOf(cursor), offset, 0);
     }
   }
 
   #reset(queue: LeasedQueue, offset: number, offsets: Needs['offsets']): void {
     const { group, topic, queueId } = queue;
-    const kept = queue.withRows(this.#resetKeepsRetries() ? queue.slotsKeptBy(offset) : [], offset);
+    const kept = queue.withRows(this.#supports('resetKeepsRetries') ? queue.slotsKeptBy(offset) : [], offset);
     this.#drop(queue);
     if (kept.count === 0) return;
     this.willChange(rowKey(kept, HEAD));

@@ -3,7 +3,7 @@ import type { ledgermq } from '#generated/command.js';
 import type { LeaseReset } from '@ledgermq/protocol/internal';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { pairKey, splitPairKey } from '../../table.ts';
-import { KeyCursors } from './key-cursors.ts';
+import { cursorIdOf, KeyCursors } from './key-cursors.ts';
 import type { LeaseOwners } from './lease-owners.ts';
 import { LeaseRows, Order } from './lease-rows.ts';
 
@@ -125,7 +125,7 @@ export class LeasedQueue implements GroupQueue {
   hasInFlight(now: number): boolean {
     const { rows } = this;
     for (let slot = rows.start; rows.heldCount > 0 && slot < rows.end; slot += 1)
-      if (rows.isHeld(slot) && rows.visibleAt(slot) > now) return true;
+      if (rows.isInFlight(slot, now)) return true;
     return false;
   }
 
@@ -197,7 +197,7 @@ export class LeasedQueue implements GroupQueue {
       yield block;
       slot = rows.seek(block + BLOCK_OFFSETS);
     }
-    for (const { key } of this.cursors.all()) yield blockOfKey(key);
+    for (const cursor of this.cursors.all()) yield blockOfKey(cursorIdOf(cursor));
   }
 
   /** The table no longer has this queue. It never changes again, and `toRow` still works. */

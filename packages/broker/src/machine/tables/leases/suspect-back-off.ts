@@ -6,12 +6,12 @@ const LONGEST_MS = 10_000;
 const SPREAD = 0x9e3779b1;
 
 /**
- * How long a message rests after an attempt that has ended unsettled; 0 unless it is a suspect. The time doubles with each failure, and
- * varies by half, so that messages that were lost together do not return together. A rule of the log.
+ * How long a message rests after an attempt that has ended unsettled; 0 after the first one. The time varies by half, so that messages
+ * that were lost together do not return together. A rule of the log.
  */
-export function backOffMs(rows: LeaseRows, slot: number): number {
-  if (!rows.isSuspect(slot)) return 0;
-  const longest = Math.min(LONGEST_MS, FIRST_MS << Math.min(rows.failures(slot), 8));
+export function backOffMs(rows: LeaseRows, slot: number, doublings: number = 0): number {
+  if (!rows.mayBeSuspect(slot)) return 0;
+  const longest = Math.min(LONGEST_MS, FIRST_MS << Math.min(doublings, 8));
   const share = (Math.imul(rows.offset(slot) + rows.lease(slot), SPREAD) >>> 0) / 2 ** 32;
   return Math.ceil((longest * (1 + share)) / 2);
 }

@@ -1,4 +1,5 @@
 import type { CommandOf } from '../../command.ts';
+import { CursorKind, cursorIdOf } from './key-cursors.ts';
 import type { Holder, LeaseRows } from './lease-rows.ts';
 import type { LeasedQueue } from './leased-queue.ts';
 
@@ -12,8 +13,10 @@ export function isWellFormed({ from, to, offsets, attempts, resumed, deferred }:
     attempts.length === offsets.length &&
     ascends(offsets, 0, to === from ? Infinity : to) &&
     resumed.every((one) => one.to > one.from && ascends(one.offsets, one.from, one.to)) &&
-    (resumed.length < 2 || new Set(resumed.map(({ key }) => key)).size === resumed.length) &&
-    deferred.every(({ key, first, last }) => key !== 0 && from <= first && first <= last && last < to)
+    (resumed.length < 2 || new Set(resumed.map(cursorIdOf)).size === resumed.length) &&
+    deferred.every(
+      ({ key, kind, first, last }) => key + kind !== 0 && from <= first && first <= last && last < to,
+    )
   );
 }
 
@@ -35,16 +38,22 @@ export function isPossible(
   const { rows, cursors } = queue;
   const mayTakeAgain = (offset: number): boolean => {
     const slot = rows.find(offset);
-    return slot >= 0 && (rows.visibleAt(slot) <= now || (rows.isHeld(slot) && rows.lease(slot) === lease));
+    return (
+      slot >= 0 &&
+      !rows.hasSucceeded(slot) &&
+      (rows.visibleAt(slot) <= now || (rows.isHeld(slot) && rows.lease(slot) === lease))
+    );
   };
-  return known.every(mayTakeAgain) && part.resumed.every(({ key, from }) => cursors.get(key)?.first === from);
+  return (
+    known.every(mayTakeAgain) && part.resumed.every((one) => cursors.get(cursorIdOf(one))?.first === one.from)
+  );
 }
 
 /** The rows and cursors that it adds at most. */
 export function growthOf(part: TakenQueue, queue: LeasedQueue | undefined): number {
   let added = part.offsets.length - knownCount(part);
   for (const { offsets } of part.resumed) added += offsets.length;
-  for (const { key } of part.deferred) if (queue?.cursors.get(key) === undefined) added += 1;
+  for (const cursor of part.deferred) if (queue?.cursors.get(cursorIdOf(cursor)) === undefined) added += 1;
   return added;
 }
 
@@ -70,7 +79,9 @@ export function addRows(rows: LeaseRows, part: TakenQueue, holder: Holder): void
 
   const resumed: { offset: number; key: number; size: number }[] = [];
   for (const one of part.resumed)
-    one.offsets.forEach((offset, i) => resumed.push({ offset, key: one.key, size: itemOf(one.sizes, i) }));
+    one.offsets.forEach((offset, i) =>
+      resumed.push({ offset, key: one.kind === CursorKind.KEY ? one.key : 0, size: itemOf(one.sizes, i) }),
+    );
   const slots = rows.openEach(resumed.sort((a, b) => a.offset - b.offset).map(({ offset }) => offset));
   resumed.forEach(({ offset, key, size }, i) => {
     rows.put(slots[i] as number, offset, key, holder.order, 0);
