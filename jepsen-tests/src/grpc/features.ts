@@ -116,9 +116,9 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     await arrangement.group(name, { retryMaxTimes: 0 });
     const [messageId] = await application.run('send', name, 'letter', 'tag', '', '');
     await application.run('simple', name, name, 'TAG', 'tag');
-    // The first two deliveries that end unsettled do not count.
-    assert.equal((await receive(application, 3, 1)).length, 3);
-    assert.deepEqual(await application.receive(30), []);
+    assert.equal((await receive(application, 1, 2)).length, 1);
+    for (const end = performance.now() + 3_000; performance.now() < end;)
+      assert.deepEqual(await application.receive(30), []);
     assert.deepEqual(await deadLetters(arrangement, name), ['letter']);
     await arrangement.ledgermq('dlq', 'resend', name, '--all', '--yes');
     const [again] = await receive(application, 1);

@@ -75,7 +75,7 @@ RocketMQ's module \`test\` is not part of CI. Its test methods, against LedgerMQ
 | 5.3.3 | 154 | 3 | 74 | 231 |
 
 The three that fail expect what LedgerMQ does differently on purpose: a batch queue; [a second delivery](#not-supported) of an acknowledged
-message; and a dead letter after two leases that ended unsettled, where LedgerMQ [excuses the first two](leases.md#failures-and-dead-letters).
+message; and a dead letter after two leases that ended unsettled, where LedgerMQ [allows two more](leases.md#failures-and-dead-letters).
 
 | not run | 4.9.8 | 5.3.3 |
 | --- | --- | --- |

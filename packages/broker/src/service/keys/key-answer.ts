@@ -1,6 +1,7 @@
 import { TopicPerm } from '@ledgermq/protocol';
 import type { KeyAnswer, KeyProgress, KeyQuestion } from '@ledgermq/protocol/internal';
 import { epochAt, isSwitching, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
+import { CursorKind } from '../../machine/tables/leases/key-cursors.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { ServiceContext } from '../common/service-context.ts';
@@ -71,5 +72,6 @@ function progressOf(
 function* unacknowledged({ rows, cursors }: LeasedQueue, end: number): Generator<[number, number]> {
   for (let slot = rows.start, last = rows.seek(end); slot < last; slot += 1)
     if (rows.isUsed(slot) && rows.key(slot) !== 0) yield [rows.key(slot), rows.offset(slot)];
-  for (const { key, first } of cursors.all()) if (first < end) yield [key, first];
+  for (const { key, kind, first } of cursors.all())
+    if (kind === CursorKind.KEY && first < end) yield [key, first];
 }

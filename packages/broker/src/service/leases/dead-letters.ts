@@ -23,7 +23,7 @@ import { retryRecord } from '../send/send-back.ts';
 import { countFailure } from '../send/send-counting.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import { OWN_CONNECTION, type LeaseParts } from './lease-parts.ts';
-import { removeLost } from './lost-leases.ts';
+import { discardCommand, removeLost } from './lost-leases.ts';
 
 export interface Lease extends GroupQueue {
   readonly offset: number;
@@ -71,7 +71,7 @@ export class LeasedLetters {
     const { replica } = this.#context;
     const { group, topic, queueId, offset } = lease;
     const target = { topic: failure === null ? retryTopicOf(group) : DLQ_TOPIC_PREFIX + group, queueId: 0 };
-    if (!replica.tables.leases.has(lease)) return UNCHANGED;
+    if (!replica.tables.leases.has(lease)) return yield* this.#discardIfSucceeded(lease);
     const created = yield* waitFor<Done | NotDone>((done) => this.#ensureTopic(target.topic, creator, done));
     if (created.type !== 'done') return created;
     const copy = replica.tables.leases.of(group, topic, queueId)?.copies?.get(offset);
@@ -116,6 +116,16 @@ export class LeasedLetters {
     if (outcome.type !== 'applied') return notDone(outcome);
     if (!keepsDelay) countFailure(this.#parts.counters, replica.topics, original, target.topic);
     return { type: 'buried' };
+  }
+
+  *#discardIfSucceeded({ group, topic, queueId, offset, lease }: Lease): Operation<Buried | NotDone> {
+    const { replica } = this.#context;
+    const queue = replica.tables.leases.of(group, topic, queueId);
+    const slot = queue?.rows.find(offset) ?? -1;
+    if (slot < 0 || queue?.rows.hasSucceeded(slot) !== true) return UNCHANGED;
+    const command = discardCommand(replica, queue, { offsets: [offset], leases: [lease] });
+    const outcome = yield* waitFor<CommandOutcome>((done) => replica.proposer.propose(command, done));
+    return outcome.type === 'applied' ? UNCHANGED : notDone(outcome);
   }
 
   /** Like `bury`, in the background, unless too many are under way. Calls `done` if it has succeeded. */

@@ -75,6 +75,15 @@ export class Demand {
     return this.hasAbandoned && this.#wanting(records, at).every(({ isAbandoned }) => isAbandoned);
   }
 
+  get hasAbsent(): boolean {
+    return this.#awaited.size > 0;
+  }
+
+  /** An order makes a take wait for a message of this queue that is left to another filter. */
+  heldUp(queue: number): void {
+    for (const [interest, queues] of this.#awaited) interest.holdsUp ||= queues.has(queue);
+  }
+
   /** The expressions without a member for which messages wait in this queue. */
   awaitedIn(queue: number): string[] {
     return [...this.#awaited].flatMap(([{ expression }, queues]) => (queues.has(queue) ? expression : []));

@@ -192,6 +192,7 @@ export class OfferedQueue {
     const recipient = demand.recipientOf(filter, records, at);
     this.round.spend((filter.work + (demand.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
     if (recipient === 'another-member') demand.leave(filter, this.number, records, at);
+    if (recipient === 'another-member' && this.order === Order.QUEUE) demand.heldUp(this.number);
     return recipient;
   }
 

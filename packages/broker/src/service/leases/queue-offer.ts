@@ -30,9 +30,9 @@ export class QueueOffer {
   readonly #end: number;
   /** The property whose hash a row keeps. Keys are kept without an order too, since a member may ask for one at any time. */
   readonly #keyName: Buffer | null;
-  /** The keys of the new messages that this round has dealt out or passed over, and those that it has added to cursors. */
+  /** The keys of the new messages that this round has dealt out or passed over, and those that it has added to cursors, with the first offset. */
   readonly #busyKeys = new Set<number>();
-  readonly #deferredKeys = new Set<number>();
+  readonly #deferredKeys = new Map<number, number>();
   /** The ids of the cursors of tags to which it has added. */
   readonly #deferredTags = new Set<number>();
   /** The filters of takes for which nothing is left. */
@@ -179,6 +179,8 @@ export class QueueOffer {
       round.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
       if (this.#joinsTag(part, bytes, at)) continue;
+      if (key !== 0 && queue.order === Order.KEY && round.demand.hasAbsent)
+        this.#noteHoldUp(plan, key, bytes, at);
       if (
         this.#isFree(part, key, offset) &&
         (isFiltered || queue.recipientOf(plan, bytes, at) === 'this-take')
@@ -201,6 +203,20 @@ export class QueueOffer {
       if (key !== 0 && queue.order === Order.KEY) this.#busyKeys.add(key);
     }
     return null;
+  }
+
+  /** Tells the demand if the take wants this message, and the first one of its key is left to another filter. */
+  #noteHoldUp(plan: TakePlan, key: number, bytes: Buffer, at: number): void {
+    const queue = this.#queue;
+    const { leased } = queue;
+    const first =
+      leased?.rows.offsetsOf(key)?.[0] ?? leased?.cursors.get(key)?.first ?? this.#deferredKeys.get(key);
+    if (
+      first !== undefined &&
+      queue.isLeft(plan, first) &&
+      queue.recipientOf(plan, bytes, at) === 'this-take'
+    )
+      queue.round.demand.heldUp(queue.number);
   }
 
   /** Whether all earlier messages of the key are acknowledged, or are a run of this take that may go on. */
@@ -227,7 +243,7 @@ export class QueueOffer {
       if (!isBusy && (queue.isCrowded || queue.room() === 1)) return false;
       queue.useRoom(0);
     }
-    this.#deferredKeys.add(key);
+    if (!this.#deferredKeys.has(key)) this.#deferredKeys.set(key, offset);
     part.defer({ key, kind: CursorKind.KEY }, offset);
     return true;
   }

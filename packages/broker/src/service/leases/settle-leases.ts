@@ -148,7 +148,10 @@ export function* settleLeases(
     part.offsets.push(offset);
     part.leases.push(lease);
     part.endings.push(isLate ? LeaseEnding.SUCCEED : endingOf(action, rows, slot, now));
-    part.delays.push(delayOf(action, failures, config, parts));
+    // Below cluster version 5 the table would let a start cut an extension that came through another gateway.
+    const leftMs =
+      action.type === 'extend' && action.starts === true ? Math.ceil(rows.visibleAt(slot) - now) : 0;
+    part.delays.push(Math.max(leftMs, delayOf(action, failures, config, parts)));
     if (action.type === 'release' && action.counted && rows.isHeld(slot))
       parts.counters.retries.add(settlement.topic, group, 1, 0);
   });

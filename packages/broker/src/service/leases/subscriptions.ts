@@ -17,7 +17,6 @@ import { Demand } from './demand.ts';
 import { isReplaced, PRESENT, type Interest } from './interest.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { ORDERS, type TakeRequest } from './lease-requests.ts';
-import { declaredOrder } from './take-rules.ts';
 
 /** How long a member counts after it was last seen: two heartbeats, or the time for a restart, ms. */
 export const MEMBER_KEPT_MS = 60_000;
@@ -107,6 +106,7 @@ export class Subscriptions implements Duty {
         filter,
         anonymousMs: MEMBER_KEPT_MS,
         members: new Map(),
+        since: now,
         ...PRESENT,
       };
       subscription.interests.push(interest);
@@ -195,7 +195,13 @@ export class Subscriptions implements Duty {
       const members = new Map(
         one.members.map((name) => [name, now + (name === ANONYMOUS ? one.anonymousMs : MEMBER_KEPT_MS)]),
       );
-      return { ...one, ...PRESENT, filter: found.type === 'filter' ? found.filter : null, members };
+      return {
+        ...one,
+        ...PRESENT,
+        since: -Infinity,
+        filter: found.type === 'filter' ? found.filter : null,
+        members,
+      };
     });
     const subscription = {
       group,
@@ -229,15 +235,13 @@ export class Subscriptions implements Duty {
 
   /** Looks at the interests without members. Returns whether one ends. */
   #review(subscription: Subscription): boolean {
-    const { group, topic, interests } = subscription;
+    const { interests } = subscription;
     const absent = interests.filter(({ members }) => members.size === 0);
     if (absent.length === 0) return false;
     const now = this.#context.clock.monotonic();
-    const isOrdered =
-      Math.max(this.demandOf(group, topic).order, declaredOrder(this.#context, group, topic)) > Order.NONE;
     for (const one of absent) {
       one.absentSince = Math.min(one.absentSince, now);
-      one.replacedSince = isReplaced(one, interests, isOrdered) ? Math.min(one.replacedSince, now) : Infinity;
+      one.replacedSince = isReplaced(one, interests) ? Math.min(one.replacedSince, now) : Infinity;
       if (now - one.replacedSince >= MEMBER_KEPT_MS) this.#end(subscription, one, 'another has replaced it');
       if (one.isAbandoned || now - one.absentSince < MEMBER_KEPT_MS) continue;
       one.isAbandoned = true;

@@ -5,9 +5,12 @@ import type { GroupPort } from '../../replica/group-port.ts';
 import type { TakePlan } from './take-plan.ts';
 import type { Waiter } from './waiter.ts';
 
-/** A turn whose entry is not applied in this time ends, ms. */
-const PROPOSED_MS_MAX = 10_000;
-/** Members without an id may be many, so their suspects overlap rather than take longer than this together, ms. */
+/**
+ * A client of 0.2.0 or of POP may fail by letting the time run out, and cannot be made to wait for each one. Its suspects are spread over this time
+ * instead, ms.
+ */
+const SPREAD_MS = 10_000;
+/** The same for members without an id. Nothing shows whether they have survived a suspect, so only very many suspects overlap. */
 const ANONYMOUS_SPREAD_MS = 600_000;
 
 interface Turn {
@@ -18,6 +21,8 @@ interface Turn {
   /** By the group clock. */
   readonly begunAt: number;
   isApplied: boolean;
+  /** The member has let the time of a suspect run out and is still there. */
+  failsBySilence: boolean;
 }
 
 /** Lets each member of a group have one suspect at a time, so that no suspect pays for another. Members without an id count as one. */
@@ -33,7 +38,7 @@ export class SuspectTurns {
   }
 
   /** The time by the group clock from which the member may have another one, if `waiting` suspects are due. */
-  nextAt(waiter: Waiter, waiting: number): number {
+  nextAt(waiter: Waiter, waiting: number, now: number): number {
     const { group } = waiter.request;
     const turn = this.#turns.get(keyOf(waiter));
     if (turn === undefined) return 0;
@@ -41,11 +46,14 @@ export class SuspectTurns {
     const slot = rows?.find(turn.offset) ?? -1;
     const isHeld = slot >= 0 && rows?.isHeld(slot) === true && rows.lease(slot) === turn.lease;
     if (!isHeld && turn.isApplied) return 0;
-    const endsAt = isHeld ? rows.visibleAt(slot) : turn.begunAt + PROPOSED_MS_MAX;
-    return waiter.member === null ? Math.min(endsAt, turn.begunAt + ANONYMOUS_SPREAD_MS / waiting) : endsAt;
+    const endsAt = isHeld ? rows.visibleAt(slot) : turn.begunAt + SPREAD_MS;
+    if (waiter.member === null) return Math.min(endsAt, turn.begunAt + ANONYMOUS_SPREAD_MS / waiting);
+    turn.failsBySilence ||= isHeld && endsAt <= now && !rows.isExcused(slot);
+    return turn.failsBySilence ? Math.min(endsAt, turn.begunAt + SPREAD_MS / waiting) : endsAt;
   }
 
   begin(waiter: Waiter, { queues, rules: { lease } }: TakePlan, now: number): void {
+    const failsBySilence = this.#turns.get(keyOf(waiter))?.failsBySilence === true;
     for (const {
       topic,
       queueId,
@@ -58,6 +66,7 @@ export class SuspectTurns {
         lease,
         begunAt: now,
         isApplied: false,
+        failsBySilence,
       });
   }
 

@@ -173,7 +173,7 @@ export class TakePlanner {
 
   #maySuspect(round: DealRound, waiter: Waiter): boolean {
     if (round.suspectCount === 0) return false;
-    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount);
+    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount, round.now);
     round.lookAgainAt(nextAt);
     return nextAt <= round.now;
   }

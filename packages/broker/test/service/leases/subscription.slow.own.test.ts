@@ -81,6 +81,28 @@ for (const wider of ['a || b', '*']) {
   });
 }
 
+test('a filter that only shares a tag with a newer one is kept', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take(wanting('pdf || urgent'));
+  await leave(leases, 'pdf || urgent');
+  await leases.send(['job'], { tags: 'pdf' });
+  await keepAsking(leases, wanting('mail || urgent'));
+  t.deepEqual(await leases.drain(wanting('pdf || urgent')), ['job']);
+});
+
+for (const order of ['key', 'queue'] as const) {
+  test(`a group in the order '${order}' goes on by itself after a deploy to another tag`, async (t) => {
+    const leases = await LeaseCluster.start();
+    await leases.take({ ...wanting('a'), order });
+    await leave(leases, 'a');
+    for (const tags of ['a', 'b']) await leases.send([`k:${tags}`], { tags });
+    const handled: string[] = [];
+    for (let i = 0; i < 8; i += 1)
+      handled.push(...(await leases.drain({ ...wanting('b'), order, holdMs: 10_000 })));
+    t.deepEqual([handled, await leases.floor()], [['k:b'], 2]);
+  });
+}
+
 test('a subscription has a limited number of filters', async (t) => {
   const leases = await LeaseCluster.start();
   for (const tag of numbered(INTERESTS_MAX)) await leases.take(wanting(tag));

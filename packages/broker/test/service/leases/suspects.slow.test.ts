@@ -88,6 +88,13 @@ test('messages that come back unsettled stay together until their last attempt',
   }
 });
 
+test('a member that has outlived the time of a suspect gets many in one lease time', async (t) => {
+  const leases = await withSuspects(100);
+  await leases.settle(await leases.take({ clientId: 'c1' }), extend(0));
+  for (let taken = 0; taken < 20; taken += 1)
+    t.is((await leases.take({ clientId: 'c1', holdMs: 300 })).length, 1);
+});
+
 test('members without an id get their suspects far apart, even after one has run out', async (t) => {
   const leases = await withSuspects(100);
   await leases.settle(await leases.take(), extend(0));
