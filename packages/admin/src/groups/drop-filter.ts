@@ -5,6 +5,7 @@ import {
   type BrokerSelection,
 } from '@ledgermq/client/internal';
 import { RequestCode } from '@ledgermq/protocol';
+import { UsageError } from '../errors.ts';
 import { groupActivity } from '../survey/group-activity.ts';
 import type { DescribedChange, DescribedTask } from '../task/described-task.ts';
 import { brokersToChange, onBrokers } from '../task/on-brokers.ts';
@@ -39,8 +40,11 @@ async function plan(
   if (brokers.length === 0) throw new NotFoundError('consumer group', group);
   const { queues } = await groupActivity(cluster, group, brokers, [topic]);
   const awaited = new Set(queues.flatMap(({ leases }) => leases?.absentFilters ?? []));
-  const others =
-    awaited.size === 0 ? '' : `; some wait for ${[...awaited].map((one) => `"${one}"`).join(', ')}`;
+  if (queues.length === 0) throw new UsageError(`${group} does not consume the topic "${topic}"`);
+  if (awaited.size > 0 && !awaited.has(filter))
+    throw new UsageError(
+      `no message waits for "${filter}"; some wait for ${[...awaited].map((one) => `"${one}"`).join(', ')}`,
+    );
   const effect = `${group} skips the messages of ${topic} that only "${filter}" accepts`;
   const drop = (name: string): Promise<unknown> =>
     cluster.call(name, RequestCode.LEDGERMQ_DROP_FILTER, { group, topic, expression: filter });
@@ -50,7 +54,7 @@ async function plan(
     facts: { group },
     warnings: awaited.has(filter)
       ? []
-      : [`no message waits for a filter "${filter}" without members${others}`],
+      : [`no message is known to wait for a filter "${filter}" without members`],
     question: `Drop the filter, so that ${effect}?`,
     steps: [
       {
@@ -62,7 +66,7 @@ async function plan(
       fields: { group, topic, filter, brokerNames: brokers },
       sentence: awaited.has(filter)
         ? `dropped the filter: ${effect}`
-        : `${group} keeps no messages of ${topic} for "${filter}"${others}`,
+        : `dropped the filter "${filter}" if ${group} had it`,
     }),
   };
 }

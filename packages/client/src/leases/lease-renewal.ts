@@ -94,8 +94,7 @@ export class LeaseRenewal {
     const extended = (result: string | Error): void => {
       if (result === 'done') lease.expiresAt = Math.max(lease.expiresAt, now + ms);
       else if (result instanceof Error) this.#askedUntil.delete(lease);
-      // A handler that has blocked is probably near its end, and may still succeed within the grace.
-      else if (!lease.hasOverrun || lease.isOrdered) this.#lose(lease);
+      else this.#lose(lease);
     };
     lease.settle('extend', extended, ms);
   }

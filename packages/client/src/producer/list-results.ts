@@ -3,6 +3,8 @@ import type { SendResult } from './pending-send.ts';
 
 /** The error of `send` for a list. It has the class, code and message of the first message that failed. */
 export interface SendListError extends MQError {
+  /** The number of messages that are certainly stored. */
+  readonly stored: number;
   /** What happened to each message, in the order of the list, as `Promise.allSettled` reports it. */
   readonly results: readonly PromiseSettledResult<SendResult>[];
 }
@@ -13,14 +15,18 @@ export async function listResults(sends: readonly Promise<SendResult>[]): Promis
     return await Promise.all(sends);
   } catch (first) {
     const results = await Promise.allSettled(sends);
-    if (!(first instanceof MQError)) throw first;
-    const outcome = results.some(mayBeStored) ? 'unknown' : first.outcome;
+    if (!(first instanceof Error)) throw first;
+    const own = first instanceof MQError ? first.outcome : 'rejected';
+    const outcome = results.some(mayBeStored) ? 'unknown' : own;
+    const stored = results.filter(({ status }) => status === 'fulfilled').length;
+    // Its getters work only on the original.
+    if (first instanceof DOMException) throw first;
     // A copy, because all sends of a frame share one error, also those of other calls.
     const error = new Error(first.message, 'cause' in first ? { cause: first.cause } : {});
     Object.setPrototypeOf(error, Object.getPrototypeOf(first) as object);
     // Not enumerable, so that logging the error does not print the whole list.
     Object.defineProperty(error, 'results', { value: results });
-    throw Object.assign(error, first, { outcome, stack: first.stack });
+    throw Object.assign(error, first, { outcome, stored, stack: first.stack });
   }
 }
 

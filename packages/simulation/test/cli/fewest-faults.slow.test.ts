@@ -4,7 +4,7 @@ import { runnerOf } from '../../src/cli/runners.ts';
 
 const CASES = [
   { kind: 'fixed', mutant: 'promotion-merges-surplus', episode: 'master lost' },
-  { kind: 'workers', mutant: 'first-filter-wins', episode: 'deploy' },
+  { kind: 'workers', mutant: 'first-filter-wins', episode: '(deploy|absent worker)' },
 ] as const;
 
 /** A change of the code can change which seeds fail. */

@@ -25,7 +25,7 @@ export class Demand {
   /** See `Interest.isAbandoned`. */
   readonly hasAbandoned: boolean;
   readonly #interests: readonly Interest[];
-  /** For each interest without members, the queues in which takes have left messages to it alone. */
+  /** `Interest.awaitedIn` of those without members. */
   readonly #awaited: Map<Interest, Set<number>>;
   /** By filter and queue. */
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
@@ -43,7 +43,7 @@ export class Demand {
     this.hasAbandoned = interests.some(({ isAbandoned }) => isAbandoned);
     this.#interests = interests;
     this.#awaited = new Map(
-      interests.filter(({ members }) => members.size === 0).map((one) => [one, new Set()]),
+      interests.filter(({ members }) => members.size === 0).map((one) => [one, one.awaitedIn]),
     );
   }
 

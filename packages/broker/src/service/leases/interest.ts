@@ -11,6 +11,8 @@ export interface Interest {
   anonymousMs: number;
   /** The monotonic time until which each counts, by client id. */
   readonly members: Map<string, number>;
+  /** While it has no members, the numbers of the queues in which takes have left messages to it alone. */
+  readonly awaitedIn: Set<number>;
   /** Monotonic time at which it was first asked for; -Infinity if that was at an earlier master. */
   readonly since: number;
   /** Monotonic times since which it has been seen without members, and `isReplaced` too; Infinity otherwise. */

@@ -106,6 +106,7 @@ export class Subscriptions implements Duty {
         filter,
         anonymousMs: MEMBER_KEPT_MS,
         members: new Map(),
+        awaitedIn: new Set(),
         since: now,
         ...PRESENT,
       };
@@ -115,7 +116,10 @@ export class Subscriptions implements Duty {
     const isNamed = member !== null && (members.has(member) || (!isFull && members.size < MEMBERS_MAX));
     const name = isNamed ? member : ANONYMOUS;
     const isNew = !members.has(name);
-    if (members.size === 0) subscription.demand = null;
+    if (members.size === 0) {
+      subscription.demand = null;
+      interest.awaitedIn.clear();
+    }
     if (members.size === 0 || interest.isWithdrawn) Object.assign(interest, PRESENT);
     const busyMs = isNamed ? 0 : Math.min(request.invisibleMs, ANONYMOUS_KEPT_MS_MAX);
     keep(interest, name, now + Math.max(MEMBER_KEPT_MS, busyMs));
@@ -198,6 +202,7 @@ export class Subscriptions implements Duty {
       return {
         ...one,
         ...PRESENT,
+        awaitedIn: new Set(),
         since: -Infinity,
         filter: found.type === 'filter' ? found.filter : null,
         members,
