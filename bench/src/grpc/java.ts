@@ -15,12 +15,16 @@ export interface Turn {
   readonly p50Ms: number;
 }
 
+/** The arguments of `java` that run a source file of `bench/grpc`. */
+export function withSdk(file: string): string[] {
+  return ['-cp', join(ROCKETMQ_PROJECT, 'target/sdk/*'), join(ROCKETMQ_PROJECT, file)];
+}
+
 /** One process of `Load.java`, which serves all systems. */
 export class JavaClient extends JavaProgram {
   /** @param home gets the logs of the SDK */
   constructor(home: string, topic: string, bodyBytes: number) {
-    const [sdk, program] = [join(ROCKETMQ_PROJECT, 'target/sdk/*'), join(ROCKETMQ_PROJECT, 'Load.java')];
-    super(home, ['-cp', sdk, program, topic, String(bodyBytes)]);
+    super(home, [...withSdk('Load.java'), topic, String(bodyBytes)]);
   }
 
   turn(address: string, { action, inFlight }: Load, ms: number): Promise<Turn> {

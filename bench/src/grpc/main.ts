@@ -9,6 +9,7 @@ import { count, positive } from '../options.ts';
 import { machine, median, printCells, printVerdicts, sum, writeReport, type Verdict } from '../report.ts';
 import { compilerSeconds } from './compiler-time.ts';
 import { JavaClient, type Load, type Turn } from './java.ts';
+import { compareRecovery } from './recovery.ts';
 import { startLedgerMQ, startRocketMQ, type System } from './systems.ts';
 
 const HELP = `
@@ -16,18 +17,22 @@ Needs Java, Maven, and Linux with unshare and ip. Takes seven minutes. Each syst
 group of three replicas that sync their disks. Each runs alone, because servers use CPU time while
 they wait. RocketMQ warms up far more slowly, so it comes second, with the client already warm, and
 LedgerMQ gets a quarter of its warm-up. The cores that the compilers of the JVMs use show whether
-that was enough. Figures are medians over the rounds.`;
+that was enough. Figures are medians over the rounds.
+
+--recovery has no warm-up or rounds, takes five minutes, and gives LedgerMQ two broker groups. It fails
+if LedgerMQ recovers later than RocketMQ, misses a message, or makes a wrong number of retries.`;
 
 const args = new Command('bench:grpc')
   .description("compare the gRPC endpoint with Apache's proxy in front of RocketMQ")
   .option('--warmup <seconds>', 'time for rounds that do not count', positive, 220)
   .option('--rounds <n>', 'rounds that count', count, 5)
   .option('--seconds <n>', 'duration of a turn', positive, 2)
+  .option('--recovery', 'compare outages, retries and filters of simple consumers instead of speed')
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP)
   .showHelpAfterError()
   .parse()
-  .opts<{ warmup: number; rounds: number; seconds: number; json?: string }>();
+  .opts<{ warmup: number; rounds: number; seconds: number; recovery?: true; json?: string }>();
 
 const BODY_BYTES = 1024;
 /** In this order, so that there is something to receive. */
@@ -100,8 +105,9 @@ async function measureAlone(
 
 async function measure(directory: string): Promise<Measurement[]> {
   await using client = new JavaClient(directory, TOPIC, BODY_BYTES);
-  const ours = await measureAlone(client, startLedgerMQ(directory), args.warmup / 4);
-  return [...ours, ...(await measureAlone(client, startRocketMQ(directory), args.warmup))];
+  const topics = [{ name: TOPIC }];
+  const ours = await measureAlone(client, startLedgerMQ(directory, topics), args.warmup / 4);
+  return [...ours, ...(await measureAlone(client, startRocketMQ(directory, topics), args.warmup))];
 }
 
 function report(measurements: readonly Measurement[]): void {
@@ -157,5 +163,6 @@ function report(measurements: readonly Measurement[]): void {
 
 await isolated(
   () => downloadLibraries(ROCKETMQ_PROJECT),
-  async (directory) => report(await measure(directory)),
+  async (directory) =>
+    args.recovery ? compareRecovery(directory, args.json) : report(await measure(directory)),
 );

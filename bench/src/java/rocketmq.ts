@@ -1,6 +1,11 @@
 import { Administration, Cluster } from '@ledgermq/client/internal';
 import { retryUntil, ROCKETMQ_NAMESRV, RocketMQServers as Servers } from '@ledgermq/harness';
-import { defaultSubscriptionGroup, plainTopic, TopicPerm } from '@ledgermq/protocol';
+import {
+  defaultSubscriptionGroup,
+  plainTopic,
+  TopicPerm,
+  type SubscriptionGroupConfig,
+} from '@ledgermq/protocol';
 import { librariesOf, mavenProject, SERVER_JVM_OPTIONS } from './processes.ts';
 
 export const ROCKETMQ_PROJECT: string = mavenProject('grpc');
@@ -31,6 +36,7 @@ export async function createTopicAndGroup(
   queuesPerGroup: number,
   brokerNames: readonly string[] = [BROKER_NAME],
   attributes: Readonly<Record<string, string>> = {},
+  group: Partial<SubscriptionGroupConfig> = {},
 ): Promise<void> {
   const { cluster, topics, groups } = new Administration(new Cluster(namesrvAddr.split(';')));
   const plain = plainTopic(name, queuesPerGroup, TopicPerm.read | TopicPerm.write);
@@ -46,7 +52,7 @@ export async function createTopicAndGroup(
       Object.keys(attributes),
     );
     for (const brokerName of brokerNames)
-      await groups.replace({ brokerName, config: defaultSubscriptionGroup(name) });
+      await groups.replace({ brokerName, config: { ...defaultSubscriptionGroup(name), ...group } });
     return true;
   };
   try {
