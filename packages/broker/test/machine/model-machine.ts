@@ -99,6 +99,7 @@ export class ModelMachine {
       case 'lockQueues':
       case 'unlockQueues':
       case 'countTransactionChecks':
+      case 'ageLocks':
       // So have leases.
       case 'takeLeases':
       case 'settleLeases':

@@ -46,7 +46,7 @@ test('a new master grants a locked queue to nobody else until the lock has certa
   fixture.clock.advance(MINUTE / 2);
   t.deepEqual(lock(fixture, 'c2', [0, 1]), [1], 'a minute after the renewal');
   fixture.clock.advance(1);
-  t.deepEqual(lock(fixture, 'c2', [0, 1]), [0, 1]);
+  t.deepEqual(lock(fixture, 'c2', [0, 1]).sort(), [0, 1]);
 });
 
 test('a client learns of its lock when the lock is stored, and no other client gets the queue meanwhile', (t) => {
