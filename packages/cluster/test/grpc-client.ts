@@ -98,8 +98,20 @@ export class GrpcClient {
     return this.#codeOf('AckMessage', bytesOf(m.AckMessageRequest.encode(request)));
   }
 
-  change(name: string, receiptHandle: string, seconds: number): Promise<number | null | undefined> {
-    const request = { group: named(name), topic: named(name), receiptHandle, invisibleDuration: { seconds } };
+  /** @param suspend gives the message back */
+  change(
+    name: string,
+    receiptHandle: string,
+    seconds: number,
+    suspend = false,
+  ): Promise<number | null | undefined> {
+    const request = {
+      group: named(name),
+      topic: named(name),
+      receiptHandle,
+      invisibleDuration: { seconds },
+      suspend,
+    };
     return this.#codeOf('ChangeInvisibleDuration', bytesOf(m.ChangeInvisibleDurationRequest.encode(request)));
   }
 

@@ -95,14 +95,15 @@ test.serial(
   },
 );
 
-test.serial('a handle works until its message is handed out again', async (t) => {
+test.serial('after the next delivery, a handle whose time ran out can only acknowledge', async (t) => {
   const client = connect(t);
   await client.send('handles', 'body');
   const first = handleOf(await client.receive('handles'));
   t.is(await client.change('handles', first, 0), OK);
   const second = await client.receive('handles');
   t.is(second.messages[0]?.systemProperties?.deliveryAttempt, 2);
-  t.deepEqual([await client.ack('handles', first), await client.ack('handles', 'nonsense')], [STALE, STALE]);
+  t.is(await client.change('handles', first, 0), STALE);
+  t.deepEqual([await client.ack('handles', first), await client.ack('handles', 'nonsense')], [OK, STALE]);
   t.is(await connect(t).ack('handles', handleOf(second)), OK);
 });
 
@@ -111,7 +112,7 @@ test.serial('acknowledgements that arrive together keep their own results and si
   for (const body of ['a', 'b', 'c', 'd']) await client.send('joint', body, { messageGroup: 'one' });
   const { messages } = await client.receive('joint');
   const [a = '', b = '', c = '', d = ''] = messages.map((one) => one.systemProperties?.receiptHandle ?? '');
-  await client.change('joint', b, 0);
+  await client.change('joint', b, 0, true);
   await client.receive('joint');
   const codes = [a, b, c].map((handle) => client.ack('joint', handle));
   client.keys = { accessKey: cluster.credentials?.accessKey ?? '', secretKey: 'wrong' };
