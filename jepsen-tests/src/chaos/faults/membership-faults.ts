@@ -56,9 +56,12 @@ export const replaceMember: FaultPlanner = async (cluster, scheduled) => {
     targets: [node],
     async begin() {
       await change(rest);
-      await cluster.shutDown(node);
-      rmSync(cluster.dataDirectory(node), { recursive: true, force: true });
-      await cluster.revive(node);
+      // A voter must not lose its data.
+      if (!changes.includes(false)) {
+        await cluster.shutDown(node);
+        rmSync(cluster.dataDirectory(node), { recursive: true, force: true });
+        await cluster.revive(node);
+      }
       await change(cluster.nodes);
       await cluster.caughtUp();
     },

@@ -314,11 +314,13 @@ export class ChaosCluster {
     });
   }
 
-  async changeVoters(group: string, voters: readonly string[]): Promise<boolean> {
-    const master = await this.masterOf(group);
-    const node = this.layout.nodes.find(({ id }) => id === master);
-    if (node === undefined) return false;
-    return holdsWithin(CAUGHT_UP_MS_MAX, () => this.#ask(node, `/groups/${group}/members`, { voters }));
+  changeVoters(group: string, voters: readonly string[]): Promise<boolean> {
+    return holdsWithin(CAUGHT_UP_MS_MAX, async () => {
+      // Leadership may return to the preferred leader between two attempts.
+      const master = await this.masterOf(group);
+      const node = this.layout.nodes.find(({ id }) => id === master);
+      return node !== undefined && this.#ask(node, `/groups/${group}/members`, { voters });
+    });
   }
 
   async stop(): Promise<void> {
