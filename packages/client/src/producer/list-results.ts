@@ -15,12 +15,14 @@ export async function listResults(sends: readonly Promise<SendResult>[]): Promis
     return await Promise.all(sends);
   } catch (first) {
     const results = await Promise.allSettled(sends);
-    if (!(first instanceof Error)) throw first;
-    const own = first instanceof MQError ? first.outcome : 'rejected';
-    const outcome = results.some(mayBeStored) ? 'unknown' : own;
+    if (!(first instanceof MQError)) {
+      // It may be the application's own, as from a selector, so it keeps its identity and its fields.
+      if (first instanceof Error && !Object.keys(first).includes('results'))
+        Reflect.defineProperty(first, 'results', { value: results, configurable: true });
+      throw first;
+    }
+    const outcome = results.some(mayBeStored) ? 'unknown' : first.outcome;
     const stored = results.filter(({ status }) => status === 'fulfilled').length;
-    // Its getters work only on the original.
-    if (first instanceof DOMException) throw first;
     // A copy, because all sends of a frame share one error, also those of other calls.
     const error = new Error(first.message, 'cause' in first ? { cause: first.cause } : {});
     Object.setPrototypeOf(error, Object.getPrototypeOf(first) as object);
