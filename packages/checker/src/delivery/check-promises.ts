@@ -1,12 +1,13 @@
 import { groupBy } from '@ledgermq/platform/internal';
 import { CheckerError } from '../errors.ts';
 import type { History } from '../history/history.ts';
+import type { Period } from '../history/period.ts';
 import { deadLetterTopicOf, topicOf } from '../history/queue-name.ts';
 import { isCount, type HistoryRecord } from '../history/record.ts';
 import { NS_PER_MS } from '../history/time-units.ts';
 import type { AnomalyList } from '../log/anomaly.ts';
 import { parseDelivery, type Delivery } from './delivery.ts';
-import { checkFates, type HandlerCall, type MessageFate, type Period } from './message-fate.ts';
+import { checkFates, type HandlerCall, type MessageFate } from './message-fate.ts';
 
 /** The value of a mark `delivery-promise`. `retryMs` is the time for which a failed message may be withheld. */
 interface Terms {

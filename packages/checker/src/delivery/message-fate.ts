@@ -1,3 +1,5 @@
+import { timeOutside, type Period } from '../history/period.ts';
+
 /** One call of a handler. All times in this file are milliseconds of one clock. */
 export interface HandlerCall {
   readonly startedAt: number;
@@ -24,11 +26,6 @@ export interface MessageFate {
   readonly deadAt: number | null;
   /** From this time on the group is no longer owed the message, as after a reset; default: never. */
   readonly waivedAt?: number;
-}
-
-export interface Period {
-  readonly from: number;
-  readonly to: number;
 }
 
 export interface DeliveryPromise {
@@ -108,16 +105,4 @@ function waitsOf({ dueAt, calls }: MessageFate, before: Predecessors, until: num
       if (startedAt <= to) from = Math.max(from, endedAt + restMs);
     return { from, to };
   });
-}
-
-/** @param outages in the order of their starts */
-function timeOutside({ from, to }: Period, outages: readonly Period[]): number {
-  let ms = 0;
-  let at = from;
-  for (const outage of outages) {
-    if (outage.from >= to) break;
-    ms += Math.max(0, outage.from - at);
-    at = Math.max(at, outage.to);
-  }
-  return ms + Math.max(0, to - at);
 }

@@ -1,4 +1,4 @@
-import type { Period } from '../delivery/message-fate.ts';
+import type { Period } from '../history/period.ts';
 import { CheckerError } from '../errors.ts';
 import type { History } from '../history/history.ts';
 import { isCount, type HistoryRecord } from '../history/record.ts';
