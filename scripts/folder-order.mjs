@@ -91,6 +91,7 @@ const ORDER = {
     'rules',
     'export',
     'models',
+    'jobs',
     'order',
     'delivery',
     'deferred',

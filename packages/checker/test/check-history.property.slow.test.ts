@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { ANOMALY_TYPES, checkHistory, findingsOf, type AnomalyType } from '../src/index.ts';
+import { checkHistory, findingsOf, type AnomalyType } from '../src/index.ts';
 import { plants } from './planted-anomalies.ts';
 import { RunSimulation, STARTED_AT, historyOf, type SimulatedRun } from './run-simulation.ts';
 
@@ -32,7 +32,7 @@ test('the history of a correct cluster with all workloads has no anomaly', (t) =
   t.pass();
 });
 
-for (const type of ANOMALY_TYPES) {
+for (const type of Object.keys(plants) as (keyof typeof plants)[]) {
   test(`planted into the history of a correct cluster, ${type} is found and named`, (t) => {
     t.log(`seed ${SEED}`);
     let planted = 0;

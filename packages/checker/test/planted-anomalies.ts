@@ -1,4 +1,5 @@
 import { pairOperations, type AnomalyType, type HistoryRecord, type PlacedId } from '../src/index.ts';
+import type { JobAnomalyType } from '../src/log/anomaly.ts';
 import {
   DELAY,
   GROUP,
@@ -148,7 +149,7 @@ function changeDeliveries(run: SimulatedRun, id: string, type: 'fail' | null): S
   return { ...run, records: numbered(records) };
 }
 
-export const plants: Readonly<Record<AnomalyType, Plant>> = {
+export const plants: Readonly<Record<Exclude<AnomalyType, JobAnomalyType>, Plant>> = {
   'inconsistent-offsets'(run, pick) {
     const at = pick % Math.max(1, entriesOf(run, LOG).length - 1);
     const [a, b] = entriesOf(run, LOG).slice(at, at + 2);

@@ -8,6 +8,7 @@ import { collectHistory, type History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
 import type { HistoryRecord } from '../history/record.ts';
 import { workloadsByTopic, type Workload, workloadsCaughtUp } from '../history/workload.ts';
+import { checkJobs, type JobVerdict } from '../jobs/check-jobs.ts';
 import {
   checkLinearizable,
   type LinearizableOptions,
@@ -33,7 +34,7 @@ export interface HistoryCheckOptions {
   readonly search?: LinearizableOptions;
   /** Wall clock at time 0 in milliseconds since 1970. Without it, delivery times are not checked. */
   readonly startedAt?: number;
-  /** Periods that do not count towards a `late-delivery`, in milliseconds of the history. Default: none. */
+  /** Periods in which deliveries and schedules need not be on time, in milliseconds of the history. Default: none. */
   readonly outages?: readonly { readonly from: number; readonly to: number }[];
 }
 
@@ -52,6 +53,8 @@ export interface HistoryVerdict {
   readonly leases: DeferredVerdict;
   readonly transactions: DeferredVerdict;
   readonly timers: DeferredVerdict & TimerStatistics;
+  /** One result for each promise about jobs. */
+  readonly jobs: readonly JobVerdict[];
   /** One result for each model with operations in the history. */
   readonly models: readonly { readonly model: string; readonly result: LinearizableResult }[];
 }
@@ -103,12 +106,14 @@ export function checkHistory(
     lateMs = statistics.lateMs;
     return statistics.timers;
   });
+  const jobs = checkJobs(collected, options.outages ?? [], allowed);
   const models = checkModels(operations, options);
   const decided = models.every(
     ({ result }) =>
       result.type === 'linearizable' || (result.type === 'violation' && allowed.includes('not-linearizable')),
   );
-  const checked = log.queues.length + order.queues.length + deliveries.length + models.length > 0;
+  const checked =
+    log.queues.length + order.queues.length + deliveries.length + jobs.length + models.length > 0;
   return {
     valid:
       checked &&
@@ -118,6 +123,7 @@ export function checkHistory(
       leases.valid &&
       transactions.valid &&
       timers.valid &&
+      jobs.every(({ valid }) => valid) &&
       deliveries.every(({ valid }) => valid),
     operations: operations.length,
     workloads,
@@ -127,6 +133,7 @@ export function checkHistory(
     leases,
     transactions,
     timers: { ...timers, timers: timers.messages, lateMs },
+    jobs,
     models,
   };
 }

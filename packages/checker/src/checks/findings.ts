@@ -68,6 +68,10 @@ export function findingsOf(verdict: HistoryVerdict): Finding[] {
     const summary = `${timers.messages} delayed messages, late by ${late(0.5)} ms (median) to ${late(1)} ms`;
     add(orLeases('delay'), 'delivery times', summary, timers);
   }
+  for (const result of verdict.jobs) {
+    const cases = [...result.cases].map(([name, count]) => `${name}: ${count}`);
+    add('jobs', result.object, cases.join('; ') || 'no case occurred', result);
+  }
   for (const { model, result } of verdict.models) findings.push(modelFinding(model, result));
   return findings;
 }

@@ -3,7 +3,16 @@ import { deadLetterTopicOf, isFilledByBrokers, topicOf } from './queue-name.ts';
 import type { HistoryRecord } from './record.ts';
 
 /** What clients do in a history, as groups of operations that are judged together. */
-export const WORKLOADS = ['log', 'push', 'ordered', 'transactions', 'delay', 'leases', 'registers'] as const;
+export const WORKLOADS = [
+  'log',
+  'push',
+  'ordered',
+  'transactions',
+  'delay',
+  'leases',
+  'registers',
+  'jobs',
+] as const;
 
 export type Workload = (typeof WORKLOADS)[number];
 
@@ -20,6 +29,7 @@ const BY_FUNCTION: ReadonlyMap<string, Workload> = new Map([
   ['transaction', 'transactions'],
   ['send-delayed', 'delay'],
   ['settle', 'leases'],
+  ['send-job', 'jobs'],
   ['commit-offset', 'registers'],
   ['query-offset', 'registers'],
   ['put-topic', 'registers'],

@@ -29,6 +29,32 @@ export const LOG_ANOMALY_TYPES = [
   'final-log-missing',
 ] as const;
 
+/** Anomalies of jobs: checkJobs. */
+export const JOB_ANOMALY_TYPES = [
+  'job-lost',
+  'job-unfinished',
+  'key-stored-twice',
+  'key-wrong-place',
+  'key-kept',
+  'output-lost',
+  'output-twice',
+  'output-unearned',
+  'output-level',
+  'output-overtaken',
+  'schedule-twice',
+  'schedule-unplanned',
+  'schedule-early',
+  'schedule-late',
+  'schedule-missed',
+  'schedule-surplus',
+  'limit-concurrency',
+  'limit-rate',
+  'limit-stalled',
+  'priority-passed',
+] as const;
+
+export type JobAnomalyType = (typeof JOB_ANOMALY_TYPES)[number];
+
 const OTHER_ANOMALY_TYPES = [
   // Needs the faults of the history: pendingAtPacketLoss.
   'duplicate-unread-response',
@@ -58,9 +84,16 @@ const OTHER_ANOMALY_TYPES = [
   'not-linearizable',
 ] as const;
 
-export type AnomalyType = (typeof LOG_ANOMALY_TYPES)[number] | (typeof OTHER_ANOMALY_TYPES)[number];
+export type AnomalyType =
+  | (typeof LOG_ANOMALY_TYPES)[number]
+  | (typeof OTHER_ANOMALY_TYPES)[number]
+  | JobAnomalyType;
 
-export const ANOMALY_TYPES: readonly AnomalyType[] = [...LOG_ANOMALY_TYPES, ...OTHER_ANOMALY_TYPES];
+export const ANOMALY_TYPES: readonly AnomalyType[] = [
+  ...LOG_ANOMALY_TYPES,
+  ...OTHER_ANOMALY_TYPES,
+  ...JOB_ANOMALY_TYPES,
+];
 
 export interface Anomaly {
   readonly type: AnomalyType;

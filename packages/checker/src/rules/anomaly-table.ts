@@ -119,6 +119,32 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
     null,
     LOSS,
   ),
+  'job-lost': rule('an acknowledged job is not stored', null, LOSS),
+  'job-unfinished': rule('a job is no dead letter, and no handler has succeeded with it', null, LOSS),
+  'key-stored-twice': rule('a deduplication key was stored again within its window'),
+  'key-wrong-place': rule(
+    'the result of a send does not name the message with its key, or errs about being a duplicate',
+    null,
+    LOSS,
+  ),
+  'key-kept': rule('a send was dropped as a duplicate after the window', null, LOSS),
+  'output-lost': rule('an input that is no dead letter lacks an output'),
+  'output-twice': rule('an input has several outputs in one topic'),
+  'output-unearned': rule(
+    'an output belongs to a dead letter, or precedes the success of its handler or the end of its delay',
+  ),
+  'output-level': rule('an output is not at the level of its priority'),
+  'output-overtaken': rule('the outputs of a sharding key are not in the order of their inputs'),
+  'schedule-twice': rule('a planned time is stored twice'),
+  'schedule-unplanned': rule('a schedule sent for a time that it did not plan, or while it was paused'),
+  'schedule-early': rule('a message of a schedule was stored before its planned time'),
+  'schedule-late': rule('a message of a schedule was late without an outage'),
+  'schedule-missed': rule('planned times were skipped without an outage beyond the catch-up time'),
+  'schedule-surplus': rule('after an outage, a schedule sent more than `afterOutage` allows'),
+  'limit-concurrency': rule('a consumer group held more leases than its limit', null, LOSS),
+  'limit-rate': rule('a consumer group got more deliveries in a period than its limit', null, LOSS),
+  'limit-stalled': rule('messages waited, and a consumer group with limits got none', null, LOSS),
+  'priority-passed': rule('a message was leased while one of a higher priority was available', null, LOSS),
 };
 
 /** Why an anomaly is allowed under these conditions; empty if it is not. */

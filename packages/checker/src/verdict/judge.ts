@@ -101,7 +101,7 @@ function caseOf(name: string, verdict: Verdict, detail: string): Case {
 const UNDECIDED: AnomalyType = 'final-log-missing';
 
 /** Workloads that end with a mark `caught-up`. */
-const CONSUMING: readonly Workload[] = ['push', 'ordered', 'transactions', 'delay', 'leases'];
+const CONSUMING: readonly Workload[] = ['push', 'ordered', 'transactions', 'delay', 'leases', 'jobs'];
 
 function workloadCases(
   { operations, marks }: History,
@@ -162,10 +162,12 @@ const DIFFERENCES: ReadonlySet<AnomalyType> = new Set([
   'gap',
 ]);
 
-/** The workload `registers` stores no messages that replicas could be compared by. */
+/** The workloads `registers` and `jobs` have no final logs that replicas could be compared by. */
 function hasQueues(findings: readonly Finding[], run: RunDescription | null): boolean {
   const workloads = [...(run?.workloads ?? []), ...findings.map(({ workload }) => workload)];
-  return workloads.length === 0 || workloads.some((workload) => workload !== 'registers');
+  return (
+    workloads.length === 0 || workloads.some((workload) => workload !== 'registers' && workload !== 'jobs')
+  );
 }
 
 function replicaCase(

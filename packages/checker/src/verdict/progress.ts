@@ -19,6 +19,7 @@ export interface FaultTime {
 const OTHER_WRITES: ReadonlyMap<string, string> = new Map([
   ['transaction', 'transactions'],
   ['send-delayed', 'delayed messages'],
+  ['send-job', 'jobs'],
   ['commit-offset', 'registers'],
   ['put-topic', 'registers'],
   ['put-group', 'registers'],
