@@ -1,6 +1,7 @@
 import { ledgermq } from '#generated/raft.js';
 import protobuf from 'protobufjs/minimal.js';
 import { RaftError } from '../errors.ts';
+import { encodeAppendEnvelope, EnvelopeDecoder, type Envelope } from './append-envelope.ts';
 import { NOTE_BYTES_MAX, type Message } from './message.ts';
 import { messageFromProto, messageToProto, payloadOf } from './message-proto.ts';
 
@@ -69,8 +70,13 @@ export function encodePeerFrame(
   limits: PeerCodecLimits = peerCodecLimits,
 ): Buffer[] {
   const address = { group, from, to };
-  const envelopeMax = limits.envelopeBytesMax - Buffer.byteLength(group + from + to) - ENVELOPE_BYTES_MAX;
   const payloadMax = limits.frameBytesMax - PREFIX_BYTES - limits.envelopeBytesMax;
+  if (messages.length === 1 && limits === peerCodecLimits) {
+    const { bytes, buffers } = payloadOf(messages[0]!);
+    const head = bytes > payloadMax ? null : encodeAppendEnvelope(address, messages[0]!, bytes, PREFIX_BYTES);
+    if (head !== null) return [withPrefix(head, bytes), ...buffers];
+  }
+  const envelopeMax = limits.envelopeBytesMax - Buffer.byteLength(group + from + to) - ENVELOPE_BYTES_MAX;
   const buffers: Buffer[] = [];
   let start = 0;
   let headerBytes = 0;
@@ -119,7 +125,10 @@ function headOf(envelope: Parameters<typeof PeerEnvelope.encode>[0], payloadByte
   // Reserves space for the prefix, so that the envelope is written directly at its position.
   const writer = protobuf.Writer.create().fixed32(0).fixed32(0);
   const bytes = PeerEnvelope.encode(envelope, writer).finish();
-  const head = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return withPrefix(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), payloadBytes);
+}
+
+function withPrefix(head: Buffer, payloadBytes: number): Buffer {
   head.writeUInt32BE(head.length + payloadBytes, 0);
   head.writeUInt32BE(head.length - PREFIX_BYTES, 4);
   return head;
@@ -137,6 +146,14 @@ function headerBytesMax(message: Message): number {
   return bytes;
 }
 
+const NO_BYTES = Buffer.alloc(0);
+
+/** Like `subarray`, without a new object for nothing and for everything. */
+function partOf(bytes: Buffer, start: number, end: number): Buffer {
+  if (start === end) return NO_BYTES;
+  return end - start === bytes.length ? bytes : bytes.subarray(start, end);
+}
+
 /**
  * Splits the byte stream of one peer connection into frames and decodes them.
  *
@@ -146,6 +163,7 @@ function headerBytesMax(message: Message): number {
  */
 export class PeerFrameDecoder {
   readonly #limits: PeerCodecLimits;
+  readonly #envelopes = new EnvelopeDecoder();
   /** Collects the prefix of a frame first, then the whole frame. */
   #partial: Buffer = Buffer.alloc(PREFIX_BYTES);
   #filled = 0;
@@ -197,7 +215,7 @@ export class PeerFrameDecoder {
       if (this.#filled === 0 && chunk.length - at >= PREFIX_BYTES) {
         const total = this.#checkPrefix(chunk, at);
         if (chunk.length - at >= total) {
-          frames.push(this.#rawFrame(chunk.subarray(at, at + total)));
+          frames.push(this.#rawFrame(partOf(chunk, at, at + total)));
           at += total;
           continue;
         }
@@ -246,7 +264,7 @@ export class PeerFrameDecoder {
 
   #rawFrame(bytes: Buffer): RawPeerFrame {
     const entriesAt = PREFIX_BYTES + bytes.readUInt32BE(4);
-    const envelope = PeerEnvelope.decode(bytes.subarray(PREFIX_BYTES, entriesAt));
+    const envelope = this.#envelopes.decode(bytes, PREFIX_BYTES, entriesAt);
     const messageCount = envelope.messages.length;
     if (messageCount > this.#limits.messagesMax) {
       throw new RaftError('PEER_FRAME_TOO_LARGE', `${messageCount} messages in a frame`);
@@ -263,7 +281,7 @@ export class PeerFrameDecoder {
     return note.length > 0 ? { ...frame, note } : frame;
   }
 
-  #messagesOf(envelope: ledgermq.raft.PeerEnvelope, frame: Buffer, entriesAt: number): Message[] {
+  #messagesOf(envelope: Envelope, frame: Buffer, entriesAt: number): Message[] {
     const { from, to } = envelope;
     let at = entriesAt;
     const messages = envelope.messages.map((proto) => {
@@ -276,7 +294,7 @@ export class PeerFrameDecoder {
       const message = messageFromProto(
         proto,
         { from, to },
-        { entries: frame.subarray(at, dataAt), data: frame.subarray(dataAt, at + bytes) },
+        { entries: partOf(frame, at, dataAt), data: partOf(frame, dataAt, at + bytes) },
         this.#limits,
       );
       at += bytes;
