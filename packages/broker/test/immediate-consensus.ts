@@ -56,7 +56,7 @@ export class ImmediateConsensus {
         this.#frame = frame;
         return { type: 'appended', index: 0, term: ports.term() };
       },
-      startWork: () => undefined,
+      startWork: (propose) => propose(),
       report: (error) => this.#errors.push(error),
     });
   }

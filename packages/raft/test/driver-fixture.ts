@@ -159,6 +159,7 @@ export interface DriverFixtureOptions {
   /** The durable entries that the log starts with. */
   readonly entries?: readonly Entry[];
   readonly appliedIndex?: number;
+  readonly appliesInBatches?: boolean;
 }
 
 /** One driver whose environment is controlled by the test. */
@@ -196,6 +197,7 @@ export class DriverFixture {
       log: this.log,
       hardState: this.hardState,
       appliedIndex: options.appliedIndex ?? 0,
+      appliesInBatches: options.appliesInBatches ?? false,
       snapshots: this.snapshots,
       machine: this.machine,
       transport: {

@@ -48,4 +48,9 @@ export interface CommandProposer {
 export interface GroupProposer extends MessageProposer, CommandProposer {
   /** Size of the proposals that were accepted and have no outcome yet. */
   readonly pendingBytes: number;
+  /**
+   * `listener` is called when an entry is about to be proposed, and may add commands to it. So periodic commands need no
+   * entry and no sync of their own while there are others. It is not called for every entry.
+   */
+  beforeEntry?(listener: () => void): void;
 }

@@ -120,7 +120,7 @@ export class GroupReplica implements HostedReplica {
         completeCommand(proposal, records, { machine, clock, time: this.#time }),
       time: () => (supports(machine, 'exactRestore') ? clock.now() : null),
       propose: (kind, frame) => this.#driver.propose(kind, frame),
-      startWork: () => this.#driver.flush(),
+      startWork: (propose) => this.#driver.flush(propose),
       report: (error) => this.faults.report('callback', 'a callback threw an exception', error),
     });
     this.#proposer = proposer;
@@ -284,7 +284,7 @@ export class GroupReplica implements HostedReplica {
     this.#driver.start();
     // Reports the connections that are already open. The driver can only detect the loss of a leader whose connection
     // it knows.
-    this.#peers.attach(this.#driver, this.#reports);
+    this.#peers.attachDriver(this.#driver, this.#reports);
     this.#diskGuard.start();
     this.#keyIndexer.start();
     this.#retention.log.start();
@@ -454,6 +454,7 @@ export class GroupReplica implements HostedReplica {
       voteFloor: withKnownPast(log.voteFloor, this.#options.past),
       // From then on the log, not the settings, determines the voters.
       logsConfiguration: this.#machine.membership === null,
+      appliesInBatches: true,
       appliedIndex: state.derived.appliedIndex,
       machine: this.#applier,
       transport: this.#peers.transport,

@@ -6,6 +6,7 @@ import { RaftError, invariant } from '../errors.ts';
 import type { Logger, Random } from '@ledgermq/platform';
 import type { Message } from '../wire/message.ts';
 import type { EntryFetch, Ready } from './ready.ts';
+import { ApplyBatching } from './apply-batching.ts';
 import { Outbox } from './outbox.ts';
 import type { PromotionRefusal, RecoveryRefusal } from './promotion.ts';
 import type { MembershipTarget, ProposeResult, ReadIndexResult, TransferResult } from '../ports/proposal.ts';
@@ -41,6 +42,8 @@ export interface RaftNodeOptions {
    * Whether the log contains no configuration, and this member must append the given one when it leads. Default: false.
    */
   readonly logsConfiguration?: boolean;
+  /** Whether a follower may apply small entries up to a tick later, together. Default: false. */
+  readonly appliesInBatches?: boolean;
 }
 
 /**
@@ -55,6 +58,7 @@ export class RaftNode implements LeaderView {
   readonly #log: RaftLog;
   readonly #outbox: Outbox;
   readonly #config: RaftConfig;
+  readonly #batching: ApplyBatching | null;
   #announced: RoleChange;
 
   /** Throws `CONFIG_INVALID` for invalid ids and `STATE_INVALID` for inconsistent storage. */
@@ -77,6 +81,7 @@ export class RaftNode implements LeaderView {
         `the log ends in term ${this.#log.lastTerm}, which is above the limit`,
       );
     }
+    this.#batching = options.appliesInBatches === true ? new ApplyBatching(this.#log) : null;
     this.#outbox = new Outbox(options.config.outboxMessagesMax);
     this.#raft = new Raft({
       id: options.id,
@@ -185,6 +190,7 @@ export class RaftNode implements LeaderView {
 
   /** Must be called every `tickMs`. */
   tick(): void {
+    this.#batching?.tick();
     this.#raft.tick();
   }
 
@@ -193,6 +199,7 @@ export class RaftNode implements LeaderView {
    * senders.
    */
   step(message: Message): void {
+    this.#batching?.received(message);
     this.#raft.step(message);
   }
 
@@ -331,7 +338,7 @@ export class RaftNode implements LeaderView {
     return (
       !this.#outbox.empty ||
       this.#log.hasUnhanded() ||
-      this.#log.hasCommitted() ||
+      this.#appliesNow ||
       this.#raft.hardStateChanged ||
       (this.#raft.leading?.sendsDue() ?? false) ||
       this.#raft.configurationChanged ||
@@ -343,7 +350,7 @@ export class RaftNode implements LeaderView {
   /** Returns the next batch of work; {@link Ready} describes how to process it. */
   ready(): Ready {
     // Must come first: applying a membership change affects who receives messages and who leads.
-    const committed = this.#log.takeCommitted(this.#config.committedBytesMax);
+    const committed = this.#appliesNow ? this.#log.takeCommitted(this.#config.committedBytesMax) : [];
     if (committed.length > 0) this.#raft.applied(committed);
     this.#raft.leading?.prepareReady();
     const roleChange = this.#roleChanged ? this.#raft.roleState : null;
@@ -387,6 +394,11 @@ export class RaftNode implements LeaderView {
   /** Throws `INVARIANT_VIOLATED` if the state is inconsistent. Iterates over all entries in memory. */
   checkInvariants(): void {
     this.#raft.checkInvariants();
+  }
+
+  get #appliesNow(): boolean {
+    if (!this.#log.hasCommitted()) return false;
+    return this.role !== 'follower' || this.leader === null || this.#batching?.waits !== true;
   }
 
   get #roleChanged(): boolean {

@@ -122,6 +122,12 @@ export class RaftLog {
     return this.#last.address - this.#commitAddress;
   }
 
+  /** Bytes of the committed entries that are not applied; Infinity if the first of them is no longer in memory. */
+  get unappliedBytes(): number {
+    if (this.#applied === this.#commit) return 0;
+    return this.#commitAddress - (this.#recent.at(this.#applied + 1)?.address ?? -Infinity);
+  }
+
   get unpersistedBytes(): number {
     return this.#last.address - this.#durableAddress;
   }

@@ -36,6 +36,8 @@ export class DriverCycle {
   /** Something has happened since the last cycle began. */
   #due = false;
   #running = false;
+  /** `flush` is about to run a cycle. */
+  #flushing = false;
   #turns = 0;
   #readies = 0;
 
@@ -56,7 +58,7 @@ export class DriverCycle {
   schedule(): void {
     const { clock, life } = this.#parts;
     this.#due = true;
-    if (this.#scheduled || !life.running) return;
+    if (this.#scheduled || this.#flushing || !life.running) return;
     this.#scheduled = true;
     clock.immediate(this.#endIteration);
   }
@@ -75,9 +77,25 @@ export class DriverCycle {
     this.schedule();
   }
 
-  /** Runs a cycle immediately. No effect within a cycle. */
-  flush(): void {
-    if (!this.#running) this.turn(0);
+  /** Runs a cycle immediately, unless one is running or scheduled. So work that has yielded gets only one in each iteration. */
+  runSoon(): void {
+    if (this.#running || this.#scheduled || this.#flushing) this.schedule();
+    else this.turn(0);
+  }
+
+  /** Calls `before`, and then runs a cycle immediately, unless one is running. */
+  flush(before?: () => void): void {
+    if (this.#running || this.#flushing) {
+      before?.();
+      return;
+    }
+    this.#flushing = true;
+    try {
+      before?.();
+    } finally {
+      this.#flushing = false;
+      this.turn(0);
+    }
   }
 
   /** Processes messages before ticks: a received message may prevent an unnecessary election. */

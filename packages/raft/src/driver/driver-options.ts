@@ -25,6 +25,8 @@ export interface RaftDriverOptions {
   readonly voteFloor?: VoteFloor;
   /** See RaftNodeOptions. */
   readonly logsConfiguration?: boolean;
+  /** See RaftNodeOptions. */
+  readonly appliesInBatches?: boolean;
   readonly machine: StateMachine;
   readonly transport: Transport;
   readonly clock: Clock;

@@ -74,6 +74,7 @@ export class RaftDriver implements RaftView {
       logger,
       voteFloor: options.voteFloor ?? NO_VOTE_FLOOR,
       logsConfiguration: options.logsConfiguration ?? false,
+      appliesInBatches: options.appliesInBatches ?? false,
     });
     this.#reads = new ReadWaiters(config.pendingReadsMax);
     this.#watch = new SyncWatch(config, clock);
@@ -84,6 +85,7 @@ export class RaftDriver implements RaftView {
       reads: this.#reads,
       watch: this.#watch,
       schedule: () => this.#cycle.schedule(),
+      onSynced: () => this.#cycle.runSoon(),
       onRole: () => this.#onRole(),
       onConfiguration: (state) => this.#onConfiguration(state),
       onSnapshotsDue: (peers) => this.#exchange.due(peers),
@@ -246,9 +248,11 @@ export class RaftDriver implements RaftView {
   /**
    * Processes proposals immediately, so that followers and disk work in parallel with the rest of the iteration. No effect
    * within a cycle.
+   *
+   * @param propose is called first. Its proposals do not schedule another cycle, which could cost an iteration of its own.
    */
-  flush(): void {
-    this.#cycle.flush();
+  flush(propose?: () => void): void {
+    this.#cycle.flush(propose);
   }
 
   /** Changes the members (see RaftNode.proposeConfiguration). */
@@ -351,14 +355,19 @@ export class RaftDriver implements RaftView {
    * ignored.
    */
   receive(from: string, messages: readonly Message[]): void {
-    if (!this.#life.running) return;
-    if (from === this.#options.id) return;
-    this.#ticker.catchUp();
-    this.#inbound.add(from, messages, {
-      diskFull: this.#executor.writer.diskFull,
-      mayLead: this.#mayLead,
-    });
-    this.#cycle.schedule();
+    if (this.#enqueue(from, messages)) this.#cycle.schedule();
+  }
+
+  /**
+   * Like `receive`, but within this call unless a cycle is due anyway. A leader's responses to its clients then leave in the same
+   * iteration. While a follower syncs, further entries still wait for each other, and share a write.
+   */
+  receiveNow(from: string, messages: readonly Message[]): void {
+    if (!this.#enqueue(from, messages)) return;
+    const node = this.#node;
+    if (node.role === 'leader' || this.#executor.writer.durableIndex === node.lastIndex)
+      this.#cycle.runSoon();
+    else this.#cycle.schedule();
   }
 
   peerOpened(peer: string): void {
@@ -413,6 +422,16 @@ export class RaftDriver implements RaftView {
       snapshotsInstalled: this.#executor.snapshotsInstalled,
       repairAnswers: this.#inbound.repairAnswers,
     };
+  }
+
+  #enqueue(from: string, messages: readonly Message[]): boolean {
+    if (!this.#life.running || from === this.#options.id) return false;
+    this.#ticker.catchUp();
+    this.#inbound.add(from, messages, {
+      diskFull: this.#executor.writer.diskFull,
+      mayLead: this.#mayLead,
+    });
+    return true;
   }
 
   get #mayLead(): boolean {

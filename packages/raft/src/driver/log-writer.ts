@@ -15,6 +15,8 @@ export interface LogWriterListener {
   onDurable(index: LogIndex, term: number): void;
   /** The entries and votes that these messages acknowledge are durable: send them. */
   deliver(messages: readonly Message[]): void;
+  /** Follows `onDurable` and the delivery of the messages that waited for that sync. */
+  onSynced(): void;
   /** The disk failed. Nothing more is written. */
   onFailure(error: unknown): void;
 }
@@ -59,6 +61,7 @@ export class LogWriter {
         if (!parts.config.asyncFlush && !this.#halted) this.#groupCommit.start();
         parts.listener.onDurable(index, term);
         parts.listener.deliver(waiting);
+        parts.listener.onSynced();
       },
       onFailure: (error) => parts.listener.onFailure(error),
     });

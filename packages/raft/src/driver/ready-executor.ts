@@ -18,6 +18,8 @@ export interface ReadyExecutorParts {
   readonly watch: SyncWatch;
   /** The core has new output; schedule a cycle. */
   schedule(): void;
+  /** A sync has ended, and the messages that waited for it were sent. The core may have new output. */
+  onSynced(): void;
   /** Role, term or known leader changed, and the new state is saved. */
   onRole(): void;
   onConfiguration(state: NonNullable<Ready['configuration']>): void;
@@ -64,6 +66,7 @@ export class ReadyExecutor {
       listener: {
         onWritten: (index, term) => this.#persisted(index, term),
         onDurable: (index, term) => this.#onDurable(index, term),
+        onSynced: () => parts.onSynced(),
         deliver: (messages) => this.deliver(messages),
         onFailure: (error) => parts.life.fail(error, 'STORAGE_FAILED'),
       },
@@ -206,7 +209,5 @@ export class ReadyExecutor {
     if (!options.config.asyncFlush) this.#persisted(index, term);
     // The log is being emptied, so there is nothing to mark.
     if (!this.#installing) this.#mark();
-    // Messages created by `persisted` are sent at the end of this iteration, together with other output.
-    this.#parts.schedule();
   }
 }

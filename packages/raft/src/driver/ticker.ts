@@ -62,7 +62,7 @@ export class Ticker {
   start(): void {
     if (this.#running) return;
     this.#running = true;
-    this.#countedAt = this.#options.clock.monotonic();
+    this.#countedAt = this.#nextMultiple(this.#options.clock.monotonic());
     this.#arm();
   }
 
@@ -81,6 +81,12 @@ export class Ticker {
     if (this.#timer === null || this.#resting === this.#mayRest()) return;
     this.#disarm();
     this.#arm();
+  }
+
+  /** Ticks are at multiples of their length, so that those of all groups in a process share a wake-up. */
+  #nextMultiple(time: number): number {
+    const { tickMs } = this.#options.config;
+    return Math.ceil(time / tickMs) * tickMs;
   }
 
   #mayRest(): boolean {
@@ -108,8 +114,8 @@ export class Ticker {
     const now = clock.monotonic();
     const lateMs = now - this.#dueAt;
     if (lateMs > (config.electionTimeoutTicks * config.tickMs) / 2) {
-      this.#countedAt = now;
-      this.#awakeUntil = now + config.heartbeatTicks * config.tickMs;
+      this.#countedAt = this.#nextMultiple(now);
+      this.#awakeUntil = this.#countedAt + config.heartbeatTicks * config.tickMs;
       this.#stalls++;
       this.#longestStallMs = Math.max(this.#longestStallMs, lateMs);
       logger.warn('event loop stalled', { lateMs: Math.round(lateMs) });

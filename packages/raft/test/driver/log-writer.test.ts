@@ -39,6 +39,7 @@ class Fixture {
           for (const message of messages)
             if (message.type === 'heartbeat-response') this.delivered.push(message.round);
         },
+        onSynced: () => undefined,
         onFailure: (error) => this.failures.push(error),
       },
     });

@@ -70,8 +70,6 @@ export class OutgoingPeer {
   #delayMs: number;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
-  /** When the queue is written: after the current callback, or at the end of the event-loop iteration. */
-  #flushAt: 'callback' | 'iteration' | null = null;
   #stopped = false;
   dropped = 0;
 
@@ -159,16 +157,14 @@ export class OutgoingPeer {
 
   /** @param mayWait for the end of the iteration, so that the heartbeats of all groups share a write */
   #enqueue(buffers: readonly Buffer[], bytes: number, mayWait: boolean): void {
+    const isScheduled = this.#queue.length > 0;
     for (const buffer of buffers) this.#queue.push(buffer);
     this.#queuedBytes += bytes;
-    if (this.#flushAt === 'callback' || (mayWait && this.#flushAt !== null)) return;
-    this.#flushAt = mayWait ? 'iteration' : 'callback';
-    if (mayWait) this.#ports.clock.immediate(() => this.#flush());
-    else queueMicrotask(() => this.#flush());
+    if (!mayWait) this.#flush();
+    else if (!isScheduled) this.#ports.clock.immediate(() => this.#flush());
   }
 
   #flush(): void {
-    this.#flushAt = null;
     const queue = this.#queue;
     if (queue.length === 0) return;
     const bytes = this.#queuedBytes;

@@ -1,4 +1,4 @@
-import type { Message, MessageType, Transport } from '@ledgermq/raft';
+import type { Message, MessageType, RaftDriver, Transport } from '@ledgermq/raft';
 import { GroupHorizon } from '../group-horizon.ts';
 import { decodeReport, encodeReport, type MemberReport } from './member-report.ts';
 import type { PeerEvents } from './peer-transport.ts';
@@ -63,11 +63,20 @@ export class PeerLink {
     for (const peer of this.#open) target.peerOpened(peer);
   }
 
+  attachDriver(driver: RaftDriver, reporting: Reporting): void {
+    const events: PeerEvents = {
+      receive: (from, messages) => driver.receiveNow(from, messages),
+      peerOpened: (peer) => driver.peerOpened(peer),
+      peerClosed: (peer) => driver.peerClosed(peer),
+    };
+    this.attach(events, reporting);
+  }
+
   #withReport(messages: readonly Message[]): readonly Message[] {
     const reporting = this.#reporting;
     if (reporting === null || !messages.some(({ type }) => REPORTING.has(type))) return messages;
     const note = encodeReport(reporting.own());
-    return messages.map((message) => (REPORTING.has(message.type) ? { ...message, note } : message));
+    return messages.map((message) => (REPORTING.has(message.type) ? { note, ...message } : message));
   }
 
   #hear(from: string, messages: readonly Message[]): void {

@@ -53,8 +53,8 @@ export interface ProposerPorts {
   readonly time: () => number | null;
   /** Proposes a complete frame to Raft. */
   readonly propose: (kind: EntryKind, frame: Buffer) => ProposeResult;
-  /** Makes Raft process the proposals now instead of at the end of the event-loop iteration. */
-  readonly startWork: () => void;
+  /** Calls `propose`, and makes Raft process the proposals now instead of at the end of the event-loop iteration. */
+  readonly startWork: (propose: () => void) => void;
   /** Reports an exception of a callback. */
   readonly report: (error: unknown) => void;
 }
@@ -111,6 +111,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   #stopped = false;
   #gatheredBytes = 0;
   #acceptedCount = 0;
+  readonly #entryListeners: (() => void)[] = [];
 
   constructor(config: ProposerConfig, ports: ProposerPorts) {
     super();
@@ -239,6 +240,10 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     batch.makeAtomic();
     batch.waiters.addRecords(records.length, settleRecords);
     this.#accepted();
+  }
+
+  beforeEntry(listener: () => void): void {
+    this.#entryListeners.push(listener);
   }
 
   /** An entry with these commands, which the caller appends itself; null if there are none. */
@@ -406,6 +411,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
       ? 'nothing'
       : this.#pacing.waitsFor(batch.waiters.count, this.pending.count, this.#isSynced, now);
     if (wait === 'nothing') {
+      if (!batch.atomic) this.#announceEntry();
       this.#flushAndStart();
     } else if (wait !== this.#wait) {
       this.#endWait();
@@ -414,10 +420,19 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     }
   };
 
+  #announceEntry(): void {
+    // What the listeners add is proposed in this iteration.
+    this.#scheduled = true;
+    try {
+      for (const listener of this.#entryListeners) listener();
+    } finally {
+      this.#scheduled = false;
+    }
+  }
+
   readonly #flushAndStart = (): void => {
     this.#endWait();
-    this.flush();
-    this.#ports.startWork();
+    this.#ports.startWork(() => this.flush());
   };
 
   #endWait(): void {

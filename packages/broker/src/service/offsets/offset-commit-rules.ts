@@ -91,6 +91,7 @@ export class OffsetCommitRules {
     this.#replaced = new ReplacedTopics(replica.topics);
     this.#stalls = new OffsetStalls(clock, QUEUES_MAX);
     this.#paced = new PacedCommits(clock, COMMITS_PER_COMMAND, (due) => this.#proposeHeld(due));
+    replica.proposer.beforeEntry?.(() => this.#paced.joinEntry());
   }
 
   /** Differs for a topic that was deleted and created again; undefined if the topic is not stored. */
@@ -166,11 +167,14 @@ export class OffsetCommitRules {
   }
 
   judge(commit: ConsumerOffset, caller: Caller): CommitVerdict {
+    const { group, topic, queueId } = commit;
+    return this.#judge(commit, this.#keyOf(commit), this.#replica.offsets.get(group, topic, queueId), caller);
+  }
+
+  #judge(commit: ConsumerOffset, queue: string, stored: number | undefined, caller: Caller): CommitVerdict {
     const { group, topic, queueId, offset } = commit;
-    const queue = this.#keyOf(commit);
     const maxOffset = this.#endOf(topic, queueId);
     if (offset > maxOffset) return { type: 'beyond-end', maxOffset };
-    const stored = this.#replica.offsets.get(group, topic, queueId);
     if (stored === offset) {
       this.#paced.drop(queue);
       return { type: 'unchanged' };
@@ -250,10 +254,9 @@ export class OffsetCommitRules {
    */
   begin(position: PullPosition, caller: Caller, done: (failure: NotDone | null) => void): void {
     const { group, topic, queueId, offset, commitOffset } = position;
-    const known = this.#replica.offsets.get(group, topic, queueId) !== undefined;
     if (
-      known ||
       commitOffset !== null ||
+      this.#replica.offsets.get(group, topic, queueId) !== undefined ||
       this.topicNumber(topic) === undefined ||
       !this.#keepsOffsets(group)
     ) {
@@ -332,8 +335,8 @@ export class OffsetCommitRules {
     const isTool = caller !== null && !this.isConsumer(commit.group, caller);
     // Only push consumers cannot seek, and only for them does `begin` store the start before the first message is delivered.
     const mayLeap = isTool || !this.#keepsOffsets(commit.group);
-    const described = { ...commit, mayFollowConsumption: true, ...(isTool && { by: authorOf(caller) }) };
-    return mayLeap ? described : commit;
+    if (!mayLeap) return commit;
+    return { ...commit, mayFollowConsumption: true, ...(isTool && { by: authorOf(caller) }) };
   }
 
   /** Moves offsets beyond the end of a queue to its end. A new master does this first. */
@@ -443,7 +446,7 @@ export class OffsetCommitRules {
 
   /** The outcome is ignored, because the next pull or commit of this queue repeats the offset. */
   #store(commit: ConsumerOffset, queue: string, stored: number | undefined, caller: Caller): void {
-    const verdict = this.judge(commit, caller);
+    const verdict = this.#judge(commit, queue, stored, caller);
     if (verdict.type !== 'store') return;
     const advances = stored !== undefined && !verdict.force;
     if (advances && this.#paced.hold(queue, this.#described(commit, null))) return;

@@ -289,9 +289,11 @@ test('a peer that reconnects is not reported as lost', async (t) => {
 
 test('messages that a peer does not read are dropped above a limit', async (t) => {
   const server = new RawServer(t, (socket) => socket.pause());
-  const node = new Node('n1', [at('n2', await server.listen())], { sendBytesMax: 100_000 });
-  const transport = node.join('a');
   const chain = new EntryChain();
+  const beyondSocketBuffers = chain.body(Buffer.alloc(30_000_000));
+  const sendBytesMax = beyondSocketBuffers.frame.length + 100_000;
+  const node = new Node('n1', [at('n2', await server.listen())], { sendBytesMax });
+  const transport = node.join('a');
   const entry = chain.body(Buffer.alloc(10_000));
   const message: Message = {
     type: 'append-request',
@@ -307,6 +309,7 @@ test('messages that a peer does not read are dropped above a limit', async (t) =
   t.is(node.transport.dropped, 1, 'nothing waits for a connection');
   await node.start(t);
   await node.events.until('a opened n2');
+  transport.send('n2', [{ ...message, entries: [beyondSocketBuffers] }]);
   for (let i = 0; i < 30; i += 1) transport.send('n2', [message]);
   t.is(node.transport.dropped, 1 + 21);
 });

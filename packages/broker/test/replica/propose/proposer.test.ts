@@ -37,7 +37,8 @@ class Fixture {
         complete: (proposal) => proposal as Command,
         time: () => null,
         propose: (_kind, frame) => this.#propose(frame),
-        startWork: () => {
+        startWork: (propose) => {
+          propose();
           this.startedAfter.push(this.log.entries.length);
         },
         report: (error) => this.reported.push(error),

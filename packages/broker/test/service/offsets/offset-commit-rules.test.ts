@@ -329,3 +329,13 @@ test('a start that cannot be stored is stored later, not that of a later pull', 
   fixture.group.outcome = null;
   t.is(after(fixture, 11, { queueOffset: '15' }, connection), 12);
 });
+
+test('held commits go with the entry of a send near the end of their interval', (t) => {
+  const { fixture } = hurried();
+  const storedWithSend = (ms: number) => {
+    fixture.clock.advance(ms);
+    fixture.send({ properties: '' });
+    return fixture.group.offsetTable.get('g|T|0');
+  };
+  t.deepEqual([storedWithSend(0.5 * COMMIT_PACE_MS), storedWithSend(0.3 * COMMIT_PACE_MS)], [11, 13]);
+});

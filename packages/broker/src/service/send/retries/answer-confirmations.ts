@@ -6,6 +6,8 @@ import type { ServiceContext } from '../../common/service-context.ts';
 
 /** Time for a response to reach its client before it is recorded in the log. */
 const CONFIRM_MS = 100;
+/** While sends go on, a confirmation waits this much longer for one of their entries. That of the last send does not. */
+const SHARING_MS = 30;
 
 /**
  * Records in the log up to which address sends were answered, so that after the loss of this master the next one treats
@@ -17,10 +19,13 @@ export class AnswerConfirmations implements Duty {
   readonly #attempts: SendAttempts;
   /** The run, while it waits for an answer. */
   #idle: DutyRun | null = null;
+  /** The confirmation that waits for another entry. */
+  #held: Command | null = null;
 
   constructor(context: ServiceContext, attempts: SendAttempts) {
     this.#context = context;
     this.#attempts = attempts;
+    context.replica.proposer.beforeEntry?.(() => this.#release());
   }
 
   *work(run: DutyRun): Steps {
@@ -30,8 +35,12 @@ export class AnswerConfirmations implements Duty {
     let answeredTo = 0;
     let confirmedTo = 0;
     for (;;) {
-      if (answeredTo > confirmedTo) yield* run.sleep(CONFIRM_MS);
-      else {
+      if (answeredTo > confirmedTo) {
+        yield* run.sleep(SHARING_MS);
+        this.#release();
+        yield* run.sleep(CONFIRM_MS - SHARING_MS);
+      } else {
+        this.#release();
         this.#idle = run;
         yield earlierEndAt - clock.monotonic();
         this.#idle = null;
@@ -41,11 +50,14 @@ export class AnswerConfirmations implements Duty {
       const earlierTerms = earlierEnded && replica.earlierSendsOpen();
       if (earlierTerms || answeredTo > confirmedTo) {
         confirmedTo = answeredTo;
-        // If this command is lost, the next one includes it.
-        replica.proposer.propose({ type: 'confirmAnswers', storedBefore: answeredTo, earlierTerms });
+        this.#hold({ type: 'confirmAnswers', storedBefore: answeredTo, earlierTerms });
       }
       answeredTo = this.#attempts.answeredTo;
     }
+  }
+
+  end(): void {
+    this.#held = null;
   }
 
   /** The next master must not mistake new messages for retries of sends that this master has answered. */
@@ -59,5 +71,16 @@ export class AnswerConfirmations implements Duty {
   answered(): void {
     this.#idle?.wakeIn(CONFIRM_MS);
     this.#idle = null;
+  }
+
+  #hold(command: Command): void {
+    this.#held = command;
+  }
+
+  /** If this command is lost, the next one includes it. */
+  #release(): void {
+    const command = this.#held;
+    this.#held = null;
+    if (command !== null) this.#context.replica.proposer.propose(command);
   }
 }
