@@ -11,7 +11,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode } from '@jridgewell/sourcemap-codec';
 import { buildCommonJs, COMMONJS_PACKAGES } from './commonjs.mjs';
@@ -91,6 +91,15 @@ function thinned(text) {
   return JSON.stringify({ ...map, names: [], mappings: encode(mappings) });
 }
 
+/**
+ * V8 keeps the source in memory, with two bytes for each character if a single one needs that. esbuild escapes such characters
+ * everywhere but in comments and regular expressions; ours have escapes in their source.
+ */
+function withAsciiComments(text) {
+  const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return text.replaceAll(/^ *(\/?\*|\/\/).*/gm, (line) => line.replaceAll(/[\u0080-\uffff]/g, escaped));
+}
+
 async function bundle({ folder: source, main = 'main.js', external }) {
   const { build } = await import('esbuild');
   const folder = outputOf(source);
@@ -128,7 +137,8 @@ function write(folder, main, { outputFiles, metafile }) {
   const isMain = ({ path }) => Number(basename(path) === main);
   for (const { path, contents } of files.sort((a, b) => isMain(a) - isMain(b))) {
     const file = join(fresh, basename(path));
-    writeFileSync(file, path.endsWith('.map') ? thinned(Buffer.from(contents).toString()) : contents);
+    const rewrite = { '.map': thinned, '.js': withAsciiComments }[extname(path)];
+    writeFileSync(file, rewrite?.(Buffer.from(contents).toString()) ?? contents);
     renameSync(file, path);
   }
   rmSync(fresh, { recursive: true });

@@ -36,7 +36,7 @@ export function decodeSettingChanges(body: Buffer): Map<string, string> {
   const changes = decodePropertiesText(body);
   for (const [name, value] of changes) {
     // The value, which may be a secret, would be quoted as a part of an unknown name.
-    if (/[＝：]/.test(name)) throw invalid('a full-width separator; write name=value');
+    if (/[\uff1d\uff1a]/.test(name)) throw invalid('a full-width separator; write name=value');
     if (Math.max(name.length, value.length) <= WORD_CHARS_MAX) continue;
     throw invalid(`a name or value of more than ${WORD_CHARS_MAX} characters`);
   }

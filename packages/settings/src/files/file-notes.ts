@@ -25,7 +25,7 @@ const PITFALLS: readonly (readonly [applies: (property: FileProperty) => boolean
     'includes the comment after its value, as in RocketMQ; put it on a line of its own',
   ],
   [
-    ({ value }) => /^["'“‘].*["'”’]$/.test(value.trim()),
+    ({ value }) => /^["'\u201c\u2018].*["'\u201d\u2019]$/.test(value.trim()),
     'includes the quotes around its value, as in RocketMQ',
   ],
   [
