@@ -451,3 +451,21 @@ test('refused connections and frames are counted by broker group', async (t) => 
     t.true(page.split('\n').includes(line), line);
   }
 });
+
+test('responses of every size reach several clients intact, although they pass through shared memory', async (t) => {
+  const { nodes, port, client } = await world(t);
+  const bodyOf = (text = ''): Buffer => Buffer.alloc(Number.parseInt(text), text);
+  nodes[0].onRequest = (one) => answer(one, 0, { body: bodyOf(one.command.extFields['topic']) });
+  const handler = { onFrames: () => undefined, onClose: () => undefined };
+  const other = await connect('127.0.0.1', port, CONNECTION_DEFAULTS, handler, 10_000);
+  t.teardown(() => other.close());
+  const sizes = [10, 9_000, 36_000, 36_000, 36_000, 250_000, 100, 36_000, 2_000_000, 36_000];
+  const damaged = [client, other, client, other].flatMap((connection, round) =>
+    sizes.map(async (bytes, at) => {
+      const topic = `${bytes} bytes, ${round}.${at}`;
+      const { body } = await connection.request(createRequest(RequestCode.PULL_MESSAGE, { topic }), 60_000);
+      return body.equals(bodyOf(topic)) ? [] : [topic];
+    }),
+  );
+  t.deepEqual((await Promise.all(damaged)).flat(), []);
+});

@@ -25,6 +25,8 @@ export {
 } from './headers/extensions/master-term.ts';
 export { countBatch } from './message/message-batch.ts';
 export { splitFrame } from './frame/frame.ts';
+export { isInReadBuffer } from './frame/read-buffer.ts';
+export { pullResponseTemplate, type PullOffsets } from './headers/consume/pull-response-template.ts';
 export * from './headers/admin/client-configuration.ts';
 export { grpcClaimOf, grpcSignatureFields } from './access/grpc-signature.ts';
 export { PropertyPairs, type PropertyChanges } from './message/property-pairs.ts';

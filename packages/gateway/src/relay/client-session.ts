@@ -15,6 +15,7 @@ import {
   takesAnyResponseForSuccess,
   BROKER_REQUESTS,
   isExecuted,
+  isInReadBuffer,
   NOT_LEADER,
   unknownOutcomeRemark,
   AFTER_LOST_OFFSET_QUERY,
@@ -36,7 +37,8 @@ import type { RelayBacklog } from './relay-backlog.ts';
 export type SessionClient = Pick<
   Connection,
   'remoteHost' | 'remotePort' | 'localAddress' | 'write' | 'postponeFor' | 'close'
->;
+> &
+  Partial<Pick<Connection, 'allocate'>>;
 
 export interface SessionPorts {
   readonly net: NetPorts;
@@ -304,9 +306,21 @@ export class ClientSession {
         this.#onNodeResponse(frame, head.code, head.opaque, link);
       } else if (link === this.#link) {
         if (!isOneway(head) && this.#asked.size < ASKED_MAX) this.#asked.add(head.opaque);
-        this.#client.write(frameBytes(frame));
+        this.#passOn(frame);
       }
     }
+  }
+
+  /** Only whole frames are passed on: after a failover, nobody could complete a part. */
+  #passOn(frame: Frame): void {
+    const bytes = frameBytes(frame);
+    if (!isInReadBuffer(bytes)) {
+      this.#client.write(bytes);
+      return;
+    }
+    const copy = this.#client.allocate?.(bytes.length) ?? Buffer.allocUnsafe(bytes.length);
+    copy.set(bytes);
+    this.#client.write(copy);
   }
 
   #onNodeResponse(frame: Frame, code: number, opaque: number, link: NodeLink): void {
@@ -321,7 +335,7 @@ export class ClientSession {
       this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
       this.#forget(this.#requests.take(opaque));
-      if (this.#isPassedOn(request, code)) this.#client.write(frameBytes(frame));
+      if (this.#isPassedOn(request, code)) this.#passOn(frame);
     }
     this.#leaveWhenDone(link);
   }

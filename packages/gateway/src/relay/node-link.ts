@@ -6,7 +6,7 @@ import type { HostPort } from '@ledgermq/settings';
 export interface NodeLinkEvents {
   /** The connection is open, and the client's address was written to it. */
   onOpen(link: NodeLink): void;
-  /** Responses, and requests of the node to the client. */
+  /** Responses, and requests of the node to the client. They may be in the shared read buffer. */
   onFrames(frames: readonly Frame[], link: NodeLink): void;
   /** The connection failed or was closed by the node. Not called after `leave` and `fail`. */
   onLost(link: NodeLink): void;
@@ -43,6 +43,7 @@ export class NodeLink {
       frameBytesMax: RELAYED_FRAME_BYTES_MAX,
       idleTimeoutMs: 0,
       relays: true,
+      sharesReadBuffer: true,
       frameGate,
       preamble: header ?? undefined,
     };

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { isInReadBuffer } from './read-buffer.ts';
 
 /** Small pieces are collected in blocks, which start with this size and double up to the maximum. */
 const BLOCK_BYTES_MIN = 8_192;
@@ -44,7 +45,7 @@ export class PartialFrame {
     let from = this.#fillBlock(chunk, at, end);
     if (from === end) return end;
     const memoryBytes = chunk.buffer.byteLength;
-    if (end - from >= KEPT_PIECE_BYTES_MIN && 2 * (end - from) >= memoryBytes) {
+    if (end - from >= KEPT_PIECE_BYTES_MIN && 2 * (end - from) >= memoryBytes && !isInReadBuffer(chunk)) {
       this.#pieces.push(chunk.subarray(from, end));
       this.#reservedBytes += memoryBytes;
       return end;

@@ -40,7 +40,8 @@ export function connect(
       timer = failAfter(HANDSHAKE_MS_MAX, 'complete the TLS handshake');
     };
     const socket =
-      tlsConnector?.connect(host, port, { preamble, onReached }) ?? net.network.connect(host, port);
+      tlsConnector?.connect(host, port, { preamble, onReached }) ??
+      net.network.connect(host, port, options.sharesReadBuffer);
     const fail = (error: ConnectionError): void => {
       cleanUp();
       socket.on('error', ignoreLateError);

@@ -25,6 +25,11 @@ export interface ConnectionOptions {
    * twice.
    */
   readonly relays?: boolean;
+  /**
+   * For `connect`, with `relays`: frames may be overwritten when `onFrames` returns. The handler postpones none, and copies those for
+   * which `isInReadBuffer` is true.
+   */
+  readonly sharesReadBuffer?: boolean;
   /** Decides when a large frame is read. Default: at once. */
   readonly frameGate?: Pick<FrameGate, 'enter'> | undefined;
   /** Sent by `connect` before anything else, and before a TLS handshake: a PROXY header. */

@@ -181,6 +181,11 @@ export class Connection implements MemoryHolder, IntakeOwner {
     if (!this.#closed) this.#enqueue(frame);
   }
 
+  /** Memory for a frame that the caller fills completely, passes to `write` at once, and does not keep. It is reused afterwards. */
+  allocate(bytes: number): Buffer {
+    return this.#closed ? Buffer.allocUnsafe(bytes) : this.#queue.allocate(bytes);
+  }
+
   /** Passes queued data to the socket, now or after the write in progress. */
   flush(): void {
     this.#flushScheduled = false;
@@ -423,10 +428,11 @@ export class Connection implements MemoryHolder, IntakeOwner {
   }
 
   /** Created once per connection. A failed write also raises `error` on the socket. */
-  readonly #onWritten = (): void => {
+  readonly #onWritten = (error?: Error | null): void => {
     this.#writing = false;
     this.#writingBytes = 0;
     if (this.#closed) return;
+    if (error === undefined || error === null) this.#queue.written();
     if (!this.#queue.empty && !this.#flushScheduled) this.flush();
     this.#progressMs = this.#net.clock.monotonic();
     this.#countHeld();

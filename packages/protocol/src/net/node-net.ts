@@ -2,6 +2,7 @@ import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { realTime, startTimer, stopTimer } from '@ledgermq/platform/internal';
 import { ADDRCONFIG, lookup } from 'node:dns';
 import { connect, createServer, type LookupFunction, type Socket } from 'node:net';
+import { sharedReadBuffer } from '../frame/read-buffer.ts';
 import { NameResolver } from './name-resolver.ts';
 import type { NetPorts, Network } from './ports.ts';
 import { TurnFlush } from './turn-flush.ts';
@@ -10,9 +11,25 @@ export function connectTcp(host: string, port: number): Socket {
   return connect({ host, port, noDelay: true, lookup: sharedLookup });
 }
 
+/** Smaller chunks are copied as a whole, which costs less than copying each of their frames. */
+const SHARED_CHUNK_BYTES_MIN = 16 * 1024;
+
+/** Node otherwise allocates 64 KiB for each read, and copies a shorter chunk into another allocation. */
+function connectWithSharedBuffer(host: string, port: number): Socket {
+  const buffer = sharedReadBuffer();
+  const callback = (bytes: number): boolean => {
+    const chunk = buffer.subarray(0, bytes);
+    socket.emit('data', bytes < SHARED_CHUNK_BYTES_MIN ? Buffer.from(chunk) : chunk);
+    return true;
+  };
+  const socket = connect({ host, port, noDelay: true, lookup: sharedLookup, onread: { buffer, callback } });
+  return socket;
+}
+
 /** TCP of the operating system. */
 const nodeNetwork: Network = {
-  connect: connectTcp,
+  connect: (host, port, sharesReadBuffer) =>
+    sharesReadBuffer === true ? connectWithSharedBuffer(host, port) : connectTcp(host, port),
   createServer: (onSocket) => createServer({ noDelay: true }, onSocket),
 };
 

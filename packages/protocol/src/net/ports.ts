@@ -33,7 +33,7 @@ export interface SocketPort {
   off<E extends keyof SocketEvents>(event: E, listener: (...args: SocketEvents[E]) => void): unknown;
 
   /**
-   * Sends data; the buffer belongs to the socket from now on. Data written before `connect` is sent then. `done` is called
+   * Sends data; the buffer belongs to the socket until `done` reports success. Data written before `connect` is sent then. `done` is called
    * once, never within this call, when the system has accepted the data or certainly will not. A write after `destroy` is
    * reported with an error; writes in progress during `destroy` may be reported either way.
    */
@@ -70,8 +70,12 @@ export interface ServerPort {
 
 /** Creates connections. Simulation replaces it with an in-memory network. */
 export interface Network {
-  /** `connect` or `error` follows, never within this call. Data is sent without Nagle's delay. */
-  connect(host: string, port: number): SocketPort;
+  /**
+   * `connect` or `error` follows, never within this call. Data is sent without Nagle's delay.
+   *
+   * @param sharesReadBuffer allows chunks that are valid only during their `data` event; see `isInReadBuffer`
+   */
+  connect(host: string, port: number, sharesReadBuffer?: boolean): SocketPort;
   /** `onSocket` is called with every accepted connection. */
   createServer(onSocket: (socket: SocketPort) => void): ServerPort;
 }

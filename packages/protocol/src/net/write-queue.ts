@@ -1,3 +1,4 @@
+import { BufferPool } from './buffer-pool.ts';
 import type { SocketPort } from './ports.ts';
 
 /** Smaller frames are copied into a joined buffer; larger ones are passed on without copying. */
@@ -6,6 +7,9 @@ const JOIN_FRAME_BYTES_MAX = 16 * 1024;
 const JOINED_BYTES_MAX = 256 * 1024;
 
 const WITHDRAWN = Buffer.alloc(0);
+
+/** Shared by the connections of this thread. */
+const pool = new BufferPool();
 
 /**
  * Frames that wait to be sent, in order. Sequence numbers show later whether a frame is still in the queue,
@@ -16,6 +20,9 @@ export class WriteQueue {
   #bytes = 0;
   #pushed = 0;
   #taken = 0;
+  /** Buffers of the pool, oldest first, and how many of them the socket is writing. */
+  readonly #pooled: Buffer[] = [];
+  #pooledInWrite = 0;
 
   get bytes(): number {
     return this.#bytes;
@@ -23,6 +30,21 @@ export class WriteQueue {
 
   get empty(): boolean {
     return this.#bytes === 0;
+  }
+
+  /** Memory for the frame that is pushed next. */
+  allocate(bytes: number): Buffer {
+    const buffer = pool.take(bytes);
+    if (buffer === null) return Buffer.allocUnsafe(bytes);
+    this.#pooled.push(buffer);
+    return buffer.subarray(0, bytes);
+  }
+
+  /** The system has accepted all that `writeTo` has written, so the memory from `allocate` can be reused. */
+  written(): void {
+    if (this.#pooledInWrite === 0) return;
+    for (const buffer of this.#pooled.splice(0, this.#pooledInWrite)) pool.give(buffer);
+    this.#pooledInWrite = 0;
   }
 
   /** Adds a frame without copying it. Returns its sequence number. */
@@ -51,6 +73,7 @@ export class WriteQueue {
 
   /** Writes all queued frames; `done` is called as by `SocketPort.write`. The queue must not be empty. */
   writeTo(socket: SocketPort, done: () => void): void {
+    this.#pooledInWrite = this.#pooled.length;
     const pieces = this.takeAll();
     const last = pieces.length - 1;
     if (last === 0) {
@@ -64,6 +87,8 @@ export class WriteQueue {
   }
 
   clear(): void {
+    this.#pooled.length = 0;
+    this.#pooledInWrite = 0;
     this.#frames = [];
     this.#bytes = 0;
     this.#taken = this.#pushed;

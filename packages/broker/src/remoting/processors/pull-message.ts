@@ -1,6 +1,11 @@
 import { ExpressionType, PullSysFlag, ResponseCode, encodePullResponseHeader } from '@ledgermq/protocol';
 import type { PullHeader } from '@ledgermq/protocol';
-import { encodeRanges, PULL_BY_KEY } from '@ledgermq/protocol/internal';
+import {
+  encodeRanges,
+  PULL_BY_KEY,
+  pullResponseTemplate,
+  type PullOffsets,
+} from '@ledgermq/protocol/internal';
 import type { PullOperation } from '../../service/pull/pull-operation.ts';
 import type { NothingReason, PullRequest, PullResult } from '../../service/pull/pull-request.ts';
 import type { SlaveReads } from '../../service/pull/slave-reads.ts';
@@ -85,21 +90,15 @@ function requestOf(header: PullHeader, context: RequestContext, bytes: number): 
 /** @param nextBroker id of the broker from which the client should pull next */
 function answerPull(result: PullResult, nextBroker: number, context: RequestContext): void {
   switch (result.type) {
-    case 'found': {
-      const { messages, bounds, held } = result;
-      const extFields = answerFields(nextBroker, messages.nextBeginOffset, bounds);
-      if (held !== undefined) Object.assign(extFields, encodeRanges('heldOffsets', held));
-      context.respondBody({ extFields, remark: 'FOUND' }, messages.bytes, (frame, at) => {
-        messages.copyTo(frame, at);
-      });
+    case 'found':
+      answerFound(result, nextBroker, context);
       return;
-    }
     case 'no-new':
     case 'end-unknown':
     case 'none-matched':
     case 'over-quota':
     case 'offset-moved': {
-      const extFields = answerFields(nextBroker, result.nextOffset, result.bounds);
+      const extFields = fieldsOf(offsetsOf(nextBroker, result.nextOffset, result.bounds));
       context.respond(NOTHING_CODES[result.type], { extFields, remark: result.status });
       return;
     }
@@ -108,18 +107,43 @@ function answerPull(result: PullResult, nextBroker: number, context: RequestCont
   }
 }
 
+function answerFound(
+  { messages, bounds, held }: Extract<PullResult, { type: 'found' }>,
+  nextBroker: number,
+  context: RequestContext,
+): void {
+  const { identity, connection } = context;
+  const offsets = offsetsOf(nextBroker, messages.nextBeginOffset, bounds);
+  if (held !== undefined || identity.serializeType !== 0 || context.isResponseHeld) {
+    const extFields = fieldsOf(offsets);
+    if (held !== undefined) Object.assign(extFields, encodeRanges('heldOffsets', held));
+    context.respondBody({ extFields, remark: 'FOUND' }, messages.bytes, (frame, at) => {
+      messages.copyTo(frame, at);
+    });
+    return;
+  }
+  context.respondFrame(() => {
+    const allocate = (bytes: number): Buffer => connection.allocate?.(bytes) ?? Buffer.allocUnsafe(bytes);
+    const frame = pullResponseTemplate(identity.opaque, offsets, messages.bytes, allocate);
+    messages.copyTo(frame, frame.length - messages.bytes);
+    return frame;
+  });
+}
+
 /** Every response contains all four offsets, because clients fail if one is missing. */
-function answerFields(
+function offsetsOf(
   suggestWhichBrokerId: number,
   nextBeginOffset: number,
   bounds: QueueBounds | null,
-): Record<string, string> {
-  return encodePullResponseHeader({
+): PullOffsets {
+  return {
     suggestWhichBrokerId,
     nextBeginOffset,
     minOffset: bounds?.minOffset ?? 0,
     maxOffset: bounds?.maxOffset ?? 0,
-    topicSysFlag: 0,
-    groupSysFlag: 0,
-  });
+  };
+}
+
+function fieldsOf(offsets: PullOffsets): Record<string, string> {
+  return encodePullResponseHeader({ topicSysFlag: 0, groupSysFlag: 0, ...offsets });
 }

@@ -163,6 +163,11 @@ export class RequestContext implements Caller {
     this.#gate = gate;
   }
 
+  /** Whether the response has to pass a gate, which `respondFrame` would bypass. */
+  get isResponseHeld(): boolean {
+    return this.#gate !== null;
+  }
+
   /** `observer` learns the response of this execution, even if the client does not. It is not called if the request is retried. */
   onResponse(observer: (code: number, remark: string | null) => void): void {
     this.#observer = observer;

@@ -33,6 +33,8 @@ export interface ClientConnection extends CallerConnection {
   readonly localAddress: string;
   /** Whether the client has too much data that it has not read yet. */
   readonly congested?: boolean;
+  /** See `Connection.allocate`. */
+  allocate?(bytes: number): Buffer;
   /** Sends one frame, or a piece of one whose other pieces follow at once. Ignored if the connection is closed. */
   write(frame: Buffer): void;
   /** Sends a request to the client and waits for its response, whatever its code. Rejects with a `ConnectionError`. */
