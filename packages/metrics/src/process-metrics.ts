@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { EventLoopDelay } from './event-loop-delay.ts';
+import { addHeapMetrics } from './heap-metrics.ts';
 import type { MetricsClock, SampledMetrics } from './sampled-metrics.ts';
 
 /** Processor time, memory and event loop of this process. The names `process_...` are those of all Prometheus clients. */
@@ -21,7 +22,7 @@ export function addProcessMetrics(metrics: SampledMetrics, clock: MetricsClock):
   addThreadMetrics(metrics, clock);
 }
 
-/** The event loop of this thread. Threads besides the main one have a `number`. */
+/** The event loop and the heap of this thread. Threads besides the main one have a `number`. */
 export function addThreadMetrics(metrics: SampledMetrics, clock: MetricsClock, number?: number): void {
   const labels: Record<string, string> = number === undefined ? {} : { thread: String(number) };
   metrics.add(
@@ -30,6 +31,7 @@ export function addThreadMetrics(metrics: SampledMetrics, clock: MetricsClock, n
     'Time in which the event loop was not waiting for input. The group threads of a node have the label thread.',
     () => [[labels, performance.eventLoopUtilization().active / 1_000]],
   );
+  addHeapMetrics(metrics, labels);
   const delay = new EventLoopDelay(clock);
   metrics.before(() => delay.watch());
   metrics.addHistogram(

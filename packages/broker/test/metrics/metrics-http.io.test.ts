@@ -46,7 +46,9 @@ test('Prometheus gets every documented metric of each group over HTTP', async (t
     if (name === 'ledgermq_access_refusals_total') continue;
     // All clients of the process share one budget.
     const group =
-      /^(process_|ledgermq_(clients_|audit_|quota_|build_info|supported_|disk_|event_loop_))/.test(name)
+      /^(process_|nodejs_|ledgermq_(clients_|audit_|quota_|build_info|supported_|disk_|event_loop_))/.test(
+        name,
+      )
         ? ''
         : 'broker_name="broker-a"[^}]*';
     const sample = new RegExp(`^${name}${kind === 'histogram' ? '_count' : ''}\\{[^}]*${group}\\} \\d`, 'm');
