@@ -3,7 +3,6 @@ import { RecentChanges } from '@ledgermq/access/internal';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
-import { setFlagsFromString } from 'node:v8';
 import { SystemRandom, type Clock, type Logger } from '@ledgermq/platform';
 import {
   AuditFile,
@@ -243,7 +242,6 @@ function createNode(
     localHour: (now: number): number => new Date(now).getHours(),
   };
   const memory = memoryPlanOf(config);
-  setFlagsFromString(`--heap-growing-percent=${memory.heapGrowthPercent}`);
   const replicas = new RaftReplicaHost(config, {
     ...shared,
     disk,

@@ -1,12 +1,13 @@
 // Names that have moved or were renamed since a release.
-import { HEAP_GROWTH_FLAG } from './processes/server-process.ts';
-
 export {
   /** @deprecated Import it from `@ledgermq/protocol/net`. */
   freePorts,
   /** @deprecated Import it from `@ledgermq/protocol/net`. */
   isPortFree,
 } from '@ledgermq/protocol/net';
+
+/** @deprecated Servers leave the growth of their heap to V8. */
+export const HEAP_GROWTH_FLAG = '--heap-growing-percent=400';
 
 /** @deprecated `ServerProcess` chooses the arguments of Node. */
 export const SERVER_NODE_ARGUMENTS: readonly string[] = [

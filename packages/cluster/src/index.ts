@@ -31,6 +31,6 @@ export { fetchClusterStatus, fetchNodeStatus, findLeader } from './node-status.t
 export type { FollowerLag, GroupMode, NodeStatus, ReplicaStatus } from '@ledgermq/protocol/internal';
 export { findPortOwner, type PortOwner } from './processes/port-owner.ts';
 export { cpuSeconds } from './processes/process-time.ts';
-export { HEAP_GROWTH_FLAG, ServerProcess, type ServerProcessOptions } from './processes/server-process.ts';
+export { ServerProcess, type ServerProcessOptions } from './processes/server-process.ts';
 export { ClusterError, type ClusterErrorCode } from './errors.ts';
 export * from './deprecated.ts';

@@ -1,8 +1,6 @@
-import { HEAP_GROWTH_FLAG } from '@ledgermq/cluster';
 import { namesrvOptions } from '@ledgermq/settings';
 import { Option, type Command } from 'commander';
 import process from 'node:process';
-import { setFlagsFromString } from 'node:v8';
 import { examples } from '../options/common-options.ts';
 import { stopWithNpm } from './npm-wrapper.ts';
 
@@ -80,7 +78,6 @@ function configOption(description: string): Option {
 
 /** Runs a server with its own arguments in this process, so that signals reach it, and its exit code is that of the command. */
 async function runServer(program: ServerProgram, args: readonly string[]): Promise<void> {
-  setFlagsFromString(HEAP_GROWTH_FLAG);
   stopWithNpm();
   process.argv.splice(2, process.argv.length, ...args);
   await import(`@ledgermq/${program}/main`);

@@ -21,11 +21,8 @@ export interface ServerProcessOptions {
   readonly launcher?: readonly string[];
 }
 
-/** Lets the old generation grow in larger steps. Can be set at startup and later. */
-export const HEAP_GROWTH_FLAG = '--heap-growing-percent=400';
-
 /** Objects of a broker live as long as a pending send; this keeps them out of the old generation. */
-const SERVER_NODE_ARGUMENTS: readonly string[] = ['--max-semi-space-size=32', HEAP_GROWTH_FLAG];
+const SERVER_NODE_ARGUMENTS: readonly string[] = ['--max-semi-space-size=32'];
 
 const LOG_CHECK_MS = 5_000;
 
