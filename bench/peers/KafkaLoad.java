@@ -58,7 +58,7 @@ public final class KafkaLoad implements Turns.Library {
     }
 
     @Override
-    public AutoCloseable subscribe(String address, String topic, String group, Consumer<byte[]> handler) {
+    public AutoCloseable subscribe(String address, String topic, String group, int pullBatchSize, Consumer<byte[]> handler) {
         Map<String, Object> settings = Map.of("bootstrap.servers", address, "group.id", group, "auto.offset.reset", "earliest");
         KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         Thread poller = new Thread(() -> {

@@ -60,10 +60,11 @@ public final class RocketMQLoad implements Turns.Library {
     }
 
     @Override
-    public AutoCloseable subscribe(String address, String topic, String group, Consumer<byte[]> handler) throws Exception {
+    public AutoCloseable subscribe(String address, String topic, String group, int pullBatchSize, Consumer<byte[]> handler) throws Exception {
         DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group);
         consumer.setNamesrvAddr(address);
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+        if (pullBatchSize > 0) consumer.setPullBatchSize(pullBatchSize);
         consumer.subscribe(topic, "*");
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             for (MessageExt message : messages) handler.accept(message.getBody());

@@ -31,8 +31,8 @@ final class Turns {
 
         Sender sender(String address, String topic, String variant) throws Exception;
 
-        /** Begins at the committed offsets of the group, or else at the first message. */
-        AutoCloseable subscribe(String address, String topic, String group, Consumer<byte[]> handler) throws Exception;
+        /** Begins at the committed offsets of the group, or else at the first message. A `pullBatchSize` of 0 is the default. */
+        AutoCloseable subscribe(String address, String topic, String group, int pullBatchSize, Consumer<byte[]> handler) throws Exception;
     }
 
     interface Sender extends AutoCloseable {
@@ -220,7 +220,7 @@ final class Turns {
                 if (count == leadIn) begun.countDown();
                 if (count == stored) ended.countDown();
             };
-            try (AutoCloseable consumer = library.subscribe(address, topic, "reader" + System.nanoTime(), handler)) {
+            try (AutoCloseable consumer = library.subscribe(address, topic, "reader" + System.nanoTime(), number("pullBatchSize"), handler)) {
                 if (!begun.await(PATIENCE, TimeUnit.NANOSECONDS)) throw new IllegalStateException("the backlog does not arrive");
                 System.out.println("open");
                 long openedAt = System.nanoTime();
@@ -250,7 +250,7 @@ final class Turns {
         };
         long interval = 1000 * MS / rate;
         long start;
-        try (AutoCloseable consumer = library.subscribe(address, topic, topic, handler); Sender sender = sender()) {
+        try (AutoCloseable consumer = library.subscribe(address, topic, topic, 0, handler); Sender sender = sender()) {
             for (int i = 0; i < probes; i++) sender.send(ByteBuffer.wrap(body()).putLong(began).putInt(total + i).array());
             if (!arrived.tryAcquire(probes, PATIENCE, TimeUnit.NANOSECONDS)) throw new IllegalStateException("no message arrives");
             Semaphore places = new Semaphore(PACED_IN_FLIGHT_MAX);

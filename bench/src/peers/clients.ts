@@ -38,7 +38,7 @@ export class JavaClient extends JavaProgram implements Client {
   }
 
   variants(load: Load): readonly string[] {
-    if (load.action === 'jobs') return [];
+    if (load.action === 'jobs' || (this.name === 'Kafka Java' && 'pullBatchSize' in load)) return [];
     if (this.name !== 'Kafka Java' || load.action === 'backlog') return ['defaults'];
     if (load.action === 'send' && load.batch > 1) return [];
     // A single send has nothing to wait for.
@@ -61,7 +61,7 @@ export class JavaClient extends JavaProgram implements Client {
   }
 
   #ask(words: Readonly<Record<string, string | number>>, window?: LoadWindow): Promise<Outcome> {
-    const all = Object.entries({ bodyBytes: BODY_BYTES, queues: QUEUES, ...words });
+    const all = Object.entries({ bodyBytes: BODY_BYTES, queues: QUEUES, pullBatchSize: 0, ...words });
     return this.ask(all.map(([name, value]) => `${name}=${value}`).join(' '), (line) => {
       if (line === 'open' || line === 'close') window?.[line]();
     });

@@ -11,13 +11,16 @@ export const TOPICS = {
 /** It is written once with single sends, and stays in the page cache. */
 export const BACKLOG = { messages: 160_000, leadInMessages: 10_000 } as const;
 
+/** Messages that a consumer may ask for. Client and brokers also limit a pull to 256 KiB. */
+export const LARGE_PULL = 256;
+
 /** Handlers that run at once in a load of jobs. */
 export const CONCURRENCY = 100;
 
 /** `syncMs` is added to each sync. */
 export type Load = { readonly title: string; readonly syncMs?: number } & (
   | { readonly action: 'send'; readonly inFlight: number; readonly batch: number }
-  | { readonly action: 'backlog' }
+  | { readonly action: 'backlog'; readonly pullBatchSize?: number }
   | { readonly action: 'latency' | 'independent'; readonly rate: number }
   | { readonly action: 'jobs'; readonly handlerMs: number }
 );
@@ -28,6 +31,8 @@ export type LoadName =
   | 'send-512'
   | 'batches'
   | 'backlog'
+  | 'backlog-256'
+  | 'latency-200'
   | 'latency-1000'
   | 'latency-10000'
   | 'slow-1'
@@ -46,6 +51,12 @@ export const LOADS: Readonly<Record<LoadName, Load>> = {
   'send-512': { title: '512 sends in flight', action: 'send', inFlight: 512, batch: 1 },
   batches: { title: '32 batches of 16 in flight', action: 'send', inFlight: 512, batch: 16 },
   backlog: { title: 'reading a backlog', action: 'backlog' },
+  'backlog-256': {
+    title: 'reading a backlog, pullBatchSize 256',
+    action: 'backlog',
+    pullBatchSize: LARGE_PULL,
+  },
+  'latency-200': { title: 'send to handler at 200 msg/s', action: 'latency', rate: 200 },
   'latency-1000': { title: 'send to handler at 1,000 msg/s', action: 'latency', rate: 1_000 },
   'latency-10000': { title: 'send to handler at 10,000 msg/s', action: 'latency', rate: 10_000 },
   'slow-1': { title: 'slow disk, 1 send in flight', action: 'send', inFlight: 1, batch: 1, ...SLOW },

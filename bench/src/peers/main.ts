@@ -1,7 +1,7 @@
 /** `npm run bench:peers`: LedgerMQ, RocketMQ, Kafka and BullMQ in turns. bench/peers/README.md has the method. */
 import { Command, InvalidArgumentError } from 'commander';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { inTemporaryDirectory, isolated } from '../java/isolation.ts';
 import { downloadLibraries } from '../java/processes.ts';
 import { ROCKETMQ_PROJECT } from '../java/rocketmq.ts';
@@ -14,7 +14,7 @@ import { LOAD_NAMES, LOADS, type Load, type LoadName, type Timing, TOPICS } from
 import { bullClient, downloadBullMQ, ownClient } from './node-clients.ts';
 import { plot } from './plot.ts';
 import { rampAfterKill, rampAfterStart, type Ramp } from './ramps.ts';
-import { printResults, summarize } from './results.ts';
+import { printRatios, printResults, summarize } from './results.ts';
 import { SlowDisk } from './slow-disk.ts';
 import { Stage, type Cell, type Measurement } from './stage.ts';
 import {
@@ -34,6 +34,7 @@ interface Arguments {
   readonly warmup: number;
   readonly rounds: number;
   readonly seconds: number;
+  readonly compare?: string;
   readonly nodeArguments?: string;
   readonly json?: string;
   readonly svg?: string;
@@ -60,12 +61,23 @@ function listOf(choices: readonly string[]): (text: string) => string[] {
   };
 }
 
+function builtCheckout(path: string): string {
+  if (existsSync(join(path, 'packages', 'harness', 'dist'))) return resolve(path);
+  throw new InvalidArgumentError('expected the directory of a checkout in which npm run setup has run.');
+}
+
 const ALL_LOADS = [...LOAD_NAMES, 'ramps'];
 const WARMUP_SECONDS = 60;
 const ROUNDS = 3;
-const args = new Command('bench:peers')
+const OFFERED = SYSTEM_NAMES.filter((name) => name !== 'revision');
+const given = new Command('bench:peers')
   .description('compare LedgerMQ with RocketMQ, Kafka and BullMQ')
-  .option('--systems <names>', 'separated by commas', listOf(SYSTEM_NAMES), [...SYSTEM_NAMES])
+  .option('--systems <names>', 'separated by commas', listOf(OFFERED), OFFERED)
+  .option(
+    '--compare <checkout>',
+    'adds the system "revision": a checkout of 0.2.0 or later after npm run setup',
+    builtCheckout,
+  )
   .option('--loads <names>', 'separated by commas', listOf(ALL_LOADS), ALL_LOADS)
   .option('--clients <names>', 'of LedgerMQ', listOf(['java', 'own']), ['java', 'own'])
   .option(
@@ -83,12 +95,15 @@ const args = new Command('bench:peers')
   .showHelpAfterError()
   .parse()
   .opts<Arguments>();
+const args: Arguments =
+  given.compare === undefined ? given : { ...given, systems: [...given.systems, 'revision'] };
 
 const LEAD_IN_MS = 500;
 const WARM_UP: Timing = { leadInMs: 0, ms: 1_500 };
 /** Long loads that no goal needs. They run only if `--loads` names them. */
 const SPARED: Partial<Record<SystemName, readonly Load['action'][]>> = {
-  'one-group': ['latency', 'jobs'],
+  revision: ['jobs'],
+  'one-group': ['jobs'],
   'one-group-async': ['jobs'],
   'rocketmq-async': ['backlog', 'latency'],
 };
@@ -172,6 +187,7 @@ async function runPart(
   const nodeArguments = args.nodeArguments?.split(' ') ?? [];
   const surroundings = (name: SystemName): Surroundings => ({
     ...{ directory: join(directory, name), client: javaFor(name), nodeArguments },
+    checkout: name === 'revision' ? args.compare : undefined,
   });
   const systems: System[] = [];
   try {
@@ -225,6 +241,7 @@ function report(): void {
   const verdicts = judge(results, ramps);
   console.log('');
   printResults(results);
+  printRatios(measurements);
   printVerdicts(verdicts);
   if (unlevel.length > 0) console.log(`not level at the end of the warm-up: ${unlevel.join(', ')}`);
   if (args.rounds < ROUNDS || args.warmup < WARMUP_SECONDS)

@@ -34,7 +34,7 @@ type Handler = () => Promise<void> | undefined;
 function variants(load: Load): readonly string[] {
   const isKnown =
     load.action === 'send' ? load.batch === 1 : load.action === 'backlog' || load.action === 'jobs';
-  return isKnown && load.syncMs === undefined ? ['defaults'] : [];
+  return isKnown && load.syncMs === undefined && !('pullBatchSize' in load) ? ['defaults'] : [];
 }
 
 /** `@ledgermq/client` with its default options, in this process. Its sends and backlogs are those of Turns.java. */

@@ -20,6 +20,9 @@ export interface Result extends Pick<
   readonly brokersMicros: number;
   readonly othersMicros: number;
   readonly clientMicros: number;
+  /** The part of the busiest broker, which with one broker group is the master; and that of the gateway. */
+  readonly busiestMicros: number;
+  readonly gatewayMicros: number;
   readonly failed: number;
 }
 
@@ -37,13 +40,44 @@ export function printResults(results: readonly Result[]): void {
     ...[one.load, one.system, one.variant === 'defaults' ? one.client : `${one.client}, ${one.variant}`],
     ...[one.messagesPerSecond, Math.min(...one.rates), Math.max(...one.rates)].map((rate) => fixed(rate)),
     ...[one.p50Ms, one.p99Ms, one.p999Ms].map((ms) => fixed(ms, 1)),
-    ...[one.brokersMicros, one.othersMicros, one.clientMicros].map((micros) => fixed(micros, 1)),
+    ...[one.brokersMicros, one.busiestMicros, one.othersMicros, one.gatewayMicros, one.clientMicros].map(
+      (micros) => fixed(micros, 1),
+    ),
     String(one.failed),
   ]);
   const header = ['load', 'system', 'client', 'msg/s', 'least', 'most', 'p50 ms', 'p99 ms', 'p99.9 ms'];
-  printCells([[...header, 'brokers us', 'other servers us', 'client us', 'failed'], ...rows], 3);
+  printCells(
+    [[...header, 'brokers us', 'busiest', 'other servers us', 'gateway', 'client us', 'failed'], ...rows],
+    3,
+  );
   for (const { load, system, client } of results.filter(isRising))
     console.log(`still getting faster, so --warmup may be too short: ${load}, ${system}, ${client}`);
+}
+
+/** The system `default` relative to `revision`. Each ratio is that of two turns of one round. */
+export function printRatios(measurements: readonly Measurement[]): void {
+  const figures: readonly ((turn: Measurement) => number)[] = [
+    (turn) => turn.messagesPerSecond,
+    (turn) => sum(microsOf(turn, /^(?!client)/)),
+    (turn) => turn.p50Ms ?? Number.NaN,
+  ];
+  const rows = groupsOf(measurements, ({ load, client }) => `${load} ${client}`).flatMap((turns) => {
+    const ours = turns.filter(({ system }) => system === 'default');
+    const theirs = turns.filter(({ system }) => system === 'revision').slice(0, ours.length);
+    if (theirs.length === 0) return [];
+    const cells = figures.map((figure) => {
+      const ratios = theirs.map((turn, round) => figure(ours[round]!) / figure(turn));
+      const range = `${Math.min(...ratios).toFixed(2)}-${Math.max(...ratios).toFixed(2)}`;
+      return ratios.some(Number.isNaN) ? '' : `${median(ratios).toFixed(2)} [${range}]`;
+    });
+    return [[turns[0].load, turns[0].client, ...cells]];
+  });
+  if (rows.length > 0)
+    printCells([['default / revision', 'client', 'msg/s', 'servers us', 'p50 ms'], ...rows], 2);
+}
+
+function microsOf({ micros }: Measurement, names: RegExp): number[] {
+  return Object.entries(micros).flatMap(([name, used]) => (names.test(name) ? used : []));
 }
 
 function isRising({ rates }: Result): boolean {
@@ -57,8 +91,7 @@ function resultOf(turns: Some<Measurement>): Result {
   const [{ system, client, load, variant }] = turns;
   const middle = (figure: (turn: Measurement) => number | undefined): number =>
     median(turns.map((turn) => figure(turn) ?? Number.NaN));
-  const micros = (names: RegExp): number =>
-    middle((turn) => sum(Object.entries(turn.micros).map(([name, used]) => (names.test(name) ? used : 0))));
+  const micros = (names: RegExp): number => middle((turn) => sum(microsOf(turn, names)));
   return {
     ...{ system, client, load, variant },
     messagesPerSecond: middle((turn) => turn.messagesPerSecond),
@@ -69,6 +102,8 @@ function resultOf(turns: Some<Measurement>): Result {
     brokersMicros: micros(/^broker/),
     othersMicros: micros(/^(?!broker|client)/),
     clientMicros: micros(/^client/),
+    busiestMicros: middle((turn) => Math.max(...microsOf(turn, /^broker/))),
+    gatewayMicros: micros(/^gateway/),
     failed: sum(turns.map((turn) => turn.failed)),
   };
 }

@@ -5,14 +5,18 @@ import { retryUntil } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
 import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { prepareKafka } from '../java/kafka.ts';
 import { kill, librariesOf, SERVER_JVM_OPTIONS } from '../java/processes.ts';
 import { createTopicAndGroup, HOST, NAMESRV, RocketMQServers, BROKER_NAME } from '../java/rocketmq.ts';
 import { KAFKA_LOG_LEVEL, PEERS_PROJECT, type JavaClient } from './clients.ts';
-import { QUEUES, TOPICS } from './loads.ts';
+import { LARGE_PULL, QUEUES, TOPICS } from './loads.ts';
 
 export type SystemName =
   | 'default'
+  | 'revision'
   | 'one-group'
   | 'rocketmq'
   | 'dledger'
@@ -36,6 +40,10 @@ export const SYSTEMS: Readonly<Record<SystemName, SystemKind>> = {
   default: {
     ...{ title: 'LedgerMQ, npm run up', product: 'LedgerMQ', fsync: true, groups: 3 },
     durability: 'SYNC_FLUSH: two of three replicas have synced it',
+  },
+  revision: {
+    ...{ title: 'LedgerMQ, other revision', product: 'LedgerMQ', fsync: true, groups: 3 },
+    durability: 'as "default"; these are the servers of --compare',
   },
   'one-group': {
     ...{ title: 'LedgerMQ, one group', product: 'LedgerMQ', fsync: true, groups: 1 },
@@ -89,6 +97,8 @@ export interface Surroundings {
   readonly directory: string;
   readonly client: JavaClient;
   readonly nodeArguments: readonly string[];
+  /** The built checkout whose servers LedgerMQ runs; default: this one. */
+  readonly checkout?: string | undefined;
 }
 
 /** A system is suspended while it waits for its turn, and must not take that for a failure of its members. */
@@ -97,6 +107,12 @@ const SUSPENSION_MS_MAX = 3_600_000;
 const KEEP_CONNECTIONS = {
   serverChannelMaxIdleTimeSeconds: SUSPENSION_MS_MAX / 1_000,
   clientChannelMaxIdleTimeSeconds: SUSPENSION_MS_MAX / 1_000,
+};
+/** By default RocketMQ returns 32 messages at most, or 8 if it takes them to be on disk. */
+const LARGE_PULLS = {
+  maxTransferCountOnMessageInMemory: LARGE_PULL,
+  maxTransferCountOnMessageInDisk: LARGE_PULL,
+  maxTransferBytesOnMessageInDisk: 256 * 1024,
 };
 const TOPIC_NAMES = new Set(Object.values(TOPICS));
 
@@ -110,13 +126,19 @@ function flushOf(name: SystemName): 'SYNC_FLUSH' | 'ASYNC_FLUSH' {
   return SYSTEMS[name].fsync ? 'SYNC_FLUSH' : 'ASYNC_FLUSH';
 }
 
+async function starterOf(checkout: string): Promise<typeof startCluster> {
+  const file = createRequire(join(checkout, 'package.json')).resolve('@ledgermq/harness/cluster');
+  return ((await import(pathToFileURL(file).href)) as { startCluster: typeof startCluster }).startCluster;
+}
+
 async function startLedgerMQ(
   name: SystemName,
-  { directory: dataDir, nodeArguments }: Surroundings,
+  { directory: dataDir, nodeArguments, checkout }: Surroundings,
 ): Promise<System> {
   const { groups = 1 } = SYSTEMS[name];
   const shape = { nodes: 3, groups, gateway: true };
-  const cluster = await startCluster({ ...shape, dataDir, flushDiskType: flushOf(name), nodeArguments });
+  const start = checkout === undefined ? startCluster : await starterOf(checkout);
+  const cluster = await start({ ...shape, dataDir, flushDiskType: flushOf(name), nodeArguments });
   const { layout } = cluster;
   const brokerNames = layout.groups.map(({ brokerName }) => brokerName);
   for (const topic of TOPIC_NAMES)
@@ -170,7 +192,7 @@ async function startControllerMode(name: SystemName, servers: RocketMQServers): 
   });
   const broker = {
     ...{ enableControllerMode: true, controllerAddr: CONTROLLER, brokerId: -1, brokerRole: 'SLAVE' },
-    ...{ flushDiskType: flushOf(name), minInSyncReplicas: 2 },
+    ...{ flushDiskType: flushOf(name), minInSyncReplicas: 2, ...LARGE_PULLS },
     controllerHeartBeatTimeoutMills: SUSPENSION_MS_MAX,
     brokerNotActiveTimeoutMillis: SUSPENSION_MS_MAX,
     haMaxTimeSlaveNotCatchup: SUSPENSION_MS_MAX,
@@ -189,6 +211,7 @@ async function startDLedgerMode(servers: RocketMQServers): Promise<string> {
   const members = [0, 1, 2];
   const broker = {
     ...{ namesrvAddr, flushDiskType: 'SYNC_FLUSH', enableDLegerCommitLog: true, dLegerGroup: BROKER_NAME },
+    ...LARGE_PULLS,
     dLegerPeers: members.map((at) => `n${at}-${HOST}:${20_911 + at}`).join(';'),
     ...{ totalReplicas: 1, inSyncReplicas: 1, preferredLeaderId: 'n0', clientCloseSocketIfTimeout: false },
   };
