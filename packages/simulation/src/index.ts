@@ -6,5 +6,5 @@ export type { Violation } from './record/violation.ts';
 export type { TimelineEvent } from './record/timeline-event.ts';
 export type { Fault, FaultStep } from './faults/fault.ts';
 export type { MessageFaultRates } from './machines/message-faults.ts';
-export type { HistoryEvent, HistoryType } from './record/history.ts';
+export type { HistoryRecord as HistoryEvent, RecordType as HistoryType } from '@ledgermq/checker';
 export { SeededRandom } from './seed/seeded-random.ts';

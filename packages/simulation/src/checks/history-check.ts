@@ -13,8 +13,8 @@ import {
   type FinalLog,
   type Model,
   type Operation,
+  type HistoryRecord,
 } from '@ledgermq/checker';
-import type { HistoryEvent } from '../record/history.ts';
 import type { Reporter } from '../record/reporter.ts';
 import { LOCK_LIFE_MS } from '../workload/lock-operations.ts';
 
@@ -35,7 +35,7 @@ const NO_DOUBT: DoubtfulIds = { repeated: new Set(), merged: new Set() };
  * acknowledgements that count as unknown outcomes.
  */
 export function checkHistoryOf(
-  history: readonly HistoryEvent[],
+  history: readonly HistoryRecord[],
   finalLogs: ReadonlyMap<string, readonly FinalLog[]>,
   retention: boolean,
   reporter: Reporter,

@@ -1,5 +1,5 @@
+import type { HistoryRecord } from '@ledgermq/checker';
 import { quarantineFolder } from '@ledgermq/store';
-import type { HistoryEvent } from '../record/history.ts';
 import type { Member } from '../world/member.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import { queueContents } from './final-logs.ts';
@@ -65,7 +65,7 @@ export function checkPromotions(options: PromotionCheckOptions): number[][] {
 }
 
 /** The index of the window in which a response was given; -1 if there is none. */
-export function windowOf(windows: readonly LossWindow[], { node, time }: HistoryEvent): number {
+export function windowOf(windows: readonly LossWindow[], { node, time }: HistoryRecord): number {
   const atMs = time / NS_PER_MS;
   return windows.findIndex(({ address, fromMs, toMs }) => node === address && atMs > fromMs && atMs <= toMs);
 }

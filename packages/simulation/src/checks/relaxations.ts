@@ -1,4 +1,4 @@
-import type { HistoryEvent } from '../record/history.ts';
+import type { HistoryRecord } from '@ledgermq/checker';
 
 /** The only ways in which a scenario can weaken the invariants. Without any, all of them hold. */
 export interface Relaxations {
@@ -8,7 +8,7 @@ export interface Relaxations {
    */
   readonly commitsAcrossPromotions?: boolean;
   /** Selects the acknowledgements that a promotion may have undone. The history treats their outcome as unknown. */
-  readonly acknowledgements?: (event: HistoryEvent) => boolean;
+  readonly acknowledgements?: (event: HistoryRecord) => boolean;
   /** The workload leaves delayed messages and undecided transactions behind. */
   readonly nothingPendingAtEnd?: boolean;
   /** Topics whose sends are not in the history. The scenario checks their contents itself. */

@@ -1,8 +1,8 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import type { MessageExt } from '@ledgermq/client';
 import { createPushConsumer, createWorker } from '@ledgermq/client/ports';
 import { retryTopicOf } from '@ledgermq/protocol';
 import { entriesOf } from '../checks/queue-records.ts';
-import type { History } from '../record/history.ts';
 import { idOfText } from '../workload/message-text.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import { Terminal, type Command, type Session } from '../world/terminal.ts';
@@ -20,7 +20,7 @@ export class Consumers {
   /** Until then `BY_KEY` finishes no message, and so builds up a lag. */
   stalledUntil = 0;
   readonly #world: SimWorld;
-  readonly #history: History;
+  readonly #history: HistoryRecorder;
   readonly #chronicle: Chronicle;
   readonly #terminals: ReadonlyMap<string, Terminal>;
   readonly #running = new Map<string, Command>();
@@ -30,7 +30,7 @@ export class Consumers {
   /** Dead letters below an offset that `AUDITING` has committed. */
   readonly #audited = new Set<string>();
 
-  constructor(world: SimWorld, history: History, chronicle: Chronicle) {
+  constructor(world: SimWorld, history: HistoryRecorder, chronicle: Chronicle) {
     this.#world = world;
     this.#history = history;
     this.#chronicle = chronicle;
@@ -131,6 +131,6 @@ export class Consumers {
     const value = { group, client: group, queue, offset, id, times, key: message.shardingKey };
     const operation = this.#history.invoke('deliver', value);
     if (isConsumed) operation.ok(value);
-    else operation.fail('retry');
+    else operation.fail(['retry']);
   }
 }

@@ -1,8 +1,8 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import { MQError, type LocalTransactionState, type MessageInit } from '@ledgermq/client';
 import { createProducer, createTransactionProducer } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import { WALL_START_MS } from '../machines/machine-clock.ts';
-import type { History } from '../record/history.ts';
 import { idOfText, messageText } from '../workload/message-text.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import type { Session } from '../world/terminal.ts';
@@ -28,10 +28,10 @@ export class Senders {
   /** Kinds of message to send next. */
   readonly wishes: string[] = [];
   readonly #world: SimWorld;
-  readonly #history: History;
+  readonly #history: HistoryRecorder;
   readonly #chronicle: Chronicle;
 
-  constructor(world: SimWorld, history: History, chronicle: Chronicle) {
+  constructor(world: SimWorld, history: HistoryRecorder, chronicle: Chronicle) {
     this.#world = world;
     this.#history = history;
     this.#chronicle = chronicle;
@@ -124,8 +124,8 @@ export class Senders {
       operation.ok(await send());
     } catch (error) {
       if (!(error instanceof MQError)) throw error;
-      if (error.outcome === 'unknown') operation.info(error.code);
-      else operation.fail(error.code);
+      if (error.outcome === 'unknown') operation.info([error.code]);
+      else operation.fail([error.code]);
       this.#world.report('send-failed', `${JSON.stringify(value)}: ${error.message}`);
     }
     this.open -= 1;

@@ -1,7 +1,7 @@
-import { checkHistory, collectHistory, describeAnomaly } from '@ledgermq/checker';
+import { checkHistory, collectHistory, describeAnomaly, type HistoryRecorder } from '@ledgermq/checker';
 import { checkKeyOrder } from '@ledgermq/checker/internal';
 import { WALL_START_MS } from '../machines/machine-clock.ts';
-import { History } from '../record/history.ts';
+import { recorderOf } from '../record/history.ts';
 import type { Reporter } from '../record/reporter.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import { Terminal } from '../world/terminal.ts';
@@ -26,24 +26,24 @@ export class Traffic {
   readonly discarded: Set<string> = new Set();
   readonly #world: SimWorld;
   readonly #chronicle: Chronicle;
-  readonly #history: History;
+  readonly #history: HistoryRecorder;
 
   constructor(world: SimWorld, chronicle: Chronicle) {
     this.#world = world;
     this.#chronicle = chronicle;
-    this.#history = new History({
-      now: () => world.now,
-      onEvent: ({ type, f, value }) => {
+    this.#history = recorderOf(
+      () => world.now,
+      ({ type, f, value }) => {
         if (type !== 'invoke')
           world.note({ node: null, kind: 'client', text: `${f} ${type} ${JSON.stringify(value)}` });
       },
-    });
+    );
     this.senders = new Senders(world, this.#history, chronicle);
     this.consumers = new Consumers(world, this.#history, chronicle);
   }
 
   get acked(): number {
-    return this.#history.events.filter(({ type, f }) => type === 'ok' && f !== 'deliver').length;
+    return this.#history.records.filter(({ type, f }) => type === 'ok' && f !== 'deliver').length;
   }
 
   /** Whether nothing is on its way to a consumer. */
@@ -68,7 +68,7 @@ export class Traffic {
   check(reporter: Reporter): void {
     for (const workload of ['push', 'transactions', 'delay'])
       this.#history.mark('operator', 'caught-up', { workload });
-    const history = { ...collectHistory(this.#history.events), finalLogs: this.#chronicle.finalLogs() };
+    const history = { ...collectHistory(this.#history.records), finalLogs: this.#chronicle.finalLogs() };
     const { log, deliveries, leases, transactions, timers } = checkHistory(history, {
       startedAt: WALL_START_MS,
     });

@@ -1,6 +1,6 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import type { Clock } from '@ledgermq/platform';
 import type { NetPorts } from '@ledgermq/protocol/net';
-import type { History } from '../record/history.ts';
 import type { RunParameters } from '../seed/parameters.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import type { Circumstances } from './circumstances.ts';
@@ -22,7 +22,7 @@ export interface ClientPorts {
   readonly onEnd: (fn: () => void) => void;
   readonly net: NetPorts;
   readonly random: SeededRandom;
-  readonly history: History;
+  readonly history: HistoryRecorder;
   readonly topology: Topology;
   readonly parameters: RunParameters;
   /** The latest term in which a member is leader of that broker group, for checks that depend on the term. */

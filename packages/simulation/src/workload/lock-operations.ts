@@ -46,12 +46,15 @@ export class LockOperations {
     });
     const answer = await this.#requests.ask(queue.brokerName, createRequest(code, {}, body), TIMEOUT_MS);
     // Even a rejected request may have reserved the queue for a moment, so that others were rejected.
-    if (answer.type !== 'answered') operation.info(answer.reason);
-    else if (answer.response.code !== ResponseCode.SUCCESS) operation.info(`code ${answer.response.code}`);
+    if (answer.type !== 'answered') operation.info([answer.reason]);
+    else if (answer.response.code !== ResponseCode.SUCCESS) operation.info([`code ${answer.response.code}`]);
     else if (termBefore === null || masterTerm(queue.brokerName) !== termBefore)
-      operation.info('the master may have changed meanwhile');
-    else if (f === 'unlock-queue') operation.ok(value, termBefore);
+      operation.info(['the master may have changed meanwhile']);
+    else if (f === 'unlock-queue') operation.ok(value, { term: termBefore });
     else
-      operation.ok({ ...value, granted: decodeLockedQueues(answer.response.body).length === 1 }, termBefore);
+      operation.ok(
+        { ...value, granted: decodeLockedQueues(answer.response.body).length === 1 },
+        { term: termBefore },
+      );
   }
 }

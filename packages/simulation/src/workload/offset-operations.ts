@@ -86,12 +86,12 @@ export class OffsetOperations {
     const force = sender === 'seeking' ? 'perhaps' : sender === 'administrator';
     const operation = history.invoke('commit-offset', { group, queue: queueName(queue), offset, force });
     const answer = await this.#requests.ask(queue.brokerName, command, TIMEOUT_MS);
-    if (answer.type === 'refused') operation.fail(answer.reason);
-    else if (answer.type === 'unknown') operation.info(answer.reason);
+    if (answer.type === 'refused') operation.fail([answer.reason]);
+    else if (answer.type === 'unknown') operation.info([answer.reason]);
     else if (answer.response.code === ResponseCode.SUCCESS) {
       count(`client: offset committed, ${sender}`);
       operation.ok({ group, queue: queueName(queue), offset });
-    } else operation.info(`code ${answer.response.code}`);
+    } else operation.info([`code ${answer.response.code}`]);
   }
 
   /** Not recorded in the history: if such an offset is read later, it was never committed. */
@@ -126,7 +126,7 @@ export class OffsetOperations {
     const command = createRequest(RequestCode.QUERY_CONSUMER_OFFSET, header);
     const answer = await this.#requests.ask(queue.brokerName, command, TIMEOUT_MS);
     if (answer.type !== 'answered') {
-      operation.fail(answer.reason);
+      operation.fail([answer.reason]);
       return;
     }
     const { response } = answer;
@@ -134,7 +134,7 @@ export class OffsetOperations {
       const found = response.code === ResponseCode.SUCCESS;
       operation.ok({ offset: found ? decodeOffsetHeader(response.extFields).offset : null });
     } else {
-      operation.fail(`code ${response.code}`);
+      operation.fail([`code ${response.code}`]);
     }
   }
 }

@@ -1,3 +1,4 @@
+import type { OpenOperation } from '@ledgermq/checker';
 import type {
   ConsumeContext,
   ConsumeOrderlyStatus,
@@ -5,7 +6,6 @@ import type {
   MessageExt,
 } from '@ledgermq/client';
 import { sleep } from '@ledgermq/platform/internal';
-import type { OpenOperation } from '../record/history.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { ConsumerProgram } from './consumer-program.ts';
 import type { DeliveryLedger } from './delivery-ledger.ts';
@@ -44,7 +44,7 @@ export class OrderlyClient extends ConsumerProgram {
     });
     this.#ledger = ledger;
     ports.onEnd(() => {
-      for (const call of this.#open) call.fail('the process ended');
+      for (const call of this.#open) call.fail(['the process ended']);
     });
   }
 
@@ -70,7 +70,7 @@ export class OrderlyClient extends ConsumerProgram {
     this.#open.delete(call);
     if (this.#fails(queue)) {
       count('client: an orderly listener suspended its queue');
-      call.fail('suspended');
+      call.fail(['suspended']);
       return 'SUSPEND_CURRENT_QUEUE_A_MOMENT';
     }
     for (const offset of offsets) this.#ledger.delivered(queue, offset);

@@ -83,15 +83,18 @@ export class ProducerClient implements Program {
     } catch (error) {
       if (!(error instanceof MQError)) throw error;
       count(`client: send ${error.outcome}`);
-      if (error.outcome === 'unknown') operation.info(error.message);
-      else operation.fail(error.message);
+      if (error.outcome === 'unknown') operation.info([error.message]);
+      else operation.fail([error.message]);
       return;
     }
     if (result.attempts > 1) count('client: send after several attempts');
     const master = parseOffsetMsgId(result.offsetMsgId).host;
     // The message is stored, but no slave may have it.
     if (result.sendStatus === 'SEND_OK')
-      operation.ok([name, messageId, result.queueOffset, ...claim], null, master);
-    else operation.info(result.sendStatus);
+      operation.ok(
+        [name, messageId, result.queueOffset, ...claim],
+        master === undefined ? {} : { node: master },
+      );
+    else operation.info([result.sendStatus]);
   }
 }

@@ -51,7 +51,7 @@ export class PullOperations {
     const operation = history.invoke('pull', { queue: name, from });
     const answer = await this.#requests.ask(queue.brokerName, this.#command(queue, from), TIMEOUT_MS);
     if (answer.type !== 'answered') {
-      operation.fail(answer.reason);
+      operation.fail([answer.reason]);
       return;
     }
     const { response } = answer;
@@ -82,7 +82,7 @@ export class PullOperations {
         operation.ok({ queue: name, from, entries: [] });
         return;
       default:
-        operation.fail(`code ${response.code}: ${response.remark ?? ''}`);
+        operation.fail([`code ${response.code}: ${response.remark ?? ''}`]);
     }
   }
 
@@ -99,8 +99,8 @@ export class PullOperations {
     const operation = history.invoke('max-offset', { queue: name });
     const command = createRequest(RequestCode.GET_MAX_OFFSET, header);
     const answer = await this.#requests.ask(queue.brokerName, command, TIMEOUT_MS);
-    if (answer.type !== 'answered') operation.fail(answer.reason);
-    else if (answer.response.code !== ResponseCode.SUCCESS) operation.fail(`code ${answer.response.code}`);
+    if (answer.type !== 'answered') operation.fail([answer.reason]);
+    else if (answer.response.code !== ResponseCode.SUCCESS) operation.fail([`code ${answer.response.code}`]);
     else operation.ok({ queue: name, offset: decodeOffsetHeader(answer.response.extFields).offset });
   }
 

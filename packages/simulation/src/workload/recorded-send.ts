@@ -1,4 +1,4 @@
-import type { History, OpenOperation } from '../record/history.ts';
+import type { HistoryRecorder, OpenOperation } from '@ledgermq/checker';
 
 interface Tried {
   readonly operation: OpenOperation;
@@ -12,7 +12,7 @@ interface Tried {
  * send, because until then any may be the one that stored the message.
  */
 export class RecordedSend {
-  readonly #history: History;
+  readonly #history: HistoryRecorder;
   readonly #id: string;
   readonly #name: string;
   readonly #tried: Map<string, Tried> = new Map();
@@ -21,7 +21,7 @@ export class RecordedSend {
    * @param id the id in the body.
    * @param name distinguishes this send from others with the same message.
    */
-  constructor(history: History, id: string, name: string) {
+  constructor(history: HistoryRecorder, id: string, name: string) {
     this.#history = history;
     this.#id = id;
     this.#name = name;
@@ -46,8 +46,8 @@ export class RecordedSend {
 
   gaveUp(): void {
     for (const { operation, unknown, reason } of this.#tried.values()) {
-      if (unknown > 0) operation.info(reason);
-      else operation.fail(reason);
+      if (unknown > 0) operation.info([reason]);
+      else operation.fail([reason]);
     }
     this.#tried.clear();
   }

@@ -70,15 +70,15 @@ export class SendOperations {
     const name = queueName(queue);
     const operation = this.#ports.history.invoke('send', [name, messageId, null]);
     const answer = await this.#requests.ask(queue.brokerName, command, TIMEOUT_MS);
-    if (answer.type === 'unknown') operation.info(answer.reason);
-    else if (answer.type === 'refused') operation.fail(answer.reason);
+    if (answer.type === 'unknown') operation.info([answer.reason]);
+    else if (answer.type === 'refused') operation.fail([answer.reason]);
     else if (answer.response.code === ResponseCode.SUCCESS) {
       const { queueOffset, queueId } = decodeSendResponseHeader(answer.response.extFields);
       if (queueId !== queue.queueId)
         this.#ports.report('answers', `${messageId} was sent to ${name} and stored in ${queueId}`);
       operation.ok([name, messageId, queueOffset]);
       return true;
-    } else operation.info(`code ${answer.response.code}`);
+    } else operation.info([`code ${answer.response.code}`]);
     return false;
   }
 

@@ -31,10 +31,10 @@ export class TopicOperations {
     const value = { topic: `${brokerName}/${name}`, config: queues };
     const operation = history.invoke('put-topic', value);
     const answer = await this.#requests.ask(brokerName, putTopicRequest(name, queues), TIMEOUT_MS);
-    if (answer.type === 'refused') operation.fail(answer.reason);
-    else if (answer.type === 'unknown') operation.info(answer.reason);
+    if (answer.type === 'refused') operation.fail([answer.reason]);
+    else if (answer.type === 'unknown') operation.info([answer.reason]);
     else if (answer.response.code === ResponseCode.SUCCESS) operation.ok(value);
-    else operation.info(`code ${answer.response.code}`);
+    else operation.info([`code ${answer.response.code}`]);
   }
 
   async get(): Promise<void> {
@@ -51,7 +51,7 @@ export class TopicOperations {
     } else if (answer.type === 'refused' && answer.reason.startsWith(`${ResponseCode.TOPIC_NOT_EXIST} `)) {
       operation.ok({ config: null });
     } else {
-      operation.fail(answer.type === 'answered' ? `code ${answer.response.code}` : answer.reason);
+      operation.fail([answer.type === 'answered' ? `code ${answer.response.code}` : answer.reason]);
     }
   }
 }

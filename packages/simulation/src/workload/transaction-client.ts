@@ -92,7 +92,7 @@ export class TransactionClient implements Program {
     const { id, life, random, history, parameters, transactions, count } = this.#ports;
     const messageId = `${id}-${life}-${(this.#sent += 1)}`;
     // Whether and when it is delivered is decided later, perhaps after this process has died.
-    history.invoke('send', [queueName(queue), messageId, null]).info('decided by a transaction');
+    history.invoke('send', [queueName(queue), messageId, null]).info(['decided by a transaction']);
     transactions.begin(messageId);
     const message: MessageInit = {
       topic: queue.topic,

@@ -1,3 +1,4 @@
+import type { HistoryRecorder, HistoryRecord } from '@ledgermq/checker';
 import { Broker, type GroupReplica } from '@ledgermq/broker';
 import type { LogFields } from '@ledgermq/platform';
 import type { Message } from '@ledgermq/raft';
@@ -6,7 +7,7 @@ import type { Process } from '../machines/process.ts';
 import { ProgramHost, type Life, type Program } from '../machines/program-host.ts';
 import { Scheduler } from '../machines/scheduler.ts';
 import { SimNetwork } from '../machines/sim-network.ts';
-import { History, type HistoryEvent } from '../record/history.ts';
+import { recorderOf } from '../record/history.ts';
 import { ViolationList, type Reporter } from '../record/reporter.ts';
 import type { TimelineEvent } from '../record/timeline-event.ts';
 import type { Violation } from '../record/violation.ts';
@@ -74,7 +75,8 @@ export class SimWorld implements Reporter {
   readonly #topology: Topology;
   readonly #root: SeededRandom;
   readonly #onEvent: ((event: TimelineEvent) => void) | null;
-  readonly #recorder: History;
+  readonly #recorder: HistoryRecorder;
+  #openOperations = 0;
   readonly #faults: MessageFaults;
   readonly #nodes: Map<string, ProgramHost> = new Map();
   readonly #nameServers: ProgramHost[] = [];
@@ -118,13 +120,14 @@ export class SimWorld implements Reporter {
     this.#faults = new MessageFaults(this.scheduler, this.#root.stream('messages'), (mark) =>
       this.count(mark),
     );
-    this.#recorder = new History({
-      now: () => this.scheduler.now,
-      onEvent: (event) => {
-        this.scheduler.trace.name(event.type);
-        this.scheduler.trace.text(JSON.stringify(event.value));
+    this.#recorder = recorderOf(
+      () => this.now,
+      ({ type, value }) => {
+        this.#openOperations += type === 'invoke' ? 1 : -1;
+        this.scheduler.trace.name(type);
+        this.scheduler.trace.text(JSON.stringify(value));
       },
-    });
+    );
     this.programs = this.#createPrograms();
     this.#build(rawProgram);
     this.#members = new Members(this.nodes, this.layout.groups);
@@ -170,13 +173,13 @@ export class SimWorld implements Reporter {
   }
 
   /** The recorded operations of the clients. */
-  get history(): readonly HistoryEvent[] {
-    return this.#recorder.events;
+  get history(): readonly HistoryRecord[] {
+    return this.#recorder.records;
   }
 
   /** Number of pending client operations. */
   get openOperations(): number {
-    return this.#recorder.open;
+    return this.#openOperations;
   }
 
   /** True after the end of the fault phase. */

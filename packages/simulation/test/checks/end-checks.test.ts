@@ -1,10 +1,10 @@
+import type { HistoryRecord } from '@ledgermq/checker';
 import test from 'ava';
 import { allocateFrame, EntryKind, sealEntry, type Entry } from '@ledgermq/raft';
 import { firstDifference, type LogHolder } from '../../src/checks/equal-logs.ts';
 import { compareIds, compareQueue, describeMachine } from '../../src/checks/equal-states.ts';
 import { checkHistoryOf } from '../../src/checks/history-check.ts';
 import { rebuildState } from '../../src/checks/rebuilt-state.ts';
-import type { HistoryEvent } from '../../src/record/history.ts';
 import { ViolationList } from '../../src/record/reporter.ts';
 
 function holder(id: string, commit: number, texts: readonly string[]): LogHolder {
@@ -28,7 +28,7 @@ test('replicas-equal: logs are compared byte by byte as far as both are committe
   t.is(firstDifference(holder('a', 3, ['x', 'y', 'z']), holder('b', 3, ['x', 'y'])), 3);
 });
 
-type Line = readonly [process: number, type: HistoryEvent['type'], f: string, value: unknown];
+type Line = readonly [process: number, type: HistoryRecord['type'], f: string, value: unknown];
 
 type Entries = readonly (readonly [number, string])[];
 

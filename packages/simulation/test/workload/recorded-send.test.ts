@@ -1,12 +1,12 @@
 import test from 'ava';
-import { History } from '../../src/record/history.ts';
+import { recorderOf } from '../../src/record/history.ts';
 import { RecordedSend } from '../../src/workload/recorded-send.ts';
 
 /** What a history records for one send: queue and outcome of each operation, with the offset if it is known. */
 function recorded(act: (send: RecordedSend) => void): unknown[] {
-  const history = new History({ now: () => 0, onEvent: () => undefined });
+  const history = recorderOf(() => 0);
   act(new RecordedSend(history, 'm1', 's1'));
-  const ended = history.events.filter(({ type }) => type !== 'invoke');
+  const ended = history.records.filter(({ type }) => type !== 'invoke');
   return ended.map(({ type, value }) => [type, ...(value as unknown[])]);
 }
 
