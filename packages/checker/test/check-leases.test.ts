@@ -24,6 +24,20 @@ class Story {
     return this;
   }
 
+  /** The request takes 100 ms. */
+  receive(times: number, leaseMs = 0, more: object = {}): this {
+    const lease = {
+      group: 'g',
+      id: 'm0',
+      times,
+      askedAt: this.#now + 1,
+      until: this.#now + leaseMs,
+      ...more,
+    };
+    this.wait(100).#recorder.invoke('receive', lease).ok(null);
+    return this;
+  }
+
   acknowledgeLate(): this {
     this.#recorder.invoke('settle', { group: 'g', topic: 'T', id: 'm0', times: 0, action: 'ack' }).ok('late');
     return this;
@@ -86,6 +100,41 @@ test('a lease must not be extended when the message has its next one', (t) => {
   const story = (outcome: 'ok' | 'fail'): string[] =>
     new Story().deliver(0, 0).deliver(0, 1).wait(5000).settle(0, 'extend', 1000, outcome).anomalies();
   t.deepEqual([story('ok'), story('fail')], [['leased-early'], []]);
+});
+
+test('a lease hides its message until it ends or is given back', (t) => {
+  const leased = (): Story => new Story().receive(0, 1000);
+  t.deepEqual(leased().receive(1).anomalies(), ['leased-early']);
+  t.deepEqual(leased().wait(900).receive(1).anomalies(), []);
+  t.deepEqual(leased().settle(0, 'extend', 5000).settle(0, 'retry', 0, 'info').receive(1).anomalies(), []);
+});
+
+test('a handle may be rejected only after its lease', (t) => {
+  const after = (ms: number): string[] =>
+    new Story().receive(0, 1000).wait(ms).settle(0, 'ack', 0, 'fail').anomalies();
+  t.deepEqual([after(500), after(900)], [['lease-refused'], []]);
+});
+
+test('only a released delivery is not counted', (t) => {
+  const after = (action: string): string[] =>
+    new Story().receive(0).settle(0, action).receive(0, 0, { lease: 1 }).anomalies();
+  t.deepEqual([after('retry'), after('release')], [['miscounted-delivery'], []]);
+});
+
+test('only a request from before an acknowledgement may get the message', (t) => {
+  const after = (askedAt: number): string[] =>
+    new Story().receive(0).acknowledgeLate().receive(1, 0, { askedAt }).anomalies();
+  t.deepEqual([after(100), after(101)], [[], ['acknowledged-redelivered']]);
+});
+
+test('a key does not return to a message that it has passed', (t) => {
+  const story = new Story()
+    .receive(0)
+    .deliver(0, 0, 'ok', 'a')
+    .receive(0, 0, { id: 'm1' })
+    .deliver(1, 0, 'ok', 'a');
+  t.deepEqual(story.anomalies(), []);
+  t.deepEqual(story.receive(1).deliver(0, 1, 'ok', 'a').anomalies(), ['key-overtaken']);
 });
 
 test('after a changeover only messages from the offset on are delivered', (t) => {

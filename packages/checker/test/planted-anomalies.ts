@@ -368,6 +368,13 @@ export const plants: Readonly<Record<Exclude<AnomalyType, JobAnomalyType>, Plant
       ['settle', { ...message, action: pick % 2 === 0 ? 'retry' : 'extend', ms: 1000 }, null],
       ['deliver', { ...message, times: 1 }, null],
     ]),
+  'lease-refused': (run, pick) =>
+    leased(run, pick, ([message]) => [
+      ['receive', { ...message, askedAt: 0, until: 1e12 }, null],
+      ['settle', { ...message, action: 'ack' }, null, 'fail'],
+    ]),
+  'miscounted-delivery': (run, pick) =>
+    leased(run, pick, ([message]) => [['receive', { ...message, askedAt: 0, attempts: 1, times: 3 }, null]]),
   'key-overtaken': (run, pick) =>
     leased(run, pick, ([first, second]) => [
       ['deliver', first, null, 'fail'],

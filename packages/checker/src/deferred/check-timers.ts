@@ -1,8 +1,8 @@
+import { groupBy } from '@ledgermq/platform/internal';
 import type { History } from '../history/history.ts';
 import { type Operation, invalidValue } from '../history/operation.ts';
-import { isCount } from '../history/record.ts';
 import type { AnomalyList } from '../log/anomaly.ts';
-import { Appearances } from './appearances.ts';
+import { Appearances, type DeferredMessage } from './appearances.ts';
 import { NS_PER_MS } from '../history/time-units.ts';
 
 export interface TimerCheckOptions {
@@ -16,10 +16,7 @@ export interface TimerCheckOptions {
 const TOLERANCE_MS = 20;
 
 /** A message that is to be delivered at a certain time or later. */
-interface TimedMessage {
-  readonly operation: Operation;
-  readonly topic: string;
-  readonly id: string;
+interface TimedMessage extends DeferredMessage {
   /** Milliseconds since 1970. */
   readonly due: number;
 }
@@ -32,9 +29,10 @@ export interface TimerStatistics {
 
 /** @throws CheckerError OPERATION_INVALID */
 function parseTimed(operation: Operation): TimedMessage | null {
-  if (operation.f !== 'send-delayed') return null;
+  if (operation.f !== 'send-delayed' && operation.f !== 'transaction') return null;
   const { topic, id, due } = (operation.input ?? {}) as Record<string, unknown>;
-  if (typeof topic !== 'string' || typeof id !== 'string' || !isCount(due))
+  if (operation.f === 'transaction' && due === undefined) return null;
+  if (typeof topic !== 'string' || typeof id !== 'string' || typeof due !== 'number' || due < 0)
     throw invalidValue(operation, '{topic, id, due}');
   return { operation, topic, id, due };
 }
@@ -44,6 +42,7 @@ function parseTimed(operation: Operation): TimedMessage | null {
  *
  * - `early-delivery`: received before it was due.
  * - `lost-timer`: acknowledged, but in no final log, although all timers were due in the end.
+ * - `aborted-read`: stored, although its `recall` has succeeded.
  *
  * @throws CheckerError OPERATION_INVALID
  */
@@ -59,10 +58,17 @@ export function checkTimers(
     history,
   );
   const lateMs: number[] = [];
-  for (const { operation, topic, id, due } of timers) {
+  const recalls = groupBy(
+    history.operations.filter(({ f, outcome }) => f === 'recall' && outcome !== 'fail'),
+    recalledId,
+  );
+  for (const timer of timers) {
+    const { operation, topic, id, due } = timer;
     const first = appearances.first(id);
     if (first !== null) {
-      const late = startedAt + first.at / NS_PER_MS - due;
+      const { at, aheadMs = 0, rate = 1 } = first;
+      const waitedMs = ((at - operation.invokedAt) / NS_PER_MS + aheadMs) * rate;
+      const late = startedAt + operation.invokedAt / NS_PER_MS + waitedMs - due;
       lateMs.push(late);
       if (late < -toleranceMs) {
         anomalies.add(
@@ -72,8 +78,20 @@ export function checkTimers(
         );
       }
     }
-    if (operation.outcome === 'ok' && caughtUp.has(topic) && !appearances.isStored(id))
+    // Its decision says whether a transaction must arrive.
+    if (operation.f === 'transaction') continue;
+    appearances.checkCopies(timer, anomalies);
+    const recall = recalls.get(id)?.find(({ outcome }) => outcome === 'ok');
+    if (recall !== undefined && appearances.isStored(id))
+      anomalies.add('aborted-read', () => `${id} was recalled, but entered its queue`, [operation, recall]);
+    if (operation.outcome === 'ok' && !recalls.has(id) && caughtUp.has(topic) && appearances.isMissing(timer))
       anomalies.add('lost-timer', () => `${id} was acknowledged, but no replica has it`, [operation]);
   }
   return { timers: timers.length, lateMs: lateMs.sort((a, b) => a - b) };
+}
+
+function recalledId(operation: Operation): string {
+  const { id } = (operation.input ?? {}) as Record<string, unknown>;
+  if (typeof id !== 'string') throw invalidValue(operation, '{id}');
+  return id;
 }

@@ -1,15 +1,13 @@
 import type { History } from '../history/history.ts';
 import { type Operation, invalidValue } from '../history/operation.ts';
 import type { AnomalyList } from '../log/anomaly.ts';
-import { Appearances } from './appearances.ts';
+import { Appearances, type DeferredMessage } from './appearances.ts';
 
-type Decision = 'commit' | 'rollback';
+/** `unknown`: only the `check-transaction` marks say whether it is committed. */
+type Decision = 'commit' | 'rollback' | 'unknown';
 
 /** A transactional message, and what its producer decided. */
-export interface Transaction {
-  readonly operation: Operation;
-  readonly topic: string;
-  readonly id: string;
+export interface Transaction extends DeferredMessage {
   readonly decision: Decision;
 }
 
@@ -29,7 +27,7 @@ export function parseTransaction(operation: Operation): Transaction | null {
 }
 
 function isDecision(value: unknown): value is Decision {
-  return value === 'commit' || value === 'rollback';
+  return value === 'commit' || value === 'rollback' || value === 'unknown';
 }
 
 /**
@@ -54,8 +52,12 @@ export function checkTransactions(
     transactions.map(({ id }) => id),
     history,
   );
-  for (const { operation, topic, id, decision } of transactions) {
+  for (const transaction of transactions) {
+    const { operation, topic, id, decision } = transaction;
     if (decision === 'rollback') continue;
+    appearances.checkCopies(transaction, anomalies);
+    if (decision === 'unknown' && !committed.has(id) && appearances.isStored(id))
+      anomalies.add('aborted-read', () => `${id} was not committed, but entered its queue`, [operation]);
     const first = appearances.first(id);
     if (first !== null && first.index < (committed.get(id) ?? Infinity)) {
       anomalies.add('precommitted-read', () => `${id} was visible before its transaction was committed`, [
@@ -63,7 +65,8 @@ export function checkTransactions(
         first.operation,
       ]);
     }
-    if (operation.outcome === 'ok' && caughtUp.has(topic) && !appearances.isStored(id))
+    const isOwed = decision === 'unknown' ? committed.has(id) : operation.outcome === 'ok';
+    if (isOwed && caughtUp.has(topic) && appearances.isMissing(transaction))
       anomalies.add('lost-transaction', () => `${id} was committed, but no replica has it`, [operation]);
   }
   return transactions.length;

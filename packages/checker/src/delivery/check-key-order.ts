@@ -3,7 +3,46 @@ import type { History } from '../history/history.ts';
 import { AnomalyList, type Anomaly } from '../log/anomaly.ts';
 import { parseUnplacedSend } from '../log/unplaced-sends.ts';
 import { deadLettersOf } from './check-promises.ts';
-import { parseDelivery } from './delivery.ts';
+import { parseDelivery, type Delivery } from './delivery.ts';
+
+/** When a message first reached a handler, and when it was finished. Infinity means never. */
+interface Turn {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The rule `key-overtaken`: each message of a key that started before its predecessor was finished, with that predecessor. */
+export function overtakings<T extends Turn>(series: readonly T[]): (readonly [earlier: T, later: T])[] {
+  return series.flatMap((later, at) => {
+    const earlier = series[at - 1];
+    return earlier !== undefined && later.start < earlier.end ? [[earlier, later] as const] : [];
+  });
+}
+
+/** @param series the messages of one key in their order, each with its deliveries in the order of their invocations */
+export function checkSeries(
+  series: readonly (readonly [id: string, deliveries: readonly Delivery[]])[],
+  deadLetters: ReadonlySet<string>,
+  anomalies: Pick<AnomalyList, 'add'>,
+): void {
+  const turns = series.map(([id, deliveries]) => {
+    const calls = deliveries.map(({ operation }) => operation);
+    const ends = calls.filter(
+      (call) => call.outcome === 'ok' || (deadLetters.has(id) && call === calls.at(-1)),
+    );
+    return {
+      id,
+      calls,
+      start: calls[0]?.invoked ?? Infinity,
+      end: Math.min(...ends.map(({ returned }) => returned)),
+    };
+  });
+  for (const [earlier, { id, calls, start }] of overtakings(turns)) {
+    const text = `${id} was delivered before ${earlier.id} of the same key was consumed`;
+    const pending = earlier.calls.findLast(({ invoked }) => invoked < start) ?? earlier.calls[0];
+    anomalies.add('key-overtaken', () => text, [pending ?? null, calls[0] ?? null]);
+  }
+}
 
 /**
  * Reports `key-overtaken` by the order of the sends, so also for a key that has moved to another queue or broker group. It covers
@@ -27,19 +66,12 @@ export function checkKeyOrder(history: History): Anomaly[] {
     const anomalies = new AnomalyList(group);
     const byId = groupBy(deliveries, ({ id }) => id);
     const dead = deadLettersOf(history, group);
-    for (const series of keys.values()) {
-      for (const [at, { id }] of series.entries()) {
-        const first = byId.get(id)?.[0]?.operation;
-        const previous = series[at - 1]?.id;
-        if (first === undefined || previous === undefined) continue;
-        const calls = (byId.get(previous) ?? []).map(({ operation }) => operation);
-        const end =
-          calls.find(({ outcome }) => outcome === 'ok') ?? (dead.has(previous) ? calls.at(-1) : undefined);
-        if (end !== undefined && end.returned < first.invoked) continue;
-        const text = `${id} was delivered before ${previous} of the same key was consumed`;
-        anomalies.add('key-overtaken', () => text, [end ?? null, first]);
-      }
-    }
+    for (const series of keys.values())
+      checkSeries(
+        series.map(({ id }) => [id, byId.get(id) ?? []]),
+        dead,
+        anomalies,
+      );
     return anomalies.verdict().anomalies;
   });
 }

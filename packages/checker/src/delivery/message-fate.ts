@@ -46,7 +46,7 @@ export interface BrokenPromise {
 }
 
 /** Deliveries beyond its attempts that a message gets if they end unsettled. */
-const FREE_DELIVERIES = 2;
+export const FREE_DELIVERIES = 2;
 
 /** The messages of a series that have been examined. */
 interface Predecessors {
@@ -70,7 +70,7 @@ export function checkFates(fates: readonly MessageFate[], promise: DeliveryPromi
   const bySeries = new Map<string | null, Predecessors>();
   const broken: BrokenPromise[] = [];
   for (const fate of fates) {
-    const { id, series, calls, deadAt, waivedAt = Infinity } = fate;
+    const { id, series, calls, deadAt } = fate;
     const failures = calls.filter(({ outcome }) => outcome === 'failed').length;
     const isConvicted = failures > 0 && (fate.crashingDeliveries ?? 0) >= attempts + FREE_DELIVERIES;
     if (deadAt !== null && failures < attempts && !isConvicted) {
@@ -78,8 +78,7 @@ export function checkFates(fates: readonly MessageFate[], promise: DeliveryPromi
       broken.push({ type: 'unearned-dead-letter', id, text });
     }
     const before = bySeries.get(series) ?? { finishedAt: -Infinity, repeats: [] };
-    const consumedAt = calls.find(({ outcome }) => outcome === 'consumed')?.endedAt ?? Infinity;
-    const finishedAt = Math.min(consumedAt, deadAt ?? Infinity, waivedAt);
+    const finishedAt = finishOf(fate);
     const late = waitsOf(fate, before, Math.min(finishedAt, endedAt)).find(
       (wait) => timeOutside(wait, outages) > boundMs,
     );
@@ -94,6 +93,30 @@ export function checkFates(fates: readonly MessageFate[], promise: DeliveryPromi
     bySeries.set(series, before);
   }
   return broken;
+}
+
+/** When a message was first consumed, became a dead letter or was waived; Infinity if never. */
+export function finishOf({ calls, deadAt, waivedAt = Infinity }: MessageFate): number {
+  const consumedAt = calls.find(({ outcome }) => outcome === 'consumed')?.endedAt ?? Infinity;
+  return Math.min(consumedAt, deadAt ?? Infinity, waivedAt);
+}
+
+/**
+ * Checks that a message does not reach handlers too often.
+ *
+ * @param settleMs the time within which the acknowledgement of a success is committed; Infinity if it may be lost
+ */
+export function* checkRepeats(
+  fate: MessageFate,
+  attempts: number,
+  settleMs: number,
+): Generator<{ readonly type: 'miscounted-delivery' | 'acknowledged-redelivered'; readonly text: string }> {
+  const { id, calls } = fate;
+  const failures = calls.filter(({ outcome }) => outcome === 'failed').length;
+  if (failures > attempts + FREE_DELIVERIES)
+    yield { type: 'miscounted-delivery', text: `${id} failed ${failures} times` };
+  if (calls.some(({ startedAt }) => startedAt > finishOf(fate) + settleMs))
+    yield { type: 'acknowledged-redelivered', text: `${id} ran again after it was finished` };
 }
 
 /** The periods before `until` in which a handler could have got the message. */

@@ -69,6 +69,8 @@ const OTHER_ANOMALY_TYPES = [
   // Leases: checkLeases.
   'acknowledged-redelivered',
   'leased-early',
+  'lease-refused',
+  'miscounted-delivery',
   'key-overtaken',
   // One message harms no other: checkFates.
   'unearned-dead-letter',

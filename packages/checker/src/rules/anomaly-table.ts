@@ -49,7 +49,10 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
   'lost-middle': rule('acknowledged, but no replica has it, though they have later ones', 'lost-write', LOSS),
   'lost-suffix': rule('acknowledged, but after the last message of every replica', 'lost-write', LOSS),
   'lost-on-node': rule('a message that one replica lacks and another one has'),
-  'aborted-read': rule('a message is visible although its send failed or was rolled back', 'G1a'),
+  'aborted-read': rule(
+    'a message is visible although its send failed, was rolled back or was recalled',
+    'G1a',
+  ),
   'uncommitted-read': rule('a message was read that no replica has in the end', null, LOSS),
   phantom: rule('a message was read that nobody sent'),
   'future-read': rule('a message was read before it was sent', null, LOSS),
@@ -92,6 +95,12 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
   ),
   'leased-early': rule(
     'a message was handed out before its retry was due or its lease had ended',
+    null,
+    LOSS,
+  ),
+  'lease-refused': rule('a handle was rejected before its lease had ended', null, LOSS),
+  'miscounted-delivery': rule(
+    'a delivery was not counted, or a message had more than its attempts allow',
     null,
     LOSS,
   ),
