@@ -82,7 +82,6 @@ export class Checks {
     );
     this.#delays = new DelayCheck(
       {
-        now: () => world.now,
         delayed: world.delayed,
         aheadMs: () => world.clockErrors.aheadMs,
         byWallClocks: (master, others) => {

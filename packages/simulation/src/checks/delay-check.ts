@@ -1,7 +1,7 @@
 import type { GroupReplica } from '@ledgermq/broker';
 import { decodeProperties, type MessageRecord } from '@ledgermq/protocol';
-import type { Reporter } from '../record/reporter.ts';
-import type { DelayedSends } from '../workload/delayed-sends.ts';
+import type { DeferredHistory } from '../record/deferred-history.ts';
+import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { idOfText } from '../workload/message-text.ts';
 import { DELAYED_TOPIC } from '../workload/topology.ts';
 import type { Member } from '../world/member.ts';
@@ -9,8 +9,7 @@ import { recordsFrom } from './queue-records.ts';
 
 /** Sources of error in the time of a master; see `ClockErrors`. */
 export interface DelayCheckPorts {
-  readonly now: () => number;
-  readonly delayed: DelayedSends;
+  readonly delayed: DeferredHistory;
   /** Milliseconds by which the time of a master of the run may be ahead. */
   readonly aheadMs: () => number;
   /** This master got its time from wall clocks. */
@@ -23,8 +22,8 @@ export interface DelayCheckPorts {
 const QUEUE_ID = 0;
 
 /**
- * The rules of delayed messages: `delay-early`, `delay-twice`, `delay-recalled` and `delay-forgotten`. It looks at every replica
- * after each step of its node, so the time at which a message appears is exact.
+ * Records for the checker when delayed messages enter their queue. It looks at every replica after each step of its node, so that
+ * time is exact. `delay-forgotten`: a replica has timers left at the end.
  */
 export class DelayCheck {
   readonly #ports: DelayCheckPorts;
@@ -33,8 +32,8 @@ export class DelayCheck {
   readonly #readTo: WeakMap<GroupReplica, number> = new WeakMap();
   /** Replicas that got their time from wall clocks. */
   readonly #byWallClocks: WeakSet<GroupReplica> = new WeakSet();
-  /** The offset of each delivered message, by group and id. */
-  readonly #offsets: Map<string, number> = new Map();
+  /** The delivered messages, by group, id and offset. */
+  readonly #copies: Map<string, { readonly id: string }> = new Map();
 
   constructor(ports: DelayCheckPorts, reporter: Reporter) {
     this.#ports = ports;
@@ -65,15 +64,11 @@ export class DelayCheck {
   finish(members: readonly Member[]): void {
     for (const { id, group, replica } of members) {
       const waiting = replica?.inspect().derived.timers.size ?? 0;
-      if (waiting > 0) this.#report('delay-forgotten', `${group}: ${waiting} messages still wait at ${id}`);
+      if (waiting > 0)
+        this.#reporter.report('delay-forgotten', `${group}: ${waiting} messages still wait at ${id}`);
     }
-    for (const { id, brokerName, stored, recalled } of this.#ports.delayed.all()) {
-      const delivered = this.#offsets.has(`${brokerName}/${id}`);
-      if (stored === 'yes' && recalled === 'no' && !delivered)
-        this.#report('delay-forgotten', `${brokerName}: ${id} was acknowledged and never delivered`);
-      if (recalled === 'yes' && delivered)
-        this.#report('delay-recalled', `${brokerName}: ${id} was recalled and delivered`);
-    }
+    const outcome = { where: DELAYED_TOPIC, kept: [...this.#copies.values()], isComplete: true };
+    reportAnomalies(this.#reporter, this.#ports.delayed.anomalies(outcome));
   }
 
   #lookAtClock(id: string, replica: GroupReplica): void {
@@ -89,28 +84,13 @@ export class DelayCheck {
   }
 
   #delivered(group: string, { queueOffset, body, properties }: MessageRecord): void {
-    const { now, delayed, aheadMs, fastestClock, count } = this.#ports;
-    const id = idOfText(body) ?? '?';
-    const key = `${group}/${id}`;
-    const known = this.#offsets.get(key);
-    if (known === queueOffset) return;
-    if (known !== undefined)
-      this.#report('delay-twice', `${group}: ${id} was delivered at offsets ${known} and ${queueOffset}`);
-    this.#offsets.set(key, queueOffset);
-    const send = delayed.get(id);
-    if (send === undefined || decodeProperties(properties).get('REAL_TOPIC') !== DELAYED_TOPIC) {
-      this.#report('delay-early', `${group}: ${id} at offset ${queueOffset} never waited`);
-      return;
-    }
-    const ahead = aheadMs();
-    const least = send.delayMs / fastestClock() - ahead;
-    const waited = now() - send.sentAt;
-    count(`delayed message delivered${ahead > 1_000 ? ' by a clock that may be wrong' : ''}`);
-    if (waited < least)
-      this.#report('delay-early', `${group}: ${id} waited ${waited} ms instead of ${send.delayMs}`);
-  }
-
-  #report(checker: string, message: string): void {
-    this.#reporter.report(checker, message);
+    const { delayed, aheadMs, fastestClock, count } = this.#ports;
+    const id = `${group}/${idOfText(body)}`;
+    if (this.#copies.has(`${id} ${queueOffset}`)) return;
+    this.#copies.set(`${id} ${queueOffset}`, { id });
+    if (!delayed.has(id) || decodeProperties(properties).get('REAL_TOPIC') !== DELAYED_TOPIC)
+      this.#reporter.report('content', `${id} at offset ${queueOffset} was not sent with a delay`);
+    delayed.visible({ id, aheadMs: aheadMs(), rate: fastestClock() });
+    count(`delayed message delivered${aheadMs() > 1_000 ? ' by a clock that may be wrong' : ''}`);
   }
 }

@@ -1,5 +1,5 @@
 import type { FinalLog } from '@ledgermq/checker';
-import type { Reporter } from '../record/reporter.ts';
+import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { currentMembers } from '../world/current-members.ts';
 import type { Member } from '../world/member.ts';
 import type { SimWorld } from '../world/sim-world.ts';
@@ -53,7 +53,7 @@ function checkTransactions(
     const ordinary = logs.filter(({ queue }) => queue.includes('/topic-'));
     const ids = ordinary.flatMap(({ entries }) => entries.map(([, id]) => id));
     const inAllGroups = [...contents.values()].every((group) => group.some((log) => log.node === node.id));
-    world.transactions.checkStored(ids, !retention && inAllGroups, node.id);
+    reportAnomalies(world, world.transactions.anomalies(ids, !retention && inAllGroups, node.id));
   }
 }
 

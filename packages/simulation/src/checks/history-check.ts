@@ -3,7 +3,6 @@ import {
   checkLinearizable,
   checkLogOperations,
   consumerOffsetModel,
-  describeAnomaly,
   describeLinearizable,
   pairOperations,
   parseQueueOperation,
@@ -15,7 +14,8 @@ import {
   type Operation,
   type HistoryRecord,
 } from '@ledgermq/checker';
-import type { Reporter } from '../record/reporter.ts';
+import { withUnknownOutcome } from '../record/history.ts';
+import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { LOCK_LIFE_MS } from '../workload/lock-operations.ts';
 
 /** Maximum number of search steps, a few seconds of work; an aborted search counts as a failure. */
@@ -24,7 +24,6 @@ const ANOMALIES_MAX = 5;
 /** Measured by a clock that may run at half or double speed. */
 const LOCK_LEASE = { leaseMs: 1.25 * LOCK_LIFE_MS, toleranceMs: 0.75 * LOCK_LIFE_MS + 500 };
 
-const UNKNOWN = { outcome: 'info', returned: Infinity, returnedAt: Infinity, output: null } as const;
 const NO_DOUBT: DoubtfulIds = { repeated: new Set(), merged: new Set() };
 
 /**
@@ -43,19 +42,17 @@ export function checkHistoryOf(
   undone: ReadonlySet<number> = new Set(),
 ): void {
   const operations = pairOperations(history).map((one) =>
-    undone.has(one.returned) ? { ...one, ...UNKNOWN } : one,
+    undone.has(one.returned) ? withUnknownOutcome(one) : one,
   );
   for (const [group, logs] of finalLogs) {
     const concerned = operations.filter((one) => parseQueueOperation(one)?.queue.startsWith(`${group}/`));
     // Weak reads of one client may be answered by different replicas, because clients use the current leader.
     const { anomalies } = checkLogOperations(concerned, logs, { retention, sessions: false, doubtful });
-    for (const anomaly of anomalies.slice(0, ANOMALIES_MAX))
-      reporter.report(anomaly.type, describeAnomaly(anomaly));
+    reportAnomalies(reporter, anomalies.slice(0, ANOMALIES_MAX));
   }
   const { queues } = checkConsumeOrder(operations, [...finalLogs.values()].flat());
   for (const { anomalies } of queues) {
-    for (const anomaly of anomalies.slice(0, ANOMALIES_MAX))
-      reporter.report(anomaly.type, describeAnomaly(anomaly));
+    reportAnomalies(reporter, anomalies.slice(0, ANOMALIES_MAX));
   }
   search(consumerOffsetModel, operations, reporter);
   search(topicModel, operations, reporter);

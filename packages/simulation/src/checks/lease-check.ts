@@ -62,7 +62,7 @@ export class LeaseCheck {
 
   /** Only between episodes, when it is known what a promotion may have discarded. */
   report(): void {
-    for (const { rule, text } of this.#ledger.takeFindings()) this.#reporter.report(rule, text);
+    for (const { rule, text } of this.#ledger.findings()) this.#reporter.report(rule, text);
   }
 
   #check(group: string, queueId: number, floor: number): void {

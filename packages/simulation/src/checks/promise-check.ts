@@ -1,6 +1,7 @@
 import type { GroupReplica } from '@ledgermq/broker';
+import type { Observation } from '@ledgermq/checker/internal';
 import { decodeProperties, readRecord, type MessageRecord } from '@ledgermq/protocol';
-import type { Reporter } from '../record/reporter.ts';
+import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { idOfText } from '../workload/message-text.ts';
 import {
   BEYOND_RUN_MS,
@@ -9,7 +10,6 @@ import {
   GROWING_TOPIC,
   QUEUES_MAX,
   RETRY_TOPIC,
-  type Promised,
   type Promises,
 } from '../workload/promises.ts';
 import { recordsFrom } from './queue-records.ts';
@@ -36,19 +36,8 @@ interface Reading {
   readonly sightings: Map<number, Sighting>;
 }
 
-/** Clocks are read in whole milliseconds. */
-const ROUNDING_MS = 2;
-
 /**
- * Compares what appears in the queues with the promises. A rule is named after the kind of the promise:
- *
- * - `-lost`: an acknowledged message neither came nor still waits.
- * - `-early`: it came before its delay was over.
- * - `-twice`: it came twice. Retries and dead letters may, if the consumer asked twice; so may a repeated send whose
- *   first copy retention has deleted.
- * - `-cancelled`: it came although it was recalled, or its transaction was not committed.
- * - `-changed`: it came with another property.
- * - `-outlived`: it was sent to a topic that was then deleted, and came to the next topic of that name.
+ * Records for the checker what appears in the queues. `content`: a message came with another property.
  *
  * It reads every replica after each step of its node, because retention soon deletes what came.
  */
@@ -111,49 +100,35 @@ export class PromiseCheck {
 
   /** At the end, when only the messages with a delay beyond the run still wait. */
   finish(master: GroupReplica): void {
-    const came = new Map<Promised | undefined, Sighting[]>();
-    for (const sighting of this.#came.values()) {
-      const promised = this.#promises.get(sighting.topic, sighting.id);
-      came.set(promised, [...(came.get(promised) ?? []), sighting]);
-    }
-    const waiting = new Set<string | null>();
+    const promises = this.#promises;
     master.timers.visit(0, Infinity, (_due, address) => {
       const record = master.records.readStoredRecord(address);
-      if (record !== null) waiting.add(idOfText(readRecord(record, 0).body));
+      const id = record === null ? null : idOfText(readRecord(record, 0).body);
+      for (const topic of [GROWING_TOPIC, FLEETING_TOPIC, RETRY_TOPIC]) {
+        const promised = promises.get(topic, id ?? '?');
+        if (promised?.delayMs === BEYOND_RUN_MS)
+          promises.recorder.mark('observer', 'waiting', { id: promised.name });
+      }
       return true;
     });
-    for (const promised of this.#promises.all()) {
-      const sightings = came.get(promised) ?? [];
-      const waits = promised.delayMs === BEYOND_RUN_MS && waiting.has(promised.id);
-      if (sightings.length > 0) this.#judge(promised, sightings);
-      else if (promised.comes === 'surely' && !waits && !this.#mayBeDeleted(promised))
-        this.#report(promised, 'lost', 'was acknowledged and never came');
-    }
-  }
-
-  #judge(promised: Promised, sightings: readonly Sighting[]): void {
-    const { kind, topic, comes, ackedAt } = promised;
-    if (comes === 'never') this.#report(promised, 'cancelled', 'came');
-    const [one, other] = sightings;
-    const firstDeleted = kind === 'send' && (one?.address ?? 0) < (other?.logStart ?? 0);
-    const mayRepeat =
-      firstDeleted || kind === 'retry' || kind === 'dead-letter' || this.#mayBeDeleted(promised);
-    if (sightings.length > 1 && !mayRepeat)
-      this.#report(promised, 'twice', `came at ${sightings.map(({ at }) => at.toFixed(0)).join(' and ')} ms`);
-    if (topic !== FLEETING_TOPIC || ackedAt === null) return;
-    const first = Math.min(...sightings.map(({ at }) => at));
-    if (
-      this.#promises.deletions.some(
-        ({ beganAt, doneAt }) => beganAt > ackedAt && (doneAt ?? Infinity) < first,
-      )
-    )
-      this.#report(promised, 'outlived', 'came after its topic was deleted');
-  }
-
-  #mayBeDeleted({ topic, sentAt }: Promised): boolean {
-    return (
-      topic === FLEETING_TOPIC && this.#promises.deletions.some(({ doneAt }) => (doneAt ?? Infinity) > sentAt)
+    const outcome = { where: master.brokerName, kept: [...this.#copies()], isComplete: true };
+    reportAnomalies(
+      this.#reporter,
+      promises.anomalies(outcome, (one) => promises.isDoubted(one)),
     );
+  }
+
+  /** A consumer may ask twice for a retry or dead letter. A repeated send is not recognised once retention has deleted its first copy. */
+  *#copies(): Generator<Observation> {
+    const addresses = new Map<string, number>();
+    for (const { topic, id, at, address, logStart } of this.#came.values()) {
+      const promised = this.#promises.get(topic, id);
+      if (promised === undefined) continue;
+      const { name, kind } = promised;
+      const isFirstDeleted = kind === 'send' && (addresses.get(name) ?? Infinity) < logStart;
+      addresses.set(name, address);
+      yield { id: name, since: at, mayRepeat: isFirstDeleted || kind === 'retry' || kind === 'dead-letter' };
+    }
   }
 
   #sighted({ topic, body, properties, physicalOffset }: MessageRecord, replica: GroupReplica): Sighting {
@@ -167,11 +142,9 @@ export class PromiseCheck {
     };
     const promised = this.#promises.get(topic, sighting.id);
     if (promised === undefined) return sighting;
-    const waited = sighting.at - promised.sentAt;
-    if (waited < promised.delayMs - ROUNDING_MS)
-      this.#report(promised, 'early', `waited ${waited.toFixed(0)} ms instead of ${promised.delayMs}`);
+    this.#promises.visible({ id: promised.name });
     if (decodeProperties(properties).get('note') !== promised.note)
-      this.#report(promised, 'changed', 'has another property');
+      this.#reporter.report('content', `${promised.name} came to ${topic} with another property`);
     return sighting;
   }
 
@@ -187,10 +160,6 @@ export class PromiseCheck {
     };
     this.#readings.set(replica, reading);
     return reading;
-  }
-
-  #report({ kind, id, topic, sentAt }: Promised, rule: string, text: string): void {
-    this.#reporter.report(`${kind}-${rule}`, `${id} for ${topic}, sent at ${sentAt.toFixed(0)} ms, ${text}`);
   }
 }
 

@@ -76,7 +76,7 @@ export const brokerMutants: readonly Mutant[] = [
     find: 'this.#nextQueueNumber = row.nextQueueNumber;',
     replace: 'this.#nextQueueNumber = 0;',
     // A queue of the delayed topic may then show the messages of another queue, which never waited.
-    expectedCheckers: ['equal-state', 'inconsistent-offsets', 'delay-early'],
+    expectedCheckers: ['equal-state', 'inconsistent-offsets', 'early-delivery'],
   },
   {
     name: 'repeated-send-stored-again',

@@ -10,7 +10,7 @@ export const delayMutants: readonly Mutant[] = [
     module: broker('service/delay/timer-delivery'),
     find: 'this.#due(run, after, now)',
     replace: 'this.#due(run, after, now + 60_000)',
-    expectedCheckers: ['delay-early'],
+    expectedCheckers: ['early-delivery'],
   },
   {
     name: 'delivery-by-wall-clock',
@@ -18,7 +18,7 @@ export const delayMutants: readonly Mutant[] = [
     module: broker('replica/group-clock'),
     find: 'return Math.floor((this.#reading?.base ?? this.#baseByWallClocks()) + this.#ports.clock.monotonic());',
     replace: 'return this.#ports.clock.now();',
-    expectedCheckers: ['delay-early'],
+    expectedCheckers: ['early-delivery'],
   },
   {
     name: 'restarted-master-trusts-its-wall-clock',
@@ -34,7 +34,7 @@ export const delayMutants: readonly Mutant[] = [
     module: broker('replica/retention/log-retention'),
     find: 'position.address <= neededFrom;',
     replace: 'true;',
-    expectedCheckers: ['delay-forgotten', 'convergence'],
+    expectedCheckers: ['lost-timer', 'delay-forgotten', 'convergence'],
   },
   {
     name: 'delivered-messages-keep-waiting',
@@ -42,7 +42,7 @@ export const delayMutants: readonly Mutant[] = [
     module: broker('machine/tables/waiting-records'),
     find: 'if (this.#stores.timers.remove(due, address))',
     replace: 'if (this.#stores.timers.has(due, address))',
-    expectedCheckers: ['delay-twice', 'delay-recalled', 'delay-forgotten', 'convergence'],
+    expectedCheckers: ['duplicate', 'aborted-read', 'delay-forgotten', 'convergence'],
   },
   {
     name: 'recall-without-effect',
@@ -50,6 +50,6 @@ export const delayMutants: readonly Mutant[] = [
     module: broker('service/delay/recall-message'),
     find: 'yield* this.#remove(candidate, [...keys])',
     replace: "{ type: 'applied', changed: true }",
-    expectedCheckers: ['delay-recalled'],
+    expectedCheckers: ['aborted-read'],
   },
 ];

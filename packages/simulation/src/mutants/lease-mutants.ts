@@ -14,7 +14,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: table,
     find: 'addRow(row) {',
     replace: 'addRow(row) { return;',
-    expectedCheckers: ['equal-state', 'lease-early', 'lease-returned'],
+    expectedCheckers: ['equal-state', 'leased-early', 'acknowledged-redelivered'],
   },
   {
     name: 'settled-leases-not-checkpointed',
@@ -22,7 +22,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: table,
     find: 'changed = true;\n            this.#willChange(queue, offset);',
     replace: 'changed = true;',
-    expectedCheckers: ['equal-state', 'lease-returned'],
+    expectedCheckers: ['equal-state', 'acknowledged-redelivered'],
   },
   {
     name: 'offset-passes-leases',
@@ -38,7 +38,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: table,
     find: 'rows.schedule(slot, visibleAt);\n            else',
     replace: ';\n            else',
-    expectedCheckers: ['lease-early'],
+    expectedCheckers: ['leased-early'],
   },
   {
     name: 'retry-does-not-wait',
@@ -46,7 +46,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: table,
     find: 'this.#release(queue, slot, visibleAt, ending',
     replace: 'this.#release(queue, slot, now, ending',
-    expectedCheckers: ['lease-early'],
+    expectedCheckers: ['leased-early'],
   },
   {
     name: 'attempt-ids-forgotten',
@@ -70,7 +70,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: offer,
     find: 'if (leased?.rows.offsetsOf(key) !== undefined)',
     replace: 'if (false)',
-    expectedCheckers: ['lease-order'],
+    expectedCheckers: ['key-overtaken'],
   },
   {
     name: 'redelivery-not-counted',
@@ -78,7 +78,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: rowOffer,
     find: '(attempts || queue.earlierAttempts(record, 0)) + 1',
     replace: '1',
-    expectedCheckers: ['lease-attempts'],
+    expectedCheckers: ['miscounted-delivery'],
   },
   {
     name: 'full-take-skips-messages',
@@ -94,7 +94,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: settle,
     find: 'queue.rows.lease(slot) === lease && ',
     replace: '',
-    expectedCheckers: ['lease-stale'],
+    expectedCheckers: ['leased-early'],
   },
   {
     name: 'leases-by-the-wall-clock',
@@ -110,7 +110,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
         replace: 'true || ',
       },
     ],
-    expectedCheckers: ['lease-early'],
+    expectedCheckers: ['leased-early'],
   },
   {
     name: 'owner-never-gone',
@@ -126,7 +126,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: owners,
     find: 'now - presence.seenAt >= limits.channelExpiredTimeoutMs',
     replace: 'true',
-    expectedCheckers: ['lease-early'],
+    expectedCheckers: ['leased-early'],
   },
   {
     name: 'cursors-not-checkpointed',

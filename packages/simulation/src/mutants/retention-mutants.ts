@@ -18,7 +18,7 @@ export const retentionMutants: readonly Mutant[] = [
       },
     ],
     masters: 'any',
-    expectedCheckers: ['waiting-unreadable', 'delay-lost', 'transaction-lost'],
+    expectedCheckers: ['waiting-unreadable', 'lost-timer', 'lost-transaction'],
   },
   {
     name: 'snapshot-leaves-waiting-messages-behind',

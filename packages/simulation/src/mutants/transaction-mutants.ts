@@ -10,7 +10,7 @@ export const transactionMutants: readonly Mutant[] = [
     module: broker('service/send/send-operation'),
     find: 'half ? HALF_PLACE : (delay ?? target)',
     replace: 'delay ?? target',
-    expectedCheckers: ['half-visible'],
+    expectedCheckers: ['precommitted-read'],
   },
   {
     name: 'commit-does-not-end-the-transaction',
@@ -18,7 +18,7 @@ export const transactionMutants: readonly Mutant[] = [
     module: broker('machine/tables/transactions'),
     find: 'this.end(ends, false, Ending.COMMITTED);',
     replace: 'void parked;',
-    expectedCheckers: ['transaction-repeated', 'duplicate', 'convergence'],
+    expectedCheckers: ['duplicate', 'convergence'],
   },
   {
     name: 'transactions-not-restored',
@@ -26,7 +26,7 @@ export const transactionMutants: readonly Mutant[] = [
     module: broker('machine/tables/transactions'),
     find: 'addRow({ withdrawn, began, due = 0, ...row }) {',
     replace: 'addRow({ withdrawn, began, due = 0, ...row }) { return;',
-    expectedCheckers: ['equal-state', 'index-intact', 'transaction-forgotten'],
+    expectedCheckers: ['equal-state', 'index-intact', 'lost-transaction'],
   },
   {
     name: 'producers-are-never-asked',
@@ -43,7 +43,7 @@ export const transactionMutants: readonly Mutant[] = [
     find: 'this.#firstHalf(from), appliedEnd()',
     replace: 'Infinity, appliedEnd()',
     masters: 'any',
-    expectedCheckers: ['transaction-lost', 'waiting-unreadable'],
+    expectedCheckers: ['lost-transaction', 'waiting-unreadable'],
   },
   {
     name: 'retried-half-message-is-another-one',
@@ -51,6 +51,6 @@ export const transactionMutants: readonly Mutant[] = [
     module: broker('machine/retries/deduplicated-topics'),
     find: 'SystemTopic.HALF,',
     replace: '',
-    expectedCheckers: ['transaction-repeated', 'duplicate'],
+    expectedCheckers: ['duplicate'],
   },
 ];

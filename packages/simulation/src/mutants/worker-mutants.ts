@@ -11,7 +11,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: service('row-offer'),
     find: '#hasAttempt({ rules }, slot) {',
     replace: '#hasAttempt({ rules }, slot) { return true;',
-    expectedCheckers: ['lease-attempts', 'lease-forgotten'],
+    expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
   },
   {
     name: 'lapses-count',
@@ -28,7 +28,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     find: 'ending === LeaseEnding.START || ending === LeaseEnding.RELEASE',
     replace: 'ending === LeaseEnding.RELEASE',
     also: [{ module: machine('lease-table'), find: 'rows.setUnreported(slot, true);', replace: '' }],
-    expectedCheckers: ['lease-attempts', 'lease-forgotten'],
+    expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
   },
   {
     name: 'lapses-not-restored',
@@ -135,7 +135,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: service('lapsed-leases'),
     find: "supports(this.#replica, 'lateSuccess')",
     replace: 'false',
-    expectedCheckers: ['success-repeated', 'lease-forgotten'],
+    expectedCheckers: ['acknowledged-redelivered', 'lease-forgotten'],
   },
   {
     name: 'suspects-from-the-start',

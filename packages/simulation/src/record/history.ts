@@ -1,4 +1,4 @@
-import { HistoryRecorder, type HistoryRecord } from '@ledgermq/checker';
+import { HistoryRecorder, type HistoryRecord, type Operation } from '@ledgermq/checker';
 
 export const NS_PER_MS = 1_000_000;
 
@@ -11,4 +11,9 @@ export function recorderOf(
   const recorder = new HistoryRecorder({ clock: () => (hasOrigin ? now() * NS_PER_MS : 0), onRecord });
   hasOrigin = true;
   return recorder;
+}
+
+/** The operation, as if it had got no response. */
+export function withUnknownOutcome(operation: Operation): Operation {
+  return { ...operation, outcome: 'info', returned: Infinity, returnedAt: Infinity, output: null };
 }

@@ -1,8 +1,14 @@
+import { describeAnomaly, type Anomaly } from '@ledgermq/checker';
 import type { Violation } from './violation.ts';
 
 /** Receives the violations found by checks. */
 export interface Reporter {
   report(checker: string, message: string): void;
+}
+
+/** Reports what the checker has found, under its names. */
+export function reportAnomalies(reporter: Reporter, anomalies: readonly Anomaly[]): void {
+  for (const anomaly of anomalies) reporter.report(anomaly.type, describeAnomaly(anomaly));
 }
 
 /** A violation is usually found again at every step, so only the first ones are kept. */

@@ -3,6 +3,7 @@ import { PromiseCheck, unreadableCount } from '../checks/promise-check.ts';
 import type { Relaxations } from '../checks/relaxations.ts';
 import { episodesFor, type Stage } from '../faults/episodes.ts';
 import type { Program, ProgramHost } from '../machines/program-host.ts';
+import { reportAnomalies } from '../record/reporter.ts';
 import type { RunOptions, RunResult } from '../run/run-result.ts';
 import { LOOK_MS, type Run } from '../run/run.ts';
 import { runScenario } from '../run/runner.ts';
@@ -74,7 +75,7 @@ export class FeatureScript implements Script {
   }
 
   get acked(): number {
-    return [...this.#promises.all()].filter(({ ackedAt }) => ackedAt !== null).length;
+    return this.#promises.recorder.records.filter(({ type }) => type === 'ok').length;
   }
 
   client(ports: ClientPorts): Program {
@@ -88,7 +89,8 @@ export class FeatureScript implements Script {
     await this.#rest();
     await this.#settle('the end');
     this.#check.finish(await this.#run.awaitMaster());
-    this.#run.world.transactions.checkStored(this.#check.idsIn(OTHER_TOPICS), true, 'the group');
+    const { world } = this.#run;
+    reportAnomalies(world, world.transactions.anomalies(this.#check.idsIn(OTHER_TOPICS), true, 'the group'));
   }
 
   /** Calls `look` after each step of a node that is up. */

@@ -8,7 +8,6 @@ import { runScenario } from '../run/runner.ts';
 import { episodeSteps, type EpisodeStep, type Scenario, type Script } from '../run/scenario.ts';
 import { drawWorkerParameters } from '../seed/parameter-drawing.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
-import { LAPSES } from '../workload/lease-ledger.ts';
 import { LEASE_MS, RELEASE_MS, WorkerTeam, type TeamOptions } from '../world/worker-team.ts';
 import { absentWorker, blockedLoop, failingHandlers, killedDeploy } from './everyday-work.ts';
 
@@ -111,10 +110,7 @@ class WorkerScript implements Script {
         .map(({ from, to }) => ({ from, to: to + LEASE_MS }));
       const attempts = options.retries + 1;
       const outages = [...this.#outages, ...crashes, ...blocks, ...unnoticed];
-      for (const { type, text } of ledger.check(
-        { attempts, boundMs: BOUND_MS, outages, endedAt: world.now },
-        attempts + LAPSES,
-      ))
+      for (const { type, text } of ledger.check({ attempts, boundMs: BOUND_MS, outages, endedAt: world.now }))
         world.report(type, text);
     }
   }

@@ -4,7 +4,7 @@ import type { NetPorts } from '@ledgermq/protocol/net';
 import type { RunParameters } from '../seed/parameters.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import type { Circumstances } from './circumstances.ts';
-import type { DelayedSends } from './delayed-sends.ts';
+import type { DeferredHistory } from '../record/deferred-history.ts';
 import type { SendDoubts } from './send-doubts.ts';
 import type { Topology } from './topology.ts';
 import type { TransactionLedger } from './transaction-ledger.ts';
@@ -32,7 +32,7 @@ export interface ClientPorts {
   /** This client broke one of its own connections, which also counts as a disturbance. */
   readonly brokeOff: () => void;
   readonly doubts: SendDoubts;
-  readonly delayed: DelayedSends;
+  readonly delayed: DeferredHistory;
   readonly transactions: TransactionLedger;
   /** Whether this client can reach no broker. */
   readonly isolated: () => boolean;

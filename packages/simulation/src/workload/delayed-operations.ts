@@ -9,7 +9,6 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import type { ClientPorts } from './client-ports.ts';
-import type { DelayedSend } from './delayed-sends.ts';
 import type { GroupRequests } from './group-requests.ts';
 import { messageText } from './message-text.ts';
 import { sendRequest } from './raw-requests.ts';
@@ -46,37 +45,45 @@ export class DelayedOperations {
     const delayMs = level === null ? random.between(1, TIMER_MS_MAX) : (LEVELS_MS[level - 1] ?? 0);
     const asked: [string, string] =
       level === null ? ['TIMER_DELAY_MS', String(delayMs)] : ['DELAY', String(level)];
-    const send = delayed.begin(`${id}-d${(this.#sent += 1)}`, brokerName, delayMs);
-    const handle = await this.#store(send, this.#command(send.id, asked));
-    if (handle !== null && random.chance(RECALL_CHANCE)) await this.#recall(send, handle);
-    delayed.end();
+    const messageId = `${id}-d${(this.#sent += 1)}`;
+    const name = `${brokerName}/${messageId}`;
+    const send = delayed.send('send-delayed', DELAYED_TOPIC, name, delayMs);
+    delayed.open += 1;
+    const response = await this.#store(brokerName, this.#command(messageId, asked));
+    if (response !== null) {
+      send.ok(null);
+      const { recallHandle } = decodeSendResponseHeader(response.extFields);
+      if (recallHandle !== null && random.chance(RECALL_CHANCE))
+        await this.#recall(brokerName, name, recallHandle);
+    }
+    delayed.open -= 1;
   }
 
-  /** Returns the handle by which the message can be recalled, if any. */
-  async #store(send: DelayedSend, command: RemotingCommand): Promise<string | null> {
+  /** Returns the last acknowledgement, if any. */
+  async #store(brokerName: string, command: RemotingCommand): Promise<RemotingCommand | null> {
     const { random, clock, count, draining } = this.#ports;
-    let handle: string | null = null;
+    let response: RemotingCommand | null = null;
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
-      const answer = await this.#requests.ask(send.brokerName, command, TIMEOUT_MS);
+      const answer = await this.#requests.ask(brokerName, command, TIMEOUT_MS);
       if (answer.type === 'answered' && answer.response.code === ResponseCode.SUCCESS) {
-        send.stored = 'yes';
-        handle = decodeSendResponseHeader(answer.response.extFields).recallHandle;
-        if (draining() || !random.chance(REPEAT_CHANCE)) return handle;
+        response = answer.response;
+        if (draining() || !random.chance(REPEAT_CHANCE)) return response;
       }
-      if (draining()) return handle;
+      if (draining()) return response;
       count('client: delayed send repeated');
       await sleep(clock, random.exponential(PAUSE_MS));
     }
-    return handle;
+    return response;
   }
 
-  async #recall(send: DelayedSend, recallHandle: string): Promise<void> {
-    send.recalled = 'asked';
+  async #recall(brokerName: string, id: string, recallHandle: string): Promise<void> {
+    const recall = this.#ports.delayed.recorder.invoke('recall', { id });
     const command = createRequest(RequestCode.RECALL_MESSAGE, { topic: DELAYED_TOPIC, recallHandle });
-    const answer = await this.#requests.ask(send.brokerName, command, TIMEOUT_MS);
+    const answer = await this.#requests.ask(brokerName, command, TIMEOUT_MS);
     if (answer.type !== 'answered') return;
     const recalled = answer.response.code === ResponseCode.SUCCESS;
-    send.recalled = recalled ? 'yes' : 'no';
+    if (recalled) recall.ok(null);
+    else recall.fail([`code ${answer.response.code}`]);
     this.#ports.count(recalled ? 'client: delayed message recalled' : 'client: recall came too late');
   }
 

@@ -21,7 +21,6 @@ import {
   GROWING_TOPIC,
   QUEUES_MAX,
   RETRY_TOPIC,
-  type Deletion,
   type Promised,
   type PromiseKind,
   type Promises,
@@ -86,7 +85,7 @@ export class FeatureOperations {
     const delay = delayed ? timerOf(BEYOND_RUN_MS) : NO_DELAY;
     const promised = this.#begin(delayed ? 'delay' : 'send', GROWING_TOPIC, delay, 'bulk');
     const response = await this.#requests.ask(this.#command(promised, delay.asked, BULK_BYTES), node);
-    if (response?.code === ResponseCode.SUCCESS) this.#acknowledged(promised);
+    if (response?.code === ResponseCode.SUCCESS) promised.operation.ok(null);
   }
 
   async delay(): Promise<void> {
@@ -106,10 +105,10 @@ export class FeatureOperations {
     const recallHandle = response?.extFields['recallHandle'];
     if (recallHandle === undefined) return;
     if (random.chance(0.5)) await sleep(clock, random.exponential(HESITATION_MS));
-    promised.comes = 'perhaps';
+    const recall = this.#promises.recorder.invoke('recall', { id: promised.name });
     const command = createRequest(RequestCode.RECALL_MESSAGE, { topic: promised.topic, recallHandle });
     if ((await this.#requests.insist(command, ATTEMPTS)) === null) return;
-    promised.comes = 'never';
+    recall.ok(null);
     count('client: delayed message recalled');
   }
 
@@ -149,7 +148,7 @@ export class FeatureOperations {
       delayLevel: String(level),
       maxReconsumeTimes: '16',
     });
-    if ((await this.#requests.insist(command, ATTEMPTS)) !== null) this.#acknowledged(promised);
+    if ((await this.#requests.insist(command, ATTEMPTS)) !== null) promised.operation.ok(null);
   }
 
   async grow(): Promise<void> {
@@ -158,11 +157,10 @@ export class FeatureOperations {
   }
 
   async recreate(): Promise<void> {
-    const deletion: Deletion = { beganAt: this.#promises.now, doneAt: null };
-    this.#promises.deletions.push(deletion);
+    const deletion = this.#promises.recorder.invoke('drop', { topic: FLEETING_TOPIC });
     const command = createRequest(RequestCode.DELETE_TOPIC_IN_BROKER, { topic: FLEETING_TOPIC });
     if ((await this.#requests.insist(command, 1)) !== null) {
-      deletion.doneAt = this.#promises.now;
+      deletion.ok(null);
       this.#ports.count('client: topic deleted');
     }
     await this.#putTopic(FLEETING_TOPIC, 1);
@@ -172,10 +170,11 @@ export class FeatureOperations {
     const { random, clock } = this.#ports;
     const response = await this.#requests.insist(half, 1);
     if (response === null) return 'ended';
-    promised.ackedAt = this.#promises.now;
-    if (random.chance(0.4)) await sleep(clock, random.exponential(HESITATION_MS));
     const commits = random.chance(0.6);
-    if (commits) promised.comes = 'surely';
+    // Only the half message that is committed may arrive.
+    if (commits) promised.operation.ok(null);
+    if (random.chance(0.4)) await sleep(clock, random.exponential(HESITATION_MS));
+    if (commits) this.#promises.commit(promised.name);
     const header = encodeEndTransactionHeader({
       producerGroup: PRODUCER_GROUP,
       tranStateTableOffset: Number(response.extFields['queueOffset']),
@@ -196,13 +195,8 @@ export class FeatureOperations {
     attempts: number = ATTEMPTS,
   ): Promise<RemotingCommand | null> {
     const response = await this.#requests.insist(this.#command(promised, asked, this.#drawBytes()), attempts);
-    if (response !== null) this.#acknowledged(promised);
+    if (response !== null) promised.operation.ok(null);
     return response;
-  }
-
-  #acknowledged(promised: Promised): void {
-    promised.ackedAt = this.#promises.now;
-    promised.comes = 'surely';
   }
 
   #begin(kind: PromiseKind, topic: string, { ms }: Delay, note: string = this.#drawNote()): Promised {

@@ -1,4 +1,13 @@
-import { checkFates, type HandlerCall, type MessageFate, type Period } from '@ledgermq/checker/internal';
+import {
+  checkFates,
+  checkRepeats,
+  finishOf,
+  overtakings,
+  type HandlerCall,
+  type MessageFate,
+  type Period,
+} from '@ledgermq/checker/internal';
+import { groupBy } from '@ledgermq/platform/internal';
 
 /** A message for a group of workers, with what it does to a handler. */
 export interface Job {
@@ -45,20 +54,13 @@ export class JobLedger {
   /** Whether every job is consumed, dead or skipped. */
   get isFinished(): boolean {
     return [...this.jobs.values()].every(
-      (job) => job.stored !== null && finishedAt(this.#lastFate(job)) < Infinity,
+      (job) => job.stored !== null && finishOf(this.#lastFate(job)) < Infinity,
     );
   }
 
-  /**
-   * The rules of the checker, and:
-   *
-   * - `key-overtaken`: a handler got a job before an earlier one of its key was finished.
-   * - `success-repeated`: a job that blocks its worker began again after it had succeeded.
-   * - `lease-attempts`: a job failed more often than its attempts and the free deliveries allow.
-   */
+  /** Applies the rules of the checker. */
   *check(
     promise: Parameters<typeof checkFates>[1],
-    failuresMax: number,
   ): Generator<{ readonly type: string; readonly text: string }> {
     const jobs = [...this.jobs.values()].filter(({ stored }) => stored !== null);
     jobs.sort((one, other) => (one.stored?.queueOffset ?? 0) - (other.stored?.queueOffset ?? 0));
@@ -72,24 +74,21 @@ export class JobLedger {
       waivedAt: resetAt,
     }));
     yield* checkFates([...kept, ...untilReset, ...rewound.map((job) => this.#lastFate(job))], promise);
-    const previous = new Map<string | null, MessageFate>();
-    for (const job of jobs) {
-      const failures = job.calls.filter(({ outcome }) => outcome === 'failed').length;
-      if (failures > failuresMax)
-        yield { type: 'lease-attempts', text: `${job.id} failed ${failures} times` };
-      if (job.blocks && job.calls.some(({ startedAt }) => startedAt > finishedAt(fateOf(job)) + SETTLE_MS))
-        yield { type: 'success-repeated', text: `${job.id} ran ${job.calls.length} times` };
-      if (!job.ordered || job.key === null) continue;
-      const fate = this.#isRewound(job) ? fateOf(job) : this.#lastFate(job);
-      const before = previous.get(fate.series);
-      const startedAt = job.calls[0]?.startedAt ?? Infinity;
-      if (before !== undefined && startedAt < finishedAt(before))
-        yield {
-          type: 'key-overtaken',
-          text: `${job.id} started at ${startedAt.toFixed(0)} ms, before ${before.id} was finished`,
-        };
-      previous.set(fate.series, fate);
-    }
+    for (const job of jobs)
+      yield* checkRepeats(fateOf(job), promise.attempts, job.blocks ? SETTLE_MS : Infinity);
+    const turns = jobs
+      .filter(({ ordered, key }) => ordered && key !== null)
+      .map((job) => {
+        const fate = this.#isRewound(job) ? fateOf(job) : this.#lastFate(job);
+        return { ...fate, start: job.calls[0]?.startedAt ?? Infinity, end: finishOf(fate) };
+      });
+    for (const [earlier, { id, start }] of [...groupBy(turns, ({ series }) => series ?? '').values()].flatMap(
+      overtakings,
+    ))
+      yield {
+        type: 'key-overtaken',
+        text: `${id} started at ${start.toFixed(0)} ms, before ${earlier.id} was finished`,
+      };
   }
 
   #isRewound({ stored }: SentJob): boolean {
@@ -115,12 +114,4 @@ function fateOf({ id, key, stored, calls, deadAt }: SentJob): MessageFate {
     calls,
     deadAt,
   };
-}
-
-function finishedAt({ calls, deadAt, waivedAt = Infinity }: MessageFate): number {
-  return Math.min(
-    calls.find(({ outcome }) => outcome === 'consumed')?.endedAt ?? Infinity,
-    deadAt ?? Infinity,
-    waivedAt,
-  );
 }

@@ -57,11 +57,8 @@ const OWNED_MS = 20_000;
 const TIMEOUT_MS = 8_000;
 
 /**
- * Consumers that take messages by leases, fail in every way, and test their handles:
- *
- * - `lease-refused`: a handle was called stale while its message was invisible.
- * - `lease-stale`: a handle was accepted after its message was handed out again.
- * - `lease-repeated`: a repeated take did not get the messages of its first attempt.
+ * Consumers that take messages by leases, fail in every way, and test their handles.
+ * `lease-repeated`: a repeated take did not get the messages of its first attempt.
  */
 export class LeaseConsumers {
   readonly #ports: ClientPorts;
@@ -112,7 +109,8 @@ export class LeaseConsumers {
       await sleep(clock, random.exponential(2_000));
       const until = Math.min(ledger.now, askedAt + OWNED_MS);
       await connection.request(this.#takeRequest(OWNED, 0, 0, null), TIMEOUT_MS);
-      for (const delivery of deliveries) ledger.heldUntil(delivery, until);
+      for (const delivery of deliveries)
+        ledger.invoke('settle', delivery, { action: 'hold', until }).ok(null);
       if (deliveries.length > 0) count('client: owner left with leases');
       if (isCalm) ledger.gone = { group: OWNED.group, owner, at: ledger.now };
       else for (const delivery of deliveries.slice(2)) void this.#finish(OWNED, delivery, 'acknowledge');
@@ -188,9 +186,7 @@ export class LeaseConsumers {
         message: `${idOfText(record.body)} (${placeOf(place)} at ${record.physicalOffset})`,
         key: decodeProperties(record.properties).get(MessageProperty.SHARDING_KEY) ?? null,
         askedAt,
-        receivedAt: ledger.now,
         hiddenUntil: askedAt + hiddenMs,
-        refunded: false,
       };
     });
     for (const one of deliveries) ledger.received(one, retriesMax + 1);
@@ -220,7 +216,7 @@ export class LeaseConsumers {
     await this.#handle(subscription, first);
     if (this.#ledger.isAcknowledged(first)) return this.#handleRun(subscription, rest);
     if (this.#ports.random.chance(0.7))
-      for (const one of rest) void this.#giveBack(subscription, one, 'release', 0);
+      for (const one of rest) void this.#settle(subscription, one, 'release', 0);
   }
 
   async #handle(subscription: Subscription, delivery: LeasedDelivery): Promise<void> {
@@ -232,25 +228,11 @@ export class LeaseConsumers {
     const action = isFaulty ? random.weighted(MIX) : 'acknowledge';
     if (action === 'hang') {
       await sleep(clock, Math.max(0, delivery.hiddenUntil - ledger.now) + random.between(500, 3_000));
-      if (ledger.phase !== 'over' && ledger.isSuperseded(delivery)) {
-        if ((await this.#settle(subscription, delivery, 'extend', 20_000)) === 'done')
-          ledger.report('lease-stale', delivery, 'was extended after the next one');
-      }
+      if (ledger.phase !== 'over' && ledger.isSuperseded(delivery))
+        await this.#settle(subscription, delivery, 'extend', 20_000);
     } else if (action === 'acknowledge' || action === 'dead-letter') {
       await this.#finish(subscription, delivery, action);
-    } else await this.#giveBack(subscription, delivery, action, random.pick([0, 2_000, 10_000]));
-  }
-
-  async #giveBack(
-    subscription: Subscription,
-    delivery: LeasedDelivery,
-    action: 'retry' | 'release',
-    ms: number,
-  ): Promise<void> {
-    const until = this.#ledger.now + ms;
-    delivery.refunded = action === 'release';
-    delivery.hiddenUntil = Math.min(delivery.hiddenUntil, until);
-    if ((await this.#settle(subscription, delivery, action, ms)) === 'done') delivery.hiddenUntil = until;
+    } else await this.#settle(subscription, delivery, action, random.pick([0, 2_000, 10_000]));
   }
 
   async #finish(
@@ -278,15 +260,18 @@ export class LeaseConsumers {
     ms?: number,
   ): Promise<string | null> {
     const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: retriesMax });
+    const isFinal = action === 'acknowledge' || action === 'dead-letter';
+    const operation = this.#ledger.invoke('settle', delivery, { action: isFinal ? 'ack' : action, ms });
     const body = encodeSettlements([{ ...delivery, action, ms }]);
     const response = await this.#requests.insist(
       createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, body),
       ATTEMPTS,
     );
     const [result = null] = response === null ? [] : decodeSettleResults(response.body, 1);
-    const mustHold = topic === GROWING_TOPIC && this.#ledger.now < delivery.hiddenUntil - 2;
-    if (result === 'stale' && mustHold)
-      this.#ledger.report('lease-refused', delivery, `was stale for ${action}`);
+    if (result === 'done' || (isFinal && result === 'dead-letter')) operation.ok(result);
+    // The deletion of the other topic ends its leases at any time.
+    else if (result === 'stale' && topic === GROWING_TOPIC) operation.fail([result]);
+    else operation.info([result ?? 'no response']);
     return result;
   }
 }

@@ -1,3 +1,13 @@
+import {
+  collectHistory,
+  describeOperation,
+  type HistoryRecorder,
+  type OpenOperation,
+  type Operation,
+} from '@ledgermq/checker';
+import { checkLeases, type AnomalyList, type Period } from '@ledgermq/checker/internal';
+import { NS_PER_MS, recorderOf } from '../record/history.ts';
+
 /** One delivery of a message by a lease. All times are real times, ms. */
 export interface LeasedDelivery {
   readonly group: string;
@@ -9,37 +19,22 @@ export interface LeasedDelivery {
   /** The same for all deliveries of this message to this group. */
   readonly message: string;
   readonly key: string | null;
-  /** When its take was first sent, and when it was answered. */
+  /** When its take was first sent. */
   readonly askedAt: number;
-  readonly receivedAt: number;
-  /** No other consumer may get the message before this time. */
+  /** The earliest end of its lease. */
   hiddenUntil: number;
-  /** Whether its consumer has asked that it does not count. */
-  refunded: boolean;
 }
 
 /** A broken promise, which rests on what the brokers answered between two times. */
-export interface LeaseFinding {
+export interface LeaseFinding extends Period {
   readonly rule: string;
   readonly text: string;
-  readonly from: number;
-  readonly to: number;
 }
-
-/** Deliveries of a message that may end unsettled without counting towards its dead letter. */
-export const LAPSES = 2;
 
 /** Clocks are read in whole milliseconds. */
 const ROUNDING_MS = 2;
 
-/**
- * What consumers by leases have seen. Rules:
- *
- * - `lease-early`: a message was handed out while it was invisible.
- * - `lease-returned`: it was handed out after its acknowledgement.
- * - `lease-attempts`: a delivery was not counted, or there were more than allowed.
- * - `lease-order`: a message was handed out while an earlier one of its key was not done.
- */
+/** Records for the checker what consumers by leases have seen. */
 export class LeaseLedger {
   /** The places, as "group topic queue offset", of the messages that a consumer has tried to acknowledge or reject. */
   readonly finished: Set<string> = new Set();
@@ -48,29 +43,43 @@ export class LeaseLedger {
   /** An owner that has closed its connection while no fault could hide that from the master, and when. */
   gone: { readonly group: string; readonly owner: string; readonly at: number } | null = null;
   readonly #now: () => number;
-  readonly #deliveries = new Map<string, LeasedDelivery[]>();
+  readonly #recorder: HistoryRecorder;
+  readonly #numbers = new Map<LeasedDelivery, number>();
+  /** The highest attempt of each message. */
+  readonly #attempts = new Map<string, number>();
   readonly #firstByPlace = new Map<string, LeasedDelivery>();
-  readonly #acknowledgedAt = new Map<string, number>();
-  /** The delivery with the highest offset, by group, queue and key. */
-  readonly #latestOfKey = new Map<string, LeasedDelivery>();
+  readonly #acknowledged = new Set<string>();
+  /** The pending handler calls for messages that must keep their order. */
+  readonly #calls = new Map<LeasedDelivery, OpenOperation>();
   readonly #findings: LeaseFinding[] = [];
-  readonly #doubts: { readonly from: number; readonly to: number }[] = [];
+  readonly #doubts: Period[] = [];
   /** Consumers acknowledge all that they get, or have stopped. */
   phase: 'faulty' | 'draining' | 'over' = 'faulty';
 
   constructor(now: () => number) {
     this.#now = now;
+    this.#recorder = recorderOf(now);
   }
 
   get now(): number {
     return this.#now();
   }
 
-  /** The new ones, without those that a promotion may explain. */
-  takeFindings(): LeaseFinding[] {
-    return this.#findings
-      .splice(0)
-      .filter(({ from, to }) => !this.#doubts.some((doubt) => doubt.from <= to && from <= doubt.to));
+  /** All so far, without those that a promotion may explain. */
+  findings(): LeaseFinding[] {
+    const findings = [...this.#findings];
+    const add: AnomalyList['add'] = (rule, text, operations = []) => {
+      const proof = operations.filter((one) => one !== null);
+      findings.push({
+        rule,
+        text: [text(), ...proof.map(describeOperation)].join('\n    '),
+        ...periodOf(proof),
+      });
+    };
+    checkLeases(collectHistory(this.#recorder.records), { add }, ROUNDING_MS);
+    return findings.filter(
+      ({ from, to }) => !this.#doubts.some((doubt) => doubt.from <= to && from <= doubt.to),
+    );
   }
 
   /** Changes that were acknowledged from this time on may have been discarded. */
@@ -88,38 +97,27 @@ export class LeaseLedger {
     });
   }
 
-  received(delivery: LeasedDelivery, attemptsMax: number): void {
-    const { message, askedAt, attempt } = delivery;
-    const earlier = this.#deliveries.get(message) ?? [];
-    // An answer may overtake that to an earlier take.
-    const before = earlier.filter((one) => one.receivedAt < askedAt || one.attempt < attempt);
-    for (const one of before) {
-      if (this.now < one.hiddenUntil - ROUNDING_MS) this.report('lease-early', one, 'was still invisible');
-      if (attempt < one.attempt + (one.refunded ? 0 : 1))
-        this.report('lease-attempts', one, 'was not counted');
-    }
-    if ((this.#acknowledgedAt.get(message) ?? Infinity) < askedAt)
-      this.report('lease-returned', earlier[0] ?? delivery, 'was acknowledged and came again');
-    if (attempt > attemptsMax + LAPSES) this.report('lease-attempts', delivery, 'was one too many');
-    this.#deliveries.set(message, [...earlier, delivery]);
+  received(delivery: LeasedDelivery, attempts: number): void {
+    const { message, attempt, hiddenUntil } = delivery;
+    this.#numbers.set(delivery, this.#numbers.size);
+    this.invoke('receive', delivery, { until: hiddenUntil, attempts }).ok(null);
+    if (!this.isSuperseded(delivery)) this.#attempts.set(message, attempt);
     if (!this.#firstByPlace.has(placeOf(delivery))) this.#firstByPlace.set(placeOf(delivery), delivery);
   }
 
-  /** Its owner has turned out to have been connected until this time. */
-  heldUntil(delivery: LeasedDelivery, until: number): void {
-    const isEarly = (one: LeasedDelivery): boolean =>
-      one.attempt > delivery.attempt && one.receivedAt < until - ROUNDING_MS;
-    if (this.#deliveries.get(delivery.message)?.some(isEarly) === true)
-      this.report('lease-early', delivery, 'was taken from an owner that was connected');
+  invoke(f: 'receive' | 'deliver' | 'settle', delivery: LeasedDelivery, fields: object): OpenOperation {
+    const { group, message: id, attempt, askedAt } = delivery;
+    const lease = this.#numbers.get(delivery);
+    return this.#recorder.invoke(f, { group, id, times: attempt - 1, lease, askedAt, ...fields });
   }
 
   /** Whether another consumer is known to have got the message since. */
   isSuperseded({ message, attempt }: LeasedDelivery): boolean {
-    return this.#deliveries.get(message)?.some((one) => one.attempt > attempt) === true;
+    return (this.#attempts.get(message) ?? 0) > attempt;
   }
 
   isAcknowledged({ message }: LeasedDelivery): boolean {
-    return this.#acknowledgedAt.has(message);
+    return this.#acknowledged.has(message);
   }
 
   isInLog({ queueId, queueOffset }: LeasedDelivery): boolean {
@@ -135,24 +133,27 @@ export class LeaseLedger {
 
   finishing(delivery: LeasedDelivery): void {
     this.finished.add(placeOf(delivery));
+    this.#calls.get(delivery)?.ok(null);
+    this.#calls.delete(delivery);
   }
 
   acknowledged({ message }: LeasedDelivery): void {
-    if (!this.#acknowledgedAt.has(message)) this.#acknowledgedAt.set(message, this.now);
+    this.#acknowledged.add(message);
   }
 
   /** A consumer begins with a message that has a key and must keep its order. */
   startedInOrder(delivery: LeasedDelivery): void {
-    const series = `${delivery.group} ${delivery.topic} ${delivery.queueId} ${delivery.key}`;
-    const latest = this.#latestOfKey.get(series);
-    if (latest === undefined || delivery.queueOffset >= latest.queueOffset)
-      this.#latestOfKey.set(series, delivery);
-    if (latest === undefined) return;
-    const overtakes = delivery.queueOffset > latest.queueOffset && !this.finished.has(placeOf(latest));
-    if (overtakes) this.report('lease-order', latest, `was overtaken by ${delivery.message}`);
-    if (delivery.queueOffset < latest.queueOffset && latest.receivedAt < delivery.askedAt)
-      this.report('lease-order', latest, `was followed by ${delivery.message}`);
+    const { group, topic, queueId, queueOffset: offset, key } = delivery;
+    const fields = { client: group, queue: `broker/${topic}/${queueId}`, offset, key };
+    this.#calls.set(delivery, this.invoke('deliver', delivery, fields));
   }
+}
+
+/** From the first request to the last response of a broker. */
+function periodOf(proof: readonly Operation[]): Period {
+  const ends = proof.map(({ f, invokedAt, returnedAt }) => (f === 'settle' ? returnedAt : invokedAt));
+  const starts = proof.map(({ input }) => (input as Pick<LeasedDelivery, 'askedAt'>).askedAt);
+  return { from: Math.min(...starts), to: Math.max(...ends) / NS_PER_MS };
 }
 
 export function placeOf(one: Pick<LeasedDelivery, 'group' | 'topic' | 'queueId' | 'queueOffset'>): string {

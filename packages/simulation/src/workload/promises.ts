@@ -1,3 +1,8 @@
+import type { OpenOperation, Operation } from '@ledgermq/checker';
+import type { Period } from '@ledgermq/checker/internal';
+import { DeferredHistory } from '../record/deferred-history.ts';
+import { NS_PER_MS } from '../record/history.ts';
+
 /** How a message is to reach its topic. */
 export type PromiseKind = 'send' | 'delay' | 'transaction' | 'retry' | 'dead-letter';
 
@@ -7,22 +12,13 @@ export interface Promised {
   readonly id: string;
   readonly kind: PromiseKind;
   readonly topic: string;
-  /** Real time of the first request, ms. */
-  readonly sentAt: number;
   readonly delayMs: number;
   /** The value of its property `note`, which must arrive unchanged. */
   readonly note: string;
-  /** Real time of the first acknowledgement, ms; null without one. */
-  ackedAt: number | null;
-  /** `never`: it was recalled, or its transaction is not committed. */
-  comes: 'surely' | 'perhaps' | 'never';
-}
-
-/** An attempt to delete `FLEETING_TOPIC`; real times, ms. */
-export interface Deletion {
-  readonly beganAt: number;
-  /** Null while it may still take effect. */
-  doneAt: number | null;
+  /** Its id in the history, where a retry or dead letter is a message of its own. */
+  readonly name: string;
+  /** Stays pending without an acknowledgement. */
+  readonly operation: OpenOperation;
 }
 
 /** Gets more queues during a run. */
@@ -36,44 +32,40 @@ export const QUEUES_MAX = 6;
 /** A message with this delay still waits at the end of the run. */
 export const BEYOND_RUN_MS = 86_400_000;
 
-/** All promises of a run. */
-export class Promises {
-  readonly deletions: Deletion[] = [];
-  /** Operations that are not complete. */
-  open = 0;
+/** Clocks are read in whole milliseconds. */
+const ROUNDING_MS = 2;
+
+/** The history of a run with all features. A plain send counts as a message without a delay. */
+export class Promises extends DeferredHistory {
   readonly #byPlace: Map<string, Promised> = new Map();
-  readonly #now: () => number;
+  readonly #sentBack: Set<unknown> = new Set();
+  readonly #doubts: Period[] = [];
 
   constructor(now: () => number) {
-    this.#now = now;
-  }
-
-  /** Real time, ms. */
-  get now(): number {
-    return this.#now();
+    super(now, ROUNDING_MS);
   }
 
   get(topic: string, id: string): Promised | undefined {
     return this.#byPlace.get(`${topic} ${id}`);
   }
 
-  all(): Iterable<Promised> {
-    return this.#byPlace.values();
-  }
-
   /** Send-backs and deletions that were acknowledged from this time on may have been discarded. */
   doubtChanges(from: number): void {
-    for (const promised of this.all()) {
-      const sentBack = promised.kind === 'retry' || promised.kind === 'dead-letter';
-      if (sentBack && (promised.ackedAt ?? -Infinity) >= from) promised.comes = 'perhaps';
-    }
-    for (const deletion of this.deletions) if ((deletion.doneAt ?? -Infinity) >= from) deletion.doneAt = null;
+    this.#doubts.push({ from: Math.round(from * NS_PER_MS), to: Math.round(this.now * NS_PER_MS) });
   }
 
-  begin(message: Pick<Promised, 'id' | 'kind' | 'topic' | 'delayMs' | 'note'>): Promised {
-    const comes = message.kind === 'transaction' ? 'never' : 'perhaps';
-    const promised: Promised = { ...message, sentAt: this.now, ackedAt: null, comes };
-    this.#byPlace.set(`${message.topic} ${message.id}`, promised);
+  isDoubted({ f, input, returnedAt }: Operation): boolean {
+    const isChange = f === 'drop' || this.#sentBack.has((input as { readonly id?: string }).id);
+    return isChange && this.#doubts.some(({ from, to }) => from <= returnedAt && returnedAt <= to);
+  }
+
+  begin(message: Omit<Promised, 'name' | 'operation'>): Promised {
+    const { id, kind, topic, delayMs } = message;
+    const name = `${kind} ${id}`;
+    const operation = this.send(kind === 'transaction' ? kind : 'send-delayed', topic, name, delayMs);
+    const promised = { ...message, name, operation };
+    this.#byPlace.set(`${topic} ${id}`, promised);
+    if (kind === 'retry' || kind === 'dead-letter') this.#sentBack.add(name);
     return promised;
   }
 }

@@ -93,7 +93,7 @@ export class TransactionClient implements Program {
     const messageId = `${id}-${life}-${(this.#sent += 1)}`;
     // Whether and when it is delivered is decided later, perhaps after this process has died.
     history.invoke('send', [queueName(queue), messageId, null]).info(['decided by a transaction']);
-    transactions.begin(messageId);
+    transactions.begin(queue.topic, messageId);
     const message: MessageInit = {
       topic: queue.topic,
       body: messageText(messageId, random.nextInt(parameters.bodyBytesMax)),

@@ -1,3 +1,6 @@
+import type { Anomaly } from '@ledgermq/checker';
+import { DeferredHistory } from '../record/deferred-history.ts';
+
 /** How a local transaction ended. */
 export type LocalDecision = 'committed' | 'rolled back';
 
@@ -6,48 +9,34 @@ export type LocalDecision = 'committed' | 'rolled back';
  * determines which messages consumers may see.
  */
 export class TransactionLedger {
-  readonly #report: (checker: string, message: string) => void;
-  /** By the id in the body; undefined while the local transaction is not decided. */
-  readonly #decisions: Map<string, LocalDecision | undefined> = new Map();
+  readonly #history: DeferredHistory;
+  /** By the id in the body. */
+  readonly #decisions: Map<string, LocalDecision> = new Map();
 
-  constructor(report: (checker: string, message: string) => void) {
-    this.#report = report;
+  constructor(now: () => number) {
+    this.#history = new DeferredHistory(now);
   }
 
-  begin(id: string): void {
-    this.#decisions.set(id, undefined);
+  begin(topic: string, id: string): void {
+    this.#history.send('transaction', topic, id, 0);
   }
 
   /** Ends a local transaction, unless it has already ended. Returns the decision in effect. */
   decide(id: string, wanted: LocalDecision): LocalDecision {
     const decision = this.#decisions.get(id) ?? wanted;
     this.#decisions.set(id, decision);
+    if (decision === 'committed') this.#history.commit(id);
     return decision;
   }
 
   /** A consumer received these messages from an ordinary queue. */
   seen(ids: readonly string[]): void {
-    for (const id of ids) {
-      if (!this.#decisions.has(id) || this.#decisions.get(id) === 'committed') continue;
-      this.#report('half-visible', `a consumer received ${id}, which was not committed`);
-    }
+    for (const id of ids) this.#history.visible({ id });
   }
 
-  /**
-   * The messages in the ordinary queues of a replica at the end, after all producers could be asked.
-   *
-   * @param complete no message was deleted.
-   */
-  checkStored(ids: readonly string[], complete: boolean, where: string): void {
-    const counts = new Map<string, number>();
-    for (const id of ids) if (this.#decisions.has(id)) counts.set(id, (counts.get(id) ?? 0) + 1);
-    for (const [id, decision] of this.#decisions) {
-      const count = counts.get(id) ?? 0;
-      if (count > 1) this.#report('transaction-repeated', `${where}: ${id} was delivered ${count} times`);
-      if (count > 0 && decision !== 'committed')
-        this.#report('half-visible', `${where}: ${id} was delivered, but not committed`);
-      if (count === 0 && decision === 'committed' && complete)
-        this.#report('transaction-forgotten', `${where}: ${id} was committed, but not delivered`);
-    }
+  /** @param ids the messages in the ordinary queues at the end, after all producers could be asked */
+  anomalies(ids: readonly string[], isComplete: boolean, where: string): readonly Anomaly[] {
+    const kept = ids.filter((id) => this.#history.has(id)).map((id) => ({ id }));
+    return this.#history.anomalies({ where, kept, isComplete });
   }
 }

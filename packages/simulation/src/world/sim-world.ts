@@ -7,6 +7,7 @@ import type { Process } from '../machines/process.ts';
 import { ProgramHost, type Life, type Program } from '../machines/program-host.ts';
 import { Scheduler } from '../machines/scheduler.ts';
 import { SimNetwork } from '../machines/sim-network.ts';
+import { DeferredHistory } from '../record/deferred-history.ts';
 import { recorderOf } from '../record/history.ts';
 import { ViolationList, type Reporter } from '../record/reporter.ts';
 import type { TimelineEvent } from '../record/timeline-event.ts';
@@ -15,7 +16,6 @@ import type { RunParameters } from '../seed/parameters.ts';
 import { SeededRandom } from '../seed/seeded-random.ts';
 import type { Circumstances } from '../workload/circumstances.ts';
 import type { ClientPorts } from '../workload/client-ports.ts';
-import { DelayedSends } from '../workload/delayed-sends.ts';
 import { DeliveryLedger } from '../workload/delivery-ledger.ts';
 import { OrderlyClient } from '../workload/orderly-client.ts';
 import { ProducerClient } from '../workload/producer-client.ts';
@@ -54,12 +54,10 @@ export class SimWorld implements Reporter {
   readonly orderlyDeliveries: DeliveryLedger = new DeliveryLedger();
   /** Sends of stock clients that a master cannot distinguish. */
   readonly doubts: SendDoubts = new SendDoubts((mark) => this.count(mark));
-  readonly delayed: DelayedSends = new DelayedSends(() => this.now);
+  readonly delayed: DeferredHistory = new DeferredHistory(() => this.now);
   readonly clockErrors: ClockErrors = new ClockErrors();
   /** Decisions of the producers that send messages in transactions. */
-  readonly transactions: TransactionLedger = new TransactionLedger((checker, message) =>
-    this.report(checker, message),
-  );
+  readonly transactions: TransactionLedger = new TransactionLedger(() => this.now);
   readonly gateway: ProgramHost | null;
   readonly layout: Layout;
   /** Nodes that are meant to be off: spare machines, and those that have left the cluster. */

@@ -54,7 +54,7 @@ function replicaAt(term: number, end: number, copies: readonly number[], replica
  */
 function violationsOf(first: number, seen: 'before' | 'after', later: readonly number[]): string[] {
   const promises = new Promises(() => 0);
-  promises.begin({ id: 'm', kind: 'delay', topic: GROWING_TOPIC, delayMs: 0, note: 'n' }).comes = 'surely';
+  promises.begin({ id: 'm', kind: 'delay', topic: GROWING_TOPIC, delayMs: 0, note: 'n' }).operation.ok(null);
   const list = new ViolationList();
   const check = new PromiseCheck(promises, [], list);
   const n1 = replicaAt(1, 200, [first]);
@@ -70,11 +70,11 @@ function violationsOf(first: number, seen: 'before' | 'after', later: readonly n
 for (const seen of ['before', 'after'] as const) {
   test(`a second promotion does not count what the first has discarded, seen ${seen} it`, (t) => {
     t.deepEqual(violationsOf(150, seen, [300]), []);
-    t.deepEqual(violationsOf(150, seen, []), ['delay-lost']);
+    t.deepEqual(violationsOf(150, seen, []), ['lost-timer']);
   });
 
   test(`a second promotion counts what the first has kept, seen ${seen} it, and what came later`, (t) => {
-    t.deepEqual(violationsOf(50, seen, [300]), ['delay-twice']);
-    t.deepEqual(violationsOf(150, seen, [300, 400]), ['delay-twice']);
+    t.deepEqual(violationsOf(50, seen, [300]), ['duplicate']);
+    t.deepEqual(violationsOf(150, seen, [300, 400]), ['duplicate']);
   });
 }
