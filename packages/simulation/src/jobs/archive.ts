@@ -1,48 +1,42 @@
 import type { GroupReplica } from '@ledgermq/broker';
+import type { HistoryRecorder } from '@ledgermq/checker';
+import { markJob } from '@ledgermq/checker/internal';
 import { decodeProperties, MessageProperty } from '@ledgermq/protocol';
 import { JobProperty } from '@ledgermq/protocol/internal';
 import { queuesOf } from '../checks/final-logs.ts';
 import { recordsFrom } from '../checks/queue-records.ts';
 import type { Site } from '../operator/site.ts';
+import { queueName } from '../workload/topology.ts';
 import { JOB_TOPICS, lettersOf, STAGES } from './names.ts';
-
-export interface Place {
-  readonly brokerName: string;
-  readonly queueId: number;
-  readonly queueOffset: number;
-}
 
 export interface Run {
   readonly name: string;
   readonly plannedAt: number;
 }
 
-export interface StoredMessage extends Place {
-  readonly id: string;
-  /** When the first replica applied it. */
-  readonly at: number;
-  readonly shardingKey: string | undefined;
-  readonly deduplicationKey: string | undefined;
-  readonly schedule: Run | undefined;
-}
-
-/** Every message that has ever been readable in the topics of the jobs, or as one of their dead letters. */
+/** Records every message that has ever been readable in the topics of the jobs, or as one of their dead letters. */
 export class Archive {
   readonly #site: Site;
-  readonly #topics = new Map<string, StoredMessage[]>(
-    [...JOB_TOPICS, ...STAGES.map(lettersOf)].map((topic) => [topic, []]),
+  readonly #history: HistoryRecorder;
+  /** By topic, the ids by queue and offset. */
+  readonly #topics = new Map<string, Map<string, string>>(
+    [...JOB_TOPICS, ...STAGES.map(lettersOf)].map((topic) => [topic, new Map()]),
   );
   /** By broker group and number of the queue. */
   readonly #readTo = new Map<string, number>();
 
-  constructor(site: Site) {
+  constructor(site: Site, history: HistoryRecorder) {
+    this.#history = history;
     this.#site = site;
     site.chronicle.onProgress((replica) => this.#readNew(replica));
   }
 
-  /** In the order in which they appeared. */
-  of(topic: string): readonly StoredMessage[] {
-    return this.#topics.get(topic) ?? [];
+  idsIn(topic: string): string[] {
+    return [...(this.#topics.get(topic)?.values() ?? [])];
+  }
+
+  idAt(queue: Parameters<typeof queueName>[0], offset: number): string | undefined {
+    return this.#topics.get(queue.topic)?.get(`${queueName(queue)} ${offset}`);
   }
 
   #readNew(replica: GroupReplica): void {
@@ -59,22 +53,22 @@ export class Archive {
         const name = properties.get(JobProperty.SCHEDULE_NAME);
         const plannedAt = Number(properties.get(JobProperty.SCHEDULED_AT));
         const schedule = name === undefined ? undefined : { name, plannedAt };
-        const message: StoredMessage = {
+        const message = {
           id: idOf({ body, schedule }),
           at: world.now,
-          brokerName,
-          queueId,
-          queueOffset,
+          queue: queueName({ brokerName, topic, queueId }),
+          offset: queueOffset,
           shardingKey: properties.get(MessageProperty.SHARDING_KEY),
-          deduplicationKey: properties.get(JobProperty.DEDUPLICATION_KEY),
+          key: properties.get(JobProperty.DEDUPLICATION_KEY),
           schedule,
         };
-        messages.push(message);
+        markJob(this.#history, 'stored', message);
+        messages.set(`${message.queue} ${queueOffset}`, message.id);
         this.#readTo.set(queue, queueOffset + 1);
         world.note({
           node: null,
           kind: 'client',
-          text: `${topic} has ${message.id} at ${placeName(message)}`,
+          text: `${message.queue} has ${message.id} at ${queueOffset}`,
         });
       }
     }
@@ -84,8 +78,4 @@ export class Archive {
 /** An output has the id of its input. */
 export function idOf({ body, schedule }: { body: Buffer; schedule: Run | undefined }): string {
   return schedule === undefined ? body.toString() : `${schedule.name}-${schedule.plannedAt}`;
-}
-
-export function placeName({ brokerName, queueId, queueOffset }: Place): string {
-  return `${brokerName}/${queueId}/${queueOffset}`;
 }

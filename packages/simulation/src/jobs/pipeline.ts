@@ -1,13 +1,25 @@
 import { crc32 } from 'node:zlib';
+import type { HistoryRecorder } from '@ledgermq/checker';
+import { markJob } from '@ledgermq/checker/internal';
 import type { MessageExt, MessageInit, WorkerContext } from '@ledgermq/client';
 import { createWorker } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import { INTERVALS, kindOf } from '../operator/senders.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import type { Session } from '../world/terminal.ts';
-import { idOf } from './archive.ts';
+import { idOf, type Archive } from './archive.ts';
 import { Instance } from './instance.ts';
-import { COURIERS, INVOICES, LEASE_MS, LEVELS, PARCELS, RETRIES, STAGES, type Stage } from './names.ts';
+import {
+  COURIERS,
+  INVOICES,
+  LEASE_MS,
+  lettersOf,
+  LEVELS,
+  PARCELS,
+  RETRIES,
+  STAGES,
+  type Stage,
+} from './names.ts';
 
 /**
  * The workers of all stages. A handler emits first, and may then fail: once in each stage for a `flaky` message, and always in one stage for a
@@ -17,12 +29,14 @@ export class Pipeline {
   readonly workers: ReadonlyMap<Stage, readonly Instance[]>;
   /** By stage, the machine whose handler was called last. */
   readonly lastWorker: Map<Stage, string> = new Map();
-  /** By "group id", when a handler first succeeded. */
-  readonly #handledAt = new Map<string, number>();
+  /** The successes, as "group id". */
+  readonly #handled = new Set<string>();
   readonly #failed = new Set<string>();
   readonly #world: SimWorld;
+  readonly #history: HistoryRecorder;
 
-  constructor(world: SimWorld) {
+  constructor(world: SimWorld, history: HistoryRecorder) {
+    this.#history = history;
     this.#world = world;
     const workersOf = (stage: Stage): Instance[] =>
       Array.from(
@@ -36,9 +50,14 @@ export class Pipeline {
     return [...this.workers.values()].flat();
   }
 
-  /** Undefined if no handler of the stage has succeeded with it. */
-  handledAt({ group }: Stage, id: string): number | undefined {
-    return this.#handledAt.get(`${group} ${id}`);
+  /** Whether each input has been handled or is a dead letter. */
+  hasFinished(archive: Archive): boolean {
+    return STAGES.every((stage) => {
+      const letters = new Set(archive.idsIn(lettersOf(stage)));
+      return archive
+        .idsIn(stage.input)
+        .every((id) => letters.has(id) || this.#handled.has(`${stage.group} ${id}`));
+    });
   }
 
   #work(session: Session, stage: Stage): Promise<unknown> {
@@ -58,7 +77,9 @@ export class Pipeline {
   ): Promise<{ retryAfter: number } | null> {
     const id = idOf(message);
     const call = `${stage.group} ${id}`;
-    for (const topic of stage.outputs) emit(outputOf(topic, id, message.shardingKey));
+    const emitted = stage.outputs.map((topic) => outputOf(topic, id, message.shardingKey));
+    for (const output of emitted) emit(output);
+    if (isDoomedIn(stage, id)) markJob(this.#history, 'doomed', { group: stage.group, id });
     this.lastWorker.set(stage, process.host);
     const workMs = random.pick(stage === COURIERS ? [0, 100, 300, 1_200] : [0, 0, 20, 300]);
     if (workMs > 0) await sleep(clock, workMs);
@@ -66,17 +87,23 @@ export class Pipeline {
       this.#failed.add(call);
       return { retryAfter: random.pick([1, 300]) };
     }
-    if (!this.#handledAt.has(call)) this.#handledAt.set(call, this.#world.now);
+    this.#handled.add(call);
+    const outputs = emitted.map(({ topic, priority, delayTimeMs }) => ({
+      topic,
+      priority,
+      delayMs: delayTimeMs,
+    }));
+    markJob(this.#history, 'handled', { group: stage.group, id, at: this.#world.now, outputs });
     return null;
   }
 }
 
-export function isDoomedIn(stage: Stage, id: string): boolean {
+function isDoomedIn(stage: Stage, id: string): boolean {
   return kindOf(id) === 'doomed' && STAGES[crc32(id) % STAGES.length] === stage;
 }
 
 /** The same for every delivery of an input. */
-export function outputOf(topic: string, id: string, shardingKey: string | undefined): MessageInit {
+function outputOf(topic: string, id: string, shardingKey: string | undefined): MessageInit {
   const oneIn = (count: number, salt: string): number => (crc32(`${id} ${salt} ${id}`) >>> 8) % count;
   if (topic === INVOICES) return { topic, body: id, shardingKey };
   if (topic !== PARCELS) return { topic, body: id };

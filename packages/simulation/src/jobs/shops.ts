@@ -1,20 +1,13 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import { MQError, type Admin, type DefaultMQProducer } from '@ledgermq/client';
 import { createAdmin, createProducer } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import { INTERVALS } from '../operator/senders.ts';
+import { queueName } from '../workload/topology.ts';
 import type { SimWorld } from '../world/sim-world.ts';
 import type { Session } from '../world/terminal.ts';
-import type { Place } from './archive.ts';
 import { Instance } from './instance.ts';
 import * as names from './names.ts';
-
-/** One call of `send`. */
-export interface OrderSend {
-  readonly key: string;
-  readonly startedAt: number;
-  /** Null unless it has succeeded. */
-  answer: (Place & { readonly duplicate: boolean | undefined }) | null;
-}
 
 const SHOPS = 2;
 /** Time between two new orders, ms. */
@@ -33,20 +26,21 @@ const KINDS = { plain: 12, flaky: 3, doomed: 1 } as const;
  */
 export class Shops {
   readonly instances: readonly Instance[];
-  /** By the id of the message. */
-  readonly sends: Map<string, OrderSend> = new Map();
   /** By the name of a schedule, when a declaration of it first succeeded. */
   readonly declaredAt: Map<string, number> = new Map();
   /** Orders that are due at once, beyond the steady ones. */
   rush = 0;
   isClosed = false;
   readonly #world: SimWorld;
+  readonly #history: HistoryRecorder;
+  #sent = 0;
   /** The number of the last order so far. */
   #last = 0;
   /** By instance, the last order whose result it has heard. */
   readonly #heard: number[] = Array.from({ length: SHOPS }, () => 0);
 
-  constructor(world: SimWorld) {
+  constructor(world: SimWorld, history: HistoryRecorder) {
+    this.#history = history;
     this.#world = world;
     this.instances = this.#heard.map(
       (_, at) => new Instance(world, `shop-${at + 1}`, (session) => this.#run(session, at)),
@@ -106,22 +100,18 @@ export class Shops {
   }
 
   async #send({ life: { random } }: Session, producer: DefaultMQProducer, order: number): Promise<void> {
-    const id = `${random.weighted(KINDS)}-${this.sends.size + 1}`;
-    const send: OrderSend = { key: `order-${order}`, startedAt: this.#world.now, answer: null };
-    this.sends.set(id, send);
+    const id = `${random.weighted(KINDS)}-${(this.#sent += 1)}`;
+    const key = `order-${order}`;
+    // Stays pending if the send fails.
+    const send = this.#history.invoke('send-job', { topic: names.ORDERS, id, key });
     const { messageQueue, queueOffset, duplicate } = await producer.send({
       topic: names.ORDERS,
       body: id,
-      deduplicationKey: send.key,
+      deduplicationKey: key,
       // So the sends of one order go to different queues.
       shardingKey: random.chance(0.7) ? `account-${random.nextInt(ACCOUNTS)}` : undefined,
     });
-    send.answer = {
-      brokerName: messageQueue.brokerName,
-      queueId: messageQueue.queueId,
-      queueOffset,
-      duplicate,
-    };
+    send.ok({ queue: queueName(messageQueue), offset: queueOffset, duplicate });
   }
 
   async #persist({ life }: Session, attempt: () => Promise<unknown>): Promise<void> {

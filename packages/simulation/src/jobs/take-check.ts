@@ -1,9 +1,10 @@
 import type { GroupReplica } from '@ledgermq/broker';
-import type { Period } from '@ledgermq/checker/internal';
+import type { JobFacts } from '@ledgermq/checker/internal';
 import type { Site } from '../operator/site.ts';
+import { queueName } from '../workload/topology.ts';
 import type { SimWorld } from '../world/sim-world.ts';
-import { COURIERS, LEVELS, LIMITS, PARCELS, RETRIES } from './names.ts';
-import { timeOutside } from './outages.ts';
+import type { Archive } from './archive.ts';
+import { COURIERS, LEVELS, PARCELS, RETRIES } from './names.ts';
 
 type Take = Extract<Parameters<GroupReplica['proposer']['propose']>[0], { type: 'takeLeases' }>;
 
@@ -11,31 +12,30 @@ type Take = Extract<Parameters<GroupReplica['proposer']['propose']>[0], { type: 
 interface Deliveries {
   /** By lease id, when a master chose its messages. */
   readonly chosenAt: Map<number, number>;
-  /** The same for each delivery that has been committed, by lease id and place of the message. */
-  readonly committed: Map<string, number>;
-  /** Since when new messages have waited without any delivery; null if none wait. */
-  waitingSince: number | null;
+  /** The deliveries that have been committed, by lease id and place of the message. */
+  readonly committed: Set<string>;
+  /** The periods of those that are still held. */
+  readonly open: Map<string, { readonly from: number; to: number }>;
 }
 
-/** The longest handler, the release of the leases of a closed connection, and the start of a worker. */
-const STALL_MS = 3_000;
 const { group } = COURIERS;
 
 /**
- * Watches the takes of the couriers as masters propose them, and their leases as they are committed.
+ * Watches the takes of the couriers as masters propose them, and records their leases as they are committed.
  *
- * - `priority-passed`: a take leaves an available message of a higher level than one of its own. Suspects have their own turns.
- * - `limit-concurrency`, `limit-rate`: a broker group has more leases, or more deliveries in a period, than the limits allow.
- * - `limit-stalled`: messages wait and none is delivered, as if crashed workers kept their places.
+ * `priority-passed`: a take leaves an available message of a higher level than one of its own. Suspects have their own turns. Unlike
+ * a history, the master's table shows which retries are due, and the takes that are never committed.
  */
 export class TakeCheck {
+  readonly leases: JobFacts['leased'][] = [];
   readonly #world: SimWorld;
+  readonly #archive: Archive;
   readonly #groups = new Map<string, Deliveries>();
-  readonly #stalls: Period[] = [];
   /** The messages that earlier takes of the last round have got. */
   #round = { name: '', taken: new Set<string>() };
 
-  constructor({ world, chronicle }: Site) {
+  constructor({ world, chronicle }: Site, archive: Archive) {
+    this.#archive = archive;
     this.#world = world;
     chronicle.onProgress((replica) => this.#applied(replica));
     world.onReplica(({ replica }) => {
@@ -47,24 +47,6 @@ export class TakeCheck {
         propose(command, settle);
       };
     });
-  }
-
-  /** @param outages when no master worked, or leases had to run out */
-  finish(outages: readonly Period[]): void {
-    const { count, period } = LIMITS.rate;
-    for (const [brokerName, { committed }] of this.#groups) {
-      const times = [...committed.values()].sort((one, other) => one - other);
-      for (const [at, to] of times.slice(count).entries()) {
-        const from = times[at] as number;
-        if (to - from < period)
-          this.#world.report('limit-rate', `${brokerName}: ${count + 1} deliveries from ${from} to ${to}`);
-        else if (to - from < 1.1 * period) this.#world.count('rate reached');
-      }
-    }
-    for (const stall of this.#stalls) {
-      if (timeOutside(outages, stall) > STALL_MS)
-        this.#world.report('limit-stalled', `nothing was delivered from ${stall.from} to ${stall.to}`);
-    }
   }
 
   #proposed(replica: GroupReplica, take: Take): void {
@@ -97,30 +79,38 @@ export class TakeCheck {
 
   #applied(replica: GroupReplica): void {
     const { now } = this.#world;
-    const deliveries = this.#deliveriesIn(replica);
-    const { chosenAt, committed, waitingSince } = deliveries;
-    const before = committed.size;
-    let held = 0;
+    const { brokerName } = replica;
+    const { chosenAt, committed, open } = this.#deliveriesIn(replica);
+    const ended = new Map(open);
     for (const queue of replica.tables.leases.queuesOf(group)) {
+      const { topic, queueId } = queue;
       for (const { lease, offset } of queue.list(0, Infinity).filter((one) => one.held)) {
-        held += 1;
-        committed.set(`${lease} ${queue.topic}/${queue.queueId}/${offset}`, chosenAt.get(lease) ?? now);
+        const name = `${lease} ${topic}/${queueId}/${offset}`;
+        if (ended.delete(name)) continue;
+        const at = chosenAt.get(lease) ?? now;
+        const held = { from: now, to: Infinity };
+        this.leases.push({
+          group,
+          // Leases in the retry topic count towards the same limits.
+          queue: queueName({ brokerName, topic: PARCELS, queueId }),
+          id: this.#archive.idAt({ brokerName, topic, queueId }, offset) ?? name,
+          // A lease that is held again is no new delivery.
+          chosen: { from: at, to: committed.has(name) ? Infinity : at },
+          held,
+        });
+        committed.add(name);
+        open.set(name, held);
       }
     }
-    if (held > LIMITS.concurrency)
-      this.#world.report('limit-concurrency', `${replica.brokerName}: ${group} holds ${held} leases`);
-    if (committed.size > before) {
-      if (held === LIMITS.concurrency) this.#world.count('concurrency reached');
-      if (waitingSince !== null) this.#stalls.push({ from: waitingSince, to: now });
-      deliveries.waitingSince = null;
+    for (const [name, held] of ended) {
+      held.to = now;
+      open.delete(name);
     }
-    for (let level = 0; level < LEVELS; level += 1)
-      if (newIn(replica, level).length > 0) deliveries.waitingSince ??= now;
   }
 
   #deliveriesIn({ brokerName }: GroupReplica): Deliveries {
     const known = this.#groups.get(brokerName);
-    const deliveries = known ?? { chosenAt: new Map(), committed: new Map(), waitingSince: null };
+    const deliveries = known ?? { chosenAt: new Map(), committed: new Set(), open: new Map() };
     this.#groups.set(brokerName, deliveries);
     return deliveries;
   }

@@ -122,7 +122,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     module: service('leases/line'),
     find: 'allowance.expired.length > 0',
     replace: 'false',
-    expectedCheckers: ['limit-stalled', 'lease-forgotten'],
+    expectedCheckers: ['limit-stalled', 'job-unfinished'],
   },
 ];
 

@@ -1,18 +1,29 @@
+import { collectHistory, type HistoryRecorder } from '@ledgermq/checker';
+import { checkJobs, markJob } from '@ledgermq/checker/internal';
 import { createAdmin } from '@ledgermq/client/ports';
 import type { Relaxations } from '../checks/relaxations.ts';
 import { Archive } from '../jobs/archive.ts';
 import { FAULTS, JobEpisodes, type JobEpisode } from '../jobs/episodes.ts';
-import { checkKeys } from '../jobs/key-check.ts';
-import { JOB_TOPICS, ORDERS, TIMETABLES } from '../jobs/names.ts';
+import {
+  COURIERS,
+  JOB_TOPICS,
+  LIMITS,
+  ORDERS,
+  PARCELS,
+  STAGES,
+  TIMETABLES,
+  WINDOW_MS,
+} from '../jobs/names.ts';
 import { Pipeline } from '../jobs/pipeline.ts';
-import { checkSchedule } from '../jobs/schedule-check.ts';
 import { Shops } from '../jobs/shops.ts';
-import { StepCheck } from '../jobs/step-check.ts';
 import { TakeCheck } from '../jobs/take-check.ts';
+import { WALL_START_MS } from '../machines/machine-clock.ts';
 import { topicCreation } from '../operator/data-errands.ts';
 import { TOPICS } from '../operator/names.ts';
 import { Operators } from '../operator/operators.ts';
 import { Site } from '../operator/site.ts';
+import { recorderOf } from '../record/history.ts';
+import { reportAnomalies } from '../record/reporter.ts';
 import type { RunOptions, RunResult } from '../run/run-result.ts';
 import type { Run } from '../run/run.ts';
 import { runScenario } from '../run/runner.ts';
@@ -26,6 +37,13 @@ const FAULTS_PER_RUN = 3;
 /** Of the runs with two broker groups. */
 const RETIREMENT_CHANCE = 0.7;
 const FINISH_MS = 180_000;
+/** How far the time of a broker group may be off after a change of its master. */
+const SLACK_MS = 500;
+/** How far the wall clock of a machine is off. */
+const SKEW_MS = 60;
+const LATE_MS = 1_500;
+/** The longest handler, the release of the leases of a closed connection, and the start of a worker. */
+const STALL_MS = 3_000;
 
 const jobs: Scenario<Step> = {
   parameters: drawJobParameters,
@@ -52,7 +70,7 @@ class JobScript implements Script {
   readonly #pipeline: Pipeline;
   readonly #episodes: JobEpisodes;
   readonly #archive: Archive;
-  readonly #steps: StepCheck;
+  readonly #history: HistoryRecorder;
   readonly #takes: TakeCheck;
   /** From the order to pause the schedules until its success. */
   #pausing = { from: Infinity, to: Infinity };
@@ -62,16 +80,16 @@ class JobScript implements Script {
     this.#schedule = schedule;
     this.#site = site;
     this.#operators = new Operators(site);
-    this.#shops = new Shops(run.world);
-    this.#pipeline = new Pipeline(run.world);
+    this.#history = recorderOf(() => run.world.now);
+    this.#shops = new Shops(run.world, this.#history);
+    this.#pipeline = new Pipeline(run.world, this.#history);
     this.#episodes = new JobEpisodes(site, this.#operators, this.#shops, this.#pipeline);
-    this.#archive = new Archive(site);
-    this.#steps = new StepCheck(this.#archive, this.#pipeline, run.world);
-    this.#takes = new TakeCheck(site);
+    this.#archive = new Archive(site, this.#history);
+    this.#takes = new TakeCheck(site, this.#archive);
   }
 
   get acked(): number {
-    const orders = [...this.#shops.sends.values()].filter(({ answer }) => answer !== null);
+    const orders = this.#history.records.filter(({ type }) => type === 'ok');
     return this.#site.traffic.acked + orders.length;
   }
 
@@ -86,20 +104,53 @@ class JobScript implements Script {
     this.#shops.isClosed = true;
     await run.until('all orders have a result', () => this.#shops.isFinished, { checker: 'send-failed' });
     await this.#pauseSchedules();
-    await run.eventually(() => traffic.isFinished && this.#steps.isFinished, FINISH_MS, 1_000);
+    await run.eventually(
+      () => traffic.isFinished && this.#pipeline.hasFinished(this.#archive),
+      FINISH_MS,
+      1_000,
+    );
   }
 
   check(): void {
     const { world, traffic } = this.#site;
-    const { outages, courierOutages } = this.#episodes;
     traffic.check(world);
-    checkKeys(this.#shops.sends, this.#archive.of(ORDERS), outages, world);
-    this.#steps.finish();
-    this.#takes.finish(courierOutages);
-    for (const timetable of TIMETABLES) {
-      const active = { from: this.#shops.declaredAt.get(timetable.name) ?? 0, to: this.#pausing.from };
-      const times = { active, pausedAt: this.#pausing.to, outages };
-      checkSchedule(timetable, this.#archive.of(timetable.topic), times, world);
+    for (const lease of this.#takes.leases) markJob(this.#history, 'leased', lease);
+    this.#recordPromises();
+    for (const { anomalies, cases } of checkJobs(
+      collectHistory(this.#history.records),
+      this.#episodes.outages,
+    )) {
+      reportAnomalies(world, anomalies);
+      for (const [name, times] of cases) for (let at = 0; at < times; at += 1) world.count(name);
+    }
+  }
+
+  #recordPromises(): void {
+    const history = this.#history;
+    history.mark('checker', 'caught-up', { workload: 'jobs' });
+    markJob(history, 'key-promise', { topic: ORDERS, windowMs: WINDOW_MS, slackMs: SLACK_MS });
+    for (const { group, input, outputs } of STAGES)
+      markJob(history, 'step-promise', { group, topic: input, outputs, slackMs: SLACK_MS });
+    markJob(history, 'limit-promise', {
+      ...LIMITS,
+      group: COURIERS.group,
+      topic: PARCELS,
+      stallMs: STALL_MS,
+      outages: this.#episodes.courierOutages,
+    });
+    for (const { topic, name, everyMs, options } of TIMETABLES) {
+      markJob(history, 'schedule-promise', {
+        topic,
+        name,
+        everyMs,
+        catchUpMs: options.catchUp,
+        afterOutage: options.afterOutage ?? 'one',
+        startedAt: WALL_START_MS,
+        due: { from: this.#shops.declaredAt.get(name) ?? 0, to: this.#pausing.from - LATE_MS },
+        pausedAt: this.#pausing.to,
+        skewMs: SKEW_MS,
+        lateMs: LATE_MS,
+      });
     }
   }
 
