@@ -82,6 +82,18 @@ test('after a promotion, the addresses of the replaced master delete nothing tha
   t.deepEqual(await outcome(served, half), [...TEN, 'paid']);
 });
 
+test('an open transaction outlasts the log in which nothing else waits', async (t) => {
+  const served = await ServedCluster.start({}, 16 * KIB, 'ASYNC_MASTER');
+  const producer = new TransactionClient(served, 'n1');
+  const half = await producer.send('paid');
+  await fill(served, 'n1', 48);
+  await served.cluster.pass(RETENTION_MS);
+  t.true(served.cluster.member('n1').live.logRange().start > half.commitLogOffset);
+  await producer.end(half, 'commit');
+  await served.cluster.pass(1_000);
+  t.deepEqual(await served.stored(), ['paid']);
+});
+
 /** n3 is away while the log moves on. The messages wait just behind the oldest snapshot of n1, which is then damaged. */
 async function behindDamagedSnapshot(
   role: MasterRole = 'elected',

@@ -90,3 +90,16 @@ test('a cursor passes over what no member wants, and waits for the member that w
   t.deepEqual(await leases.drain(wanting('x')), ['a:3', 'a:5']);
   t.is(await leases.floor(), 6);
 });
+
+test('a new message waits behind the cursor of its key, although nothing of the key is leased', async (t) => {
+  const leases = await LeaseCluster.start();
+  const wanting = (text: string) => ({ ...KEYED, owner: text, expression: { type: 'TAG', text } });
+  await leases.take(wanting('y'));
+  await leases.send(['a:0'], { tags: 'x' });
+  await leases.send(['a:1'], { tags: 'y' });
+  t.deepEqual(await leases.drain(wanting('x')), ['a:0']);
+  await leases.send(['a:2'], { tags: 'x' });
+  t.deepEqual(await leases.drain(wanting('x')), []);
+  t.deepEqual(await leases.drain(wanting('y')), ['a:1']);
+  t.deepEqual(await leases.drain(wanting('x')), ['a:2']);
+});
