@@ -1,7 +1,9 @@
+import type { DirectedTest } from '../mutants/directed-tests.ts';
 import { mastersKinds, type Masters, type Mutant } from '../mutants/mutant.ts';
 import { Turns } from '../run/turns.ts';
 import { drawParameters } from '../seed/parameter-drawing.ts';
 import { SeededRandom } from '../seed/seeded-random.ts';
+import { findByTest } from './directed-run.ts';
 import { findingOf, type Finding } from './finding.ts';
 import { runnerOf } from './runners.ts';
 import { SeedWorker, type SeedWorkerOptions } from './seed-worker.ts';
@@ -9,7 +11,9 @@ import { SeedWorker, type SeedWorkerOptions } from './seed-worker.ts';
 /** The result for one mutant. */
 export interface MutantVerdict {
   readonly mutant: Mutant;
-  /** Null: not found. */
+  /** The title of the directed test that found it; false if that test proves nothing, null if none was run. */
+  readonly foundByTest: string | false | null;
+  /** Null if no seed found it. */
   readonly foundAtSeed: number | null;
   /** Number of completed runs until then. */
   readonly seedsTried: number;
@@ -22,13 +26,19 @@ export interface MutantVerdict {
   readonly seconds: number;
 }
 
+export function isFound({ foundAtSeed, foundByTest }: MutantVerdict): boolean {
+  return foundAtSeed !== null || typeof foundByTest === 'string';
+}
+
 export interface MutantHuntOptions extends Omit<SeedWorkerOptions, 'mutant' | 'untilViolation'> {
   readonly mutants: readonly Mutant[];
   readonly first: number;
   /** Seeds that found a mutant before, by its name; they are tried first. */
   readonly recorded?: Readonly<Record<string, number>>;
+  /** By the name of a mutant. Seeds are tried only if its test does not find it. */
+  readonly tests?: ReadonlyMap<string, DirectedTest>;
   readonly seedsMax: number;
-  /** After this many minutes only recorded seeds are started; default: no limit. */
+  /** After this many minutes only tests and recorded seeds are started; default: no limit. */
   readonly minutes?: number;
   readonly parallel: number;
   readonly onVerdict?: (verdict: MutantVerdict) => void;
@@ -39,7 +49,7 @@ export interface MutantHuntOptions extends Omit<SeedWorkerOptions, 'mutant' | 'u
 const SEEDS_PER_TURN = 20;
 
 /**
- * Searches for all mutants in parallel. All recorded seeds come first. Then the remaining mutants take turns, so that one which no
+ * Searches for all mutants in parallel. Tests and recorded seeds come first. Then the remaining mutants take turns, so that one which no
  * seed finds cannot use up the time of the others.
  */
 export async function huntMutants(huntOptions: MutantHuntOptions): Promise<MutantVerdict[]> {
@@ -64,7 +74,7 @@ export async function huntMutants(huntOptions: MutantHuntOptions): Promise<Mutan
 function nextHunt(hunts: readonly Hunt[]): Hunt | null {
   const open = hunts.filter((hunt) => hunt.open);
   const [neediest = null] = open.toSorted((a, b) => a.helpers - b.helpers || a.tried - b.tried);
-  return open.find((hunt) => hunt.hasRecordedSeed) ?? neediest;
+  return open.find((hunt) => hunt.hasKnownCase) ?? neediest;
 }
 
 function suits(seed: number, { story }: Mutant): boolean {
@@ -81,6 +91,10 @@ class Hunt {
   readonly #uncleanSeeds: number[] = [];
   /** Null if there is none, or once it was tried. */
   #recorded: number | null;
+  #test: DirectedTest | null;
+  #foundByTest: MutantVerdict['foundByTest'] = null;
+  /** No other process searches while a test or a recorded seed is likely to succeed. */
+  #isTryingKnownCase = false;
   #next: number;
   #found: Finding | null = null;
   #spentMs = 0;
@@ -93,35 +107,41 @@ class Hunt {
     this.#options = options;
     this.#baseline = baseline;
     this.#recorded = options.recorded?.[mutant.name] ?? null;
+    this.#test = options.tests?.get(mutant.name) ?? null;
     this.#next = options.first;
   }
 
-  get hasRecordedSeed(): boolean {
-    return this.#recorded !== null;
+  get hasKnownCase(): boolean {
+    return this.#test !== null || this.#recorded !== null;
   }
 
   /** Whether there are seeds left to try, and time for them. */
   get open(): boolean {
     const { first, seedsMax } = this.#options;
     const maySearch = this.#next < first + seedsMax && performance.now() < this.#deadline;
-    return this.#found === null && (this.hasRecordedSeed || maySearch);
+    return !isFound(this.verdict()) && !this.#isTryingKnownCase && (this.hasKnownCase || maySearch);
   }
 
-  /** Runs the recorded seed in a separate process. Without one, searches for one turn. */
+  /** Runs the test or the recorded seed in a separate process. Without either, searches for one turn. */
   async help(): Promise<void> {
     const { name, masters = 'elected' } = this.#mutant;
     const worker = new SeedWorker({ runner: runnerOf(masters), ...this.#options, mutant: name });
     const startedAt = performance.now();
     const recorded = this.#recorded;
-    this.#recorded = null;
+    const test = this.#test;
+    this.#isTryingKnownCase = this.hasKnownCase;
+    this.#test = null;
+    if (test === null) this.#recorded = null;
     this.helpers += 1;
     try {
-      if (recorded !== null) await this.#try(worker, recorded);
+      if (test !== null) this.#foundByTest = (await findByTest(test, name)) ?? false;
+      else if (recorded !== null) await this.#try(worker, recorded);
       else
         for (let count = 0; count < SEEDS_PER_TURN && this.open; count += 1)
           await this.#try(worker, this.#nextSeed());
     } finally {
       await worker.close();
+      this.#isTryingKnownCase = false;
       this.helpers -= 1;
       this.#spentMs += performance.now() - startedAt;
     }
@@ -137,6 +157,7 @@ class Hunt {
   verdict(): MutantVerdict {
     return {
       mutant: this.#mutant,
+      foundByTest: this.#foundByTest,
       foundAtSeed: this.#found?.seed ?? null,
       seedsTried: this.tried,
       checkers: this.#found?.checkers ?? [],

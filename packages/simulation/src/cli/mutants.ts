@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { mutantNamed, mutants } from '../mutants/catalogue.ts';
-import { huntMutants, type MutantVerdict } from './mutant-hunt.ts';
+import { directedTests } from '../mutants/directed-tests.ts';
+import { huntMutants, isFound, type MutantVerdict } from './mutant-hunt.ts';
 import { mutantReport, sentence } from './mutant-report.ts';
 import { atLeastOne, mutantName, positiveNumber, wholeNumber } from './option-values.ts';
 import { programNamed } from './program.ts';
@@ -34,7 +35,7 @@ async function main(options: MutantOptions): Promise<void> {
   const verdicts = await huntMutants({
     mutants: wanted,
     first: options.first ?? 1,
-    recorded: options.first === undefined ? recorded : {},
+    ...(options.first === undefined ? { recorded, tests: directedTests } : {}),
     seedsMax: options.seeds,
     minutes: options.minutes,
     parallel: options.parallel,
@@ -50,14 +51,14 @@ async function main(options: MutantOptions): Promise<void> {
   if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify(verdicts, null, 2)}\n`);
   if (options.save) save(recorded, verdicts);
   process.stdout.write(`${mutantReport(verdicts)}\n`);
-  process.exitCode = verdicts.every(({ foundAtSeed }) => foundAtSeed !== null) ? 0 : 1;
+  process.exitCode = verdicts.every(isFound) ? 0 : 1;
 }
 
 function save(recorded: RecordedSeeds, verdicts: readonly MutantVerdict[]): void {
   const found = new Map(verdicts.map(({ mutant, foundAtSeed }) => [mutant.name, foundAtSeed]));
   const seeds = mutants.flatMap(({ name }) => {
     const seed = found.get(name) ?? recorded[name];
-    return seed === undefined ? [] : [[name, seed] as const];
+    return seed === undefined || directedTests.has(name) ? [] : [[name, seed] as const];
   });
   writeFileSync(SEEDS_FILE, `${JSON.stringify(Object.fromEntries(seeds), null, 2)}\n`);
 }
@@ -67,11 +68,11 @@ const collect = (value: string, before: readonly string[]): readonly string[] =>
   ...value.split(',').map(mutantName),
 ];
 const program = programNamed('sim:mutants')
-  .description('injects bugs and checks that the simulation finds each of them')
+  .description('injects bugs and checks that a seed or a directed test finds each of them')
   .option('--only <name>', 'only this mutant; repeatable, or comma-separated', collect, [])
   .option('--seeds <n>', 'maximum number of seeds per mutant', atLeastOne, 1000)
-  .option('--minutes <m>', 'after this many minutes, start only recorded seeds', positiveNumber, 40)
-  .option('--first <seed>', 'search from this seed on, without trying recorded seeds first', wholeNumber)
+  .option('--minutes <m>', 'after this many minutes, start only tests and recorded seeds', positiveNumber, 40)
+  .option('--first <seed>', 'search from this seed on, without tests and recorded seeds', wholeNumber)
   .option('--parallel <p>', 'worker processes', atLeastOne, availableParallelism())
   .option(
     '--virtual-seconds <s>',

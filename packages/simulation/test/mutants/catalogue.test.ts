@@ -1,6 +1,7 @@
 import test from 'ava';
 import { existsSync, readFileSync } from 'node:fs';
 import { mutants } from '../../src/mutants/catalogue.ts';
+import { directedTests } from '../../src/mutants/directed-tests.ts';
 import { editsOf } from '../../src/mutants/mutant.ts';
 import { occurrences } from '../../src/mutants/mutated-source.ts';
 import { moduleUrl } from '../../src/mutants/plant.ts';
@@ -27,4 +28,9 @@ test('mutants have unique names and expectations, and there are enough of them',
     t.not(breaks, '');
     t.true(expectedCheckers.length > 0, name);
   }
+});
+
+test('each directed test names a mutant and an existing file', (t) => {
+  for (const [name, directed] of directedTests)
+    t.true(mutants.some((mutant) => mutant.name === name) && existsSync(moduleUrl(directed)), name);
 });
