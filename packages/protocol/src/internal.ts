@@ -23,6 +23,7 @@ export {
   RESTORE_ID,
   TERMS_OF_RESTORE,
 } from './headers/extensions/master-term.ts';
+export { Since, supports, type Capability } from './value/capabilities.ts';
 export { countBatch } from './message/message-batch.ts';
 export { splitFrame } from './frame/frame.ts';
 export { isInReadBuffer } from './frame/read-buffer.ts';
