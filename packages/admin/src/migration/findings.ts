@@ -6,6 +6,7 @@ import {
   priorityFactorOf,
   reservedHours,
   reserveTimeMs,
+  supports,
 } from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import { storedIn } from './account.ts';
@@ -30,8 +31,6 @@ export interface Findings {
   readonly warnings: readonly string[];
 }
 
-/** The first one with `extraNamesrvAddr` and draining topics. */
-const CLUSTER_VERSION_MIN = 3;
 const GROUP_NAME_MAX = 120;
 /** With a smaller value LedgerMQ refuses messages that RocketMQ accepts. */
 const LIMITS: readonly string[] = ['maxMessageSize', 'timerMaxDelaySec'];
@@ -131,7 +130,7 @@ function brokersWith(brokers: readonly BrokerSurvey[], flag: string): string[] {
 function setUpProblems(state: MigrationState, survey: Survey, moves: readonly Move[]): string[] {
   const { rocketmq, ledgermq } = survey;
   const named = (brokers: readonly BrokerSurvey[]): string[] => brokers.map(({ name }) => name);
-  const old = ledgermq.brokers.filter(({ clusterVersion }) => clusterVersion < CLUSTER_VERSION_MIN);
+  const old = ledgermq.brokers.filter((broker) => !supports(broker, 'migration'));
   const sealed = new Map(state.brokerPermissions);
   const closed = ledgermq.brokers.filter((broker) => !isWritable(broker) && !sealed.has(broker.name));
   const inUse = isRouted(ledgermq)

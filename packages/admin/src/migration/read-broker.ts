@@ -25,10 +25,11 @@ import {
   decodeUserInfos,
   GROUP_TABLE,
   RETIREMENT_STATUS,
+  Since,
 } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { AT_ONCE, succeeded, type Side } from './side.ts';
-import { JOBS_VERSION, type BrokerSurvey, type Members, type Offsets, type QueueBounds } from './survey.ts';
+import type { BrokerSurvey, Members, Offsets, QueueBounds } from './survey.ts';
 
 /** RocketMQ commits for this group how far it has checked the half messages. */
 const CHECKING_GROUP = 'CID_RMQ_SYS_TRANS';
@@ -82,7 +83,7 @@ export async function readBroker(side: Side, name: string, options: ReadOptions)
     offsets,
     members: new Map(members.flat()),
     ...waiting,
-    ...(options.thorough && clusterVersion >= JOBS_VERSION && { schedules: await broker.schedules() }),
+    ...(options.thorough && clusterVersion >= Since.jobs && { schedules: await broker.schedules() }),
     ...(options.thorough &&
       clusterVersion > 0 && { leasing: await broker.leasing(groups.map(({ groupName }) => groupName)) }),
     ...(mayHaveUsers ? await broker.access(clusterVersion > 0, settings) : { users: null, acls: [] }),

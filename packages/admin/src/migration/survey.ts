@@ -1,10 +1,7 @@
 import { isSystemGroup, retryTopicOf, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { SubscriptionGroupConfig, TopicConfig } from '@ledgermq/protocol';
-import type { AclInfo, UserInfo } from '@ledgermq/protocol/internal';
+import { Since, type AclInfo, type UserInfo } from '@ledgermq/protocol/internal';
 import type { Direction, MigrationState } from './state.ts';
-
-/** The first cluster version with priorities and schedules. */
-export const JOBS_VERSION = 4;
 
 export type SideName = 'RocketMQ' | 'LedgerMQ';
 
@@ -103,7 +100,7 @@ export function isAttached({ settings }: BrokerSurvey): boolean {
 
 /** RocketMQ has them from 5.4, together with this setting. */
 export function knowsPriorities({ clusterVersion, settings }: BrokerSurvey): boolean {
-  return clusterVersion >= JOBS_VERSION || settings.has('priorityOrderAsc');
+  return clusterVersion >= Since.jobs || settings.has('priorityOrderAsc');
 }
 
 export interface Reader {

@@ -4,6 +4,8 @@ export const Since = {
   clusterState: 3,
   users: 3,
   restore: 3,
+  /** `extraNamesrvAddr` and draining topics. */
+  migration: 3,
   leases: 3,
   retirement: 3,
   topicRetention: 3,

@@ -1,13 +1,12 @@
 import { poll } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { KEY_GUARD_STATUS, KEY_PARTNERS, type KeyGuardStatus } from '@ledgermq/protocol/internal';
+import { KEY_GUARD_STATUS, KEY_PARTNERS, Since, type KeyGuardStatus } from '@ledgermq/protocol/internal';
 import type { Cluster } from '../cluster.ts';
 import { refusalBy } from '../errors.ts';
 
 /** Longer than an election takes, or the news of a new broker group. */
 export const GUARD_PATIENCE_MS = 30_000;
 
-const MOVES_VERSION = 5;
 const UNSUPPORTED: KeyGuardStatus = { partners: [], switching: false, unread: null };
 
 /** @param readQueues asks for `unread` */
@@ -56,7 +55,7 @@ export async function putGuard(
 /** Whether these broker groups can add levels to a topic, and move it among themselves. */
 export function canMoveAmong(brokers: readonly string[], statuses: readonly KeyGuardStatus[]): boolean {
   return (
-    statuses.every(({ clusterVersion = 0 }) => clusterVersion >= MOVES_VERSION) &&
+    statuses.every(({ clusterVersion = 0 }) => clusterVersion >= Since.topicMoves) &&
     arePartners(brokers, statuses)
   );
 }
