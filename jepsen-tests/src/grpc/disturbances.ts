@@ -1,10 +1,13 @@
+import type { Anomaly, FinalLog } from '@ledgermq/checker';
 import { holdsWithin } from '@ledgermq/harness';
 import { masterOf, waitForCatchUp, waitForMasters } from '@ledgermq/harness/cluster';
 import { randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { storedPayloads } from '../interop/stored-payloads.ts';
+import { summaryOf } from '../history/traffic.ts';
+import { finalLogs } from '../interop/stored-payloads.ts';
 import type { Application, Arrival } from './application.ts';
 import type { Arrangement } from './arrangement.ts';
+import { SdkTraffic } from './sdk-traffic.ts';
 import type { Sdk } from './sdks.ts';
 
 /** What one SDK has seen during a disturbance. Each list is empty in a good run. */
@@ -13,6 +16,7 @@ export interface LoadResult {
   readonly sent: number;
   readonly longestCallMs: number;
   readonly problems: Readonly<Record<string, readonly string[]>>;
+  readonly anomalies: readonly Anomaly[];
 }
 
 export interface Disturbance {
@@ -43,7 +47,7 @@ const EXAMPLES_MAX = 3;
 class Load {
   readonly #application: Application;
   readonly #topic: string;
-  readonly #sent: string[] = [];
+  readonly #traffic: SdkTraffic;
   readonly #failures: string[] = [];
   readonly #stalls: string[] = [];
   #received = 0;
@@ -55,6 +59,7 @@ class Load {
     this.sdk = sdk;
     this.#application = application;
     this.#topic = topic;
+    this.#traffic = new SdkTraffic(topic);
   }
 
   async start(): Promise<void> {
@@ -70,7 +75,7 @@ class Load {
         const body = `m${(number += 1)}`;
         const messageGroup = i === 0 ? `key-${number % 7}` : '';
         const send = this.#application.run('send', this.#topic, body, 'tag', messageGroup, '');
-        if ((await this.#call(send)) !== null) this.#sent.push(body);
+        this.#traffic.sent(body, messageGroup, (await this.#call(send)) !== null);
       }
       await this.#drain();
     }
@@ -78,32 +83,34 @@ class Load {
     // What has come back wrongly would be there by now.
     await this.#application.receive(INVISIBLE_SECONDS);
     if (!this.#application.has('push')) return;
-    const isPushed = (): boolean => this.#application.of('pushed', this.#topic).length >= this.#sent.length;
+    const isPushed = (): boolean =>
+      this.#application.of('pushed', this.#topic).length >= this.#traffic.acknowledged;
     // What is missing is reported.
     await holdsWithin(PUSH_MS_MAX, isPushed);
   }
 
+  /** Messages are still on their way, so only repeated deliveries count. */
   resultSoFar(): LoadResult {
-    const problems = {
-      'failed calls': this.#failures,
-      'empty receives while a message was due': this.#stalls,
-      'received again': repeatedIn(this.#bodies('received')),
-      'pushed again': repeatedIn(this.#bodies('pushed')),
-    };
-    return { sdk: this.sdk, sent: this.#sent.length, longestCallMs: this.#longestCallMs, problems };
+    const result = this.#judge([], false);
+    return { ...result, anomalies: result.anomalies.filter(({ type }) => type === 'redelivered') };
   }
 
   async result({ cluster }: Arrangement, { keepsMessages }: Disturbance): Promise<LoadResult> {
-    const stored = await storedPayloads(cluster, this.#topic);
-    const soFar = this.resultSoFar();
-    const problems = {
-      ...soFar.problems,
-      lost: keepsMessages ? missingIn(stored, this.#sent) : [],
-      'stored twice': repeatedIn(stored),
-      'not received': missingIn(this.#bodies('received'), this.#sent),
-      'not pushed': this.#application.has('push') ? missingIn(this.#bodies('pushed'), this.#sent) : [],
+    return this.#judge(await finalLogs(cluster, this.#topic), keepsMessages);
+  }
+
+  #judge(stored: readonly FinalLog[], keepsMessages: boolean): LoadResult {
+    const consumed = {
+      simple: this.#bodies('received'),
+      ...(this.#application.has('push') && { push: this.#bodies('pushed') }),
     };
-    return { ...soFar, problems };
+    return {
+      sdk: this.sdk,
+      sent: this.#traffic.acknowledged,
+      longestCallMs: this.#longestCallMs,
+      problems: { 'failed calls': this.#failures, 'empty receives while a message was due': this.#stalls },
+      anomalies: this.#traffic.anomalies({ consumed, stored, keepsMessages, isOrdered: false }),
+    };
   }
 
   #bodies(by: Arrival['by']): string[] {
@@ -116,10 +123,10 @@ class Load {
   }
 
   async #drain(): Promise<void> {
-    while (this.#received < this.#sent.length) {
+    while (this.#received < this.#traffic.acknowledged) {
       const arrivals = (await this.#call(this.#application.receive(INVISIBLE_SECONDS))) ?? [];
       if (arrivals.length === 0) {
-        this.#stalls.push(`after ${this.#received} of ${this.#sent.length} messages`);
+        this.#stalls.push(`after ${this.#received} of ${this.#traffic.acknowledged} messages`);
         return;
       }
       this.#received += arrivals.length;
@@ -196,11 +203,12 @@ export async function runUnderLoad(
 }
 
 /** What went wrong, with examples; null if nothing did. */
-export function problemOf({ sent, problems }: LoadResult): string | null {
+export function problemOf({ sent, problems, anomalies }: LoadResult): string | null {
   if (sent === 0) return 'nothing was sent';
   const found = Object.entries(problems)
     .filter(([, cases]) => cases.length > 0)
-    .map(([kind, cases]) => `${cases.length} ${kind} (${cases.slice(0, EXAMPLES_MAX).join('; ')})`);
+    .map(([kind, cases]) => `${cases.length} ${kind} (${cases.slice(0, EXAMPLES_MAX).join('; ')})`)
+    .concat(summaryOf(anomalies) ?? []);
   return found.length === 0 ? null : found.join(', ');
 }
 
@@ -218,14 +226,4 @@ function controlOf(loads: readonly Load[]): Loads {
       console.log(`${what}: ${verdicts.join('; ')}`);
     },
   };
-}
-
-function missingIn(found: readonly string[], expected: readonly string[]): string[] {
-  const known = new Set(found);
-  return expected.filter((body) => !known.has(body));
-}
-
-function repeatedIn(bodies: readonly string[]): string[] {
-  const seen = new Set<string>();
-  return bodies.filter((body) => seen.has(body) || !seen.add(body));
 }

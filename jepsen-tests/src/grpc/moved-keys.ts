@@ -1,8 +1,11 @@
 import { until } from '@ledgermq/harness';
 import assert from 'node:assert/strict';
 import { TopicPerm } from '@ledgermq/protocol';
+import { summaryOf } from '../history/traffic.ts';
+import { finalLogs } from '../interop/stored-payloads.ts';
 import { waitForRoute } from '../interop/topic-route.ts';
 import type { Feature } from './features.ts';
+import { SdkTraffic } from './sdk-traffic.ts';
 
 const KEYS = Array.from({ length: 20 }, (_, i) => `key-${i}`);
 const ROUNDS = [1, 2, 3, 4, 5, 6];
@@ -14,10 +17,15 @@ const CONSUME_MS_MAX = 180_000;
  * has a backlog in the old and the new queues. The cluster loses a broker group, so each SDK needs one of its own.
  */
 export const movedKeys: Feature = async ({ application, arrangement, name }) => {
+  const traffic = new SdkTraffic(name);
   const bodies: string[] = [];
   const send = async (rounds: readonly number[]): Promise<void> => {
     for (const round of rounds)
-      for (const key of KEYS) await application.run('send', name, `${key}.${round}`, key, key, '');
+      for (const key of KEYS) {
+        const body = `${key}.${round}`;
+        await application.run('send', name, body, key, key, '');
+        traffic.sent(body, key, true);
+      }
   };
   const consumeUpTo = async (count: number): Promise<void> => {
     for (const deadline = Date.now() + CONSUME_MS_MAX; bodies.length < count;) {
@@ -47,9 +55,7 @@ export const movedKeys: Feature = async ({ application, arrangement, name }) => 
   await arrangement.ledgermq('topics', 'update', name, '--queues', '7', '--yes');
   await send(ROUNDS.slice(2, 4));
   await Promise.all([arrangement.ledgermq('brokers', 'retire', RETIRED, '--grace', '8s', '--yes'), finish()]);
-  for (const key of KEYS)
-    assert.deepEqual(
-      bodies.filter((body) => body.startsWith(`${key}.`)),
-      ROUNDS.map((round) => `${key}.${round}`),
-    );
+  const stored = await finalLogs(arrangement.cluster, name);
+  const outcome = { consumed: { [name]: bodies }, stored, keepsMessages: false, isOrdered: true };
+  assert.equal(summaryOf(traffic.anomalies(outcome)), null);
 };

@@ -1,5 +1,5 @@
 import { checkHistory, collectHistory, describeAnomaly, HistoryRecorder, WORKLOADS } from '@ledgermq/checker';
-import type { Anomaly, FinalLog } from '@ledgermq/checker';
+import type { Anomaly, AnomalyType, FinalLog } from '@ledgermq/checker';
 import { checkKeyOrder } from '@ledgermq/checker/internal';
 import { MQError, type MessageExt, type Producer } from '@ledgermq/client';
 import type { Administration } from '@ledgermq/client/internal';
@@ -33,7 +33,12 @@ export class Traffic {
   readonly #consumed = new Map<string, Set<string>>();
   /** For each queue, the ids that acknowledgements and deliveries have shown at its offsets. */
   readonly #seen = new Map<string, Map<number, string>>();
+  readonly #allowed: readonly AnomalyType[];
   #sends = 0;
+
+  constructor(allowed: readonly AnomalyType[] = ['redelivered']) {
+    this.#allowed = allowed;
+  }
 
   /** Resolves to null unless it is acknowledged. Messages with one sharding key must be sent one after the other. */
   async send(
@@ -99,7 +104,7 @@ export class Traffic {
   }
 
   /**
-   * Applies all rules of the checker, when nothing is on its way any more. Only a repeated delivery is allowed.
+   * Applies all rules of the checker, when nothing is on its way any more.
    *
    * @param subscriptions consumer groups with their topics; the checker knows only those that have received something
    */
@@ -122,7 +127,9 @@ export class Traffic {
         return { type: 'unseen', queue: topic, text, operations: [], nodes: [], offset: null };
       });
     const found = [log, ...deliveries, transactions, timers].flatMap(({ anomalies }) => anomalies);
-    return [...found, ...checkKeyOrder(history), ...silent].filter(({ type }) => type !== 'redelivered');
+    return [...found, ...checkKeyOrder(history), ...silent].filter(
+      ({ type }) => !this.#allowed.includes(type),
+    );
   }
 
   #see(placed: Placed): Placed {
