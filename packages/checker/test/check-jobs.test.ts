@@ -2,6 +2,8 @@ import test from 'ava';
 import { checkHistory, findingsOf, HistoryRecorder, type AnomalyType } from '../src/index.ts';
 import type { JobFacts, JobReceipt, JobSend, Period } from '../src/internal.ts';
 import { JOB_ANOMALY_TYPES } from '../src/log/anomaly.ts';
+import { allowedAnomalies } from '../src/rules/anomaly-table.ts';
+import { STRICT } from '../src/rules/conditions.ts';
 
 /** Not a multiple of the schedule's interval: planned times are 500, 1500, … ms of the history. */
 const STARTED_AT = 1_700_000_000_500;
@@ -203,6 +205,14 @@ for (const [at, [type, planted, corrected]] of CASES.entries()) {
     t.deepEqual(anomaliesWith({ ...planted, ...corrected }), []);
   });
 }
+
+test('a schedule may be early only if the clock of a single node jumps', (t) => {
+  const allows = (singleNode: boolean, fault: string): boolean =>
+    allowedAnomalies({ ...STRICT, singleNode, faults: new Set([fault]) }).includes('schedule-early');
+  t.true(allows(true, 'clock-jump'));
+  t.false(allows(false, 'clock-jump'));
+  t.false(allows(true, 'kill-master'));
+});
 
 test('the error for a malformed record of jobs names the record and the field', (t) => {
   const malformed: readonly (readonly [unknown, RegExp])[] = [

@@ -131,6 +131,13 @@ export const plantedBugs: readonly PlantedBug[] = [
     shows: { name: 'leases', oneOf: ['late-delivery'] },
   },
   {
+    bug: known('levels-take-turns'),
+    workload: 'jobs',
+    faults: ['kill-follower'],
+    seconds: 10,
+    shows: { name: 'jobs', oneOf: ['priority-passed'] },
+  },
+  {
     bug: staleReads,
     workload: 'log',
     faults: ['isolate-master'],

@@ -97,7 +97,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
   const omitted = values.without?.split(',').map((kind) => oneOf('without', kind, FAULT_KINDS)) ?? [];
   return {
     command: commandOf(args, values.seed === undefined ? seed : null),
-    workloads: listOf('workload', values.workload, WORKLOAD_NAMES, isWorkloadName),
+    workloads: selectWorkloads(values.workload, values.from !== undefined),
     faults: selected.filter((name) => !kindsOf(name).some((kind) => omitted.includes(kind))),
     eachFault: values.faults !== undefined,
     durationMs: parseDuration(values.time),
@@ -140,17 +140,13 @@ function selectFaults(text: string | undefined, conditions: FaultConditions): re
   });
 }
 
-function listOf<Name extends string>(
-  what: string,
-  text: string | undefined,
-  all: readonly Name[],
-  isKnown: (name: string) => name is Name,
-): readonly Name[] {
-  if (text === undefined || text === 'all') return all;
+/** An earlier build may lack jobs, so with one they run only if they are named. */
+function selectWorkloads(text: string | undefined, hasEarlierBuild: boolean): readonly WorkloadName[] {
+  if (text === undefined || text === 'all')
+    return WORKLOAD_NAMES.filter((name) => name !== 'jobs' || !hasEarlierBuild);
   return text.split(',').map((name) => {
-    if (!isKnown(name) || !all.includes(name))
-      throw new Error(`there is no ${what} ${name}; choose from ${all.join(' ')}`);
-    return name;
+    if (isWorkloadName(name)) return name;
+    throw new Error(`there is no workload ${name}; choose from ${WORKLOAD_NAMES.join(' ')}`);
   });
 }
 

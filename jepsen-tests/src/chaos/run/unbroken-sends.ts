@@ -10,7 +10,7 @@ const PLANNED: ReadonlySet<FaultName> = new Set([
   'leadership-transfer',
 ]);
 
-const SENDS: ReadonlySet<string> = new Set(['send', 'send-delayed', 'transaction']);
+const SENDS: ReadonlySet<string> = new Set(['send', 'send-delayed', 'send-job', 'transaction']);
 
 interface Case {
   readonly name: string;

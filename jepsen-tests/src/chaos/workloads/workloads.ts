@@ -1,5 +1,6 @@
 import { DelayWorkload } from './delay-workload.ts';
 import { DELETION_FUNCTIONS } from './deleted-topic.ts';
+import { JobWorkload } from './job-workload.ts';
 import { LeaseWorkload } from './lease-workload.ts';
 import { LogWorkload } from './log-workload.ts';
 import { OrderedWorkload } from './ordered-workload.ts';
@@ -8,7 +9,15 @@ import { RegisterWorkload } from './register-workload.ts';
 import { TransactionWorkload } from './transaction-workload.ts';
 import type { Workload, WorkloadPorts } from './workload.ts';
 
-export type WorkloadName = 'log' | 'push' | 'ordered' | 'transactions' | 'delay' | 'leases' | 'registers';
+export type WorkloadName =
+  | 'log'
+  | 'push'
+  | 'ordered'
+  | 'transactions'
+  | 'delay'
+  | 'leases'
+  | 'registers'
+  | 'jobs';
 
 const WORKLOADS: Readonly<Record<WorkloadName, new (ports: WorkloadPorts) => Workload>> = {
   log: LogWorkload,
@@ -18,6 +27,7 @@ const WORKLOADS: Readonly<Record<WorkloadName, new (ports: WorkloadPorts) => Wor
   delay: DelayWorkload,
   leases: LeaseWorkload,
   registers: RegisterWorkload,
+  jobs: JobWorkload,
 };
 
 export const WORKLOAD_NAMES: readonly WorkloadName[] = Object.keys(WORKLOADS) as WorkloadName[];
@@ -44,4 +54,5 @@ const FUNCTIONS: Readonly<Record<WorkloadName, readonly string[]>> = {
   delay: ['send-delayed', 'deliver'],
   leases: ['send', 'send-delayed', 'transaction', 'deliver', 'changeover', 'settle', 'final-offset'],
   registers: ['commit-offset', 'query-offset', 'put-topic', 'get-topic', 'put-group', 'get-group'],
+  jobs: ['send-job', 'stored', 'handled', 'leased'],
 };

@@ -51,6 +51,11 @@ export class HistoryRecorder {
     return this.#recordCount;
   }
 
+  /** The time that a record would get now, in nanoseconds. */
+  get time(): number {
+    return Math.max(this.#lastTime, Math.round(this.#options.clock() - this.#startedAt));
+  }
+
   /** A client that executes one operation at a time. */
   process(): RecordedProcess {
     return new RecordedProcess(
@@ -79,7 +84,7 @@ export class HistoryRecorder {
     if (this.#recordCount >= (this.#options.recordsMax ?? RECORDS_MAX))
       throw new CheckerError('HISTORY_TOO_LONG', `more than ${this.#recordCount} records`);
     const { error, node, term } = detail;
-    this.#lastTime = Math.max(this.#lastTime, Math.round(this.#options.clock() - this.#startedAt));
+    this.#lastTime = this.time;
     const record: HistoryRecord = {
       index: this.#recordCount++,
       time: this.#lastTime,

@@ -2,6 +2,7 @@ import { ANOMALY_TYPES, type AnomalyType } from '../log/anomaly.ts';
 import {
   AT_LEAST_ONCE,
   FIXED_MASTER_DAMAGED,
+  ONLY_CLOCK_WRONG,
   OTHER_CLIENTS,
   SLAVE_READS,
   UNSYNCED_LOSS,
@@ -146,7 +147,9 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
   'output-overtaken': rule('the outputs of a sharding key are not in the order of their inputs'),
   'schedule-twice': rule('a planned time is stored twice'),
   'schedule-unplanned': rule('a schedule sent for a time that it did not plan, or while it was paused'),
-  'schedule-early': rule('a message of a schedule was stored before its planned time'),
+  'schedule-early': rule('a message of a schedule was stored before its planned time', null, [
+    ONLY_CLOCK_WRONG,
+  ]),
   'schedule-late': rule('a message of a schedule was late without an outage'),
   'schedule-missed': rule('planned times were skipped without an outage beyond the catch-up time'),
   'schedule-surplus': rule('after an outage, a schedule sent more than `afterOutage` allows'),

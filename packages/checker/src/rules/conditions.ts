@@ -1,6 +1,7 @@
 /** The conditions that determine which anomalies a run may show. */
 export interface RunConditions {
   readonly roles: 'elected' | 'classic';
+  readonly singleNode: boolean;
   readonly flushDiskType: 'SYNC_FLUSH' | 'ASYNC_FLUSH';
   /** Kinds of the faults that took effect. */
   readonly faults: ReadonlySet<string>;
@@ -13,6 +14,7 @@ export interface RunConditions {
 /** Conditions under which every guarantee holds. */
 export const STRICT: RunConditions = {
   roles: 'elected',
+  singleNode: false,
   flushDiskType: 'SYNC_FLUSH',
   faults: new Set(),
   masterDamaged: false,
@@ -50,6 +52,12 @@ export const OTHER_CLIENTS: Exception = {
   when: "clients other than LedgerMQ's",
   reason: 'they repeat a send without marking it as a retry, also on another broker group',
   applies: ({ otherClients }) => otherClients,
+};
+
+export const ONLY_CLOCK_WRONG: Exception = {
+  when: 'a single node and `clock-jump`',
+  reason: 'schedules follow the wall clocks of a majority of the replicas',
+  applies: ({ singleNode, faults }) => singleNode && faults.has('clock-jump'),
 };
 
 export const AT_LEAST_ONCE: Exception = {

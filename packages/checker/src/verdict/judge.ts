@@ -52,6 +52,7 @@ export function conditionsOf(
   if (run === null) return STRICT;
   return {
     roles: run.cluster.roles,
+    singleNode: run.cluster.nodes === 1,
     flushDiskType: run.cluster.flushDiskType,
     faults: new Set(faults.map(({ kind }) => kind)),
     masterDamaged: masterLostFiles(marks, faults),
