@@ -4,9 +4,9 @@ import { Admin } from '@ledgermq/client';
 import { scratchFolder, until } from '@ledgermq/harness';
 import { clientOptions, waitForMasters, waitForRoutes } from '@ledgermq/harness/cluster';
 import test from 'ava';
+import { storedPayloads } from '../../src/interop/stored-payloads.ts';
 import { startOperated } from '../operations/operator.ts';
 import { declareJobs, expectJobsWork, sendJobs } from './declared-jobs.ts';
-import { ticksOf } from './stored.ts';
 
 test('a restored cluster has the keys, schedules, limits and levels of its backup', async (t) => {
   const { cluster, run } = await startOperated(t, { nodes: 3, groups: 2 });
@@ -14,7 +14,7 @@ test('a restored cluster has the keys, schedules, limits and levels of its backu
   await using admin = new Admin(clientOptions(cluster));
   await declareJobs(admin);
   const sent = await sendJobs(cluster);
-  await until(async () => (await ticksOf(cluster, 'ticks', 'second')).length > 0, 'the schedule has sent');
+  await until(async () => (await storedPayloads(cluster, 'ticks')).length > 0, 'the schedule has sent');
   const backup = scratchFolder(t);
   await run('backup', backup);
   // Only the backup has these now.

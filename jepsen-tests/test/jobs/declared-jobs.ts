@@ -4,10 +4,11 @@ import type { LocalCluster } from '@ledgermq/cluster';
 import { until } from '@ledgermq/harness';
 import { clientOptions } from '@ledgermq/harness/cluster';
 import type { ExecutionContext } from 'ava';
+import { readTopics, RecordedJobs } from '../../src/history/recorded-jobs.ts';
 import { storedPayloads } from '../../src/interop/stored-payloads.ts';
-import { irregular, miscounted, ticksOf } from './stored.ts';
 
 export const LIMITS = { jobs: { concurrency: 2, rate: { count: 1_000, period: 1_000 } } };
+export const TICKS = { topic: 'ticks', name: 'second', catchUpMs: 3_600_000 } as const;
 const LOW = ['low-1', 'low-2', 'low-3'];
 
 /** What each instance does at its start. */
@@ -18,7 +19,7 @@ export async function declareJobs(admin: Admin): Promise<void> {
   // No planned time meets an outage, however slow the machine is.
   await admin.ensureSchedule('ticks', 'second', {
     every: 1_000,
-    catchUp: 3_600_000,
+    catchUp: TICKS.catchUpMs,
     message: { body: 'tick' },
   });
   const message = { body: 'report', tags: 'daily' };
@@ -44,7 +45,7 @@ export async function expectJobsWork(
   sent: readonly SendResult[],
 ): Promise<void> {
   const options = clientOptions(cluster);
-  const startedAt = Date.now();
+  const jobs = new RecordedJobs();
   const placeOf = ({ messageQueue, queueOffset }: SendResult): object => ({ messageQueue, queueOffset });
   const again = await sendJobs(cluster);
   t.deepEqual(again.map(placeOf), sent.map(placeOf));
@@ -71,11 +72,11 @@ export async function expectJobsWork(
   await using worker = new Worker('runners', options);
   await worker.subscribe('jobs', ({ body }, { emit }) => emit({ topic: 'results', body })).start();
   await until(async () => (await admin.lag('runners')).lag === 0, 'all jobs are done');
-  t.deepEqual(miscounted(await storedPayloads(cluster, 'results'), LOW), []);
+  t.deepEqual((await storedPayloads(cluster, 'results')).toSorted(), LOW);
 
   const isCurrent = async () => {
     const all = await admin.schedules('ticks');
-    return all.some(({ lastAt }) => (lastAt ?? 0) > startedAt) && all;
+    return all.some(({ lastAt }) => (lastAt ?? 0) > jobs.startedAt) && all;
   };
   t.like(await until(isCurrent, 'the schedule has reached the present'), [
     {
@@ -87,5 +88,8 @@ export async function expectJobsWork(
     },
     { name: 'second', every: 1_000, paused: false, problem: null },
   ]);
-  t.deepEqual(irregular(await ticksOf(cluster, 'ticks', 'second')), []);
+  const to = Math.max(...(await admin.schedules('ticks')).map(({ lastAt }) => lastAt ?? 0)) - jobs.startedAt;
+  for (const tick of await readTopics(cluster.namesrvAddr, 'ticks')) jobs.stored(tick);
+  jobs.expectEverySecond({ ...TICKS, due: { from: 0, to } });
+  t.deepEqual(jobs.judge().anomalies, []);
 }

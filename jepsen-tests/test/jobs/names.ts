@@ -6,3 +6,6 @@ export type Role = 'pipeline' | 'limited';
 export const STAGES = ['ordered', 'paid', 'packed', 'shipped'] as const;
 export const LIMITED = { group: 'crawlers', jobs: 'pages', reports: 'visits' } as const;
 export const WORKERS_PER_PROCESS = 5;
+
+/** The same in all processes of a machine, ms. */
+export const machineTime = (): number => Number(process.hrtime.bigint()) / 1e6;

@@ -3,9 +3,9 @@ import { Admin, Producer, Worker } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
 import { clientOptions, waitForRoutes } from '@ledgermq/harness/cluster';
 import test from 'ava';
+import { idOf, RecordedJobs } from '../../src/history/recorded-jobs.ts';
 import { startOperated } from '../operations/operator.ts';
-import { declareJobs, LIMITS } from './declared-jobs.ts';
-import { irregular, miscounted } from './stored.ts';
+import { declareJobs, LIMITS, TICKS } from './declared-jobs.ts';
 
 test('an application with all features starts, sends and works while its broker group retires', async (t) => {
   const { cluster, run } = await startOperated(t, { nodes: 1, groups: 3 });
@@ -18,20 +18,31 @@ test('an application with all features starts, sends and works while its broker 
   ];
   const [home = ''] = await homesOf('jobs');
 
-  const sent: string[] = [];
-  const results: string[] = [];
-  const ticks: { plannedAt: number; storedAt: number }[] = [];
+  const jobs = new RecordedJobs();
+  const inputs = new Set<string>();
+  let [results, lastPlannedAt] = [0, 0];
   const failures = new Set<string>();
   // A failed attempt would lose its job.
   await using runner = new Worker('runners', { ...options, maxReconsumeTimes: 0 });
   await using reader = new Worker('readers', options);
-  runner.subscribe('jobs', async ({ body }, { emit }) => {
+  // The retired broker group cannot be read in the end, so the handlers record what is stored.
+  runner.subscribe('jobs', async (message, { emit }) => {
+    const { body, brokerName, commitLogOffset } = message;
+    const place = `${brokerName} ${commitLogOffset}`;
+    if (!inputs.has(place)) jobs.stored(message);
+    inputs.add(place);
     await delay(10);
     emit({ topic: 'results', body, shardingKey: `customer-${body.length}` });
+    jobs.mark('handled', { group: 'runners', id: idOf(message), at: jobs.wallNow });
   });
-  reader.subscribe('results', ({ body }) => void results.push(body.toString()));
-  reader.subscribe('ticks', ({ schedule, storeTimestamp }) => {
-    ticks.push({ plannedAt: schedule?.plannedAt ?? 0, storedAt: storeTimestamp });
+  reader.subscribe('results', (message) => {
+    // The runners do not consume by key, so their outputs have no order.
+    jobs.stored(message, { shardingKey: undefined });
+    results += 1;
+  });
+  reader.subscribe('ticks', (message) => {
+    jobs.stored(message);
+    lastPlannedAt = Math.max(lastPlannedAt, message.schedule?.plannedAt ?? 0);
   });
   await Promise.all([runner.start(), reader.start()]);
 
@@ -42,9 +53,8 @@ test('an application with all features starts, sends and works while its broker 
       await task().catch((error) => failures.add(String(error)));
   };
   const send = async (): Promise<void> => {
-    const body = `job-${sent.length}`;
-    await producer.send({ topic: 'jobs', body, deduplicationKey: body, priority: sent.length % 4 });
-    sent.push(body);
+    const number = jobs.acknowledged;
+    await jobs.send(producer, { topic: 'jobs', deduplicationKey: `job-${number}`, priority: number % 4 });
   };
   const retirement = run('brokers', 'retire', home, '--grace', '1s', '--yes').finally(() => retired.abort());
   await Promise.all([retirement, repeat(send), repeat(() => declareJobs(admin))]);
@@ -56,10 +66,12 @@ test('an application with all features starts, sends and works while its broker 
   for (const topic of ['jobs', 'results', 'ticks']) t.deepEqual(await homesOf(topic), [heir], topic);
   t.deepEqual((await admin.groups()).find(({ group }) => group === 'runners')?.limits, LIMITS);
   const retiredAt = Date.now();
-  await until(() => ticks.some(({ plannedAt }) => plannedAt > retiredAt), 'the schedule goes on');
-  await until(() => results.includes(sent.at(-1) ?? ''), 'the last job is done');
+  await until(() => lastPlannedAt > retiredAt, 'the schedule goes on');
+  await until(() => results >= jobs.acknowledged, 'the last job is done');
   for (const group of ['runners', 'readers'])
     await until(async () => (await admin.lag(group)).lag === 0, `${group} has acknowledged everything`);
-  t.deepEqual(miscounted(results, sent), []);
-  t.deepEqual(irregular(ticks.sort((a, b) => a.plannedAt - b.plannedAt)), []);
+  jobs.mark('step-promise', { group: 'runners', topic: 'jobs', outputs: ['results'], slackMs: 0 });
+  jobs.mark('key-promise', { topic: 'jobs', windowMs: 3_600_000, slackMs: 0 });
+  jobs.expectEverySecond({ ...TICKS, due: { from: 0, to: lastPlannedAt - jobs.startedAt } });
+  t.deepEqual(jobs.judge().anomalies, []);
 });

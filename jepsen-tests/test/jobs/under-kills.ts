@@ -8,10 +8,17 @@ import {
   waitForRoutes,
 } from '@ledgermq/harness/cluster';
 import type { ExecutionContext } from 'ava';
+import { RecordedJobs } from '../../src/history/recorded-jobs.ts';
 import { deduplication, limits, outage, pipeline, priorities, schedules, type Size } from './workloads.ts';
 
 /** Kills come at different moments of a round. */
 const KILL_DELAYS_MS = [60, 10, 150, 30, 300];
+const REQUIRED_CASES = [
+  'concurrency reached',
+  'duplicate heard the first place',
+  'output',
+  'planned time sent',
+];
 
 /** Runs all workloads side by side in one broker group, and kills its master in each round. At the end all nodes are killed. */
 export async function runUnderKills(t: ExecutionContext, size: Size): Promise<void> {
@@ -24,7 +31,8 @@ export async function runUnderKills(t: ExecutionContext, size: Size): Promise<vo
   await using admin = new Admin(options);
   await using producer = new Producer('shop', options);
   const { topic, queues } = await admin.ensureTopic('home', { oneBrokerGroup: true });
-  const scene = { t, size, cluster, options, admin, producer, colocateWith: topic };
+  const jobs = new RecordedJobs();
+  const scene = { t, jobs, size, cluster, options, admin, producer, colocateWith: topic };
   const workloads = await Promise.all(
     [priorities, deduplication, pipeline, limits, schedules].map((start) => start(scene)),
   );
@@ -39,6 +47,9 @@ export async function runUnderKills(t: ExecutionContext, size: Size): Promise<vo
     await Promise.all([killAndRestart(), ...workloads.map((workload) => workload.round(round))]);
     await waitForCatchUp(cluster);
   }
-  await Promise.all(workloads.map((workload) => workload.check()));
+  await Promise.all(workloads.map((workload) => workload.finish()));
   await outage(scene);
+  const { anomalies, cases } = jobs.judge();
+  t.deepEqual(anomalies, []);
+  for (const name of REQUIRED_CASES) t.true(cases.has(name), name);
 }

@@ -1,20 +1,12 @@
 // One workload for each promise. All topics are in the broker group whose masters are killed.
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  Admin,
-  MQError,
-  Producer,
-  SimpleConsumer,
-  type ClientOptions,
-  type MessageInit,
-  type SendResult,
-} from '@ledgermq/client';
+import { Admin, Producer, SimpleConsumer, type ClientOptions } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
 import { waitForMasters, type TestCluster } from '@ledgermq/harness/cluster';
 import type { ExecutionContext } from 'ava';
-import { storedPayloads } from '../../src/interop/stored-payloads.ts';
-import { LIMITED, STAGES, WORKERS_PER_PROCESS } from './names.ts';
-import { irregular, miscounted, numbered, ticksOf } from './stored.ts';
+import { queueName } from '../../src/history/queue-requests.ts';
+import { idOf, readTopics, type ReadJob, type RecordedJobs } from '../../src/history/recorded-jobs.ts';
+import { LIMITED, machineTime, STAGES, WORKERS_PER_PROCESS } from './names.ts';
 import { WorkerProcesses } from './worker-processes.ts';
 
 export interface Size {
@@ -27,6 +19,7 @@ export interface Size {
 
 export interface Scene {
   readonly t: ExecutionContext;
+  readonly jobs: RecordedJobs;
   readonly size: Size;
   readonly cluster: TestCluster;
   readonly options: ClientOptions & { readonly namesrvAddr: string };
@@ -39,89 +32,88 @@ export interface Scene {
 export interface Workload {
   /** Runs while a master is killed. */
   round(round: number): Promise<unknown>;
-  check(): Promise<void>;
+  /** Records what is stored in the end, and the promises for the checker. */
+  finish(): Promise<void>;
 }
 
 const HOUR_MS = 3_600_000;
 const QUICK_RETRIES = { maxReconsumeTimes: 1_000, retryPolicy: { type: 'CUSTOMIZED', next: [100] } } as const;
 
-/** What an application may do with a key: it sends again unless the send was rejected. */
-async function sendUntilStored(producer: Producer, message: MessageInit): Promise<SendResult> {
-  const sent = (): Promise<SendResult | null> =>
-    producer.send(message).catch((error: unknown) => {
-      if (error instanceof MQError && error.outcome !== 'rejected') return null;
-      throw error;
-    });
-  return until(sent, `${message.deduplicationKey} is stored`);
+const numbered = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
+
+function sendKeys({ jobs, producer }: Scene, topic: string, keys: readonly string[]): Promise<unknown> {
+  return Promise.all(
+    keys.map((deduplicationKey) => jobs.sendUntilStored(producer, { topic, deduplicationKey })),
+  );
 }
 
-function sendKeys(producer: Producer, topic: string, keys: readonly string[]): Promise<SendResult[]> {
-  return Promise.all(
-    keys.map((key) => sendUntilStored(producer, { topic, body: key, deduplicationKey: key })),
-  );
+async function openKeyedTopic({ jobs, admin, colocateWith }: Scene, topic: string): Promise<void> {
+  await admin.ensureTopic(topic, { deduplicationWindow: HOUR_MS, colocateWith });
+  jobs.mark('key-promise', { topic, windowMs: HOUR_MS, slackMs: 0 });
+}
+
+async function recordStored({ jobs, cluster }: Scene, ...topics: readonly string[]): Promise<ReadJob[]> {
+  const messages = await readTopics(cluster.namesrvAddr, ...topics);
+  for (const message of messages) jobs.stored(message);
+  return messages;
+}
+
+/** Waits until the schedules of a topic have passed the present, and records their messages. Returns that time. */
+async function recordTicks(scene: Scene, topic: string): Promise<number> {
+  const now = Date.now();
+  const hasReached = async (): Promise<boolean> =>
+    (await scene.admin.schedules(topic)).every(({ lastAt }) => (lastAt ?? 0) > now);
+  await until(hasReached, 'the schedules have reached the present');
+  await recordStored(scene, topic);
+  return now - scene.jobs.startedAt;
 }
 
 async function drained(admin: Admin, group: string): Promise<void> {
   await until(async () => (await admin.lag(group)).lag === 0, `${group} has acknowledged everything`);
 }
 
-export async function priorities({
-  t,
-  size,
-  options,
-  admin,
-  producer,
-  colocateWith,
-}: Scene): Promise<Workload> {
+export async function priorities(scene: Scene): Promise<Workload> {
+  const { t, jobs, size, options, admin, producer, colocateWith } = scene;
   const topic = 'mails';
   await admin.ensureTopic(topic, { priorityLevels: 3, colocateWith });
   for (let sent = 0; sent < size.lowMessages; sent += 1_000)
     await producer.send(Array.from({ length: 1_000 }, () => ({ topic, body: 'low' })));
   const consumer = await new SimpleConsumer('mailers', options).subscribe(topic).start();
   t.teardown(() => consumer.shutdown());
-  const overtakes = async (body: string): Promise<void> => {
-    await producer.send({ topic, body, priority: 2 });
-    const [next] = await consumer.receive({ max: 1 });
-    t.is(next?.body.toString(), body);
-    await next?.ack();
+  const overtake = async (): Promise<void> => {
+    await jobs.send(producer, { topic, priority: 2 });
+    const from = jobs.now;
+    for (const message of await consumer.receive({ max: 1 })) {
+      const to = jobs.now;
+      const times = { chosen: { from, to }, held: { from: to, to } };
+      jobs.mark('leased', { group: 'mailers', queue: queueName(message), id: idOf(message), ...times });
+      await message.ack();
+    }
   };
   return {
-    round: (round) => overtakes(`high-${round}`),
-    async check() {
-      await overtakes('last');
+    round: overtake,
+    async finish() {
+      await overtake();
+      for (const message of await readTopics(options.namesrvAddr, topic))
+        if (idOf(message) !== 'low') jobs.stored(message);
+      jobs.mark('priority-promise', { group: 'mailers', topic });
       t.is((await admin.lag('mailers')).lag, size.lowMessages);
     },
   };
 }
 
 /** Producers lag up to two rounds, so keys are repeated both at once and at later masters. Each round has new producers. */
-export async function deduplication({
-  t,
-  size,
-  cluster,
-  options,
-  admin,
-  colocateWith,
-}: Scene): Promise<Workload> {
+export async function deduplication(scene: Scene): Promise<Workload> {
+  const { size, options } = scene;
   const [topic, lagMax, inFlight] = ['payments', 2, 50];
-  await admin.ensureTopic(topic, { deduplicationWindow: HOUR_MS, colocateWith });
+  await openKeyedTopic(scene, topic);
   const keysOf = (round: number): string[] =>
     round >= 0 && round < size.kills ? numbered(`key-${round}`, size.keys / size.kills) : [];
-  const places = new Set<string>();
-  const firsts: string[] = [];
-  let sends = 0;
   const produce = async (keys: readonly string[]): Promise<void> => {
     await using producer = new Producer('payers', options);
-    for (let from = 0; from < keys.length; from += inFlight) {
-      const results = await sendKeys(producer, topic, keys.slice(from, from + inFlight));
-      for (const [at, { offsetMsgId, messageQueue, queueOffset, duplicate }] of results.entries()) {
-        const key = keys[from + at] as string;
-        // An id begins with the address of the master.
-        places.add(`${key} ${messageQueue.queueId} ${queueOffset} ${offsetMsgId.slice(-16)}`);
-        if (duplicate !== true) firsts.push(key);
-        sends += 1;
-      }
-    }
+    for (let from = 0; from < keys.length; from += inFlight)
+      await sendKeys({ ...scene, producer }, topic, keys.slice(from, from + inFlight));
   };
   const round = (number: number): Promise<unknown> =>
     Promise.all(
@@ -129,65 +121,43 @@ export async function deduplication({
     );
   return {
     round,
-    async check() {
+    async finish() {
       for (let lag = 0; lag < lagMax; lag += 1) await round(size.kills + lag);
-      const keys = Array.from({ length: size.kills }, (_, at) => keysOf(at)).flat();
-      t.is(sends, size.producers * size.keys);
-      t.deepEqual(miscounted(await storedPayloads(cluster, topic), keys), []);
-      t.is(places.size, size.keys, 'all sends of a key name one place');
-      t.is(new Set(firsts).size, firsts.length, 'at most one send of a key is no duplicate');
-      t.log(`${sends} sends of ${keys.length} keys`);
+      await recordStored(scene, topic);
     },
   };
 }
 
-export async function pipeline({
-  t,
-  cluster,
-  options,
-  admin,
-  producer,
-  colocateWith,
-}: Scene): Promise<Workload> {
+export async function pipeline(scene: Scene): Promise<Workload> {
+  const { t, jobs, options, admin, colocateWith } = scene;
   const [first, ...later] = STAGES;
-  await admin.ensureTopic(first, { deduplicationWindow: HOUR_MS, colocateWith });
+  await openKeyedTopic(scene, first);
   for (const stage of later) {
     await admin.ensureTopic(stage, { colocateWith });
     await admin.ensureGroup(stage, QUICK_RETRIES);
   }
   const processes = new WorkerProcesses(t, 'pipeline', options.namesrvAddr, 2);
   await processes.ready();
-  const inputs: string[] = [];
   return {
-    round(round) {
-      const orders = numbered(`order-${round}`, 200);
-      inputs.push(...orders);
-      return processes.killBusy(() => sendKeys(producer, first, orders));
-    },
-    async check() {
-      for (const stage of later) {
-        await drained(admin, stage);
-        t.deepEqual(miscounted(await storedPayloads(cluster, stage), inputs), [], stage);
+    round: (round) => processes.killBusy(() => sendKeys(scene, first, numbered(`order-${round}`, 200))),
+    async finish() {
+      for (const [at, group] of later.entries()) {
+        await drained(admin, group);
+        jobs.mark('step-promise', { group, topic: STAGES[at] as string, outputs: [group], slackMs: 0 });
       }
-      t.log(`${inputs.length} inputs passed ${later.length} stages`);
+      await recordStored(scene, ...STAGES);
+      processes.recordHandled(jobs);
     },
   };
 }
 
-export async function limits({
-  t,
-  size,
-  cluster,
-  options,
-  admin,
-  producer,
-  colocateWith,
-}: Scene): Promise<Workload> {
-  const { group, jobs, reports } = LIMITED;
+export async function limits(scene: Scene): Promise<Workload> {
+  const { t, jobs, size, options, admin, colocateWith } = scene;
+  const { group, jobs: topic, reports } = LIMITED;
   const concurrency = 5;
-  await admin.ensureTopic(jobs, { deduplicationWindow: HOUR_MS, colocateWith });
+  await openKeyedTopic(scene, topic);
   await admin.ensureTopic(reports, { colocateWith });
-  await admin.ensureGroup(group, { ...QUICK_RETRIES, limits: { [jobs]: { concurrency } } });
+  await admin.ensureGroup(group, { ...QUICK_RETRIES, limits: { [topic]: { concurrency } } });
   const processes = new WorkerProcesses(
     t,
     'limited',
@@ -195,35 +165,32 @@ export async function limits({
     size.limitedWorkers / WORKERS_PER_PROCESS,
   );
   await processes.ready();
-  const sent: string[] = [];
   return {
     round(round) {
       const pages = numbered(`page-${round}`, 20);
-      sent.push(...pages);
-      const feed = (): Promise<unknown> => sendKeys(producer, jobs, pages);
+      const feed = (): Promise<unknown> => sendKeys(scene, topic, pages);
       return round % 2 === 0 ? processes.killBusy(feed) : feed();
     },
-    async check() {
+    async finish() {
       await drained(admin, group);
-      const leases = (await storedPayloads(cluster, reports)).map(
-        (text) => JSON.parse(text) as { job: string; from: number; to: number },
-      );
-      const heldAt = (time: number): number =>
-        leases.filter(({ from, to }) => from <= time && time < to).length;
-      t.is(Math.max(...leases.map(({ from }) => heldAt(from))), concurrency);
-      t.deepEqual(
-        miscounted(
-          leases.map(({ job }) => job),
-          sent,
-        ),
-        [],
-      );
+      await recordStored(scene, topic);
+      const origin = machineTime() - jobs.now;
+      for (const { body, brokerName } of await recordStored(scene, reports)) {
+        const [id = '', queueId, from, to] = body.toString().split(' ');
+        const queue = queueName({ brokerName, topic, queueId: Number(queueId) });
+        const held = { from: Number(from) - origin, to: Number(to) - origin };
+        jobs.mark('leased', { group, queue, id, chosen: { from: 0, to: held.from }, held });
+      }
+      processes.recordHandled(jobs);
+      jobs.mark('limit-promise', { group, topic, concurrency });
+      jobs.mark('step-promise', { group, topic, outputs: [reports], slackMs: 0 });
     },
   };
 }
 
 /** In each round two instances declare the schedules, as in a deploy. One message changes each time. */
-export async function schedules({ t, cluster, options, admin, colocateWith }: Scene): Promise<Workload> {
+export async function schedules(scene: Scene): Promise<Workload> {
+  const { jobs, options, admin, colocateWith } = scene;
   const topic = 'ticks';
   await admin.ensureTopic(topic, { colocateWith });
   const declare = async (release: number): Promise<void> => {
@@ -237,32 +204,20 @@ export async function schedules({ t, cluster, options, admin, colocateWith }: Sc
     });
   };
   await declare(-1);
-  const declaredAt = Date.now();
+  const declaredAt = jobs.wallNow;
   return {
     round: (round) => Promise.all([declare(round), declare(round)]),
-    async check() {
-      const checkedAt = Date.now();
-      const hasReached = async (): Promise<boolean> =>
-        (await admin.schedules(topic)).every(({ lastAt }) => (lastAt ?? 0) > checkedAt);
-      await until(hasReached, 'the schedules have reached the present');
-      for (const name of ['interval', 'pattern']) {
-        // The queues are read one after the other, so a later time could be seen without its predecessor.
-        const ticks = (await ticksOf(cluster, topic, name)).filter(({ plannedAt }) => plannedAt <= checkedAt);
-        t.deepEqual(irregular(ticks), [], name);
-        t.true((ticks[0]?.plannedAt ?? Infinity) <= declaredAt + 1_000, 'the first time is sent');
-        t.deepEqual(
-          ticks.filter(({ plannedAt, storedAt }) => storedAt < plannedAt),
-          [],
-          'none is early',
-        );
-        t.log(`${ticks.length} planned times of the ${name}`);
-      }
+    async finish() {
+      const due = { from: declaredAt, to: await recordTicks(scene, topic) };
+      for (const name of ['interval', 'pattern'])
+        jobs.expectEverySecond({ topic, name, due, catchUpMs: 60_000 });
     },
   };
 }
 
 /** All nodes are down for several planned times more than `catchUp` covers. */
-export async function outage({ t, cluster, admin, colocateWith }: Scene): Promise<void> {
+export async function outage(scene: Scene): Promise<void> {
+  const { jobs, cluster, admin, colocateWith } = scene;
   const [topic, catchUp] = ['reports', 1_000];
   const { nodes } = cluster.layout;
   await admin.ensureTopic(topic, { colocateWith });
@@ -275,18 +230,11 @@ export async function outage({ t, cluster, admin, colocateWith }: Scene): Promis
     });
   await Promise.all(nodes.map(({ id }) => cluster.killNode(id)));
   await delay(catchUp + 3_000);
-  const endedAt = Date.now();
+  const restartedAt = jobs.wallNow;
   await Promise.all(nodes.map(({ id }) => cluster.startNode(id)));
   await waitForMasters(cluster);
-  for (const [name, expected] of Object.entries({ one: 1, none: 0 })) {
-    const goesOn = async () => {
-      const ticks = await ticksOf(cluster, topic, name);
-      return ticks.some(({ plannedAt }) => plannedAt > endedAt) && ticks;
-    };
-    const ticks = await until(goesOn, `the schedule ${name} goes on`);
-    const late = ticks.filter(
-      ({ plannedAt, storedAt }) => storedAt >= endedAt && plannedAt < endedAt - catchUp,
-    );
-    t.is(late.length, expected, name);
-  }
+  await recordTicks(scene, topic);
+  // A slow machine may exceed so short a catch-up time at any moment, so no single planned time is due.
+  const terms = { topic, catchUpMs: catchUp, restartedAt, lateMs: HOUR_MS, due: { from: 0, to: 0 } };
+  for (const name of ['one', 'none'] as const) jobs.expectEverySecond({ ...terms, name, afterOutage: name });
 }
