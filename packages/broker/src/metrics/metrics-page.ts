@@ -141,7 +141,7 @@ const events: readonly (readonly [EventField, string, string, readonly string[]]
 const histograms: readonly (readonly [FieldOf<StoreCounters, Buckets>, string, string])[] = [
   ['appendMs', 'ledgermq_log_append_seconds', 'Duration of an append to the log (page cache).'],
   ['logSyncMs', 'ledgermq_log_sync_seconds', 'Duration of a log sync.'],
-  ['applyMs', 'ledgermq_apply_seconds', 'Time to apply the log entries of one event-loop iteration.'],
+  ['applyMs', 'ledgermq_apply_seconds', 'Time to apply one batch of log entries.'],
   ['checkpointMs', 'ledgermq_checkpoint_seconds', 'Duration of a checkpoint of derived state.'],
   [
     'checkpointPauseMs',

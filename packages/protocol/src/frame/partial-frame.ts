@@ -4,12 +4,15 @@ import { isInReadBuffer } from './read-buffer.ts';
 /** Small pieces are collected in blocks, which start with this size and double up to the maximum. */
 const BLOCK_BYTES_MIN = 8_192;
 const BLOCK_BYTES_MAX = 65_536;
+/** For data in the shared read buffer. */
+const LARGE_BLOCK_BYTES = 327_680;
 /** A piece of this size is not copied until the frame is complete, unless it keeps much other data in memory. */
 const KEPT_PIECE_BYTES_MIN = 16_384;
 
 /**
  * A partially received frame. It uses memory only for received data, regardless of its length field, and large frames are
- * copied only once, when they are complete.
+ * copied only once, when they are complete. Data in the shared read buffer has to be copied at once. It comes from the
+ * nodes, so its blocks may be larger than what was received: a pull response then needs no second copy.
  */
 export class PartialFrame {
   readonly #length: number;
@@ -44,14 +47,15 @@ export class PartialFrame {
     this.#bytes += end - at;
     let from = this.#fillBlock(chunk, at, end);
     if (from === end) return end;
+    const isShared = isInReadBuffer(chunk);
     const memoryBytes = chunk.buffer.byteLength;
-    if (end - from >= KEPT_PIECE_BYTES_MIN && 2 * (end - from) >= memoryBytes && !isInReadBuffer(chunk)) {
+    if (end - from >= KEPT_PIECE_BYTES_MIN && 2 * (end - from) >= memoryBytes && !isShared) {
       this.#pieces.push(chunk.subarray(from, end));
       this.#reservedBytes += memoryBytes;
       return end;
     }
     while (from < end) {
-      this.#openBlock(this.#length - this.#bytes + end - from);
+      this.#openBlock(this.#length - this.#bytes + end - from, isShared);
       from = this.#fillBlock(chunk, from, end);
     }
     return end;
@@ -72,9 +76,9 @@ export class PartialFrame {
     return this.#pieces.length === 1 && only !== undefined ? only : Buffer.concat(this.#pieces, this.#length);
   }
 
-  #openBlock(missingBytes: number): void {
+  #openBlock(missingBytes: number, isLarge: boolean): void {
     const size = Math.min(BLOCK_BYTES_MAX, Math.max(BLOCK_BYTES_MIN, this.#reservedBytes));
-    this.#block = Buffer.allocUnsafe(Math.min(missingBytes, size));
+    this.#block = Buffer.allocUnsafe(Math.min(missingBytes, isLarge ? LARGE_BLOCK_BYTES : size));
     this.#blockBytes = 0;
     this.#reservedBytes += this.#block.length;
     this.#pieces.push(this.#block);

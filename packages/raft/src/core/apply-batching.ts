@@ -1,7 +1,8 @@
 import type { Message } from '../wire/message.ts';
 import type { RaftLog } from './raft-log.ts';
 
-/** A follower applies at once from this many bytes on. */
+/** A follower applies at once from this many entries or bytes on. */
+const BATCH_ENTRIES = 32;
 const BATCH_BYTES = 64 * 1024;
 
 /**
@@ -19,7 +20,9 @@ export class ApplyBatching {
 
   /** Whether the committed entries of a follower that has a leader wait for more. */
   get waits(): boolean {
-    return this.#streaming && !this.#log.membershipUnapplied && this.#log.unappliedBytes < BATCH_BYTES;
+    const log = this.#log;
+    if (!this.#streaming || log.membershipUnapplied) return false;
+    return log.commitIndex - log.appliedIndex < BATCH_ENTRIES && log.unappliedBytes < BATCH_BYTES;
   }
 
   received({ type }: Message): void {

@@ -23,9 +23,14 @@ export interface DriverCycleParts {
 
 /** Number of Readies processed before yielding to the event loop. */
 const READIES_PER_TURN_MAX = 16;
+/**
+ * A leader whose entries have waited for longer applies them only when all sockets have been read. It may have been blocked, and must
+ * first see which clients have given up. This also limits the time for applying in one iteration.
+ */
+const PROMPT_COMMIT_MS_MAX = 10;
 
 /**
- * The work of a driver per event-loop iteration, regardless of the number of events. It passes peer messages and loaded
+ * The work of a driver for all events since the last cycle. It passes peer messages and loaded
  * entries to the core, processes Readies until there are none left, and then sends snapshot and repair messages.
  */
 export class DriverCycle {
@@ -38,6 +43,8 @@ export class DriverCycle {
   #running = false;
   /** `flush` is about to run a cycle. */
   #flushing = false;
+  /** Since when this leader has had entries that are not applied; null if it has none. */
+  #pendingSince: number | null = null;
   #turns = 0;
   #readies = 0;
 
@@ -79,7 +86,9 @@ export class DriverCycle {
 
   /** Runs a cycle immediately, unless one is running or scheduled. So work that has yielded gets only one in each iteration. */
   runSoon(): void {
-    if (this.#running || this.#scheduled || this.#flushing) this.schedule();
+    const since = this.#pendingSince;
+    const isLate = since !== null && this.#parts.clock.monotonic() - since > PROMPT_COMMIT_MS_MAX;
+    if (isLate || this.#running || this.#scheduled || this.#flushing) this.schedule();
     else this.turn(0);
   }
 
@@ -100,7 +109,7 @@ export class DriverCycle {
 
   /** Processes messages before ticks: a received message may prevent an unnecessary election. */
   turn(ticks: number): void {
-    const { node, life, inbound, executor, exchange, onTurn } = this.#parts;
+    const { clock, node, life, inbound, executor, exchange, onTurn } = this.#parts;
     if (!life.running) return;
     this.#running = true;
     this.#due = false;
@@ -109,11 +118,13 @@ export class DriverCycle {
       inbound.handle();
       for (const fetch of this.#fetched.splice(0)) node.entryFetched(fetch);
       for (let tick = 0; tick < ticks; tick++) node.tick();
+      this.#drain();
+      exchange.flush();
+      const answers = inbound.takeRepairAnswers();
+      if (answers.length > 0) executor.deliver(answers);
     }, 'INVARIANT_VIOLATED');
-    this.#drain();
-    exchange.flush();
-    const answers = inbound.takeRepairAnswers();
-    if (answers.length > 0) executor.deliver(answers);
+    const isPending = node.role === 'leader' && node.appliedIndex < node.lastIndex;
+    this.#pendingSince = isPending ? (this.#pendingSince ?? clock.monotonic()) : null;
     this.#running = false;
     onTurn();
   }

@@ -25,8 +25,9 @@ import { Ticker } from './ticker.ts';
 /**
  * Runs a RaftNode. Only the driver performs I/O and measures time.
  *
- * All events of one event-loop iteration are processed in one cycle at its end: peer messages wait in a queue, proposals in
- * the core. A cycle processes Readies until there are none left, then sends snapshot and repair messages. {@link
+ * The events of one event-loop iteration are processed in one cycle at its end: peer messages wait in a queue, proposals in
+ * the core. The end of a sync, `flush` and `receiveNow` start a cycle sooner.
+ * A cycle processes Readies until there are none left, then sends snapshot and repair messages. {@link
  * ReadyExecutor} processes a Ready, LogWriter writes entries, SnapshotSender and SnapshotReceiver transfer snapshots, and
  * LeaderPlacement decides when to transfer leadership.
  */
@@ -246,8 +247,8 @@ export class RaftDriver implements RaftView {
   }
 
   /**
-   * Processes proposals immediately, so that followers and disk work in parallel with the rest of the iteration. No effect
-   * within a cycle.
+   * Processes proposals immediately, so that followers and disk work in parallel with the rest of the iteration. A cycle
+   * that is running does that anyway.
    *
    * @param propose is called first. Its proposals do not schedule another cycle, which could cost an iteration of its own.
    */
@@ -359,14 +360,14 @@ export class RaftDriver implements RaftView {
   }
 
   /**
-   * Like `receive`, but within this call unless a cycle is due anyway. A leader's responses to its clients then leave in the same
-   * iteration. While a follower syncs, further entries still wait for each other, and share a write.
+   * Like `receive`, but usually within this call for appends, heartbeats and their responses. A leader's responses to its clients then
+   * leave in the same iteration. While a follower has entries that are not synced, further ones still share a write.
    */
   receiveNow(from: string, messages: readonly Message[]): void {
     if (!this.#enqueue(from, messages)) return;
-    const node = this.#node;
-    if (node.role === 'leader' || this.#executor.writer.durableIndex === node.lastIndex)
-      this.#cycle.runSoon();
+    const { role, lastIndex } = this.#node;
+    const collects = role !== 'leader' && this.#executor.writer.durableIndex < lastIndex;
+    if (!collects && messages.every(isRoutine)) this.#cycle.runSoon();
     else this.#cycle.schedule();
   }
 
@@ -523,4 +524,13 @@ export class RaftDriver implements RaftView {
     this.#flusher.stop();
     this.#reads.end();
   }
+}
+
+function isRoutine({ type }: Message): boolean {
+  return (
+    type === 'append-request' ||
+    type === 'append-accepted' ||
+    type === 'heartbeat-request' ||
+    type === 'heartbeat-response'
+  );
 }

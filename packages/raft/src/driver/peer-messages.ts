@@ -44,7 +44,7 @@ export class PeerMessages {
   }
 
   /**
-   * Queues messages of `from` until the end of the iteration. Messages that claim another sender, or that this member
+   * Queues messages of `from` until the next cycle. Messages that claim another sender, or that this member
    * cannot accept now, are dropped.
    */
   add(from: string, messages: readonly Message[], fitness: Fitness): void {

@@ -62,7 +62,9 @@ export class Ticker {
   start(): void {
     if (this.#running) return;
     this.#running = true;
-    this.#countedAt = this.#nextMultiple(this.#options.clock.monotonic());
+    const { clock, config } = this.#options;
+    // Counting begins at a multiple of the length, so that the ticks of all groups in a process share a wake-up.
+    this.#countedAt = Math.ceil(clock.monotonic() / config.tickMs) * config.tickMs;
     this.#arm();
   }
 
@@ -81,12 +83,6 @@ export class Ticker {
     if (this.#timer === null || this.#resting === this.#mayRest()) return;
     this.#disarm();
     this.#arm();
-  }
-
-  /** Ticks are at multiples of their length, so that those of all groups in a process share a wake-up. */
-  #nextMultiple(time: number): number {
-    const { tickMs } = this.#options.config;
-    return Math.ceil(time / tickMs) * tickMs;
   }
 
   #mayRest(): boolean {
@@ -114,8 +110,8 @@ export class Ticker {
     const now = clock.monotonic();
     const lateMs = now - this.#dueAt;
     if (lateMs > (config.electionTimeoutTicks * config.tickMs) / 2) {
-      this.#countedAt = this.#nextMultiple(now);
-      this.#awakeUntil = this.#countedAt + config.heartbeatTicks * config.tickMs;
+      this.#countedAt = now;
+      this.#awakeUntil = now + config.heartbeatTicks * config.tickMs;
       this.#stalls++;
       this.#longestStallMs = Math.max(this.#longestStallMs, lateMs);
       logger.warn('event loop stalled', { lateMs: Math.round(lateMs) });

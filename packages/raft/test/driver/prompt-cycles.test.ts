@@ -58,7 +58,8 @@ for (const [name, happen] of Object.entries(BATCH_ENDS)) {
   });
 }
 
-test('the batch of a follower is limited in bytes', async (t) => {
+test('the batch of a follower is limited in entries and bytes', async (t) => {
+  t.deepEqual(appliesOf(await streamed(entriesOf(40))), ['apply 1..32']);
   t.deepEqual(appliesOf(await streamed(entriesOf(6, 40_000))), ['apply 1..2', 'apply 3..4']);
 });
 
@@ -103,4 +104,17 @@ test('messages do not give a long replay further cycles in one iteration', (t) =
   follower.driver.receiveNow('n1', [{ type: 'heartbeat-request', ...FROM_LEADER, commit: 100, round: 1 }]);
   t.true(before < 100);
   t.is(follower.machine.appliedIndex, before);
+});
+
+test('a leader whose entry has waited answers its clients only after the other sockets were read', async (t) => {
+  const leader = new DriverFixture();
+  await leader.lead();
+  leader.driver.flush(() => leader.proposeText('a'));
+  await leader.endSync();
+  leader.clock.step(200);
+  leader.driver.flush(() => leader.proposeText('b'));
+  leader.driver.receiveNow('n2', [{ type: 'append-accepted', from: 'n2', to: 'n1', term: 1, index: 2 }]);
+  t.deepEqual(leader.appliedTexts, []);
+  leader.clock.turn();
+  t.deepEqual(leader.appliedTexts, ['a']);
 });

@@ -19,7 +19,7 @@ interface Arrival {
 const TAGS_COMPARED_MAX = 16;
 
 /**
- * Collects the queues that received messages in one event-loop iteration. Each queue is announced once per distinct
+ * Collects the queues that received messages in one batch of entries. Each queue is announced once per distinct
  * tag, because a waiting pull with a tag filter must be notified even if messages with other tags follow.
  */
 export class Arrivals {

@@ -40,7 +40,6 @@ export class AnswerConfirmations implements Duty {
         this.#release();
         yield* run.sleep(CONFIRM_MS - SHARING_MS);
       } else {
-        this.#release();
         this.#idle = run;
         yield earlierEndAt - clock.monotonic();
         this.#idle = null;
@@ -52,6 +51,7 @@ export class AnswerConfirmations implements Duty {
         confirmedTo = answeredTo;
         this.#hold({ type: 'confirmAnswers', storedBefore: answeredTo, earlierTerms });
       }
+      if (this.#attempts.answeredTo <= confirmedTo) this.#release();
       answeredTo = this.#attempts.answeredTo;
     }
   }
