@@ -67,7 +67,11 @@ export class DelayCheck {
       if (waiting > 0)
         this.#reporter.report('delay-forgotten', `${group}: ${waiting} messages still wait at ${id}`);
     }
-    const outcome = { where: DELAYED_TOPIC, kept: [...this.#copies.values()], isComplete: true };
+    this.#judge(true);
+  }
+
+  #judge(isComplete: boolean): void {
+    const outcome = { where: DELAYED_TOPIC, kept: [...this.#copies.values()], isComplete };
     reportAnomalies(this.#reporter, this.#ports.delayed.anomalies(outcome));
   }
 
@@ -92,5 +96,7 @@ export class DelayCheck {
       this.#reporter.report('content', `${id} at offset ${queueOffset} was not sent with a delay`);
     delayed.visible({ id, aheadMs: aheadMs(), rate: fastestClock() });
     count(`delayed message delivered${aheadMs() > 1_000 ? ' by a clock that may be wrong' : ''}`);
+    // Also after 1, 2, 4, ... messages, so that a run which never converges still names the broken rule.
+    if (Number.isInteger(Math.log2(this.#copies.size))) this.#judge(false);
   }
 }
