@@ -14,7 +14,10 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'follower-acknowledges-unmatched-tail': '§5.3 a follower acknowledges only*',
   },
   'raft/core/raft-log': { 'old-append-truncates': 'an append that repeats existing entries*' },
-  'raft/interaction': { 'joint-quorum-uses-one-half': 'joint-needs-*' },
+  'raft/interaction': {
+    'follower-commits-one-more': 'transfer.txt',
+    'joint-quorum-uses-one-half': 'joint-needs-*',
+  },
   'raft/membership/membership-change': { 'joint-phase-skipped': 'replacing a voter uses a joint phase*' },
   'raft/member-state': { 'repaired-by-a-part': 'some of the entries that the leader committed*' },
   'raft/core/read-index': { 'read-index-confirmed-by-an-older-round': 'every read completes once*' },
@@ -50,6 +53,11 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'broker/replica/fixed-master': {
     'sync-master-does-not-wait': 'a sender waits until enough slaves*',
     'foreign-snapshot-survives-surplus': 'an old master that has nothing in common*',
+  },
+  'broker/conformance/users': { 'restarted-node-trusts-its-checkpoint': '*and lets nobody in before' },
+  'broker/service/leases/leases.slow': {
+    'leases-outlive-their-topic': 'the deletion of the topic makes handles stale',
+    'overtaken-takes-get-messages': '*repetition has overtaken*',
   },
   'broker/service/leases/keys.slow': {
     'new-messages-pass-the-cursor': 'a new message waits behind the cursor*',
