@@ -3,8 +3,6 @@ const STEADY_COMMITS_MIN = 3;
 const STEADY_COMMITS_MAX = 96;
 /** It was no mistake if the number then stays for this many more commits. */
 const CONFIRMING_COMMITS = 8;
-/** The number may differ by this share, and by one, which is often a duty of the master. */
-const TOLERANCE = 1 / 16;
 
 /**
  * Recognises callers who each send again when they are answered: every commit then finds the same number of them waiting. That also
@@ -19,9 +17,10 @@ export class ClosedLoop {
     return this.#steadyCommits >= this.#neededCommits;
   }
 
-  /** @param callers records and commands that waited at this commit; 0 if they are too few to tell */
+  /** @param callers records and commands that waited at this commit */
   committed(callers: number): void {
-    const isSteady = callers > 0 && Math.abs(callers - this.#callers) <= Math.max(1, callers * TOLERANCE);
+    // The number may differ by one, which is often a duty of the master.
+    const isSteady = Math.min(callers, this.#callers) > 1 && Math.abs(callers - this.#callers) <= 1;
     this.#callers = callers;
     if (isSteady) {
       this.#steadyCommits += 1;

@@ -2,25 +2,21 @@ import { ClosedLoop } from './closed-loop.ts';
 
 /** Longest wait for an earlier entry, and longest wait for the callers that it answered, in ms. */
 const WAIT_MS_MAX = 10;
-/** Fewer callers are not waited for: little would be saved, and one of them is often a duty of the master. */
-const EXPECTED_MIN = 4;
+/** Fewer callers are no load. They are waited for only in a closed loop, because one of them is often a duty of the master. */
+const LOAD_CALLERS_MIN = 4;
 /** With this many records and commands the fixed cost of an entry matters less than keeping clients and followers busy. */
 const EXPECTED_MAX = 256;
 /** Callers are expected back within this multiple of their commit's duration. With less, stock clients behind a gateway split into small entries. */
 const RETURN_FACTOR = 1.5;
 /** The processors are short while the average commit takes this many times as long as a commit without load. */
 const LOADED_FACTOR = 2;
-/** If a commit without load is faster, overlapping entries save too little time for their cost, in ms. */
-const OVERLAP_COMMIT_MS_MIN = 2;
-/** Overlapping entries are spread so that about this many are in flight. */
-const OVERLAPPING_ENTRIES = 4;
 /** The fastest of this many syncs has hardly waited for a processor. */
 const SYNCS_COMPARED = 32;
 /** Weight of the latest commit in the moving averages. */
 const AVERAGE_SHARE = 1 / 8;
 
-/** What the next entry waits for: `gap` is the least time between overlapping entries. */
-export type EntryWait = 'nothing' | 'earlier-entry' | 'gap' | 'callers';
+/** What the next entry waits for. */
+export type EntryWait = 'nothing' | 'earlier-entry' | 'callers';
 
 /**
  * Decides when the next entry is proposed. An entry costs each replica as much as about a hundred messages, so a master has one in
@@ -28,7 +24,7 @@ export type EntryWait = 'nothing' | 'earlier-entry' | 'gap' | 'callers';
  * them where that is seen to pay: in a closed loop, and while the processors are short. Otherwise they would split into groups that
  * each wait for the entry of the other.
  *
- * Other senders only lose by a wait. If disks or links are slow, their next entry follows as soon as the master has synced the last
+ * Other senders only lose by a wait. Their next entry follows as soon as the master has synced the last
  * one, so it travels while the followers sync.
  *
  * Times are monotonic, in ms.
@@ -56,12 +52,12 @@ export class EntryPacing {
 
   /** An entry was applied or has timed out, this long after its proposal. `callers` records and commands waited, in it or in later ones. */
   committed(ms: number, callers: number): void {
-    this.#closedLoop.committed(callers < EXPECTED_MIN ? 0 : callers);
+    this.#closedLoop.committed(callers);
     if (this.#unloadedMs === null) this.#averageMs = ms;
     this.#averageMs += (ms - this.#averageMs) * AVERAGE_SHARE;
     // Under load a slow commit says nothing about links and disks.
     if (this.#unloadedMs === null || ms < this.#unloadedMs) this.#unloadedMs = ms;
-    else if (callers < EXPECTED_MIN) this.#unloadedMs += (ms - this.#unloadedMs) * AVERAGE_SHARE;
+    else if (callers < LOAD_CALLERS_MIN) this.#unloadedMs += (ms - this.#unloadedMs) * AVERAGE_SHARE;
   }
 
   /** The newest entry is on the master's disk. That shows a disk that has become slower, even if no commit is without load. */
@@ -79,13 +75,14 @@ export class EntryPacing {
     const commitMs = now - this.#proposedAt;
     this.#proposedAt = null;
     const callers = this.#inFlight + collected;
-    this.#expected = callers >= EXPECTED_MIN && this.#waitingPays ? Math.min(callers, EXPECTED_MAX) : 0;
+    const pays = this.#closedLoop.isSeen || (this.#isLoaded && callers >= LOAD_CALLERS_MIN);
+    this.#expected = pays ? Math.min(callers, EXPECTED_MAX) : 0;
     this.#expectedUntil = now + Math.min(commitMs * RETURN_FACTOR, WAIT_MS_MAX);
   }
 
   /** Whether an entry may follow one that is only synced here. */
   get overlaps(): boolean {
-    return (this.#unloadedMs ?? 0) >= OVERLAP_COMMIT_MS_MIN && !this.#waitingPays;
+    return !this.#closedLoop.isSeen && !this.#isLoaded;
   }
 
   /** @param isSynced whether all proposed entries are on the master's disk */
@@ -93,19 +90,15 @@ export class EntryPacing {
     if (this.#unloadedMs === null) return 'nothing';
     if (pending === 0)
       return collected < this.#expected && this.limitMs('callers', now) > 0 ? 'callers' : 'nothing';
-    if (!isSynced || !this.overlaps) return 'earlier-entry';
-    return this.limitMs('gap', now) > 0 ? 'gap' : 'nothing';
+    return isSynced && this.overlaps ? 'nothing' : 'earlier-entry';
   }
 
   /** How long a wait that begins now may last, in the whole milliseconds that timers have. */
   limitMs(wait: EntryWait, now: number): number {
-    if (wait === 'callers') return Math.round(this.#expectedUntil - now);
-    if (wait !== 'gap') return WAIT_MS_MAX;
-    const gapMs = Math.min((this.#unloadedMs ?? 0) / OVERLAPPING_ENTRIES, WAIT_MS_MAX);
-    return Math.round((this.#proposedAt ?? -Infinity) + gapMs - now);
+    return wait === 'callers' ? Math.round(this.#expectedUntil - now) : WAIT_MS_MAX;
   }
 
-  get #waitingPays(): boolean {
-    return this.#closedLoop.isSeen || this.#averageMs > LOADED_FACTOR * (this.#unloadedMs ?? 0);
+  get #isLoaded(): boolean {
+    return this.#averageMs > LOADED_FACTOR * (this.#unloadedMs ?? 0);
   }
 }

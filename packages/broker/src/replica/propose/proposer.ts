@@ -307,7 +307,7 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   entriesApplied(): void {
     if (this.pending.count === 0)
       this.#pacing.drained(this.#batch?.waiters.count ?? 0, this.#ports.clock.monotonic());
-    if (this.#wait === 'earlier-entry' || this.#wait === 'gap') this.#schedule();
+    if (this.#wait === 'earlier-entry') this.#schedule();
   }
 
   /** To be called when the disk of this member has its whole log. */

@@ -27,8 +27,9 @@ test('senders that keep a rhythm are hardly ever waited for, and a closed loop a
   t.true(waits.slice(1_100).every(Boolean));
 });
 
-test('a few callers are never waited for', (t) => {
-  t.false(waitsAfter(20, () => 3).includes(true));
+test('two callers are a closed loop, but a lone caller beside a duty of the master is not', (t) => {
+  t.true(waitsAfter(20, () => 2).at(-1));
+  t.false(waitsAfter(20, (commit) => (commit % 3 === 0 ? 1 : 2)).includes(true));
 });
 
 test('a disk that becomes slow under load is not taken for a lack of processors', (t) => {

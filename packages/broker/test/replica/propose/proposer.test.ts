@@ -425,19 +425,20 @@ function entriesAfterSync(fixture: Fixture, ms: number): number {
   return fixture.log.entries.length - before;
 }
 
-test('with fast commits one entry is in flight, and the next waits 10 ms at most', async (t) => {
-  const fixture = await pacedFixture(1);
+test('under load one entry is in flight, and the next waits 10 ms at most', async (t) => {
+  const fixture = await pacedFixture(1, 9);
+  const before = fixture.log.entries.length;
   t.deepEqual(
     [entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1), entriesAfterSync(fixture, 1)],
     [1, 0, 0],
   );
   await commitAfter(fixture, 0);
-  t.is(fixture.log.entries.length, 3, 'proposed once the earlier entry is applied');
+  t.is(fixture.log.entries.length, before + 2, 'proposed once the earlier entry is applied');
   entriesAfterSending(fixture, 1);
   fixture.clock.advance(9);
-  t.is(fixture.log.entries.length, 3);
+  t.is(fixture.log.entries.length, before + 2);
   fixture.clock.advance(1);
-  t.is(fixture.log.entries.length, 4, 'the earlier entry is not applied, but time is up');
+  t.is(fixture.log.entries.length, before + 3, 'the earlier entry is not applied, but time is up');
 });
 
 test('with a slow disk the next entry follows as soon as the master has synced', async (t) => {
@@ -449,18 +450,12 @@ test('with a slow disk the next entry follows as soon as the master has synced',
   t.deepEqual([entriesAfterSync(fixture, 4), entriesAfterSending(fixture, 1)], [0, 1]);
 });
 
-test('between distant members entries are a quarter of a commit apart, and 10 ms at most', async (t) => {
-  for (const [commitMs, gapMs] of [
-    [8, 2],
-    [200, 10],
-  ] as const) {
-    const fixture = await pacedFixture(commitMs);
-    t.deepEqual(
-      [entriesAfterSending(fixture, 1), entriesAfterSync(fixture, 0), entriesAfterSending(fixture, 1)],
-      [1, 0, 0],
-    );
-    t.deepEqual([entriesAfterSync(fixture, gapMs - 1), entriesAfterSync(fixture, 1)], [0, 1]);
-  }
+test('between distant members an entry waits only for the sync of the master', async (t) => {
+  const fixture = await pacedFixture(200);
+  t.deepEqual(
+    [entriesAfterSending(fixture, 1), entriesAfterSending(fixture, 1), entriesAfterSync(fixture, 1)],
+    [1, 0, 1],
+  );
 });
 
 test('entries do not overlap if load explains the slow commits', async (t) => {
