@@ -285,6 +285,7 @@ function createNode(
     freeBytesMin: config.store.diskSpace.diskReserveBytes / 2,
   });
   return {
+    heapGrowthPercent: memory.heapGrowthPercent,
     async start(stopping) {
       requireReadable(config, disk);
       await ballast.dropIfFull();

@@ -6,7 +6,7 @@ export {
   isPortFree,
 } from '@ledgermq/protocol/net';
 
-/** @deprecated Servers leave the growth of their heap to V8. */
+/** @deprecated Servers choose the growth of their heap by their load. */
 export const HEAP_GROWTH_FLAG = '--heap-growing-percent=400';
 
 /** @deprecated `ServerProcess` chooses the arguments of Node. */

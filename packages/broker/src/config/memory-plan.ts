@@ -23,6 +23,8 @@ export interface MemoryPlan {
   readonly clientBytes: number;
   /** Sends that wait for their commit. Each is in memory twice: as a request and as an entry. */
   readonly backlogBytes: number;
+  /** How far the heap of a busy node may grow beyond its live objects before they are collected. */
+  readonly heapGrowthPercent: number;
   /** The size that this node gives the deduplication window of a group while it is master. */
   readonly windowMessages: number;
   readonly group: GroupMemory;
@@ -72,6 +74,7 @@ export function memoryPlanOf(
   return {
     clientBytes: Math.floor(clientBytes / threads),
     backlogBytes: between(budget / 32 / threads, 8 * MIB, 128 * MIB),
+    heapGrowthPercent: between((400 * budget) / (512 * MIB), 200, 400),
     windowMessages: windowWithin((ofGroup * 3) / 2, config.store.deduplicationWindowMax),
     // Beyond these maximums a cache gains nothing.
     group: {

@@ -77,4 +77,5 @@ test('one group on a large machine has its caches at full size', (t) => {
   const { log, raft } = replicaConfigOf(config, config.groups[0]!, 0);
   t.deepEqual(log, segmentLogDefaults);
   t.deepEqual(raft, { ...raftConfigDefaults, recentBytesMax: 2 * MIB, committedBytesMax: MIB });
+  t.is(memoryPlanOf(config).heapGrowthPercent, 400);
 });

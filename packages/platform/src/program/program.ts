@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { printable, printableLines } from '../text/printable.ts';
+import { growHeapUnderLoad } from './heap-growth.ts';
 import { standardLog } from './log-output.ts';
 import { optimizeSoonerUnderLightLoad } from './optimize-sooner.ts';
 import { sourceStack } from './source-stack.ts';
@@ -13,6 +14,8 @@ const STOP_MS_MAX = 10_000;
 
 /** A broker node, name server or gateway. */
 export interface Server {
+  /** Under load; see `HeapGrowth`. */
+  readonly heapGrowthPercent?: number;
   /** Resolves with the fields of the supervisor's "ready" message. `stopping` is aborted when `stop` is called. */
   start(stopping: AbortSignal): Promise<object>;
   /** Called at most once, possibly while the server starts. */
@@ -67,6 +70,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
   if (process.send !== undefined && !process.connected) stop('parent process exited');
   try {
     const ready = await server.start(stopping.signal);
+    growHeapUnderLoad(server.heapGrowthPercent);
     if (process.connected) process.send?.({ type: 'ready', ...ready });
   } catch (error) {
     // Otherwise the result of the shutdown decides.
