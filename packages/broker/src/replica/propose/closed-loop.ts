@@ -10,6 +10,7 @@ const CONFIRMING_COMMITS = 8;
  */
 export class ClosedLoop {
   #callers = 0;
+  #callersBefore = 0;
   #steadyCommits = 0;
   #neededCommits = STEADY_COMMITS_MIN;
 
@@ -17,10 +18,16 @@ export class ClosedLoop {
     return this.#steadyCommits >= this.#neededCommits;
   }
 
+  /** The callers of the loop, without one that came to only one of the last two commits. */
+  get size(): number {
+    return Math.min(this.#callers, this.#callersBefore);
+  }
+
   /** @param callers records and commands that waited at this commit */
   committed(callers: number): void {
     // The number may differ by one, which is often a duty of the master.
     const isSteady = Math.min(callers, this.#callers) > 1 && Math.abs(callers - this.#callers) <= 1;
+    this.#callersBefore = this.#callers;
     this.#callers = callers;
     if (isSteady) {
       this.#steadyCommits += 1;

@@ -75,8 +75,8 @@ export class EntryPacing {
     const commitMs = now - this.#proposedAt;
     this.#proposedAt = null;
     const callers = this.#inFlight + collected;
-    const pays = this.#closedLoop.isSeen || (this.#isLoaded && callers >= LOAD_CALLERS_MIN);
-    this.#expected = pays ? Math.min(callers, EXPECTED_MAX) : 0;
+    const underLoad = this.#isLoaded && callers >= LOAD_CALLERS_MIN ? callers : 0;
+    this.#expected = Math.min(this.#closedLoop.isSeen ? this.#closedLoop.size : underLoad, EXPECTED_MAX);
     this.#expectedUntil = now + Math.min(commitMs * RETURN_FACTOR, WAIT_MS_MAX);
   }
 

@@ -45,3 +45,14 @@ test('a disk that becomes slow under load is not taken for a lack of processors'
   };
   t.deepEqual([overlapsAfter(4), overlapsAfter(0.5)], [true, false]);
 });
+
+test('a burst does not wait for a caller that only the burst before it had', (t) => {
+  const pacing = new EntryPacing();
+  for (let commit = 0; commit < 20; commit++) {
+    const callers = 2 + (commit % 2);
+    t.is(pacing.waitsFor(callers, 0, true, 6), 'nothing');
+    pacing.proposed(callers, 0);
+    pacing.committed(6, callers);
+    pacing.drained(0, 6);
+  }
+});
