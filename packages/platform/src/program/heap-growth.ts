@@ -33,8 +33,9 @@ export class HeapGrowth {
   }
 }
 
-/** Must be called when the server has started, because starting is no load. */
+/** Must be called when the server has started, because starting is no load. Keeps a growth that was given to Node. */
 export function growHeapUnderLoad(busyPercent?: number): void {
+  if (process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag))) return;
   const growth = new HeapGrowth(busyPercent);
   const watch = (): void => {
     const before = process.cpuUsage();
