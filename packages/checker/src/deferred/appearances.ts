@@ -78,7 +78,9 @@ export class Appearances {
     const drops = this.#dropsAfter(message);
     if (copies.length > 1 && copies[1]?.mayRepeat !== true && drops.length === 0)
       anomalies.add('duplicate', () => `${id} entered its queue ${copies.length} times`, [operation]);
-    const enteredAt = Math.round(Math.min(...copies.map(({ since = 0 }) => since)) * NS_PER_MS);
+    const enteredAt = Math.round(
+      copies.reduce((first, { since = 0 }) => Math.min(first, since), Infinity) * NS_PER_MS,
+    );
     const drop = drops.find(
       ({ invoked, returnedAt }) => invoked > operation.returned && returnedAt < enteredAt,
     );

@@ -34,7 +34,7 @@ export function checkSeries(
       id,
       calls,
       start: calls[0]?.invoked ?? Infinity,
-      end: Math.min(...ends.map(({ returned }) => returned)),
+      end: ends.reduce((first, { returned }) => Math.min(first, returned), Infinity),
     };
   });
   for (const [earlier, { id, calls, start }] of overtakings(turns)) {

@@ -1,4 +1,5 @@
 import { groupBy } from '@ledgermq/platform/internal';
+import { countBefore } from '../history/count-before.ts';
 import type { History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
 import { NS_PER_MS } from '../history/time-units.ts';
@@ -59,6 +60,7 @@ export function checkLeases(
 /** The leases of one message in one consumer group. */
 class MessageLeases {
   readonly #receipts: readonly LeaseOperation[];
+  readonly #firstReceipts: ReadonlyMap<LeaseOperation['lease'], LeaseOperation>;
   readonly #settlements: readonly LeaseOperation[];
   readonly #anomalies: Anomalies;
   readonly #toleranceMs: number;
@@ -67,6 +69,7 @@ class MessageLeases {
     const named = (f: string): LeaseOperation[] => all.filter(({ operation }) => operation.f === f);
     const receipts = named('receive');
     this.#receipts = receipts.length > 0 ? receipts : named('deliver');
+    this.#firstReceipts = new Map(this.#receipts.toReversed().map((one) => [one.lease, one]));
     this.#settlements = named('settle');
     this.#anomalies = anomalies;
     this.#toleranceMs = toleranceMs;
@@ -111,31 +114,36 @@ class MessageLeases {
   #checkInvisible(grant: LeaseOperation): void {
     const { action, operation, times } = grant;
     const receivedAt = this.#receiptOf(grant)?.at ?? Infinity;
+    const endBy = this.#endsOf(grant);
     for (const next of this.#receipts) {
       if (next.times <= times && !wasAskedAfter(next, receivedAt)) continue;
       // These also succeed if another member has acknowledged the message meanwhile.
       if ((action === 'retry' || action === 'release') && next.operation.invoked < operation.returned)
         continue;
-      const earlyMs = this.#endOf(grant, next.operation.invoked) - next.at;
+      const earlyMs = endBy(next.operation.invoked) - next.at;
       if (earlyMs > this.#toleranceMs)
         this.#report('leased-early', `was delivered again ${Math.round(earlyMs)} ms early`, grant, next);
     }
   }
 
   #checkRefusals(grant: LeaseOperation): void {
+    const endBy = this.#endsOf(grant);
     for (const settlement of this.#settlementsAfter(grant)) {
       const { outcome, returned, returnedAt } = settlement.operation;
-      if (outcome === 'fail' && this.#endOf(grant, returned) - returnedAt / NS_PER_MS > this.#toleranceMs)
+      if (outcome === 'fail' && endBy(returned) - returnedAt / NS_PER_MS > this.#toleranceMs)
         this.#report('lease-refused', 'could not be settled during its lease', grant, settlement);
     }
   }
 
   /** The end of a grant, which later settlements of its lease may have brought forward by the record `index`. */
-  #endOf(grant: LeaseOperation, index: number): number {
+  #endsOf(grant: LeaseOperation): (index: number) => number {
     const changes = this.#settlementsAfter(grant).filter(
-      ({ action, operation }) => action !== 'ack' && action !== 'hold' && operation.invoked < index,
+      ({ action }) => action !== 'ack' && action !== 'hold',
     );
-    return Math.min(grant.until, ...changes.map(({ until }) => until));
+    let end = grant.until;
+    const ends = changes.map(({ until }) => (end = Math.min(end, until)));
+    return (index) =>
+      ends[countBefore(changes, ({ operation }) => operation.invoked < index) - 1] ?? grant.until;
   }
 
   #settlementsAfter({ lease, operation }: LeaseOperation): LeaseOperation[] {
@@ -145,7 +153,7 @@ class MessageLeases {
   }
 
   #receiptOf({ lease }: LeaseOperation): LeaseOperation | undefined {
-    return this.#receipts.find((one) => one.lease === lease);
+    return this.#firstReceipts.get(lease);
   }
 
   #report(type: AnomalyType, text: string, cause: LeaseOperation, effect: LeaseOperation): void {
