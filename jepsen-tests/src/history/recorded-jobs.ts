@@ -149,7 +149,7 @@ export function idOf(message: ReadJob): string {
     : `${schedule.name}-${schedule.plannedAt}`;
 }
 
-function scheduleOf({ properties }: ReadJob): MessageExt['schedule'] {
+export function scheduleOf({ properties }: ReadJob): MessageExt['schedule'] {
   const name = properties.get(JobProperty.SCHEDULE_NAME);
   return name === undefined
     ? undefined

@@ -1,11 +1,17 @@
 // One workload for each promise. All topics are in the broker group whose masters are killed.
 import { setTimeout as delay } from 'node:timers/promises';
 import { Admin, Producer, SimpleConsumer, type ClientOptions } from '@ledgermq/client';
-import { until } from '@ledgermq/harness';
+import { retryUntil, until } from '@ledgermq/harness';
 import { waitForMasters, type TestCluster } from '@ledgermq/harness/cluster';
 import type { ExecutionContext } from 'ava';
 import { queueName } from '../../src/history/queue-requests.ts';
-import { idOf, readTopics, type ReadJob, type RecordedJobs } from '../../src/history/recorded-jobs.ts';
+import {
+  idOf,
+  readTopics,
+  scheduleOf,
+  type ReadJob,
+  type RecordedJobs,
+} from '../../src/history/recorded-jobs.ts';
 import { LIMITED, machineTime, STAGES, WORKERS_PER_PROCESS } from './names.ts';
 import { WorkerProcesses } from './worker-processes.ts';
 
@@ -233,6 +239,12 @@ export async function outage(scene: Scene): Promise<void> {
   const restartedAt = jobs.wallNow;
   await Promise.all(nodes.map(({ id }) => cluster.startNode(id)));
   await waitForMasters(cluster);
+  const bothGoOn = async (): Promise<boolean> => {
+    const ticks = (await readTopics(cluster.namesrvAddr, topic)).flatMap((one) => scheduleOf(one) ?? []);
+    const later = ticks.filter(({ plannedAt }) => plannedAt > jobs.startedAt + restartedAt);
+    return new Set(later.map(({ name }) => name)).size === 2;
+  };
+  await retryUntil(bothGoOn, 'both schedules go on');
   await recordTicks(scene, topic);
   // A slow machine may exceed so short a catch-up time at any moment, so no single planned time is due.
   const terms = { topic, catchUpMs: catchUp, restartedAt, lateMs: HOUR_MS, due: { from: 0, to: 0 } };

@@ -7,7 +7,7 @@ import {
   type WorkerContext,
 } from '@ledgermq/client';
 import { holdsWithin } from '@ledgermq/harness';
-import { idOf, readTopics, RecordedJobs, type ReadJob } from '../../history/recorded-jobs.ts';
+import { idOf, readTopics, RecordedJobs, scheduleOf, type ReadJob } from '../../history/recorded-jobs.ts';
 import { ClientLoops } from './client-loops.ts';
 import { LimitedConsumer } from './limited-consumer.ts';
 import type { Workload, WorkloadPorts } from './workload.ts';
@@ -104,14 +104,19 @@ export class JobWorkload implements Workload {
     const isDone = async (): Promise<boolean> =>
       (await admin.lag(BILLING, ORDERS)).lag === 0 &&
       (await admin.schedules(TICKS)).every(({ lastAt }) => (lastAt ?? 0) >= jobs.startedAt + due.to - 1_000);
+    const isMailed = async (): Promise<boolean> => {
+      await this.#mailer.consume([]);
+      return !this.#mailer.expectsMore || (await admin.lag(MAILS.group, MAILS.topic)).lag === 0;
+    };
     // The checker reports what is missing.
-    await Promise.all([holdsWithin(FINISH_MS_MAX, isDone), this.#mailer.consume([])]);
+    await Promise.all([holdsWithin(FINISH_MS_MAX, isDone), holdsWithin(FINISH_MS_MAX, isMailed)]);
     const topics = [ORDERS, INVOICES, PARCELS, TICKS, MAILS.topic, `%DLQ%${BILLING}`];
     for (const message of await readTopics(this.#ports.cluster.namesrvAddr, ...topics))
-      jobs.stored(message, { at: this.#firstSeen(message) });
+      jobs.stored(message, { at: this.#storedAt(message) });
     for (const topic of [ORDERS, MAILS.topic])
       jobs.mark('key-promise', { topic, windowMs: WINDOW_MS, slackMs: 0 });
     jobs.mark('step-promise', { group: BILLING, topic: ORDERS, outputs: [INVOICES, PARCELS], slackMs: 0 });
+    jobs.mark('step-promise', { ...MAILS, outputs: [], slackMs: 0 });
     jobs.mark('limit-promise', { ...MAILS, ...LIMITS, stallMs: LATE_MS });
     jobs.mark('priority-promise', MAILS);
     jobs.expectEverySecond({ topic: TICKS, name: SCHEDULE, due, catchUpMs: CATCH_UP_MS, lateMs: LATE_MS });
@@ -174,6 +179,14 @@ export class JobWorkload implements Workload {
       });
     await Promise.all(keys.map(send));
     await this.#mailer.consume(keys);
+  }
+
+  /** A schedule is not late because its observer is, so a store timestamp counts if it can be true. */
+  #storedAt(message: ReadJob): number {
+    const { storeTimestamp } = message;
+    const seenAt = this.#firstSeen(message);
+    const isPlausible = storeTimestamp >= (scheduleOf(message)?.plannedAt ?? Infinity);
+    return isPlausible ? Math.min(seenAt, storeTimestamp - this.#jobs.startedAt) : seenAt;
   }
 
   #firstSeen(message: ReadJob): number {

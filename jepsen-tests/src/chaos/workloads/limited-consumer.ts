@@ -31,6 +31,10 @@ export class LimitedConsumer {
     this.#consumer = new SimpleConsumer(group, { ...options, leaseTime: LEASE_MS }).subscribe(topic);
   }
 
+  get expectsMore(): boolean {
+    return this.#expected.size > 0;
+  }
+
   /** Receives until these keys and all earlier ones have arrived, or nothing arrives for a lease time. */
   async consume(keys: readonly string[]): Promise<void> {
     for (const key of keys) this.#expected.add(key);
@@ -60,6 +64,7 @@ export class LimitedConsumer {
     const suspect = this.#latest.has(id);
     this.#latest.set(id, message);
     this.#expected.delete(message.deduplicationKey ?? '');
+    jobs.mark('handled', { group: this.#group, id, at: jobs.wallNow });
     await delay(HOLD_MS);
     let to = jobs.now;
     await message.ack().catch((error: unknown) => {
