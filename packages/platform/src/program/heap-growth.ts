@@ -1,54 +1,44 @@
 import { setFlagsFromString } from 'node:v8';
 import { untilBeat } from '../time/beat.ts';
 
-/** How far the heap of a busy server may grow beyond its live objects before they are collected. */
-const BUSY_GROWTH_PERCENT = 400;
-/** With this value V8 chooses the growth. */
-const AUTOMATIC = 0;
-/** A server is busy while its threads use this share of a processor on average. */
-const BUSY_CPU_SHARE = 0.05;
-/** Weight of the last second in that average. */
-const AVERAGE_SHARE = 1 / 4;
+/** How far the heap may grow beyond its live objects before they are collected. */
+const GROWTH_PERCENT = 400;
+/** A quiet server collects when it has used this much of that room. */
+const QUIET_TRIGGER_PERCENT = 10;
+/** A server is busy while its threads use more than this share of a processor. So early collections never cost more for long. */
+const BUSY_CPU_SHARE = 0.1;
+/** What counts of a peak after each further second. */
+const PEAK_DECAY = 0.9;
 const SAMPLE_MS = 1_000;
 
 /**
- * Chooses the growth of the heap by the load. V8's own choice keeps a quiet server small. But it counts buffers towards the growth, so
- * a busy server would collect its whole heap all the time. A large growth in turn lets a quiet one gather garbage for half an hour.
+ * Decides whether the heap is collected early. V8 counts buffers towards its growth, so without much room a busy server would collect
+ * all the time. But a quiet one would fill that room with garbage for half an hour, which looks like a leak.
  */
-export class HeapGrowth {
-  readonly #busyPercent: number;
+export class EarlyCollection {
   #cpuShare = 0;
 
-  constructor(busyPercent: number = BUSY_GROWTH_PERCENT) {
-    this.#busyPercent = busyPercent;
-  }
-
-  /** For `--heap-growing-percent`, which V8 reads after each full collection. */
-  get percent(): number {
-    return this.#cpuShare > BUSY_CPU_SHARE ? this.#busyPercent : AUTOMATIC;
-  }
-
-  sample(cpuShare: number): void {
-    this.#cpuShare += (cpuShare - this.#cpuShare) * AVERAGE_SHARE;
+  /** Returns the value for `--incremental-marking-soft-trigger`; 0 is off. */
+  afterSecond(cpuShare: number): number {
+    this.#cpuShare = Math.max(cpuShare, this.#cpuShare * PEAK_DECAY);
+    return this.#cpuShare > BUSY_CPU_SHARE ? 0 : QUIET_TRIGGER_PERCENT;
   }
 }
 
-/** Must be called when the server has started, because starting is no load. Keeps a growth that was given to Node. */
-export function growHeapUnderLoad(busyPercent?: number): void {
+/** The growth itself stays the same, because V8 reads it only after a full collection. A growth that was given to Node is kept. */
+export function growHeapUnderLoad(growthPercent: number = GROWTH_PERCENT): void {
   if (process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag))) return;
-  const growth = new HeapGrowth(busyPercent);
-  const watch = (): void => {
+  setFlagsFromString(`--heap-growing-percent=${growthPercent}`);
+  const early = new EarlyCollection();
+  const watch = (trigger: number): void => {
     const before = process.cpuUsage();
-    setTimeout(
-      () => {
-        const { user, system } = process.cpuUsage(before);
-        const { percent } = growth;
-        growth.sample((user + system) / 1_000 / SAMPLE_MS);
-        if (growth.percent !== percent) setFlagsFromString(`--heap-growing-percent=${growth.percent}`);
-        watch();
-      },
-      untilBeat(Date, SAMPLE_MS),
-    ).unref();
+    const sample = (): void => {
+      const { user, system } = process.cpuUsage(before);
+      const next = early.afterSecond((user + system) / 1_000 / SAMPLE_MS);
+      if (next !== trigger) setFlagsFromString(`--incremental-marking-soft-trigger=${next}`);
+      watch(next);
+    };
+    setTimeout(sample, untilBeat(Date, SAMPLE_MS)).unref();
   };
-  watch();
+  watch(0);
 }

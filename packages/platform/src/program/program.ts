@@ -14,7 +14,7 @@ const STOP_MS_MAX = 10_000;
 
 /** A broker node, name server or gateway. */
 export interface Server {
-  /** Under load; see `HeapGrowth`. */
+  /** See `growHeapUnderLoad`. */
   readonly heapGrowthPercent?: number;
   /** Resolves with the fields of the supervisor's "ready" message. `stopping` is aborted when `stop` is called. */
   start(stopping: AbortSignal): Promise<object>;
@@ -49,6 +49,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
   } catch (error) {
     fail('invalid configuration', error, ExitCode.CONFIG);
   }
+  growHeapUnderLoad(server.heapGrowthPercent);
   const stopping = new AbortController();
   const stop = (why: string): void => {
     if (stopping.signal.aborted) return;
@@ -70,7 +71,6 @@ export async function runProgram({ create, report }: Program): Promise<void> {
   if (process.send !== undefined && !process.connected) stop('parent process exited');
   try {
     const ready = await server.start(stopping.signal);
-    growHeapUnderLoad(server.heapGrowthPercent);
     if (process.connected) process.send?.({ type: 'ready', ...ready });
   } catch (error) {
     // Otherwise the result of the shutdown decides.
