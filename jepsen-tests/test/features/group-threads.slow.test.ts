@@ -126,12 +126,15 @@ test.serial('the metrics of a node have the same samples with and without thread
   const [plain, threaded] = pages;
   const ofThreads = threaded!.samples.filter((line) => line.includes('thread="'));
   t.deepEqual(
+    [...new Set(ofThreads.map((line) => /^(\w+).*thread="(\d)"/.exec(line)?.slice(1).join(' ')))].sort(),
     [
-      ...new Set(ofThreads.map((line) => /^ledgermq_(\w+).*thread="(\d)"/.exec(line)?.slice(1).join(' '))),
-    ].sort(),
-    ['busy_seconds_total', 'delay_seconds_bucket', 'delay_seconds_count', 'delay_seconds_sum'].flatMap(
-      (name) => [`event_loop_${name} 1`, `event_loop_${name} 2`],
-    ),
+      'ledgermq_event_loop_busy_seconds_total',
+      ...['bucket', 'count', 'sum'].map((part) => `ledgermq_event_loop_delay_seconds_${part}`),
+      'nodejs_external_memory_bytes',
+      ...['bucket', 'count', 'sum'].map((part) => `nodejs_gc_duration_seconds_${part}`),
+      'nodejs_heap_size_total_bytes',
+      'nodejs_heap_size_used_bytes',
+    ].flatMap((name) => [`${name} 1`, `${name} 2`]),
   );
   t.deepEqual({ ...threaded, samples: threaded!.samples.filter((line) => !ofThreads.includes(line)) }, plain);
 });
