@@ -46,6 +46,8 @@ export async function makeGroupImages(root: string): Promise<Readonly<Record<End
   const past = await LivePast.live(root, { brokerName: NAME, ids: IDS });
   const { group, history, follower, third, leader } = past;
   const killed = past.take('killed');
+  // No checkpoint may be about to begin: it could cover all further messages, and the last one would then have no queue tails.
+  await settle(group);
   group.cut(third);
   await history.send(group, WITHOUT_THIRD);
   await settle(group);
