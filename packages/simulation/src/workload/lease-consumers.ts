@@ -58,7 +58,7 @@ const TIMEOUT_MS = 8_000;
 
 /**
  * Consumers that take messages by leases, fail in every way, and test their handles.
- * `lease-repeated`: a repeated take did not get the messages of its first attempt.
+ * `lease-repeated`: a repeated take did not get the messages that its first attempt still holds.
  */
 export class LeaseConsumers {
   readonly #ports: ClientPorts;
@@ -204,8 +204,10 @@ export class LeaseConsumers {
     const [first] = deliveries as [LeasedDelivery];
     const again = await ask();
     const foreign = again?.some(({ lease }) => lease !== first.lease) === true;
-    if (foreign && this.#ledger.now < first.hiddenUntil)
-      this.#ledger.report('lease-repeated', first, 'was not in the answer to the repeated take');
+    // The late success of an earlier delivery ends a message. A take that holds nothing any more gets new ones.
+    const held = deliveries.find((one) => !this.#ledger.finished.has(placeOf(one)));
+    if (foreign && held !== undefined && this.#ledger.now < first.hiddenUntil)
+      this.#ledger.report('lease-repeated', held, 'was not in the answer to the repeated take');
   }
 
   /** After a message that is not done, the rest of its run is given back or left to run out. */
