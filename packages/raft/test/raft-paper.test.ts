@@ -179,18 +179,16 @@ test('§5.3 an entry is committed when a majority has it durably, and the follow
 
 test('§5.3 a follower acknowledges only the entries that it has compared with its leader', (t) => {
   const cluster = new Cluster({ ids: three, logs: { n1: [1, 3], n2: [1, 2, 2], n3: [1, 3] } });
-  cluster
-    .node('n2')
-    .step({
-      type: 'append-request',
-      from: 'n1',
-      to: 'n2',
-      term: 4,
-      prevIndex: 1,
-      prevTerm: 1,
-      entries: [],
-      commit: 0,
-    });
+  cluster.node('n2').step({
+    type: 'append-request',
+    from: 'n1',
+    to: 'n2',
+    term: 4,
+    prevIndex: 1,
+    prevTerm: 1,
+    entries: [],
+    commit: 0,
+  });
   const acknowledged: number[] = [];
   cluster.settle((message) => {
     if (message.type === 'append-accepted') acknowledged.push(message.index);
