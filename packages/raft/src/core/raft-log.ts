@@ -371,7 +371,7 @@ export class RaftLog {
   }
 
   #evict(): void {
-    this.#recent.evict(this.#durable, this.#recentBytesMax);
+    this.#recent.evict(this.#durable, this.#applied, this.#recentBytesMax);
   }
 
   #truncateAfter(position: LogPosition): void {

@@ -3,10 +3,12 @@ import { invariant } from '../errors.ts';
 
 /** Number of removed slots at the front of the array that triggers a compaction. */
 const COMPACT_AT = 1_024;
+/** The objects of a small entry take more memory than its frame, so a limit of bytes alone would be exceeded several times. */
+const APPLIED_ENTRIES_MAX = 256;
 
 /**
  * The newest entries of the log, contiguous up to its end, kept in memory. They include all entries that are not yet
- * durable; durable ones are kept up to a byte limit.
+ * durable; durable ones are kept up to a byte limit, and only the newest of those that are applied.
  *
  * Invariant: entries are consecutive. `firstIndex` is the index of the first entry, or of the next one to append if there
  * are none. `bytes` is the total size of their frames.
@@ -60,9 +62,10 @@ export class RecentEntries {
     this.#entries.length = Math.min(keep, this.#entries.length);
   }
 
-  /** Removes the oldest entries up to `indexMax` until at most `bytesMax` bytes remain. */
-  evict(indexMax: number, bytesMax: number): void {
-    while (this.count > 0 && this.#bytes > bytesMax && this.#firstIndex <= indexMax) {
+  /** Removes the oldest durable entries until the rest is within the limits. */
+  evict(durableIndex: number, appliedIndex: number, bytesMax: number): void {
+    while (this.count > 0 && this.#firstIndex <= durableIndex) {
+      if (this.#bytes <= bytesMax && this.#firstIndex > appliedIndex - APPLIED_ENTRIES_MAX) break;
       this.#bytes -= (this.#entries[this.#head] as Entry).frame.length;
       this.#head++;
       this.#firstIndex++;

@@ -225,6 +225,22 @@ test('the number of pending bytes follows commits and syncs', (t) => {
   t.is(log.uncommittedBytes, 0);
 });
 
+test('small entries stay in memory until they are applied, and then only the newest 256', (t) => {
+  const entries = chain(Array.from({ length: 1_002 }, () => 1));
+  const { log, hand } = createLog();
+  log.appendFromLeader(0, entries.slice(0, 1_000));
+  hand();
+  log.persisted(1_000, 1);
+  log.commitTo(900);
+  log.appendFromLeader(1_000, [at(entries, 1_001)]);
+  t.false(log.isStored(1));
+  while (log.hasCommitted()) log.takeCommitted(Infinity);
+  log.appendFromLeader(1_001, [at(entries, 1_002)]);
+  t.deepEqual([log.isStored(644), log.isStored(645)], [true, false]);
+  t.deepEqual(log.entries(644, 1, Infinity), [at(entries, 644)]);
+  log.checkInvariants();
+});
+
 test('memory is limited: the newest entries come from memory, older ones from storage', (t) => {
   const entries = chain(Array.from({ length: 50 }, () => 1));
   const { log, storage } = createLog([], 3 * at(entries, 1).frame.length);
