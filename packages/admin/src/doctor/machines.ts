@@ -1,5 +1,6 @@
 import { ledgermq } from '@ledgermq/client/internal';
 import { groupBy, listed, roughly } from '@ledgermq/platform/internal';
+import { isCompared } from '../admin-ports/compared-settings.ts';
 import type { BrokerFacts, MemberReport } from './facts.ts';
 import type { Finding } from './finding.ts';
 
@@ -70,12 +71,11 @@ export function checkDiskUsage({ state, reports }: BrokerFacts): Finding[] {
 export function checkSettings({ reports }: BrokerFacts): Finding[] {
   const names = Object.keys(reports[0]?.settings ?? {});
   return names.flatMap((name): Finding[] => {
-    // Another release may not have the setting.
     const values = groupBy(
-      reports.filter(({ settings }) => name in settings),
+      reports.filter(({ settings }) => isCompared(name, settings[name])),
       ({ settings }) => settings[name] ?? '',
     );
-    if (values.size === 1) return [];
+    if (values.size <= 1) return [];
     const texts = Array.from(values, ([value, nodes]) => {
       const shown = value.length > VALUE_LENGTH_MAX ? `${value.slice(0, VALUE_LENGTH_MAX)}...` : value;
       return `${shown || '""'} on ${listed(nodes.map(({ nodeId }) => nodeId))}`;

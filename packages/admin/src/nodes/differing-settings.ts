@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { parsedJson, shape } from '@ledgermq/protocol/internal';
 import type { ClusterReading } from '../admin-ports/cluster-state.ts';
+import { isCompared } from '../admin-ports/compared-settings.ts';
 import type { NodePlan } from './node-plan.ts';
 import { membersOf, type Overview } from './overview.ts';
 
@@ -37,8 +38,10 @@ export async function settingRisks(
   }
   const risks = Array.from(masters, async ([id, master]) => {
     const [own, usual] = await Promise.all([settingsOf(id), settingsOf(master)]);
-    // Another release may not have the setting.
-    const differing = [...own].filter(([name, value]) => (usual.get(name) ?? value) !== value);
+    const differing = [...own].filter(
+      ([name, value]) =>
+        isCompared(name, value) && isCompared(name, usual.get(name)) && usual.get(name) !== value,
+    );
     const texts = differing.map(
       ([name, value]) => `${name} is ${shown(value)}, not ${shown(usual.get(name))}`,
     );

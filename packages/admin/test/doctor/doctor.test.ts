@@ -334,6 +334,13 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     }),
     /^warning settings flushDiskType: .* SYNC_FLUSH on n1, n2; ASYNC_FLUSH on n3/,
   ],
+  'a node has joined a cluster of up': [
+    nodes({ all: { settings: { upgradeSettleMs: '1' } }, n3: { settings: { upgradeSettleMs: '600000' } } }),
+  ],
+  'one node would finalize an upgrade by itself': [
+    nodes({ all: { settings: { upgradeSettleMs: '0' } }, n3: { settings: { upgradeSettleMs: '600000' } } }),
+    /^warning settings upgradeSettleMs: .* 0 on n1, n2; 600000 on n3/,
+  ],
   'only one release has a setting': [nodes({ n1: { settings: { novel: '1' } } })],
   'the ports are open': [
     nodes({

@@ -1,0 +1,7 @@
+/**
+ * Whether other nodes should have this value of a setting too. Another release may not have the setting, and `ledgermq up` gives its own
+ * nodes an `upgradeSettleMs` of 1, which its user has not chosen.
+ */
+export function isCompared(name: string, value: string | undefined): boolean {
+  return value !== undefined && !(name === 'upgradeSettleMs' && value === '1');
+}
