@@ -55,6 +55,11 @@
     test: users, the audit log, orders and backups span the threads of secured nodes
     fails: record the nodes
     reason: The release's command cannot read a log that begins at a later cluster version. The backup host is upgraded first.
+  - &heap
+    file: jepsen-tests/group-threads
+    test: the metrics of a node have the same samples with and without threads
+    fails: t.deepEqual()
+    reason: The test lists all metrics that have the label thread. Those of the heap are new, and the others are unchanged.
 
 a34c7ca3:
   - { <<: *lock, file: client/option-ranges.io }
@@ -64,10 +69,7 @@ a34c7ca3:
     reason: The test sets its clock through a private module, which today's client does not read.
   - { <<: *scan, file: console/messages.slow }
   - { <<: *backup, file: jepsen-tests/features/group-threads.slow }
-  - file: jepsen-tests/features/group-threads.slow
-    test: the metrics of a node have the same samples with and without threads
-    fails: t.deepEqual()
-    reason: The test lists all metrics that have the label thread. Those of the heap are new, and the others are unchanged.
+  - { <<: *heap, file: jepsen-tests/features/group-threads.slow }
   - file: jepsen-tests/features/key-placement.slow
     test: after a restart of the name server a producer keeps what it knows, and a new one does not guess
     fails: t.deepEqual()
