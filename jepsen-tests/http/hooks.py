@@ -5,6 +5,22 @@ from urllib.parse import unquote
 
 import schemathesis
 from schemathesis.generation.meta import TestPhase
+from schemathesis.openapi.checks import RejectedPositiveData
+
+# The refusals for rules that the description states in words, and for a change that names no setting.
+RULES_IN_WORDS = (
+    "the limits name a topic twice",
+    "so oneBrokerGroup cannot be false",
+    "priorityLevels replaces queues",
+    "give paused, limits or priorityFactor",
+    "give queues, or another setting",
+)
+
+
+@schemathesis.hook
+def filter_failure(ctx, failure, case, response):
+    """Any other refusal of a request that matches its schema is still a failure."""
+    return not (isinstance(failure, RejectedPositiveData) and any(rule in response.text for rule in RULES_IN_WORDS))
 
 
 @schemathesis.hook

@@ -124,7 +124,8 @@ export const GroupUpdate = input({
     Type.Array(
       input({ topic: TopicName, concurrency: Type.Optional(Concurrency), rate: Type.Optional(Rate) }),
       {
-        description: 'A limit that is not given keeps its value, and null removes it.',
+        description:
+          'Each topic at most once. A limit that is not given keeps its value, and null removes it.',
         minItems: 1,
         maxItems: 64,
       },

@@ -127,7 +127,10 @@ const SETTINGS = {
   ),
   oneBrokerGroup: Type.Optional(flag(sentenceOf(TOPIC_FEATURES.oneBrokerGroup))),
   colocateWith: Type.Optional(
-    Type.String({ ...TopicName, description: sentenceOf(TOPIC_FEATURES.colocateWith) }),
+    Type.String({
+      ...TopicName,
+      description: `${sentenceOf(TOPIC_FEATURES.colocateWith)} With it, \`oneBrokerGroup\` cannot be false.`,
+    }),
   ),
 };
 
