@@ -4,7 +4,7 @@ import { createResponse, ResponseCode, type RemotingCommand } from '@ledgermq/pr
 import { encodeTopicQueues, type Lease } from '@ledgermq/protocol/internal';
 import { Deliveries, type Delivery } from '../src/grpc/deliveries.ts';
 import { Placement } from '../src/grpc/placement.ts';
-import { Presence } from '../src/grpc/presence.ts';
+import { Presence, type Whereabouts } from '../src/grpc/presence.ts';
 import { Routes } from '../src/grpc/routes.ts';
 import { Signal } from '../src/grpc/signal.ts';
 import type { Relay } from '../src/relay/local-client.ts';
@@ -46,8 +46,8 @@ test('a client is gone soon after its own connection, but not after that of a pr
 /** One client. Each message is named after its broker group. */
 class Consumer {
   readonly clock = new TestClock();
-  isPresent = true;
-  readonly deliveries = new Deliveries(this.clock, () => this.isPresent);
+  whereabouts: Whereabouts = 'here';
+  readonly deliveries = new Deliveries(this.clock, () => this.whereabouts);
   readonly got: string[] = [];
   readonly settlements: string[] = [];
   readonly settledElsewhere = new Set<string>();
@@ -59,8 +59,8 @@ class Consumer {
       invisibleMs: HOUR_MS,
       isSuspect: source.startsWith('suspect'),
       pushed: { assignment: source, attemptId: source, connection: OWN },
-      settle: (_, { action, ms }) => {
-        this.settlements.push(`${action} ${source} ${ms}`);
+      settle: (_, { action, ms, ifReceiving }) => {
+        this.settlements.push(`${action} ${source} ${ms}${ifReceiving === true ? ' if receiving' : ''}`);
         return Promise.resolve([this.settledElsewhere.has(source) ? 'stale' : 'done']);
       },
       ...more,
@@ -119,9 +119,17 @@ test('a simple consumer fails by silence only if it is there, and has not tried 
   consumer.deliveries.settling('settling', LEASE);
   consumer.deliveries.settling('extending', LEASE, 2 * HOUR_MS);
   consumer.clock.advance(HOUR_MS);
-  consumer.isPresent = false;
+  consumer.whereabouts = 'doubtful';
   consumer.clock.advance(HOUR_MS);
   t.deepEqual([consumer.settlements, consumer.deliveries.bytes], [['start silent 500'], 0]);
+});
+
+test('the master decides on the silence of a consumer that may be at another gateway', async (t) => {
+  const consumer = new Consumer();
+  await consumer.offer('silent', { pushed: null });
+  consumer.whereabouts = 'unknown';
+  consumer.clock.advance(HOUR_MS);
+  t.deepEqual(consumer.settlements, ['start silent 500 if receiving']);
 });
 
 test('a message group keeps its queue while a broker group is down, and a new gateway does not guess it', async (t) => {

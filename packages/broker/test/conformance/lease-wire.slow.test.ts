@@ -10,6 +10,7 @@ import {
   decodeGroupQueues,
   decodeReceivedMessages,
   decodeSettleResults,
+  IF_RECEIVING,
   type HeldQueue,
 } from '@ledgermq/protocol/internal';
 import { heartbeatBody, json } from '../access/request-samples.ts';
@@ -55,6 +56,25 @@ test('each action on a lease has its effect and its own result, through a follow
   const [letter] = await served.records('%DLQ%g');
   t.regex(String(letter?.properties), /rejected.*no such account|no such account.*rejected/s);
 });
+
+for (const [situation, clientId, waitMs, counts] of [
+  ['its consumer waits for more', 'holder', 1_800, true],
+  ['its consumer is between two receives', 'holder', 1_300, true],
+  ['its consumer has stopped receiving', 'holder', 500, false],
+  ['only another consumer waits', 'other', 1_800, false],
+] as const) {
+  test(`a lapse that a gateway cannot judge is ${counts ? 'a' : 'no'} failure if ${situation}`, async (t) => {
+    const served = await withMessages(1);
+    await done(served, { code: 200, body: json({ groupName: 'g', retryMaxTimes: 0 }) });
+    const first = await ask(served, receive({ clientId: 'holder', invisibleMs: 2_000, confirms: true }));
+    post(served, served.connect('n3'), receive({ clientId, waitMs }));
+    await served.cluster.pass(1_500);
+    const lapse = settle(decodeReceivedMessages(first).map((one) => ({ ...one, action: 'start', ms: 500 })));
+    await askAt(served, 'n2', { ...lapse, fields: { ...lapse.fields, [IF_RECEIVING]: 'holder' } });
+    t.deepEqual(deliveries(await ask(served, receive({ waitMs: 5_000 }))), counts ? [] : ['0/2']);
+    if (counts) t.is((await served.records('%DLQ%g')).length, 1);
+  });
+}
 
 test('a message from the retry topic is settled under its original topic', async (t) => {
   const served = await withMessages(0);

@@ -108,7 +108,9 @@ export class GrpcClient implements MemoryHolder {
   constructor(context: EndpointContext, id: string, language: string, ends: ClientEnds, onClose: () => void) {
     keepShape(this);
     this.id = id;
-    this.deliveries = new Deliveries(context.clock, () => this.presence.isPresent && this.#streams.size <= 1);
+    this.deliveries = new Deliveries(context.clock, () =>
+      this.#streams.size > 1 ? 'doubtful' : this.presence.whereabouts,
+    );
     this.presence = new Presence(context.clock, () => this.close());
     this.#context = context;
     this.#ends = ends;

@@ -1,10 +1,13 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { within } from '@ledgermq/platform/internal';
 import { lapseNoticeMs, type Lease, type Settlement, type SettleResult } from '@ledgermq/protocol/internal';
-import type { CallConnection } from './presence.ts';
+import type { CallConnection, Whereabouts } from './presence.ts';
 import { Signal } from './signal.ts';
 
-export type LeaseChange = Pick<Settlement, 'action' | 'ms' | 'error'>;
+export interface LeaseChange extends Pick<Settlement, 'action' | 'ms' | 'error'> {
+  /** See `IF_RECEIVING`. */
+  readonly ifReceiving?: boolean;
+}
 
 /** The messages of one response to a receive. */
 export interface Delivery {
@@ -68,7 +71,7 @@ export const LAPSE: LeaseChange = { action: 'extend', ms: 0 };
  */
 export class Deliveries {
   readonly #clock: Clock;
-  readonly #isPresent: () => boolean;
+  readonly #whereabouts: () => Whereabouts;
   /** The oldest is first. */
   readonly #all = new Set<Tracked>();
   readonly #suspects = new Set<Tracked>();
@@ -80,9 +83,8 @@ export class Deliveries {
   #isolationMs = ISOLATION_MS;
   #shortenedAt = 0;
 
-  /** @param isPresent whether the client is known to be running */
-  constructor(clock: Clock, isPresent: () => boolean) {
-    this.#isPresent = isPresent;
+  constructor(clock: Clock, whereabouts: () => Whereabouts) {
+    this.#whereabouts = whereabouts;
     this.#clock = clock;
   }
 
@@ -257,8 +259,10 @@ export class Deliveries {
   /** A simple consumer reports a failure by letting the time run out. If this gateway was stalled, it may not have read an acknowledgement. */
   #reportLapse(tracked: Tracked, endsAt: number): void {
     const ms = Math.floor(endsAt - this.#clock.monotonic());
-    if (ms > 0 && this.#isPresent())
-      void tracked.settle([...tracked.unsettled.values()], { action: 'start', ms });
+    const whereabouts = this.#whereabouts();
+    const ifReceiving = whereabouts === 'unknown';
+    if (ms > 0 && whereabouts !== 'doubtful')
+      void tracked.settle([...tracked.unsettled.values()], { action: 'start', ms, ifReceiving });
     this.#remove(tracked);
   }
 

@@ -9,6 +9,13 @@ export interface CallConnection {
   readonly isMultiplexed: boolean;
 }
 
+/**
+ * - `here`: the client has a call or a connection of its own open.
+ * - `unknown`: it has none. A proxy may send its calls to another gateway.
+ * - `doubtful`: there is a sign that it has ended.
+ */
+export type Whereabouts = 'here' | 'unknown' | 'doubtful';
+
 /** The heartbeats of the Rust SDK are 30 s apart. */
 export const SILENCE_MS_MAX = 65_000;
 /** Without an open call or connection. Push consumers send a heartbeat every 10 s. */
@@ -38,12 +45,10 @@ export class Presence {
     return this.#clock.monotonic() - this.#heardAt;
   }
 
-  /** Whether the client has a call or a connection of its own open, and has given no sign of its end. */
-  get isPresent(): boolean {
-    return (
-      !this.#isInterrupted &&
-      (this.#openCalls > 0 || [...this.#connections].some(({ isMultiplexed }) => isMultiplexed))
-    );
+  get whereabouts(): Whereabouts {
+    if (this.#isInterrupted) return 'doubtful';
+    const isHere = this.#openCalls > 0 || [...this.#connections].some(({ isMultiplexed }) => isMultiplexed);
+    return isHere ? 'here' : 'unknown';
   }
 
   heard(): void {

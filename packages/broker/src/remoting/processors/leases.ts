@@ -13,6 +13,7 @@ import {
   decodeSteps,
   encodeStepResults,
   type Lease,
+  IF_RECEIVING,
   IN_RETRY_TOPIC,
 } from '@ledgermq/protocol/internal';
 import { perform } from '../../service/common/operation.ts';
@@ -77,12 +78,16 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
     LEDGERMQ_SETTLE_LEASES({ extFields, body }, context) {
       const { consumerGroup, topic, maxReconsumeTimes } = decodeSettleHeader(extFields);
       const attemptsMax = attemptsOf(maxReconsumeTimes);
-      const settlements = decodeSettlements(body).map((one) => {
+      const decoded = decodeSettlements(body);
+      const settlements = decoded.map((one) => {
         const { retry, queueId, offset, lease } = handleOf(one);
         return { topic, retry, queueId, offset, lease, action: actionOf(one, attemptsMax) };
       });
       const settle = answering<Settled>(context, ({ results }) => ({ body: encodeSettleResults(results) }));
-      perform(service.leases.settle(consumerGroup, settlements, context), settle);
+      const member = extFields[IF_RECEIVING];
+      if (member === undefined || service.leases.hasWaited(consumerGroup, topic, member, decoded[0]?.ms ?? 0))
+        perform(service.leases.settle(consumerGroup, settlements, context), settle);
+      else settle({ type: 'settled', results: settlements.map(() => 'stale') });
     },
 
     LEDGERMQ_ACKNOWLEDGE_AND_SEND({ extFields, body }, context) {

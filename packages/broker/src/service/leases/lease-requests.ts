@@ -176,6 +176,8 @@ export interface LeaseOperations {
   settle(group: string, settlements: readonly Settlement[], caller: Caller): Operation<Settled | NotDone>;
   /** Number of takes and watches that wait. */
   waiting(group: string, topic: string): number;
+  /** Whether a take of this client waits, or has waited within the last `ms`. Only the last second is sure to be known. */
+  hasWaited(group: string, topic: string, member: string, ms: number): boolean;
   /** A client has left the group, although its connection may stay open. Its messages become visible. */
   ownerLeft(group: string, owner: string): void;
 }

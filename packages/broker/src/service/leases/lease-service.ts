@@ -179,6 +179,10 @@ export class LeaseService implements LeaseOperations {
     return this.#lineOf(group, topic)?.waiting ?? 0;
   }
 
+  hasWaited(group: string, topic: string, member: string, ms: number): boolean {
+    return this.#lineOf(group, topic)?.hasWaited(member, ms) === true;
+  }
+
   ownerLeft(group: string, owner: string): void {
     const { replica } = this.#context;
     const lines = this.#byGroup.get(group);

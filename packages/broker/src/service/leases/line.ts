@@ -70,6 +70,8 @@ export class Line {
   readonly #byAttempt = new Map<string, Waiter>();
   /** The latest take of each member. */
   readonly #byMember = new Map<string, Waiter>();
+  /** When the latest take of a member was answered; kept for `RECHECK_MS`. */
+  readonly #answeredAt = new Map<string, number>();
   #timer: TimerHandle | null = null;
   /** Monotonic times. */
   #timerAt = Infinity;
@@ -97,6 +99,13 @@ export class Line {
 
   get waiting(): number {
     return [...this.#waiters].filter(({ poll }) => this.#parts.longPolls.holds(poll)).length;
+  }
+
+  /** See `LeaseOperations.hasWaited`. */
+  hasWaited(member: string, ms: number): boolean {
+    const waiter = this.#byMember.get(member);
+    if (waiter !== undefined && !this.#isGone(waiter)) return true;
+    return this.#context.clock.monotonic() - (this.#answeredAt.get(member) ?? -Infinity) < ms;
   }
 
   add(waiter: Waiter): void {
@@ -409,6 +418,7 @@ export class Line {
   #answer(waiter: Waiter, result: Taken | NotDone): void {
     const { caller, settle } = waiter;
     if (!this.#remove(waiter)) return;
+    if (waiter.member !== null) this.#answeredAt.set(waiter.member, this.#usedAt);
     const isLate = result === NOT_MASTER && this.#usedAt - caller.arrivedAt >= FORWARDED_MS_MAX;
     // After an empty answer nobody would ask for the messages of an earlier attempt.
     const isEmpty = isLate && this.#planner.earlierLease(waiter) === undefined;
@@ -445,7 +455,9 @@ export class Line {
     this.#timerAt = Infinity;
     for (const waiter of this.#waiters)
       if (!this.#proposed.has(waiter) && this.#isGone(waiter)) this.#remove(waiter);
-    if (this.#waiters.size === 0 && this.#context.clock.monotonic() - this.#usedAt >= LINGER_MS) {
+    const now = this.#context.clock.monotonic();
+    for (const [member, at] of this.#answeredAt) if (now - at > RECHECK_MS) this.#answeredAt.delete(member);
+    if (this.#waiters.size === 0 && now - this.#usedAt >= LINGER_MS) {
       this.stop();
       this.#parts.ended(this);
       return;

@@ -10,6 +10,7 @@ import {
   encodeReceiveHeader,
   encodeSettleHeader,
   encodeSettlements,
+  IF_RECEIVING,
   type Lease,
   type RateHints,
   type ReceivedMessage,
@@ -127,6 +128,7 @@ export class Reception {
       topic: subscription.topic,
       maxReconsumeTimes: null,
     });
+    if (change.ifReceiving === true) header[IF_RECEIVING] = this.#call.client.id;
     const body = encodeSettlements(settlements);
     const answer = await this.#insist(
       source,

@@ -17,6 +17,12 @@ export interface SettleHeader {
   readonly maxReconsumeTimes: number | null;
 }
 
+/**
+ * A further field of the request, with a client id. All leases are `stale` unless that client waits for messages of the topic, or has done
+ * so within the `ms` of the first settlement. So a gateway can report a lapse of a client whose calls now go to another gateway.
+ */
+export const IF_RECEIVING = 'ifReceiving';
+
 /** In the order of their codes. */
 const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'start'] as const;
 
