@@ -59,8 +59,8 @@ class Consumer {
       invisibleMs: HOUR_MS,
       isSuspect: source.startsWith('suspect'),
       pushed: { assignment: source, attemptId: source, connection: OWN },
-      settle: (_, { action, ms, ifReceiving }) => {
-        this.settlements.push(`${action} ${source} ${ms}${ifReceiving === true ? ' if receiving' : ''}`);
+      settle: (_, { action, ms }) => {
+        this.settlements.push(`${action} ${source} ${ms}`);
         return Promise.resolve([this.settledElsewhere.has(source) ? 'stale' : 'done']);
       },
       ...more,
@@ -129,7 +129,7 @@ test('the master decides on the silence of a consumer that may be at another gat
   await consumer.offer('silent', { pushed: null });
   consumer.whereabouts = 'unknown';
   consumer.clock.advance(HOUR_MS);
-  t.deepEqual(consumer.settlements, ['start silent 500 if receiving']);
+  t.deepEqual(consumer.settlements, ['silence silent 500']);
 });
 
 test('a message group keeps its queue while a broker group is down, and a new gateway does not guess it', async (t) => {

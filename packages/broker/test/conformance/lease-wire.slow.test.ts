@@ -12,11 +12,21 @@ import {
   decodeSettleResults,
   IF_RECEIVING,
   type HeldQueue,
+  type Lease,
 } from '@ledgermq/protocol/internal';
 import { heartbeatBody, json } from '../access/request-samples.ts';
 import { outcomeOf, World } from '../access/world.ts';
 import { ask, askAt, done, post, setting } from './changing-requests.ts';
-import { ack, batchAck, changeInvisibleTime, pop, receive, requestMode, settle } from './lease-samples.ts';
+import {
+  ack,
+  batchAck,
+  changeInvisibleTime,
+  pop,
+  receive,
+  requestMode,
+  settle,
+  type LeaseRequest,
+} from './lease-samples.ts';
 import { ServedCluster, type MasterRole } from './served-cluster.ts';
 
 const PLAIN = { properties: '' };
@@ -57,20 +67,41 @@ test('each action on a lease has its effect and its own result, through a follow
   t.regex(String(letter?.properties), /rejected.*no such account|no such account.*rejected/s);
 });
 
-for (const [situation, clientId, waitMs, counts] of [
-  ['its consumer waits for more', 'holder', 1_800, true],
-  ['its consumer is between two receives', 'holder', 1_300, true],
-  ['its consumer has stopped receiving', 'holder', 500, false],
-  ['only another consumer waits', 'other', 1_800, false],
-] as const) {
-  test(`a lapse that a gateway cannot judge is ${counts ? 'a' : 'no'} failure if ${situation}`, async (t) => {
+const waits = (waitMs: number, more = {}): LeaseRequest => receive({ clientId: 'holder', waitMs, ...more });
+/** The requests of consumers after a delivery for 2 s: at once, and after 1.3 s. */
+const SILENCES: [string, boolean, LeaseRequest[], ((lease: Lease) => LeaseRequest)?][] = [
+  ['its consumer waits for more', true, [waits(1_800)]],
+  ['its consumer is between two receives', true, [waits(1_300)]],
+  ['the older of two receives waits', true, [waits(1_800), waits(100)]],
+  ['its consumer has stopped receiving', false, [waits(500)]],
+  ['only another consumer waits', false, [waits(1_800, { clientId: 'other' })]],
+  [
+    'the receive was cancelled',
+    false,
+    [waits(9_000, { attemptId: 'a' })],
+    () => waits(0, { attemptId: 'a', count: 0 }),
+  ],
+  [
+    'the lease was extended',
+    false,
+    [waits(1_800)],
+    (lease) => settle([{ ...lease, action: 'extend', ms: 2_000 }]),
+  ],
+];
+
+for (const [situation, counts, early, late] of SILENCES) {
+  test(`silence at one gateway is ${counts ? 'a' : 'no'} failure if ${situation}`, async (t) => {
     const served = await withMessages(1);
     await done(served, { code: 200, body: json({ groupName: 'g', retryMaxTimes: 0 }) });
-    const first = await ask(served, receive({ clientId: 'holder', invisibleMs: 2_000, confirms: true }));
-    post(served, served.connect('n3'), receive({ clientId, waitMs }));
-    await served.cluster.pass(1_500);
-    const lapse = settle(decodeReceivedMessages(first).map((one) => ({ ...one, action: 'start', ms: 500 })));
-    await askAt(served, 'n2', { ...lapse, fields: { ...lapse.fields, [IF_RECEIVING]: 'holder' } });
+    const first = await ask(served, waits(0, { invisibleMs: 2_000, confirms: true }));
+    const lease = decodeReceivedMessages(first)[0] as Lease;
+    const otherGateway = served.connect('n3');
+    for (const request of early) post(served, otherGateway, request);
+    await served.cluster.pass(1_300);
+    if (late !== undefined) post(served, otherGateway, late(lease));
+    await served.cluster.pass(200);
+    const report = settle([{ ...lease, action: 'silence', ms: 500 }]);
+    await askAt(served, 'n2', { ...report, fields: { ...report.fields, [IF_RECEIVING]: 'holder' } });
     t.deepEqual(deliveries(await ask(served, receive({ waitMs: 5_000 }))), counts ? [] : ['0/2']);
     if (counts) t.is((await served.records('%DLQ%g')).length, 1);
   });

@@ -4,10 +4,7 @@ import { lapseNoticeMs, type Lease, type Settlement, type SettleResult } from '@
 import type { CallConnection, Whereabouts } from './presence.ts';
 import { Signal } from './signal.ts';
 
-export interface LeaseChange extends Pick<Settlement, 'action' | 'ms' | 'error'> {
-  /** See `IF_RECEIVING`. */
-  readonly ifReceiving?: boolean;
-}
+export type LeaseChange = Pick<Settlement, 'action' | 'ms' | 'error'>;
 
 /** The messages of one response to a receive. */
 export interface Delivery {
@@ -260,9 +257,9 @@ export class Deliveries {
   #reportLapse(tracked: Tracked, endsAt: number): void {
     const ms = Math.floor(endsAt - this.#clock.monotonic());
     const whereabouts = this.#whereabouts();
-    const ifReceiving = whereabouts === 'unknown';
+    const action = whereabouts === 'here' ? 'start' : 'silence';
     if (ms > 0 && whereabouts !== 'doubtful')
-      void tracked.settle([...tracked.unsettled.values()], { action: 'start', ms, ifReceiving });
+      void tracked.settle([...tracked.unsettled.values()], { action, ms });
     this.#remove(tracked);
   }
 

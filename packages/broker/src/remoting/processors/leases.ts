@@ -131,6 +131,8 @@ function actionOf({ action, ms, error }: Settlement, attemptsMax: number | null)
       return { type: 'extend', invisibleMs: ms ?? 0 };
     case 'start':
       return { type: 'extend', invisibleMs: ms ?? 0, starts: true };
+    case 'silence':
+      return { type: 'extend', invisibleMs: ms ?? 0, starts: true, unlessExtended: true };
     case 'retry':
       return { type: 'release', delayMs: ms ?? null, counted: true, attemptsMax, error: error ?? null };
     case 'release':

@@ -129,6 +129,8 @@ export type LeaseAction =
       readonly invisibleMs: number;
       /** From now on the attempt counts, even if it ends unsettled. */
       readonly starts?: boolean;
+      /** It does not start if the lease lasts much longer than `invisibleMs`. */
+      readonly unlessExtended?: boolean;
     }
   /** The message leaves its owner. Until it is handed out again, the handle can still acknowledge it or release it anew. */
   | {

@@ -103,9 +103,10 @@ export class Line {
 
   /** See `LeaseOperations.hasWaited`. */
   hasWaited(member: string, ms: number): boolean {
-    const waiter = this.#byMember.get(member);
-    if (waiter !== undefined && !this.#isGone(waiter)) return true;
-    return this.#context.clock.monotonic() - (this.#answeredAt.get(member) ?? -Infinity) < ms;
+    if (this.#context.clock.monotonic() - (this.#answeredAt.get(member) ?? -Infinity) < ms) return true;
+    for (const waiter of this.#waiters)
+      if (waiter.member === member && !waiter.watches && !waiter.ended && !this.#isGone(waiter)) return true;
+    return false;
   }
 
   add(waiter: Waiter): void {
@@ -418,7 +419,10 @@ export class Line {
   #answer(waiter: Waiter, result: Taken | NotDone): void {
     const { caller, settle } = waiter;
     if (!this.#remove(waiter)) return;
-    if (waiter.member !== null) this.#answeredAt.set(waiter.member, this.#usedAt);
+    // A gateway cancels the takes of a client that has crashed.
+    const isCancelled = result === NOTHING && this.#usedAt < waiter.until;
+    if (waiter.member !== null && !waiter.watches && !isCancelled)
+      this.#answeredAt.set(waiter.member, this.#usedAt);
     const isLate = result === NOT_MASTER && this.#usedAt - caller.arrivedAt >= FORWARDED_MS_MAX;
     // After an empty answer nobody would ask for the messages of an earlier attempt.
     const isEmpty = isLate && this.#planner.earlierLease(waiter) === undefined;

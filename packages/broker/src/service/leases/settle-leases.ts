@@ -250,6 +250,8 @@ function endingOf(action: LeaseAction, rows: LeasedQueue['rows'], slot: number, 
   if (lengthens && isExcused && rows.owner(slot) === 0) return LeaseEnding.POSTPONE;
   if (action.type === 'release') return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
   if (action.type !== 'extend') return LeaseEnding.ACKNOWLEDGE;
+  if (action.unlessExtended === true && rows.visibleAt(slot) - now > 2 * action.invisibleMs)
+    return LeaseEnding.EXTEND;
   return action.starts === true && (isExcused || rows.isUnreported(slot))
     ? LeaseEnding.START
     : LeaseEnding.EXTEND;

@@ -128,7 +128,7 @@ export class Reception {
       topic: subscription.topic,
       maxReconsumeTimes: null,
     });
-    if (change.ifReceiving === true) header[IF_RECEIVING] = this.#call.client.id;
+    if (change.action === 'silence') header[IF_RECEIVING] = this.#call.client.id;
     const body = encodeSettlements(settlements);
     const answer = await this.#insist(
       source,

@@ -24,7 +24,7 @@ export interface SettleHeader {
 export const IF_RECEIVING = 'ifReceiving';
 
 /** In the order of their codes. */
-const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'start'] as const;
+const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'start', 'silence'] as const;
 
 /**
  * - `acknowledge`: the message is done.
@@ -34,6 +34,8 @@ const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'st
  * - `dead-letter`: no further attempt is wanted.
  * - `start`: like `extend`, but from now on this attempt counts, even if it ends unsettled. For a suspect that is about to run alone,
  *   and for a lease that a living consumer is about to let run out. From cluster version 5 on it never shortens the lease.
+ * - `silence`: like `start`, from a gateway that no longer sees the consumer, and with `IF_RECEIVING`. It has no effect on a lease that was
+ *   extended meanwhile. Release 0.2.0 refuses it.
  */
 export type SettleAction = (typeof ACTIONS)[number];
 
