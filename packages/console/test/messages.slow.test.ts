@@ -314,6 +314,11 @@ test.serial('a change may take longer than a client may be silent', async (t) =>
   await once(connect(Number(port), hostname).resume(), 'close');
 });
 
+test.serial('an idle connection is kept for more than a minute', async (t) => {
+  const response = await fetch(`${api.url}/livez`);
+  t.deepEqual([response.headers.get('keep-alive'), await response.text()], ['timeout=72', 'ok\n']);
+});
+
 test.serial('a search without a topic says how many it has left out, and can go on', async (t) => {
   const names = Array.from({ length: 256 }, (_, at) => `a-${at}`);
   for (let at = 0; at < names.length; at += 64)

@@ -18,6 +18,8 @@ const PLACES = { connections: 512, requests: 256 };
 const LIMITS = { maxHeaderSize: 16_384, headersTimeout: 10_000, requestTimeout: 30_000 };
 /** Also ends the download of a client that has stopped reading. */
 const SILENCE_MS = 120_000;
+/** Longer than most clients and proxies keep an idle connection. If the server closes it first, a request that is under way is lost. */
+const KEEP_ALIVE_MS = 72_000;
 
 /**
  * Opens the port. The application is loaded for the first request, so a console that nobody uses costs neither time nor memory.
@@ -62,6 +64,7 @@ function createConsole(options: ConsoleOptions): {
   const server: Server = https ? secureServer(https).on('request', serve) : createServer(LIMITS, serve);
   server.on('connection', (socket: Socket) => places.connected(socket));
   server.timeout = options.silenceMs ?? SILENCE_MS;
+  server.keepAliveTimeout = KEEP_ALIVE_MS;
   return {
     server,
     async close() {
