@@ -40,7 +40,7 @@ Installs RocketMQ's gRPC SDKs, and runs these parts with all of them:
   retirement, kills       sends and receives while a broker group retires, and while masters are killed
   --only NAMES   of ${SDKS.map(({ name }) => name).join(', ')}, separated by commas; default: all whose languages are installed
   --parts NAMES  separated by commas; default: all
-  --cases TEXT   only the features and situations whose titles match this regular expression
+  --cases TEXT   only the features and situations whose titles match this regular expression, and the first of each part
   --kills N      masters to kill; default 100
   --from BUILD   the revision, or built checkout, from which to upgrade`;
 
@@ -144,7 +144,8 @@ async function runFeatures(
       ...features,
       ...(sdk.name === 'node' && onlyForNode),
     }).entries()) {
-      if (!cases.test(title)) continue;
+      // The first case starts the producer that later ones use.
+      if (i > 0 && !cases.test(title)) continue;
       try {
         await feature({ sdk, arrangement, application, name: `${sdk.name}-${i}` });
         report(sdk, `${part}: ${title}`, null);
