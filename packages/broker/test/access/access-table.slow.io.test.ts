@@ -254,6 +254,8 @@ test('every request needs exactly its permissions, on every route and in both en
     follower: await cluster.connectTo('n2'),
     gateway: await connectToGateway(t, cluster),
   };
+  // A server closes a connection that has sent nothing for 10 s, and the routes are checked one after the other.
+  await Promise.all(Object.values(routes).map((route) => done(route, RequestCode.GET_ALL_TOPIC_CONFIG, {})));
 
   const check = async (lines: readonly Case[]): Promise<void> => {
     const wrong: string[] = [];
