@@ -66,8 +66,12 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'subscription-ends-with-its-master': 'an old member leaves to a new one*',
   },
   'broker/backup/entry-times.slow': { 'commands-have-no-time': 'a restore to a time has the dead letters*' },
-  'broker/jobs/schedules': { 'schedules-by-one-clock': 'one wall clock that jumps ahead*' },
+  'broker/jobs/schedules': {
+    'schedules-by-one-clock': 'one wall clock that jumps ahead*',
+    'failover-is-an-outage': 'each planned time has one message*',
+  },
   'broker/jobs/steps': { 'stale-steps-emit': 'of equal steps only the first*' },
+  'broker/jobs/deduplication': { 'keys-outlast-their-window': 'keys end with their window*' },
   'broker/jobs/limits': { 'expired-leases-keep-their-places': 'a lease whose time is over gives its place*' },
   'client/producer/producer.io': {
     'lost-answer-told-as-not-stored': 'a rejection after an attempt without a response*',
