@@ -1,6 +1,6 @@
 import { ledgermq } from '@ledgermq/client/internal';
 import { groupBy, listed, roughly } from '@ledgermq/platform/internal';
-import { isCompared } from '../admin-ports/compared-settings.ts';
+import { isCompared } from './compared-settings.ts';
 import type { BrokerFacts, MemberReport } from './facts.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers';
 import { parsedJson, shape } from '@ledgermq/protocol/internal';
 import type { ClusterReading } from '../admin-ports/cluster-state.ts';
-import { isCompared } from '../admin-ports/compared-settings.ts';
+import { isCompared } from '../doctor/compared-settings.ts';
 import type { NodePlan } from './node-plan.ts';
 import { membersOf, type Overview } from './overview.ts';
 
