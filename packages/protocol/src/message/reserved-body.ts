@@ -1,3 +1,5 @@
+import type { Transform } from 'node:stream';
+import { MessageChannel } from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
 import { runInTurns } from '@ledgermq/platform/internal';
@@ -10,11 +12,7 @@ const AT_ONCE_BYTES_MAX = 256 * 1024;
 /** A compressed body does not tell its size, so it is tried with each of these limits. */
 const LIMITS = [AT_ONCE_BYTES_MAX, 4 * 1024 * 1024, BODY_BYTES_MAX];
 
-type Decompress = (
-  data: Buffer,
-  options: { readonly maxOutputLength: number; readonly chunkSize: number },
-  done: (error: Error | null, result: Buffer) => void,
-) => void;
+type Decompressor = (options: { readonly chunkSize: number }) => Transform;
 
 /**
  * The body of a record for a server: memory is reserved before it is decompressed, and a large one does not block the event loop.
@@ -56,16 +54,42 @@ async function decompress(
   if (inThreadPool === undefined || Math.max(bytesMax, stored.length) <= AT_ONCE_BYTES_MAX)
     return decompressWithin(stored, sysFlag, bytesMax);
   // In one chunk, because joining several would need the memory twice.
-  const options = { maxOutputLength: bytesMax, chunkSize: bytesMax + 1 };
-  const plain = await new Promise<Buffer>((resolve, reject) =>
-    inThreadPool(stored, options, (error, result) => (error === null ? resolve(result) : reject(error))),
-  );
+  const plain = await firstChunkOf(inThreadPool({ chunkSize: bytesMax + 1 }).end(stored), bytesMax);
+  if (plain.length > bytesMax) {
+    free(plain);
+    throw Object.assign(new RangeError(`it has more than ${bytesMax} bytes`), { code: TOO_LARGE });
+  }
+  if (plain.length >= bytesMax / 2) return plain;
   // A small part must not keep the whole chunk.
-  return plain.length < bytesMax / 2 ? Buffer.from(plain) : plain;
+  const copy = Buffer.from(plain);
+  free(plain);
+  return copy;
 }
 
-function decompressorOf(compression: number): Decompress | undefined {
-  if (compression === 0 || compression === SysFlag.COMPRESSION_ZLIB) return zlib.inflate;
-  const { zstdDecompress } = zlib as { readonly zstdDecompress?: Decompress };
-  return compression === SysFlag.COMPRESSION_ZSTD ? zstdDecompress : undefined;
+/** Stops the decompressor when its chunk is full. Resolves when it has closed, so that nothing writes to the chunk any more. */
+function firstChunkOf(decompressor: Transform, bytesMax: number): Promise<Buffer> {
+  let filled: Buffer = Buffer.alloc(0);
+  return new Promise((resolve, reject) => {
+    decompressor.on('error', reject).on('close', () => resolve(filled));
+    decompressor.on('data', ({ buffer, byteOffset, length }: Buffer) => {
+      filled = Buffer.from(buffer, byteOffset - filled.length, filled.length + length);
+      if (filled.length > bytesMax) decompressor.destroy();
+    });
+  });
+}
+
+/**
+ * Frees the memory of a chunk at once, by sending it to a port that is closed. Its reservation goes to the next request,
+ * and on a busy machine the garbage collector would fall hundreds of MiB behind.
+ */
+function free({ buffer }: Buffer): void {
+  const { port1 } = new MessageChannel();
+  port1.close();
+  port1.postMessage(null, [buffer as ArrayBuffer]);
+}
+
+function decompressorOf(compression: number): Decompressor | undefined {
+  if (compression === 0 || compression === SysFlag.COMPRESSION_ZLIB) return zlib.createInflate;
+  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: Decompressor };
+  return compression === SysFlag.COMPRESSION_ZSTD ? createZstdDecompress : undefined;
 }
