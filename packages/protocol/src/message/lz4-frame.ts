@@ -1,4 +1,5 @@
 import { runAtOnce } from '@ledgermq/platform/internal';
+import { freeBuffer } from './free-buffer.ts';
 
 const MAGIC = 0x184d2204;
 const SIZE_PRESENT = 0x08;
@@ -22,11 +23,20 @@ export function decompressLz4(source: Buffer, bytesMax: number): Buffer {
 
 /** As `decompressLz4`, in steps of a few milliseconds. */
 export function* lz4Steps(source: Buffer, bytesMax: number): Generator<undefined, Buffer> {
+  const output = new Output(bytesMax);
+  try {
+    return yield* decompressFrame(source, output);
+  } catch (error) {
+    freeBuffer(output.take());
+    throw error;
+  }
+}
+
+function* decompressFrame(source: Buffer, output: Output): Generator<undefined, Buffer> {
   const flags = source.readUInt8(4);
   if (source.readUInt32LE(0) !== MAGIC || (flags & DICTIONARY) !== 0)
     throw new RangeError('not an LZ4 frame');
   let at = 7 + ((flags & SIZE_PRESENT) === 0 ? 0 : 8);
-  const output = new Output(bytesMax);
   for (;;) {
     const size = source.readUInt32LE(at);
     at += 4;
@@ -119,6 +129,7 @@ class Output {
     if (needed <= this.#buffer.length) return;
     const larger = Buffer.allocUnsafe(Math.min(this.#bytesMax, Math.max(needed, 2 * this.#buffer.length)));
     this.#buffer.copy(larger, 0, 0, this.#length);
+    freeBuffer(this.#buffer);
     this.#buffer = larger;
   }
 }

@@ -1,9 +1,9 @@
 import type { Transform } from 'node:stream';
-import { MessageChannel } from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
 import { runInTurns } from '@ledgermq/platform/internal';
 import { BODY_BYTES_MAX, decompressWithin } from './body-compression.ts';
+import { freeBuffer } from './free-buffer.ts';
 import { lz4Steps, TOO_LARGE } from './lz4-frame.ts';
 import { SysFlag } from './message.ts';
 
@@ -56,36 +56,32 @@ async function decompress(
   // In one chunk, because joining several would need the memory twice.
   const plain = await firstChunkOf(inThreadPool({ chunkSize: bytesMax + 1 }).end(stored), bytesMax);
   if (plain.length > bytesMax) {
-    free(plain);
+    freeBuffer(plain);
     throw Object.assign(new RangeError(`it has more than ${bytesMax} bytes`), { code: TOO_LARGE });
   }
   if (plain.length >= bytesMax / 2) return plain;
   // A small part must not keep the whole chunk.
   const copy = Buffer.from(plain);
-  free(plain);
+  freeBuffer(plain);
   return copy;
 }
 
 /** Stops the decompressor when its chunk is full. Resolves when it has closed, so that nothing writes to the chunk any more. */
 function firstChunkOf(decompressor: Transform, bytesMax: number): Promise<Buffer> {
+  // For a wrong checksum Node emits no data, so only this undocumented field leads to the chunk.
+  const { _outBuffer: chunk } = decompressor as { readonly _outBuffer?: Buffer };
   let filled: Buffer = Buffer.alloc(0);
   return new Promise((resolve, reject) => {
-    decompressor.on('error', reject).on('close', () => resolve(filled));
+    decompressor.on('error', (error) => {
+      freeBuffer(chunk ?? filled);
+      reject(error);
+    });
+    decompressor.on('close', () => resolve(filled));
     decompressor.on('data', ({ buffer, byteOffset, length }: Buffer) => {
       filled = Buffer.from(buffer, byteOffset - filled.length, filled.length + length);
       if (filled.length > bytesMax) decompressor.destroy();
     });
   });
-}
-
-/**
- * Frees the memory of a chunk at once, by sending it to a port that is closed. Its reservation goes to the next request,
- * and on a busy machine the garbage collector would fall hundreds of MiB behind.
- */
-function free({ buffer }: Buffer): void {
-  const { port1 } = new MessageChannel();
-  port1.close();
-  port1.postMessage(null, [buffer as ArrayBuffer]);
 }
 
 function decompressorOf(compression: number): Decompressor | undefined {
