@@ -40,6 +40,8 @@ function digest(text) {
 }
 
 const SOURCE = /(\.tsx?|\.proto|\.peggy|\.js|\.json)$/;
+/** Chaos runs write here. Compiling again would delete the programs of those that still run. */
+const RESULTS = join(root, 'jepsen-tests', 'results');
 function sourceState(directory, lines) {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (
@@ -50,6 +52,7 @@ function sourceState(directory, lines) {
     )
       continue;
     const path = join(directory, entry.name);
+    if (path === RESULTS) continue;
     if (entry.isDirectory()) sourceState(path, lines);
     else if (SOURCE.test(entry.name)) {
       const { mtimeMs, size } = statSync(path);
