@@ -60,6 +60,7 @@ All workloads run together while all faults that the setup allows take turns, un
 The workload \`leases\` deletes topics and consumer groups only when it runs alone. \`lost\` counts acknowledged messages.
 The official clients do not mark their retries, so one is [stored twice](../reference/differences.md#retried-sends) if the first response is lost on a connection
 that the master still sees as open. The checker [allows that](checker.md#anomalies) only at the moment at which the clients are cut off, and while they lose packets.
+A retry is also stored twice if the master changes between a lost response and the retry. The checker counts that as a failure.
 
 ${table(head, rows)}${allowed.length === 0 ? '' : `\n${allowed.join('')}`}`;
 }
