@@ -1,8 +1,14 @@
 import { encodeHostAddress, readRecord, recordSize, writeRecord } from '@ledgermq/protocol';
 import { storedMessage, type StoredMessage } from '../../src/admin/messages/stored-message.ts';
 
+type Fields = Partial<Parameters<typeof writeRecord>[2]>;
+
 /** The message that is read from a record with these fields. */
-export function messageWith(fields: Partial<Parameters<typeof writeRecord>[2]>): StoredMessage {
+export function messageWith(fields: Fields): StoredMessage {
+  return storedMessage(readRecord(recordWith(fields), 0), 'broker-a');
+}
+
+export function recordWith(fields: Fields): Buffer {
   const host = encodeHostAddress('127.0.0.1', 1);
   const spec = {
     topic: 'orders',
@@ -23,5 +29,5 @@ export function messageWith(fields: Partial<Parameters<typeof writeRecord>[2]>):
   };
   const record = Buffer.alloc(recordSize(spec));
   writeRecord(record, 0, spec);
-  return storedMessage(readRecord(record, 0), 'broker-a');
+  return record;
 }

@@ -7,7 +7,6 @@ import {
   RequestCode,
   ResponseCode,
   SystemTopic,
-  type MessageQueue,
   type OffsetMsgId,
 } from '@ledgermq/protocol';
 import { joinHostPort, normalHostPort } from '@ledgermq/protocol/internal';
@@ -17,6 +16,7 @@ import { Gaps } from '../gaps.ts';
 import type { Brokers, Cluster } from '../cluster.ts';
 import { mapConcurrently } from '../concurrently.ts';
 import { refusalBy } from '../errors.ts';
+import { newestRanges } from './newest-ranges.ts';
 import { offsetIn, QUEUES_AT_ONCE, readInOrder } from './queue-reader.ts';
 import type { QueuePosition, QueueRange, ReadOptions } from './queue-reader.ts';
 import { sentTopicOf, storedMessage, type StoredMessage } from './stored-message.ts';
@@ -48,7 +48,6 @@ export const TOPICS_PER_SEARCH = 256;
 export const WAITING_TOPICS: readonly string[] = [SystemTopic.TIMER, SystemTopic.SCHEDULE, SystemTopic.HALF];
 const TOPICS_PER_ID_MAX = 4_096;
 const TOPICS_AT_ONCE = 16;
-const SPAN_GROWTH = 16;
 
 /** Finds and reads stored messages, without a consumer group. */
 export class Messages {
@@ -173,6 +172,7 @@ export class Messages {
         queue: stats.queue,
         from: await offsetIn(this.#cluster, stats, from),
         to: await offsetIn(this.#cluster, stats, to),
+        ...(stats.lastUpdateTimestamp > 0 && { lastStoredAt: stats.lastUpdateTimestamp }),
       }),
     );
   }
@@ -188,29 +188,7 @@ export class Messages {
     count: number,
     options: ReadOptions = {},
   ): AsyncGenerator<StoredMessage> {
-    const keyOf = ({ brokerName, queueId }: MessageQueue): string => `${brokerName}/${queueId}`;
-    let newest: { readonly key: string; readonly offset: number }[] = [];
-    let candidates = ranges;
-    // Filters and deleted letters leave gaps, so the end of a queue may have to be read again from further back.
-    for (let span = count, isEnough = false; !isEnough; span *= SPAN_GROWTH) {
-      candidates = ranges.map((one) => ({ ...one, from: Math.max(one.from, one.to - span) }));
-      const counts = new Map<string, number>();
-      let next = 0;
-      newest = [];
-      for await (const message of this.read(candidates, options)) {
-        const key = keyOf(message);
-        counts.set(key, (counts.get(key) ?? 0) + 1);
-        newest[next] = { key, offset: message.queueOffset };
-        next = (next + 1) % count;
-      }
-      isEnough = ranges.every(
-        ({ queue, from, to }) => to - from <= span || (counts.get(keyOf(queue)) ?? 0) >= count,
-      );
-    }
-    const firsts = new Map<string, number>();
-    for (const { key, offset } of newest) firsts.set(key, Math.min(firsts.get(key) ?? offset, offset));
-    const found = candidates.map((one) => ({ ...one, from: firsts.get(keyOf(one.queue)) ?? one.to }));
-    yield* this.read(found, options);
+    yield* this.read(await newestRanges(this.#cluster, ranges, count, options), options);
   }
 }
 

@@ -34,6 +34,8 @@ export interface QueueRange {
   readonly from: number;
   /** The offset after the last one. */
   readonly to: number;
+  /** The store time of the last message of the whole queue, if it is known. */
+  readonly lastStoredAt?: number;
 }
 
 export interface ReadOptions {
@@ -155,6 +157,21 @@ export async function* readQueue(
 const MERGED_BYTES = 4 * 1024 * 1024;
 const BYTES_PER_QUEUE_MIN = 4_096;
 
+/** The size of a response while this many queues are read together. */
+export function bytesPerQueue(queues: number): number {
+  const share = Math.floor(MERGED_BYTES / Math.max(1, queues));
+  return Math.max(BYTES_PER_QUEUE_MIN, Math.min(BYTES_PER_PULL, share));
+}
+
+/** A broker closes a connection with too many unread bytes, so more queues are asked at once only while their messages are small. */
+export function queuesAtOnce(
+  before: number,
+  largestBytes: number,
+  bytesMax: number = BYTES_PER_QUEUE_MIN,
+): number {
+  return Math.min(4 * before, Math.ceil(MERGED_BYTES / Math.max(bytesMax, largestBytes)));
+}
+
 /** The next message of a queue. */
 interface Head {
   readonly storeTimestamp: number;
@@ -174,8 +191,7 @@ export async function* readInOrder(
   ranges: readonly QueueRange[],
   options: ReadOptions = {},
 ): AsyncGenerator<StoredMessage> {
-  const share = Math.floor(MERGED_BYTES / Math.max(1, ranges.length));
-  const bytesMax = Math.max(BYTES_PER_QUEUE_MIN, Math.min(BYTES_PER_PULL, share));
+  const bytesMax = bytesPerQueue(ranges.length);
   let room = MERGED_BYTES;
   let largestBytes = 0;
   const headOf = async (
@@ -194,12 +210,11 @@ export async function* readInOrder(
     return { storeTimestamp, rest: { ...range, from: queueOffset }, held };
   };
   const heads: (Head | null)[] = [];
-  // A broker closes a connection with too many unread bytes, so more queues are asked at once only while their messages are small.
   for (let count = 2; heads.length < ranges.length;) {
     const next = ranges.slice(heads.length, heads.length + count);
     largestBytes = 0;
     heads.push(...(await Promise.all(next.map((range) => headOf(range, false)))));
-    count = Math.min(4 * count, Math.ceil(MERGED_BYTES / Math.max(bytesMax, largestBytes)));
+    count = queuesAtOnce(count, largestBytes, bytesMax);
   }
   for (;;) {
     let at = -1;
