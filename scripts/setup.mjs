@@ -40,7 +40,7 @@ function digest(text) {
 }
 
 const SOURCE = /(\.tsx?|\.proto|\.peggy|\.js|\.json)$/;
-/** Chaos runs write here. Compiling again would delete the programs of those that still run. */
+/** Chaos runs write here, and nothing of it is compiled. */
 const RESULTS = join(root, 'jepsen-tests', 'results');
 function sourceState(directory, lines) {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
@@ -63,13 +63,15 @@ function sourceState(directory, lines) {
 
 /** The page of the console, and the declarations that checking its types leaves behind. */
 const NOT_COMPILED = ['page', 'web'].map((name) => join(root, 'packages', 'console', 'dist', name));
+/** `bundle.mjs` replaces these in place, so a running cluster can restart a node while the sources are compiled. */
+const BUNDLES = /[\\/]dist[\\/](program|commonjs)$/;
 
 /** Deletes compiled modules without a source: `tsc -b` keeps them, and test runners would still run them. */
 function removeStale(output, source) {
   if (!existsSync(output)) return;
   for (const entry of readdirSync(output, { withFileTypes: true })) {
     const path = join(output, entry.name);
-    if (NOT_COMPILED.includes(path)) continue;
+    if (NOT_COMPILED.includes(path) || BUNDLES.test(path)) continue;
     const origin = join(source, entry.name.replace(/(\.d\.ts|\.js)(\.map)?$/, ''));
     if (entry.isDirectory()) {
       if (existsSync(origin)) removeStale(path, origin);
