@@ -53,7 +53,7 @@ export function checkPromotions(options: PromotionCheckOptions): number[][] {
     if (stored.has(id) || offset < (starts.get(queue) ?? 0)) continue;
     const atMs = time / NS_PER_MS;
     world.count('a confirmed message is missing');
-    const window = windowOf(windows, event);
+    const window = windowOf(world, windows, event);
     missing[window]?.push(atMs);
     if (window < 0) {
       world.report('confirmed-lost', `${id} in ${queue}, confirmed at ${atMs.toFixed(0)} ms, is missing`);
@@ -65,9 +65,20 @@ export function checkPromotions(options: PromotionCheckOptions): number[][] {
 }
 
 /** The index of the window in which a response was given; -1 if there is none. */
-export function windowOf(windows: readonly LossWindow[], { node, time }: HistoryRecord): number {
+export function windowOf(
+  world: SimWorld,
+  windows: readonly LossWindow[],
+  { node, time }: HistoryRecord,
+): number {
   const atMs = time / NS_PER_MS;
-  return windows.findIndex(({ address, fromMs, toMs }) => node === address && atMs > fromMs && atMs <= toMs);
+  // What a producer reads in the instant in which it continues has arrived at some time during its pause.
+  const pause = world.layout.producers
+    .flatMap((id) => world.client(id).pauses)
+    .find(({ toMs }) => Math.abs(toMs * NS_PER_MS - time) <= 1);
+  const earliestMs = pause?.fromMs ?? atMs;
+  return windows.findIndex(
+    ({ address, fromMs, toMs }) => node === address && atMs > fromMs && earliestMs <= toMs,
+  );
 }
 
 /** Everything that only a replaced master had. */

@@ -70,6 +70,9 @@ export class ProgramHost {
   #process: Process | null = null;
   #program: Program | null = null;
   #failure: Error | null = null;
+  /** Those that have ended. */
+  readonly pauses: { readonly fromMs: number; readonly toMs: number }[] = [];
+  #pausedAt = 0;
   #resumedAt = -Infinity;
 
   constructor(options: ProgramHostOptions) {
@@ -188,11 +191,13 @@ export class ProgramHost {
 
   /** Pauses the process; the kernel of the machine continues. */
   pause(): void {
+    if (!this.paused) this.#pausedAt = this.#options.scheduler.now;
     this.#process?.setPaused(true);
   }
 
   resume(): void {
     this.#resumedAt = this.pausedUntil;
+    if (this.paused) this.pauses.push({ fromMs: this.#pausedAt, toMs: this.#resumedAt });
     if (this.#process?.paused === true) this.#options.scheduler.resume(this.#process);
   }
 

@@ -61,7 +61,7 @@ export async function runSeed(seed: number, options: RunOptions<Step> = {}): Pro
 class FixedMasterScript implements Script {
   readonly relaxes: Relaxations = {
     commitsAcrossPromotions: true,
-    acknowledgements: (event) => windowOf(this.#windows, event) >= 0,
+    acknowledgements: (event) => windowOf(this.#run.world, this.#windows, event) >= 0,
   };
   faults = 0;
   readonly #run: Run;

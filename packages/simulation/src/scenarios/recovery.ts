@@ -59,7 +59,7 @@ export function runSeed(seed: number, options: RunOptions<Step> = {}): Promise<R
 class RecoveryScript implements Script {
   readonly relaxes: Relaxations = {
     commitsAcrossPromotions: true,
-    acknowledgements: (event) => windowOf(this.#windows, event) >= 0,
+    acknowledgements: (event) => windowOf(this.#world, this.#windows, event) >= 0,
   };
   readonly faults: number;
   readonly #run: Run;
