@@ -121,7 +121,7 @@ test('the figures of the README are those of the performance page', (t) => {
   const measured = ['Beside RocketMQ and Kafka', 'Failover'].flatMap((heading) =>
     section('docs/performance.md', heading).split(/\s+/),
   );
-  const figures = section('README.md', 'Performance').match(/(?<=\| |continue in )\d[\d,.]*/g) ?? [];
-  t.is(figures.length, 7);
+  const figures = section('README.md', 'Performance').match(/(?<=[|/] |continue in )\d[\d,.]*/g) ?? [];
+  t.is(figures.length, 22);
   for (const figure of figures) t.true(measured.includes(figure), figure);
 });
