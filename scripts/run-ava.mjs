@@ -9,6 +9,8 @@ import { failureLine } from './failure-line.mjs';
 const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
+/** Servers that end with their parent need a moment for that. */
+const LEFT_BEHIND_MS_MAX = 60_000;
 
 /**
  * The tests of a file run one after the other, so that fewer objects and processes are alive at a time.
@@ -60,12 +62,34 @@ export async function runAva({ title, files }, env, priority, onTest) {
     else if (outcome === 'ok') result.passed++;
     else failure = { lines: [line], output: takeRecent() };
   });
-  const code = await new Promise((resolve) => child.on('close', resolve));
+  const { code, hasLeftProcess } = await endOf(child, LEFT_BEHIND_MS_MAX);
   endFailure();
   if (code !== 0 && result.failed.length === 0) {
     // This also happens when a test times out.
     for (const line of takeRecent()) console.log(line);
     result.failed.push(`FAILED ${title}: ava ended with exit code ${code} after: ${last}`);
   }
+  if (hasLeftProcess) result.failed.push(`FAILED ${title}: a process that it started is still running`);
   return result;
+}
+
+/**
+ * Waits for a process and the end of its output. A test that crashes stops none of its servers, and one that has inherited the
+ * output would keep it open for ever.
+ */
+export function endOf(child, leftBehindMsMax) {
+  let hasLeftProcess = false;
+  let timer;
+  child.once('exit', () => {
+    timer = setTimeout(() => {
+      hasLeftProcess = true;
+      for (const stream of child.stdio) stream?.destroy();
+    }, leftBehindMsMax);
+  });
+  return new Promise((resolve) => {
+    child.once('close', (code) => {
+      clearTimeout(timer);
+      resolve({ code, hasLeftProcess });
+    });
+  });
 }
