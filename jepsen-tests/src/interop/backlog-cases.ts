@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { percentile } from '../chaos/failover/percentiles.ts';
 import type { CaseTable, Outcome } from './case-table.ts';
-import { runClient, type ClientProgram } from './client-program.ts';
+import { PATIENCE_MS, runClient, type ClientProgram } from './client-program.ts';
 import { askNode } from '../cluster/node-request.ts';
 import { sendPaced, type PacedSends } from './paced-sends.ts';
 import { withSettledCluster } from './settled-cluster.ts';
@@ -155,17 +155,23 @@ interface Reader {
 function startReader(cluster: LocalCluster, program: ClientProgram, topic: string, messages: number): Reader {
   const [begin, end] = [new AbortController(), new AbortController()];
   let received = 0;
+  const stalled = setTimeout(() => end.abort(), PATIENCE_MS).unref();
   const ended = runClient(
     program,
     [cluster.namesrvAddr, topic, PAUSE_MS],
     ({ event, payload }) => {
       if (event !== 'received' || payload !== BODY) return;
       received += 1;
+      stalled.refresh();
       if (received === 1) begin.abort();
       if (received === messages) end.abort();
     },
     end.signal,
-  ).then(() => received);
+  ).then(() => {
+    if (received < messages)
+      throw new Error(`${program.client} received ${received} of ${messages} messages`);
+    return received;
+  });
   // `ended` reports a failure of the program.
   const reached = ({ signal }: AbortController): Promise<unknown> =>
     Promise.race([once(signal, 'abort'), ended.catch(() => undefined)]);

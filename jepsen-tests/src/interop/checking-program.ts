@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import type { CaseResult } from './case-table.ts';
 import type { ClientProgram } from './client-program.ts';
+import { limitSilence } from './silence-limit.ts';
 
 /** "ok NAME", "n/a NAME: sentence" or "FAILED NAME: reason", each perhaps with " {28=0 106=0,17}": requests and responses. */
 const CHECK = /^(ok|n\/a|FAILED) (.+?)(?:: (.*?))?(?: \{([\d=, ]*)\})?$/;
@@ -43,6 +44,7 @@ export class CheckingProgram {
   constructor({ client, command, args, cwd }: ClientProgram, more: readonly string[]) {
     const child = spawn(command, [...args, ...more], { cwd, stdio: ['pipe', 'pipe', 'inherit'] });
     this.#child = child;
+    const howItEnded = limitSilence(child);
     // A program that has ended accepts no input; its exit code shows the reason.
     child.stdin.on('error', () => {});
     const results: CaseResult[] = [];
@@ -50,7 +52,7 @@ export class CheckingProgram {
       child.once('error', reject);
       child.once('close', (code) => {
         const failed = results.filter(({ problem }) => problem !== null).length;
-        if (code !== failed) results.push(brokenProgram(client, args.at(-1) ?? '', code));
+        if (code !== failed) results.push(brokenProgram(client, args.at(-1) ?? '', howItEnded()));
         resolve(results);
       });
     });
@@ -70,12 +72,12 @@ export class CheckingProgram {
   }
 }
 
-function brokenProgram(client: string, name: string, code: number | null): CaseResult {
+function brokenProgram(client: string, name: string, howItEnded: string): CaseResult {
   return {
     name: `the program ${name.split('.').at(-1)} runs to its end`,
     client,
     acknowledged: null,
     stored: null,
-    problem: `it exited with ${code}`,
+    problem: `it ${howItEnded}`,
   };
 }

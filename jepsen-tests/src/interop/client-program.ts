@@ -1,6 +1,7 @@
 import { until } from '@ledgermq/harness';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { limitSilence } from './silence-limit.ts';
 
 /** How to start a program that uses an official client in another language. */
 export interface ClientProgram {
@@ -42,7 +43,7 @@ const EVENTS: ReadonlySet<string> = new Set([
 ]);
 const OUTPUT_TAIL_LINES = 12;
 /** A client that misses one attempt needs up to 30 s for its next route or heartbeat, and 20 s for its next rebalance. */
-const PATIENCE_MS = 120_000;
+export const PATIENCE_MS = 120_000;
 
 /**
  * Runs the program to its end and returns its events. Its standard input ends at `signal`, which some programs wait for.
@@ -56,6 +57,7 @@ export function runClient(
   signal: AbortSignal = AbortSignal.abort(),
 ): Promise<readonly ClientEvent[]> {
   const child = spawn(command, [...args, ...more], { cwd, stdio: ['pipe', 'pipe', 'pipe'] });
+  const howItEnded = limitSilence(child);
   // A program that has ended accepts no input; its exit code shows the reason.
   child.stdin.on('error', () => {});
   if (signal.aborted) child.stdin.end();
@@ -75,13 +77,12 @@ export function runClient(
   createInterface({ input: child.stderr }).on('line', onLine);
   return new Promise((resolve, reject) => {
     child.once('error', reject);
-    child.once('close', (code, signal) => {
+    child.once('close', (code) => {
       if (code === 0) resolve(events);
       else
         reject(
           new Error(
-            `the program for ${client} exited with ${code ?? signal}: ` +
-              others.slice(-OUTPUT_TAIL_LINES).join('\n'),
+            `the program for ${client} ${howItEnded()}: ` + others.slice(-OUTPUT_TAIL_LINES).join('\n'),
           ),
         );
     });
