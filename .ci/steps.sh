@@ -10,14 +10,22 @@ certificates=${NODE_EXTRA_CA_CERTS:-}
 unset NODE_EXTRA_CA_CERTS
 with_registry() { env ${certificates:+"NODE_EXTRA_CA_CERTS=$certificates"} "$@"; }
 
+# Prints the end of a step's log every five minutes, until its own input ends. A run that is killed then shows where it was.
+report_progress() {
+  while read -rt 300; [ $? -gt 128 ]; do
+    printf '== after %s s, still running: %s\n%s\n' $SECONDS "$2" "$(tail -n 5 "$1" | sed 's/^/  | /')"
+  done
+}
+
 # Runs a command, and records its "N passed, N failed" and the lines that name its failures and skips.
 # A command without such a summary counts as one test. An exit code other than 0 is always a failure.
 step() {
   local log status summary passed=0 failed=0 began=$SECONDS
   log=$(mktemp -p "$logs" running.XXXXXX)
   echo "== after $began s: $*"
-  "$@" >"$log" 2>&1 </dev/null
-  status=$?
+  # Only the subshell holds the pipe, so the reports end with the command even if that leaves a process behind.
+  ("$@" >"$log" 2>&1 </dev/null; exit $?) | report_progress "$log" "$*"
+  status=${PIPESTATUS[0]}
   summary=$(grep -oE '^[0-9]+ passed, [0-9]+ failed' "$log" | tail -n 1)
   read -r passed _ failed _ <<<"${summary:-$((status == 0)) passed, 0 failed}"
   grep -E '^(FAILED|SKIPPED) ' "$log" | awk '!seen[$0]++' >>"$logs/named"
