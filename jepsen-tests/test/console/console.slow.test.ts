@@ -157,7 +157,9 @@ inBrowser('the keyboard finds a message by its key, and its page explains it for
   t.deepEqual(await seriousFindings(page), []);
 
   await page.reload();
+  // The explanation and the message load independently.
   await shown('filtered out');
+  await page.getByLabel('Content').waitFor();
 });
 
 inBrowser('a view is saved as a file without scripts, and a receipt leads to the log entry', async (t) => {
