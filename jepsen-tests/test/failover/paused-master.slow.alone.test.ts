@@ -16,7 +16,7 @@ test('sends go on as soon as a paused master has a successor', async (t) => {
   await producer.send({ topic: TOPIC, body: 'before' });
   const master = await masterOf(cluster, BROKER);
   const others = cluster.layout.nodes.filter(({ id }) => id !== master);
-  cluster.node(master).signal('SIGSTOP');
+  await cluster.node(master).pause();
   try {
     const sent = producer
       .send({ topic: TOPIC, body: 'after' })

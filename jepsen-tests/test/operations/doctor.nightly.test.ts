@@ -56,7 +56,7 @@ test.serial('status and doctor name what fails, and only that', async (t) => {
 
   const master = await masterOf(cluster, 'broker-a');
   const [follower = '', other = ''] = cluster.layout.nodes.map(({ id }) => id).filter((id) => id !== master);
-  cluster.node(follower).signal('SIGSTOP');
+  await cluster.node(follower).pause();
   const startedAt = performance.now();
   const [hanging, impatient] = await Promise.all([doctor(run), doctor(run, '--timeout', '1s')]);
   cluster.node(follower).signal('SIGCONT');

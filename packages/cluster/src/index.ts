@@ -30,7 +30,7 @@ export { LocalCluster, layoutOnFreePorts, type LocalClusterOptions, type LocalTl
 export { fetchClusterStatus, fetchNodeStatus, findLeader } from './node-status.ts';
 export type { FollowerLag, GroupMode, NodeStatus, ReplicaStatus } from '@ledgermq/protocol/internal';
 export { findPortOwner, type PortOwner } from './processes/port-owner.ts';
-export { cpuSeconds } from './processes/process-time.ts';
+export { cpuSeconds } from './processes/process-stat.ts';
 export { ServerProcess, type ServerProcessOptions } from './processes/server-process.ts';
 export { ClusterError, type ClusterErrorCode } from './errors.ts';
 export * from './deprecated.ts';

@@ -152,8 +152,8 @@ export class TestCluster implements AsyncDisposable {
   /** Suspends a node, so that it is connected but does not respond. Takes the same names as `kill`. Resolves to its id. */
   async pause(target: string): Promise<string> {
     const node = await this.#nodeOf(target);
-    this.#cluster.node(node).signal('SIGSTOP');
     this.#orders.paused.add(node);
+    await this.#cluster.node(node).pause();
     return node;
   }
 

@@ -4,6 +4,7 @@ import { closeSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ClusterError } from '../errors.ts';
 import { rotateLog } from './log-rotation.ts';
+import { isActive } from './process-stat.ts';
 import { startFailureIn } from './start-failure.ts';
 
 export interface ServerProcessOptions {
@@ -25,6 +26,9 @@ export interface ServerProcessOptions {
 const SERVER_NODE_ARGUMENTS: readonly string[] = ['--max-semi-space-size=32'];
 
 const LOG_CHECK_MS = 5_000;
+const PAUSE_CHECK_MS = 2;
+/** Somebody may resume the process before it is seen to have stopped. */
+const PAUSE_WAIT_MS_MAX = 5_000;
 
 /**
  * A server as a child process. Its output goes to a log file. An IPC channel carries the "ready" message and ties the
@@ -123,12 +127,25 @@ export class ServerProcess {
     await this.#ended;
   }
 
+  /**
+   * Sends SIGSTOP, and waits up to 5 s for its effect. On Linux, the other threads go on responding until the main thread has taken
+   * the signal.
+   */
+  async pause(): Promise<void> {
+    const { pid } = this;
+    if (pid === null) return;
+    this.signal('SIGSTOP');
+    const deadline = realTime.monotonic() + PAUSE_WAIT_MS_MAX;
+    while (isActive(pid) && realTime.monotonic() < deadline)
+      await new Promise<void>((resolve) => realTime.setTimeout(resolve, PAUSE_CHECK_MS));
+  }
+
   /** The fatal error of its latest start in words, or else the end of its log. */
   lastOutput(): string {
     return startFailureIn(this.#options.logFile, this.#logStart);
   }
 
-  /** Sends another signal, such as SIGSTOP or SIGCONT. */
+  /** Sends another signal, such as SIGCONT. */
   signal(signal: NodeJS.Signals): void {
     this.#child?.kill(signal);
   }

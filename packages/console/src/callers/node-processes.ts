@@ -49,8 +49,9 @@ export class NodeProcesses implements Supervisor {
     if (action === 'kill') await server.kill();
     else if (action === 'start') await server.start().catch(explainStart);
     else {
-      server.signal(action === 'pause' ? 'SIGSTOP' : 'SIGCONT');
       this.#paused.set(id, action === 'pause' ? server.pid : null);
+      if (action === 'pause') await server.pause();
+      else server.signal('SIGCONT');
     }
     this.#log(`console: ${action} ${id}${user === null ? '' : `, by ${user}`}`);
   }
