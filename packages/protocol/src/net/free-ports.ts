@@ -41,14 +41,24 @@ export async function freePorts(host: string, count: number): Promise<number[]> 
 /** As `freePorts`, for brokers and gateways: the port of the VIP channel is free and reserved too. */
 export async function freeClientPorts(host: string, count: number): Promise<number[]> {
   const ports: number[] = [];
-  const unpaired = new Set<number>();
   while (ports.length < count) {
-    // They come in descending order.
-    const [port = 0] = await freePorts(host, 1);
-    if (unpaired.delete(port + VIP_PORT_DISTANCE)) ports.push(port + VIP_PORT_DISTANCE);
-    else unpaired.add(port);
+    const port = takePair();
+    if (port === undefined) await reserveBlock(host);
+    else if ((await isPortFree(host, port)) && (await isPortFree(host, port - VIP_PORT_DISTANCE)))
+      ports.push(port);
   }
   return ports;
+}
+
+/** Takes a port and that of its VIP channel in one step, so that a concurrent caller cannot get one of them. */
+function takePair(): number | undefined {
+  for (let port = reserved.pop(); port !== undefined; port = reserved.pop()) {
+    const vipAt = reserved.lastIndexOf(port - VIP_PORT_DISTANCE);
+    if (vipAt < 0) continue;
+    reserved.splice(vipAt, 1);
+    return port;
+  }
+  return undefined;
 }
 
 /** A listener on the first port of a block reserves the others, until this process ends. */
