@@ -9,6 +9,8 @@ import { failureLine } from './failure-line.mjs';
 const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
+/** Longer than any `t.timeout`. Ava drops its own timeout for good if that passes within the period of a longer `t.timeout`. */
+const SILENCE_MS_MAX = 1_500_000;
 /** Servers that end with their parent need a moment for that. */
 const LEFT_BEHIND_MS_MAX = 60_000;
 
@@ -62,34 +64,40 @@ export async function runAva({ title, files }, env, priority, onTest) {
     else if (outcome === 'ok') result.passed++;
     else failure = { lines: [line], output: takeRecent() };
   });
-  const { code, hasLeftProcess } = await endOf(child, LEFT_BEHIND_MS_MAX);
+  const { code, problem } = await endOf(child);
   endFailure();
   if (code !== 0 && result.failed.length === 0) {
     // This also happens when a test times out.
     for (const line of takeRecent()) console.log(line);
     result.failed.push(`FAILED ${title}: ava ended with exit code ${code} after: ${last}`);
   }
-  if (hasLeftProcess) result.failed.push(`FAILED ${title}: a process that it started is still running`);
+  if (problem !== null) result.failed.push(`FAILED ${title}: ${problem}`);
   return result;
 }
 
 /**
- * Waits for a process and the end of its output. A test that crashes stops none of its servers, and one that has inherited the
- * output would keep it open for ever.
+ * Waits for a process and the end of its output, and names the `problem` if it had to give up. A test that crashes stops none of its
+ * servers, and one that has inherited the output would keep it open for ever.
  */
-export function endOf(child, leftBehindMsMax) {
-  let hasLeftProcess = false;
-  let timer;
+export function endOf(child, { silenceMsMax = SILENCE_MS_MAX, leftBehindMsMax = LEFT_BEHIND_MS_MAX } = {}) {
+  let problem = null;
+  let leftBehind;
+  const silence = setTimeout(() => {
+    problem = `it was killed after ${silenceMsMax / 1_000} s without a result`;
+    child.kill('SIGKILL');
+  }, silenceMsMax);
+  child.stdout.on('data', () => silence.refresh());
   child.once('exit', () => {
-    timer = setTimeout(() => {
-      hasLeftProcess = true;
+    clearTimeout(silence);
+    leftBehind = setTimeout(() => {
+      problem ??= 'a process that it started is still running';
       for (const stream of child.stdio) stream?.destroy();
     }, leftBehindMsMax);
   });
   return new Promise((resolve) => {
     child.once('close', (code) => {
-      clearTimeout(timer);
-      resolve({ code, hasLeftProcess });
+      clearTimeout(leftBehind);
+      resolve({ code, problem });
     });
   });
 }

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 
 /** Twice as long as the programs wait for anything. */
-const SILENCE_MS_MAX = 300_000;
+const SILENCE_MS_MAX = 480_000;
 
 /**
  * Kills a program that has stopped writing to its standard output. After an exception in `main`, the threads of a Java client keep

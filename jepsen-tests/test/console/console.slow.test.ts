@@ -128,9 +128,12 @@ async function startPrinting(): Promise<void> {
 }
 
 test.after.always(async () => {
-  await stopPrinting();
-  await browser?.close();
-  await up.stop();
+  try {
+    await stopPrinting();
+    await browser?.close();
+  } finally {
+    await up.stop();
+  }
 });
 
 inBrowser('the keyboard finds a message by its key, and its page explains it for each group', async (t) => {
@@ -338,6 +341,7 @@ inBrowser(
     await figureIs('Queues', 5);
 
     await page.goto('/#/cluster');
+    await shown('survives 1 failure');
     await page.getByRole('button', { name: /^Choose the master|^Hand over/ }).click();
     await confirm('Hand over');
     for (const action of ['Drain', 'Undrain']) {
@@ -428,8 +432,16 @@ inBrowser('a page that is opened after the failover shows the time before it', a
   await signIn(late, up.superUser);
   await shown('Consumed', late.locator('.chart .legend'));
   const chart = late.locator('.chart').first();
-  await chart.locator('svg').hover({ position: { x: 1, y: 50 } });
-  await shown(`at ${new Date(known[0]?.time ?? 0).toTimeString().slice(0, 8)}`, chart);
+  const firstStep = chart.getByText(`at ${new Date(known[0]?.time ?? 0).toTimeString().slice(0, 8)}`);
+  // Findings that load later move the chart away from the pointer.
+  await until(
+    async () => {
+      await chart.locator('svg').hover({ position: { x: 1, y: 50 } });
+      return (await firstStep.filter({ visible: true }).count()) > 0;
+    },
+    'the chart shows its first step',
+    WAIT_MS,
+  );
   t.true((await chart.locator('.line').count()) >= 2);
   t.deepEqual(await seriousFindings(late), []);
   await late.close();

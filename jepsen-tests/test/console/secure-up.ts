@@ -35,6 +35,7 @@ export class SecureUp {
         if (name !== undefined) this.#variables[name] = value;
         this.consoleUrl = /^console +(https?:\/\/[\d.:]+)/.exec(line)?.[1] ?? this.consoleUrl;
         if (line.startsWith('Press Ctrl-C')) resolve(null);
+        if (line.startsWith('No master')) reject(new Error(line));
       });
     });
   }

@@ -8,7 +8,7 @@ import { startCluster } from '@ledgermq/harness/cluster';
 import test, { type ExecutionContext } from 'ava';
 import { isGoInstalled } from '../../src/interop/go-program.ts';
 import { isJavaInstalled } from '../../src/interop/java-programs.ts';
-import { checkTarballs, installProject, runTests } from '../node-project.ts';
+import { checkTarballs, COMMAND_MS_MAX, installProject, runTests } from '../node-project.ts';
 import { blocksOf, ROOT, type CodeBlock } from './pages.ts';
 
 type Environment = Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ const SDKS: readonly Sdk[] = [
 ];
 
 async function shell(script: string, cwd: string, env: Environment = {}): Promise<string> {
-  const options = { cwd, env: { ...INSTALLERS, ...env } };
+  const options = { cwd, env: { ...INSTALLERS, ...env }, timeoutMs: COMMAND_MS_MAX };
   const { code, stdout, stderr } = await runProgram('bash', ['-ec', script], options);
   if (code !== 0) throw new Error(`${script}\nended with ${code}:\n${stdout}${stderr}`);
   return stdout;

@@ -39,8 +39,7 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
   await using producer = new DefaultMQProducer('killed_store', { namesrvAddr: cluster.namesrvAddr });
   await ensureTopic(cluster.namesrvAddr, 'Killed', 4);
   let loading = true;
-  // After a failure, sends to the closed producer would keep the event loop from ever reporting it.
-  using _load = { [Symbol.dispose]: () => void (loading = false) };
+  t.teardown(() => void (loading = false));
   let acknowledged = 0;
   const load = async (): Promise<void> => {
     for (let number = 0; loading; number += 1) {
@@ -49,6 +48,8 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
         acknowledged += 1;
       } catch (error) {
         if (!(error instanceof MQError)) throw error;
+        // A closed producer refuses at once, which would leave the event loop no turn.
+        await delay(0);
       }
     }
   };

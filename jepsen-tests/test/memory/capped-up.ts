@@ -54,6 +54,7 @@ export class CappedUp {
       createInterface({ input: child.stdout }).on('line', (line) => {
         this.output += `${line}\n`;
         if (line.startsWith('Press Ctrl-C')) resolve();
+        if (line.startsWith('No master')) reject(new Error(line));
       });
     });
   }

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { Cluster } from '@ledgermq/client/internal';
 import { messaging as m } from '@ledgermq/gateway/internal/messaging';
-import { LEDGERMQ } from '@ledgermq/harness';
+import { LEDGERMQ, until } from '@ledgermq/harness';
 import { RequestCode, ResponseCode, SysFlag } from '@ledgermq/protocol';
 import ava, { type ExecutionContext } from 'ava';
 import { CAP_MIB, CappedUp, MIB, peakMibOf } from './capped-up.ts';
@@ -284,7 +284,7 @@ test('the servers outlive the console, and the next console can resume a paused 
   const before = up.pids();
   t.is((await http('/nodes/n1/pause', {})).code, 200);
   process.kill(before.get('console') ?? NaN, 'SIGKILL');
-  while (!up.output.includes('the console exited')) await delay(20);
+  await until(() => up.output.includes('the console exited'), 'up notices the end of the console');
   t.is((await http('/nodes/n1/resume', {})).code, 200);
   t.is((await http('/topics/sent/messages', { body: 'after' })).code, 200);
   t.deepEqual(

@@ -38,3 +38,8 @@ test('each line of a program is found once, and its end ends the wait', async (t
   await t.throwsAsync(program.printed(/port/), { message: /ended without printing/ });
   t.deepEqual(await program.stop('SIGKILL'), [0, null]);
 });
+
+test('a program that has used up its time is killed, although its child holds the output', async (t) => {
+  const { code, stderr } = await runProgram('sh', ['-c', 'sleep 3600 & wait'], { timeoutMs: 100 });
+  t.deepEqual([code, stderr.trim()], [null, 'killed after 100 ms']);
+});
