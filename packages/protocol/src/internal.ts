@@ -120,6 +120,7 @@ export * from './headers/extensions/timers.ts';
 export { knownLanguage } from './frame/language.ts';
 export * from './headers/extensions/delete-letters.ts';
 export { decompressWithin } from './message/body-compression.ts';
+export { freeBuffer } from './message/free-buffer.ts';
 export { reservedBody } from './message/reserved-body.ts';
 export { FrameGate } from './net/frame-gate.ts';
 export { clientBytesOf, Reservations, type Reservation } from './net/reservations.ts';

@@ -70,10 +70,12 @@ export async function deliver(receive: Receive, batch: readonly Taken[]): Promis
       if (batch.length === 1 || !(error instanceof CallError)) throw error;
     }
   }
+  // These last until the client has read the response, and must not keep the messages in memory.
+  const giveBacks = parts.map(({ giveBack }) => giveBack);
   return {
     messages: parts.flatMap(({ messages }) => messages),
     giveBack(change) {
-      for (const { giveBack } of parts) giveBack(change);
+      for (const giveBack of giveBacks) giveBack(change);
     },
   };
 }

@@ -1,4 +1,5 @@
 import { ServerInterceptingCall, type ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import { freeBuffer } from '@ledgermq/protocol/internal';
 
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 
@@ -7,7 +8,7 @@ const CALL_BYTES = 8_192;
 
 /**
  * Reports the memory of a call: its latest request, and the responses that its client has not read. Messages are buffers here. A list
- * of them is written at once, where grpc-js would wait for the socket after each.
+ * of them is written at once, where grpc-js would wait for the socket after each, and must not be used afterwards.
  */
 export class MeteredCall extends ServerInterceptingCall {
   readonly #next: ServerInterceptingCallInterface;
@@ -57,6 +58,8 @@ export class MeteredCall extends ServerInterceptingCall {
     };
     this.#hold(bytes);
     for (const one of messages) this.#next.sendMessage(one, onSent);
+    // grpc-js has copied them, and only its copies are counted.
+    if (!Buffer.isBuffer(message)) for (const one of message) freeBuffer(one);
   }
 
   #hold(bytes: number): void {
