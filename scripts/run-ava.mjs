@@ -9,7 +9,7 @@ import { failureLine } from './failure-line.mjs';
 const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
-/** Longer than any `t.timeout`. Ava drops its own timeout for good if that passes within the period of a longer `t.timeout`. */
+/** Longer than any `t.timeout`. If ava's own timeout passes during a longer `t.timeout`, only the next test starts it again. */
 const SILENCE_MS_MAX = 1_500_000;
 /** Servers that end with their parent need a moment for that. */
 const LEFT_BEHIND_MS_MAX = 60_000;

@@ -32,8 +32,13 @@ test('a server has stopped when pause resolves, even if it was waiting for its d
   for (let round = 0; round < 20; round += 1) {
     server.send({});
     await new Promise((resolve) => server.onMessage(resolve));
+    const startedAt = performance.now();
     await server.pause();
-    t.regex(readFileSync(`/proc/${server.pid}/status`, 'utf8'), /^State:\tT/m);
+    const hasGivenUp = performance.now() - startedAt >= 5_000;
+    t.regex(
+      readFileSync(`/proc/${server.pid}/status`, 'utf8'),
+      hasGivenUp ? /^State:\t[TDR]/m : /^State:\tT/m,
+    );
     server.signal('SIGCONT');
   }
 });

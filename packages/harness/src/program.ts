@@ -15,7 +15,7 @@ export interface RunOptions {
   readonly cwd?: string;
   /** Kills the program as soon as its standard error matches. */
   readonly interruptAt?: RegExp;
-  /** After this time, kills the program and the processes that it has started. Ctrl-C does not reach such a program. */
+  /** After this time, kills the program and the processes that it has started. They form their own process group, which Ctrl-C misses. */
   readonly timeoutMs?: number;
 }
 

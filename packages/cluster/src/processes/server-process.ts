@@ -128,7 +128,7 @@ export class ServerProcess {
   }
 
   /**
-   * Sends SIGSTOP, and waits up to 5 s for its effect. On Linux, the other threads go on responding until the main thread has taken
+   * Sends SIGSTOP. On Linux it waits up to 5 s for the effect, because other threads go on responding until the main thread has taken
    * the signal.
    */
   async pause(): Promise<void> {
