@@ -101,7 +101,9 @@ async function checkJobs(t: ExecutionContext, replica: GroupReplica): Promise<vo
   }
 }
 
-for (const [commit, version] of Object.entries({ c484ee7: 2, e2a4339b: 2, '383c0dd2': 3, a34c7ca3: 4 })) {
+const VERSIONS = { c484ee7: 2, e2a4339b: 2, '383c0dd2': 3, a34c7ca3: 4, fcb995a4: 5 };
+
+for (const [commit, version] of Object.entries(VERSIONS)) {
   const check = async (t: ExecutionContext, group: RealGroup, { queues }: RecordedRelease): Promise<void> => {
     const { live, lines } = group.member('n1');
     for (const [queueId, bodies] of queues.entries())
@@ -164,6 +166,8 @@ const LEASE_CASES = [
   ...RAISED.map((raised) => ['383c0dd2', ClusterVersion.V3, raised] as const),
   ['a34c7ca3', ClusterVersion.V4, 'never'],
   ['a34c7ca3', ClusterVersion.V4, 'by a restore'],
+  ['fcb995a4', ClusterVersion.V5, 'never'],
+  ['fcb995a4', ClusterVersion.V5, 'by a restore'],
 ] as const;
 
 for (const [commit, version, raised] of LEASE_CASES) {
