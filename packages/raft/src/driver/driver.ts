@@ -187,6 +187,11 @@ export class RaftDriver implements RaftView {
     return this.#node.durableIndex;
   }
 
+  /** For how long the running sync of the log has lasted; 0 if there is none. */
+  get syncRunningMs(): number {
+    return this.#watch.runningMs;
+  }
+
   get leaseValid(): boolean {
     return this.#life.running && this.#node.leaseValid;
   }

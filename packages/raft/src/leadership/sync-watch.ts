@@ -35,9 +35,14 @@ export class SyncWatch {
     return this.#slowInRow >= this.#config.slowSyncCount;
   }
 
+  /** For how long the running sync has lasted; 0 if there is none. */
+  get runningMs(): number {
+    return this.#startedAt === null ? 0 : this.#clock.monotonic() - this.#startedAt;
+  }
+
   /** The running sync has taken longer than `hangingSyncMs`. */
   get hanging(): boolean {
-    return this.#startedAt !== null && this.#clock.monotonic() - this.#startedAt > this.#config.hangingSyncMs;
+    return this.runningMs > this.#config.hangingSyncMs;
   }
 
   /**
