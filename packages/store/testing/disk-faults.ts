@@ -51,6 +51,8 @@ export class DiskFaults {
   readonly #sleep: DiskSleep | null;
   #faults: PendingFault[] = [];
   #delays: DiskDelay[] = [];
+  /** The syncs that hang; null while the disk completes them. */
+  #hanging: (() => void)[] | null = null;
 
   constructor(sleep: DiskSleep | null) {
     this.#sleep = sleep;
@@ -64,6 +66,12 @@ export class DiskFaults {
   slow(delay: DiskDelay): void {
     if (this.#sleep === null) throw new Error('a disk without a sleep port cannot be slow');
     this.#delays.push(delay);
+  }
+
+  setSyncsHang(hang: boolean): void {
+    const hanging = this.#hanging ?? [];
+    this.#hanging = hang ? hanging : null;
+    if (!hang) for (const complete of hanging) complete();
   }
 
   clear(): void {
@@ -104,7 +112,8 @@ export class DiskFaults {
   /** Calls `fn` after the injected delay of an operation off the event loop. */
   wait(operation: DiskOperation, path: string, fn: () => void): void {
     const ms = this.#delayOf(operation, path);
-    if (ms > 0 && this.#sleep !== null) this.#sleep.later(ms, fn);
+    if (operation === 'sync' && this.#hanging !== null) this.#hanging.push(fn);
+    else if (ms > 0 && this.#sleep !== null) this.#sleep.later(ms, fn);
     else fn();
   }
 

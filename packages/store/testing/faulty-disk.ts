@@ -194,6 +194,11 @@ export abstract class FaultyDisk<Inode extends FaultyInode> implements Disk {
     this.#faults.clearDelays();
   }
 
+  /** While true, no sync off the event loop returns. Blocking syncs do, because nobody could end the fault otherwise. */
+  setSyncsHang(hang: boolean): void {
+    this.#faults.setSyncsHang(hang);
+  }
+
   setCapacity(bytes: number): void {
     this.#capacityBytes = bytes;
   }

@@ -52,6 +52,10 @@ export class Pipe implements Waiting {
     return this.#queue.length > 0;
   }
 
+  get severed(): boolean {
+    return this.#severed;
+  }
+
   send(segment: Segment): void {
     if (segment.type === 'data') {
       const { bytes } = segment;

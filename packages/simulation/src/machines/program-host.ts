@@ -4,6 +4,7 @@ import type { Disk, StateLevel } from '@ledgermq/store';
 import { MemoryDisk, MemoryLevel, type CrashMode } from '@ledgermq/store/testing';
 import { TurnFlush, type NetPorts } from '@ledgermq/protocol/net';
 import type { SeededRandom } from '../seed/seeded-random.ts';
+import { DiskWaits } from './disk-waits.ts';
 import { DiskWork } from './disk-work.ts';
 import { MachineClock, SimClock } from './machine-clock.ts';
 import type { Machine } from './machine.ts';
@@ -63,6 +64,7 @@ export class ProgramHost {
   readonly #options: ProgramHostOptions;
   readonly #diskWork: DiskWork;
   readonly #levelWork: DiskWork;
+  readonly #diskWaits: DiskWaits;
   #disk: MemoryDisk;
   #levels: Map<string, MemoryLevel> = new Map();
   #state: NodeState = 'down';
@@ -72,6 +74,8 @@ export class ProgramHost {
   #failure: Error | null = null;
   /** Those that have ended. */
   readonly pauses: { readonly fromMs: number; readonly toMs: number }[] = [];
+  /** The process that `pause` has stopped. */
+  #suspended: Process | null = null;
   #pausedAt = 0;
   #resumedAt = -Infinity;
 
@@ -83,6 +87,11 @@ export class ProgramHost {
     this.clock = new MachineClock(scheduler, random.stream('clock'));
     this.#diskWork = new DiskWork(scheduler, random.stream('disk'), syncMs, () => this.#process);
     this.#levelWork = new DiskWork(scheduler, random.stream('level'), LEVEL_MS, () => this.#process);
+    this.#diskWaits = new DiskWaits(
+      scheduler,
+      () => this.#process,
+      () => this.#pauseOrResume(),
+    );
     this.#disk = this.#emptyDisk();
   }
 
@@ -90,6 +99,7 @@ export class ProgramHost {
     return this.#state;
   }
 
+  /** Its process was paused, or waits in a blocking sync. */
   get paused(): boolean {
     return this.#process?.paused === true;
   }
@@ -191,14 +201,13 @@ export class ProgramHost {
 
   /** Pauses the process; the kernel of the machine continues. */
   pause(): void {
-    if (!this.paused) this.#pausedAt = this.#options.scheduler.now;
-    this.#process?.setPaused(true);
+    this.#suspended = this.#process;
+    this.#pauseOrResume();
   }
 
   resume(): void {
-    this.#resumedAt = this.pausedUntil;
-    if (this.paused) this.pauses.push({ fromMs: this.#pausedAt, toMs: this.#resumedAt });
-    if (this.#process?.paused === true) this.#options.scheduler.resume(this.#process);
+    this.#suspended = null;
+    this.#pauseOrResume();
   }
 
   /** Ends the process and deletes all files, like a replacement of the machine by an empty one. */
@@ -230,9 +239,31 @@ export class ProgramHost {
     this.#levelWork.setStalled(stalled);
   }
 
+  /** Every sync takes this much longer, and a blocking one freezes the process. With Infinity they hang until another value is set. */
+  setSyncDelay(ms: number): void {
+    this.#disk.clearDelays();
+    if (ms > 0) this.#disk.addDelay({ operation: 'sync', ms });
+    if (ms !== Infinity) this.#diskWaits.release();
+  }
+
   /** The process exits by itself, as after a disk failure. */
   fail(error: Error): void {
     if (this.#process !== null) this.#fail(this.#process, error);
+  }
+
+  #pauseOrResume(): void {
+    const process = this.#process;
+    const { scheduler } = this.#options;
+    if (process === null || process.paused === (this.#suspended === process || this.#diskWaits.blocked))
+      return;
+    if (process.paused) {
+      this.#resumedAt = scheduler.now;
+      this.pauses.push({ fromMs: this.#pausedAt, toMs: scheduler.now });
+      scheduler.resume(process);
+    } else {
+      this.#pausedAt = scheduler.now;
+      process.setPaused(true);
+    }
   }
 
   #fail(process: Process, error: Error): void {
@@ -262,6 +293,6 @@ export class ProgramHost {
   }
 
   #emptyDisk(): MemoryDisk {
-    return new MemoryDisk({ schedule: this.#diskWork.schedule });
+    return new MemoryDisk({ schedule: this.#diskWork.schedule, sleep: this.#diskWaits });
   }
 }

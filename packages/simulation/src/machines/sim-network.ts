@@ -22,6 +22,13 @@ export interface ProcessNetwork {
   createServer(onSocket: (socket: SimSocket) => void): SimServer;
 }
 
+/** An established connection, from the machine that opened it to a port of another. */
+export interface OpenConnection {
+  readonly from: string;
+  readonly to: string;
+  readonly port: number;
+}
+
 /** TCP between the machines of a world, in virtual time. */
 export class SimNetwork {
   readonly #scheduler: Scheduler;
@@ -36,6 +43,9 @@ export class SimNetwork {
   readonly #sending: Set<Link> = new Set();
   /** Both ends of each connection, the connecting side first. */
   readonly #connections: Map<SimSocket, SimSocket> = new Map();
+
+  /** The connecting ends of forgotten connections, until they are seen closed. */
+  #forgotten: SimSocket[] = [];
 
   #silentUntil = -Infinity;
   #brokenAt = -Infinity;
@@ -71,6 +81,22 @@ export class SimNetwork {
     for (const socket of this.#machine(id).sockets()) socket.sever();
   }
 
+  /**
+   * A NAT or firewall forgets the chosen connections between machines: they carry nothing ever again, and neither end is told.
+   * New connections work. Returns the number of connections.
+   */
+  forget(chosen: (connection: OpenConnection) => boolean): number {
+    const before = this.#forgotten.length;
+    for (const [caller, called] of this.#connections) {
+      const [from, to] = [caller.process.host, called.process.host];
+      if (from === to || caller.destroyed || caller.severed) continue;
+      if (!chosen({ from, to, port: called.localPort })) continue;
+      caller.sever();
+      this.#forgotten.push(caller);
+    }
+    return this.#forgotten.length - before;
+  }
+
   /** Gives a machine another address, to which its id resolves from now on. Its connections are severed. */
   move(id: string, address: string): void {
     const machine = this.#machine(id);
@@ -103,6 +129,10 @@ export class SimNetwork {
   /** The last time at which messages may have been lost without notice. */
   get silentUntil(): number {
     const { now } = this.#scheduler;
+    if (this.#forgotten.length > 0) {
+      this.#forgotten = this.#forgotten.filter(({ destroyed }) => !destroyed);
+      this.#silentUntil = now;
+    }
     for (const link of this.#sending) if (link.silent) return now;
     let until = this.#silentUntil;
     for (const machine of this.#machines.values()) until = Math.max(until, machine.darkUntil);

@@ -162,6 +162,10 @@ export class SimSocket extends EventEmitter implements PipeEnd {
     this.#incoming?.sever();
   }
 
+  get severed(): boolean {
+    return this.#outgoing?.severed === true;
+  }
+
   /** The process ended: its kernel closes the socket, unless the machine has no power. */
   abandon(): void {
     if (this.destroyed) return;
@@ -234,6 +238,11 @@ export class SimSocket extends EventEmitter implements PipeEnd {
   #flush(): void {
     const pipe = this.#outgoing;
     if (this.connecting || this.destroyed || pipe === null || this.#writes.length === 0) return;
+    if (this.process.paused) {
+      // The process wrote this after a blocking call, which has not returned yet.
+      this.mayDrain();
+      return;
+    }
     let room = this.#kernel.bufferBytes - pipe.unread;
     if (room <= 0) return;
     const pieces: Buffer[] = [];

@@ -320,6 +320,7 @@ export class SimWorld implements Reporter {
       host.setClockRate(1);
       host.setDiskStalled(false);
       host.setDiskLatency(null);
+      host.setSyncDelay(0);
       host.start();
     }
   }

@@ -154,3 +154,38 @@ test('a hanging disk completes nothing until it resumes', async (t) => {
   await scheduler.run(5_200);
   t.true(synced);
 });
+
+test('a sync that hangs lets the process run, and returns when the disk is healed', async (t) => {
+  const { scheduler, host, lives } = fixture();
+  host.start();
+  await scheduler.run(10);
+  host.setSyncDelay(Infinity);
+  const synced = lives[0]?.disk
+    .open(FILE, 'create')
+    .sync()
+    .then(() => scheduler.now);
+  await scheduler.run(5_000);
+  t.false(host.paused);
+  host.setSyncDelay(0);
+  await scheduler.run(5_100);
+  t.is(await synced, 5_000);
+});
+
+test('blocking syncs freeze the process until the last of them returns', async (t) => {
+  for (const [delayMs, toMs] of [
+    [1_500, 3_010],
+    [Infinity, 5_000],
+  ] as const) {
+    const { scheduler, host, lives } = fixture();
+    host.start();
+    await scheduler.run(10);
+    host.setSyncDelay(delayMs);
+    lives[0]?.disk.open(FILE, 'create').syncNow();
+    lives[0]?.disk.syncDirectoryNow('/');
+    host.resume();
+    await scheduler.run(5_000);
+    host.setSyncDelay(0);
+    await scheduler.run(5_100);
+    t.deepEqual(host.pauses, [{ fromMs: 10, toMs }]);
+  }
+});

@@ -226,3 +226,35 @@ test('a write after the end fails, and its callback gets the error', async (t) =
   await fixture.run(10);
   t.deepEqual(codes, ['ERR_STREAM_DESTROYED']);
 });
+
+test('a forgotten connection carries nothing, not even its end, while a new one works', async (t) => {
+  const fixture = new NetworkFixture();
+  const old = await fixture.connected();
+  t.is(
+    fixture.network.forget(({ from }) => from === 'b'),
+    0,
+  );
+  t.is(
+    fixture.network.forget(({ from, port }) => from === 'a' && port === PORT),
+    1,
+  );
+  fixture.network.heal();
+  const fresh = await fixture.connected();
+  for (const socket of [old.socket, old.far, fresh.socket]) socket.write(Buffer.from('x'));
+  await fixture.run(500);
+  old.far.destroy();
+  await fixture.run(500);
+  t.deepEqual([old.ear.heard, old.farEar.text, fresh.farEar.text], [['connect'], '', 'x']);
+});
+
+test('what a process writes after a blocking call leaves when the call returns', async (t) => {
+  const fixture = new NetworkFixture();
+  const { socket, farEar } = await fixture.connected();
+  fixture.client.setPaused(true);
+  socket.write(Buffer.from('x'));
+  await fixture.run(500);
+  t.is(farEar.text, '');
+  fixture.scheduler.resume(fixture.client);
+  await fixture.run(500);
+  t.is(farEar.text, 'x');
+});
