@@ -12,6 +12,7 @@ export type FaultyCluster = ReplicaCluster<FaultyMember>;
 
 export interface FaultyClusterOptions extends Pick<ClusterShape, 'diskSpace'> {
   readonly raft?: Partial<RaftConfig>;
+  readonly ids?: readonly string[];
 }
 
 /** Disk space reserved in these tests. A checkpoint fits into the part left for it. */
@@ -24,12 +25,13 @@ export async function startFaultyCluster(
   t: ExecutionContext,
   {
     raft = {},
+    ids = ['n1', 'n2', 'n3'],
     diskSpace = { diskReserveBytes: RESERVE_BYTES, diskCheckMs: 1_000 },
   }: FaultyClusterOptions = {},
 ): Promise<FaultyCluster> {
   const base = new NodeDisk();
   const home = scratchFolder('ledgermq-disks-');
-  const members = ['n1', 'n2', 'n3'].map((id) => {
+  const members = ids.map((id) => {
     const root = join(home, id);
     base.mkdir(root);
     const disk = new FaultyNodeDisk({

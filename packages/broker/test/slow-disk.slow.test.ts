@@ -70,7 +70,7 @@ test('if all disks are slow, leadership does not change', async (t) => {
   const leader = await cluster.leader();
   for (const member of cluster.members) slow(member, SLOW_MS);
   const leaders = await sendFor(cluster, 30_000, 'a');
-  t.true(leaders.length <= 2, leaders.join());
+  t.deepEqual(leaders, [leader.id]);
   t.deepEqual(leader.fatal, []);
 });
 
@@ -119,4 +119,65 @@ test('if the sync of a vote fails, the member stops before the vote is sent', as
   await cluster.until('a voter ends', () => one.fatal.length + other.fatal.length > 0);
   await cluster.pass(10_000);
   for (const { live } of [one, other]) t.false(live.leadership.current().leading);
+});
+
+/** Offers ten messages a second to whoever is master, and returns what each sender was told. */
+async function offerFor(cluster: FaultyCluster, ms: number): Promise<(string | undefined)[]> {
+  const told: SendOutcome[][] = [];
+  for (let passed = 0; passed < ms; passed += PAUSE_MS) {
+    const uniqKey = `at-${cluster.clock.monotonic()}`;
+    told.push(cluster.post(await cluster.leader(), { topic: 'T', uniqKey }));
+    await cluster.pass(PAUSE_MS);
+  }
+  return told.map(([outcome]) => outcome?.type);
+}
+
+for (const [how, ms] of [
+  ['hang', 1_000_000],
+  ['take 1.5 s', 1_500],
+] as const) {
+  test(`a master whose syncs ${how} answers every send, and is replaced for good within 5 s`, async (t) => {
+    const cluster = await startFaultyCluster(t, { raft: { preferredLeader: 'n1' } });
+    await cluster.createTopic('T');
+    slow(cluster.member('n1'), ms);
+    const outcomes = await offerFor(cluster, 5_000);
+    t.deepEqual(new Set(outcomes.filter((type) => type !== 'refused')), new Set(['stored']));
+    t.true(outcomes.filter((type) => type === 'refused').length <= 1, 'only during the transfer');
+    const next = await cluster.leader();
+    t.not(next.id, 'n1');
+    t.deepEqual(await sendFor(cluster, 20_000, 'a'), [next.id]);
+    cluster.kill('n1', 'lose');
+  });
+}
+
+test('what a master has acknowledged ahead of its own disk survives a power failure of all nodes', async (t) => {
+  const cluster = await startFaultyCluster(t, { raft: { preferredLeader: 'n1', hangingSyncMs: 60_000 } });
+  await cluster.createTopic('T');
+  slow(cluster.member('n1'), 1_000_000);
+  // Long enough for a checkpoint, which must wait for the log.
+  const stored = await offerFor(cluster, 12_000);
+  t.deepEqual(new Set(stored), new Set(['stored']));
+  cluster.cut('n3');
+  t.deepEqual(await offerFor(cluster, 200), [undefined, undefined], 'one disk is no majority');
+  cluster.heal('n3');
+  cluster.member('n1').disk.clearDelays();
+  for (const { id } of cluster.members) cluster.kill(id, 'lose');
+  for (const { id } of cluster.members) await cluster.open(id);
+  await cluster.level();
+  for (const { live, fatal } of cluster.members) {
+    t.true((live.queues.bounds('T', 0)?.maxOffset ?? 0) >= stored.length);
+    t.deepEqual(fatal, []);
+  }
+});
+
+test('a single node waits for a disk that hangs, and goes on when the disk does', async (t) => {
+  const cluster = await startFaultyCluster(t, { ids: ['n1'] });
+  await cluster.createTopic('T');
+  const { live, disk } = cluster.member('n1');
+  const { term } = live.status();
+  slow(cluster.member('n1'), 20_000);
+  t.false((await offerFor(cluster, 19_000)).includes('stored'));
+  disk.clearDelays();
+  t.deepEqual(new Set(await offerFor(cluster, 2_000)), new Set(['stored']));
+  t.is(live.status().term, term);
 });

@@ -455,6 +455,8 @@ export class GroupReplica implements HostedReplica {
       // From then on the log, not the settings, determines the voters.
       logsConfiguration: this.#machine.membership === null,
       appliesInBatches: true,
+      // Checkpoints wait for the sync of the log.
+      appliesUnsynced: true,
       appliedIndex: state.derived.appliedIndex,
       machine: this.#applier,
       transport: this.#peers.transport,
@@ -507,9 +509,11 @@ export class GroupReplica implements HostedReplica {
     const { leading, leader } = this.#masterRole.current();
     this.#transfer.roleChanged();
     this.#proposer.setLeader(leading, leader);
-    // Entries that did not fit on the disk may not be applied here for a long time. The new master knows whether they were committed.
+    // Entries that have not reached the disk may not be applied here for a long time. The new master knows whether they were committed.
     if (!leading && this.#driver.metrics().diskFull)
       this.#proposer.pending.abandon('the disk of the former master is full');
+    if (!leading && this.#driver.syncRunningMs > this.#options.config.raft.hangingSyncMs)
+      this.#proposer.pending.abandon('the disk of the former master hangs');
     this.duties.look();
     this.#options.events.onRole();
   }

@@ -154,6 +154,18 @@ export class Leader implements RoleBehaviour {
     this.#tellTarget();
   }
 
+  /**
+   * The followers may have received heartbeats until now and would wait for a whole election timeout, so one of them is asked to
+   * campaign.
+   */
+  stepDown(reason: string): void {
+    const { logger, term } = this.#raft;
+    logger.warn(`${reason}, stepping down`, { term });
+    const successor = this.#replication.tracker.mostAdvancedVoter();
+    if (successor !== null) this.#sendTimeoutNow(successor);
+    this.#raft.becomeFollower(term, null);
+  }
+
   /** See RaftNode.readIndex. */
   readIndex(): ReadIndexResult {
     const { reads } = this.#raft;
@@ -168,7 +180,7 @@ export class Leader implements RoleBehaviour {
     if (this.#sinceQuorumCheck >= config.electionTimeoutTicks) {
       this.#sinceQuorumCheck = 0;
       if (!this.#replication.tracker.checkQuorum()) {
-        this.#stepDown();
+        this.stepDown('lost contact with the quorum');
         return;
       }
     }
@@ -353,18 +365,6 @@ export class Leader implements RoleBehaviour {
     this.#raft.logger.warn('leadership transfer aborted', { target: this.transferTarget, reason });
     this.#transfer = null;
     this.applied();
-  }
-
-  /**
-   * Steps down because no quorum responds. If only the responses are lost, the followers have received heartbeats until now and
-   * would wait for a whole election timeout, so one of them is asked to campaign.
-   */
-  #stepDown(): void {
-    const { logger, term } = this.#raft;
-    logger.warn('lost contact with the quorum, stepping down', { term });
-    const successor = this.#replication.tracker.mostAdvancedVoter();
-    if (successor !== null) this.#sendTimeoutNow(successor);
-    this.#raft.becomeFollower(term, null);
   }
 
   /** Steps down after this member was removed from the group. A member with the complete log may campaign at once. */

@@ -239,6 +239,20 @@ export class RaftNode implements LeaderView {
     this.#raft.leading?.appendLastEntry(frame);
   }
 
+  /** Gives up leadership at once, without a transfer. `reason` is logged. No effect in other roles. */
+  stepDown(reason: string): void {
+    this.#raft.leading?.stepDown(reason);
+  }
+
+  /**
+   * Lets a leader apply what is committed by now, even if that is durable only on the others (thesis §10.2.1). The state machine must
+   * not save its state before the log is durable up to there.
+   */
+  applyUnsynced(): void {
+    if (this.role === 'leader' && this.#log.unpersistedBytes < this.#config.unpersistedBytesMax)
+      this.#log.releaseWritten();
+  }
+
   /**
    * Makes this member the leader and only voter by order of an operator, because the only voter is lost. Entries that only
    * lost members have are missing afterwards; if such a member returns, it reports them in `surplusFrom`. Returns null, or
@@ -332,6 +346,11 @@ export class RaftNode implements LeaderView {
   /** The entry (`index`, `term`) and everything appended before it are durable. */
   persisted(index: number, term: number): void {
     if (this.#log.persisted(index, term)) this.#raft.behaviour.persisted();
+  }
+
+  /** Whether the next Ready has a hard state to save. */
+  get hardStateChanged(): boolean {
+    return this.#raft.hardStateChanged;
   }
 
   hasReady(): boolean {

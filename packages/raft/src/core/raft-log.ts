@@ -31,7 +31,7 @@ export type AppendResult =
 /**
  * The log from the perspective of consensus: the content of the storage and entries that are not stored yet.
  *
- * Invariants: applied <= durable, applied <= commit <= last, durable <= handed <= last. *Handed* is the last entry passed
+ * Invariants: applied <= max(durable, released), applied <= commit <= last, durable <= handed <= last. *Handed* is the last entry passed
  * to the driver for appending, *durable* the last one it has reported as durable. Everything after durable is in memory.
  * Committed entries are never truncated.
  *
@@ -53,6 +53,8 @@ export class RaftLog {
   #commit: number;
   #commitAddress: number;
   #applied: number;
+  /** Entries up to this one may be applied before they are durable. */
+  #released = 0;
   #installing = false;
 
   constructor(options: RaftLogOptions) {
@@ -313,17 +315,24 @@ export class RaftLog {
   }
 
   /**
-   * Whether there are entries to apply. Entries are applied only when they are committed and also durable on this member,
-   * so the state machine is never ahead of its log.
+   * Lets the committed entries that the storage has written be applied before they are durable. A change of members always waits for
+   * the disk, because a restart must not undo it.
    */
+  releaseWritten(): void {
+    const { index, term } = this.#storage.lastPosition();
+    if (this.membershipUnapplied || !this.matches(index, term)) return;
+    this.#released = Math.max(this.#released, Math.min(index, this.#handed, this.#commit));
+  }
+
+  /** Whether there are entries to apply: committed ones that are durable on this member, or released. */
   hasCommitted(): boolean {
-    return !this.#installing && this.#applied < Math.min(this.#commit, this.#durable);
+    return !this.#installing && this.#applied < Math.min(this.#commit, this.#applicable);
   }
 
   /** Returns the entries to apply, each once and in order. */
   takeCommitted(bytesMax: number): readonly Entry[] {
     if (!this.hasCommitted()) return [];
-    const entries = this.#read(this.#applied + 1, Math.min(this.#commit, this.#durable) + 1, bytesMax);
+    const entries = this.#read(this.#applied + 1, Math.min(this.#commit, this.#applicable) + 1, bytesMax);
     if (entries === null)
       throw new RaftError('LOG_COMPACTED', `entry ${this.#applied + 1} was deleted before it was applied`);
     this.#applied += entries.length;
@@ -334,7 +343,7 @@ export class RaftLog {
   checkInvariants(): void {
     const last = this.#last.index;
     invariant(this.#applied <= this.#commit && this.#commit <= last, 'log: not applied <= commit <= last');
-    invariant(this.#applied <= this.#durable, 'log: applied is beyond durable');
+    invariant(this.#applied <= this.#applicable, 'log: applied is beyond durable');
     invariant(this.#durable <= this.#handed && this.#handed <= last, 'log: not durable <= handed <= last');
     invariant(this.#recent.firstIndex <= this.#durable + 1, 'log: an entry that is not durable left memory');
     invariant(
@@ -347,6 +356,10 @@ export class RaftLog {
       invariant(previous === null || continues(entry, previous), `log: entry ${index} does not chain`);
       previous = entry;
     }
+  }
+
+  get #applicable(): number {
+    return Math.max(this.#durable, this.#released);
   }
 
   /** Only a few entries have to be searched, because the driver applies entries promptly. */

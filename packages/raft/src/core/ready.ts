@@ -27,7 +27,7 @@ export interface Ready {
   readonly messages: readonly Message[];
   /** May be sent when `hardState` and `entries` of this Ready are durable. */
   readonly afterSync: readonly Message[];
-  /** Committed and durable entries to apply, in this order. Each entry is returned exactly once. */
+  /** Committed entries to apply, in this order and each once. They are durable here, except after `applyUnsynced`. */
   readonly committed: readonly Entry[];
   /** Set when role, term or known leader changed since the last Ready. */
   readonly roleChange: RoleChange | null;

@@ -118,6 +118,7 @@ export class DriverCycle {
       inbound.handle();
       for (const fetch of this.#fetched.splice(0)) node.entryFetched(fetch);
       for (let tick = 0; tick < ticks; tick++) node.tick();
+      executor.bypassSlowDisk();
       this.#drain();
       exchange.flush();
       const answers = inbound.takeRepairAnswers();
@@ -134,6 +135,7 @@ export class DriverCycle {
     let handled = 0;
     let bytesLeft = appliedBytesMax;
     while (life.running && node.hasReady()) {
+      if (executor.waitsForDisk()) return;
       if (++handled > READIES_PER_TURN_MAX || bytesLeft <= 0) {
         this.schedule();
         return;

@@ -30,9 +30,14 @@ export interface RaftDriverOptions {
   readonly machine: StateMachine;
   readonly transport: Transport;
   readonly clock: Clock;
+  /**
+   * Whether a leader with a slow disk may apply entries that are durable only on a quorum of the others; see RaftNode.applyUnsynced.
+   * Default: false.
+   */
+  readonly appliesUnsynced?: boolean;
   readonly random: Random;
   readonly logger: Logger;
-  /** Called when role, term or known leader changed, after the change is durable. */
+  /** Called when role, term or known leader changed: after the change is durable, and also before that if the disk hangs. */
   onRole(status: RaftStatus): void;
   /** Called after each cycle, in which peers may have acknowledged entries. */
   onTurn?(): void;

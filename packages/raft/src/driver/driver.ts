@@ -144,6 +144,10 @@ export class RaftDriver implements RaftView {
       dataMissing: () => this.#dataMissing,
       isConnected: (peer) => this.#failover.isConnected(peer),
       transfer: (to) => this.transferLeadership(to).type === 'started',
+      stepDown: () => {
+        this.#call(() => this.#node.stepDown('the disk hangs'));
+        this.#cycle.schedule();
+      },
     });
     this.#flusher = new BackgroundFlush(config, clock, () => this.#executor.writer.sync());
     this.#grace = new FirstElectionGrace(config, clock);
@@ -392,7 +396,9 @@ export class RaftDriver implements RaftView {
   }
 
   status(): RaftStatus {
-    const status = this.#node.status();
+    let status = this.#node.status();
+    // A restart would forget a term that is not saved.
+    if (this.#executor.suspended) status = { ...status, term: this.#options.hardState.load().term };
     if (this.#life.running) return status;
     return { ...status, role: 'follower', leader: null, progress: {}, leaseValid: false };
   }
@@ -485,7 +491,7 @@ export class RaftDriver implements RaftView {
     // A drained or lagging member still obeys a leader that transfers to it, because that one has found no other.
     this.#node.acceptsLeadership =
       this.#mayLead && !this.#executor.writer.diskFull && !drained && !this.#declinesForBacklog;
-    this.#node.campaignsLast = drained;
+    this.#node.campaignsLast = drained || this.#watch.unfit;
     this.#cycle.turn(this.#grace.lasts(this.#node) ? 0 : ticks);
     if (!this.#life.running) return;
     // Without space in the log nothing more is applied here, so the last entry of a transfer would never come.
@@ -510,7 +516,7 @@ export class RaftDriver implements RaftView {
 
   #campaign(): void {
     // The member could not store its own vote or its first entry.
-    if (this.#executor.writer.diskFull) return;
+    if (this.#executor.writer.diskFull || this.#watch.hanging) return;
     this.#call(() => this.#node.campaign());
     this.#cycle.schedule();
   }

@@ -20,7 +20,7 @@ export interface ReadyExecutorParts {
   schedule(): void;
   /** A sync has ended, and the messages that waited for it were sent. The core may have new output. */
   onSynced(): void;
-  /** Role, term or known leader changed, and the new state is saved. */
+  /** Role, term or known leader changed. */
   onRole(): void;
   onConfiguration(state: NonNullable<Ready['configuration']>): void;
   onSnapshotsDue(peers: readonly string[]): void;
@@ -52,6 +52,8 @@ export class ReadyExecutor {
   /** True while a snapshot replaces log and state. */
   #installing = false;
   #snapshotsInstalled = 0;
+  /** What `waitsForDisk` has last announced; null if no Ready waits. */
+  #unsavedRole: string | null = null;
 
   constructor(parts: ReadyExecutorParts) {
     const { options, watch } = parts;
@@ -85,9 +87,37 @@ export class ReadyExecutor {
     return this.#snapshotsInstalled;
   }
 
+  /** Whether a Ready waits; see `waitsForDisk`. */
+  get suspended(): boolean {
+    return this.#unsavedRole !== null;
+  }
+
+  /** While its own disk is slow, a leader serves with the disks of the others. That also lets it complete a transfer. */
+  bypassSlowDisk(): void {
+    const { options, node, watch } = this.#parts;
+    if (options.appliesUnsynced !== true || node.commitIndex <= node.durableIndex) return;
+    if (watch.currentMs > options.config.slowSyncMs) node.applyUnsynced();
+  }
+
+  /**
+   * Whether the next Ready must wait for the end of a sync that hangs. Saving a term blocks the event loop, and would do so for as long
+   * as the disk hangs. Until then this member sends nothing, but it announces who leads, so that requests are forwarded.
+   */
+  waitsForDisk(): boolean {
+    const { node, watch } = this.#parts;
+    if (!node.hardStateChanged || !watch.hanging) return false;
+    const role = `${node.role} ${node.term} ${node.leader}`;
+    if (role !== this.#unsavedRole) {
+      this.#unsavedRole = role;
+      this.#parts.onRole();
+    }
+    return true;
+  }
+
   handle(ready: Ready): void {
     const { options, life } = this.#parts;
     const { entries } = ready;
+    this.#unsavedRole = null;
     const saved = life.attempt(() => {
       if (ready.hardState !== null) options.hardState.save(ready.hardState);
       this.#writer.append(entries);

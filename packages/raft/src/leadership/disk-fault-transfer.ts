@@ -1,4 +1,4 @@
-import { successors, upToDateVoters, type TransferPorts } from './successors.ts';
+import { successors, type TransferPorts } from './successors.ts';
 import type { LeaderView } from '../core/status.ts';
 
 /** Why a leader should give up leadership. */
@@ -6,7 +6,7 @@ export type TransferReason = 'disk-full' | 'slow-syncs' | 'hanging-sync' | 'data
 
 /**
  * Transfers leadership away from a member with a full or slow disk, to the most up-to-date voter. Retries after an
- * increasing delay, with another member if possible, so that leadership does not move constantly when all disks are slow.
+ * increasing delay, with another member if possible, because proposals are rejected during a transfer.
  */
 export class DiskFaultTransfer {
   readonly #ports: TransferPorts;
@@ -24,13 +24,16 @@ export class DiskFaultTransfer {
     return this.#count;
   }
 
-  /** Called every few ticks while `reason` applies. The leader `view` must have no transfer in progress. */
-  consider(view: LeaderView, reason: TransferReason): void {
+  /**
+   * Called every few ticks while `reason` applies. The leader `view` must have no transfer in progress. Returns whether a transfer to one
+   * of `candidates` has started.
+   */
+  consider(view: LeaderView, reason: TransferReason, candidates: readonly string[]): boolean {
     const { config, clock, logger } = this.#ports;
     const now = clock.monotonic();
-    if (now < this.#nextAt) return;
-    const to = this.#target(view);
-    if (to === null) return;
+    if (now < this.#nextAt) return false;
+    const to = this.#target(view, candidates);
+    if (to === null) return false;
     // The disk has been healthy for a while since the last transfer, so the delay starts over.
     const calm = now - this.#nextAt > config.transferRetryMsMax;
     const doubled = Math.min(this.#pauseMs * 2, config.transferRetryMsMax);
@@ -39,14 +42,16 @@ export class DiskFaultTransfer {
     this.#lastTarget = to;
     const cause = reason === 'data-missing' ? 'missing data' : 'a slow or full disk';
     logger.warn(`transferring leadership because of ${cause}`, { to, reason });
-    if (this.#ports.transfer(to)) this.#count++;
+    const started = this.#ports.transfer(to);
+    if (started) this.#count++;
+    return started;
   }
 
-  #target(view: LeaderView): string | null {
-    const willing = successors(view, this.#ports);
+  #target(view: LeaderView, candidates: readonly string[]): string | null {
+    const willing = successors(view, this.#ports).filter((voter) => candidates.includes(voter));
     const { drained } = this.#ports.placement();
     // A drained member is a better leader than one that cannot write.
-    const reserve = upToDateVoters(view, this.#ports).filter((voter) => drained.includes(voter));
+    const reserve = candidates.filter((voter) => drained.includes(voter));
     const fit = (willing.length > 0 ? willing : reserve).sort(
       (one, other) => matchOf(view, other) - matchOf(view, one),
     );

@@ -15,6 +15,8 @@ export class SyncWatch {
   #lastMs = 0;
   #longestMs = 0;
   #slowInRow = 0;
+  /** The event loop was blocked during the running sync, which may therefore have taken longer than it seems. */
+  #discounted = false;
 
   constructor(config: SyncWatchConfig, clock: Clock) {
     this.#config = config;
@@ -30,7 +32,7 @@ export class SyncWatch {
     return this.#longestMs;
   }
 
-  /** At least `slowSyncCount` consecutive syncs took longer than `slowSyncMs` each. */
+  /** At least `slowSyncCount` consecutive syncs took longer than `slowSyncMs` each, or one of them hung. */
   get slow(): boolean {
     return this.#slowInRow >= this.#config.slowSyncCount;
   }
@@ -38,6 +40,11 @@ export class SyncWatch {
   /** For how long the running sync has lasted; 0 if there is none. */
   get runningMs(): number {
     return this.#startedAt === null ? 0 : this.#clock.monotonic() - this.#startedAt;
+  }
+
+  /** The duration of the last sync, or of the running one if that is longer. */
+  get currentMs(): number {
+    return Math.max(this.#lastMs, this.runningMs);
   }
 
   /** The running sync has taken longer than `hangingSyncMs`. */
@@ -56,6 +63,7 @@ export class SyncWatch {
 
   begin(): void {
     this.#startedAt = this.#clock.monotonic();
+    this.#discounted = false;
   }
 
   end(): void {
@@ -64,12 +72,14 @@ export class SyncWatch {
     this.#lastMs = this.#endedAt - this.#startedAt;
     this.#startedAt = null;
     if (this.#lastMs > this.#longestMs) this.#longestMs = this.#lastMs;
-    if (this.#lastMs > this.#config.slowSyncMs) this.#slowInRow++;
-    else this.#slowInRow = 0;
+    if (this.#lastMs > this.#config.hangingSyncMs) this.#slowInRow += this.#config.slowSyncCount;
+    else if (this.#lastMs > this.#config.slowSyncMs) this.#slowInRow++;
+    else if (!this.#discounted) this.#slowInRow = 0;
   }
 
   /** The event loop was blocked for `ms`: a sync that was running may have completed long ago. */
   discount(ms: number): void {
+    this.#discounted = true;
     if (this.#startedAt !== null) this.#startedAt = Math.min(this.#startedAt + ms, this.#clock.monotonic());
   }
 

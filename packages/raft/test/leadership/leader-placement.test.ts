@@ -33,6 +33,7 @@ class Fixture {
       diskFull: () => this.diskFull,
       isConnected: (peer) => this.connected.has(peer),
       transfer: (to) => this.transfers.push(to) > 0,
+      stepDown: () => this.transfers.push('nobody'),
     });
   }
 

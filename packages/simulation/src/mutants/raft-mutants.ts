@@ -147,8 +147,8 @@ export const raftMutants: readonly Mutant[] = [
     name: 'applies-uncommitted',
     breaks: 'durable entries are applied before they are committed',
     module: raft('core/raft-log'),
-    find: 'this.#read(this.#applied + 1, Math.min(this.#commit, this.#durable) + 1, bytesMax)',
-    replace: 'this.#read(this.#applied + 1, this.#durable + 1, bytesMax)',
+    find: 'this.#read(this.#applied + 1, Math.min(this.#commit, this.#applicable) + 1, bytesMax)',
+    replace: 'this.#read(this.#applied + 1, this.#applicable + 1, bytesMax)',
     expectedCheckers: ['applied-monotone', 'committed-durable'],
   },
   {

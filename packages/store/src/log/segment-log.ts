@@ -35,6 +35,7 @@ export class SegmentLog implements LogStorage {
   /** An operation that must not be interrupted is in progress. */
   #busy = false;
   #closed = false;
+  #newestSync: Promise<void> | null = null;
 
   private constructor(opening: LogOpening, lock: DiskLock) {
     this.#lock = lock;
@@ -220,12 +221,20 @@ export class SegmentLog implements LogStorage {
 
   sync(): Promise<void> {
     if (this.#closed) return Promise.reject(this.#closedError());
-    return this.#parts.durability.sync(this.#parts.segments.last(), this.#parts.tail.last.index);
+    this.#newestSync = this.#parts.durability.sync(this.#parts.segments.last(), this.#parts.tail.last.index);
+    return this.#newestSync;
   }
 
-  /** Resolves when entries up to `index` are durable. Starts a sync if necessary. */
+  /**
+   * Resolves when entries up to `index` are durable. Starts a sync only when none is running: Linux reports a failed write to just one of
+   * two syncs, and each sync that hangs holds a thread.
+   */
   async syncedUpTo(index: number): Promise<void> {
-    while (this.durableIndex < Math.min(index, this.#parts.tail.last.index)) await this.sync();
+    let awaited: Promise<void> | null = null;
+    while (this.durableIndex < Math.min(index, this.#parts.tail.last.index)) {
+      awaited = this.#newestSync === awaited ? this.sync() : this.#newestSync;
+      await awaited;
+    }
   }
 
   markCommitted(index: number): void {

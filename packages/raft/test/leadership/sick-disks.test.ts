@@ -1,0 +1,105 @@
+import test from 'ava';
+import { Cluster, IDS } from '../driver-cluster.ts';
+
+const NEVER_MS = 1_000_000;
+
+async function ledByN1(config: object = {}): Promise<Cluster> {
+  const cluster = new Cluster(1, { preferredLeader: 'n1', ...config });
+  await cluster.awaitLeader(2_000);
+  await cluster.run(300);
+  return cluster;
+}
+
+async function work(cluster: Cluster, ms: number, everyMs = 100): Promise<void> {
+  for (let passed = 0; passed < ms; passed += everyMs) {
+    for (const id of IDS) cluster.propose(id, 'text');
+    await cluster.run(everyMs);
+  }
+}
+
+const terms = (cluster: Cluster): number[] => cluster.running().map((id) => cluster.status(id).term);
+
+for (const syncMs of [1_100, 1_500, 4_000]) {
+  for (const everyMs of [100, 5_000]) {
+    test(`equal syncs of ${syncMs} ms cause no transfer, with an entry every ${everyMs} ms`, async (t) => {
+      const cluster = await ledByN1();
+      for (const id of IDS) {
+        cluster.member(id).mood.syncMs = syncMs;
+        await work(cluster, 300);
+      }
+      await work(cluster, 30_000, everyMs);
+      t.deepEqual(terms(cluster), [1, 1, 1]);
+      t.is(cluster.driver('n1').metrics().leadershipTransfers, 0);
+    });
+  }
+}
+
+for (const [stalled, ms] of [
+  [['n1'], 1_100],
+  [['n1', 'n2'], 8_000],
+  [IDS, 8_000],
+] as const) {
+  test(`one stall of ${ms} ms on ${stalled.join(' ')} causes no election`, async (t) => {
+    const cluster = await ledByN1();
+    for (const id of stalled) cluster.member(id).mood.syncMs = ms;
+    await work(cluster, 100);
+    for (const id of stalled) cluster.member(id).mood.syncMs = null;
+    await work(cluster, ms + 3_000);
+    t.deepEqual(terms(cluster), [1, 1, 1]);
+  });
+}
+
+test('a leader whose disk hangs steps down if its transfer cannot complete', async (t) => {
+  const cluster = await ledByN1();
+  // Nobody appends the last entry.
+  cluster.onTransfer = () => undefined;
+  cluster.kill('n1');
+  cluster.start('n1');
+  await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 60_000);
+  cluster.member('n1').mood.syncMs = NEVER_MS;
+  await work(cluster, 4_500);
+  t.regex(cluster.leader() ?? '', /n[23]/);
+});
+
+test('a leader whose disk hangs steps down even if the others decline leadership', async (t) => {
+  const cluster = await ledByN1();
+  for (const id of ['n2', 'n3']) cluster.driver(id).setDiskLow(true);
+  cluster.member('n1').mood.syncMs = NEVER_MS;
+  await work(cluster, 5_500);
+  t.regex(cluster.leader() ?? '', /n[23]/);
+});
+
+test('a disk that hangs again and again loses leadership in time, every time', async (t) => {
+  const cluster = await ledByN1({ preferredReturnMs: NEVER_MS });
+  for (let round = 0; round < 4; round++) {
+    cluster.member('n1').mood.syncMs = 4_000;
+    await work(cluster, 3_500);
+    const leader = cluster.leader() ?? '';
+    t.regex(leader, /n[23]/);
+    cluster.member('n1').mood.syncMs = null;
+    await work(cluster, 1_500);
+    cluster.driver(leader).transferLeadership('n1');
+    await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 1_000);
+  }
+});
+
+test('a member whose disk hangs saves no term and sends nothing in it, but knows the leader and catches up later', async (t) => {
+  const cluster = await ledByN1({ preferredReturnMs: NEVER_MS });
+  const { mood, hardState } = cluster.member('n1');
+  mood.syncMs = 10_000;
+  await work(cluster, 9_000);
+  t.is(hardState.load().term, 1);
+  t.false(cluster.sent.some(({ from, term }) => from === 'n1' && term > 1));
+  t.like(cluster.status('n1'), { role: 'follower', term: 1, leader: cluster.leader() });
+  mood.syncMs = null;
+  await cluster.run(3_000);
+  t.is(hardState.load().term, 2);
+  t.deepEqual(cluster.texts('n1'), cluster.texts('n2'));
+});
+
+test('the preferred leader does not return between two syncs that hang', async (t) => {
+  const cluster = await ledByN1();
+  cluster.member('n1').mood.syncMs = 4_000;
+  await work(cluster, 45_000, 15_000);
+  t.deepEqual(terms(cluster), [2, 2, 2]);
+});
