@@ -252,6 +252,7 @@ class Entrance implements GroupFigures {
       target: () => this.#finder.target,
       isUp: (target) => this.#finder.isUp(target),
       isFollower: (target) => this.#finder.isFollower(target),
+      watchOf: (target) => this.#finder.connectionTo(target),
       headerWriter: (target) => this.#finder.headerWriter(target),
       whenThereIsTime: (task) => tasks.add(task),
     };

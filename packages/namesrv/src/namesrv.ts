@@ -190,6 +190,8 @@ export class Namesrv {
     });
     return new Listener(
       {
+        // Closing one would remove a broker from the routes until it has registered again.
+        keepsAbandoned: true,
         ...CONNECTION_DEFAULTS,
         ...listen,
         connectionsMax: this.#connectionsMax,

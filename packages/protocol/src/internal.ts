@@ -31,7 +31,8 @@ export { pullResponseTemplate, type PullOffsets } from './headers/consume/pull-r
 export * from './headers/admin/client-configuration.ts';
 export { grpcClaimOf, grpcSignatureFields } from './access/grpc-signature.ts';
 export { PropertyPairs, type PropertyChanges } from './message/property-pairs.ts';
-export { GROUP_LIVENESS_MS, Liveness, REMOTE_LIVENESS_MS } from './net/liveness.ts';
+export { ANSWERS_MIN, GROUP_LIVENESS_MS, Liveness, REMOTE_LIVENESS_MS } from './net/liveness.ts';
+export { probe, type ProbeEvents } from './net/probe.ts';
 export {
   AFTER_LOST_OFFSET_QUERY,
   asksForStart,

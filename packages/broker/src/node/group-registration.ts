@@ -134,7 +134,7 @@ export async function openNamesrv<Proof>(
   if (target === null) {
     throw new BrokerError('CONFIG_INVALID', `name server "${address}" is not "host:port"`);
   }
-  const skips = (): boolean => namesrvPings.covers(connection);
+  const skips = (): boolean => connection.requestsInFlight === 0 && namesrvPings.covers(connection);
   const connection: Connection = await connect(
     target.host,
     target.port,

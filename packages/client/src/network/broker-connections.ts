@@ -2,6 +2,7 @@ import type { Frame } from '@ledgermq/protocol';
 import {
   connect,
   CONNECTION_DEFAULTS,
+  ConnectionError,
   type Connection,
   type ConnectionOptions,
   type NetPorts,
@@ -14,6 +15,10 @@ export interface ServerEvents {
   onRequest(frame: Frame, connection: Connection): void;
   /** A server with an open connection did not respond for a long time. */
   onSilent(address: string): void;
+  /** Whether this server may send requests, so that an idle connection to it must work. */
+  listensTo?(address: string): boolean;
+  /** A connection was given up because it led nowhere. */
+  onLost?(address: string): void;
 }
 
 const CONNECT_TIMEOUT_MS = 1500;
@@ -21,7 +26,6 @@ const connectionOptions = {
   ...CONNECTION_DEFAULTS,
   /** Brokers can be configured for messages of up to 31 MiB. */
   frameBytesMax: 32 * 1024 * 1024,
-  liveness: { timeoutMs: REMOTE_LIVENESS_MS },
 };
 /** Time after which an unresponsive server is tried again. */
 const SILENCE_MS_MAX = 10_000;
@@ -94,15 +98,22 @@ export class BrokerConnections {
 
   async #connect(address: string): Promise<Connection> {
     const { host, port } = splitHostPort(address);
+    // Connections are often lost together, and a call that needs two has no time to notice that twice.
+    const listens = (): boolean =>
+      this.#events.listensTo?.(address) === true ||
+      [...this.#open].some(([other, { pinger }]) => other !== address && pinger?.overdue === true);
     const connection = await connect(
       host,
       port,
-      this.#options,
+      { ...this.#options, liveness: { timeoutMs: REMOTE_LIVENESS_MS, listens } },
       {
         onFrames: (frames, from) => {
           for (const frame of frames) this.#events.onRequest(frame, from);
         },
-        onClose: (closed) => this.#forget(address, closed),
+        onClose: (closed, error) => {
+          this.#forget(address, closed);
+          if (error instanceof ConnectionError && error.code === 'STALLED') this.#events.onLost?.(address);
+        },
       },
       CONNECT_TIMEOUT_MS,
       null,

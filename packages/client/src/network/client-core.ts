@@ -87,6 +87,10 @@ export class ClientCore {
       {
         onRequest: (frame, connection) => events.onServerRequest(frame, connection),
         onSilent: (address) => events.onBrokerSilent?.(address),
+        listensTo: (address) => this.#asked && this.#greeted.has(address),
+        onLost: () => {
+          if (this.#asked && !this.stopped.aborted) void this.heartbeatNew();
+        },
       },
       ports.net,
       config.credentials,

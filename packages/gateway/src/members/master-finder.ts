@@ -61,6 +61,11 @@ export class MasterFinder {
     return this.#members.get(member)?.role?.writeHeader ?? null;
   }
 
+  /** Null unless this member is up. */
+  connectionTo(member: HostPort): Connection | null {
+    return this.#members.get(member)?.connection ?? null;
+  }
+
   /** The connections to the members that are up. */
   connections(): Connection[] {
     return this.#ownMembers().flatMap(({ connection }) => connection ?? []);

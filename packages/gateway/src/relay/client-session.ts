@@ -23,14 +23,13 @@ import {
   isOffsetAnswer,
   OFFSET_QUERY_HOLD_MS,
   OffsetQueries,
-  type FrameGate,
 } from '@ledgermq/protocol/internal';
-import type { Connection, MemoryBudget, NetPorts, ProxiedConnection } from '@ledgermq/protocol/net';
+import type { Connection, MemoryBudget, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import type { HeaderWriter } from '../members/client-address.ts';
 import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
-import { NodeLink } from './node-link.ts';
+import { NodeLink, type NodeLinkPorts } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
 
 /** The connection of a client, or a `LocalClient`. */
@@ -40,12 +39,9 @@ export type SessionClient = Pick<
 > &
   Partial<Pick<Connection, 'allocate'>>;
 
-export interface SessionPorts {
-  readonly net: NetPorts;
+export interface SessionPorts extends NodeLinkPorts {
   /** The memory budget for the pending requests of all clients. */
   readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
-  /** For the large responses of nodes. */
-  readonly frameGate?: FrameGate;
   readonly backlog: Pick<RelayBacklog, 'add' | 'remove'>;
   /** Where the master is; null while there is none. */
   readonly target: () => HostPort | null;
@@ -160,7 +156,7 @@ export class ClientSession {
           takesAnyResponseForSuccess(commandOf(frame) ?? { code, language: '' }),
       };
       if (oneway && this.#link?.open === true) {
-        this.#link.write(bytes);
+        this.#link.writeOneway(bytes);
         this.#ports.memory.give(bytes.length);
         continue;
       }
@@ -272,7 +268,7 @@ export class ClientSession {
       onLost: (link: NodeLink) => this.#onLost(link),
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
-    return new NodeLink(target, header, events, this.#ports.net, this.#ports.frameGate);
+    return new NodeLink(target, header, events, this.#ports);
   }
 
   #send(request: HeldRequest): void {
@@ -286,7 +282,7 @@ export class ClientSession {
 
   #sendWaiting(): void {
     for (const { bytes } of this.#requests.takeOneway()) {
-      this.#link?.write(bytes);
+      this.#link?.writeOneway(bytes);
       this.#ports.memory.give(bytes.length);
     }
     for (const request of this.#requests.of(null)) this.#sendDelayed(request);
@@ -364,7 +360,12 @@ export class ClientSession {
     this.#after(link.opened ? FAILURE_NOTICE_MS : RETRY_MS, () => {
       this.#recovering = false;
       if (this.#link !== null) return;
-      if (link.used && link.target === this.#ports.target() && this.#ports.isUp(link.target)) {
+      if (
+        link.used &&
+        !link.wentSilent &&
+        link.target === this.#ports.target() &&
+        this.#ports.isUp(link.target)
+      ) {
         // The node serves others, so it closed the connection because of this client.
         this.#client.close();
       } else {

@@ -1,6 +1,12 @@
 import type { Frame } from '@ledgermq/protocol';
 import type { FrameGate } from '@ledgermq/protocol/internal';
-import { connect, CONNECTION_DEFAULTS, type Connection, type NetPorts } from '@ledgermq/protocol/net';
+import {
+  connect,
+  CONNECTION_DEFAULTS,
+  ConnectionError,
+  type Connection,
+  type NetPorts,
+} from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 
 export interface NodeLinkEvents {
@@ -12,9 +18,19 @@ export interface NodeLinkEvents {
   onLost(link: NodeLink): void;
 }
 
+export interface NodeLinkPorts {
+  readonly net: NetPorts;
+  /** For the large responses of nodes. */
+  readonly frameGate?: FrameGate;
+  /** The connection over which the gateway watches this node; null unless it is up. */
+  readonly watchOf?: (target: HostPort) => Connection | null;
+}
+
 /** Brokers can be configured for messages of up to 31 MiB. */
 export const RELAYED_FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 500;
+/** Long, because each client has a link. The watch of the node notices sooner when all are lost. */
+const LIVENESS_MS = 7_000;
 
 /** The connection of one client to one node, opened on its behalf. */
 export class NodeLink {
@@ -23,21 +39,26 @@ export class NodeLink {
   opened = false;
   /** Whether anything was sent for the client. */
   used = false;
+  /** Whether it was given up here, and not closed by the node. */
+  wentSilent = false;
   readonly #events: NodeLinkEvents;
   readonly #abort = new AbortController();
   #connection: Connection | null = null;
   #left = false;
+  #hasSentOneway = false;
 
   /** @param header the PROXY header with the client's addresses, if the node accepts one. */
   constructor(
     target: HostPort,
     header: Buffer | null,
     events: NodeLinkEvents,
-    net: NetPorts,
-    frameGate?: FrameGate,
+    { net, frameGate, watchOf }: NodeLinkPorts,
   ) {
     this.target = target;
     this.#events = events;
+    // A probe for each link would fill the accept queue of a stalled node.
+    const witness = (): Connection['pinger'] => watchOf?.(target)?.pinger ?? null;
+    const liveness = { timeoutMs: LIVENESS_MS, listens: () => true, witness };
     const options = {
       ...CONNECTION_DEFAULTS,
       frameBytesMax: RELAYED_FRAME_BYTES_MAX,
@@ -46,10 +67,14 @@ export class NodeLink {
       sharesReadBuffer: true,
       frameGate,
       preamble: header ?? undefined,
+      ...(witness()?.getsPongs === true ? { liveness } : {}),
     };
     const handler = {
       onFrames: (frames: readonly Frame[]) => events.onFrames(frames, this),
-      onClose: () => this.#lost(),
+      onClose: (_: Connection, error: Error | null) => {
+        this.wentSilent = error instanceof ConnectionError && error.code === 'STALLED';
+        this.#lost();
+      },
     };
     const { host, port } = target;
     connect(host, port, options, handler, CONNECT_TIMEOUT_MS, this.#abort.signal, net).then(
@@ -81,11 +106,18 @@ export class NodeLink {
     this.#connection?.write(frame);
   }
 
+  writeOneway(frame: Buffer): void {
+    this.#hasSentOneway = true;
+    this.write(frame);
+  }
+
   /** The client has received all responses and disconnects normally. */
   leave(): void {
     this.#left = true;
     this.#abort.abort();
-    this.#connection?.close();
+    const pinger = this.#connection?.pinger ?? null;
+    if (this.#hasSentOneway && pinger !== null) pinger.closeWhenRead();
+    else this.#connection?.close();
   }
 
   /**
@@ -100,7 +132,7 @@ export class NodeLink {
 
   /** The node is unreachable. `onLost` follows. */
   cut(): void {
-    this.#connection?.reset(new Error('the node is unreachable'));
+    this.#connection?.reset(new ConnectionError('STALLED', 'the node is unreachable', true));
   }
 
   #lost(): void {

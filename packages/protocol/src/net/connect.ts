@@ -74,9 +74,8 @@ export function connect(
     };
     const onConnect = (): void => {
       cleanUp();
-      const connection = new Connection(socket, { ...options, outgoing: true }, handler, net);
-      if (preamble !== undefined && tlsConnector === undefined) connection.write(preamble);
-      resolve(connection);
+      if (preamble !== undefined && tlsConnector === undefined) socket.write(preamble);
+      resolve(new Connection(socket, { ...options, outgoing: true, dialedHost: host }, handler, net));
     };
     socket.once('error', onError);
     socket.once('connect', onConnect);

@@ -2,6 +2,7 @@ import type { RemotingCommand } from '../frame/command.ts';
 import type { FrameDecoderOptions } from '../frame/frame.ts';
 import type { FrameGate } from './frame-gate.ts';
 import type { MemoryBudget } from './memory-budget.ts';
+import type { ProbeEvents } from './probe.ts';
 
 export interface ConnectionOptions {
   /** Maximum frame size in bytes, including its length field. */
@@ -20,6 +21,8 @@ export interface ConnectionOptions {
   readonly peerFrames?: FrameDecoderOptions;
   /** This side has opened the connection. It reads however much it has to send, or both sides could wait for each other. */
   readonly outgoing?: boolean;
+  /** Set by `connect`: the host as it was given, which a certificate must name. */
+  readonly dialedHost?: string;
   /**
    * The handler passes frames on and makes no requests of its own. `onFrames` then gets the responses too, so that no header is read
    * twice.
@@ -38,14 +41,18 @@ export interface ConnectionOptions {
   readonly signer?: { signCommand(command: RemotingCommand): RemotingCommand } | undefined;
   /** Limits for untrusted peers; set by servers. */
   readonly peerLimits?: PeerLimits;
-  /** Closes the connection when its peer is gone; only for the side that opened it. */
+  /** Closes the connection when it leads nowhere; only for the side that opened it. */
   readonly liveness?: {
-    /** Time for which the peer must be silent and its address unreachable, ms. */
+    /** Time for which the peer must be silent, ms. */
     readonly timeoutMs: number;
-    /** A request that the peer answers at once. Without one, only silence after other requests counts. */
+    /** For servers that answer no pings: a request that they answer at once. Without one, silence counts only while something is expected. */
     readonly ping?: RemotingCommand;
     /** Called when a ping is due. If it returns true, the ping is left out, and the silence so far does not count. */
     readonly skips?: () => boolean;
+    /** Whether something is expected although no request is pending. */
+    readonly listens?: () => boolean;
+    /** A watched connection to the same server, which must answer pings. It is asked in place of a new connection. */
+    readonly witness?: () => { vouch(events: ProbeEvents): () => void } | null;
   };
 }
 

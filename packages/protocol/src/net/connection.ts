@@ -9,10 +9,12 @@ import { InFlight } from './in-flight.ts';
 import type { Requester } from './in-flight.ts';
 import { Intake } from './intake.ts';
 import type { IntakeOwner } from './intake.ts';
-import { Liveness } from './liveness.ts';
 import type { MemoryBudget, MemoryHolder } from './memory-budget.ts';
 import { nodeNet } from './node-net.ts';
 import { plainHost } from './peer-address.ts';
+import { isPingOrPong } from './ping-frames.ts';
+import { PingResponder, type PingedConnection } from './ping-responder.ts';
+import { Pinger } from './pinger.ts';
 import type { NetPorts, SocketPort } from './ports.ts';
 import type { OverloadCheck } from './shed-sends.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -64,6 +66,8 @@ export class Connection implements MemoryHolder, IntakeOwner {
   readonly remotePort: number;
   /** `ip:port` of this side. */
   readonly localAddress: string;
+  /** Null without the option `liveness`. */
+  readonly pinger: Pinger | null;
 
   readonly #socket: SocketPort;
   readonly #net: NetPorts;
@@ -74,9 +78,9 @@ export class Connection implements MemoryHolder, IntakeOwner {
   readonly #inFlight = new InFlight();
   readonly #overflowBytes: number;
   readonly #memory: MemoryBudget | null;
-  readonly #liveness: Liveness | null;
-  /** A request was made after the last data arrived. */
-  #asked = false;
+  readonly #byToken: Map<string, PingedConnection> | undefined;
+  /** Null until the peer pings. */
+  #responder: PingResponder | null = null;
   /** The part of `heldBytes` that was reported to the budget. */
   #countedBytes = 0;
   #progressMs: number;
@@ -90,12 +94,13 @@ export class Connection implements MemoryHolder, IntakeOwner {
   #timerDueMs = Number.POSITIVE_INFINITY;
   #timerDeferred = false;
 
-  /** Takes over a connected socket. */
+  /** Takes over a connected socket. `byToken` is shared by the connections of a listener. */
   constructor(
     socket: SocketPort,
     options: ConnectionOptions,
     handler: ConnectionHandler,
     net: NetPorts = nodeNet,
+    byToken?: Map<string, PingedConnection>,
   ) {
     keepShape(this);
     this.id = net.turn.nextConnectionId();
@@ -116,7 +121,10 @@ export class Connection implements MemoryHolder, IntakeOwner {
     this.#lastReceivedMs = this.#lastActivityMs;
     this.#progressMs = this.#lastActivityMs;
     this.#intake = new Intake(socket, options, net, this);
-    this.#liveness = options.liveness === undefined ? null : this.#watch(options.liveness);
+    this.#byToken = byToken;
+    const { liveness } = options;
+    this.pinger =
+      liveness === undefined ? null : new Pinger(this, this.#intake, { ...options, ...liveness }, net);
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#onData(chunk));
     socket.on('end', () => this.#shutdown(this.#unfinished(), 'now'));
@@ -134,7 +142,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
     return this.#queue.bytes + this.#writingBytes;
   }
 
-  /** Monotonic time at which the last data arrived, or the connection was established. */
+  /** Monotonic time at which the last data other than a pong arrived, or the connection was established. */
   get lastReceivedMs(): number {
     return this.#lastReceivedMs;
   }
@@ -191,6 +199,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
     this.#flushScheduled = false;
     if (this.#closed || this.#writing || this.#queue.empty) return;
     this.#lastActivityMs = this.#net.clock.monotonic();
+    this.#responder?.sent();
     this.#writing = true;
     this.#writingBytes = this.#queue.bytes;
     this.#queue.writeTo(this.#socket, this.#onWritten);
@@ -244,6 +253,10 @@ export class Connection implements MemoryHolder, IntakeOwner {
   onTask(task: () => void): void {
     this.#guard(task);
     this.#countHeld();
+  }
+
+  onPaused(): void {
+    this.#responder?.pongLater();
   }
 
   onRequests(frames: readonly Frame[]): void {
@@ -307,6 +320,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
   /** Sends a request without waiting for a response: sets the one-way bit and assigns the opaque. */
   sendOneway(command: RemotingCommand): void {
     if (this.#closed) return;
+    this.pinger?.sent('oneway');
     this.#enqueue(encodeCommand({ ...asOneway(this.#signed(command)), opaque: this.#inFlight.nextOpaque() }));
   }
 
@@ -327,31 +341,13 @@ export class Connection implements MemoryHolder, IntakeOwner {
     return this.#options.signer?.signCommand(command) ?? command;
   }
 
-  #watch({ timeoutMs, ping, skips }: NonNullable<ConnectionOptions['liveness']>): Liveness {
-    const watched = {
-      host: this.remoteHost,
-      port: this.remotePort,
-      timeoutMs,
-      responds: true,
-      ping: () => {
-        if (skips?.() === true) return false;
-        if (ping !== undefined) this.request(ping, timeoutMs).catch(() => null);
-        return this.#asked;
-      },
-      // A reset discards unsent requests, which would otherwise arrive long after they were given up.
-      onLost: (reason: string) =>
-        this.reset(new ConnectionError('STALLED', `${this.remoteAddress} ${reason}`, true)),
-    };
-    return new Liveness(watched, this.#net);
-  }
-
   #issue(requester: Requester, deadlineMs: number, signal: AbortSignal | null): void {
     const refusal = this.#refuseRequest(signal);
     if (refusal !== null) {
       requester.onFailure(refusal);
       return;
     }
-    this.#asked = true;
+    this.pinger?.sent('request');
     const opaque = this.#inFlight.nextOpaque();
     const frame = requester.encode(opaque);
     // The connection would be closed, and all its requests would have an unknown outcome.
@@ -446,12 +442,12 @@ export class Connection implements MemoryHolder, IntakeOwner {
   #onData(chunk: Buffer): void {
     if (this.#closed) return;
     this.#lastActivityMs = this.#net.clock.monotonic();
-    this.#lastReceivedMs = this.#lastActivityMs;
-    this.#asked = false;
-    this.#liveness?.heard();
+    this.pinger?.heard();
     this.#guard(() => {
-      const frames = this.#intake.take(chunk, this.#lastActivityMs);
-      if (frames.length > 0) {
+      const all = this.#intake.take(chunk, this.#lastActivityMs);
+      const frames = all.some(isPingOrPong) ? this.#takePings(all) : all;
+      if (frames === all || frames.length > 0) this.#lastReceivedMs = this.#lastActivityMs;
+      if (frames.length > 0 && !this.#closed) {
         this.#progressMs = this.#lastActivityMs;
         const requests =
           this.#options.relays === true
@@ -459,8 +455,22 @@ export class Connection implements MemoryHolder, IntakeOwner {
             : this.#inFlight.settleResponses(frames, this.#onUnknownResponse);
         if (requests.length > 0) this.#handler.onFrames(requests, this);
       }
+      this.#responder?.received();
       this.#countHeld();
     });
+  }
+
+  /** Handles the pings or pongs, and returns the other frames. */
+  #takePings(frames: readonly Frame[]): readonly Frame[] {
+    for (const frame of frames.filter(isPingOrPong)) {
+      if (this.pinger !== null) {
+        this.pinger.onPong(frame);
+      } else if (!this.#closed) {
+        this.#responder ??= new PingResponder(this, this.#intake, this.#net.clock, this.#byToken);
+        this.#responder.onPing(frame);
+      }
+    }
+    return frames.filter((frame) => !isPingOrPong(frame));
   }
 
   /** Closes the connection if `run` throws. */
@@ -512,7 +522,9 @@ export class Connection implements MemoryHolder, IntakeOwner {
     this.#closed = true;
     if (this.#timer !== null) this.#net.clock.clearTimer(this.#timer);
     this.#timer = null;
-    this.#liveness?.stop();
+    this.pinger?.stop(how === 'reset');
+    this.#responder?.stop();
+    this.#responder = null;
     this.#rejectAll(error);
     this.#intake.end();
     if (how !== 'drain') {

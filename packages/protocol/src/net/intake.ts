@@ -18,6 +18,8 @@ export interface IntakeOwner {
   onRequests(frames: readonly Frame[]): void;
   /** Called with a postponed task. */
   onTask(task: () => void): void;
+  /** Reading has stopped. */
+  onPaused(): void;
   write(response: Buffer): void;
 }
 
@@ -95,6 +97,10 @@ export class Intake implements Resumable, Reader {
   /** Requests of the peer were postponed, or are not finished. */
   get hasWork(): boolean {
     return this.#tasks.length > 0 || this.#postponed.length > 0;
+  }
+
+  get paused(): boolean {
+    return this.#paused;
   }
 
   get resting(): boolean {
@@ -178,6 +184,7 @@ export class Intake implements Resumable, Reader {
     if (this.#paused) return;
     this.#paused = true;
     this.#socket.pause();
+    this.#owner.onPaused();
   }
 
   /** Continues with waiting work, or with reading, unless the peer has too many unread responses. */

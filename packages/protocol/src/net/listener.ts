@@ -8,6 +8,7 @@ import type { ConnectionHandler } from './connection.ts';
 import { nodeNet } from './node-net.ts';
 import { RepeatingTimer } from './repeating-timer.ts';
 import { plainHost } from './peer-address.ts';
+import type { PingedConnection } from './ping-responder.ts';
 import type { NetPorts, ServerPort, SocketPort, TlsAcceptor } from './ports.ts';
 import { acceptProxied, ProxiedSocket } from './proxied-socket.ts';
 import type { ProxiedConnection } from './proxy-header.ts';
@@ -35,6 +36,8 @@ export interface ListenerOptions extends ConnectionOptions {
     readonly expected: boolean;
     accepts(addresses: string, signature: string): boolean;
   };
+  /** Leaves a connection open when its client reports on another one that it has abandoned it. Default false. */
+  readonly keepsAbandoned?: boolean;
   /** Also accepts clients on RocketMQ's VIP channel, the port minus 2, if it is free. Default: only on the port. */
   readonly vipChannel?: VipChannelOptions | null;
 }
@@ -64,6 +67,7 @@ export class Listener {
   readonly #places: ClientPlaces;
   /** Clients that have not sent a request yet. */
   readonly #silent = new Map<Connection, PlacedClient>();
+  readonly #byToken: Map<string, PingedConnection> | undefined;
   readonly #events: ConnectionHandler;
   readonly #vipChannel: VipChannel | null;
   #server: ServerPort | null = null;
@@ -75,6 +79,7 @@ export class Listener {
     this.#options = options;
     this.#handler = handler;
     this.#net = net;
+    this.#byToken = options.keepsAbandoned === true ? undefined : new Map();
     this.#places = new ClientPlaces(options.connectionsMax, options.sharedPlaces);
     this.#vipChannel = options.vipChannel ? new VipChannel(options.vipChannel) : null;
     this.#events = {
@@ -267,7 +272,7 @@ export class Listener {
       },
     };
     if (!this.#enter(client, socket)) return;
-    const connection = new Connection(socket, this.#options, events, this.#net);
+    const connection = new Connection(socket, this.#options, events, this.#net, this.#byToken);
     this.#connections.set(socket, connection);
     this.#silent.set(connection, client);
     socket.on('close', () => {

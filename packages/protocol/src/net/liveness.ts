@@ -1,74 +1,87 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { untilBeat } from '@ledgermq/platform/internal';
-import type { Network, SocketPort } from './ports.ts';
+import type { ProbeEvents } from './probe.ts';
 
 /** The connection that a `Liveness` watches. */
 export interface Watched {
-  /** The IP address at which it ends. A name might lead to another machine by now. */
-  readonly host: string;
-  readonly port: number;
   /** Time without any sign of the peer's machine after which the connection is lost, ms. */
   readonly timeoutMs: number;
+  /** Moves the ticks off the beat that all timers share. Default 0. */
+  readonly phaseMs?: number;
+  /** How many probes the peer must answer while this connection stays silent. Default: `ANSWERS_MIN`. */
+  readonly answersNeeded?: number;
   /** False if the peer does not respond to pings, so that only its machine can be checked. */
   readonly responds: boolean;
   /** Asks the peer for a response. Returns false if none is due, so that silence means nothing. */
   ping(): boolean;
+  /** Asks the peer over another connection. Returns a function after which no event follows. */
+  probe(events: ProbeEvents): () => void;
   /** Called at most once. The watch has stopped. */
   onLost(reason: string): void;
 }
 
-export interface LivenessPorts {
-  readonly clock: Pick<Clock, 'now' | 'setTimer' | 'clearTimer'>;
-  /** Plain TCP, because a TLS handshake needs the peer's process. */
-  readonly network: Pick<Network, 'connect'>;
-}
+type LivenessClock = Pick<Clock, 'now' | 'setTimer' | 'clearTimer'>;
 
 /** The timeout between the servers of a broker group, ms. */
 export const GROUP_LIVENESS_MS = 2_000;
 /** The timeout for clients and name servers, which may be far away, ms. */
 export const REMOTE_LIVENESS_MS = 5_000;
+/** One answer proves nothing: a peer that wakes from a stall may read the probe first. */
+export const ANSWERS_MIN = 2;
 
 /** Time is counted in ticks, so that a stall of this process counts as one. */
 const TICKS_PER_TIMEOUT = 8;
-/** The peer is pinged after this many ticks of silence. Each further one checks its machine. */
+/** The peer is pinged after this many ticks of silence. Each further one probes it. */
 const PING_TICKS = 4;
 /** Until the first ping, this many ticks pass at once, to wake the process less often. The first such step may be short. */
 const QUIET_TICKS = 2;
+/** From the answer to a probe until the next probe. */
+const GRACE_TICKS = 2;
 /** Limit for silence although the machine is reachable: a proxy may accept connections for a peer that is gone. */
 const UNANSWERED_MS_MAX = 60_000;
 
 /**
  * Notices that a connection leads nowhere, which TCP reports only after 15 minutes.
  *
- * Silence alone does not show that: the peer may be stalled, apply back-pressure, or be receiving a large frame. Its kernel still
- * accepts connections then. So a connection is lost when its peer is silent and new connections to the same address fail too.
+ * Silence alone does not show that, because the peer may be stalled. So it is probed over another connection. The silent one is lost if the
+ * peer's machine is unreachable, or if its process answers there: a NAT or firewall has forgotten this connection then. That rests on the
+ * peer's promise to send something while it receives a large frame or applies back-pressure.
  */
 export class Liveness {
   readonly #watched: Watched;
-  readonly #network: LivenessPorts['network'];
-  readonly #clock: LivenessPorts['clock'];
+  readonly #clock: LivenessClock;
+  readonly #beat: Pick<Clock, 'now'>;
   #timer: TimerHandle;
-  /** Attempts to connect that are in progress. */
-  #checks: SocketPort[] = [];
+  /** The probes in progress, with the functions that end them. */
+  readonly #probes = new Map<ProbeEvents, () => void>();
+  /** Probes that were answered during this silence. */
+  #answers = 0;
   /** Ticks since the last sign of the peer or its machine. */
   #silentTicks = 0;
   /** Ticks since the last sign of the peer itself. */
   #unansweredTicks = 0;
   #stopped = false;
 
-  constructor(watched: Watched, { clock, network }: LivenessPorts) {
+  constructor(watched: Watched, clock: LivenessClock) {
     this.#watched = watched;
-    this.#network = network;
     this.#clock = clock;
+    this.#beat = { now: () => clock.now() + (watched.phaseMs ?? 0) };
     this.#timer = this.#arm();
+  }
+
+  /** Whether the peer was pinged, and is still silent. */
+  get overdue(): boolean {
+    return this.#unansweredTicks >= PING_TICKS;
   }
 
   /** Must be called when data arrives. */
   heard(): void {
-    const wasPinged = this.#unansweredTicks >= PING_TICKS;
+    const wasPinged = this.overdue;
     this.#silentTicks = 0;
     this.#unansweredTicks = 0;
     if (!wasPinged || this.#stopped) return;
+    this.#answers = 0;
+    this.#endProbes();
     // A single tick would move all further pings off the beat, and wake both processes for them alone.
     this.#clock.clearTimer(this.#timer);
     this.#timer = this.#arm();
@@ -78,47 +91,55 @@ export class Liveness {
   stop(): void {
     this.#stopped = true;
     this.#clock.clearTimer(this.#timer);
-    this.#endChecks();
+    this.#endProbes();
   }
 
   #arm(): TimerHandle {
     const ticks = this.#unansweredTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
-    const waitMs = untilBeat(this.#clock, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
+    const waitMs = untilBeat(this.#beat, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
     return this.#clock.setTimer(waitMs, () => this.#tick(ticks));
   }
 
   #tick(ticks: number): void {
-    const { timeoutMs, responds } = this.#watched;
-    if (this.#silentTicks === 0) this.#endChecks();
+    const { timeoutMs, responds, answersNeeded = ANSWERS_MIN } = this.#watched;
     this.#silentTicks += ticks;
     this.#unansweredTicks += ticks;
     this.#timer = this.#arm();
-    if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
+    if (this.#answers >= answersNeeded) {
+      this.#lose('answers on another connection, but not on this one');
+    } else if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
       this.#lose(`was unreachable for ${timeoutMs} ms`);
     } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
       this.#lose(`did not respond for ${UNANSWERED_MS_MAX} ms`);
     } else if (this.#silentTicks === PING_TICKS) {
-      if (!this.#watched.ping()) this.heard();
+      if (!this.#watched.ping() && this.#answers === 0) this.heard();
     } else if (this.#silentTicks > PING_TICKS) {
-      this.#check();
+      this.#probe();
     }
   }
 
   /** Earlier attempts continue, in case the link is slow; a new one helps if packets were lost. */
-  #check(): void {
-    const socket = this.#network.connect(this.#watched.host, this.#watched.port);
-    this.#checks.push(socket);
-    socket.on('error', () => undefined);
-    socket.on('connect', () => {
-      this.#silentTicks = 0;
-      this.#endChecks();
-    });
+  #probe(): void {
+    const events: ProbeEvents = {
+      onReached: () => {
+        this.#silentTicks = 0;
+        this.#endProbes(events);
+      },
+      onAnswer: () => {
+        this.#answers += 1;
+        this.#silentTicks = PING_TICKS + 1 - GRACE_TICKS;
+        this.#endProbes();
+      },
+    };
+    this.#probes.set(events, this.#watched.probe(events));
   }
 
-  #endChecks(): void {
-    if (this.#checks.length === 0) return;
-    for (const socket of this.#checks) socket.destroy();
-    this.#checks = [];
+  #endProbes(except?: ProbeEvents): void {
+    for (const [events, end] of this.#probes) {
+      if (events === except) continue;
+      this.#probes.delete(events);
+      end();
+    }
   }
 
   #lose(reason: string): void {

@@ -1,5 +1,6 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { realTime, startTimer, stopTimer } from '@ledgermq/platform/internal';
+import { randomUUID } from 'node:crypto';
 import { ADDRCONFIG, lookup } from 'node:dns';
 import { connect, createServer, type LookupFunction, type Socket } from 'node:net';
 import { sharedReadBuffer } from '../frame/read-buffer.ts';
@@ -66,4 +67,5 @@ export const nodeNet: NetPorts = Object.freeze({
   network: nodeNetwork,
   clock: nodeClock,
   turn: new TurnFlush(nodeClock),
+  newToken: () => randomUUID().replaceAll('-', ''),
 });

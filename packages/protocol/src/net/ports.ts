@@ -118,6 +118,8 @@ export interface NetPorts {
   readonly network: Network;
   readonly clock: Clock;
   readonly turn: TurnFlush;
+  /** Returns 32 ASCII characters that nobody can guess. They name a connection to its server. Default: its address does. */
+  readonly newToken?: (() => string) | undefined;
   /** Used by `connect` in place of `network`. Default: no TLS. */
   readonly tlsConnector?: TlsConnector | undefined;
   /** Used by `Listener` for the sockets of `network`. Default: no TLS. */

@@ -1,10 +1,17 @@
 import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
-import { GROUP_LIVENESS_MS, Liveness } from '@ledgermq/protocol/internal';
+import {
+  ANSWERS_MIN,
+  GROUP_LIVENESS_MS,
+  Liveness,
+  probe,
+  type ProbeEvents,
+} from '@ledgermq/protocol/internal';
 import type { Network, SocketPort } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
 import { encodePeerFrame, encodePeerNote, type Message, type RawPeerFrame } from '@ledgermq/raft';
 import type { NodeIntroduction, Verdict } from './peer-directory.ts';
 import { CallerHandshake, type HandshakeStep, type PeerIdentity } from './peer-handshake.ts';
+import { ANY_NODE } from './peer-hello.ts';
 
 export interface PeerAddress {
   readonly id: string;
@@ -40,7 +47,7 @@ export interface OutgoingEvents {
   onVerdict(verdict: Verdict): void;
   /** @param acks whether the peer acknowledges data, and so watches its own connections too */
   onOpen(acks: boolean): void;
-  /** The peer has become unreachable. `onClose` follows. */
+  /** The connection leads nowhere. `onClose` follows. */
   onLost(): void;
   onClose(): void;
 }
@@ -66,6 +73,8 @@ export class OutgoingPeer {
   #socket: SocketPort | null = null;
   #open = false;
   #liveness: Liveness | null = null;
+  /** Grows while each connection is lost at once: a link may be so slow that not even a TLS record arrives in time. */
+  #answersNeeded: number = ANSWERS_MIN;
   #timer: TimerHandle | null = null;
   #delayMs: number;
   #queue: Buffer[] = [];
@@ -239,12 +248,19 @@ export class OutgoingPeer {
   }
 
   #watch(socket: SocketPort, responds: boolean): Liveness {
-    const { clock, logger, network, tcp = network } = this.#ports;
+    const { clock, logger, random, network, tcp = network } = this.#ports;
     const { id } = this.#peer;
     const { host, port } = this.#address;
-    const watched = {
+    const target = {
       host: socket.remoteAddress ?? host,
       port,
+      connectSecurely: network === tcp ? undefined : () => network.connect(host, port),
+    };
+    const answersNeeded = this.#answersNeeded;
+    const provenAt = clock.monotonic() + answersNeeded * GROUP_LIVENESS_MS;
+    this.#answersNeeded = ANSWERS_MIN;
+    const watched = {
+      answersNeeded,
       timeoutMs: GROUP_LIVENESS_MS,
       responds,
       ping: () => {
@@ -252,13 +268,20 @@ export class OutgoingPeer {
         this.send(NO_GROUP, [{ type: 'heartbeat-request', from, to: id, term: 0, commit: 0, round: 0 }]);
         return true;
       },
+      probe: (events: ProbeEvents) => {
+        // A hello for any node changes nothing there, whereas one for the peer would replace this connection.
+        const self = responds ? this.#events.self() : null;
+        const question = self && new CallerHandshake(this.#config, ANY_NODE, random).opening(self);
+        return probe(tcp, { ...target, question }, events);
+      },
       onLost: (reason: string) => {
+        if (clock.monotonic() < provenAt) this.#answersNeeded = answersNeeded + 1;
         logger.warn('connection to a peer lost', { peer: id, reason });
         socket.resetAndDestroy();
         this.#events.onLost();
       },
     };
-    return new Liveness(watched, { clock, network: tcp });
+    return new Liveness(watched, clock);
   }
 
   /** Null if the handshake failed. */

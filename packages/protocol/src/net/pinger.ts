@@ -1,0 +1,156 @@
+import type { RemotingCommand } from '../frame/command.ts';
+import type { Frame } from '../frame/frame.ts';
+import { AbandonedConnections } from './abandoned-connections.ts';
+import { ConnectionError } from './connection-error.ts';
+import type { ConnectionOptions } from './connection-options.ts';
+import type { Intake } from './intake.ts';
+import { Liveness } from './liveness.ts';
+import { decodePong, encodePing } from './ping-frames.ts';
+import type { NetPorts } from './ports.ts';
+import { probe, type ProbeEvents } from './probe.ts';
+
+/** The end of a connection that has opened it. */
+interface PingingConnection {
+  readonly id: number;
+  readonly remoteHost: string;
+  readonly remotePort: number;
+  readonly remoteAddress: string;
+  readonly localAddress: string;
+  readonly requestsInFlight: number;
+  write(frame: Buffer): void;
+  request(command: RemotingCommand, timeoutMs: number): Promise<unknown>;
+  close(): void;
+  reset(error: Error): void;
+}
+
+type PingerOptions = NonNullable<ConnectionOptions['liveness']> &
+  Pick<ConnectionOptions, 'preamble' | 'dialedHost'>;
+
+/**
+ * Applies `Liveness` to a connection that carries commands. Its first frame is a ping. A server that does not answer pings may be silent on
+ * a connection that works, so only its machine is probed.
+ */
+export class Pinger {
+  readonly #connection: PingingConnection;
+  readonly #intake: Pick<Intake, 'paused'>;
+  readonly #options: PingerOptions;
+  readonly #net: NetPorts;
+  readonly #liveness: Liveness;
+  readonly #token: string;
+  /** The probes of other connections, which the next data answers. */
+  readonly #witnessed = new Set<ProbeEvents>();
+  /** Tokens of abandoned connections in a ping that has no pong yet. */
+  #unconfirmed: readonly string[] = [];
+  #pings = 0;
+  #hasHeard = false;
+  #getsPongs = false;
+  #closing = false;
+  /** What was sent after the last data arrived. */
+  #sent: 'nothing' | 'oneway' | 'request' = 'nothing';
+
+  constructor(
+    connection: PingingConnection,
+    intake: Pick<Intake, 'paused'>,
+    options: PingerOptions,
+    net: NetPorts,
+  ) {
+    this.#connection = connection;
+    this.#intake = intake;
+    this.#options = options;
+    this.#net = net;
+    this.#token = net.newToken?.() ?? `${connection.localAddress}/${connection.id}`;
+    const watched = {
+      timeoutMs: options.timeoutMs,
+      // The connections of clients may be thousands, which must not all ping at once.
+      phaseMs: options.ping === undefined ? Math.floor(net.clock.monotonic()) + 37 * connection.id : 0,
+      responds: true,
+      ping: () => this.#pingIfDue(),
+      probe: (events: ProbeEvents) => this.#probe(events),
+      // A reset discards unsent requests, which would otherwise arrive long after they were given up.
+      onLost: (reason: string) =>
+        connection.reset(new ConnectionError('STALLED', `${connection.remoteAddress} ${reason}`, true)),
+    };
+    this.#liveness = new Liveness(watched, net.clock);
+    this.#ping();
+  }
+
+  /** Whether the server has answered a ping. */
+  get getsPongs(): boolean {
+    return this.#getsPongs;
+  }
+
+  /** Whether the server was pinged for its silence, and is still silent. */
+  get overdue(): boolean {
+    return this.#liveness.overdue;
+  }
+
+  sent(what: 'oneway' | 'request'): void {
+    if (this.#sent !== 'request') this.#sent = what;
+  }
+
+  /** Must be called when data arrives. */
+  heard(): void {
+    this.#hasHeard = true;
+    this.#sent = 'nothing';
+    this.#liveness.heard();
+    if (this.#witnessed.size > 0) for (const { onAnswer } of this.#witnessed) onAnswer();
+  }
+
+  onPong(frame: Frame): void {
+    this.#getsPongs = true;
+    if (decodePong(frame) !== this.#pings) return;
+    this.#unconfirmed = [];
+    if (this.#closing) this.#connection.close();
+  }
+
+  /** Closes the connection when the server has started all requests. A pong to a closed socket would reset it, and discard the others. */
+  closeWhenRead(): void {
+    this.#closing = true;
+    this.#ping();
+  }
+
+  /** Serves as the probe of another connection to the same server. */
+  vouch(events: ProbeEvents): () => void {
+    if (this.#witnessed.size === 0) this.#ping();
+    this.#witnessed.add(events);
+    events.onReached();
+    return () => void this.#witnessed.delete(events);
+  }
+
+  stop(isReset: boolean): void {
+    this.#liveness.stop();
+    const tokens = isReset ? [...this.#unconfirmed, this.#token] : this.#unconfirmed;
+    AbandonedConnections.of(this.#net).add(this.#connection.remoteAddress, tokens);
+  }
+
+  #pingIfDue(): boolean {
+    const { timeoutMs, ping, skips, listens, witness } = this.#options;
+    if (this.#intake.paused || skips?.() === true) return false;
+    if (!this.#getsPongs && witness === undefined) {
+      if (ping !== undefined) this.#connection.request(ping, timeoutMs).catch(() => null);
+      return this.#sent === 'request';
+    }
+    const waits = this.#sent !== 'nothing' || this.#connection.requestsInFlight > 0;
+    const isDue = waits || ping !== undefined || listens?.() === true;
+    if (isDue) this.#ping();
+    return isDue;
+  }
+
+  #ping(): void {
+    if (this.#unconfirmed.length === 0)
+      this.#unconfirmed = AbandonedConnections.of(this.#net).take(this.#connection.remoteAddress);
+    this.#pings += 1;
+    this.#connection.write(encodePing([this.#token, ...this.#unconfirmed]));
+  }
+
+  #probe(events: ProbeEvents): () => void {
+    const { remoteHost: host, remotePort: port } = this.#connection;
+    const { witness, preamble, dialedHost = host } = this.#options;
+    if (witness !== undefined) return witness()?.vouch(events) ?? (() => undefined);
+    const { network, tlsConnector: tls } = this.#net;
+    const start = tls === undefined && preamble !== undefined ? [preamble] : [];
+    const question = this.#hasHeard && !this.#getsPongs ? null : Buffer.concat([...start, encodePing([])]);
+    const connectSecurely = tls && (() => tls.connect(dialedHost, port, { preamble }));
+    return probe(network, { host, port, question, connectSecurely }, events);
+  }
+}

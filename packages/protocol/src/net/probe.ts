@@ -1,0 +1,44 @@
+import type { Network, SocketPort } from './ports.ts';
+
+/** What another connection shows about the peer of a silent one. */
+export interface ProbeEvents {
+  /** Its machine is reachable. */
+  readonly onReached: () => void;
+  /** Its process has answered, after `onReached`. */
+  readonly onAnswer: () => void;
+}
+
+export interface ProbeTarget {
+  /** The IP address at which the silent connection ends. A name might lead to another machine by now. */
+  readonly host: string;
+  readonly port: number;
+  /** Bytes to which the peer's process responds without another effect. Null to check only its machine. */
+  readonly question: Buffer | null;
+  /** Opens the connection for the question, if that needs TLS. */
+  readonly connectSecurely?: (() => SocketPort) | undefined;
+}
+
+/**
+ * Probes a peer over a new connection, and returns the function that closes it.
+ *
+ * @param tcp without TLS, because a handshake needs the peer's process
+ */
+export function probe(tcp: Pick<Network, 'connect'>, target: ProbeTarget, events: ProbeEvents): () => void {
+  const { question, connectSecurely } = target;
+  let socket = tcp.connect(target.host, target.port);
+  socket.on('error', () => undefined);
+  socket.once('connect', () => {
+    events.onReached();
+    if (question === null || connectSecurely !== undefined) socket.destroy();
+    if (question === null) return;
+    if (connectSecurely === undefined) {
+      socket.write(question);
+    } else {
+      socket = connectSecurely();
+      socket.on('error', () => undefined);
+      socket.once('connect', () => socket.write(question));
+    }
+    socket.once('data', events.onAnswer);
+  });
+  return () => void socket.destroy();
+}
