@@ -2,11 +2,13 @@ import type { Clock } from '@ledgermq/platform';
 import {
   createRequest,
   decodeClusterInfo,
+  decodeTopicList,
   RequestCode,
   ResponseCode,
   type ClusterInfo,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import { decodeAbsentQueues } from '@ledgermq/protocol/internal';
 import { tlsErrorIn } from '@ledgermq/protocol/internal/tls';
 import { requireAccess } from './access-denied.ts';
 import { ConnectionError } from '@ledgermq/protocol/net';
@@ -20,15 +22,26 @@ import {
 } from '../errors.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
 import { Patience } from './patience.ts';
+import { atMost } from './silence.ts';
 
 const REQUEST_TIMEOUT_MS = 3000;
+/** Time for the other servers to contradict one that knows brokers, but not the topic. */
+const SECOND_OPINION_MS = 500;
+const CLUSTER_INFO = createRequest(RequestCode.GET_BROKER_CLUSTER_INFO, {});
 
-/** Sends requests to any available name server, starting with the last one that worked. */
+interface Answer {
+  readonly address: string;
+  readonly response: RemotingCommand;
+}
+
+/** Sends requests to any available name server, starting with the last one that worked. If that knows nothing, the others are asked. */
 export class NameServers {
   readonly #addresses: readonly string[];
   readonly #connections: BrokerConnections;
   readonly #clock: Clock;
   readonly #patience: Patience = new Patience();
+  /** Servers that gave no second opinion in time, and no response since. They are still asked, but not waited for. */
+  readonly #late = new Set<string>();
   #current = 0;
 
   constructor(addresses: readonly string[], connections: BrokerConnections, clock: Clock) {
@@ -48,7 +61,9 @@ export class NameServers {
 
   /** Like `request`, but also returns a response with TOPIC_NOT_EXIST. */
   async lookUp(command: RemotingCommand): Promise<RemotingCommand> {
-    const response = requireAccess(await this.#firstAnswer(command));
+    const first = await this.#firstAnswer(command);
+    const isDoubtful = this.#addresses.length > 1 && isEmpty(command, first.response);
+    const response = requireAccess(isDoubtful ? await this.#secondOpinion(command, first) : first.response);
     if (response.code === ResponseCode.SUCCESS || response.code === ResponseCode.TOPIC_NOT_EXIST)
       return response;
     throw new MQBrokerException(response.remark ?? `name server responded with code ${response.code}`, {
@@ -59,21 +74,54 @@ export class NameServers {
 
   /** The brokers and their addresses. */
   async clusterInfo(): Promise<ClusterInfo> {
-    const response = await this.request(createRequest(RequestCode.GET_BROKER_CLUSTER_INFO, {}));
+    const response = await this.request(CLUSTER_INFO);
     if (response === null) return { brokerAddrTable: new Map(), clusterAddrTable: new Map() };
     return decodeClusterInfo(response.body);
   }
 
-  async #firstAnswer(command: RemotingCommand): Promise<RemotingCommand> {
+  async #ask(address: string, command: RemotingCommand): Promise<RemotingCommand> {
+    const connection = await this.#connections.get(address);
+    const response = await connection.request(command, REQUEST_TIMEOUT_MS);
+    this.#late.delete(address);
+    return response;
+  }
+
+  /** A server that has just started, or that the brokers cannot reach, knows less than the others. Returns the best response. */
+  async #secondOpinion(command: RemotingCommand, first: Answer): Promise<RemotingCommand> {
+    let best = first.response;
+    const pending = new Set(this.#addresses.filter((address) => address !== first.address));
+    const opinions = [...pending].map((address) => ({
+      isAwaited: !this.#late.has(address),
+      knows: this.#ask(address, command)
+        .finally(() => pending.delete(address))
+        .then((response) => {
+          const knows = response.code === ResponseCode.SUCCESS && !isEmpty(command, response);
+          // The topic may be on a broker group that is down, and must then not be created on others.
+          const remembers = best === first.response && decodeAbsentQueues(response.extFields).size > 0;
+          if (knows || remembers) best = response;
+          if (knows) this.#current = this.#addresses.indexOf(address);
+          return knows;
+        }),
+    }));
+    const byAny = someTrue(opinions.map(({ knows }) => knows));
+    const byAwaited = someTrue(opinions.flatMap(({ isAwaited, knows }) => (isAwaited ? knows : [])));
+    const isFound = await atMost(this.#clock, SECOND_OPINION_MS, Promise.race([byAny, byAwaited]));
+    if (isFound === true || pending.size === 0) return best;
+    for (const address of pending) this.#late.add(address);
+    const brokers = await this.#ask(first.address, CLUSTER_INFO).catch(() => null);
+    if (brokers === null || isEmpty(CLUSTER_INFO, brokers)) await byAny;
+    return best;
+  }
+
+  async #firstAnswer(command: RemotingCommand): Promise<Answer> {
     const { length } = this.#addresses;
     const left = this.#addresses.map((_, i) => this.#addresses[(this.#current + i) % length] ?? '');
     const attempts: SendAttempt[] = [];
-    const candidates: Candidates<RemotingCommand> = {
+    const candidates: Candidates<Answer> = {
       next: () => left[0] ?? null,
       ask: async (address) => {
         left.shift();
-        const connection = await this.#connections.get(address);
-        const response = await connection.request(command, REQUEST_TIMEOUT_MS);
+        const response = await this.#ask(address, command);
         if (isRefusedByBroker(command, response))
           throw badOptions(
             `namesrvAddr: ${address} is not a name server, probably a broker; name servers usually have the port 9876`,
@@ -82,7 +130,7 @@ export class NameServers {
         if (response.code === ResponseCode.SERVICE_NOT_AVAILABLE)
           throw new Error(response.remark ?? 'not ready');
         this.#current = this.#addresses.indexOf(address);
-        return response;
+        return { address, response };
       },
       onSilent: () => undefined,
       onFailure: (attempt) => attempts.push({ brokerName: '', ...attempt }),
@@ -102,6 +150,27 @@ export class NameServers {
       );
     }
   }
+}
+
+/** Whether a response has no route, no broker or no topic. */
+function isEmpty(request: RemotingCommand, { code, body }: RemotingCommand): boolean {
+  if (code !== ResponseCode.SUCCESS) return code === ResponseCode.TOPIC_NOT_EXIST;
+  if (request.code === RequestCode.GET_BROKER_CLUSTER_INFO)
+    return decodeClusterInfo(body).brokerAddrTable.size === 0;
+  return (
+    request.code === RequestCode.GET_ALL_TOPIC_LIST_FROM_NAMESERVER &&
+    decodeTopicList(body).topicList.length === 0
+  );
+}
+
+/** Resolves as soon as one result is true, or all are known. A failure counts as false. */
+function someTrue(results: readonly Promise<boolean>[]): Promise<boolean> {
+  return new Promise((resolve) => {
+    const all = results.map(async (result) => {
+      if (await result) resolve(true);
+    });
+    void Promise.allSettled(all).then(() => resolve(false));
+  });
 }
 
 /** A server that disagrees with the client about TLS just closes the connection. */
