@@ -21,9 +21,11 @@ export function adminRequest(
   return new Promise((resolve, reject) => {
     const { host, port } = splitHostPort(address);
     const secure = tls === false ? null : new ClientTls(tls).optionsFor(host);
-    const transport = secure && {
-      createConnection: () => connect({ ...secure, host, port, timeout: timeoutMs }),
-    };
+    // No connection is kept for the next request, because a firewall may have forgotten it by then.
+    const transport =
+      secure === null
+        ? { agent: false }
+        : { createConnection: () => connect({ ...secure, host, port, timeout: timeoutMs }) };
     const outgoing = request(
       `http://${address}${path}`,
       { ...options, ...transport, timeout: timeoutMs },

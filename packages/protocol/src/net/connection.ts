@@ -186,6 +186,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
    * connection from now on. On a closed connection the frame is dropped.
    */
   write(frame: Buffer): void {
+    this.pinger?.sent('oneway');
     if (!this.#closed) this.#enqueue(frame);
   }
 
@@ -320,8 +321,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
   /** Sends a request without waiting for a response: sets the one-way bit and assigns the opaque. */
   sendOneway(command: RemotingCommand): void {
     if (this.#closed) return;
-    this.pinger?.sent('oneway');
-    this.#enqueue(encodeCommand({ ...asOneway(this.#signed(command)), opaque: this.#inFlight.nextOpaque() }));
+    this.write(encodeCommand({ ...asOneway(this.#signed(command)), opaque: this.#inFlight.nextOpaque() }));
   }
 
   /**

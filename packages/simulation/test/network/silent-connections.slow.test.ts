@@ -72,15 +72,13 @@ test.serial('all groups of a node find a name server at its new address, althoug
   }),
 );
 
-test.serial(
-  'a connection that is dead although its address accepts new ones is replaced after a minute',
-  (t) =>
-    NamedCluster.run({}, async (cluster) => {
-      cluster.network.sever('n3');
-      t.true(await cluster.sendTo('n1'));
-      await cluster.pass(60_000 + RETURN_MS_MAX);
-      t.not(cluster.masterOf(), null);
-    }),
+test.serial('a connection that is dead although its address accepts new ones is replaced within 3 s', (t) =>
+  NamedCluster.run({}, async (cluster) => {
+    cluster.network.sever('n3');
+    t.true(await cluster.sendTo('n1'));
+    await cluster.pass(RETURN_MS_MAX);
+    t.not(cluster.masterOf(), null);
+  }),
 );
 
 test.serial('an idle cluster neither opens nor closes connections', (t) =>
