@@ -1,12 +1,17 @@
 /**
- * `npm run chaos:failover`: how long clients are interrupted when a master is killed, paused or isolated. Runs the shipped
- * programs. Exits with 1 if a send failed while its group had a majority, a message was lost, stored twice or not delivered, or a
+ * `npm run chaos:failover`: how long clients are interrupted when a master is killed, paused, isolated or sick. Runs the shipped
+ * programs; with `hung-disk`, on disks that fail on request.
+ *
+ * Exits with 1 if a send failed while its group had a majority, a message was lost, stored twice or not delivered, or a
  * group did not recover. A missed target for a time is only reported.
  */
 import { judgeRun } from '@ledgermq/checker';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { LEDGERMQ, LedgerMqLibrary } from './clients/ledgermq-library.ts';
+import { buildOfficialClient } from './clients/official-clients.ts';
+import { OfficialLibrary } from './clients/official-library.ts';
 import { ElectionLog } from './failover/election-log.ts';
 import { FAILOVER_TOPIC, FailoverClients, PRODUCERS_PER_GROUP } from './failover/failover-clients.ts';
 import { parseFailoverOptions, PROFILES, USAGE, type FailoverOptions } from './failover/failover-options.ts';
@@ -21,6 +26,8 @@ import { HistoryFile } from './run/history-file.ts';
 import { commitOf, machineOf, writeRunFile } from './run/run-file.ts';
 
 const NAMESRVS = 2;
+/** The deadline of a send over all attempts. Forgotten connections take longer to notice, and get the client's default. */
+const DEADLINE_MS = 3_000;
 
 function describeRun(directory: string, commit: string, startedAt: number, options: FailoverOptions): void {
   const { command, losses, nodes, groups, flushDiskType, profile } = options;
@@ -32,7 +39,7 @@ function describeRun(directory: string, commit: string, startedAt: number, optio
     faults: losses.map((loss) => FAULT_OF_LOSS[loss]),
     durationMs: 0,
     cluster: { nodes, groups, namesrvs: NAMESRVS, roles: 'elected', flushDiskType, profile },
-    clients: ['ledgermq'],
+    clients: [options.officialClient ?? LEDGERMQ],
     expected: { acknowledgedPerSecond: 10, faultsPerKind: 1, recoveryMs: 10_000, functions: ['send'] },
   });
 }
@@ -51,7 +58,8 @@ async function measure(
   directory: string,
   options: FailoverOptions,
 ): Promise<Omit<FailoverResult, 'failedSends' | 'lost' | 'repeated' | 'problems' | 'convergenceMs'>> {
-  const { command, kills, losses, nodes, groups, flushDiskType, profile } = options;
+  const { command, kills, losses, nodes, groups, flushDiskType, profile, gateway, officialClient } = options;
+  const program = officialClient === null ? null : buildOfficialClient(officialClient);
   const history = new HistoryFile(join(directory, 'history.ndjson'));
   const { recorder, startedAt } = history;
   const commit = commitOf();
@@ -60,7 +68,9 @@ async function measure(
   const ticks = PROFILES[profile];
   const cluster = await ChaosCluster.start(
     {
-      ...{ nodes, groups, namesrvs: NAMESRVS, directory: processes, flushDiskType, faultyNodes: false },
+      ...{ nodes, groups, namesrvs: NAMESRVS, directory: processes, flushDiskType, gateway, officialClient },
+      faultyNodes: losses.includes('hung-disk'),
+      served: history.served,
       network: 'proxies',
       broker: ticks === null ? {} : { raft: { electionTimeoutTicks: ticks } },
     },
@@ -69,8 +79,14 @@ async function measure(
   const failovers: Failover[] = [];
   let undelivered: number;
   const logs = join(directory, 'logs');
+  const onError = (error: unknown): void => console.error(error);
+  const deadlineMs = losses.includes('forgotten-connections') ? undefined : DEADLINE_MS;
+  const library =
+    program === null
+      ? new LedgerMqLibrary(cluster.namesrvAddr, deadlineMs)
+      : new OfficialLibrary(program, cluster.namesrvAddr, onError);
   try {
-    const clients = new FailoverClients(cluster, recorder, (error) => console.error(error));
+    const clients = new FailoverClients(cluster, library, recorder, onError);
     await cluster.caughtUp();
     await clients.start();
     const run = new FailoverRun(cluster, clients, recorder);
@@ -85,6 +101,7 @@ async function measure(
     undelivered = await clients.stop();
     await new FinalState(cluster, recorder, [{ topics: [FAILOVER_TOPIC], consumers: [] }]).record();
   } finally {
+    await library.close();
     await cluster.stop();
     await history.close();
     cpSync(join(processes, 'logs'), logs, { recursive: true });
@@ -103,12 +120,12 @@ async function measure(
 function print(result: FailoverResult): void {
   const { figures, failedSends, lost, repeated, unfinished, undelivered, machine } = result;
   console.log(`${PRODUCERS_PER_GROUP} producers per group, ${JSON.stringify(machine)}`);
-  console.log(`${'ms after the loss'.padEnd(34)}    n    p50    p90    p99    max`);
+  console.log(`${'ms after the loss'.padEnd(37)}    n    p50    p90    p99    max`);
   for (const [loss, steps] of Object.entries(figures)) {
     for (const step of STEPS) {
       const { count, p50, p90, p99, max } = steps[step] ?? { count: 0, p50: 0, p90: 0, p99: 0, max: 0 };
       const cells = [count, p50, p90, p99, max].map((cell) => String(cell).padStart(6));
-      console.log(`${`${loss}: ${step}`.padEnd(32)}${cells.join(' ')}`);
+      console.log(`${`${loss}: ${step}`.padEnd(36)}${cells.join(' ')}`);
     }
   }
   for (const { name, limitMs, measuredMs, outcome } of targetsOf(result))

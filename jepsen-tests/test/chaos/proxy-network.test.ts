@@ -28,13 +28,10 @@ test('a lost packet arrives after a retransmission', (t) => {
 });
 
 /** Connects node n1 to the peer port of n2 through the proxies. */
-async function connected(
-  t: ExecutionContext,
-): Promise<{ readonly network: ProxyNetwork; readonly near: Socket; readonly far: Socket }> {
+async function connected(t: ExecutionContext) {
   const layout = await layoutOnFreePorts({ nodes: 2, groups: 1, dataDir: '' });
   const address = layout.nodes[1]?.peerAddress ?? '';
   const server = createServer();
-  const accepted = once(server, 'connection') as Promise<[Socket]>;
   server.listen(Number(address.split(':')[1]), layout.host);
   const network = new ProxyNetwork(layout);
   await network.open();
@@ -43,13 +40,17 @@ async function connected(
     return network.close();
   });
   const [host = '', port = ''] = network.addressFor('n1', address).split(':');
-  const near = connect(Number(port), host);
-  near.on('error', () => undefined);
-  near.write('hello');
-  const [far] = await accepted;
-  far.on('error', () => undefined);
-  t.is(String((await once(far, 'data'))[0]), 'hello');
-  return { network, near, far };
+  const open = async () => {
+    const accepted = once(server, 'connection') as Promise<[Socket]>;
+    const near = connect(Number(port), host);
+    near.on('error', () => undefined);
+    near.write('hello');
+    const [far] = await accepted;
+    far.on('error', () => undefined);
+    t.is(String((await once(far, 'data'))[0]), 'hello');
+    return { near, far };
+  };
+  return { network, ...(await open()), again: open };
 }
 
 /** `once` would reject if the connection is reset. */
@@ -82,4 +83,14 @@ test('a half-open connection ends for the side that opened it only', async (t) =
   t.false(hasEnded);
   t.is(await fault.end(), 1);
   await ended;
+});
+
+test('a forgotten connection carries neither data nor its end, while a new one works', async (t) => {
+  const { network, near, far, again } = await connected(t);
+  const events: string[] = [];
+  for (const event of ['data', 'close']) far.on(event, () => events.push(event));
+  t.is(await network.forget((from) => from === 'n1').end(), 1);
+  near.end('lost');
+  await again();
+  t.deepEqual(events, []);
 });

@@ -18,13 +18,16 @@ export class LedgerMqLibrary implements ClientLibrary {
   readonly name: string = LEDGERMQ;
   readonly lockWaitMs: number = 0;
   readonly #namesrvAddr: string;
+  readonly #deadline: { readonly retryDeadline?: number };
 
-  constructor(namesrvAddr: string) {
+  /** @param retryDeadline of plain sends; default: the client's */
+  constructor(namesrvAddr: string, retryDeadline?: number) {
+    this.#deadline = retryDeadline === undefined ? {} : { retryDeadline };
     this.#namesrvAddr = namesrvAddr;
   }
 
   producer(group: string): Producer {
-    return new DefaultMQProducer(group, { namesrvAddr: this.#namesrvAddr, logger: false });
+    return new DefaultMQProducer(group, { namesrvAddr: this.#namesrvAddr, logger: false, ...this.#deadline });
   }
 
   transactionProducer(group: string, listener: TransactionListener): TransactionProducer {

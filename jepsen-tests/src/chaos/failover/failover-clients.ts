@@ -1,7 +1,8 @@
 import type { HistoryRecorder } from '@ledgermq/checker';
-import { DefaultMQProducer, DefaultMQPushConsumer, type MessageQueue } from '@ledgermq/client';
+import type { MessageQueue } from '@ledgermq/client';
 import { holdsWithin } from '@ledgermq/harness';
 import { ensureTopic } from '@ledgermq/harness/cluster';
+import type { ClientLibrary, Consumer, Producer } from '../clients/client-library.ts';
 import type { ChaosCluster } from '../run/chaos-cluster.ts';
 import { ClientLoops } from '../workloads/client-loops.ts';
 import { recordSend } from '../workloads/recorded-send.ts';
@@ -10,8 +11,6 @@ import { Outage } from './outage.ts';
 export const FAILOVER_TOPIC = 'Failover';
 export const PRODUCERS_PER_GROUP = 8;
 const SEND_PAUSE_MS = 10;
-/** The deadline of a send, over all attempts. */
-const DEADLINE_MS = 3_000;
 /** Time after the last send in which the consumer must have received everything. */
 const DELIVERY_MS_MAX = 30_000;
 
@@ -19,8 +18,9 @@ const DELIVERY_MS_MAX = 30_000;
 export class FailoverClients {
   readonly #cluster: ChaosCluster;
   readonly #recorder: HistoryRecorder;
-  readonly #producers: DefaultMQProducer[] = [];
-  readonly #consumer: DefaultMQPushConsumer;
+  readonly #library: ClientLibrary;
+  readonly #producers: Producer[] = [];
+  #consumer: Consumer | null = null;
   readonly #loops: ClientLoops;
   /** Messages on their way to the consumer. */
   readonly #invokedAt = new Map<string, number>();
@@ -29,34 +29,42 @@ export class FailoverClients {
   #outage: Outage | null = null;
   #ids = 0;
 
-  constructor(cluster: ChaosCluster, recorder: HistoryRecorder, onError: (error: unknown) => void) {
+  constructor(
+    cluster: ChaosCluster,
+    library: ClientLibrary,
+    recorder: HistoryRecorder,
+    onError: (error: unknown) => void,
+  ) {
     this.#cluster = cluster;
     this.#recorder = recorder;
     this.#loops = new ClientLoops({ onError, pace: 1 });
-    this.#consumer = new DefaultMQPushConsumer('failover', {
-      namesrvAddr: cluster.namesrvAddr,
-      logger: false,
-    });
+    this.#library = library;
   }
 
   async start(): Promise<void> {
     const { namesrvAddr, layout } = this.#cluster;
     await ensureTopic(namesrvAddr, FAILOVER_TOPIC, layout.groups.length);
-    const admin = this.#addProducer('failover-admin');
-    this.#consumer.subscribe(FAILOVER_TOPIC, (message) => {
-      const id = message.body.toString();
+    const member = { name: 'failover', group: 'failover', topic: FAILOVER_TOPIC, orderly: false };
+    this.#consumer = await this.#library.consumer(member, async ({ id, messageQueue }) => {
       const invokedAt = this.#invokedAt.get(id);
       this.#invokedAt.delete(id);
       this.#awaited.delete(id);
       if (invokedAt !== undefined)
-        this.#outage?.noteDelivery(message.brokerName, invokedAt, performance.now());
+        this.#outage?.noteDelivery(messageQueue.brokerName, invokedAt, performance.now());
+      return true;
     });
-    await this.#consumer.start();
-    for (const queue of await admin.fetchPublishMessageQueues(FAILOVER_TOPIC)) {
+    for (const { brokerName } of layout.groups) {
+      const queue = { topic: FAILOVER_TOPIC, brokerName, queueId: 0 };
       for (let i = 0; i < PRODUCERS_PER_GROUP; i++) {
-        const producer = this.#addProducer(`failover-${i}`);
+        const producer = this.#library.producer(`failover-${i}`);
+        this.#producers.push(producer);
         this.#loops.add(SEND_PAUSE_MS, () => this.#send(producer, queue));
       }
+    }
+    // The start of a client must not count as part of the first outage.
+    for (const { brokerName } of layout.groups) {
+      const start = this.observe(brokerName);
+      await holdsWithin(DELIVERY_MS_MAX, () => start.isOver);
     }
   }
 
@@ -65,7 +73,7 @@ export class FailoverClients {
     await this.#loops.stop();
     await holdsWithin(DELIVERY_MS_MAX, () => this.#awaited.size === 0);
     await Promise.all(this.#producers.map((producer) => producer.shutdown()));
-    await this.#consumer.shutdown();
+    await this.#consumer?.shutdown();
     return this.#awaited.size;
   }
 
@@ -76,14 +84,7 @@ export class FailoverClients {
     return outage;
   }
 
-  #addProducer(group: string): DefaultMQProducer {
-    const { namesrvAddr } = this.#cluster;
-    const producer = new DefaultMQProducer(group, { namesrvAddr, retryDeadline: DEADLINE_MS, logger: false });
-    this.#producers.push(producer);
-    return producer;
-  }
-
-  async #send(producer: DefaultMQProducer, queue: MessageQueue): Promise<void> {
+  async #send(producer: Producer, queue: MessageQueue): Promise<void> {
     const id = `failover-${++this.#ids}`;
     const invokedAt = performance.now();
     this.#invokedAt.set(id, invokedAt);

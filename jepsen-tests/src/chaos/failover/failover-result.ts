@@ -14,6 +14,8 @@ export interface FailoverFigures {
   readonly acknowledged: Distribution | null;
   /** The first message that was sent after the loss reached the consumer. */
   readonly delivered: Distribution | null;
+  /** The duration of the slowest acknowledged send. Missing in the results of releases up to 0.3.0. */
+  readonly slowest?: Distribution | null;
 }
 
 /** The file failover.json in the directory of the results. */
@@ -38,7 +40,7 @@ export interface FailoverResult {
   readonly figures: Readonly<Partial<Record<Loss, FailoverFigures>>>;
 }
 
-export const STEPS = ['detected', 'elected', 'committed', 'acknowledged', 'delivered'] as const;
+export const STEPS = ['detected', 'elected', 'committed', 'acknowledged', 'delivered', 'slowest'] as const;
 
 /** The distributions by kind of loss, with the elections from the logs of the nodes. */
 export function figuresOf(failovers: readonly Failover[], elections: ElectionLog): FailoverResult['figures'] {
@@ -46,11 +48,12 @@ export function figuresOf(failovers: readonly Failover[], elections: ElectionLog
   for (const loss of LOSSES) {
     const own = failovers.filter((failover) => failover.loss === loss);
     if (own.length === 0) continue;
-    const steps = own.map(({ group, lostAt, firstAckMs }) => {
+    const steps = own.map(({ group, lostAt, firstAckMs, endedAt }) => {
       const { detected, elected, committed } = elections.after(
         group,
         lostAt,
-        lostAt + Math.ceil(firstAckMs ?? Infinity),
+        // A master whose disk hangs acknowledges sends before it is replaced.
+        loss === 'hung-disk' ? endedAt : lostAt + Math.ceil(firstAckMs ?? Infinity),
       );
       const since = (time: number | null): number | null => (time === null ? null : time - lostAt);
       return { detected: since(detected), elected: since(elected), committed: since(committed) };
@@ -61,6 +64,7 @@ export function figuresOf(failovers: readonly Failover[], elections: ElectionLog
       committed: known(steps.map(({ committed }) => committed)),
       acknowledged: known(own.map(({ firstAckMs }) => firstAckMs)),
       delivered: known(own.map(({ consumerGapMs }) => consumerGapMs)),
+      slowest: known(own.map(({ slowestMs }) => slowestMs)),
     };
   }
   return figures;

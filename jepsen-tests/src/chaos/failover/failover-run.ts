@@ -3,13 +3,23 @@ import { fetchClusterStatus, findLeader } from '@ledgermq/cluster';
 import { holdsWithin, until } from '@ledgermq/harness';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultKind } from '../faults/fault-kinds.ts';
-import { majorityOf, rotate } from '../faults/fault.ts';
+import { majorityOf, pickOne, rotate, type Effect, type Fault } from '../faults/fault.ts';
+import { forgottenConnections, hungDisk } from '../faults/lasting-faults.ts';
 import { amongNodes, around } from '../faults/network-faults.ts';
 import type { ChaosCluster } from '../run/chaos-cluster.ts';
 import type { FailoverClients } from './failover-clients.ts';
 import type { Outage } from './outage.ts';
 
-export const LOSSES = ['kill', 'pause', 'isolate', 'one-way', 'kill-majority', 'kill-all'] as const;
+export const LOSSES = [
+  'kill',
+  'pause',
+  'isolate',
+  'one-way',
+  'kill-majority',
+  'kill-all',
+  'hung-disk',
+  'forgotten-connections',
+] as const;
 /** How a master is lost. `one-way`: it receives nothing from the other members, which still hear it. */
 export type Loss = (typeof LOSSES)[number];
 
@@ -21,6 +31,8 @@ export const FAULT_OF_LOSS: Readonly<Record<Loss, FaultKind>> = {
   'one-way': 'partition-one-way',
   'kill-majority': 'kill-majority',
   'kill-all': 'kill-all',
+  'hung-disk': 'hung-disk',
+  'forgotten-connections': 'forgotten-connections',
 };
 
 /** One loss of a master, as clients saw it. */
@@ -35,6 +47,10 @@ export interface Failover {
   readonly firstAckMs: number | null;
   /** The same for the delivery of the first message. */
   readonly consumerGapMs: number | null;
+  /** The longest time that an acknowledged send took while the fault lasted. */
+  readonly slowestMs: number;
+  /** When the fault was undone, ms since 1970. */
+  readonly endedAt: number;
 }
 
 /** A paused or isolated master returns after this time at the earliest, long after a successor was elected. */
@@ -57,25 +73,37 @@ export class FailoverRun {
   }
 
   async lose(fault: number, loss: Loss, group: string): Promise<Failover> {
+    // The gateway has the place of the first node in the network, so its connections to that node pass no proxy.
+    if (loss === 'forgotten-connections' && this.#cluster.layout.gatewayMetricsAddress !== null)
+      await this.#cluster.makeMaster(group, pickOne(this.#cluster.nodes, 1));
     await delay(CALM_MS_MIN + Math.random() * (CALM_MS_MAX - CALM_MS_MIN));
     const before = await this.#master(group);
     const { node } = before;
     const targets = this.#targets(loss, node);
     const kind = FAULT_OF_LOSS[loss];
     this.#recorder.mark('nemesis', 'fault-start', { fault, kind, targets, detail: { group } });
-    const { startedAt, since, acknowledgedAt, receivedAt } = await this.#strike(loss, node, group);
+    const {
+      startedAt,
+      since,
+      acknowledgedAt,
+      receivedAt,
+      slowestMs,
+      effect: seen,
+    } = await this.#strike(loss, node, group);
+    const endedAt = Date.now();
     const after = await this.#master(group);
     const effect = `${node} led in term ${before.term}, ${after.node} leads in term ${after.term}`;
     this.#recorder.mark('nemesis', 'fault-end', {
       fault,
       kind,
       targets,
-      effective: after.term > before.term,
+      effective: seen?.effective ?? after.term > before.term,
       effect,
     });
-    await this.#cluster.recordConvergence(fault);
+    if (seen?.recovered === false) this.#recorder.mark('nemesis', 'not-converged', { fault });
+    else await this.#cluster.recordConvergence(fault);
     return {
-      ...{ fault, loss, group, node, lostAt: startedAt },
+      ...{ fault, loss, group, node, lostAt: startedAt, endedAt, slowestMs },
       firstAckMs: acknowledgedAt === null ? null : acknowledgedAt - since,
       consumerGapMs: receivedAt === null ? null : receivedAt - since,
     };
@@ -94,13 +122,13 @@ export class FailoverRun {
 
   #targets(loss: Loss, master: string): readonly string[] {
     const { nodes } = this.#cluster;
-    if (loss === 'kill-all') return nodes;
+    if (loss === 'kill-all' || loss === 'forgotten-connections') return nodes;
     const count = loss === 'kill-majority' ? majorityOf(nodes.length) : 1;
     return rotate(nodes, nodes.indexOf(master)).slice(0, count);
   }
 
   /** Resolves when clients are served again and the fault is undone. */
-  async #strike(loss: Loss, master: string, group: string): Promise<Outage> {
+  async #strike(loss: Loss, master: string, group: string): Promise<Outage & { readonly effect?: Effect }> {
     const cluster = this.#cluster;
     switch (loss) {
       case 'kill': {
@@ -123,6 +151,13 @@ export class FailoverRun {
           await absence();
           await cut.end();
         });
+      case 'hung-disk':
+        return this.#outlast(group, hungDisk(cluster, master, [group]));
+      case 'forgotten-connections':
+        return this.#outlast(
+          group,
+          forgottenConnections(cluster, cluster.nodes, () => true),
+        );
       case 'kill-majority':
       case 'kill-all': {
         const targets = this.#targets(loss, master);
@@ -130,6 +165,12 @@ export class FailoverRun {
         return this.#observe(group, () => Promise.all(targets.map((id) => cluster.revive(id))));
       }
     }
+  }
+
+  async #outlast(group: string, fault: Fault): Promise<Outage & { readonly effect: Effect }> {
+    await fault.begin();
+    const outage = await this.#observe(group, (absence) => absence());
+    return Object.assign(outage, { effect: await fault.end() });
   }
 
   /** Measures from the call of `act`. `absence` resolves when an unresponsive master may return. */

@@ -30,6 +30,8 @@ export function targetsOf({
     ['isolate', 'p99', SILENT_MS[profile]],
     ['kill-majority', 'max', RESTART_MS],
     ['kill-all', 'max', RESTART_MS],
+    ['hung-disk', 'max', 5_000],
+    ['forgotten-connections', 'max', 10_000],
   ];
   return [
     ...limits

@@ -8,6 +8,8 @@ export class Outage {
   acknowledgedAt: number | null = null;
   /** When the first message that was sent after the fault reached the consumer. */
   receivedAt: number | null = null;
+  /** The longest time that an acknowledged send took since the fault. */
+  slowestMs = 0;
 
   constructor(group: string) {
     this.group = group;
@@ -18,7 +20,9 @@ export class Outage {
   }
 
   noteAcknowledgement(group: string, invokedAt: number, at: number): void {
-    if (group === this.group && invokedAt >= this.since) this.acknowledgedAt ??= at;
+    if (group !== this.group) return;
+    this.slowestMs = Math.max(this.slowestMs, at - Math.max(invokedAt, this.since));
+    if (invokedAt >= this.since) this.acknowledgedAt ??= at;
   }
 
   noteDelivery(group: string, invokedAt: number, at: number): void {

@@ -17,6 +17,8 @@ const RESTART: Span = { shortest: 500, longest: 3_000, restart: 3_000 };
 const MODERATE: Span = { shortest: 3_000, longest: 5_000 };
 /** The fault ends by itself. */
 const ONCE: Span = { shortest: 1_000, longest: 1_000 };
+/** After this time the fault goes on until the cluster has recovered by itself. */
+const UNTIL_RECOVERED: Span = { ...ONCE, restart: 4_000 };
 const ONE_NODE: Span = { ...ONCE, restart: 5_000 };
 const EACH_NODE: Span = { ...ONCE, restart: 12_000 };
 
@@ -41,9 +43,11 @@ export type FaultKind =
   | 'network-loss'
   | 'network-throttle'
   | 'half-open-connections'
+  | 'forgotten-connections'
   | 'new-address'
   | 'clock-jump'
   | 'slow-sync'
+  | 'hung-disk'
   | 'failed-sync'
   | 'disk-full'
   | 'file-damage'
@@ -79,9 +83,11 @@ export const FAULTS: Readonly<Record<FaultKind, Span>> = {
   'network-loss': MODERATE,
   'network-throttle': MODERATE,
   'half-open-connections': MODERATE,
+  'forgotten-connections': UNTIL_RECOVERED,
   'new-address': RESTART,
   'clock-jump': MODERATE,
   'slow-sync': MODERATE,
+  'hung-disk': UNTIL_RECOVERED,
   'failed-sync': MODERATE,
   'disk-full': MODERATE,
   'file-damage': ONE_NODE,
@@ -126,10 +132,22 @@ export function leavesMajority(kinds: readonly FaultKind[]): boolean {
 }
 
 /** Without elections no other member could become master unasked, or vote for a new configuration. A transfer promotes a slave. */
-const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set(['kill-voters', 'member-replace', 'sleep-master']);
+const NEEDS_ELECTIONS: ReadonlySet<FaultKind> = new Set([
+  'kill-voters',
+  'member-replace',
+  'sleep-master',
+  'hung-disk',
+]);
 
-/** Only proxies can delay packets. */
-const NEEDS_PROXIES: ReadonlySet<FaultKind> = new Set(['kill-voters', 'network-delay']);
+/** Only proxies can delay packets, and know single connections. */
+const NEEDS_PROXIES: ReadonlySet<FaultKind> = new Set([
+  'kill-voters',
+  'network-delay',
+  'forgotten-connections',
+]);
+
+/** Releases up to 0.3.0 do not recover from these. */
+const NEEDS_THIS_BUILD: ReadonlySet<FaultKind> = new Set(['hung-disk', 'forgotten-connections']);
 
 /** Only in namespaces do processes have addresses of their own. */
 const NEEDS_NAMESPACES: ReadonlySet<FaultKind> = new Set(['new-address']);
@@ -157,7 +175,7 @@ export function faultsFor({
     !(network === 'proxies' ? NEEDS_NAMESPACES : NEEDS_PROXIES).has(kind) &&
     (lengthy || kind !== 'sleep-master') &&
     (gateway || kind !== 'pause-gateway') &&
-    (hasEarlierBuild || kind !== 'rolling-upgrade');
+    (hasEarlierBuild ? !NEEDS_THIS_BUILD.has(kind) : kind !== 'rolling-upgrade');
   return [...FAULT_KINDS, ...COMBINATIONS].filter((name) => kindsOf(name).every(isPossible));
 }
 

@@ -3,6 +3,7 @@ import type { FaultKind } from './fault-kinds.ts';
 import { returnWithNewAddress } from './address-fault.ts';
 import { killVoters } from './election-faults.ts';
 import { damageFile } from './file-damage.ts';
+import { forgetConnections, hangMasterDisk } from './lasting-faults.ts';
 import { failSync, fillDisk, jumpClock, losePower, slowSyncs } from './machine-faults.ts';
 import { replaceMember, transferLeadership } from './membership-faults.ts';
 import {
@@ -55,9 +56,11 @@ export const faultPlanners: Readonly<Record<FaultKind, FaultPlanner>> = {
   'network-loss': losePackets,
   'network-throttle': throttle,
   'half-open-connections': halfOpenConnections,
+  'forgotten-connections': forgetConnections,
   'new-address': returnWithNewAddress,
   'clock-jump': jumpClock,
   'slow-sync': slowSyncs,
+  'hung-disk': hangMasterDisk,
   'failed-sync': failSync,
   'disk-full': fillDisk,
   'file-damage': damageFile,

@@ -5,6 +5,8 @@ import type { ScheduledFault } from './fault-schedule.ts';
 export interface Effect {
   readonly effective: boolean;
   readonly text: string;
+  /** False if the cluster should have recovered while the fault lasted, and did not. */
+  readonly recovered?: boolean;
 }
 
 /** A fault whose targets are known. */

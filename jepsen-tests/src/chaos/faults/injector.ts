@@ -26,6 +26,8 @@ export class FaultInjector {
   readonly #report: (line: string) => void;
   /** Id of the fault that ended last. */
   #lastEnded = 0;
+  /** Ids of the faults from which the cluster did not recover by itself. */
+  readonly #unrecovered = new Set<number>();
   /** Time spent on further attempts, which does not count towards the deadline. */
   #retriedMs = 0;
 
@@ -74,7 +76,7 @@ export class FaultInjector {
       const effective = await (second === undefined
         ? this.#strike(varied(first))
         : this.#strikeBoth(varied(first), varied(second)));
-      await this.#cluster.recordConvergence(this.#lastEnded);
+      if (!this.#unrecovered.has(this.#lastEnded)) await this.#cluster.recordConvergence(this.#lastEnded);
       if (attempt > 0) this.#retriedMs += performance.now() - startedAt;
       if (effective || FAULTS[first.kind].once === true) return;
     }
@@ -126,10 +128,14 @@ export class FaultInjector {
     if (fault === null) return false;
     await delay(lastsMs);
     const { targets } = fault;
-    const { effective, text } = await fault.end();
+    const { effective, text, recovered = true } = await fault.end();
     this.#lastEnded = id;
     this.#recorder.mark('nemesis', 'fault-end', { fault: id, kind, targets, effective, effect: text });
     this.#report(`${kind} ${targets.join(' ')}: ${effective ? '' : 'WITHOUT EFFECT, '}${text}`);
+    if (!recovered) {
+      this.#unrecovered.add(id);
+      this.#recorder.mark('nemesis', 'not-converged', { fault: id });
+    }
     return effective;
   }
 

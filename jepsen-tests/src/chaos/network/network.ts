@@ -29,6 +29,11 @@ export interface Network {
    * tracks connections. The fault ends with the number of connections or packets that it hit.
    */
   halfClose(filter: LinkFilter): Promise<NetworkFault>;
+  /**
+   * Drops all that the open connections carry from now on, including their end, as a NAT does that has lost its table. That is
+   * never undone; `end` resolves with their number. Not every network can.
+   */
+  forget?(filter: LinkFilter): NetworkFault;
   /** Changes the IP address at which other nodes reach a node, and resolves with it. Not every network can. */
   move?(node: string): Promise<string>;
   /** Settings that nodes need in this network. */

@@ -19,6 +19,7 @@ export class Pipe {
   readonly #forget: () => void;
   #waitingBytes = 0;
   #lastArrival = 0;
+  #severed = false;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(source: Socket, target: Socket, link: Link) {
@@ -33,7 +34,14 @@ export class Pipe {
     target.on('close', () => this.#stop());
   }
 
+  /** Nothing arrives any more, not even the end of the connection. */
+  sever(): void {
+    this.#severed = true;
+    this.#stop();
+  }
+
   #take(bytes: Buffer | null): void {
+    if (this.#severed) return;
     if (this.#link.isClear && this.#waiting.length === 0) {
       this.#write(bytes);
       return;

@@ -9,6 +9,7 @@ interface Connection {
   readonly to: string;
   readonly accepted: Socket;
   readonly opened: Socket;
+  readonly pipes: readonly Pipe[];
 }
 
 /**
@@ -25,6 +26,8 @@ export class ProxyNetwork implements Network {
   readonly #host: string;
   readonly #links = new Map<string, Link>();
   readonly #connections = new Set<Connection>();
+  /** The sockets of forgotten connections, until they are reset or the network closes. */
+  readonly #forgotten = new Set<Socket>();
   readonly #servers: Server[] = [];
 
   constructor(layout: ClusterLayout) {
@@ -59,6 +62,7 @@ export class ProxyNetwork implements Network {
 
   async close(): Promise<void> {
     for (const server of this.#servers) server.close();
+    for (const socket of this.#forgotten) socket.destroy();
     for (const { accepted, opened } of this.#connections) {
       accepted.destroy();
       opened.destroy();
@@ -95,6 +99,20 @@ export class ProxyNetwork implements Network {
     };
   }
 
+  forget(filter: LinkFilter): NetworkFault {
+    const chosen = [...this.#connections].filter(({ from, to }) => filter(from, to));
+    for (const connection of chosen) {
+      this.#connections.delete(connection);
+      for (const pipe of connection.pipes) pipe.sever();
+      for (const socket of [connection.accepted, connection.opened]) {
+        // Otherwise the proxy would answer the end of the stream.
+        socket.allowHalfOpen = true;
+        this.#forgotten.add(socket.on('close', () => this.#forgotten.delete(socket)));
+      }
+    }
+    return { end: async () => chosen.length };
+  }
+
   #hostFor(observer: string): string {
     return `127.0.${10 + this.#observers.indexOf(observer)}.1`;
   }
@@ -111,11 +129,13 @@ export class ProxyNetwork implements Network {
   #forward(from: string, to: string, port: number, accepted: Socket): void {
     accepted.setNoDelay(true);
     const opened = connect({ port, host: this.#host, noDelay: true });
-    const connection = { from, to, accepted, opened };
+    const pipes = [
+      new Pipe(accepted, opened, this.#link(from, to)),
+      new Pipe(opened, accepted, this.#link(to, from)),
+    ];
+    const connection = { from, to, accepted, opened, pipes };
     this.#connections.add(connection);
     opened.on('close', () => this.#connections.delete(connection));
-    new Pipe(accepted, opened, this.#link(from, to));
-    new Pipe(opened, accepted, this.#link(to, from));
   }
 
   #link(from: string, to: string): Link {

@@ -9,10 +9,11 @@ import { SeededRandom } from '@ledgermq/simulation';
 import { NodeDisk } from '@ledgermq/store';
 import { FaultyNodeDisk } from '@ledgermq/store/testing';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { BroadcastChannel, isMainThread, threadId } from 'node:worker_threads';
 import {
+  hangFileOf,
   isOrder,
   type NodeOrder,
   type NodeReport,
@@ -40,6 +41,14 @@ mkdirSync(root, { recursive: true });
 // The data that an earlier process could have restored after a power failure.
 if (isMainThread) rmSync(attic, { recursive: true, force: true });
 
+/** How often a sync that hangs looks whether it may return. */
+const HANG_CHECK_MS = 20;
+
+function afterHang(fn: () => void): void {
+  if (existsSync(hangFileOf(root))) setTimeout(afterHang, HANG_CHECK_MS, fn);
+  else fn();
+}
+
 let slowSyncs = 0;
 const clock = new ShiftedClock();
 const disk = new FaultyNodeDisk({
@@ -51,11 +60,12 @@ const disk = new FaultyNodeDisk({
   sleep: {
     later: (ms, fn) => {
       slowSyncs += 1;
-      setTimeout(fn, ms);
+      setTimeout(afterHang, ms, fn);
     },
     block: (ms) => {
       slowSyncs += 1;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+      do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+      while (existsSync(hangFileOf(root)));
     },
   },
 });
@@ -69,6 +79,9 @@ function execute(order: NodeOrder): void {
       return;
     case 'slow-syncs':
       disk.addDelay({ operation: 'sync', ms: order.ms });
+      return;
+    case 'hang-syncs':
+      disk.addDelay({ operation: 'sync', ms: HANG_CHECK_MS });
       return;
     case 'fail-sync':
       disk.addFault({ operation: 'sync', pathEnd: '.log', code: 'DISK_FAILED' });

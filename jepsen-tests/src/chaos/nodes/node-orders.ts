@@ -4,6 +4,8 @@ export type NodeOrder =
   | { readonly type: 'report' }
   | { readonly type: 'set-clock'; readonly offsetMs: number }
   | { readonly type: 'slow-syncs'; readonly ms: number }
+  /** No sync returns while the node's `hangFileOf` exists. */
+  | { readonly type: 'hang-syncs' }
   | { readonly type: 'fail-sync' }
   | { readonly type: 'fill-disk' }
   /** Ends slow syncs and frees the disk. */
@@ -28,6 +30,11 @@ export interface OrderMessage {
 export interface ReportMessage {
   readonly chaosOrder: number;
   readonly report: NodeReport;
+}
+
+/** A file ends the hang, because a node that waits for a sync on its event loop reads no orders. */
+export function hangFileOf(dataDir: string): string {
+  return `${dataDir}-hangs`;
 }
 
 export function isOrder(message: unknown): message is OrderMessage {

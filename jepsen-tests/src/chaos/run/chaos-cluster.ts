@@ -18,6 +18,7 @@ import { postAdmin } from './admin-request.ts';
 import { CLIENTS, type Network, type NetworkKind } from '../network/network.ts';
 import { placeCluster, type PlacedCluster } from '../network/place-cluster.ts';
 import { NodeControl } from '../nodes/node-control.ts';
+import type { ServedClients } from './served-clients.ts';
 
 export interface ChaosClusterOptions {
   readonly directory: string;
@@ -36,6 +37,10 @@ export interface ChaosClusterOptions {
   readonly earlierBuild?: string | null;
   readonly broker?: Readonly<Record<string, unknown>>;
   readonly nodeArguments?: readonly string[];
+  /** Default: there are no clients to wait for. */
+  readonly served?: ServedClients;
+  /** The name of RocketMQ's client, if the run uses one. */
+  readonly officialClient?: string | null;
 }
 
 const READY_MS_MAX = 120_000;
@@ -48,6 +53,8 @@ const RESTART_AFTER_MS = 500;
 export class ChaosCluster {
   readonly layout: ClusterLayout;
   readonly network: Network;
+  readonly hasOfficialClients: boolean;
+  readonly #served: ServedClients | undefined;
   readonly #cluster: LocalCluster;
   readonly #recorder: HistoryRecorder;
   readonly #controls: ReadonlyMap<string, NodeControl>;
@@ -66,6 +73,8 @@ export class ChaosCluster {
   ) {
     this.layout = layout;
     this.network = network;
+    this.hasOfficialClients = typeof options.officialClient === 'string';
+    this.#served = options.served;
     this.#recorder = recorder;
     this.#cluster = new LocalCluster({
       layout,
@@ -229,6 +238,12 @@ export class ChaosCluster {
         return hasLeader && replicas.every((replica) => (replica?.appliedIndex ?? -1) >= commit);
       });
     });
+  }
+
+  /** Whether all kinds of operations of the clients succeed again within `timeoutMs`. */
+  servesClients(timeoutMs: number): Promise<boolean> {
+    const { time } = this.#recorder;
+    return holdsWithin(timeoutMs, () => this.#served?.allSince(time) ?? true);
   }
 
   /** Whether all replicas of each group follow one master within `timeoutMs`. */

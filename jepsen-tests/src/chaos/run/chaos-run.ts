@@ -67,6 +67,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
       ...options,
       directory: processes,
       faultyNodes: true,
+      served: history.served,
       earlierBuild: earlier?.root ?? null,
       broker: BROKER,
       nodeArguments: options.bug === null ? [] : argumentsWithBug(options.bug),

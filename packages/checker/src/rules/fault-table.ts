@@ -61,9 +61,11 @@ export const FAULT_TABLE: ReadonlyMap<string, FaultRule> = new Map([
   ['network-loss', fault('packets are lost at random', { master: true })],
   ['network-throttle', fault('little bandwidth', { master: true })],
   ['half-open-connections', fault('connections stay open, but nothing arrives', { master: true })],
+  ['forgotten-connections', fault('open connections carry nothing ever again, while new ones work')],
   ['new-address', fault('a node is killed, and returns with another IP address', { master: true })],
   ['clock-jump', fault('the clock of one node is set')],
   ['slow-sync', fault('fsync of one node takes long', { master: true })],
+  ['hung-disk', fault('no fsync of the master returns until another one serves', { master: true })],
   ['failed-sync', fault('fsync of one node fails', { nodesMayExit: true, master: true })],
   ['disk-full', fault('a disk is full, and then has space again', { nodesMayExit: true, master: true })],
   [
