@@ -290,7 +290,7 @@ function createNode(
       requireReadable(config, disk);
       await ballast.dropIfFull();
       await lockData(config.dataDir);
-      await claimDataDirectory(config.dataDir, config.nodeId);
+      await claimDataDirectory(disk, { ...config, groups: groupsOf(config) });
       stopping.throwIfAborted();
       changesFile.open();
       const ready = await broker.start();

@@ -24,7 +24,9 @@ export function admissionOf(callee: Callee, caller: Caller): Admission {
   const { topology } = callee;
   const { id, self } = caller;
   const { nodeId, authenticationEnabled } = topology.file;
-  if (self.identity === callee.identity || (caller.asksWay && !callee.isMember))
+  // Earlier releases started on a copy of another node's directory, so two nodes may share an identity.
+  const isItself = id === nodeId && self.identity === callee.identity;
+  if (isItself || (caller.asksWay && !callee.isMember))
     return refuse('not-a-member', `node ${nodeId} is not a member of the cluster`);
   const known = topology.node(id);
   const isNew = self.joins || caller.isNewSlave;
