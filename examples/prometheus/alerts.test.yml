@@ -40,6 +40,17 @@ tests:
             exp_annotations: { summary: 'the master of a keeps changing' }
   - interval: 1m
     input_series:
+      - { series: 'ledgermq_replica_stalled{broker_name="a",node_id="n1"}', values: 1x5 }
+      - { series: 'ledgermq_stuck_threads{node_id="n1"}', values: 0x5 }
+      - { series: 'ledgermq_stuck_threads{node_id="n2"}', values: 0x5 }
+    alert_rule_test:
+      - alertname: LedgerMQNodeStalled
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { node_id: n1, severity: critical }
+            exp_annotations: { summary: 'n1 makes no progress; its disk may hang' }
+  - interval: 1m
+    input_series:
       - { series: 'ledgermq_follower_in_sync{broker_name="a",member="n2"}', values: 0x30 }
       - { series: 'ledgermq_follower_in_sync{broker_name="a",member="n3"}', values: 0 0 1x28 }
     alert_rule_test:

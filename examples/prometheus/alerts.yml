@@ -18,6 +18,11 @@ groups:
         expr: sum by (cluster, broker_name) (increase(ledgermq_elections_won_total[15m])) > 5
         labels: { severity: warning }
         annotations: { summary: 'the master of {{ $labels.broker_name }} keeps changing' }
+      - alert: LedgerMQNodeStalled
+        expr: max by (cluster, node_id) (ledgermq_replica_stalled or ledgermq_stuck_threads) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.node_id }} makes no progress; its disk may hang' }
       - alert: LedgerMQFollowerBehind
         expr: max by (cluster, broker_name, member) (ledgermq_follower_in_sync) == 0
         for: 5m

@@ -239,6 +239,7 @@ export class Broker {
     this.#threads = new ThreadedGroups(count, {
       ...threads,
       clock: this.#options.clock,
+      logger: this.#options.loggers.component('node'),
       cluster: this.#cluster,
       users: this.#users,
       changes: this.#local.parts.changes,
@@ -324,7 +325,7 @@ export class Broker {
       users: this.#users.directory,
       refusals,
       audit,
-      refresh: () => this.#threads?.refresh() ?? Promise.resolve(true),
+      refresh: (briefly) => this.#threads?.refresh(briefly) ?? Promise.resolve(true),
       status: () => this.status(),
       otherHeapsBytes: () => this.#threads?.heapUsedBytes ?? 0,
       failed: () => this.#failed,
@@ -345,6 +346,7 @@ export class Broker {
         cluster: config.brokerClusterName,
         nodeId: config.nodeId,
         parts: () => this.#threads?.pageParts() ?? Promise.resolve([]),
+        silentThreads: () => this.#threads?.silentThreads().length ?? 0,
         disks: () => this.#groups.disks(),
         clients,
         memory: {

@@ -104,6 +104,7 @@ export { isOnewaySend, LARGE_SEND_BYTES } from './net/shed-sends.ts';
 export { SendBacklog, type SendBacklogOptions } from './net/send-backlog.ts';
 export * from './net/http-origin.ts';
 export * from './headers/admin/cluster-view.ts';
+export * from './headers/admin/copy-rule.ts';
 export type * from './headers/admin/node-status.ts';
 export * from './headers/extensions/group-summaries.ts';
 export { parsedJson, shape, type Shape } from './json/shape.ts';

@@ -1,5 +1,6 @@
 import type { ReplicaStatus } from '@ledgermq/cluster';
 import { countText } from '@ledgermq/platform/internal';
+import { copyFaultOf, isStalled } from '@ledgermq/protocol/internal';
 import { CommandError, IncompleteError } from '../errors.ts';
 import type { AdminPorts, NodeReplica } from './admin-ports.ts';
 import { refusalOf } from './refusals.ts';
@@ -183,16 +184,25 @@ async function waitForLearner(
   });
 }
 
-/** A new member does not vote for the first few seconds. True if its node cannot be asked. */
+/** A new member does not vote for the first few seconds, and must be able to store entries. True if its node cannot be asked. */
 async function mayVote(ports: AdminPorts, brokerName: string, id: string): Promise<boolean> {
   const replica = await ports.replicaOn(id, brokerName);
-  return replica === undefined || replica.memberState === 'full';
+  return replica === undefined || copyFaultOf(replica) === null;
 }
 
-/** Entries that a follower does not have yet; null if the master does not replicate to it now. */
+/** Entries that a follower does not have yet; null if the master does not replicate to it now, or it is stalled. */
 export function lagOf({ followers }: Pick<ReplicaStatus, 'followers'>, id: string): number | null {
   const follower = followers.find((one) => one.id === id);
-  return follower === undefined || follower.state !== 'replicate' ? null : follower.lag;
+  return follower === undefined || follower.state !== 'replicate' || isStalled(follower.stalledMs)
+    ? null
+    : follower.lag;
+}
+
+/** Why a member must not become master, if the master or the member itself says that it is stalled. */
+export function stallOf(id: string, master: ReplicaStatus, own: ReplicaStatus | undefined): string | null {
+  return isStalled(own?.stalledMs) || isStalled(master.followers.find((one) => one.id === id)?.stalledMs)
+    ? `${id} is behind and makes no progress; \`ledgermq doctor\` says why`
+    : null;
 }
 
 /** The progress of a learner that lacks `lag` entries. */

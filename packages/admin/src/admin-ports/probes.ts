@@ -16,7 +16,8 @@ export function probesWith(tls: Cluster['ports']['tls']): Probes {
       const status = (await json(response)) as Partial<NodeCondition> & { readonly message?: string };
       if (response.statusCode !== 200) throw new Error(status.message ?? `status ${response.statusCode}`);
       const { notReady = [], strayGroups = [], started, missingMark, rivals } = status;
-      return { notReady, strayGroups, started, missingMark, rivals };
+      const groups = status.groups?.map(({ brokerName }) => ({ brokerName }));
+      return { notReady, strayGroups, groups, started, missingMark, rivals };
     },
     certificateExpiry: tls && ((address) => certificateExpiry(address, new ClientTls(tls))),
   };

@@ -1,4 +1,4 @@
-import { AccessDeniedException, problemOf } from '@ledgermq/client/internal';
+import { AccessDeniedException, isUnknownRequest, problemOf } from '@ledgermq/client/internal';
 import type { Clock } from '@ledgermq/platform';
 import { atDeadline } from '@ledgermq/platform/internal';
 import type { Check, Unchecked } from './finding.ts';
@@ -8,6 +8,8 @@ export class Asking {
   readonly unchecked: Unchecked[] = [];
   /** The messages of access control. */
   readonly refusals: Set<string> = new Set();
+  /** See `ClusterFacts`. */
+  readonly unanswered: Set<string> = new Set();
   outOfTime = false;
   readonly #clock: Clock;
   readonly #deadline: number;
@@ -33,6 +35,7 @@ export class Asking {
 
   failed(checks: readonly Check[], subject: string, error: unknown): void {
     if (error instanceof AccessDeniedException) this.refusals.add(error.message);
+    else if (!this.outOfTime && !isUnknownRequest(error)) this.unanswered.add(subject);
     this.skip(checks, subject, problemOf(error));
   }
 

@@ -1,11 +1,13 @@
-import { COPY_LAG_MAX, ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
+import { countOf, durationText, listed } from '@ledgermq/platform/internal';
 import { type Finding } from './finding.ts';
 
 /** The `problem` of a replica whose node is opening it. */
 export const STARTING = 'starting';
 /** The `problem` of a replica whose node runs, but has a reason not to serve it. The reason is its `work`. */
 export const NOT_READY = 'not ready';
+/** The `problem` of a replica that runs according to its admin port, but whose client port cannot be reached. */
+export const PORT_CLOSED = 'port closed';
 /** Within this time after it was opened, a replica connects to the others and registers. */
 export const SETTLING_MS = 5_000;
 export const LOOK_AGAIN = 'a member has just started; look again in a few seconds';
@@ -40,7 +42,14 @@ function checkMaster(state: BrokerState): Finding[] {
       silentAddresses.length > 0
         ? `none of its addresses responds (${listed(silentAddresses)})`
         : 'it belongs to the cluster, but no replica is registered or responds';
-    return [{ ...about, cause, remedy: 'start its nodes and its gateway, or open the network to them' }];
+    return [
+      {
+        ...about,
+        cause,
+        remedy:
+          'start its nodes and its gateway, or open the firewall to their client ports; if a node runs but hangs, check its disk',
+      },
+    ];
   }
   const starting = replicas.filter((one) => one.problem === STARTING && voters.includes(one.nodeId));
   if (starting.length > 0) {
@@ -80,7 +89,8 @@ function checkGateway({ brokerName, gateway }: BrokerState): Finding[] {
       check: 'gateway',
       subject: brokerName,
       cause: `its gateway ${gateway.address}, where clients look for the master, does not serve it (${gateway.problem})`,
-      remedy: 'start the gateway, or move that address to a machine that runs one',
+      remedy:
+        'start the gateway, or move that address to a machine that runs one; if it runs, open the firewall from it to the client port of the master',
       command: null,
     },
   ];
@@ -96,7 +106,11 @@ function checkReplica(state: BrokerState, replica: ReplicaState): Finding[] {
     const command = ledgermq('members', brokerName, '--add', nodeId);
     return [{ severity: 'warning', check: 'membership', subject: brokerName, cause, remedy, command }];
   }
-  const findings = [...checkDisk(state, replica), ...checkLinks(state, replica)];
+  const findings = [
+    ...checkDisk(state, replica),
+    ...checkSyncs(state, replica),
+    ...checkLinks(state, replica),
+  ];
   if (!registered) {
     findings.push({
       severity: nodeId === master ? 'critical' : 'warning',
@@ -108,7 +122,12 @@ function checkReplica(state: BrokerState, replica: ReplicaState): Finding[] {
       command: null,
     });
   }
-  if (master !== null && !replica.isCopy && replica.diskState !== 'full')
+  if (
+    master !== null &&
+    !replica.isCopy &&
+    replica.copyFault !== 'disk-full' &&
+    replica.copyFault !== 'disk-hung'
+  )
     findings.push(missingCopy(brokerName, replica));
   return findings.map((one) =>
     isSettling(state) && ['peer-link', 'registration'].includes(one.check)
@@ -117,11 +136,16 @@ function checkReplica(state: BrokerState, replica: ReplicaState): Finding[] {
   );
 }
 
-function silence(
-  { brokerName, replicas }: BrokerState,
-  { nodeId, address, problem, work }: ReplicaState,
-): Finding {
-  const about = { severity: 'warning', check: 'replica', subject: brokerName } as const;
+/** Whether members have a connection to this node, which a process that has ended would have closed. */
+export function isConnected({ replicas }: BrokerState, nodeId: string): boolean {
+  return replicas.some(
+    ({ role, disconnectedFrom }) => role !== 'none' && disconnectedFrom?.includes(nodeId) === false,
+  );
+}
+
+function silence(state: BrokerState, { nodeId, address, problem, work, isHeard }: ReplicaState): Finding {
+  const isMaster = nodeId === state.master;
+  const about = { severity: 'warning', check: 'replica', subject: state.brokerName } as const;
   if (problem === STARTING) {
     const remedy = 'wait, and stop no other member meanwhile; its log shows how far it is';
     return { ...about, cause: `${nodeId} is starting`, remedy, command: null };
@@ -129,15 +153,37 @@ function silence(
   if (problem === NOT_READY)
     return {
       ...about,
+      severity: isMaster && isHeard === false ? 'critical' : 'warning',
       cause: `${nodeId} runs, but is not ready: ${work}`,
       remedy: 'see its log',
       command: null,
     };
-  const detail = problem === 'no response' ? '' : ` (${problem ?? ''})`;
-  const isConnected = replicas.some(
-    ({ role, disconnectedFrom }) => role !== 'none' && disconnectedFrom?.includes(nodeId) === false,
-  );
-  if (isConnected) {
+  const severity = isMaster ? 'critical' : 'warning';
+  const isSilent = problem === 'no response';
+  // The followers of a silent master were asked again afterwards, so it has not just stopped.
+  if (problem === PORT_CLOSED || (isSilent && isMaster && isHeard === true)) {
+    const port = address === null ? 'its client port' : `its client port ${address}`;
+    const open = 'open that port in the firewall for clients, gateways and the other nodes';
+    return {
+      ...about,
+      severity,
+      cause: `${nodeId} runs${isMaster ? ' as master' : ''}, but ${port} cannot be reached from here`,
+      remedy: isMaster
+        ? `${open}, or stop ${nodeId}${hasFixedMaster(state) ? ' and promote a slave' : ''}; while the members hear it, nothing replaces it`
+        : open,
+      command: null,
+    };
+  }
+  if (isSilent && isHeard === false && isConnected(state, nodeId))
+    return {
+      ...about,
+      severity,
+      cause: `${nodeId} does not respond to clients or members, although its connections are open: it is frozen or cut off`,
+      remedy: `check the disk and the network of ${nodeId}; if its process hangs, resume or restart it`,
+      command: null,
+    };
+  const detail = isSilent ? '' : ` (${problem ?? ''})`;
+  if (isConnected(state, nodeId)) {
     const remedy = `if the process of ${nodeId} hangs, resume or restart it; otherwise open the network to that address, or see its log`;
     return {
       ...about,
@@ -148,7 +194,7 @@ function silence(
   }
   // Without an address it is the same for all brokers of the node, and is shown once.
   const cause = `${nodeId} does not respond${detail}`;
-  const remedy = 'start it; if it is lost for good, replace it';
+  const remedy = 'start it, or check its disk and network if it runs; if it is lost for good, replace it';
   return { ...about, cause, remedy, command: ledgermq('nodes', 'replace', nodeId, 'NEW') };
 }
 
@@ -167,6 +213,22 @@ function checkDisk({ brokerName, master }: BrokerState, { nodeId, diskState }: R
       command: null,
     },
   ];
+}
+
+function checkSyncs(
+  { brokerName, master }: BrokerState,
+  { nodeId, copyFault, slowSyncMs }: ReplicaState,
+): Finding[] {
+  const about = { check: 'disk', subject: brokerName, command: null } as const;
+  if (copyFault === 'disk-hung') {
+    const isMaster = nodeId === master;
+    const cause = `the disk of ${nodeId} hangs, so ${isMaster ? 'the master stores nothing' : 'it stores nothing and is no copy'}`;
+    const remedy = 'repair the disk, or stop and replace the node; it goes on by itself when the disk does';
+    return [{ ...about, severity: isMaster ? 'critical' : 'warning', cause, remedy }];
+  }
+  if (slowSyncMs === 0) return [];
+  const cause = `the disk of ${nodeId} is slow: a sync takes ${(slowSyncMs / 1_000).toFixed(1)} s`;
+  return [{ ...about, severity: 'warning', cause, remedy: 'move other load off the disk, or replace it' }];
 }
 
 /** Members that are down are reported as such. */
@@ -189,16 +251,19 @@ function checkLinks(
   ];
 }
 
-function missingCopy(brokerName: string, { nodeId, memberState, lag, work }: ReplicaState): Finding {
+function missingCopy(brokerName: string, { nodeId, copyFault, stalledMs, lag, work }: ReplicaState): Finding {
   let reason = 'it does not follow the master';
-  if ((memberState ?? 'full') !== 'full') reason = 'it is new, or recovers lost data';
-  else if ((lag ?? 0) > COPY_LAG_MAX) reason = `it lacks ${lag ?? 0} entries`;
+  if (copyFault === 'recovering') reason = 'it is new, or recovers lost data';
+  else if (copyFault === 'snapshot') reason = 'it is receiving or loading a snapshot';
+  else if (copyFault === 'stalled')
+    reason = `it is behind, and has made no progress for ${durationText(stalledMs)}`;
+  else if (copyFault === 'behind') reason = `it lacks ${lag ?? 0} entries`;
   return {
     severity: 'warning',
     check: 'copies',
     subject: brokerName,
     cause: `${nodeId} is no copy: ${reason}${work === '' ? '' : ` (${work})`}`,
-    remedy: `stop no other member until it has caught up; if it does not, see the log of ${nodeId}`,
+    remedy: `stop no other member until it has caught up; if it does not, check the log, the disk and the network of ${nodeId}`,
     command: null,
   };
 }
@@ -222,7 +287,13 @@ function checkRefusedSends({ brokerName, enoughInSync, transactionsFull }: Broke
   const findings: Finding[] = [];
   if (!enoughInSync) {
     const cause = 'sends are refused: fewer replicas are in sync than minInSyncReplicas';
-    findings.push({ ...about, check: 'copies', cause, remedy: 'start its slaves', command: null });
+    findings.push({
+      ...about,
+      check: 'copies',
+      cause,
+      remedy: 'start its slaves, or resolve the findings about them',
+      command: null,
+    });
   }
   if (transactionsFull) {
     const cause = 'transactional sends are refused: the limit of open transactions is reached';

@@ -79,13 +79,22 @@ function checkFeatures({ features, brokers, known }: ClusterFacts): Finding[] {
 }
 
 /** Without these findings, a cluster of which nothing could be seen would count as healthy. */
-function checkCompleteness({ refusals: [refusal], outOfTime }: ClusterFacts): Finding[] {
+function checkCompleteness({ refusals: [refusal], outOfTime, unanswered = [] }: ClusterFacts): Finding[] {
   const about = { severity: 'warning', check: 'incomplete', subject: 'this diagnosis' } as const;
   const findings: Finding[] = [];
   if (refusal !== undefined) {
     const remedy = 'pass --credentials of a user who has Get on the cluster, its topics and its groups';
     const command = ledgermq('acl', 'grant', 'USER', 'Get', '*');
     findings.push({ ...about, cause: `some checks were refused (${refusal})`, remedy, command });
+  }
+  if (unanswered.length > 0) {
+    const cause = `questions about ${listed(unanswered)} got no answer`;
+    findings.push({
+      ...about,
+      cause,
+      remedy: 'resolve the other findings, see why checks were not made, and look again',
+      command: null,
+    });
   }
   if (outOfTime) {
     const command = ledgermq('doctor', '--timeout', '2m');

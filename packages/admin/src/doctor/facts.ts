@@ -30,6 +30,8 @@ export interface ClusterFacts {
   readonly certificates: readonly ServerCertificate[];
   /** What access control has refused. */
   readonly refusals: readonly string[];
+  /** The subjects of questions that failed, other than by access control, the time limit or an earlier release. */
+  readonly unanswered?: readonly string[];
   /** Whether the time limit has cut questions off. */
   readonly outOfTime: boolean;
   /** What is missing from the above. */
@@ -87,6 +89,8 @@ export interface NodeCondition {
   readonly notReady: readonly string[];
   /** Brokers of which the node has data, but no open replica. */
   readonly strayGroups: readonly string[];
+  /** Its open replicas. */
+  readonly groups?: readonly { readonly brokerName: string }[] | undefined;
   /** False while it opens replicas. */
   readonly started?: boolean | undefined;
   /** The file without which the node would found its groups again after the loss of its disk. */

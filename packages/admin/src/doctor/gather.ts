@@ -73,6 +73,7 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     knownCluster(
       cluster,
       registered.map(({ state }) => state),
+      (address, error) => asking.failed(['membership'], address, error),
     ),
   );
   const known = found ?? { nodes: [], groups: [] };
@@ -106,6 +107,7 @@ export async function gatherFacts(admin: Administration, options: GatherOptions)
     adminPorts,
     certificates: await askCertificates(asking, responding, options.probes),
     refusals: [...asking.refusals],
+    unanswered: [...asking.unanswered].sort(),
     outOfTime: asking.outOfTime,
     unchecked: asking.unchecked,
   };

@@ -19,7 +19,7 @@ export function checkNameServers({ nameServers, brokers, unchecked }: ClusterFac
   const isEmpty = brokers.length === 0 && !unchecked.some(({ checks }) => checks.includes('master'));
   for (const { address, masters } of running) {
     const missing = served.filter((name) => !masters.includes(name));
-    if (!isEmpty && missing.length === 0) continue;
+    if (isEmpty ? masters.length > 0 : missing.length === 0) continue;
     const isEarly =
       !isEmpty && brokers.every(({ state }) => !missing.includes(state.brokerName) || isSettling(state));
     findings.push({

@@ -1,5 +1,5 @@
 import type { NodeStatus, ReplicaStatus } from '@ledgermq/cluster';
-import type { ClusterView, NodeView } from '@ledgermq/protocol/internal';
+import { copyFaultOf, type ClusterView, type NodeView } from '@ledgermq/protocol/internal';
 import { lagOf, type Membership } from '../admin-ports/membership.ts';
 
 export interface NodeOverview extends NodeView {
@@ -17,7 +17,7 @@ export interface GroupOverview extends Membership {
   readonly fixed: boolean;
   /** Number of copies, including the master's, that a send waits for; 1 if the commit is sufficient. */
   readonly inSyncReplicas: number;
-  /** Members that respond and are up to date. */
+  /** Members that respond and are copies; see `copyFaultOf`. */
   readonly healthy: readonly string[];
   /** See `BrokerGroupView`. */
   readonly lostMembers?: readonly string[];
@@ -38,9 +38,6 @@ export interface NodeRow extends Omit<NodeOverview, 'id'> {
   readonly masterOf: readonly string[];
   readonly preferredBy: readonly string[];
 }
-
-/** As for the readiness of a node. */
-const HEALTHY_LAG_MAX = 1_000;
 
 /** Combines the cluster's state with the statuses of the nodes that respond. */
 export function overviewOf(state: ClusterView, statuses: readonly NodeStatus[]): Overview {
@@ -96,8 +93,12 @@ function groupOverview(
     members.filter(({ role }) => role === wanted).map(({ id }) => id);
   // The cluster's state learns of a change after the master.
   const { voters, learners } = master ?? { voters: withRole('voter'), learners: withRole('learner') };
-  const isUpToDate = (id: string): boolean =>
-    master !== undefined && (id === master.leader || (lagOf(master, id) ?? Infinity) <= HEALTHY_LAG_MAX);
+  const isCopy = (id: string): boolean => {
+    const replica = replicas.get(id);
+    if (master === undefined || replica === undefined) return false;
+    const lag = id === master.leader ? 0 : (lagOf(master, id) ?? Infinity);
+    return copyFaultOf({ ...replica, lag }) === null;
+  };
   const source = master ?? [...replicas.values()][0];
   return {
     ...{ brokerName, preferredLeader, voters, learners, lostMembers },
@@ -105,8 +106,6 @@ function groupOverview(
     master: master?.leader ?? null,
     fixed: source !== undefined && source.mode !== 'raft',
     inSyncReplicas: source?.inSyncReplicas ?? 1,
-    healthy: [...voters, ...learners].filter(
-      (id) => replicas.get(id)?.memberState === 'full' && isUpToDate(id),
-    ),
+    healthy: [...voters, ...learners].filter(isCopy),
   };
 }

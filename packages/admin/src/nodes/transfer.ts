@@ -1,6 +1,7 @@
 import { shellWord } from '@ledgermq/platform/internal';
 import { HANDOVER_MS_MAX, type AdminPorts } from '../admin-ports/admin-ports.ts';
 import { preferLeader } from '../admin-ports/cluster-state.ts';
+import { stallOf } from '../admin-ports/membership.ts';
 import { refusalOf } from '../admin-ports/refusals.ts';
 import { CommandError } from '../errors.ts';
 import type { Change } from '../task/execute.ts';
@@ -35,6 +36,8 @@ async function taskOf(ports: AdminPorts, brokerName: string, to: string, prefer:
   const [known] = await ports.at([address]).views();
   if (status.leader !== to && known?.view.nodes.some(({ id, drained }) => id === to && drained) === true)
     throw new CommandError(`${to} is drained; \`ledgermq nodes resume ${shellWord(to)}\` lets it be master`);
+  const stall = status.leader === to ? null : stallOf(to, status, await ports.replicaOn(to, brokerName));
+  if (stall !== null) throw new CommandError(stall);
   const steps: Step[] = [];
   if (prefer)
     steps.push({

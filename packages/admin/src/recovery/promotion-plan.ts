@@ -1,5 +1,7 @@
 import type { ReplicaState } from '@ledgermq/client/internal';
 import type { NodeStatus } from '@ledgermq/cluster';
+import { isStalled } from '@ledgermq/protocol/internal';
+import { stallOf } from '../admin-ports/membership.ts';
 import { isAhead, membersOf, type Member, type Sighting } from '../admin-ports/sightings.ts';
 
 /** The effect of `ledgermq promote`, based on the nodes that respond. */
@@ -50,7 +52,12 @@ export function planPromotion(
     return refused(
       `${brokerName} elects its master; \`ledgermq transfer\` moves the role while a majority runs`,
     );
-  if (master !== undefined) return planTransfer(own, candidate);
+  if (master !== undefined)
+    return planTransfer(
+      own,
+      candidate,
+      reached.find(({ id }) => id === target),
+    );
   const better = members.find((member) => isAhead(member, own));
   if (better !== undefined) {
     const text = `${better.id} has entries that ${target} lacks: promote ${better.id}, or stop it first if that is not possible`;
@@ -59,7 +66,13 @@ export function planPromotion(
   return { type: 'promotion', risks: risksOf(own, members) };
 }
 
-function planTransfer(master: Member, { id: target, memberState }: Sighting): PromotionPlan {
+function planTransfer(
+  master: Member,
+  { id: target, memberState }: Sighting,
+  status: Member | undefined,
+): PromotionPlan {
+  if (isStalled(master.diskStalledMs))
+    return refused(`the disk of ${master.id} hangs, so it cannot hand over; stop ${master.id} first`);
   if (memberState !== 'full')
     return refused(`${target} does not have everything that ${master.id} has yet; try again in some seconds`);
   const lag = master.followers.find(({ id }) => id === target)?.lag;
@@ -68,6 +81,8 @@ function planTransfer(master: Member, { id: target, memberState }: Sighting): Pr
     return refused(
       `${target} has confirmed no entry of ${master.id}. To keep the log of ${target} instead, stop ${master.id} first`,
     );
+  const stall = stallOf(target, master, status);
+  if (stall !== null) return refused(stall);
   const others = [...master.voters, ...master.learners].filter((id) => id !== target);
   return { type: 'transfer', master: master.id, others, lag };
 }

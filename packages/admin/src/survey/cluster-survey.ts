@@ -1,4 +1,10 @@
-import { askReplicas, brokerStateOf, type BrokerState, type Cluster } from '@ledgermq/client/internal';
+import {
+  askReplicas,
+  brokerStateOf,
+  refusalBy,
+  type BrokerState,
+  type Cluster,
+} from '@ledgermq/client/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { decodeClusterView, type ClusterView } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
@@ -6,13 +12,23 @@ import { ConnectionError } from '@ledgermq/protocol/net';
 /** The nodes and groups that the members of some brokers know, whether or not they run. */
 export type KnownCluster = Pick<ClusterView, 'nodes' | 'groups'>;
 
-/** Empty if no node can tell, as in release e2a4339b. */
-export async function knownCluster(cluster: Cluster, states: readonly BrokerState[]): Promise<KnownCluster> {
+type OnFailure = (address: string, error: Error) => void;
+
+/**
+ * Empty if no node can tell, as in release e2a4339b.
+ *
+ * @param onFailure called for a node that should be able to tell, but does not
+ */
+export async function knownCluster(
+  cluster: Cluster,
+  states: readonly BrokerState[],
+  onFailure?: OnFailure,
+): Promise<KnownCluster> {
   const sources = states.flatMap(({ replicas }) => {
     const members = replicas.filter(({ role }) => role !== null && role !== 'none');
     return (members.find(({ role }) => role === 'master') ?? members[0])?.address ?? [];
   });
-  const views = (await Promise.all(sources.map((address) => viewAt(cluster, address))))
+  const views = (await Promise.all(sources.map((address) => viewAt(cluster, address, onFailure))))
     .flat()
     .sort((a, b) => a.version - b.version);
   // One name server may serve brokers whose nodes do not know each other.
@@ -34,13 +50,17 @@ export function unregisteredBrokers(
   );
 }
 
-async function viewAt(cluster: Cluster, address: string): Promise<ClusterView[]> {
+async function viewAt(cluster: Cluster, address: string, onFailure?: OnFailure): Promise<ClusterView[]> {
   try {
-    const { code, body } = await cluster.askServer(address, RequestCode.LEDGERMQ_GET_CLUSTER);
+    const response = await cluster.askServer(address, RequestCode.LEDGERMQ_GET_CLUSTER);
+    const { code, body } = response;
+    if (code !== ResponseCode.SUCCESS && code !== ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
+      onFailure?.(address, refusalBy(address, response));
     const view = code === ResponseCode.SUCCESS ? decodeClusterView(body) : null;
     return view === null ? [] : [view];
   } catch (error) {
-    if (error instanceof ConnectionError) return [];
-    throw error;
+    if (!(error instanceof ConnectionError)) throw error;
+    onFailure?.(address, error);
+    return [];
   }
 }

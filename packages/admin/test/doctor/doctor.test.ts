@@ -1,5 +1,8 @@
-import { brokerStateOf, type BrokerState, type ReplicaAnswers } from '@ledgermq/client/internal';
+import { brokerStateOf, refusalBy, type BrokerState, type ReplicaAnswers } from '@ledgermq/client/internal';
+import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { nodeNet } from '@ledgermq/protocol/net';
 import test from 'ava';
+import { Asking } from '../../src/doctor/asking.ts';
 import { diagnose } from '../../src/doctor/diagnose.ts';
 import type { BrokerFacts, ClusterFacts, GroupFacts, MemberReport } from '../../src/doctor/facts.ts';
 import type { GroupQueue } from '../../src/survey/group-activity.ts';
@@ -170,6 +173,23 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
   'only this machine cannot reach the master': [
     replicas({ n1: null, all: { disconnectedMembers: '' } }),
     /^warning replica a: n1 does not respond at 10\.0\.0\.1:10921, although other members are connected/,
+  ],
+  'a firewall closes only the client port of the master': [
+    replicas({ n1: null, all: { disconnectedMembers: '', heardMembers: 'n1' } }),
+    /^critical replica a: n1 runs as master, but its client port 10\.0\.0\.1:10921 cannot be reached/,
+  ],
+  'a follower is frozen': [
+    replicas({ n3: null, n1: { heardMembers: 'n2' }, all: { disconnectedMembers: '' } }),
+    /^warning replica a: n3 does not respond .* frozen/,
+  ],
+  'only the master says that a follower is stalled': [
+    replicas({ n1: { followersStalledMs: '{"n2":9999,"n3":10000}' } }),
+    /^warning copies a: n3 is no copy: it is behind, and has made no progress/,
+  ],
+  'the disk of the master hangs, and another is slow': [
+    replicas({ n1: { ownProgress: '{"diskStalledMs":10000}' }, n2: { ownProgress: '{"slowSyncMs":1500}' } }),
+    /^critical disk a: the disk of n1 hangs/,
+    /^warning disk a: the disk of n2 is slow/,
   ],
   'the majority is down': [
     replicas({ n1: null, n2: null, all: LEADERLESS }),
@@ -449,4 +469,15 @@ test('a silent address is attributed to the member that has it', (t) => {
     state({ n2: null, n3: null }, { silent }).replicas.map(({ address }) => address),
     IDS.map(addressOf),
   );
+});
+
+test('a question without an answer is a warning, unless an earlier release does not know it', async (t) => {
+  const asking = new Asking(nodeNet.clock, Infinity);
+  const refused = (code: number) => () => Promise.reject(refusalBy('a', { code } as RemotingCommand));
+  await asking.ask(['clock'], 'n1', refused(ResponseCode.REQUEST_CODE_NOT_SUPPORTED));
+  await asking.ask(['clock'], 'n2', refused(ResponseCode.SYSTEM_BUSY));
+  await asking.ask(['clock'], 'n3', () => Promise.reject(new Error('timeout')));
+  t.deepEqual(findings({ unanswered: [...asking.unanswered] }), [
+    'warning incomplete this diagnosis: questions about n2, n3 got no answer | ',
+  ]);
 });

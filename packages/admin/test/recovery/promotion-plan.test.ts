@@ -59,6 +59,7 @@ test('replicas count even if their admin ports cannot be reached', (t) => {
     ...{ nodeId, address: '10.0.0.2:10911', adminAddress: '127.0.0.1:10913', problem: null, work: '' },
     ...{ term: 3, lastTerm: 3, commitIndex: 100, appliedIndex: 100, lastIndex: 100, lag: 0 },
     ...{ listenAddress: null, registered: true, isCopy: true, disconnectedFrom: [] },
+    ...{ copyFault: null, stalledMs: 0, slowSyncMs: 0, isHeard: null },
     ...{ diskState: 'ok', diskUsedRatio: 0, diskFreeBytes: null },
     role: 'slave',
     release: null,

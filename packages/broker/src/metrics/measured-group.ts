@@ -27,6 +27,7 @@ export interface MeasuredGroup {
   readonly voters: number;
   /** Empty unless it is master. */
   readonly followers: readonly FollowerFigures[];
+  readonly isStalled: boolean;
   readonly connections: number;
   /** Deduplication keys that this replica has dropped before their time, since its start. */
   readonly keysForgottenEarly: number;

@@ -45,6 +45,7 @@ export interface MetricsPageOptions extends GroupSources {
   readonly thread?: number;
   /** Those of the group threads. */
   readonly parts?: () => Promise<readonly PagePart[]>;
+  readonly silentThreads?: () => number;
   readonly disks?: () => readonly DiskFigures[];
   readonly clients: ClientCounters;
   /** Replaces that of `clients`. */
@@ -362,6 +363,12 @@ export class MetricsPage {
       'ledgermq_audit_entries_dropped_total',
       'Entries that are missing in auditLogFile because too many waited.',
       () => [[{}, auditFile?.dropped ?? 0]],
+    );
+    metrics.add(
+      'gauge',
+      'ledgermq_stuck_threads',
+      'Group threads that do not respond. The samples of their broker groups are missing.',
+      () => [[{}, this.#options.silentThreads?.() ?? 0]],
     );
     metrics.add('gauge', 'ledgermq_build_info', 'Is 1; the label says which release the node runs.', () => [
       [{ release: RELEASE }, 1],

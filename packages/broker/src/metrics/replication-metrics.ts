@@ -19,6 +19,11 @@ export function addReplicationMetrics(metrics: SampledMetrics, groups: () => rea
   );
   gauge('ledgermq_raft_term', 'The current term of the replica.', ({ term }) => [[{}, term]]);
   gauge('ledgermq_raft_voters', 'Members of the broker group that vote.', ({ voters }) => [[{}, voters]]);
+  gauge(
+    'ledgermq_replica_stalled',
+    'Is 1 while the replica is behind and has stored nothing for 10 s, as with a disk that hangs.',
+    ({ isStalled }) => [[{}, Number(isStalled)]],
+  );
   metrics.add(
     'counter',
     'ledgermq_elections_won_total',
@@ -40,7 +45,7 @@ export function addReplicationMetrics(metrics: SampledMetrics, groups: () => rea
   );
   ofFollowers(
     'ledgermq_follower_in_sync',
-    'Is 1 while a member responds to the master and is nearly caught up.',
+    'Is 1 while a member responds to the master, is nearly caught up and is not stalled.',
     ({ inSync }) => Number(inSync),
   );
 }

@@ -1,3 +1,4 @@
+import { isStalled } from '@ledgermq/protocol/internal';
 import type { RaftStatus } from '@ledgermq/raft';
 import type { DiskFigures, FollowerFigures, MeasuredGroup } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';
@@ -44,6 +45,7 @@ function measureGroup({ replica, server, connections }: RunningGroup): MeasuredG
     isMaster: leading,
     voters: status.configuration.voters.length,
     followers: leading ? followersOf(replica, status) : [],
+    isStalled: isStalled(replica.monitor.ownProgress?.().stalledMs),
     connections,
     keysForgottenEarly: replica.tables.deduplicationKeys.forgottenEarly,
     counters: server.counters,

@@ -110,6 +110,7 @@ export class RunningGroup {
     const { monitor } = replica;
     const raft = replica.status();
     const { start, end } = replica.logRange();
+    const stalls = new Map(monitor.followers().map(({ id, stalledMs }) => [id, stalledMs]));
     const served = server.status();
     const address = config.members.find(({ id }) => id === replica.memberId)?.listenAddress ?? '';
     return {
@@ -128,13 +129,20 @@ export class RunningGroup {
       learners: raft.configuration.learners,
       followers: Object.entries(raft.progress)
         .filter(([id]) => id !== replica.memberId)
-        .map(([id, { match, state }]) => ({ id, matchIndex: match, lag: raft.lastIndex - match, state })),
+        .map(([id, { match, state }]) => ({
+          id,
+          matchIndex: match,
+          lag: raft.lastIndex - match,
+          state,
+          stalledMs: stalls.get(id) ?? 0,
+        })),
       clusterVersion: replica.clusterVersion,
       memberVersions: monitor.memberVersions(),
       listenAddress: joinHostPort({ host: parseHostPort(address)?.host ?? '', port }),
       connections: this.connections,
       ...monitor.holdings(),
       ...monitor.health(),
+      ...monitor.ownProgress?.(),
       ...monitor.group(),
       logStartAddress: start,
       logEndAddress: end,

@@ -1,4 +1,4 @@
-import type { AppliedEntry, EntryPlace } from '@ledgermq/protocol/internal';
+import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol/internal';
 import type { RaftStatus } from '@ledgermq/raft';
 import type { Faults } from '../metrics/faults.ts';
 import type { Incarnations } from '../machine/incarnation.ts';
@@ -121,8 +121,10 @@ export interface FollowerProgress {
   readonly id: string;
   /** Log address up to which it has acknowledged everything. */
   readonly acknowledgedEnd: number;
-  /** Whether it gets new entries as they are appended, has responded recently, and is nearly caught up. */
+  /** Whether it gets new entries as they are appended, has responded recently, is nearly caught up and is not stalled. */
   readonly inSync: boolean;
+  /** See `FollowerLag`. */
+  readonly stalledMs?: number;
 }
 
 /** The state of a replica, as RocketMQ's tools ask for it. */
@@ -133,6 +135,9 @@ export interface MonitorPort {
   followers(): readonly FollowerProgress[];
   /** The other members to which this replica has no connection. */
   disconnected(): readonly string[];
+  /** The other members from which it has heard recently. Like the next, absent if the replica has no log. */
+  heard?(): readonly string[];
+  ownProgress?(): OwnProgress;
   /** How many copies of a message the group requires now, and why. */
   copyRules(): CopyRules;
   /** The highest cluster version of each other member, as far as it is known. */

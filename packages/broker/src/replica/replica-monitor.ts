@@ -1,4 +1,4 @@
-import type { AppliedEntry, EntryPlace } from '@ledgermq/protocol/internal';
+import type { AppliedEntry, EntryPlace, OwnProgress } from '@ledgermq/protocol/internal';
 import type { LogIndex, RaftDriver } from '@ledgermq/raft';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { replicaFigures } from '../metrics/replica-figures.ts';
@@ -11,6 +11,7 @@ import type { GroupView, HostedMonitorPort, ReplicaHealth, ReplicaHoldings } fro
 import type { MasterRole } from './leadership/master-role.ts';
 import type { MemberReports } from './membership/member-reports.ts';
 import type { OtherMembers } from './membership/other-members.ts';
+import type { StallWatch } from './membership/stall-watch.ts';
 import type { GroupHorizon } from './group-horizon.ts';
 import type { ProgressWatch, WorkMeasure, WorkProgress } from './progress-watch.ts';
 import { appliedEntry } from './read/applied-entry.ts';
@@ -33,6 +34,7 @@ export interface MonitoredParts {
   readonly applier: Applier;
   readonly consensus: RaftDriver;
   readonly others: OtherMembers;
+  readonly stalls: StallWatch;
   readonly horizon: GroupHorizon;
   readonly reports: MemberReports;
   readonly masterRole: MasterRole;
@@ -96,6 +98,14 @@ export class ReplicaMonitor implements HostedMonitorPort {
 
   disconnected(): readonly string[] {
     return this.#parts.others.disconnected;
+  }
+
+  heard(): readonly string[] {
+    return this.#parts.others.heard;
+  }
+
+  ownProgress(): OwnProgress {
+    return this.#parts.stalls.own();
   }
 
   memberVersions(): Readonly<Record<string, number>> {

@@ -23,6 +23,7 @@ import { MemberReports } from './membership/member-reports.ts';
 import { settingsOfMaster } from './membership/membership-policy.ts';
 import { openLeadership } from './leadership/open-leadership.ts';
 import { OtherMembers } from './membership/other-members.ts';
+import { StallWatch } from './membership/stall-watch.ts';
 import type { PeerLink } from './peers/peer-link.ts';
 import { ProgressWatch, progressWatchDefaults, type WorkMeasure } from './progress-watch.ts';
 import { completeCommand } from './propose/complete-command.ts';
@@ -84,6 +85,7 @@ export class GroupReplica implements HostedReplica {
   readonly #driver: RaftDriver;
   readonly #diskGuard: DiskGuard;
   readonly #progress: ProgressWatch;
+  readonly #stalls: StallWatch;
   readonly #peers: PeerLink;
   readonly #reports: MemberReports;
   readonly #time: TimeKeeper;
@@ -181,7 +183,10 @@ export class GroupReplica implements HostedReplica {
     this.keys = new IndexedKeyReader(this.#keyIndexer, queues, clock);
     const consensus = this.#createDriver();
     this.#driver = consensus;
-    const others = new OtherMembers({ memberId, consensus, log, isOpen });
+    const groupCommitIndex = (): number => peers.horizon.committedIn(consensus.term);
+    const stalls = new StallWatch(config.raft, { consensus, groupCommitIndex, clock, logger });
+    this.#stalls = stalls;
+    const others = new OtherMembers({ memberId, consensus, log, isOpen, stalls });
     this.upgrade = new VersionUpgrade(config.upgrade ?? versionUpgradeDefaults, {
       machine,
       proposer,
@@ -253,6 +258,7 @@ export class GroupReplica implements HostedReplica {
       applier: this.#applier,
       consensus,
       others,
+      stalls,
       horizon: peers.horizon,
       reports: this.#reports,
       masterRole: this.#masterRole,
@@ -469,6 +475,7 @@ export class GroupReplica implements HostedReplica {
         if (this.#driver.durableIndex === this.#driver.lastIndex) this.#proposer.logSynced();
       },
       onTick: () => {
+        this.#stalls.tick();
         this.#slaves.tick();
         this.#retention.group.tick();
         this.#becomeMaster();

@@ -32,6 +32,7 @@ async function scrape({ server, group, clock }: ServerFixture): Promise<Page> {
       disk: null,
     },
     isMaster: group.leadershipNow.leading,
+    isStalled: false,
     keysForgottenEarly: group.machine.deduplicationKeys.forgottenEarly,
     counters: server.counters,
     survey: () => server.survey(),

@@ -56,9 +56,14 @@ export function notPossible(text: string): MQBrokerException {
   return new MQBrokerException(text, { outcome: 'rejected' });
 }
 
+/** Whether a server has answered that it does not know a request. */
+export function isUnknownRequest(error: unknown): boolean {
+  return error instanceof MQError && error.responseCode === ResponseCode.REQUEST_CODE_NOT_SUPPORTED;
+}
+
 /** Why a question was not answered, for an operator. */
 export function problemOf(error: unknown): string {
-  const isUnknown =
-    error instanceof MQError && error.responseCode === ResponseCode.REQUEST_CODE_NOT_SUPPORTED;
-  return isUnknown ? 'it runs an earlier release, which does not report this' : asError(error).message;
+  return isUnknownRequest(error)
+    ? 'it runs an earlier release, which does not report this'
+    : asError(error).message;
 }

@@ -45,7 +45,7 @@ export interface AdminHttpPorts extends ProbePorts {
   readonly audit: Pick<AuditLog, 'change' | 'refusal'>;
   readonly give: (order: GroupOrder) => AdministrationAnswer | Promise<AdministrationAnswer>;
   /** Brings `status` up to date. Resolves with false if a thread is stuck. */
-  readonly refresh?: () => Promise<boolean>;
+  readonly refresh?: (briefly: boolean) => Promise<boolean>;
   readonly cluster: ClusterRoutePorts['cluster'];
   readonly metrics: Pick<MetricsPage, 'text' | 'contentType'>;
   readonly faults?: Faults;
@@ -71,6 +71,9 @@ const adminLimits = {
   idleMs: 5_000,
   checkMs: 1_000,
 } as const;
+
+/** These routes report a thread that is stuck, and the groups of the other threads. */
+const REPORTS: ReadonlySet<string> = new Set(['/status', '/readyz', '/metrics']);
 
 const MEMBERS_MAX = 32;
 const memberId = Type.String({ minLength: 1, maxLength: 255 });
@@ -141,13 +144,11 @@ export class AdminHttp {
     const { users, refusals, audit } = this.#ports;
     this.#guard(server, new AdminAuthority(this.#config, { access, users, refusals, audit }));
     server.addHook('preHandler', async (request, reply): Promise<FastifyReply | void> => {
+      const { url = '' } = request.routeOptions;
       // The master of one group does not depend on the threads of others.
-      if (
-        request.is404 ||
-        request.routeOptions.url === '/leader' ||
-        (await this.#ports.refresh?.()) !== false
-      )
-        return;
+      if (request.is404 || url === '/leader') return;
+      const isReport = REPORTS.has(url);
+      if ((await this.#ports.refresh?.(isReport)) !== false || isReport) return;
       return reply
         .code(503)
         .send({ accepted: false, reason: 'stuck', message: 'a group thread does not respond' });

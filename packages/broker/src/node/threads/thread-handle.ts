@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import type { Clock } from '@ledgermq/platform';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
 import type { BirpcReturn } from 'birpc';
 import type { ClusterState } from '../../cluster/cluster-state.ts';
@@ -8,6 +9,7 @@ import type { NodeUsers } from '../../service/users/node-users.ts';
 import type { BackupRange, BackupReader } from '../admin/backup-routes.ts';
 import type { GroupThreadCalls, MainThreadCalls, ThreadSetup } from './thread-calls.ts';
 import { errorFrom, ThreadLink, type ThreadPort } from './thread-link.ts';
+import { ThreadReports } from './thread-reports.ts';
 import { UserFeed } from './user-feed.ts';
 
 /** A thread that runs a `GroupThread`. */
@@ -18,6 +20,7 @@ export interface SpawnedThread {
 
 /** What the main thread does for a group thread. */
 export interface ThreadServices {
+  readonly clock: Clock;
   readonly peers: RelayPeers;
   readonly state: Pick<ClusterState, 'learn' | 'yieldTo'>;
   readonly users: NodeUsers;
@@ -35,6 +38,7 @@ const PROBES_MAX = 1_000;
 export class ThreadHandle {
   readonly calls: BirpcReturn<GroupThreadCalls, MainThreadCalls>;
   readonly users: UserFeed;
+  readonly reports: ThreadReports;
   /** See `NodeGroups.outdated`. */
   outdated: readonly string[] = [];
   readonly #thread: SpawnedThread;
@@ -56,6 +60,7 @@ export class ThreadHandle {
       },
     });
     this.calls = this.#link.remote;
+    this.reports = new ThreadReports(this.calls, services.clock);
     const { store } = services.users;
     this.users = new UserFeed(store, (records, last) => this.calls.mergeUsers(records, last && store.ready));
   }

@@ -1,6 +1,6 @@
 import type { RecentChanges } from '@ledgermq/access/internal';
 import type { PagePart } from '@ledgermq/metrics/internal';
-import type { Clock } from '@ledgermq/platform';
+import type { Clock, Logger } from '@ledgermq/platform';
 import type { AuditedChange } from '@ledgermq/protocol/internal';
 import type { NodeCluster } from '../../cluster/node-cluster.ts';
 import { shareOfReplica } from '../../config/replica-room.ts';
@@ -13,9 +13,9 @@ import type { NodeUsers } from '../../service/users/node-users.ts';
 import type { BackupReader } from '../admin/backup-routes.ts';
 import type { GroupsReport, NodeGroups } from '../node-groups.ts';
 import { pipeMemory } from './frame-pipe.ts';
-import { SharedRounds } from './shared-rounds.ts';
 import type { ThreadReport, ThreadSetup } from './thread-calls.ts';
 import { ThreadHandle, type SpawnedThread } from './thread-handle.ts';
+import { REPORT_WAIT_MS } from './thread-reports.ts';
 
 /** What a node needs to run its groups in other threads. */
 export interface ThreadPorts {
@@ -30,6 +30,7 @@ export interface ThreadPorts {
 
 export interface ThreadedGroupsPorts extends ThreadPorts {
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly cluster: NodeCluster;
   readonly users: NodeUsers;
   readonly changes: RecentChanges;
@@ -48,14 +49,11 @@ export class ThreadedGroups implements NodeGroups {
   readonly #shares = new Map<string, number>();
   /** As in `ReplicaSet`: the groups of the start divide all memory, and later ones leave room for the rest. */
   #followed = false;
-  #reports: readonly ThreadReport[] = [];
-  readonly #asking: SharedRounds;
+  #started = false;
+  #silentLogged = '';
 
   constructor(threads: number, ports: ThreadedGroupsPorts) {
     this.#ports = ports;
-    this.#asking = new SharedRounds(async () => {
-      this.#reports = await this.#all(({ calls }) => calls.report());
-    }, ports.clock);
     this.#threads = Array.from({ length: threads }, (_, at) => this.#spawn(at + 1, threads));
     ports.peers.watchVersions((versions) => {
       for (const { calls } of this.#threads) void calls.introduced(versions, ports.restoreId());
@@ -69,7 +67,8 @@ export class ThreadedGroups implements NodeGroups {
 
   async start(): Promise<void> {
     await this.#all(({ calls }) => calls.start());
-    await this.refresh();
+    await this.#all(({ reports }) => reports.read());
+    this.#started = true;
   }
 
   follow(): void {
@@ -105,8 +104,23 @@ export class ThreadedGroups implements NodeGroups {
   }
 
   /** Brings `report`, `disks` and `heapUsedBytes` up to date. Resolves with false if a thread does not respond. */
-  refresh(): Promise<boolean> {
-    return this.#asking.run();
+  async refresh(briefly: boolean): Promise<boolean> {
+    const waitMs = briefly ? REPORT_WAIT_MS : undefined;
+    const responded = await this.#all(({ reports }) => reports.refresh(waitMs));
+    const silent = this.silentThreads().join('; ');
+    if (silent !== this.#silentLogged)
+      this.#ports.logger.warn(silent || 'all group threads respond again', {});
+    this.#silentLogged = silent;
+    return responded.every(Boolean);
+  }
+
+  /** A line about each thread that did not respond to `refresh`. Opening a replica may keep a healthy one busy. */
+  silentThreads(): string[] {
+    return this.#threads.flatMap((thread, at) => {
+      if (!this.#started || !thread.reports.isSilent) return [];
+      const groups = [...this.#sharesOf(thread).keys()].join(', ');
+      return `group thread ${at + 1} (${groups}) does not respond; the disk may hang`;
+    });
   }
 
   /** Resolves when all threads have the users that the main thread has now, or after a limit. */
@@ -129,7 +143,7 @@ export class ThreadedGroups implements NodeGroups {
         .flatMap(({ groups }) => groups)
         .sort((one, other) => order.indexOf(one.brokerName) - order.indexOf(other.brokerName)),
       isOpening: reports.some(({ isOpening }) => isOpening),
-      obstacles: reports.flatMap(({ obstacles }) => obstacles),
+      obstacles: [...this.silentThreads(), ...reports.flatMap(({ obstacles }) => obstacles)],
       pullsGivingWay: reports.reduce((sum, { pullsGivingWay }) => sum + pullsGivingWay, 0),
     };
   }
@@ -147,7 +161,7 @@ export class ThreadedGroups implements NodeGroups {
   }
 
   pageParts(): Promise<readonly PagePart[]> {
-    return this.#all(({ calls }) => calls.pagePart());
+    return this.#all(({ reports }) => reports.pagePart());
   }
 
   isMaster(brokerName: string): Promise<boolean> | null {
@@ -165,6 +179,10 @@ export class ThreadedGroups implements NodeGroups {
 
   backupOf(brokerName: string): BackupReader | null {
     return this.#threadOf.get(brokerName)?.backupOf(brokerName) ?? null;
+  }
+
+  get #reports(): ThreadReport[] {
+    return this.#threads.flatMap(({ reports }) => reports.latest ?? []);
   }
 
   #isHosted(brokerName: string): boolean {

@@ -33,6 +33,11 @@ export function memberFacts(parts: ProcessorParts, bootTimestamp: number): Reado
     groupAddress: groupAddress ?? '',
     memberAddresses: JSON.stringify(Object.fromEntries(memberAddresses)),
     disconnectedMembers: group.monitor.disconnected().join(','),
+    heardMembers: group.monitor.heard?.().join(',') ?? '',
+    ownProgress: JSON.stringify(group.monitor.ownProgress?.() ?? {}),
+    followersStalledMs: JSON.stringify(
+      Object.fromEntries(group.monitor.followers().map(({ id, stalledMs }) => [id, stalledMs])),
+    ),
     diskState: storage.diskState,
     diskFreeBytes: String(storage.diskFreeBytes),
     enoughInSync: String(group.replication.enoughInSync),

@@ -1,6 +1,8 @@
+import { isStalled } from '@ledgermq/protocol/internal';
 import type { RaftDriver } from '@ledgermq/raft';
 import type { SegmentLog } from '@ledgermq/store';
 import type { FollowerProgress } from '../group-port.ts';
+import type { StallWatch } from './stall-watch.ts';
 
 /** A slave that is further behind than this is not in sync; RocketMQ's `haMaxGapNotInSync`. */
 const GAP_BYTES_MAX = 256 * 1024 * 1024;
@@ -8,7 +10,11 @@ const GAP_BYTES_MAX = 256 * 1024 * 1024;
 export interface OtherMembersPorts {
   /** Id of this member. */
   readonly memberId: string;
-  readonly consensus: Pick<RaftDriver, 'configuration' | 'status' | 'heardRecently'>;
+  readonly consensus: Pick<
+    RaftDriver,
+    'configuration' | 'status' | 'heardRecently' | 'leader' | 'leaderSilent'
+  >;
+  readonly stalls: Pick<StallWatch, 'stalledMsOf'>;
   readonly log: Pick<SegmentLog, 'positionAt' | 'startAddress' | 'endAddress'>;
   /** Whether messages can be sent to this member now. */
   readonly isOpen: (id: string) => boolean;
@@ -37,24 +43,34 @@ export class OtherMembers {
     return this.ids.filter((id) => !this.#ports.isOpen(id));
   }
 
-  /** Members that have responded recently and are nearly caught up; 0 unless this replica is leader. */
+  /** Members whose replicas have sent something recently. A follower hears only its leader. */
+  get heard(): string[] {
+    const { consensus } = this.#ports;
+    return this.ids.filter((id) =>
+      id === consensus.leader ? !consensus.leaderSilent : consensus.heardRecently(id),
+    );
+  }
+
+  /** Members that have responded recently, are nearly caught up and are not stalled; 0 unless this replica is leader. */
   get inSync(): number {
     return this.progress().filter(({ id, acknowledgedEnd }) => this.#keepsUp(id, acknowledgedEnd)).length;
   }
 
   /** Replication progress of each member; empty unless this replica is leader. */
   progress(): readonly FollowerProgress[] {
-    const { memberId, consensus, log } = this.#ports;
+    const { memberId, consensus, log, stalls } = this.#ports;
     return Object.entries(consensus.status().progress)
       .filter(([id]) => id !== memberId)
       .map(([id, { match, state }]) => {
         const acknowledgedEnd = log.positionAt(match)?.address ?? log.startAddress();
-        return { id, acknowledgedEnd, inSync: state === 'replicate' && this.#keepsUp(id, acknowledgedEnd) };
+        const inSync = state === 'replicate' && this.#keepsUp(id, acknowledgedEnd);
+        return { id, acknowledgedEnd, inSync, stalledMs: stalls.stalledMsOf(id) };
       });
   }
 
   #keepsUp(id: string, acknowledgedEnd: number): boolean {
-    const { consensus, log } = this.#ports;
+    const { consensus, log, stalls } = this.#ports;
+    if (isStalled(stalls.stalledMsOf(id))) return false;
     return acknowledgedEnd >= log.endAddress() - GAP_BYTES_MAX && consensus.heardRecently(id);
   }
 }

@@ -1,8 +1,9 @@
+import { COPY_LAG_MAX } from '@ledgermq/protocol/internal';
 import test from 'ava';
 import { until } from '@ledgermq/harness';
 import { silentLogger, SystemClock, SystemRandom } from '@ledgermq/platform';
 import { freePorts } from '@ledgermq/protocol/net';
-import { READY_ENTRIES_BEHIND_MAX, readinessOf } from '../../../src/node/admin/probes.ts';
+import { readinessOf } from '../../../src/node/admin/probes.ts';
 import type { GroupStatus } from '../../../src/node/admin/broker-status.ts';
 import { Broker } from '../../../src/broker.ts';
 import { BrokerError } from '../../../src/errors.ts';
@@ -80,7 +81,7 @@ test('readiness requires a known master and few missing entries', (t) => {
     learners: [],
     leader: 'n2',
     memberState: 'full',
-    entriesBehind: READY_ENTRIES_BEHIND_MAX,
+    entriesBehind: COPY_LAG_MAX,
     longWork: [{ work: 'follower', member: 'n2', percent: 1, bytesLeft: 1, bytesPerSecond: null }],
   } as unknown as GroupStatus;
   const isReady = (change: Partial<GroupStatus>, started = true): boolean =>
@@ -89,9 +90,13 @@ test('readiness requires a known master and few missing entries', (t) => {
   t.false(isReady({}, false));
   t.false(isReady({ leader: null }));
   t.false(isReady({ entriesBehind: null }));
-  t.false(isReady({ entriesBehind: READY_ENTRIES_BEHIND_MAX + 1 }));
+  t.false(isReady({ entriesBehind: COPY_LAG_MAX + 1 }));
   t.false(isReady({ memberState: 'repairing' }));
   t.false(isReady({ diskState: 'full' }));
+  t.true(isReady({ stalledMs: 9_999, slowSyncMs: 5_000 }));
+  t.false(isReady({ entriesBehind: 1, stalledMs: 10_000 }));
+  t.false(isReady({ entriesBehind: 0, leader: 'n1', diskStalledMs: 10_000 }));
+  t.false(isReady({ awaitsSnapshot: true }));
   t.true(isReady({ diskState: 'low' }), 'it stores what the master sends, and serves consumers');
   const progress = { member: null, percent: 1, bytesLeft: 1, bytesPerSecond: null };
   t.false(isReady({ longWork: [{ ...progress, work: 'replay' }] }));

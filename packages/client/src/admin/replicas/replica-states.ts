@@ -1,3 +1,4 @@
+import { copyFaultOf, type CopyFault, type OwnProgress } from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from '../cluster.ts';
 import {
   askReplicas,
@@ -35,6 +36,14 @@ export interface ReplicaState {
   readonly lag: number | null;
   /** Whether it is a member that has all but the latest entries, and will store the next ones. */
   readonly isCopy: boolean;
+  /** Why it is no copy; null if it is one, does not respond, or only does not follow the master. */
+  readonly copyFault: CopyFault | null;
+  /** For how long it has been behind without progress, by its own account or the master's; 0 if neither says. */
+  readonly stalledMs: number;
+  /** See `OwnProgress`. */
+  readonly slowSyncMs: number;
+  /** Whether the master hears from it or, if it is the master, a follower does; null if they do not say. */
+  readonly isHeard: boolean | null;
   /** `ok`; `low`: as master it refuses sends; `full`: it stores nothing. Null if unknown, like the next three. */
   readonly diskState: string | null;
   /** From 0 to 1. */
@@ -104,10 +113,9 @@ interface Group extends Members, Pick<BrokerState, 'master'> {
   /** Index of the last entry. */
   readonly end: number;
   readonly unconfirmed: readonly string[];
+  /** By follower, according to the master. */
+  readonly stalledMs: ReadonlyMap<string, number>;
 }
-
-/** A replica that lacks more entries does not count as a copy: it could not take over immediately. */
-export const COPY_LAG_MAX = 1_000;
 
 /** The states of these brokers, or of all. */
 export async function brokerStates(cluster: Cluster, brokers?: Brokers): Promise<BrokerState[]> {
@@ -137,7 +145,8 @@ export function brokerStateOf(answers: ReplicaAnswers): BrokerState {
   const end = Math.max(0, ...longest.map((facts) => numberOf(facts, 'raftLastIndex')));
   // A log of the same length may have other entries.
   const unconfirmed = idsOf(leader, 'raftUnconfirmed').filter((id) => answered.has(id));
-  const group = { voters, learners, master, end, unconfirmed };
+  const stalls = JSON.parse(leader?.get('followersStalledMs') ?? '{}') as Readonly<Record<string, number>>;
+  const group = { voters, learners, master, end, unconfirmed, stalledMs: new Map(Object.entries(stalls)) };
   const missing = [...voters, ...learners].filter((id) => !answered.has(id));
   const silent = silentReplicas(missing, answers, source);
   const replicas = [...[...answered].map(([id, one]) => replicaOf(id, one, group, answers)), ...silent];
@@ -194,7 +203,7 @@ function replicaOf(
   nodeId: string,
   { address, facts }: Answered,
   group: Group,
-  { registered, groupAddress, memberAddresses }: ReplicaAnswers,
+  { registered, groupAddress, memberAddresses, answered }: ReplicaAnswers,
 ): ReplicaState {
   const role = roleOf(nodeId, facts.get('raftRole') ?? '', group);
   const lastIndex = numberOf(facts, 'raftLastIndex');
@@ -204,7 +213,9 @@ function replicaOf(
   // Release e2a4339b reports only the ratio.
   const diskState = facts.get('diskState') ?? ((diskUsedRatio ?? 0) >= 0.999 ? 'full' : null);
   const followsMaster = group.master === null || (facts.get('raftLeader') ?? group.master) === group.master;
-  const keepsUp = followsMaster && !group.unconfirmed.includes(nodeId) && lag <= COPY_LAG_MAX;
+  const own = JSON.parse(facts.get('ownProgress') ?? '{}') as OwnProgress;
+  const stalledMs = Math.max(own.stalledMs ?? 0, group.stalledMs.get(nodeId) ?? 0);
+  const copyFault = copyFaultOf({ ...own, memberState, diskState, lag, stalledMs });
   return {
     nodeId,
     address,
@@ -218,7 +229,11 @@ function replicaOf(
     lastTerm: numberOf(facts, 'raftLastTerm'),
     memberState,
     lag,
-    isCopy: role !== 'none' && keepsUp && diskState !== 'full' && (memberState ?? 'full') === 'full',
+    isCopy: role !== 'none' && followsMaster && !group.unconfirmed.includes(nodeId) && copyFault === null,
+    copyFault,
+    stalledMs,
+    slowSyncMs: own.slowSyncMs ?? 0,
+    isHeard: isHeard(nodeId, answered),
     diskState,
     diskUsedRatio,
     diskFreeBytes: facts.has('diskFreeBytes') ? numberOf(facts, 'diskFreeBytes') : null,
@@ -231,6 +246,15 @@ function replicaOf(
     adminAddress: facts.get('adminAddress') || null,
     problem: null,
   };
+}
+
+function isHeard(nodeId: string, answered: readonly Answered[]): boolean | null {
+  const witnesses = answered
+    .filter((one) => leads(one) || one.facts.get('raftLeader') === nodeId)
+    .filter(({ facts }) => facts.has('heardMembers') && facts.get('nodeId') !== nodeId);
+  return witnesses.length === 0
+    ? null
+    : witnesses.some(({ facts }) => idsOf(facts, 'heardMembers').includes(nodeId));
 }
 
 function roleOf(nodeId: string, raftRole: string, { voters, learners }: Members): ReplicaRole {
@@ -266,6 +290,10 @@ function silentReplicas(ids: readonly string[], answers: ReplicaAnswers, source?
       memberState: null,
       lag: null,
       isCopy: false,
+      copyFault: null,
+      stalledMs: 0,
+      slowSyncMs: 0,
+      isHeard: isHeard(nodeId, answers.answered),
       diskState: null,
       diskUsedRatio: null,
       diskFreeBytes: null,

@@ -1,8 +1,10 @@
+import type { OwnProgress } from './copy-rule.ts';
+
 /** How the members of a broker group work together: an elected master, or a fixed one as in RocketMQ's classic groups. */
 export type GroupMode = 'raft' | 'classic-sync' | 'classic-async';
 
 /** The status of one replica on the admin port. */
-export interface ReplicaStatus {
+export interface ReplicaStatus extends OwnProgress {
   readonly brokerName: string;
   readonly role: string;
   readonly term: number;
@@ -45,6 +47,8 @@ export interface FollowerLag {
   /** Entries that it has not acknowledged yet. */
   readonly lag: number;
   readonly state: string;
+  /** For how long it has lacked entries without acknowledging one. Absent up to release 0.3.0. */
+  readonly stalledMs?: number;
 }
 
 /** The fields of `GET /status` on the admin port that tools rely on. */
