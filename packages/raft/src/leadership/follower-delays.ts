@@ -1,12 +1,13 @@
 import type { LeaderView } from '../core/status.ts';
 
-interface Sample {
-  /** The entry whose acknowledgement is awaited, and since when. */
-  readonly index: number;
-  readonly since: number;
+interface Delay {
+  /** The entry whose acknowledgement is awaited, since when, and for how long it was seen to be missing. */
+  index: number;
+  since: number;
   waitedMs: number;
-  /** The wait for the entry before. */
-  readonly previousMs: number;
+  /** The longest recent wait for an earlier entry, and when it ended. */
+  earlierMs: number;
+  earlierAt: number;
 }
 
 /**
@@ -14,30 +15,43 @@ interface Sample {
  * with that: another leader helps only if the other disks are faster.
  */
 export class FollowerDelays {
-  readonly #samples = new Map<string, Sample>();
+  readonly #delays = new Map<string, Delay>();
+  readonly #memoryMs: number;
+
+  /** @param memoryMs how long a wait counts at least. When a storage that all share recovers, one of the disks is the last. */
+  constructor(memoryMs: number) {
+    this.#memoryMs = memoryMs;
+  }
 
   /** Called every few ticks on a leader. */
   look(view: LeaderView, now: number): void {
+    const { lastIndex: index } = view;
     for (const voter of view.configuration.voters) {
-      const sample = this.#samples.get(voter);
-      const match = view.progressOf(voter)?.match ?? 0;
-      if (sample !== undefined && match < sample.index) {
-        sample.waitedMs = now - sample.since;
-      } else if (sample?.index !== view.lastIndex) {
-        const previousMs = sample?.waitedMs ?? 0;
-        this.#samples.set(voter, { index: view.lastIndex, since: now, waitedMs: 0, previousMs });
+      const delay = this.#delays.get(voter);
+      if (delay === undefined) {
+        this.#delays.set(voter, { index, since: now, waitedMs: 0, earlierMs: 0, earlierAt: now });
+      } else if ((view.progressOf(voter)?.match ?? 0) < delay.index) {
+        delay.waitedMs = now - delay.since;
+      } else if (delay.index < index) {
+        if (delay.waitedMs >= delay.earlierMs || now - delay.earlierAt > this.#memoryMs) {
+          delay.earlierMs = delay.waitedMs;
+          delay.earlierAt = delay.since + delay.waitedMs;
+        }
+        delay.index = index;
+        delay.since = now;
+        delay.waitedMs = 0;
       }
     }
   }
 
   /** Whether `voter` acknowledges entries in less than half of `syncMs`. */
   isFaster(voter: string, syncMs: number): boolean {
-    const sample = this.#samples.get(voter);
-    return sample !== undefined && Math.max(sample.waitedMs, sample.previousMs) * 2 < syncMs;
+    const delay = this.#delays.get(voter);
+    return delay !== undefined && Math.max(delay.waitedMs, delay.earlierMs) * 2 < syncMs;
   }
 
   /** Must be called when the leader changes. */
   clear(): void {
-    this.#samples.clear();
+    this.#delays.clear();
   }
 }

@@ -27,11 +27,12 @@ export class LeaderPlacement {
   readonly #diskFaultTransfer: DiskFaultTransfer;
   readonly #drainTransfer: DrainTransfer;
   readonly #preferred: PreferredReturn;
-  readonly #delays = new FollowerDelays();
+  readonly #delays: FollowerDelays;
   #leadingTerm: number | null = null;
 
   constructor(parts: LeaderPlacementParts) {
     this.#parts = parts;
+    this.#delays = new FollowerDelays(parts.config.hangingSyncMs);
     this.#diskFaultTransfer = new DiskFaultTransfer(parts);
     this.#drainTransfer = new DrainTransfer(parts, parts.random);
     this.#preferred = new PreferredReturn(parts);

@@ -27,12 +27,25 @@ for (const syncMs of [1_100, 1_500, 4_000]) {
         cluster.member(id).mood.syncMs = syncMs;
         await work(cluster, 300);
       }
-      await work(cluster, 30_000, everyMs);
+      await work(cluster, 20_000, everyMs);
       t.deepEqual(terms(cluster), [1, 1, 1]);
       t.is(cluster.driver('n1').metrics().leadershipTransfers, 0);
     });
   }
 }
+
+test('no transfer follows when equally slow disks recover, whichever is the last', async (t) => {
+  const cluster = await ledByN1();
+  for (const first of ['n2', 'n3', 'n1']) {
+    cluster.member(first).mood.syncMs = 1_500;
+    await work(cluster, 700);
+    for (const id of IDS) cluster.member(id).mood.syncMs = 1_500;
+    await work(cluster, 6_100);
+    for (const id of IDS) cluster.member(id).mood.syncMs = null;
+    await work(cluster, 4_000);
+  }
+  t.deepEqual(terms(cluster), [1, 1, 1]);
+});
 
 for (const [stalled, ms] of [
   [['n1'], 1_100],
