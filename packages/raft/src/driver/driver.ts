@@ -166,8 +166,9 @@ export class RaftDriver implements RaftView {
     return this.#life.running ? this.#node.role : 'follower';
   }
 
+  /** A term that waits for a hung disk is not shown, because a restart would forget it. */
   get term(): number {
-    return this.#node.term;
+    return this.#executor.suspended ? this.#options.hardState.load().term : this.#node.term;
   }
 
   get leader(): string | null {
@@ -396,9 +397,7 @@ export class RaftDriver implements RaftView {
   }
 
   status(): RaftStatus {
-    let status = this.#node.status();
-    // A restart would forget a term that is not saved.
-    if (this.#executor.suspended) status = { ...status, term: this.#options.hardState.load().term };
+    const status = { ...this.#node.status(), term: this.term };
     if (this.#life.running) return status;
     return { ...status, role: 'follower', leader: null, progress: {}, leaseValid: false };
   }
@@ -483,6 +482,11 @@ export class RaftDriver implements RaftView {
     );
   }
 
+  get #diskStopsApplying(): boolean {
+    if (this.#executor.writer.diskFull) return true;
+    return this.#watch.unfit && this.#options.machine.appliedIndex < this.#node.commitIndex;
+  }
+
   #onTicks(ticks: number): void {
     const { leader } = this.#node;
     this.#drainedLeaderTicks =
@@ -494,8 +498,8 @@ export class RaftDriver implements RaftView {
     this.#node.campaignsLast = drained || this.#watch.unfit;
     this.#cycle.turn(this.#grace.lasts(this.#node) ? 0 : ticks);
     if (!this.#life.running) return;
-    // Without space in the log nothing more is applied here, so the last entry of a transfer would never come.
-    if (this.#executor.writer.diskFull && this.#node.transferTarget !== null) this.appendLastEntry(null);
+    // The last entry of a transfer follows when all others are applied, so it would come too late.
+    if (this.#node.transferTarget !== null && this.#diskStopsApplying) this.appendLastEntry(null);
     this.#placement.look(this.#node);
     this.#call(() => this.#options.onTick?.());
   }

@@ -62,13 +62,24 @@ for (const [stalled, ms] of [
   });
 }
 
-test('a leader whose disk hangs steps down if its transfer cannot complete', async (t) => {
+for (const syncMs of [1_500, NEVER_MS]) {
+  test(`with syncs of ${syncMs} ms a transfer does not wait for the last entry`, async (t) => {
+    const cluster = await ledByN1();
+    // Nobody appends the last entry.
+    cluster.onTransfer = () => undefined;
+    cluster.kill('n1');
+    cluster.start('n1');
+    await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 60_000);
+    cluster.member('n1').mood.syncMs = syncMs;
+    await work(cluster, 5_000);
+    t.regex(cluster.leader() ?? '', /n[23]/);
+  });
+}
+
+test('a leader whose disk hangs steps down if its transfer fails', async (t) => {
   const cluster = await ledByN1();
-  // Nobody appends the last entry.
-  cluster.onTransfer = () => undefined;
-  cluster.kill('n1');
-  cluster.start('n1');
-  await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 60_000);
+  let lost = 0;
+  cluster.weather.alter = (message) => (message.type === 'timeout-now' && lost++ === 0 ? null : message);
   cluster.member('n1').mood.syncMs = NEVER_MS;
   await work(cluster, 4_500);
   t.regex(cluster.leader() ?? '', /n[23]/);
