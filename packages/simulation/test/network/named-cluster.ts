@@ -1,5 +1,7 @@
 import { Broker, parseConfig, RaftReplicaHost, type GroupReplica } from '@ledgermq/broker';
-import { createProducer } from '@ledgermq/client/ports';
+import { createProducer, type ClientPorts } from '@ledgermq/client/ports';
+import { Gateway } from '@ledgermq/gateway';
+import { silentLogger } from '@ledgermq/platform';
 import { CONNECTION_DEFAULTS } from '@ledgermq/protocol/net';
 import type { Life, Program } from '../../src/machines/program-host.ts';
 import { SimLoggers } from '../../src/machines/sim-logger.ts';
@@ -18,6 +20,8 @@ export interface ClusterOptions {
   readonly announcing?: boolean;
   /** Whether the nodes have two further groups, which only register. */
   readonly moreGroups?: boolean;
+  /** Whether clients reach the master through the gateway `gw`. */
+  readonly gateway?: boolean;
 }
 
 /** Three nodes, the name server `ns` and the machine `app`, which reach each other by name, in virtual time. */
@@ -31,6 +35,10 @@ export class NamedCluster extends TestMachines {
     this.#options = options;
     this.startNameServer('10.0.0.1');
     for (const id of NODES) this.#start(id, (life) => this.#broker(id, life));
+    if (options.gateway !== true) return;
+    const members = NODES.map((host) => ({ host, port: 10_911 }));
+    const groups = [{ brokerName: 'broker-a', listen: { host: 'gw', port: 10_911 }, members }];
+    this.#start('gw', ({ net }) => new Gateway(groups, { logger: silentLogger, net }));
   }
 
   /** Runs a scenario on a cluster that has stored a message. Rejects if a process threw an exception. */
@@ -93,6 +101,11 @@ export class NamedCluster extends TestMachines {
     return sent.then(() => true).catch(() => false);
   }
 
+  /** Runs a task with further clients on the machine `app`. */
+  inApp<Result>(task: (ports: ClientPorts) => Promise<Result>): Promise<Result> {
+    return this.within('app', (life) => task(clientPortsOf({ ...life, id: 'other', life: 2 })));
+  }
+
   /** Sends to one node, which forwards the message unless it is master. Resolves with whether it was stored. */
   async sendTo(id: string, bytes = 1): Promise<boolean> {
     const header = {
@@ -139,6 +152,7 @@ export class NamedCluster extends TestMachines {
       listenAddress: at(id, 10_911),
       ...(fixedMaster ? { brokerRole: id === 'n1' ? 'ASYNC_MASTER' : 'SLAVE' } : {}),
     }));
+    const advertised = this.#options.gateway === true ? { advertisedAddress: 'gw:10911' } : {};
     const others = (moreGroups ? [10_921, 10_931] : []).map((port) => ({
       brokerName: `broker-${port}`,
       members: NODES.map((id) => ({ id, listenAddress: at(id, port) })),
@@ -147,7 +161,10 @@ export class NamedCluster extends TestMachines {
       ...{ nodeId, dataDir: '/data', brokerIP1: address, namesrvAddr: 'ns:9876' },
       ...{ peerListen: `${address}:20000`, adminListen: `${address}:8080` },
       peers: NODES.map((id) => ({ id, peerAddress: at(id, 20_000) })),
-      groups: [{ brokerName: 'broker-a', members, preferredLeader: fixedMaster ? null : 'n1' }, ...others],
+      groups: [
+        { brokerName: 'broker-a', members, preferredLeader: fixedMaster ? null : 'n1', ...advertised },
+        ...others,
+      ],
       store: { segmentBytes: 16_777_216 },
     };
   }

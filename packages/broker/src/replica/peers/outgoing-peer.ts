@@ -257,7 +257,8 @@ export class OutgoingPeer {
       connectSecurely: network === tcp ? undefined : () => network.connect(host, port),
     };
     const answersNeeded = this.#answersNeeded;
-    const provenAt = clock.monotonic() + answersNeeded * GROUP_LIVENESS_MS;
+    // Each answer takes a quarter of the timeout.
+    const provenAt = clock.monotonic() + (1.5 + answersNeeded / 4) * GROUP_LIVENESS_MS;
     this.#answersNeeded = ANSWERS_MIN;
     const watched = {
       answersNeeded,

@@ -1,0 +1,138 @@
+import test from 'ava';
+import { createRequest } from '@ledgermq/protocol';
+import {
+  connect,
+  CONNECTION_DEFAULTS,
+  type Connection,
+  type ConnectionOptions,
+} from '@ledgermq/protocol/net';
+import { PORT, SmallServers } from './small-servers.ts';
+
+const TIMEOUT_MS = 2_000;
+const LARGE = Buffer.alloc(2_000_000);
+
+async function open(
+  machines: SmallServers,
+  more: Partial<ConnectionOptions> = {},
+  port = PORT,
+): Promise<Connection> {
+  const options = { ...CONNECTION_DEFAULTS, liveness: { timeoutMs: TIMEOUT_MS }, ...more };
+  const handler = { onFrames: () => undefined, onClose: () => undefined };
+  const connection = await machines.on('app', ({ net }) =>
+    connect('server', port, options, handler, 1_000, null, net),
+  );
+  await machines.pass(100);
+  return connection;
+}
+
+/** Whether a request is answered, and after what time that is known. */
+async function ask(
+  machines: SmallServers,
+  connection: Connection,
+  body?: Buffer,
+): Promise<[boolean, number]> {
+  const from = machines.now;
+  const response = await machines.on('app', () =>
+    connection.request(createRequest(1, {}, body), 100_000).catch(() => null),
+  );
+  return [response !== null, machines.now - from];
+}
+
+for (const [way, preamble] of [
+  ['', undefined],
+  [' with a PROXY header', Buffer.from('PROXY TCP4 10.9.9.9 10.0.0.2 1 2\r\n')],
+] as const) {
+  test.serial(`a forgotten connection${way} is closed on both sides`, (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => ({}), { isProxy: () => preamble !== undefined });
+      const connection = await open(machines, { preamble });
+      const [far] = machines.host('server').machine.sockets();
+      machines.network.forget(() => true);
+      const [answered, ms] = await ask(machines, connection);
+      t.true(!answered && ms <= TIMEOUT_MS);
+      await open(machines, { preamble });
+      t.true(far?.destroyed);
+    }),
+  );
+}
+
+for (const id of ['app', 'server']) {
+  test.serial(`a connection that loses only what the ${id} sends is closed`, (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => ({}));
+      const connection = await open(machines);
+      for (const socket of machines.host(id).machine.sockets()) socket.cork();
+      const [answered, ms] = await ask(machines, connection);
+      t.true(!answered && ms <= TIMEOUT_MS);
+    }),
+  );
+
+  test.serial(`a frame of the ${id} may take more than 20 s`, (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => (id === 'server' ? { body: LARGE } : {}));
+      const connection = await open(machines);
+      machines.network.slow(id, id === 'app' ? 'server' : 'app', 200);
+      const [answered, ms] = await ask(machines, connection, id === 'app' ? LARGE : undefined);
+      t.true(answered && ms > 20_000);
+    }),
+  );
+}
+
+test.serial('back-pressure closes no connection, and its pongs do not count as responses', (t) =>
+  SmallServers.run(async (machines) => {
+    await machines.serve('server', (_, from) => {
+      from.postponeFor(80_000, []);
+      return {};
+    });
+    const connection = await open(machines);
+    await ask(machines, connection);
+    const { lastReceivedMs } = connection;
+    await machines.pass(5_000);
+    t.is(connection.lastReceivedMs, lastReceivedMs);
+    const [answered, ms] = await ask(machines, connection);
+    t.true(answered && ms > 70_000);
+    connection.pinger?.closeWhenRead();
+    await machines.pass(79_000);
+    t.false(connection.closed);
+    await machines.pass(2_000);
+    t.true(connection.closed);
+  }),
+);
+
+for (const connectionsMax of [1, 100]) {
+  test.serial(
+    `a server with ${connectionsMax} slots may wake from a stall, read the probe first, and stall again`,
+    (t) =>
+      SmallServers.run(async (machines) => {
+        await machines.serve('server', () => ({}), { connectionsMax });
+        const connection = await open(machines, { liveness: { timeoutMs: TIMEOUT_MS, listens: () => true } });
+        await ask(machines, connection);
+        const server = machines.host('server');
+        const [far] = server.machine.sockets();
+        far?.pause();
+        server.pause();
+        await machines.pass(20_000);
+        server.resume();
+        await machines.pass(200);
+        server.pause();
+        await machines.pass(5_000);
+        far?.resume();
+        server.resume();
+        await machines.pass(5_000);
+        t.false(connection.closed);
+        t.is(server.machine.sockets().length, 1);
+      }),
+  );
+}
+
+test.serial('a server that answers no pings may be silent for a minute', (t) =>
+  SmallServers.run(async (machines) => {
+    await machines.serve('server', () => ({}));
+    await machines.on('server', ({ net }) => {
+      const server = net.network.createServer((socket) => socket.on('error', () => undefined));
+      return new Promise<void>((resolve) => server.listen(1, 'server', resolve));
+    });
+    const [, ms] = await ask(machines, await open(machines, {}, 1));
+    t.true(ms > 58_000 && ms <= 60_000);
+  }),
+);
