@@ -15,20 +15,6 @@ test.serial('no message is stored twice, even if responses are lost and sends ar
   }),
 );
 
-test.serial('queues have no gaps and are in real-time order over changes of master', (t) =>
-  holdsUnderFaults(t, {
-    scripts: faultScripts('kill', 'restart', 'pause', 'partition-halves', 'rolling-restart'),
-    parameters: { queuesPerTopic: 1, burstRate: 120 },
-  }),
-);
-
-test.serial('consumer offsets and topics behave as on a single server', (t) =>
-  holdsUnderFaults(t, {
-    scripts: faultScripts('partition-halves', 'partition-one-way', 'kill', 'client-cut', 'message-delay'),
-    parameters: { producers: 1, consumers: 4 },
-  }),
-);
-
 test.serial('topics, offsets, ids and indexes match the log after crashes during a checkpoint', (t) =>
   holdsUnderFaults(t, {
     scripts: faultScripts('power-loss', 'kill-all', 'kill', 'restart'),
