@@ -25,6 +25,7 @@ export const smallCluster: Partial<RunParameters> = {
   burstShare: 0.5,
   bodyBytesMax: 64,
   flushDiskType: 'SYNC_FLUSH',
+  liveness: null,
 };
 
 export interface ClusterProperty {

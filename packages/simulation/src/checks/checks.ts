@@ -35,6 +35,8 @@ interface Watched {
   changedAt: number;
   /** Applied entries at the previous step. */
   applied: number;
+  /** Whether it was ever a full member. The first start of a group needs all its replicas. */
+  wasFull: boolean;
 }
 
 interface GroupWatch {
@@ -116,7 +118,21 @@ export class Checks {
     watch?.membership.promoted(replica.memberId, term);
   }
 
-  /** Called after the liveness phase, when everything should have converged. Resolves when all final checks have run. */
+  /** Whether the other nodes that are intact and may vote are a majority of every configuration that a member knows. */
+  hasMajorityWithout(hosts: readonly ProgramHost[]): boolean {
+    return [...this.#groups.values()].every(({ members }) => {
+      const halves = members.flatMap(({ configurations }) => configurations.flatMap(halvesOf));
+      const able = members.filter(
+        ({ view, wasFull }) => wasFull && !hosts.includes(view.host) && this.atlas.isIntact(view.id),
+      );
+      return isQuorum(
+        halves.filter(({ length }) => length > 0),
+        (id) => able.some(({ view }) => view.id === id),
+      );
+    });
+  }
+
+  /** Called when everything should have converged. Resolves when all final checks have run. */
   async finish(): Promise<void> {
     this.#world.count('checks finished');
     const ledgers = new Map([...this.#groups].map(([group, { checks }]) => [group, checks.ledger]));
@@ -133,7 +149,16 @@ export class Checks {
       .filter((member) => member.group === group)
       .map((view): Watched => {
         const platter = new PlatterLog(() => view.disk, `${view.directory}/log`);
-        return { view, platter, inspection: null, turns: -1, configurations: [], changedAt: 0, applied: 0 };
+        return {
+          view,
+          platter,
+          inspection: null,
+          turns: -1,
+          configurations: [],
+          changedAt: 0,
+          applied: 0,
+          wasFull: false,
+        };
       });
     const of = (id: string): Watched => {
       const found = members.find(({ view }) => view.id === id);
@@ -243,6 +268,7 @@ export class Checks {
     watched.changedAt =
       known === now.configuration ? 0 : lastChangeIn(inspection.log, watched.applied + 1, now.applied);
     watched.applied = now.applied;
+    watched.wasFull ||= inspection.status().memberState === 'full';
     this.#delays.saw(view);
     watch.checks.saw(now);
     if (watch.checks.isCautious(view.id) && wouldVote(inspection)) watch.checks.votesAgain(now);

@@ -1,5 +1,6 @@
 import type { FinalLog } from '@ledgermq/checker';
 import { reportAnomalies, type Reporter } from '../record/reporter.ts';
+import { probeTopicOf } from '../workload/probe-client.ts';
 import { currentMembers } from '../world/current-members.ts';
 import type { Member } from '../world/member.ts';
 import type { SimWorld } from '../world/sim-world.ts';
@@ -17,12 +18,13 @@ export async function runEndChecks(
   ledgers: ReadonlyMap<string, GroupLedger>,
   { acknowledgements, historyOfTopics = [] }: Relaxations,
 ): Promise<void> {
+  const unrecorded = [...historyOfTopics, ...world.groups.map(probeTopicOf)];
   const contents = new Map(
     world.groups.map((group) => [
       group,
       running(world, group)
         .flatMap(queueContents)
-        .filter(({ queue }) => !historyOfTopics.some((topic) => queue.startsWith(`${group}/${topic}/`))),
+        .filter(({ queue }) => !unrecorded.some((topic) => queue.startsWith(`${group}/${topic}/`))),
     ]),
   );
   const retention = world.members().some(({ replica }) => (replica?.inspect().log.firstIndex() ?? 1) > 1);

@@ -2,6 +2,7 @@ import type { Masters } from '../mutants/mutant.ts';
 
 const MODULES: Readonly<Record<Masters, string>> = {
   elected: '../scenarios/elected.js',
+  lasting: '../scenarios/lasting.js',
   fixed: '../scenarios/fixed-masters.js',
   recovered: '../scenarios/recovery.js',
   any: '../scenarios/features.js',

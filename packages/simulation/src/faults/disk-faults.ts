@@ -1,3 +1,4 @@
+import type { MemoryDisk } from '@ledgermq/store/testing';
 import type { SimWorld } from '../world/sim-world.ts';
 import type { DiskFaultOfNode } from './fault.ts';
 import { NOTHING_TO_HIT, struck, type Strike } from './strike.ts';
@@ -52,9 +53,7 @@ export class DiskFaults {
       case 'disk-full': {
         const { disk } = node;
         effects.run(`disk space ${node.id}`, fault.forMs, () => {
-          disk.setCapacity(
-            usedBytes(disk.freeBytes.bind(disk), (bytes) => disk.setCapacity(bytes)) + fault.roomBytes,
-          );
+          fillDisk(disk, fault.roomBytes);
           return () => {
             disk.setCapacity(Number.MAX_SAFE_INTEGER);
           };
@@ -67,8 +66,8 @@ export class DiskFaults {
 
 const PROBE_BYTES = 2 ** 40;
 
-/** The disk reports only free space, so the used space is computed from an unreachable capacity. */
-function usedBytes(freeBytes: (directory: string) => number, setCapacity: (bytes: number) => void): number {
-  setCapacity(PROBE_BYTES);
-  return PROBE_BYTES - freeBytes('/');
+/** Leaves `roomBytes`. The disk reports only free space, so the used space is computed from an unreachable capacity. */
+export function fillDisk(disk: MemoryDisk, roomBytes: number): void {
+  disk.setCapacity(PROBE_BYTES);
+  disk.setCapacity(PROBE_BYTES - disk.freeBytes('/') + roomBytes);
 }

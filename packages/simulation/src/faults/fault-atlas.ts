@@ -62,6 +62,11 @@ export class FaultAtlas {
     return this.#damaged.has(node) && !this.#unseen.has(node);
   }
 
+  /** Whether it is neither damaged nor a new voter that has to catch up. */
+  isIntact(node: string): boolean {
+    return !this.#missing.has(node);
+  }
+
   /** Its last damage; null for an intact node. */
   damageOf(node: string): string | null {
     return this.#damaged.get(node) ?? null;

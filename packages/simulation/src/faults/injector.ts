@@ -12,7 +12,7 @@ import { NOTHING_TO_HIT, struck, type Strike } from './strike.ts';
 import { hitOf, type Hit } from './target.ts';
 import { TimedEffects } from './timed-effects.ts';
 
-/** Applies faults to the world, and ends them before the liveness phase. */
+/** Applies faults to the world, and ends each after its time. */
 export class Injector {
   readonly #world: SimWorld;
   readonly #effects: TimedEffects;
@@ -22,7 +22,7 @@ export class Injector {
   readonly #disks: DiskFaults;
   readonly #damage: DamageFaults;
   readonly #memberships: MembershipFaults;
-  #healed = false;
+  #stopped = false;
   #applied = 0;
   #partitions = 0;
 
@@ -33,7 +33,7 @@ export class Injector {
     this.#messages = new MessageRates(world);
     const later = (ms: number, fn: () => void): void => {
       world.after(ms, () => {
-        if (!this.#healed) fn();
+        if (!this.#stopped) fn();
       });
     };
     this.#processes = new ProcessFaults({ world, effects: this.#effects, atlas, later });
@@ -49,7 +49,7 @@ export class Injector {
 
   apply(fault: Fault): void {
     const { kind } = fault;
-    const strike = this.#healed ? NOTHING_TO_HIT : this.#strike(fault);
+    const strike = this.#stopped ? NOTHING_TO_HIT : this.#strike(fault);
     if (strike.type === 'skipped') {
       this.#world.count(`fault skipped ${kind}: ${strike.reason}`);
       this.#world.note({ node: null, kind: 'fault-skipped', text: `${kind}: ${strike.reason}` });
@@ -64,15 +64,11 @@ export class Injector {
     });
   }
 
-  /** Ends every fault: resets links, clocks, disks and rates. The world restarts stopped nodes. */
-  heal(): void {
-    this.#healed = true;
-    this.#effects.endAll();
-    for (const node of [...this.#world.nodes, ...this.#world.nameServers]) {
-      node.disk.clearFaults();
-      node.disk.setCapacity(Number.MAX_SAFE_INTEGER);
-    }
-    this.#world.note({ node: null, kind: 'fault', text: 'all faults end' });
+  /** No further fault begins, and the current ones last until the world heals them. Only the operator's drains end. */
+  stop(): void {
+    this.#stopped = true;
+    for (const id of this.#nodeIds()) this.#effects.end(`drain ${id}`);
+    this.#effects.keepAll();
   }
 
   #strike(fault: Fault): Strike {

@@ -13,7 +13,7 @@ export class TimedEffects {
     this.#world = world;
   }
 
-  /** Calls `begin` immediately; the function it returns undoes the effect after `forMs` or with `endAll`. */
+  /** Calls `begin` immediately; the function it returns undoes the effect after `forMs`. */
   run(name: string, forMs: number, begin: () => () => void): void {
     this.end(name);
     const effect: Effect = { undo: begin() };
@@ -30,7 +30,8 @@ export class TimedEffects {
     effect.undo();
   }
 
-  endAll(): void {
-    for (const name of [...this.#running.keys()]) this.end(name);
+  /** The running effects are never undone. */
+  keepAll(): void {
+    this.#running.clear();
   }
 }

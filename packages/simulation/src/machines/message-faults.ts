@@ -30,10 +30,6 @@ export class MessageFaults {
     else this.#rates.set(`${from}>${to}`, rates);
   }
 
-  clear(): void {
-    this.#rates.clear();
-  }
-
   /** Wraps the transport of one replica for the lifetime of a process. */
   wrap(process: Process, from: string, transport: Transport): Transport {
     return {

@@ -154,10 +154,12 @@ export class SimNetwork {
     this.#link(from, to).slow(ms);
   }
 
-  /** Unblocks all links and removes all delays. */
-  heal(): void {
+  /** Unblocks all links and removes all delays, except those that are kept. */
+  heal(isKept: (from: string, to: string) => boolean = () => false): void {
     this.#silentUntil = this.silentUntil;
-    for (const link of this.#links.values()) {
+    for (const [name, link] of this.#links) {
+      const [from = '', to = ''] = name.split('>');
+      if (isKept(from, to)) continue;
       link.slow(0);
       link.unblock();
     }

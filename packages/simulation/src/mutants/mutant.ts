@@ -4,10 +4,11 @@ import type { RareStory } from '../seed/parameters.ts';
  * Runs with elected masters and many faults, with fixed masters that an operator replaces, with a group that is recovered
  * without its majority, or with either kind of master and all features together, leases, or access control.
  * `workers` has elected masters and the production workers, `administered` has operators who run the real plans, and `jobs` has
- * priorities, deduplication keys, steps, schedules and limits.
+ * priorities, deduplication keys, steps, schedules and limits. `lasting` is a short `elected` for the liveness phase.
  */
 export const mastersKinds = [
   'elected',
+  'lasting',
   'fixed',
   'recovered',
   'any',

@@ -52,7 +52,7 @@ export class Run {
   async until(what: string, holds: () => boolean, options: WaitOptions = {}): Promise<void> {
     const deadline = this.world.now + (options.withinMs ?? WAIT_MS);
     while (!holds()) {
-      if (this.world.now >= deadline) this.#abort(what, options.checker);
+      if (this.world.now >= deadline) this.#timeOut(what, options.checker);
       await this.pass(LOOK_MS);
     }
   }
@@ -66,7 +66,7 @@ export class Run {
 
   /** Like `until`, but stops at the very event after which the condition holds. */
   async exactlyUntil(what: string, holds: () => boolean): Promise<void> {
-    if (!(await this.pass(WAIT_MS, holds))) this.#abort(what);
+    if (!(await this.pass(WAIT_MS, holds))) this.#timeOut(what);
   }
 
   /** Waits until all members of each group follow one master, have its log and may vote. */
@@ -118,6 +118,12 @@ export class Run {
     return promoted;
   }
 
+  /** Reports a violation with the state of the cluster, and ends the run. */
+  abort(checker: string, text: string): never {
+    this.world.report(checker, `${text}: ${this.describe()}`);
+    throw new RunAborted();
+  }
+
   /** The state of the cluster, for the message of a violation. */
   describe(): string {
     const { world } = this;
@@ -151,8 +157,7 @@ export class Run {
     return level.length === this.world.nodes.length;
   }
 
-  #abort(what: string, checker = 'convergence'): never {
-    this.world.report(checker, `timed out waiting until ${what}: ${this.describe()}`);
-    throw new RunAborted();
+  #timeOut(what: string, checker = 'convergence'): never {
+    return this.abort(checker, `timed out waiting until ${what}`);
   }
 }

@@ -7,6 +7,7 @@ import { RawClient } from '../workload/raw-client.ts';
 import { converged, isReplicated } from '../world/convergence.ts';
 import { scrub } from '../world/scrub.ts';
 import { SimWorld } from '../world/sim-world.ts';
+import { LivenessPhase } from './liveness-phase.ts';
 import type { RunOptions, RunResult } from './run-result.ts';
 import { Run, RunAborted } from './run.ts';
 import type { Scenario, Script } from './scenario.ts';
@@ -21,7 +22,7 @@ const FLUSH_MS = 2_000;
 const turns = new Turns();
 
 /**
- * Runs one seed of a scenario: the whole cluster with workload and faults, then its convergence, under all invariants. Runs in one
+ * Runs one seed of a scenario: the whole cluster with workload and faults, then the liveness phase and its convergence, under all invariants. Runs in one
  * process do not overlap.
  */
 export function runScenario<Step>(
@@ -54,7 +55,10 @@ async function execute<Step>(
   try {
     world.start();
     disturbClients(world);
+    const liveness = new LivenessPhase(run);
+    if (parameters.liveness === 'old clients') liveness.startProbes();
     await script.play();
+    if (parameters.liveness !== null) await liveness.play();
     await converge(run, script);
     script.check?.();
     await checks.finish();

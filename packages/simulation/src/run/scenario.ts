@@ -22,7 +22,7 @@ export interface Script {
   readonly acked?: number;
   /** The program of the clients that send raw commands; default: `RawClient`. */
   client?(ports: ClientPorts): Program;
-  /** Injects the faults and ends them. */
+  /** Injects the faults and ends them, except for those that it leaves to the liveness phase. */
   play(): Promise<void>;
   /** Further checks, when the clients have stopped and the cluster has converged. */
   check?(): void;

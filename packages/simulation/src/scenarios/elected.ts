@@ -13,13 +13,15 @@ const RECOVERY_MS = 5_000;
 
 /** Runs one seed with elected masters and overlapping faults of all kinds. */
 export function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
-  const { virtualMs = VIRTUAL_MS } = options;
-  const scenario: Scenario<FaultStep> = {
-    parameters: (root) => drawParameters(root.stream('parameters')),
+  return runScenario(overlappingFaults(options.virtualMs ?? VIRTUAL_MS), seed, options);
+}
+
+export function overlappingFaults(virtualMs: number): Scenario<FaultStep> {
+  return {
+    parameters: (root) => ({ ...drawParameters(root.stream('parameters')), liveness: 'new clients' }),
     schedule: (random, parameters) => drawFaultPlan(random, parameters, virtualMs),
     script: (run, schedule) => timedFaults(run, schedule, virtualMs),
   };
-  return runScenario(scenario, seed, options);
 }
 
 function timedFaults(run: Run, schedule: readonly FaultStep[], virtualMs: number): Script {
@@ -33,7 +35,8 @@ function timedFaults(run: Run, schedule: readonly FaultStep[], virtualMs: number
     },
     async play() {
       await run.pass(virtualMs);
-      injector.heal();
+      injector.stop();
+      if (world.parameters.liveness !== null) return;
       world.heal();
       await run.pass(RECOVERY_MS);
     },

@@ -65,7 +65,24 @@ export function drawParameters(random: SeededRandom): RunParameters {
     socketBufferBytes: random.pick([16_384, 262_144]),
     syncMs: random.pick([0.2, 2, 10]),
     rareStory,
+    liveness: null,
     ...(rareStory === null ? {} : rareStoryLimits[rareStory]),
+  };
+}
+
+/** Few clients beside those of the liveness phase. */
+export function drawLastingParameters(root: SeededRandom): RunParameters {
+  return {
+    ...drawParameters(root.stream('parameters')),
+    liveness: 'old clients',
+    gateway: root.stream('gateway').chance(0.5),
+    producers: 1,
+    consumers: 0,
+    pushConsumers: 0,
+    orderlyConsumers: 0,
+    transactionProducers: 0,
+    burstRate: 2,
+    rareStory: null,
   };
 }
 

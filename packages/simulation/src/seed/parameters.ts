@@ -91,4 +91,6 @@ export interface RunParameters {
   readonly syncMs: number;
   /** A rare scenario in addition to the other faults, for which some of the limits were set. */
   readonly rareStory: RareStory | null;
+  /** Whether the clients that measure the liveness phase start with it, or have lived through the faults before. Null: no such phase. */
+  readonly liveness: 'new clients' | 'old clients' | null;
 }

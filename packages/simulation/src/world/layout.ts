@@ -7,6 +7,7 @@ import { ADMINISTRATOR } from '../workload/user-client.ts';
 
 export const GATEWAY = 'gateway';
 export const ADMIN_TOKEN = 'the-token-of-the-simulated-cluster';
+export const TRANSACTION_CHECK_MS = 2_000;
 
 /** The contents of a configuration file. */
 export type Settings = Readonly<Record<string, unknown>>;
@@ -172,7 +173,7 @@ export class Layout {
       maxMessageSize: 262_144,
       messageDelayLevel: DELAY_LEVELS,
       transactionTimeOut: 500,
-      transactionCheckInterval: 2_000,
+      transactionCheckInterval: TRANSACTION_CHECK_MS,
       // No transaction is abandoned: the end of a run waits until all are decided.
       transactionCheckMax: 1_000,
       raft: { electionTimeoutTicks: p.electionTimeoutTicks },

@@ -165,6 +165,17 @@ export class SimWorld implements Reporter {
     return this.#nameServers;
   }
 
+  /** All machines. */
+  get hosts(): readonly ProgramHost[] {
+    return [
+      ...this.#nodes.values(),
+      ...this.#nameServers,
+      ...this.#clients,
+      ...this.#applications,
+      ...(this.gateway === null ? [] : [this.gateway]),
+    ];
+  }
+
   /** Ids of the machines of clients. */
   get clients(): readonly string[] {
     return this.#clients.map(({ id }) => id);
@@ -310,12 +321,19 @@ export class SimWorld implements Reporter {
       .map(({ queue }) => queueName(queue));
   }
 
-  /** Ends all faults and starts all nodes. Clients continue. */
-  heal(): void {
+  /** Ends all faults and starts all servers. Those in `except` keep their faults, and those of their links to other servers. */
+  heal(except: readonly ProgramHost[] = []): void {
+    const servers = [...this.usedNodes, ...this.#nameServers];
+    const isKept = (...ends: string[]): boolean =>
+      except.some(({ id }) => ends.includes(id)) && ends.every((end) => servers.some(({ id }) => id === end));
     this.#healing = true;
-    this.#faults.clear();
-    this.network.heal();
-    for (const host of [...this.usedNodes, ...this.#nameServers]) {
+    for (const from of this.#nodes.keys())
+      for (const to of this.#nodes.keys()) if (!isKept(from, to)) this.#faults.set(from, to, null);
+    this.network.heal(isKept);
+    for (const host of servers) {
+      if (except.includes(host)) continue;
+      host.disk.clearFaults();
+      host.disk.setCapacity(Number.MAX_SAFE_INTEGER);
       host.resume();
       host.setClockRate(1);
       host.setDiskStalled(false);
@@ -333,14 +351,14 @@ export class SimWorld implements Reporter {
   /** Ends every process after the run. Leaves no trace. */
   end(): void {
     this.#ended = true;
-    for (const host of this.#hosts()) if (host.process !== null) host.kill('kill');
+    for (const host of this.hosts) if (host.process !== null) host.kill('kill');
   }
 
   /** Code of a process threw an exception, or a promise was rejected without a handler: a real process would exit. */
   thrown(process: Process | null, error: unknown): void {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     this.report('uncaught', `${process?.host ?? 'world'}: ${text}`);
-    const host = this.#hosts().find((one) => one.process !== null && one.process === process);
+    const host = this.hosts.find((one) => one.process !== null && one.process === process);
     host?.fail(error instanceof Error ? error : new Error(text));
   }
 
@@ -363,16 +381,6 @@ export class SimWorld implements Reporter {
         }),
       );
     });
-  }
-
-  #hosts(): readonly ProgramHost[] {
-    return [
-      ...this.#nodes.values(),
-      ...this.#nameServers,
-      ...this.#clients,
-      ...this.#applications,
-      ...(this.gateway === null ? [] : [this.gateway]),
-    ];
   }
 
   #build(rawProgram: ClientProgram): void {

@@ -1,0 +1,98 @@
+import { MQError, type MessageInit } from '@ledgermq/client';
+import {
+  createProducer,
+  createPushConsumer,
+  createTransactionProducer,
+  createWorker,
+} from '@ledgermq/client/ports';
+import { sleep } from '@ledgermq/platform/internal';
+import type { Program } from '../machines/program-host.ts';
+import type { ClientPorts } from './client-ports.ts';
+import { clientPortsOf } from './client-process.ts';
+
+export const SERVICES = ['sends', 'pulls', 'leases', 'timers', 'transaction checks'] as const;
+export type Service = (typeof SERVICES)[number];
+
+export const PROBE_GAP_MS = 500;
+/** Of delayed messages, and of transactions. */
+export const DEFERRED_GAP_MS = 1_500;
+export const PROBE_DELAY_MS = 1_000;
+
+/** Collects the results of the probes of one broker group. A probe is identified by the time of its send. */
+export interface ProbeObserver {
+  readonly group: string;
+  now(): number;
+  isOver(): boolean;
+  served(service: Service, sentAt: number): void;
+  failed(sentAt: number, error: MQError): void;
+}
+
+export function probeTopicOf(group: string): string {
+  return `probes-of-${group}`;
+}
+
+/** An application that uses each service of a broker group at a steady rate, with the default settings of the production client. */
+export function probeClient(ports: ClientPorts, observer: ProbeObserver): Program {
+  const topic = probeTopicOf(observer.group);
+  const messageQueue = { topic, brokerName: observer.group, queueId: 0 };
+  const options = {
+    namesrvAddr: ports.topology.namesrvAddresses,
+    instanceName: ports.id,
+    logger: false,
+  } as const;
+  const clientPorts = clientPortsOf(ports);
+  const producer = createProducer(`${topic}-sends`, options, clientPorts);
+  const undecided = createTransactionProducer(
+    `${topic}-transactions`,
+    { executeLocalTransaction: () => 'UNKNOW', checkLocalTransaction: () => 'COMMIT_MESSAGE' },
+    options,
+    clientPorts,
+  );
+  const puller = createPushConsumer(`${topic}-pulls`, options, clientPorts);
+  const worker = createWorker(`${topic}-leases`, options, clientPorts);
+  puller.subscribe(topic, ({ body }) => {
+    const [service, sentAt] = probeOf(body);
+    observer.served(service === 'sends' ? 'pulls' : service, sentAt);
+  });
+  worker.subscribe(topic, ({ body }) => observer.served('leases', probeOf(body)[1]));
+
+  const topicExists = { resolve: (): void => undefined };
+  const repeat = async (
+    service: Service,
+    gapMs: number,
+    send: (message: MessageInit) => Promise<unknown>,
+  ): Promise<void> => {
+    for (; !observer.isOver(); await sleep(ports.clock, gapMs)) {
+      const sentAt = Math.floor(observer.now());
+      void send({ topic, messageQueue, body: JSON.stringify([service, sentAt]) }).then(
+        () => {
+          if (service !== 'sends') return;
+          observer.served(service, sentAt);
+          topicExists.resolve();
+        },
+        (error: unknown) => {
+          if (!(error instanceof MQError)) throw error;
+          observer.failed(sentAt, error);
+        },
+      );
+    }
+  };
+  return {
+    async start() {
+      void repeat('sends', PROBE_GAP_MS, (message) => producer.send(message));
+      await new Promise<void>((resolve) => (topicExists.resolve = resolve));
+      void repeat('timers', DEFERRED_GAP_MS, (message) =>
+        producer.send({ ...message, delayTimeMs: PROBE_DELAY_MS }),
+      );
+      void repeat('transaction checks', DEFERRED_GAP_MS, (message) =>
+        undecided.sendMessageInTransaction(message),
+      );
+      await Promise.all([puller, worker].map((consumer) => consumer.start({ timeout: Infinity })));
+    },
+    stop: () => Promise.all([producer, undecided, puller, worker].map((client) => client.shutdown())),
+  };
+}
+
+function probeOf(body: Buffer): [service: Service, sentAt: number] {
+  return JSON.parse(body.toString()) as [Service, number];
+}
