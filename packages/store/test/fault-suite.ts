@@ -278,6 +278,16 @@ function faults(check: Check): void {
     disk.crash('lose', seededRandom(1));
     t.is(disk.contentOf(path('slow')).toString(), 'ybc');
   });
+
+  check('a sync that hangs returns when the disk is healed', async ({ make, t }) => {
+    const { disk, path } = make();
+    const file = put(disk.open(path('hung'), 'create'), 'abc');
+    disk.setSyncsHang(true);
+    const sync = file.sync().then(() => 'synced');
+    t.is(await Promise.race([sync, new Promise(setImmediate)]), undefined);
+    disk.setSyncsHang(false);
+    t.is(await sync, 'synced');
+  });
 }
 
 function room(check: Check): void {
