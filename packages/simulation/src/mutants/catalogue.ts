@@ -3,6 +3,7 @@ import { clientMutants } from './client-mutants.ts';
 import { delayMutants } from './delay-mutants.ts';
 import { jobMutants } from './job-mutants.ts';
 import { leaseMutants } from './lease-mutants.ts';
+import { livenessMutants } from './liveness-mutants.ts';
 import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...workerMutants,
   ...taskMutants,
   ...jobMutants,
+  ...livenessMutants,
 ];
 
 /** The mutant with this name; throws if there is none. */

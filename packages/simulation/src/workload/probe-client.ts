@@ -9,6 +9,8 @@ import { sleep } from '@ledgermq/platform/internal';
 import type { Program } from '../machines/program-host.ts';
 import type { ClientPorts } from './client-ports.ts';
 import { clientPortsOf } from './client-process.ts';
+import { GroupRequests, type Answer } from './group-requests.ts';
+import { putTopicRequest } from './raw-requests.ts';
 
 export const SERVICES = ['sends', 'pulls', 'leases', 'timers', 'transaction checks'] as const;
 export type Service = (typeof SERVICES)[number];
@@ -17,6 +19,7 @@ export const PROBE_GAP_MS = 500;
 /** Of delayed messages, and of transactions. */
 export const DEFERRED_GAP_MS = 1_500;
 export const PROBE_DELAY_MS = 1_000;
+const CREATE_MS = 1_500;
 
 /** Collects the results of the probes of one broker group. A probe is identified by the time of its send. */
 export interface ProbeObserver {
@@ -79,6 +82,7 @@ export function probeClient(ports: ClientPorts, observer: ProbeObserver): Progra
   };
   return {
     async start() {
+      void createTopics(ports, observer.group, [topic, ...ports.topology.topics]);
       void repeat('sends', PROBE_GAP_MS, (message) => producer.send(message));
       await new Promise<void>((resolve) => (topicExists.resolve = resolve));
       void repeat('timers', DEFERRED_GAP_MS, (message) =>
@@ -91,6 +95,17 @@ export function probeClient(ports: ClientPorts, observer: ProbeObserver): Progra
     },
     stop: () => Promise.all([producer, undecided, puller, worker].map((client) => client.shutdown())),
   };
+}
+
+/** A first send creates its topic only in the broker groups that have a master at that moment. */
+async function createTopics(ports: ClientPorts, group: string, topics: readonly string[]): Promise<void> {
+  const requests = new GroupRequests(ports);
+  for (const topic of topics) {
+    const put = (): Promise<Answer> =>
+      requests.ask(group, putTopicRequest(topic, ports.topology.queuesPerTopic), CREATE_MS);
+    while ((await put()).type !== 'answered') await sleep(ports.clock, PROBE_GAP_MS);
+  }
+  requests.stop();
 }
 
 function probeOf(body: Buffer): [service: Service, sentAt: number] {

@@ -1,0 +1,26 @@
+import type { Mutant } from './mutant.ts';
+
+/** Bugs that only show while a fault lasts. */
+export const livenessMutants: readonly Mutant[] = [
+  {
+    name: 'master-waits-for-its-hung-disk',
+    breaks: 'a master whose disk hangs applies nothing and stays master',
+    module: 'packages/raft/dist/src/leadership/leader-placement.js',
+    find: "return 'hanging-sync';",
+    replace: 'return null;',
+    also: [
+      { module: 'packages/broker/dist/src/replica/replica.js', find: 'appliesUnsynced: true,', replace: '' },
+    ],
+    masters: 'lasting',
+    expectedCheckers: ['sick-master', 'service-resumes'],
+  },
+  {
+    name: 'new-connection-vouches-for-a-dead-one',
+    breaks: 'a silent connection is kept as long as its peer answers on new ones',
+    module: 'packages/protocol/dist/src/net/liveness.js',
+    find: 'this.#answers += 1;',
+    replace: '',
+    masters: 'lasting',
+    expectedCheckers: ['send-failed', 'service-resumes'],
+  },
+];
