@@ -46,7 +46,7 @@ test('Prometheus gets every documented metric of each group over HTTP', async (t
     if (name === 'ledgermq_access_refusals_total') continue;
     // All clients of the process share one budget.
     const group =
-      /^(process_|nodejs_|ledgermq_(clients_|audit_|quota_|build_info|supported_|disk_|event_loop_))/.test(
+      /^(process_|nodejs_|ledgermq_(clients_|audit_|quota_|build_info|supported_|stuck_|disk_|event_loop_))/.test(
         name,
       )
         ? ''
