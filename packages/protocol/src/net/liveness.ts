@@ -37,6 +37,8 @@ const PING_TICKS = 4;
 const QUIET_TICKS = 2;
 /** From the answer to a probe until the next probe. */
 const GRACE_TICKS = 2;
+/** Time for a probe, also when it is no longer needed: a server warns of a TLS handshake that is broken off. */
+const PROBE_TICKS = 16;
 /** Limit for silence although the machine is reachable: a proxy may accept connections for a peer that is gone. */
 const UNANSWERED_MS_MAX = 60_000;
 
@@ -52,8 +54,11 @@ export class Liveness {
   readonly #clock: LivenessClock;
   readonly #beat: Pick<Clock, 'now'>;
   #timer: TimerHandle;
-  /** The probes in progress, with the functions that end them. */
-  readonly #probes = new Map<ProbeEvents, () => void>();
+  /** The functions that end the probes in progress, with the tick at which each is given up. */
+  readonly #probes = new Map<() => void, number>();
+  #ticks = 0;
+  /** Changes with each sign of the peer's process. Probes from before it count no more. */
+  #round = 0;
   /** Probes that were answered during this silence. */
   #answers = 0;
   /** Ticks since the last sign of the peer or its machine. */
@@ -81,7 +86,7 @@ export class Liveness {
     this.#unansweredTicks = 0;
     if (!wasPinged || this.#stopped) return;
     this.#answers = 0;
-    this.#endProbes();
+    this.#round += 1;
     // A single tick would move all further pings off the beat, and wake both processes for them alone.
     this.#clock.clearTimer(this.#timer);
     this.#timer = this.#arm();
@@ -91,7 +96,7 @@ export class Liveness {
   stop(): void {
     this.#stopped = true;
     this.#clock.clearTimer(this.#timer);
-    this.#endProbes();
+    this.#endProbes(Infinity);
   }
 
   #arm(): TimerHandle {
@@ -102,6 +107,8 @@ export class Liveness {
 
   #tick(ticks: number): void {
     const { timeoutMs, responds, answersNeeded = ANSWERS_MIN } = this.#watched;
+    this.#ticks += ticks;
+    this.#endProbes(this.#ticks);
     this.#silentTicks += ticks;
     this.#unansweredTicks += ticks;
     this.#timer = this.#arm();
@@ -112,7 +119,7 @@ export class Liveness {
     } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
       this.#lose(`did not respond for ${UNANSWERED_MS_MAX} ms`);
     } else if (this.#silentTicks === PING_TICKS) {
-      if (!this.#watched.ping() && this.#answers === 0) this.heard();
+      if (!this.#watched.ping() && this.#unansweredTicks === PING_TICKS) this.heard();
     } else if (this.#silentTicks > PING_TICKS) {
       this.#probe();
     }
@@ -120,24 +127,27 @@ export class Liveness {
 
   /** Earlier attempts continue, in case the link is slow; a new one helps if packets were lost. */
   #probe(): void {
-    const events: ProbeEvents = {
+    const round = this.#round;
+    const end = this.#watched.probe({
       onReached: () => {
-        this.#silentTicks = 0;
-        this.#endProbes(events);
+        if (round === this.#round) this.#silentTicks = 0;
       },
       onAnswer: () => {
+        this.#probes.delete(end);
+        end();
+        if (round !== this.#round) return;
+        this.#round += 1;
         this.#answers += 1;
         this.#silentTicks = PING_TICKS + 1 - GRACE_TICKS;
-        this.#endProbes();
       },
-    };
-    this.#probes.set(events, this.#watched.probe(events));
+    });
+    this.#probes.set(end, this.#ticks + PROBE_TICKS);
   }
 
-  #endProbes(except?: ProbeEvents): void {
-    for (const [events, end] of this.#probes) {
-      if (events === except) continue;
-      this.#probes.delete(events);
+  #endProbes(untilTick: number): void {
+    for (const [end, tick] of this.#probes) {
+      if (tick > untilTick) return;
+      this.#probes.delete(end);
       end();
     }
   }

@@ -5,10 +5,12 @@ import {
   CONNECTION_DEFAULTS,
   type Connection,
   type ConnectionOptions,
+  type TlsConnector,
 } from '@ledgermq/protocol/net';
 import { PORT, SmallServers } from './small-servers.ts';
 
 const TIMEOUT_MS = 2_000;
+const HANDLER = { onFrames: () => undefined, onClose: () => undefined };
 const LARGE = Buffer.alloc(2_000_000);
 
 async function open(
@@ -17,9 +19,8 @@ async function open(
   port = PORT,
 ): Promise<Connection> {
   const options = { ...CONNECTION_DEFAULTS, liveness: { timeoutMs: TIMEOUT_MS }, ...more };
-  const handler = { onFrames: () => undefined, onClose: () => undefined };
   const connection = await machines.on('app', ({ net }) =>
-    connect('server', port, options, handler, 1_000, null, net),
+    connect('server', port, options, HANDLER, 1_000, null, net),
   );
   await machines.pass(100);
   return connection;
@@ -124,6 +125,31 @@ for (const connectionsMax of [1, 100]) {
       }),
   );
 }
+
+test.serial('a probe may have a slow TLS handshake, also if most pings are skipped', (t) =>
+  SmallServers.run(async (machines) => {
+    await machines.serve('server', () => ({}));
+    let pings = 0;
+    const liveness = { timeoutMs: TIMEOUT_MS, skips: () => pings++ % 5 !== 0 };
+    const connection = await machines.on('app', ({ net }) => {
+      const tlsConnector: TlsConnector = {
+        connect(host, port) {
+          const socket = net.network.connect(host, port);
+          socket.cork();
+          net.clock.setTimer(2_000, () => socket.uncork());
+          return socket;
+        },
+      };
+      return connect('server', PORT, { ...CONNECTION_DEFAULTS, liveness }, HANDLER, 1_000, null, {
+        ...net,
+        tlsConnector,
+      });
+    });
+    machines.network.forget(() => true);
+    const [answered, ms] = await ask(machines, connection);
+    t.true(!answered && ms < 7_000);
+  }),
+);
 
 test.serial('a server that answers no pings may be silent for a minute', (t) =>
   SmallServers.run(async (machines) => {
