@@ -400,3 +400,21 @@ test('a log whose damage was repaired opens on a full disk', async (t) => {
   t.is(next.recovery.damage, null);
   t.is(allEntries(next).length, 8);
 });
+
+test('syncedUpTo waits for a running sync instead of starting one beside it', async (t) => {
+  const memory = new MemoryDisk();
+  const disk = new CountingDisk(memory);
+  const log = openLog(disk, wide);
+  appendMore(log, 1, 10);
+  await log.sync();
+  disk.reset();
+  memory.setSyncsHang(true);
+  appendMore(log, 1, 10);
+  const running = log.sync();
+  appendMore(log, 1, 10);
+  const waiting = [log.syncedUpTo(2), log.syncedUpTo(3), log.syncedUpTo(3)];
+  t.is(disk.counts.syncs, 1);
+  memory.setSyncsHang(false);
+  await Promise.all([running, ...waiting]);
+  t.deepEqual([log.durableIndex, disk.counts.syncs], [3, 2]);
+});
