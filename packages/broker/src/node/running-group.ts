@@ -110,7 +110,9 @@ export class RunningGroup {
     const { monitor } = replica;
     const raft = replica.status();
     const { start, end } = replica.logRange();
-    const stalls = new Map(monitor.followers().map(({ id, stalledMs }) => [id, stalledMs]));
+    const stalls = new Map(
+      monitor.followers().map(({ id, stalledMs }) => [id, stalledMs === undefined ? {} : { stalledMs }]),
+    );
     const served = server.status();
     const address = config.members.find(({ id }) => id === replica.memberId)?.listenAddress ?? '';
     return {
@@ -134,7 +136,7 @@ export class RunningGroup {
           matchIndex: match,
           lag: raft.lastIndex - match,
           state,
-          stalledMs: stalls.get(id) ?? 0,
+          ...stalls.get(id),
         })),
       clusterVersion: replica.clusterVersion,
       memberVersions: monitor.memberVersions(),
