@@ -284,7 +284,7 @@ function faults(check: Check): void {
     const file = put(disk.open(path('hung'), 'create'), 'abc');
     disk.setSyncsHang(true);
     const sync = file.sync().then(() => 'synced');
-    t.is(await Promise.race([sync, new Promise(setImmediate)]), undefined);
+    t.not(await Promise.race([sync, new Promise(setImmediate)]), 'synced');
     disk.setSyncsHang(false);
     t.is(await sync, 'synced');
   });
