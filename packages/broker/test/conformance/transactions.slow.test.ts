@@ -147,6 +147,22 @@ testRoles(
   },
 );
 
+testRoles(
+  'a master whose duties are interrupted within its term still asks in time',
+  async (t, start) => {
+    const { served, producer } = await withProducer(start);
+    const { cluster } = served;
+    await producer.send('m');
+    await cluster.pass(20_000);
+    const { live } = await cluster.leader();
+    cluster.cut('n3');
+    t.is(live.administration.transferLeadership('n3'), null);
+    await cluster.pass(12_000);
+    t.is(producer.checks().length, 1);
+  },
+  [],
+);
+
 testRoles('any member of the group is asked, and members take turns', async (t, start) => {
   const { served, producer } = await withProducer(start);
   await producer.send('one');

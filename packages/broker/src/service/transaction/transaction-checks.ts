@@ -42,6 +42,8 @@ export class TransactionChecks implements Duty {
   readonly #messages: WaitingMessages;
   readonly #producers: ProducerChecks;
   #rounds = 0;
+  /** The term in which `#roundAt` was set. */
+  #term: number | null = null;
   /** Monotonic time of the next round. */
   #roundAt = Infinity;
   /** The run, while it waits for the next round. */
@@ -56,7 +58,11 @@ export class TransactionChecks implements Duty {
   *work(run: DutyRun): Steps {
     const { replica, config, clock } = this.#context;
     const ages = new TransactionAges(replica.timers);
-    for (this.#roundAt = clock.monotonic() + config.transactionCheckInterval; ;) {
+    const { term } = replica.leadership.current();
+    // The duty also begins again after each lapse of the master's lease, which must not postpone the round.
+    if (term !== this.#term) this.#roundAt = clock.monotonic() + config.transactionCheckInterval;
+    this.#term = term;
+    for (;;) {
       this.#idle = run;
       do yield Math.max(1, Math.ceil(this.#roundAt - clock.monotonic()));
       while (clock.monotonic() < this.#roundAt);
