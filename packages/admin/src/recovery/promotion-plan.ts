@@ -58,6 +58,8 @@ export function planPromotion(
       candidate,
       reached.find(({ id }) => id === target),
     );
+  if (isStalled(own.diskStalledMs))
+    return refused(`the disk of ${target} hangs; stop it, and promote another slave`);
   const better = members.find((member) => isAhead(member, own));
   if (better !== undefined) {
     const text = `${better.id} has entries that ${target} lacks: promote ${better.id}, or stop it first if that is not possible`;

@@ -1,6 +1,6 @@
 import type { ReplicaState } from '@ledgermq/client/internal';
 import type { NodeStatus } from '@ledgermq/cluster';
-import { isReplacedTerm } from '@ledgermq/protocol/internal';
+import { isReplacedTerm, isStalled } from '@ledgermq/protocol/internal';
 import { isAhead, membersOf, type Member, type Sighting } from '../admin-ports/sightings.ts';
 
 /** What `ledgermq recover` does with one broker group, based on the nodes that respond. */
@@ -38,6 +38,12 @@ export function planRecovery(
   const alone = reached.find((one) => current.includes(one) && votersOf(one).join() === one.id);
   if (alone !== undefined && (alone.role === 'leader' || alone.memberState === 'full'))
     return { type: 'done', survivor: alone };
+  const hung = reached.filter(({ diskStalledMs }) => isStalled(diskStalledMs));
+  const writing = current.filter((one) => !hung.some(({ id }) => id === one.id)).map(({ id }) => id);
+  if (hung.some(({ voters }) => !hasMajority(voters, writing)))
+    return refused(
+      `${brokerName} has no majority while the disk hangs on ${hung.map(({ id }) => id).join(' and ')}: repair the disk, or stop the node first`,
+    );
   const master = current.find(({ role }) => role === 'leader');
   if (master !== undefined) return { type: 'healthy', reason: `${master.id} is master of ${brokerName}` };
 

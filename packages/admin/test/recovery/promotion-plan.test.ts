@@ -107,3 +107,8 @@ test('the risks contain what is known to be missing, and since when more may be'
   t.regex(risks(plan), /consumers that store their own offsets may skip them\./);
   t.notRegex(risks(plan), /SEND_OK/);
 });
+
+test('a slave whose disk hangs does not replace a lost master', (t) => {
+  const plan = planPromotion([node('n2', { diskStalledMs: 10_000 }), node('n3')], 'broker-a', 'n2');
+  t.regex(JSON.stringify(plan), /refused.*the disk of n2 hangs/);
+});

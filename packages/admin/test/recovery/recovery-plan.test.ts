@@ -90,3 +90,10 @@ test('a fixed master and a node of an earlier release are refused with the remed
   delete earlier.lastMessageAt;
   t.regex(planned([{ nodeId: 'n3', heapUsedBytes: 0, groups: [earlier] }]), /upgrade it first/);
 });
+
+test('a group whose majority has hung disks is not called healthy', (t) => {
+  const hung = { diskStalledMs: 10_000 };
+  const master = node('n1', { role: 'leader' });
+  t.regex(planned([master, node('n2', hung), node('n3', hung)]), /disk hangs on n2 and n3/);
+  t.regex(planned([master, node('n2', hung), node('n3')]), /n1 is master/);
+});
