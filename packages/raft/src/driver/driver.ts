@@ -144,6 +144,8 @@ export class RaftDriver implements RaftView {
       dataMissing: () => this.#dataMissing,
       isConnected: (peer) => this.#failover.isConnected(peer),
       transfer: (to) => this.transferLeadership(to).type === 'started',
+      heardRecently: (member) => this.heardRecently(member),
+      skipLastEntry: () => this.appendLastEntry(null),
       stepDown: () => {
         this.#call(() => this.#node.stepDown('the disk hangs'));
         this.#cycle.schedule();
@@ -482,24 +484,19 @@ export class RaftDriver implements RaftView {
     );
   }
 
-  get #diskStopsApplying(): boolean {
-    if (this.#executor.writer.diskFull) return true;
-    return this.#watch.unfit && this.#options.machine.appliedIndex < this.#node.commitIndex;
-  }
-
   #onTicks(ticks: number): void {
     const { leader } = this.#node;
     this.#drainedLeaderTicks =
       leader !== null && this.#isDrained(leader) ? this.#drainedLeaderTicks + ticks : 0;
     const drained = this.#isDrained(this.#options.id);
+    const writes = !this.#executor.writer.diskFull && !this.#watch.slowNow;
     // A drained or lagging member still obeys a leader that transfers to it, because that one has found no other.
-    this.#node.acceptsLeadership =
-      this.#mayLead && !this.#executor.writer.diskFull && !drained && !this.#declinesForBacklog;
+    this.#node.acceptsLeadership = this.#mayLead && writes && !drained && !this.#declinesForBacklog;
     this.#node.campaignsLast = drained || this.#watch.unfit;
     this.#cycle.turn(this.#grace.lasts(this.#node) ? 0 : ticks);
     if (!this.#life.running) return;
-    // The last entry of a transfer follows when all others are applied, so it would come too late.
-    if (this.#node.transferTarget !== null && this.#diskStopsApplying) this.appendLastEntry(null);
+    // Without space in the log nothing more is applied here, so the last entry of a transfer would never come.
+    if (this.#executor.writer.diskFull && this.#node.transferTarget !== null) this.appendLastEntry(null);
     this.#placement.look(this.#node);
     this.#call(() => this.#options.onTick?.());
   }

@@ -101,7 +101,7 @@ export class ReadyExecutor {
 
   /**
    * Whether the next Ready must wait for the end of a sync that hangs. Saving a term blocks the event loop, and would do so for as long
-   * as the disk hangs. Until then this member sends nothing, but it announces who leads, so that requests are forwarded.
+   * as the disk hangs. Until then this member neither votes nor acknowledges, but it announces who leads, so that requests are forwarded.
    */
   waitsForDisk(): boolean {
     const { node, watch } = this.#parts;
@@ -169,7 +169,8 @@ export class ReadyExecutor {
     const { options, node, life } = this.#parts;
     await this.#writer.pause();
     if (!life.running) return false;
-    const verdict = node.installSnapshot(meta, from, term);
+    // The log must not reach a term that is not saved.
+    const verdict = this.suspended ? 'stale' : node.installSnapshot(meta, from, term);
     if (verdict !== 'install') {
       life.attempt(() => this.#writer.resume(), 'STORAGE_FAILED');
       return verdict === 'known';

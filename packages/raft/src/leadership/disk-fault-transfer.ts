@@ -2,7 +2,7 @@ import { successors, type TransferPorts } from './successors.ts';
 import type { LeaderView } from '../core/status.ts';
 
 /** Why a leader should give up leadership. */
-export type TransferReason = 'disk-full' | 'slow-syncs' | 'hanging-sync' | 'data-missing';
+export type TransferReason = 'disk-full' | 'slow-syncs' | 'hanging-sync' | 'data-missing' | 'no-commits';
 
 /**
  * Transfers leadership away from a member with a full or slow disk, to the most up-to-date voter. Retries after an

@@ -17,15 +17,26 @@ interface Delay {
 export class FollowerDelays {
   readonly #delays = new Map<string, Delay>();
   readonly #memoryMs: number;
+  /** The commit index behind which entries wait, and since when; null if none wait. */
+  #stuck: { readonly index: number; readonly since: number } | null = null;
+  #commitWaitMs = 0;
 
   /** @param memoryMs how long a wait counts at least. When a storage that all share recovers, one of the disks is the last. */
   constructor(memoryMs: number) {
     this.#memoryMs = memoryMs;
   }
 
+  /** For how long entries have waited without any being committed. */
+  get commitWaitMs(): number {
+    return this.#commitWaitMs;
+  }
+
   /** Called every few ticks on a leader. */
   look(view: LeaderView, now: number): void {
-    const { lastIndex: index } = view;
+    const { lastIndex: index, commitIndex } = view;
+    if (commitIndex === index) this.#stuck = null;
+    else if (this.#stuck?.index !== commitIndex) this.#stuck = { index: commitIndex, since: now };
+    this.#commitWaitMs = now - (this.#stuck?.since ?? now);
     for (const voter of view.configuration.voters) {
       const delay = this.#delays.get(voter);
       if (delay === undefined) {
@@ -44,14 +55,17 @@ export class FollowerDelays {
     }
   }
 
-  /** Whether `voter` acknowledges entries in less than half of `syncMs`. */
-  isFaster(voter: string, syncMs: number): boolean {
+  /** Whether `voter` acknowledges entries in less than half of `ms`. Waits that ended long before the time `since` do not count. */
+  isFaster(voter: string, ms: number, since: number): boolean {
     const delay = this.#delays.get(voter);
-    return delay !== undefined && Math.max(delay.waitedMs, delay.earlierMs) * 2 < syncMs;
+    if (delay === undefined) return false;
+    const earlierMs = delay.earlierAt + this.#memoryMs < since ? 0 : delay.earlierMs;
+    return Math.max(delay.waitedMs, earlierMs) * 2 < ms;
   }
 
   /** Must be called when the leader changes. */
   clear(): void {
     this.#delays.clear();
+    this.#stuck = null;
   }
 }

@@ -16,7 +16,14 @@ export interface LeaderPlacementParts extends TransferPorts {
   dataMissing?(): boolean;
   /** See RaftNode.stepDown. */
   stepDown(): void;
+  /** Lets a transfer go on without the leader's last entry. */
+  skipLastEntry(): void;
+  /** See RaftNode.heardRecently. */
+  heardRecently(member: string): boolean;
 }
+
+/** The last entry of a transfer follows when all others are applied. A leader with a fault may never get there, and waits only this long. */
+const LAST_ENTRY_MS_MAX = 200;
 
 /**
  * Moves leadership away from members that are drained or have a full or slow disk or missing data, and back to the preferred
@@ -29,6 +36,8 @@ export class LeaderPlacement {
   readonly #preferred: PreferredReturn;
   readonly #delays: FollowerDelays;
   #leadingTerm: number | null = null;
+  /** When this leader was last seen without a transfer in progress. */
+  #withoutTransferAt = 0;
 
   constructor(parts: LeaderPlacementParts) {
     this.#parts = parts;
@@ -58,38 +67,67 @@ export class LeaderPlacement {
   /** Called every few ticks. */
   look(view: LeaderView): void {
     if (view.role !== 'leader') return;
-    this.#delays.look(view, this.#parts.clock.monotonic());
-    if (view.transferTarget !== null) return;
-    const reason = this.#reason();
+    const now = this.#parts.clock.monotonic();
+    this.#delays.look(view, now);
+    const reason = this.#reason(view);
+    if (view.transferTarget !== null) {
+      if (reason !== null && now - this.#withoutTransferAt >= LAST_ENTRY_MS_MAX) this.#parts.skipLastEntry();
+      return;
+    }
+    this.#withoutTransferAt = now;
     const drained = this.#parts.placement().drained.includes(view.id);
     if (reason === null && !drained) {
       this.#preferred.consider(view);
       return;
     }
     this.#preferred.pause();
-    const leaves = reason !== null && this.#leave(view, reason);
-    if (drained && !leaves) this.#drainTransfer.consider(view);
+    const candidates = reason === null ? [] : this.#betterLeaders(view, reason);
+    if (reason !== null && candidates.length > 0) {
+      if (this.#diskFaultTransfer.consider(view, reason, candidates)) return;
+      if (reason === 'hanging-sync') this.#parts.stepDown();
+    } else if (drained) {
+      this.#drainTransfer.consider(view);
+    }
   }
 
-  /** Returns whether this member has begun to give up leadership. */
-  #leave(view: LeaderView, reason: TransferReason): boolean {
+  /** The voters under which the group would serve better. */
+  #betterLeaders(view: LeaderView, reason: TransferReason): string[] {
+    const { config, clock, watch } = this.#parts;
     const upToDate = upToDateVoters(view, this.#parts);
-    if (reason === 'disk-full' || reason === 'data-missing')
-      return this.#diskFaultTransfer.consider(view, reason, upToDate);
-    const { currentMs } = this.#parts.watch;
-    const faster = upToDate.filter((voter) => this.#delays.isFaster(voter, currentMs));
-    if (reason === 'slow-syncs') return this.#diskFaultTransfer.consider(view, reason, faster);
-    // This member cannot save a vote, so the others must be able to elect a leader without it.
-    if (faster.length * 2 <= view.configuration.voters.length) return false;
-    if (!this.#diskFaultTransfer.consider(view, reason, faster)) this.#parts.stepDown();
-    return true;
+    if (reason === 'disk-full' || reason === 'data-missing') return upToDate;
+    const { commitWaitMs } = this.#delays;
+    const waitMs = reason === 'no-commits' ? commitWaitMs : watch.currentMs;
+    const since = reason === 'slow-syncs' ? -Infinity : clock.monotonic() - waitMs;
+    const accepts = (voter: string): boolean => view.progressOf(voter)?.acceptsLeadership === true;
+    const { drained } = this.#parts.placement();
+    // With asyncFlush an acknowledgement says nothing about the disk, but a member with a slow one declines leadership.
+    const faster = upToDate.filter(
+      (voter) => this.#delays.isFaster(voter, waitMs, since) && (!config.asyncFlush || accepts(voter)),
+    );
+    if (reason === 'slow-syncs') return faster;
+    // The others must be a majority by themselves. While nothing is committed anyway, those count that a successor might reach.
+    // A drained member declines whatever its disk does.
+    const mayBeHealthy = (voter: string): boolean =>
+      (drained.includes(voter) && upToDate.includes(voter)) ||
+      (commitWaitMs > config.slowSyncMs && (accepts(voter) || !this.#parts.heardRecently(voter)));
+    const { voters } = view.configuration;
+    const others = voters.filter(
+      (voter) => voter !== view.id && (faster.includes(voter) || mayBeHealthy(voter)),
+    );
+    return others.length * 2 > voters.length ? faster : [];
   }
 
-  #reason(): TransferReason | null {
-    const { watch } = this.#parts;
+  #reason({ id, configuration }: LeaderView): TransferReason | null {
+    const { watch, config } = this.#parts;
     if (watch.hanging) return 'hanging-sync';
     if (this.#parts.diskFull()) return 'disk-full';
     if (this.#parts.dataMissing?.() === true) return 'data-missing';
-    return watch.slow ? 'slow-syncs' : null;
+    if (watch.slow) return 'slow-syncs';
+    if (this.#delays.commitWaitMs <= config.hangingSyncMs) return null;
+    // A follower with a sick disk still answers heartbeats, so this leader may keep its quorum without reaching the healthy voters.
+    const reachesAll = configuration.voters.every(
+      (voter) => voter === id || this.#parts.heardRecently(voter),
+    );
+    return reachesAll ? null : 'no-commits';
   }
 }

@@ -6,6 +6,9 @@ export type SyncWatchConfig = Pick<
   'slowSyncMs' | 'slowSyncCount' | 'hangingSyncMs' | 'transferRetryMsMax'
 >;
 
+/** How long one sync that hung counts against a disk that has had none since. */
+const SINGLE_HANG_MS = 20_000;
+
 /** Measures the duration of syncs. A failing disk often becomes slow first. */
 export class SyncWatch {
   readonly #config: SyncWatchConfig;
@@ -32,7 +35,7 @@ export class SyncWatch {
     return this.#longestMs;
   }
 
-  /** At least `slowSyncCount` consecutive syncs took longer than `slowSyncMs` each, or one of them hung. */
+  /** At least `slowSyncCount` consecutive syncs took longer than `slowSyncMs` each. */
   get slow(): boolean {
     return this.#slowInRow >= this.#config.slowSyncCount;
   }
@@ -47,6 +50,13 @@ export class SyncWatch {
     return Math.max(this.#lastMs, this.runningMs);
   }
 
+  /** A slow sync is running, or has just ended. */
+  get slowNow(): boolean {
+    const { slowSyncMs, hangingSyncMs } = this.#config;
+    const endedSlowly = this.#lastMs > slowSyncMs && this.#clock.monotonic() - this.#endedAt < hangingSyncMs;
+    return endedSlowly || this.runningMs > slowSyncMs;
+  }
+
   /** The running sync has taken longer than `hangingSyncMs`. */
   get hanging(): boolean {
     return this.runningMs > this.#config.hangingSyncMs;
@@ -58,7 +68,9 @@ export class SyncWatch {
    */
   get unfit(): boolean {
     if (this.hanging) return true;
-    return this.slow && this.#clock.monotonic() - this.#endedAt < this.#config.transferRetryMsMax;
+    const ageMs = this.#clock.monotonic() - this.#endedAt;
+    if (this.#lastMs > this.#config.hangingSyncMs && ageMs < SINGLE_HANG_MS) return true;
+    return this.slow && ageMs < this.#config.transferRetryMsMax;
   }
 
   begin(): void {
@@ -72,8 +84,7 @@ export class SyncWatch {
     this.#lastMs = this.#endedAt - this.#startedAt;
     this.#startedAt = null;
     if (this.#lastMs > this.#longestMs) this.#longestMs = this.#lastMs;
-    if (this.#lastMs > this.#config.hangingSyncMs) this.#slowInRow += this.#config.slowSyncCount;
-    else if (this.#lastMs > this.#config.slowSyncMs) this.#slowInRow++;
+    if (this.#lastMs > this.#config.slowSyncMs) this.#slowInRow++;
     else if (!this.#discounted) this.#slowInRow = 0;
   }
 

@@ -34,6 +34,8 @@ class Fixture {
       isConnected: (peer) => this.connected.has(peer),
       transfer: (to) => this.transfers.push(to) > 0,
       stepDown: () => this.transfers.push('nobody'),
+      skipLastEntry: () => undefined,
+      heardRecently: (peer) => this.connected.has(peer),
     });
   }
 

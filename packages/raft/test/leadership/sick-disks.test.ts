@@ -3,8 +3,8 @@ import { Cluster, IDS } from '../driver-cluster.ts';
 
 const NEVER_MS = 1_000_000;
 
-async function ledByN1(config: object = {}): Promise<Cluster> {
-  const cluster = new Cluster(1, { preferredLeader: 'n1', ...config });
+async function ledByN1(config: object = {}, ids = IDS): Promise<Cluster> {
+  const cluster = new Cluster(1, { preferredLeader: 'n1', ...config }, ids, ids);
   await cluster.awaitLeader(2_000);
   await cluster.run(300);
   return cluster;
@@ -12,17 +12,29 @@ async function ledByN1(config: object = {}): Promise<Cluster> {
 
 async function work(cluster: Cluster, ms: number, everyMs = 100): Promise<void> {
   for (let passed = 0; passed < ms; passed += everyMs) {
-    for (const id of IDS) cluster.propose(id, 'text');
+    for (const id of cluster.running()) cluster.propose(id, 'text');
     await cluster.run(everyMs);
   }
+}
+
+async function withoutLastEntry(cluster: Cluster): Promise<void> {
+  // Nobody appends the last entry.
+  cluster.onTransfer = () => undefined;
+  cluster.kill('n1');
+  cluster.start('n1');
+  await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 60_000);
 }
 
 const terms = (cluster: Cluster): number[] => cluster.running().map((id) => cluster.status(id).term);
 
 for (const syncMs of [1_100, 1_500, 4_000]) {
-  for (const everyMs of [100, 5_000]) {
-    test(`equal syncs of ${syncMs} ms cause no transfer, with an entry every ${everyMs} ms`, async (t) => {
-      const cluster = await ledByN1();
+  for (const [everyMs, asyncFlush] of [
+    [100, false],
+    [5_000, false],
+    [100, true],
+  ] as const) {
+    test(`equal syncs of ${syncMs} ms cause no transfer, with an entry every ${everyMs} ms and asyncFlush ${asyncFlush}`, async (t) => {
+      const cluster = await ledByN1({ asyncFlush });
       for (const id of IDS) {
         cluster.member(id).mood.syncMs = syncMs;
         await work(cluster, 300);
@@ -65,11 +77,7 @@ for (const [stalled, ms] of [
 for (const syncMs of [1_500, NEVER_MS]) {
   test(`with syncs of ${syncMs} ms a transfer does not wait for the last entry`, async (t) => {
     const cluster = await ledByN1();
-    // Nobody appends the last entry.
-    cluster.onTransfer = () => undefined;
-    cluster.kill('n1');
-    cluster.start('n1');
-    await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 60_000);
+    await withoutLastEntry(cluster);
     cluster.member('n1').mood.syncMs = syncMs;
     await work(cluster, 5_000);
     t.regex(cluster.leader() ?? '', /n[23]/);
@@ -126,4 +134,59 @@ test('the preferred leader does not return between two syncs that hang', async (
   cluster.member('n1').mood.syncMs = 4_000;
   await work(cluster, 45_000, 15_000);
   t.deepEqual(terms(cluster), [2, 2, 2]);
+});
+
+function cutLink(cluster: Cluster, one: string, other: string): void {
+  cluster.cut.add(`${one} ${other}`).add(`${other} ${one}`);
+}
+
+for (const asyncFlush of [false, true]) {
+  test(`a quiet leader whose disk hangs is replaced long after a follower was away, with asyncFlush ${asyncFlush}`, async (t) => {
+    const cluster = await ledByN1({ asyncFlush });
+    cluster.kill('n3');
+    await work(cluster, 10_000, 10_000);
+    cluster.start('n3');
+    await cluster.run(5_000);
+    cluster.member('n1').mood.syncMs = NEVER_MS;
+    await work(cluster, 4_500, 4_500);
+    t.regex(cluster.leader() ?? '', /n[23]/);
+  });
+}
+
+test('a leader whose disk hangs is replaced although it reaches only one follower', async (t) => {
+  const cluster = await ledByN1();
+  cutLink(cluster, 'n1', 'n3');
+  cluster.member('n1').mood.syncMs = NEVER_MS;
+  await work(cluster, 4_000);
+  t.is(cluster.leader(), 'n2');
+});
+
+for (const mood of [{ syncMs: NEVER_MS }, { full: true }]) {
+  test(`a leader is replaced whose quorum includes a disk with ${JSON.stringify(mood)}`, async (t) => {
+    const cluster = await ledByN1({}, [...IDS, 'n4', 'n5']);
+    for (const id of ['n4', 'n5']) cutLink(cluster, 'n1', id);
+    Object.assign(cluster.member('n2').mood, mood);
+    await work(cluster, 4_000);
+    t.is(cluster.leader(), 'n3');
+  });
+}
+
+test('a leader that is short of space does not wait for the last entry of its transfer', async (t) => {
+  const cluster = await ledByN1();
+  await withoutLastEntry(cluster);
+  cluster.driver('n1').setDiskLow(true);
+  await work(cluster, 500);
+  t.regex(cluster.leader() ?? '', /n[23]/);
+});
+
+test('one stall of all disks does not keep a drained leader of an idle group in office', async (t) => {
+  const cluster = await ledByN1();
+  for (const id of IDS) cluster.member(id).mood.syncMs = 3_500;
+  await work(cluster, 4_000, 4_000);
+  for (const id of IDS) {
+    cluster.member(id).mood.syncMs = null;
+    cluster.driver(id).setPlacement({ preferredLeader: null, drained: ['n1'] });
+  }
+  await cluster.run(22_000);
+  t.regex(cluster.leader() ?? '', /n[23]/);
 });
