@@ -3,6 +3,7 @@ import {
   createRequest,
   decodeClusterInfo,
   decodeTopicList,
+  MASTER_ID,
   RequestCode,
   ResponseCode,
   type ClusterInfo,
@@ -22,6 +23,7 @@ import {
 } from '../errors.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
 import { Patience } from './patience.ts';
+import { sharedCall } from './shared-call.ts';
 import { atMost } from './silence.ts';
 
 const REQUEST_TIMEOUT_MS = 3000;
@@ -42,6 +44,8 @@ export class NameServers {
   readonly #patience: Patience = new Patience();
   /** Servers that gave no second opinion in time, and no response since. They are still asked, but not waited for. */
   readonly #late = new Set<string>();
+  /** The pending requests of `doubtMaster`. */
+  readonly #doubts = new Map<string, Promise<void>>();
   #current = 0;
 
   constructor(addresses: readonly string[], connections: BrokerConnections, clock: Clock) {
@@ -70,6 +74,22 @@ export class NameServers {
       outcome: 'rejected',
       responseCode: response.code,
     });
+  }
+
+  /**
+   * The replica at this address cannot serve. A name server that the new master does not reach keeps naming the old one, so later
+   * lookups go to one that names another master, if there is any. No lookup waits for this.
+   */
+  doubtMaster(brokerName: string, doubted: string): void {
+    for (const [at, address] of this.#addresses.entries()) {
+      if (at === this.#current) continue;
+      void sharedCall(this.#doubts, `${address} ${brokerName}`, async () => {
+        const { code, body } = await this.#ask(address, CLUSTER_INFO);
+        if (code !== ResponseCode.SUCCESS) return;
+        const master = decodeClusterInfo(body).brokerAddrTable.get(brokerName)?.brokerAddrs.get(MASTER_ID);
+        if (master !== undefined && master !== doubted) this.#current = at;
+      }).catch(() => null);
+    }
   }
 
   /** The brokers and their addresses. */
@@ -115,7 +135,8 @@ export class NameServers {
 
   async #firstAnswer(command: RemotingCommand): Promise<Answer> {
     const { length } = this.#addresses;
-    const left = this.#addresses.map((_, i) => this.#addresses[(this.#current + i) % length] ?? '');
+    const first = this.#current;
+    const left = this.#addresses.map((_, i) => this.#addresses[(first + i) % length] ?? '');
     const attempts: SendAttempt[] = [];
     const candidates: Candidates<Answer> = {
       next: () => left[0] ?? null,
@@ -129,7 +150,8 @@ export class NameServers {
         // A name server that has just started may not know the users yet.
         if (response.code === ResponseCode.SERVICE_NOT_AVAILABLE)
           throw new Error(response.remark ?? 'not ready');
-        this.#current = this.#addresses.indexOf(address);
+        // A better server may have been found meanwhile.
+        if (this.#current === first) this.#current = this.#addresses.indexOf(address);
         return { address, response };
       },
       onSilent: () => undefined,

@@ -27,6 +27,7 @@ import { newerFeatureOf } from './newer-feature.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
 import type { PendingSend, SendResult } from './pending-send.ts';
 import { isTlsFailure } from '../options/tls-option.ts';
+import type { NameServers } from '../network/name-servers.ts';
 import type { RouteCache } from '../network/route-cache.ts';
 import { replicasInOrder } from '../network/replica-choice.ts';
 import { AccessDeniedException } from '../network/access-denied.ts';
@@ -41,6 +42,7 @@ export interface SendOperationPorts extends AttemptPorts {
   readonly sendMsgTimeout: number;
   readonly connections: BrokerConnections;
   readonly routes: RouteCache;
+  readonly nameServers: Pick<NameServers, 'doubtMaster'>;
   readonly random: Random;
   readonly stalls: Pick<LoopStalls, 'between'>;
   /** Another queue for a message that was certainly not stored on `failed`; null if there is none. */
@@ -459,6 +461,7 @@ export class SendOperation implements AttemptOwner {
     this.#lastFailure = answer;
     this.#busy = answer.code === ResponseCode.SYSTEM_BUSY;
     if (this.#follow(layoutInRemark(answer.remark))) return true;
+    if (answer.code === ResponseCode.SERVICE_NOT_AVAILABLE) this.#doubtRoute(address);
     if (answer.type === 'not-stored') this.#leaderHint = answer.leaderAddress;
     if (answer.type === 'unknown') this.#maybeStored = true;
     if (answer.type !== 'rejected') return false;
@@ -466,6 +469,13 @@ export class SendOperation implements AttemptOwner {
     if (this.#open.length > 0) return false;
     this.#fail();
     return true;
+  }
+
+  /** Unless the route names another master by now, its name server may be out of date. */
+  #doubtRoute(address: string): void {
+    const { routes, nameServers } = this.#ports;
+    const { brokerName } = this.#queue;
+    if ((routes.masterOf(brokerName) ?? address) === address) nameServers.doubtMaster(brokerName, address);
   }
 
   #takeFailure(error: unknown, address: string, startedAt: number): void {

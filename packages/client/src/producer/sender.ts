@@ -151,6 +151,7 @@ export class Sender {
       stalls: this.#stalls,
       otherQueue: (topic, failed) => this.#queues.onOtherBroker(routes.peek(topic), failed),
       isStopped: () => stopped.aborted,
+      nameServers: this.core.nameServers,
       keyIgnored: (brokerName) => {
         const text = 'a broker ignores deduplication keys: it is RocketMQ, or a release before 0.2.0';
         if (!this.#warnedOfKey) this.config.logger.warn({ brokerName }, text);
