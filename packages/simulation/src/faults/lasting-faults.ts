@@ -4,6 +4,8 @@ import type { SimWorld } from '../world/sim-world.ts';
 import { fillDisk } from './disk-faults.ts';
 
 const SLOW_SYNC_MS = 1_500;
+/** Probability that links break in addition to the fault of a server. */
+const BROKEN_LINKS_CHANCE = 0.2;
 const NODE_FAULTS = {
   'hung syncs': 4,
   'stalled disk': 1,
@@ -40,6 +42,9 @@ export function strikeForGood(world: SimWorld, host: ProgramHost, random: Seeded
   const fault = world.nodes.includes(host) ? random.weighted(NODE_FAULTS) : random.pick(NAME_SERVER_FAULTS);
   world.note({ node: host.id, kind: 'fault', text: `lasting: ${fault}` });
   apply(world, host, fault, random);
+  // A node with a sick disk depends on all its peers.
+  const links = random.stream(`links of ${host.id}`);
+  if (links.chance(BROKEN_LINKS_CHANCE)) apply(world, host, 'broken links', links);
   return fault;
 }
 

@@ -199,12 +199,16 @@ export class LivenessPhase {
       withinMs: RECOVER_MS,
     });
     for (const group of world.groups) {
-      const { commitIndex } = (await run.awaitMaster(group)).status();
-      await run.until(`the members of ${group} have caught up`, () =>
-        currentMembers(world, group).every(
-          ({ replica }) => (replica?.status().appliedIndex ?? 0) >= commitIndex,
-        ),
-      );
+      // The log keeps growing, so a member has caught up when it has what was committed at the previous look.
+      let committed = Infinity;
+      await run.until(`the members of ${group} have caught up`, () => {
+        const applied = currentMembers(world, group).map(
+          ({ replica }) => replica?.status().appliedIndex ?? 0,
+        );
+        const hasCaughtUp = Math.min(...applied) >= committed;
+        committed = run.master(group)?.status().commitIndex ?? Infinity;
+        return hasCaughtUp;
+      });
     }
   }
 
