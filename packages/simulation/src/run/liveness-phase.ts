@@ -23,6 +23,8 @@ const PAUSE_MS = 1_500;
 /** Some rounds outlast the back-off of leadership transfers and the clients' refresh of routes. */
 const LONG_CALM_MS = 65_000;
 const LONG_CHANCE = 0.1;
+/** Time for the consumers of the probes to leave their groups. */
+const SHUTDOWN_MS = 2_000;
 const MASTER_CHANCE = 0.8;
 
 /** Faults that last, and the times that the cluster must keep meanwhile. */
@@ -87,6 +89,7 @@ export class LivenessPhase {
     this.#sendsSucceedFrom = Infinity;
     await this.#healAll();
     this.#isOver = true;
+    await this.#run.pass(SHUTDOWN_MS);
   }
 
   /** The first round: the servers outside the core keep their faults, and some get another. */

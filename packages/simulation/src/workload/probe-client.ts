@@ -83,7 +83,10 @@ export function probeClient(ports: ClientPorts, observer: ProbeObserver): Progra
   return {
     async start() {
       void createTopics(ports, observer.group, [topic, ...ports.topology.topics]);
-      void repeat('sends', PROBE_GAP_MS, (message) => producer.send(message));
+      // Consumers would commit offsets after the cluster has come to rest. The last transactions still need their producer.
+      void repeat('sends', PROBE_GAP_MS, (message) => producer.send(message)).then(() =>
+        Promise.all([puller.shutdown(), worker.shutdown()]),
+      );
       await new Promise<void>((resolve) => (topicExists.resolve = resolve));
       void repeat('timers', DEFERRED_GAP_MS, (message) =>
         producer.send({ ...message, delayTimeMs: PROBE_DELAY_MS }),
