@@ -267,6 +267,15 @@ test('a replica serves as many connections of a user as its quota allows', async
   t.deepEqual(JSON.parse(members.body.toString()), { consumerIdList: [`c${second.connection.id}`] });
 });
 
+test('a connection takes the place of a closed one whose end is not reported yet', async (t) => {
+  const world = await worldWith({ connections: 1 });
+  const abandoned = world.connect('alice');
+  t.is(await world.send(abandoned), 'code 0');
+  abandoned.connection.closed = true;
+  t.is(await world.send(world.connect('alice')), 'code 0');
+  t.is(await world.send(world.connect('alice')), `code ${BUSY}`);
+});
+
 test('creations are charged to the user, whatever its address, and only Super users are administrators', async (t) => {
   const world = await worldWith({}, { addressQuotas: { groupsMax: 1 } });
   const create = (user: string, node: string, host: string, groupName: string): Promise<RemotingCommand> =>

@@ -44,6 +44,9 @@ export class UserLimits implements CallerQuota {
   enter(connection: CallerConnection): boolean {
     const { connections } = this.#quota;
     if (connections === undefined || this.#connections.has(connection)) return true;
+    // The requests of a connection that replaces an abandoned one arrive before the end of that one is reported.
+    if (this.#connections.size >= connections)
+      for (const other of this.#connections) if (other.closed) this.leave(other);
     if (this.#connections.size >= connections) return false;
     this.#connections.add(connection);
     return true;
