@@ -8,16 +8,16 @@ export interface Watched {
   readonly timeoutMs: number;
   /** Moves the ticks off the beat that all timers share. Default 0. */
   readonly phaseMs?: number;
-  /** How many probes the peer must answer while this connection stays silent. Default: `ANSWERS_MIN`. */
-  readonly answersNeeded?: number;
+  /** How many probes the peer must answer while this connection stays silent; at least `ANSWERS_MIN`. */
+  answersNeeded(): number;
   /** False if the peer does not respond to pings, so that only its machine can be checked. */
   readonly responds: boolean;
   /** Asks the peer for a response. Returns false if none is due, so that silence means nothing. */
   ping(): boolean;
   /** Asks the peer over another connection. Returns a function after which no event follows. */
   probe(events: ProbeEvents): () => void;
-  /** Called at most once. The watch has stopped. */
-  onLost(reason: string): void;
+  /** Called at most once. The watch has stopped. `isEarly`: it seems forgotten soon after it was opened, so it may only be slow. */
+  onLost(reason: string, isEarly: boolean): void;
 }
 
 type LivenessClock = Pick<Clock, 'now' | 'setTimer' | 'clearTimer'>;
@@ -106,14 +106,15 @@ export class Liveness {
   }
 
   #tick(ticks: number): void {
-    const { timeoutMs, responds, answersNeeded = ANSWERS_MIN } = this.#watched;
+    const { timeoutMs, responds } = this.#watched;
     this.#ticks += ticks;
     this.#endProbes(this.#ticks);
     this.#silentTicks += ticks;
     this.#unansweredTicks += ticks;
     this.#timer = this.#arm();
-    if (this.#answers >= answersNeeded) {
-      this.#lose('answers on another connection, but not on this one');
+    if (this.#answers >= this.#watched.answersNeeded()) {
+      const isEarly = this.#ticks - this.#unansweredTicks <= TICKS_PER_TIMEOUT;
+      this.#lose('answers on another connection, but not on this one', isEarly);
     } else if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
       this.#lose(`was unreachable for ${timeoutMs} ms`);
     } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
@@ -152,8 +153,8 @@ export class Liveness {
     }
   }
 
-  #lose(reason: string): void {
+  #lose(reason: string, isEarly = false): void {
     this.stop();
-    this.#watched.onLost(reason);
+    this.#watched.onLost(reason, isEarly);
   }
 }

@@ -3,8 +3,9 @@ import type { Frame } from '../frame/frame.ts';
 import { AbandonedConnections } from './abandoned-connections.ts';
 import { ConnectionError } from './connection-error.ts';
 import type { ConnectionOptions } from './connection-options.ts';
+import { EarlyLosses } from './early-losses.ts';
 import type { Intake } from './intake.ts';
-import { Liveness } from './liveness.ts';
+import { ANSWERS_MIN, Liveness } from './liveness.ts';
 import { decodePong, encodePing } from './ping-frames.ts';
 import type { NetPorts } from './ports.ts';
 import { probe, type ProbeEvents } from './probe.ts';
@@ -59,16 +60,22 @@ export class Pinger {
     this.#options = options;
     this.#net = net;
     this.#token = net.newToken?.() ?? `${connection.localAddress}/${connection.id}`;
+    const losses = EarlyLosses.of(net);
+    const answers = losses.answersNeeded(connection.remoteAddress, net.clock.monotonic());
     const watched = {
+      answersNeeded: () => (this.#maySeemSilent ? answers : ANSWERS_MIN),
       timeoutMs: options.timeoutMs,
       // The connections of clients may be thousands, which must not all ping at once.
       phaseMs: options.ping === undefined ? Math.floor(net.clock.monotonic()) + 37 * connection.id : 0,
       responds: true,
       ping: () => this.#pingIfDue(),
       probe: (events: ProbeEvents) => this.#probe(events),
-      // A reset discards unsent requests, which would otherwise arrive long after they were given up.
-      onLost: (reason: string) =>
-        connection.reset(new ConnectionError('STALLED', `${connection.remoteAddress} ${reason}`, true)),
+      onLost: (reason: string, isEarly: boolean) => {
+        if (isEarly && this.#maySeemSilent)
+          losses.add(connection.remoteAddress, answers, net.clock.monotonic());
+        // A reset discards unsent requests, which would otherwise arrive long after they were given up.
+        connection.reset(new ConnectionError('STALLED', `${connection.remoteAddress} ${reason}`, true));
+      },
     };
     this.#liveness = new Liveness(watched, net.clock);
     this.#ping();
@@ -82,6 +89,11 @@ export class Pinger {
   /** Whether the server was pinged for its silence, and is still silent. */
   get overdue(): boolean {
     return this.#liveness.overdue;
+  }
+
+  /** TLS passes on only whole records. A witness answers also while this connection waits in the accept queue of a busy server. */
+  get #maySeemSilent(): boolean {
+    return this.#net.tlsConnector !== undefined || (this.#options.witness !== undefined && !this.#hasHeard);
   }
 
   sent(what: 'oneway' | 'request'): void {

@@ -151,6 +151,40 @@ test.serial('a probe may have a slow TLS handshake, also if most pings are skipp
   }),
 );
 
+for (const cause of ['a slow TLS record', 'the accept queue'] as const) {
+  test.serial(`if ${cause} delays each new connection, one of them waits long enough`, (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => ({}));
+      const { pinger } = await open(machines);
+      const isTls = cause === 'a slow TLS record';
+      const liveness = { timeoutMs: TIMEOUT_MS, ...(isTls ? {} : { witness: () => pinger }) };
+      const attempt = async (): Promise<boolean> => {
+        const connection = await machines.on('app', async ({ net }) => {
+          const tlsConnector: TlsConnector = { connect: (host, port) => net.network.connect(host, port) };
+          const options = { ...CONNECTION_DEFAULTS, liveness };
+          const opened = await connect(
+            'server',
+            PORT,
+            options,
+            HANDLER,
+            1_000,
+            null,
+            isTls ? { ...net, tlsConnector } : net,
+          );
+          const socket = machines.host('app').machine.sockets().at(-1);
+          socket?.pause();
+          net.clock.setTimer(4_000, () => socket?.resume());
+          return opened;
+        });
+        return (await ask(machines, connection))[0];
+      };
+      t.deepEqual([await attempt(), await attempt(), await attempt()], [false, false, true]);
+      await machines.pass(60_000);
+      t.false(await attempt());
+    }),
+  );
+}
+
 test.serial('a server that answers no pings may be silent for a minute', (t) =>
   SmallServers.run(async (machines) => {
     await machines.serve('server', () => ({}));

@@ -257,11 +257,9 @@ export class OutgoingPeer {
       connectSecurely: network === tcp ? undefined : () => network.connect(host, port),
     };
     const answersNeeded = this.#answersNeeded;
-    // Each answer takes a quarter of the timeout.
-    const provenAt = clock.monotonic() + (1.5 + answersNeeded / 4) * GROUP_LIVENESS_MS;
     this.#answersNeeded = ANSWERS_MIN;
     const watched = {
-      answersNeeded,
+      answersNeeded: () => answersNeeded,
       timeoutMs: GROUP_LIVENESS_MS,
       responds,
       ping: () => {
@@ -275,8 +273,8 @@ export class OutgoingPeer {
         const question = self && new CallerHandshake(this.#config, ANY_NODE, random).opening(self);
         return probe(tcp, { ...target, question }, events);
       },
-      onLost: (reason: string) => {
-        if (clock.monotonic() < provenAt) this.#answersNeeded = answersNeeded + 1;
+      onLost: (reason: string, isEarly: boolean) => {
+        if (isEarly) this.#answersNeeded = answersNeeded + 1;
         logger.warn('connection to a peer lost', { peer: id, reason });
         socket.resetAndDestroy();
         this.#events.onLost();
