@@ -72,6 +72,28 @@ for (const gateway of [false, true]) {
     }),
   );
 
+  test.serial(`a busy Worker that is connected ${way} keeps its message`, (t) =>
+    NamedCluster.run({ gateway }, async (cluster) => {
+      let deliveries = 0;
+      for (const instanceName of ['one', 'two']) {
+        await cluster.inApp((ports) => {
+          const worker = createWorker('billing', { ...OPTIONS, instanceName, concurrency: 1 }, ports);
+          worker.subscribe('orders', () => new Promise<void>(() => void (deliveries += 1)));
+          return worker.start();
+        });
+      }
+      await cluster.pass(3_000);
+      t.is(deliveries, 1);
+      const ofGateways = gateway ? [ofGateway('links'), ofGateway('watch')] : [];
+      const choices: Choice[] = [({ from }) => from === 'app', ...ofGateways, () => true];
+      for (const [i, chosen] of choices.entries()) {
+        cluster.network.forget(chosen);
+        await cluster.pass(RESUME_MS_MAX);
+        t.is(deliveries, 1, `fault ${i}`);
+      }
+    }),
+  );
+
   test.serial(`an idle transaction producer gets checks ${way} again after 6 s`, async (t) => {
     const times: number[] = [];
     // The second run forgets the connections before the round of checks that the first one has found.
@@ -173,5 +195,42 @@ test.serial('a stalled node or gateway loses no connection', (t) =>
         );
       }
     }
+  }),
+);
+
+test.serial('a follower that loads a snapshot slowly causes no reconnect, election or failed send', (t) =>
+  NamedCluster.run({ gateway: true, shortLog: true }, async (cluster) => {
+    const { term, commitIndex } = cluster.replica('n1').status();
+    const follower = cluster.host('n3');
+    follower.kill('kill');
+    while (cluster.replica('n1').inspect().log.firstIndex() <= commitIndex + 1) {
+      t.true(await cluster.sendTo('n1', 30_000));
+      await cluster.pass(1_000);
+    }
+    cluster.network.slow('n1', 'n3', 100);
+    const missed = cluster.replica('n1').status().commitIndex;
+    const former = cluster.replica('n3');
+    follower.start();
+    await cluster.until(
+      'it has a master',
+      () => cluster.replica('n3') !== former && cluster.replica('n3').status().leader === 'n1',
+    );
+    follower.setDiskLatency(1_000);
+    await cluster.pass(1_000);
+    const sockets = cluster.sockets();
+    const from = cluster.now;
+    const isLoaded = (): boolean => cluster.replica('n3').status().appliedIndex > missed;
+    while (!isLoaded() && cluster.now - from < 120_000) {
+      // Importing the state also blocks its event loop.
+      follower.pause();
+      t.true(await cluster.send());
+      await cluster.pass(2_500);
+      follower.resume();
+      await cluster.pass(300);
+    }
+    t.true(isLoaded() && cluster.now - from > RESUME_MS_MAX, `${cluster.now - from} ms`);
+    t.true(cluster.replica('n3').inspect().log.firstIndex() > commitIndex);
+    t.is(sockets.filter(({ destroyed }) => destroyed).length, 0);
+    t.is(cluster.replica('n1').status().term, term);
   }),
 );

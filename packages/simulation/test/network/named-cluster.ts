@@ -12,6 +12,11 @@ import { required, TestMachines } from '../test-machines.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;
 const TOPIC = 'orders';
+const SHORT_LOG = {
+  segmentBytes: 65_536,
+  snapshots: { intervalBytes: 65_536 },
+  retention: { logBytesMax: 131_072 },
+};
 
 export interface ClusterOptions {
   /** Whether n1 is a fixed master. Otherwise it is the preferred one. */
@@ -22,6 +27,8 @@ export interface ClusterOptions {
   readonly moreGroups?: boolean;
   /** Whether clients reach the master through the gateway `gw`. */
   readonly gateway?: boolean;
+  /** Whether the nodes keep so little log that one which was down needs a snapshot. */
+  readonly shortLog?: boolean;
 }
 
 /** Three nodes, the name server `ns` and the machine `app`, which reach each other by name, in virtual time. */
@@ -57,6 +64,10 @@ export class NamedCluster extends TestMachines {
   /** The open sockets of all machines. */
   sockets(): readonly SimSocket[] {
     return [...this.hosts.values()].flatMap(({ machine }) => machine.sockets());
+  }
+
+  replica(id: string): GroupReplica {
+    return required(this.#replicas.get(id), id);
   }
 
   /** Blocks or unblocks everything that a machine sends and receives. */
@@ -165,7 +176,7 @@ export class NamedCluster extends TestMachines {
         { brokerName: 'broker-a', members, preferredLeader: fixedMaster ? null : 'n1', ...advertised },
         ...others,
       ],
-      store: { segmentBytes: 16_777_216 },
+      store: this.#options.shortLog === true ? SHORT_LOG : { segmentBytes: 16_777_216 },
     };
   }
 
