@@ -21,7 +21,7 @@ import type { ConsumerConfig } from './consumer-options.ts';
 import { MessageExt, type CodecFinder } from '../message/message-ext.ts';
 import { ProcessQueue } from './process-queue.ts';
 import { PAUSE_MS_MIN, spreadPauseMs } from '../network/retry-policy.ts';
-import { ReplicaChoice } from '../network/replica-choice.ts';
+import { ServingReplicas } from './serving-replicas.ts';
 import type { RouteCache } from '../network/route-cache.ts';
 import { PullSize } from './pull-size.ts';
 import type { Subscriptions } from './subscriptions.ts';
@@ -53,7 +53,7 @@ const PULL_TIMEOUT_MS = 30_000;
 export class PullLoop implements MessageSource {
   readonly queue: MessageQueue;
   readonly #ports: PullPorts;
-  readonly #replicas: ReplicaChoice;
+  readonly #replicas: ServingReplicas;
   readonly #size: PullSize;
   readonly #revoked: AbortController = new AbortController();
   #processQueue: ProcessQueue;
@@ -70,7 +70,7 @@ export class PullLoop implements MessageSource {
   constructor(ports: PullPorts, queue: MessageQueue, startOffset: number, suspended: boolean) {
     this.#ports = ports;
     this.queue = queue;
-    this.#replicas = new ReplicaChoice(ports.routes, ports.connections, queue.brokerName);
+    this.#replicas = new ServingReplicas(ports.routes, ports.connections, queue.brokerName);
     this.#processQueue = new ProcessQueue(startOffset);
     this.#suspended = suspended;
     this.#size = new PullSize(ports.config);
@@ -217,6 +217,7 @@ export class PullLoop implements MessageSource {
     const askedFor = this.#processQueue;
     const response = await this.#ask(address);
     if (response === null || !this.#pulling) return;
+    this.#replicas.answered(address, response);
     if (response.code === ResponseCode.PULL_NOT_FOUND && clock.monotonic() - startedAt < PAUSE_MS_MIN) {
       // Normally the broker holds such a pull. If it does not, this avoids a busy loop.
       await this.#sleep(PAUSE_MS_MIN);

@@ -20,7 +20,7 @@ import type { Subscription, Subscriptions } from '../consumer/subscriptions.ts';
 import { countRetry, type CodecFinder, type MessageExt } from '../message/message-ext.ts';
 import { onAbort } from '../network/abort-signal.ts';
 import { RemotingConnectException } from '../errors.ts';
-import { ReplicaChoice } from '../network/replica-choice.ts';
+import { ServingReplicas } from '../consumer/serving-replicas.ts';
 import { isPassing, mustRepeat, PAUSE_MS_MAX, spreadPauseMs } from '../network/retry-policy.ts';
 import { refusalOf } from './lease-answers.ts';
 import { Lease } from './lease.ts';
@@ -79,7 +79,7 @@ export class LeaseSource {
   /** Of the last response; see `ReceiveResult.rateWaitMs`. */
   rateWaitMs: number | undefined = undefined;
   readonly #ports: SourcePorts;
-  readonly #replicas: ReplicaChoice;
+  readonly #replicas: ServingReplicas;
   readonly #codecOf: CodecFinder;
   readonly #takes: Set<Take> = new Set();
   /** Those that ended with a refusal. An earlier request of each may have leased messages, so the next takes continue them. */
@@ -92,7 +92,7 @@ export class LeaseSource {
     this.topic = topic;
     this.brokerName = brokerName;
     this.settler = new Settler(ports, topic, brokerName);
-    this.#replicas = new ReplicaChoice(ports.core.routes, ports.core.connections, brokerName);
+    this.#replicas = new ServingReplicas(ports.core.routes, ports.core.connections, brokerName);
     this.#codecOf = () => this.#subscription.codec;
   }
 
@@ -261,7 +261,9 @@ export class LeaseSource {
     take.address = address;
     try {
       const connection = core.connections.peek(address) ?? (await core.connections.get(address));
-      return await connection.request(command, TIMEOUT_MS, signal);
+      const response = await connection.request(command, TIMEOUT_MS, signal);
+      this.#replicas.answered(address, response);
+      return response;
     } catch (error) {
       if (signal.aborted) return null;
       config.logger.debug({ topic: this.topic, address, error: String(error) }, 'replica does not respond');

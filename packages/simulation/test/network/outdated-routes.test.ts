@@ -1,7 +1,8 @@
 import test from 'ava';
-import { createProducer } from '@ledgermq/client/ports';
+import { createProducer, createPushConsumer, createWorker } from '@ledgermq/client/ports';
 import { ResponseCode } from '@ledgermq/protocol';
 import { clientPortsOf } from '../../src/workload/client-process.ts';
+import { NamedCluster } from './named-cluster.ts';
 import { PORT, SmallServers } from './small-servers.ts';
 
 test.serial('a producer leaves a name server that keeps naming a former master', (t) =>
@@ -26,5 +27,24 @@ test.serial('a producer leaves a name server that keeps naming a former master',
     );
     t.is(queueOffset, 7);
     t.true(attempts > 1);
+  }),
+);
+
+test.serial('pulls and leases go on while the route has no master and its first replica is cut off', (t) =>
+  NamedCluster.run({}, async (cluster) => {
+    let received = 0;
+    await cluster.inApp((ports) => {
+      const consumer = createPushConsumer('readers', { namesrvAddr: 'ns:9876', logger: false }, ports);
+      consumer.subscribe('orders', () => void (received += 1));
+      const worker = createWorker('workers', { namesrvAddr: 'ns:9876', logger: false }, ports);
+      worker.subscribe('orders', () => void (received += 1));
+      return Promise.all([consumer.start(), worker.start()]);
+    });
+    await cluster.pass(2_000);
+    cluster.network.separate(['n1', 'ns'], ['n2', 'n3']);
+    await cluster.pass(8_000);
+    received = 0;
+    t.true(await cluster.sendTo('n2'));
+    t.true((await cluster.timeUntil(() => received === 2)) < 2_000);
   }),
 );
