@@ -7,7 +7,7 @@ export interface LinkLatency {
   readonly tailChance: number;
 }
 
-const TAIL_FACTOR = 10;
+export const TAIL_FACTOR = 10;
 /**
  * With a higher latency, a response may arrive after the client's timeout although it was sent in time: the shortest client
  * timeout is 1,500 ms, a master treats a response as late after 1,000 ms, and the rest is the round trip.
@@ -23,7 +23,7 @@ export interface Waiting {
 export class Link {
   readonly #random: SeededRandom;
   readonly #baseMs: number;
-  readonly #tailChance: number;
+  #tailChance: number;
   readonly #waiting: Set<Waiting> = new Set();
   #blocked = false;
   #extraMs = 0;
@@ -54,6 +54,10 @@ export class Link {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const one of waiting) one.restart();
+  }
+
+  endSpikes(): void {
+    this.#tailChance = 0;
   }
 
   slow(ms: number): void {

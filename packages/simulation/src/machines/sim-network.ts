@@ -154,6 +154,11 @@ export class SimNetwork {
     this.#link(from, to).slow(ms);
   }
 
+  /** No chunk on this link takes much longer than the others any more. */
+  endSpikes(from: string, to: string): void {
+    this.#link(from, to).endSpikes();
+  }
+
   /** Unblocks all links and removes all delays, except those that are kept. */
   heal(isKept: (from: string, to: string) => boolean = () => false): void {
     this.#silentUntil = this.silentUntil;

@@ -1,5 +1,6 @@
 import { ServiceCheck } from '../checks/service-check.ts';
 import { forgetConnections, strikeForGood, type LastingFault } from '../faults/lasting-faults.ts';
+import { TAIL_FACTOR } from '../machines/link.ts';
 import type { ProgramHost } from '../machines/program-host.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { probeClient } from '../workload/probe-client.ts';
@@ -97,6 +98,10 @@ export class LivenessPhase {
     const { world } = this.#run;
     const outside = this.#chooseOutside(random);
     world.heal(outside);
+    // Links whose round trips reach the election timeout are not healthy: no master could stay on them.
+    const { latencyMs, electionTimeoutTicks, tickMs } = world.parameters;
+    if (2 * TAIL_FACTOR * latencyMs >= electionTimeoutTicks * tickMs)
+      for (const from of world.nodes) for (const to of world.nodes) world.network.endSpikes(from.id, to.id);
     for (const host of outside) if (random.chance(0.5)) this.#strikeOne(host, random);
     return { outside, boundMs: RECOVER_MS, replaceMs: new Map(), calmMs: CALM_MS };
   }
