@@ -18,7 +18,6 @@ import { Turns } from './turns.ts';
 const CONVERGENCE_MS = 60_000;
 /** After this time a background sync has run on every node. */
 const FLUSH_MS = 2_000;
-const FLUSH_WAITS_MAX = 5;
 
 const turns = new Turns();
 
@@ -94,14 +93,17 @@ async function converge(run: Run, { relaxes }: Script): Promise<void> {
     world.report('convergence', `not converged: ${run.describe()}`);
   if (world.parameters.flushDiskType !== 'ASYNC_FLUSH') return;
   world.count('run with ASYNC_FLUSH');
-  // An idle group may still append, as when its preferred master returns. Those entries get their time too.
-  const ends = (): string =>
-    world
-      .members()
-      .map(({ replica }) => replica?.status().lastIndex)
-      .join();
-  for (let waits = 0, before = ''; waits < FLUSH_WAITS_MAX && before !== ends(); waits += 1) {
-    before = ends();
-    await run.pass(FLUSH_MS);
-  }
+  await run.pass(FLUSH_MS);
+  // An idle group may still append, as when its preferred master returns. Those entries get the same time.
+  await run.pass(
+    FLUSH_MS,
+    () =>
+      isReplicated(world) &&
+      world
+        .members()
+        .every(
+          ({ replica }) =>
+            replica === null || replica.inspect().log.durableIndex >= replica.status().lastIndex,
+        ),
+  );
 }
