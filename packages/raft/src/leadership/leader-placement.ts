@@ -81,40 +81,46 @@ export class LeaderPlacement {
       return;
     }
     this.#preferred.pause();
-    const candidates = reason === null ? [] : this.#betterLeaders(view, reason);
-    if (reason !== null && candidates.length > 0) {
-      if (this.#diskFaultTransfer.consider(view, reason, candidates)) return;
-      if (reason === 'hanging-sync') this.#parts.stepDown();
-    } else if (drained) {
-      this.#drainTransfer.consider(view);
-    }
+    const isLeaving = reason !== null && this.#leave(view, reason);
+    if (drained && !isLeaving) this.#drainTransfer.consider(view);
   }
 
-  /** The voters under which the group would serve better. */
-  #betterLeaders(view: LeaderView, reason: TransferReason): string[] {
+  /** Returns false if the group would serve no better under another leader. */
+  #leave(view: LeaderView, reason: TransferReason): boolean {
+    const candidates = this.#candidates(view, reason);
+    const isStuck = reason === 'hanging-sync' || reason === 'no-commits';
+    if (isStuck ? !this.#othersMayServe(view, candidates) : candidates.length === 0) return false;
+    const started = this.#diskFaultTransfer.consider(view, reason, candidates);
+    if (!started && reason === 'hanging-sync') this.#parts.stepDown();
+    return true;
+  }
+
+  /** The voters that could take over now, and are clearly faster if time is the problem. */
+  #candidates(view: LeaderView, reason: TransferReason): string[] {
     const { config, clock, watch } = this.#parts;
     const upToDate = upToDateVoters(view, this.#parts);
     if (reason === 'disk-full' || reason === 'data-missing') return upToDate;
-    const { commitWaitMs } = this.#delays;
-    const waitMs = reason === 'no-commits' ? commitWaitMs : watch.currentMs;
+    const waitMs = reason === 'no-commits' ? this.#delays.commitWaitMs : watch.currentMs;
     const since = reason === 'slow-syncs' ? -Infinity : clock.monotonic() - waitMs;
-    const accepts = (voter: string): boolean => view.progressOf(voter)?.acceptsLeadership === true;
-    const { drained } = this.#parts.placement();
     // With asyncFlush an acknowledgement says nothing about the disk, but a member with a slow one declines leadership.
-    const faster = upToDate.filter(
-      (voter) => this.#delays.isFaster(voter, waitMs, since) && (!config.asyncFlush || accepts(voter)),
+    return upToDate.filter(
+      (voter) => this.#delays.isFaster(voter, waitMs, since) && (!config.asyncFlush || accepts(view, voter)),
     );
-    if (reason === 'slow-syncs') return faster;
-    // The others must be a majority by themselves. While nothing is committed anyway, those count that a successor might reach.
-    // A drained member declines whatever its disk does.
-    const mayBeHealthy = (voter: string): boolean =>
-      (drained.includes(voter) && upToDate.includes(voter)) ||
-      (commitWaitMs > config.slowSyncMs && (accepts(voter) || !this.#parts.heardRecently(voter)));
+  }
+
+  /** Whether the other voters may be a healthy majority by themselves. One that lags counts, because this leader may be the cause. */
+  #othersMayServe(view: LeaderView, candidates: readonly string[]): boolean {
     const { voters } = view.configuration;
-    const others = voters.filter(
-      (voter) => voter !== view.id && (faster.includes(voter) || mayBeHealthy(voter)),
-    );
-    return others.length * 2 > voters.length ? faster : [];
+    const { drained } = this.#parts.placement();
+    const others = voters.filter((voter) => voter !== view.id);
+    const heard = others.filter((voter) => this.#parts.heardRecently(voter));
+    const healthy = heard.filter((voter) => candidates.includes(voter) || accepts(view, voter));
+    // A drained member declines whatever its disk does.
+    const unknown = heard.filter((voter) => drained.includes(voter) && !healthy.includes(voter));
+    // A successor may reach more voters, which is worth a try while nothing is committed anyway.
+    const unheard =
+      this.#delays.commitWaitMs > this.#parts.config.slowSyncMs ? others.length - heard.length : 0;
+    return healthy.length > 0 && (healthy.length + unknown.length + unheard) * 2 > voters.length;
   }
 
   #reason({ id, configuration }: LeaderView): TransferReason | null {
@@ -130,4 +136,8 @@ export class LeaderPlacement {
     );
     return reachesAll ? null : 'no-commits';
   }
+}
+
+function accepts(view: LeaderView, voter: string): boolean {
+  return view.progressOf(voter)?.acceptsLeadership === true;
 }

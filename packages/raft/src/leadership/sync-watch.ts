@@ -15,6 +15,7 @@ export class SyncWatch {
   readonly #clock: Clock;
   #startedAt: number | null = null;
   #endedAt = 0;
+  #slowEndedAt = -Infinity;
   #lastMs = 0;
   #longestMs = 0;
   #slowInRow = 0;
@@ -53,8 +54,7 @@ export class SyncWatch {
   /** A slow sync is running, or has just ended. */
   get slowNow(): boolean {
     const { slowSyncMs, hangingSyncMs } = this.#config;
-    const endedSlowly = this.#lastMs > slowSyncMs && this.#clock.monotonic() - this.#endedAt < hangingSyncMs;
-    return endedSlowly || this.runningMs > slowSyncMs;
+    return this.#clock.monotonic() - this.#slowEndedAt < hangingSyncMs || this.runningMs > slowSyncMs;
   }
 
   /** The running sync has taken longer than `hangingSyncMs`. */
@@ -84,8 +84,12 @@ export class SyncWatch {
     this.#lastMs = this.#endedAt - this.#startedAt;
     this.#startedAt = null;
     if (this.#lastMs > this.#longestMs) this.#longestMs = this.#lastMs;
-    if (this.#lastMs > this.#config.slowSyncMs) this.#slowInRow++;
-    else if (!this.#discounted) this.#slowInRow = 0;
+    if (this.#lastMs > this.#config.slowSyncMs) {
+      this.#slowInRow++;
+      this.#slowEndedAt = this.#endedAt;
+    } else if (!this.#discounted) {
+      this.#slowInRow = 0;
+    }
   }
 
   /** The event loop was blocked for `ms`: a sync that was running may have completed long ago. */

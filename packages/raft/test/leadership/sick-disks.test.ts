@@ -190,3 +190,12 @@ test('one stall of all disks does not keep a drained leader of an idle group in 
   await cluster.run(22_000);
   t.regex(cluster.leader() ?? '', /n[23]/);
 });
+
+test('a leader whose disk hangs steps down although it cannot bring a follower up to date', async (t) => {
+  const cluster = await ledByN1();
+  cluster.weather.alter = (message) =>
+    message.type === 'append-request' && message.from === 'n1' ? null : message;
+  cluster.member('n1').mood.syncMs = NEVER_MS;
+  await work(cluster, 4_000);
+  t.regex(cluster.leader() ?? '', /n[23]/);
+});
