@@ -63,7 +63,8 @@
 
 a34c7ca3:
   - { <<: *lock, file: client/option-ranges.io }
-  - file: client/consumer/push-consumer.io
+  - &clock
+    file: client/consumer/push-consumer.io
     test: pulls grow for fast handlers, within the limits that the application has set
     fails: t.is()
     reason: The test sets its clock through a private module, which today's client does not read.
@@ -90,3 +91,6 @@ a34c7ca3:
     reason: >-
       The test leaves the input's topic writable, which a retirement does not. Outputs of such an input kept draining queues from ever
       being emptied. They now go to the writable ones.
+
+fcb995a4:
+  - *clock
