@@ -37,7 +37,7 @@ export interface RaftDriverOptions {
   readonly appliesUnsynced?: boolean;
   readonly random: Random;
   readonly logger: Logger;
-  /** Called when role, term or known leader changed: after the change is durable, and also before that if the disk hangs. */
+  /** Called when role, term or known leader changed: after the change is durable, and also before that if a slow sync delays it. */
   onRole(status: RaftStatus): void;
   /** Called after each cycle, in which peers may have acknowledged entries. */
   onTurn?(): void;

@@ -100,12 +100,12 @@ export class ReadyExecutor {
   }
 
   /**
-   * Whether the next Ready must wait for the end of a sync that hangs. Saving a term blocks the event loop, and would do so for as long
+   * Whether the next Ready must wait for the end of a slow sync. Saving a term blocks the event loop, and would do so for as long
    * as the disk hangs. Until then this member neither votes nor acknowledges, but it announces who leads, so that requests are forwarded.
    */
   waitsForDisk(): boolean {
-    const { node, watch } = this.#parts;
-    if (!node.hardStateChanged || !watch.hanging) return false;
+    const { options, node, watch } = this.#parts;
+    if (!node.hardStateChanged || watch.runningMs <= options.config.slowSyncMs) return false;
     const role = `${node.role} ${node.term} ${node.leader}`;
     if (role !== this.#unsavedRole) {
       this.#unsavedRole = role;

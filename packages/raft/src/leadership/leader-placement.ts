@@ -113,7 +113,7 @@ export class LeaderPlacement {
     const { voters } = view.configuration;
     const { drained } = this.#parts.placement();
     const others = voters.filter((voter) => voter !== view.id);
-    const heard = others.filter((voter) => this.#parts.heardRecently(voter));
+    const heard = others.filter((voter) => candidates.includes(voter) || this.#parts.heardRecently(voter));
     const healthy = heard.filter((voter) => candidates.includes(voter) || accepts(view, voter));
     // A drained member declines whatever its disk does.
     const unknown = heard.filter((voter) => drained.includes(voter) && !healthy.includes(voter));

@@ -199,3 +199,12 @@ test('a leader whose disk hangs steps down although it cannot bring a follower u
   await work(cluster, 4_000);
   t.regex(cluster.leader() ?? '', /n[23]/);
 });
+
+test('a term that begins early in a hang is not saved either', async (t) => {
+  const cluster = await ledByN1();
+  cluster.member('n3').mood.syncMs = NEVER_MS;
+  await work(cluster, 1_200);
+  cluster.driver('n1').transferLeadership('n2');
+  await cluster.until('n2 leads', () => cluster.leader() === 'n2', 500);
+  t.is(cluster.member('n3').hardState.load().term, 1);
+});
