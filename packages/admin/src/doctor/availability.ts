@@ -14,8 +14,9 @@ export const LOOK_AGAIN = 'a member has just started; look again in a few second
 
 /** Whether a broker serves its clients now, and with how many copies. Needs only its state, so `ledgermq status` shows this too. */
 export function checkAvailability(state: BrokerState): Finding[] {
+  const hungMajority = checkHungMajority(state);
   return [
-    ...checkMaster(state),
+    ...(hungMajority.length > 0 ? hungMajority : checkMaster(state)),
     ...checkGateway(state),
     ...state.replicas.flatMap((replica) => checkReplica(state, replica)),
     ...checkSilentAddresses(state),
@@ -31,6 +32,27 @@ export function hasFixedMaster({ mode }: Pick<BrokerState, 'mode'>): boolean {
 /** While this holds, a missing link or registration is no sign of a wrong setting. */
 export function isSettling({ replicas }: BrokerState): boolean {
   return replicas.some(({ uptimeMs }) => (uptimeMs ?? Infinity) < SETTLING_MS);
+}
+
+/** Members with hung disks answer heartbeats, so such a group may still have a master. */
+function checkHungMajority({ brokerName, voters, replicas }: BrokerState): Finding[] {
+  const running = replicas.filter(
+    ({ nodeId, role, isHeard }) => voters.includes(nodeId) && (role !== null || isHeard === true),
+  );
+  const hung = running.filter(({ copyFault }) => copyFault === 'disk-hung').map(({ nodeId }) => nodeId);
+  const writing = running.length - hung.length;
+  if (voters.length === 1 || hung.length === 0 || writing > voters.length / 2) return [];
+  return [
+    {
+      severity: 'critical',
+      check: 'master',
+      subject: brokerName,
+      cause: `only ${writing} of ${voters.length} voters can store entries, which is no majority: the disk hangs on ${listed(hung)}`,
+      remedy:
+        'repair the disks and start the nodes that are down; only if they are lost for good, kill them and continue with the survivors',
+      command: ledgermq('recover', brokerName, '--dry-run'),
+    },
+  ];
 }
 
 function checkMaster(state: BrokerState): Finding[] {
@@ -223,7 +245,8 @@ function checkSyncs(
   if (copyFault === 'disk-hung') {
     const isMaster = nodeId === master;
     const cause = `the disk of ${nodeId} hangs, so ${isMaster ? 'the master stores nothing' : 'it stores nothing and is no copy'}`;
-    const remedy = 'repair the disk, or stop and replace the node; it goes on by itself when the disk does';
+    const remedy =
+      'repair the disk, or end the node with SIGKILL and replace it; it goes on by itself when the disk does';
     return [{ ...about, severity: isMaster ? 'critical' : 'warning', cause, remedy }];
   }
   if (slowSyncMs === 0) return [];

@@ -191,6 +191,15 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     /^critical disk a: the disk of n1 hangs/,
     /^warning disk a: the disk of n2 is slow/,
   ],
+  'the disks of both followers hang': [
+    replicas({
+      n2: { ownProgress: '{"diskStalledMs":10000}' },
+      n3: { ownProgress: '{"diskStalledMs":10000}' },
+    }),
+    /^critical master a: only 1 of 3 voters can store entries.* ledgermq recover a --dry-run$/,
+    /^warning disk a: the disk of n2 hangs/,
+    /^warning disk a: the disk of n3 hangs/,
+  ],
   'the majority is down': [
     replicas({ n1: null, n2: null, all: LEADERLESS }),
     /^critical master a: .* 1 of 3 voters .* ledgermq recover a --dry-run$/,

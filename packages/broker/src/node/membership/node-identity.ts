@@ -36,7 +36,7 @@ export async function claimDataDirectory(disk: Disk, claim: Claim): Promise<void
       `"${dataDir}" has the data of ${other}, but this is node ${nodeId}; nothing was changed. ` +
         'If it is a copy, move it away and start with an empty directory: the node fetches its data from the masters. ' +
         `Otherwise restore nodeId, or brokerName, brokerId and brokerRole of a properties file, and undo any edit of ${IDENTITY_FILE}. ` +
-        '`ledgermq promote` makes a slave the master',
+        'With a fixed master, `ledgermq promote` makes a slave the master',
     );
   // A full disk must not prevent a node from starting.
   if (named === null) await writeFile(file, `${nodeId}\n`).catch(() => undefined);

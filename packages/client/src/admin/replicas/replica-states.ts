@@ -228,7 +228,8 @@ function replicaOf(
     lastIndex,
     lastTerm: numberOf(facts, 'raftLastTerm'),
     memberState,
-    lag,
+    // The end of a hung replica's log is only in memory.
+    lag: copyFault === 'disk-hung' ? Math.max(lag, group.end - numberOf(facts, 'raftAppliedIndex')) : lag,
     isCopy: role !== 'none' && followsMaster && !group.unconfirmed.includes(nodeId) && copyFault === null,
     copyFault,
     stalledMs,
