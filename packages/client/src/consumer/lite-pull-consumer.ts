@@ -11,6 +11,7 @@ import { atMost } from '../network/silence.ts';
 import { emitSafely, type ConsumerEvents } from './consumer-events.ts';
 import type { Delivery } from './delivery.ts';
 import { GroupMember } from './group-member.ts';
+import { AWAITED_COMMIT } from './offset-store.ts';
 import { Lifecycle } from './lifecycle.ts';
 import {
   parseLitePullOptions,
@@ -203,7 +204,9 @@ export class DefaultLitePullConsumer<T = unknown>
   async commit(): Promise<void> {
     this.#finishCurrent();
     const { rebalance, offsets } = this.#member;
-    const commits = rebalance.ownedLoops().map((loop) => offsets.commit(loop.queue, loop.committedOffset));
+    const commits = rebalance
+      .ownedLoops()
+      .map((loop) => offsets.commit(loop.queue, loop.committedOffset, null, AWAITED_COMMIT));
     this.#committing = Promise.allSettled(commits);
     await Promise.all(commits);
   }

@@ -26,12 +26,22 @@ export interface OffsetStore {
    */
   read(queue: MessageQueue, lately: boolean): Promise<number | null>;
   /** Resolves when the offset is stored; immediately if it already is. */
-  commit(queue: MessageQueue, offset: number, details?: CommitDetails | null): Promise<void>;
+  commit(
+    queue: MessageQueue,
+    offset: number,
+    details?: CommitDetails | null,
+    limits?: RequestLimits,
+  ): Promise<void>;
   /** The queue was assigned to another member: removes cached data. */
   forget(queue: MessageQueue): void;
 }
 
 export const OFFSET_LIMITS: RequestLimits = { timeoutMs: 3000 };
+/**
+ * For a commit that the application awaits. All replicas may have forwarded the first round to a frozen master, so there is time for a
+ * second one. Other commits are repeated anyway, and must not delay a shutdown.
+ */
+export const AWAITED_COMMIT: RequestLimits = { ...OFFSET_LIMITS, reachableMs: 5000 };
 
 /** Commits an offset. A failure is only logged, because the next commit makes up for it. */
 export async function tryCommit(
@@ -122,12 +132,17 @@ export class BrokerOffsetStore implements OffsetStore {
     return offset;
   }
 
-  commit(queue: MessageQueue, offset: number, details: CommitDetails | null = null): Promise<void> {
+  commit(
+    queue: MessageQueue,
+    offset: number,
+    details: CommitDetails | null = null,
+    limits: RequestLimits = OFFSET_LIMITS,
+  ): Promise<void> {
     const entry = this.#entry(queue);
     entry.wanted = offset;
     entry.details = details;
     if (entry.underWay === null && entry.committed === offset && details === null) return Promise.resolve();
-    entry.underWay ??= this.#commitWanted(queue, entry).finally(() => {
+    entry.underWay ??= this.#commitWanted(queue, entry, limits).finally(() => {
       entry.underWay = null;
     });
     return entry.underWay;
@@ -138,7 +153,7 @@ export class BrokerOffsetStore implements OffsetStore {
   }
 
   /** Repeats until the last committed offset is the requested one, which may change meanwhile. */
-  async #commitWanted(queue: MessageQueue, entry: QueueOffset): Promise<void> {
+  async #commitWanted(queue: MessageQueue, entry: QueueOffset, limits: RequestLimits): Promise<void> {
     while (entry.committed !== entry.wanted || entry.details !== null) {
       const { wanted: commitOffset, details } = entry;
       entry.details = null;
@@ -149,7 +164,7 @@ export class BrokerOffsetStore implements OffsetStore {
         clientId: this.#clientId,
       });
       const command = createRequest(RequestCode.UPDATE_CONSUMER_OFFSET, { ...header, ...details?.fields });
-      const response = requireSuccess(await this.#requests.request(queue.brokerName, command, OFFSET_LIMITS));
+      const response = requireSuccess(await this.#requests.request(queue.brokerName, command, limits));
       details?.answered(response.extFields);
       entry.committed = commitOffset;
     }
