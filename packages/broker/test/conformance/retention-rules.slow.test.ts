@@ -137,7 +137,8 @@ test('snapshots and key index files are deleted with the log, and a restart find
   use(group, 86);
   const { disk } = group.member;
   const before = disk.list('/data/snapshots').length;
-  for (let i = 0; i < 4; i += 1) await round(group);
+  // No sync can end within a `round`, and the replica would warn of that.
+  await group.cluster.pass(4 * 61_000);
   t.true(disk.list('/data/snapshots').length < before);
   const start = logStart(group);
   const min = await group.offsetOf(31, {});

@@ -11,6 +11,7 @@ function watched(leader: string) {
   const raft = {
     ...{ lastIndex: 5, committed: 5, syncs: 0, syncMsLast: 1, syncRunningMs: 0, leaderSilent: false },
     snapshotTransfers: (): object[] => [],
+    heardRecently: () => true,
     metrics: (): object => raft,
     status: (): object => ({ ...raft, id: 'n1', leader, progress: leader === 'n1' ? { n2 } : {} }),
   };

@@ -14,7 +14,7 @@ export type StallWatchConfig = Pick<RaftConfig, 'tickMs' | 'slowSyncMs' | 'slowS
 export interface StallWatchPorts {
   readonly consensus: Pick<
     RaftDriver,
-    'status' | 'metrics' | 'syncRunningMs' | 'leaderSilent' | 'snapshotTransfers'
+    'status' | 'metrics' | 'syncRunningMs' | 'leaderSilent' | 'heardRecently' | 'snapshotTransfers'
   >;
   /** The highest commit index that a master has reported. */
   readonly groupCommitIndex: () => LogIndex;
@@ -100,7 +100,8 @@ export class StallWatch {
       if (member === id || match >= lastIndex || state === 'snapshot') continue;
       const wait = continued(before.get(member), match, passedMs);
       this.#followers.set(member, wait);
-      if (hasStalled(before.get(member), wait))
+      // A member that is down is no news: its lost connection was logged.
+      if (hasStalled(before.get(member), wait) && consensus.heardRecently(member))
         logger.warn('a member is behind and makes no progress', { member, lag: lastIndex - match });
     }
   }
