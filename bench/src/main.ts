@@ -24,8 +24,9 @@ import { benchJobs } from './jobs/jobs-bench.ts';
 import { benchKeys } from './key-bench.ts';
 import { benchLeases } from './lease-bench.ts';
 import type { LoadResult } from './load.ts';
-import { count, notNegative, positive } from './options.ts';
-import { benchOverload } from './overload-bench.ts';
+import { builtCheckout, count, notNegative, positive } from './options.ts';
+import { OVERLOAD_CASES } from './overload/cases.ts';
+import { benchOverload } from './overload/overload-bench.ts';
 import { machine, median, printTable, printVerdicts, type Report, type Row, writeReport } from './report.ts';
 import { benchSecurity } from './security-bench.ts';
 import { runStockLoad } from './stock-client.ts';
@@ -39,6 +40,9 @@ interface Arguments {
   readonly waiting: number;
   readonly remembered: number;
   readonly heapMinutes: number;
+  readonly cases?: readonly string[];
+  readonly overloadSeconds: number;
+  readonly checkout?: string;
   readonly compare?: string;
   readonly json?: string;
 }
@@ -48,7 +52,7 @@ const PARTS = {
   send: 'sends without a gateway, alternating with a baseline that only replicates and syncs',
   cost: 'CPU time of a send relative to the baseline, for a fixed workload; takes 15 seconds',
   threads: 'three groups in one thread and in three, and the CPU time of each thread; needs Linux',
-  overload: 'sends at twice the capacity of slowed nodes, also while the master is killed; takes 90 seconds',
+  overload: 'bursts and lasting overload of slowed nodes, with each kind of client; takes eleven minutes',
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',
@@ -84,6 +88,20 @@ const args = new Command('bench')
   .option('--waiting <n>', 'delayed messages in the part timers', positive, 1_000_000)
   .option('--remembered <n>', 'keys in the part jobs, with a schedule for every 100', count, 1_000_000)
   .option('--heap-minutes <n>', 'also watch the heap of the brokers under load for this long', notNegative, 0)
+  .addOption(
+    new Option('--cases <names...>', 'run these cases of the part overload')
+      .choices(Object.keys(OVERLOAD_CASES))
+      .implies({ only: 'overload' }),
+  )
+  .option('--overload-seconds <n>', 'duration of the load in the part overload', positive, 30)
+  .addOption(
+    new Option(
+      '--checkout <directory>',
+      'run the part overload with the servers and client of another built checkout',
+    )
+      .argParser(builtCheckout)
+      .implies({ only: 'overload' }),
+  )
   .option('--compare <revision>', 'instead of the parts, compare sends with those of a git revision')
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP)
@@ -283,6 +301,13 @@ async function benchModes(dir: string): Promise<void> {
   }
 }
 
+async function benchOverloaded(directory: string): Promise<void> {
+  const { cases, checkout, overloadSeconds } = args;
+  report.verdicts.push(
+    ...(await benchOverload({ directory, cases, checkout, durationMs: overloadSeconds * 1000 })),
+  );
+}
+
 async function benchSecured(directory: string): Promise<void> {
   const options = { directory, rounds, warmupMs: WARMUP_MS, durationMs, bodyBytes: BODY_BYTES };
   const { verdicts, rows } = await benchSecurity(options);
@@ -369,7 +394,7 @@ async function benchAll(): Promise<void> {
     if (wanted('send')) await benchSends(dir);
     if (wanted('cost')) report.extra['cost'] = await benchCost(dir);
     if (wanted('threads')) report.extra['threads'] = await benchThreads(dir, rounds * durationMs);
-    if (wanted('overload')) report.verdicts.push(...(await benchOverload(dir)));
+    if (wanted('overload')) await benchOverloaded(dir);
     if (wanted('modes')) await benchModes(dir);
     if (wanted('security')) await benchSecured(dir);
     if (wanted('read')) await benchTailRead(dir);

@@ -1,4 +1,12 @@
 import { InvalidArgumentError } from 'commander';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+
+export function builtCheckout(directory: string): string {
+  if (!existsSync(join(directory, 'node_modules', '@ledgermq', 'harness', 'dist')))
+    throw new InvalidArgumentError('expected a checkout in which `npm run setup` has run.');
+  return directory;
+}
 
 export function positive(text: string): number {
   const value = Number(text);

@@ -34,7 +34,7 @@ export async function buildRevision(
   await run(process.execPath, [join(tree, 'node_modules', compiler, 'bin', 'tsc'), '-b'], tree, signal);
   const bundle = join(tree, 'scripts', 'bundle.mjs');
   if (existsSync(bundle)) await run(process.execPath, [bundle], tree, signal);
-  return placeLoadProgram(tree, directory);
+  return placeProgram(tree, directory, LOAD_PROGRAM);
 }
 
 /** Removes the worktree that `buildRevision` created. */
@@ -84,12 +84,12 @@ function shareDependencies(tree: string): void {
 }
 
 /** Node resolves packages relative to a module, so the program must be in the other tree. */
-function placeLoadProgram(tree: string, directory: string): string {
+export function placeProgram(tree: string, directory: string, path: string): string {
   const program = join(directory, 'bench');
   cpSync(join(benchRoot, 'dist', 'src'), join(program, 'dist', 'src'), { recursive: true });
   cpSync(join(benchRoot, 'package.json'), join(program, 'package.json'));
   symlinkSync(join(tree, 'node_modules'), join(program, 'node_modules'));
-  return join(program, LOAD_PROGRAM);
+  return join(program, path);
 }
 
 function run(

@@ -43,16 +43,13 @@ export async function kill(child: ChildProcess): Promise<void> {
   await once(child, 'exit');
 }
 
-/** A Java program that answers each line of its input with a line of JSON. */
-export class JavaProgram implements AsyncDisposable {
+/** A program that answers each line of its input with a line of JSON. */
+export class LineProgram implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #lines: AsyncIterator<string>;
 
-  /** @param home gets the logs of its libraries */
-  constructor(home: string, args: readonly string[]) {
-    const child = spawn('java', ['-Xms1g', '-Xmx1g', '-XX:+UseParallelGC', `-Duser.home=${home}`, ...args], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+  constructor(command: string, args: readonly string[]) {
+    const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     // The next question reports that the program has ended.
     child.stdin.on('error', () => undefined);
     this.#child = child;
@@ -70,10 +67,17 @@ export class JavaProgram implements AsyncDisposable {
       if (line.value.startsWith('{')) return JSON.parse(line.value) as Answer;
       onLine?.(line.value);
     }
-    throw new Error('the Java client has ended');
+    throw new Error(`${this.#child.spawnfile} has ended without an answer`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return kill(this.#child);
+  }
+}
+
+export class JavaProgram extends LineProgram {
+  /** @param home gets the logs of its libraries */
+  constructor(home: string, args: readonly string[]) {
+    super('java', ['-Xms1g', '-Xmx1g', '-XX:+UseParallelGC', `-Duser.home=${home}`, ...args]);
   }
 }
