@@ -73,7 +73,7 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
     instances: 1,
     bodyBytes: 1_024,
     // A send waits for the sync that is running, and then for its own.
-    lasting: { capacity: 4_096 / 0.8, inFlight: 4_096, goal: 0.6 },
+    lasting: { capacity: 4_096 / 0.8, inFlight: 4_096, goal: 0.75 },
   },
   burst: { ...DISK, instances: 1, burst: 2_000 },
   'burst-java': { ...DISK, client: 'java', burst: 500 },
