@@ -18,7 +18,7 @@ const ORDER = {
   broker: ['backup', 'node', 'remoting', 'service', 'cluster', 'config', 'replica', 'metrics', 'machine'],
   'broker/machine': ['tables', 'retries'],
   'broker/node': ['threads', 'users', 'admin', 'membership', 'verification'],
-  'broker/remoting': ['access', 'audit', 'quotas', 'processors', 'registration', 'request'],
+  'broker/remoting': ['access', 'audit', 'quotas', 'overload', 'processors', 'registration', 'request'],
   'broker/service': [
     'testing',
     'history',

@@ -1,6 +1,6 @@
 import type { Logger } from '@ledgermq/platform';
 import { messageOf } from '@ledgermq/platform/internal/program';
-import type { ClusterSecret } from '@ledgermq/protocol';
+import { frameBytes, type ClusterSecret } from '@ledgermq/protocol';
 import { joinHostPort, clientBytesOf, FrameGate } from '@ledgermq/protocol/internal';
 import {
   ClientPlaces,
@@ -21,6 +21,9 @@ import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from
 import { MasterFinder } from './members/master-finder.ts';
 import { RELAYED_FRAME_BYTES_MAX } from './relay/node-link.ts';
 import { RelayBacklog } from './relay/relay-backlog.ts';
+
+/** A client with one send of this size is not the cause of an overload. */
+const LIGHT_BYTES_MAX = 256 * 1024;
 
 /** One broker group behind a gateway. */
 export interface GatewayGroup {
@@ -61,6 +64,8 @@ export interface GatewayFigures {
 export interface GroupFigures {
   readonly brokerName: string;
   readonly rejections: ReadonlyMap<Rejection, number>;
+  /** Sends that were refused because the master is overloaded. */
+  readonly refusedSends?: number;
   readonly connections: number;
   /** Whether the gateway is connected to a replica that reports to be master. */
   readonly hasMaster: boolean;
@@ -194,6 +199,7 @@ class Entrance implements GroupFigures {
   readonly brokerName: string;
   readonly key: string;
   readonly rejections = new Map<Rejection, number>();
+  refusedSends = 0;
   readonly #initialMembers: readonly HostPort[];
   readonly #logger: Logger;
   readonly #finder: MasterFinder;
@@ -249,6 +255,7 @@ class Entrance implements GroupFigures {
       memory,
       frameGate: new FrameGate(memory),
       backlog,
+      onOverload: () => (this.refusedSends += 1),
       target: () => this.#finder.target,
       isUp: (target) => this.#finder.isUp(target),
       isFollower: (target) => this.#finder.isFollower(target),
@@ -274,7 +281,12 @@ class Entrance implements GroupFigures {
       },
       {
         onOpen: (client) =>
-          client.rejectLargeSends((_, unreadBytes) => backlog.isFull(net.clock.monotonic(), unreadBytes)),
+          client.rejectLargeSends((head, unreadBytes) => {
+            const isLight =
+              this.#sessions.get(client)?.hasPendingSends !== true &&
+              frameBytes(head).readInt32BE(0) <= LIGHT_BYTES_MAX;
+            return backlog.isFull(net.clock.monotonic(), unreadBytes) && !isLight;
+          }),
         onFrames: (frames, client) => this.#sessionOf(client).onFrames(frames),
         onRefused: (why, address, reason) => rejections.refused(why, address, reason),
         onClose: (client, error) => {

@@ -32,6 +32,15 @@ export function metricsPage(
         Array.from(codes, ([code, count]) => [{ call, code: String(code) }, count] as const),
       ),
   );
+  metrics.add(
+    'counter',
+    'ledgermq_gateway_refused_sends_total',
+    'Sends that the gateway has refused because their client had more pending than the master stores in time.',
+    () =>
+      figures().groups.map(
+        ({ brokerName, refusedSends = 0 }) => [{ broker_name: brokerName }, refusedSends] as const,
+      ),
+  );
   // The gRPC endpoint serves all groups.
   const ports = (): Pick<GroupFigures, 'brokerName' | 'connections' | 'rejections'>[] => {
     const { groups, grpc } = figures();

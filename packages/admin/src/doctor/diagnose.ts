@@ -5,6 +5,7 @@ import { checkDeadLetters, checkDelivery, checkGroup, withoutConsumers } from '.
 import type { BrokerFacts, ClusterFacts } from './facts.ts';
 import { CHECKS, SEVERITIES, type Finding, type Unchecked } from './finding.ts';
 import { checkHeldBytes } from './held-bytes.ts';
+import { checkOverload } from './overload.ts';
 import { checkLimits } from './limits.ts';
 import { checkClocks, checkDiskUsage, checkLateDelays, checkSettings } from './machines.ts';
 import { checkLeavingTopics, checkMovedKeys } from './moved-keys.ts';
@@ -56,6 +57,7 @@ function checkBroker(broker: BrokerFacts): Finding[] {
     ...checkRedundancy(state),
     ...checkVersions(state),
     ...checkDiskUsage(broker),
+    ...checkOverload(broker),
     ...checkLateDelays(broker),
     ...checkHeldBytes(broker),
     ...checkMovedKeys(broker),

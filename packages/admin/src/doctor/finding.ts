@@ -22,6 +22,7 @@ export const CHECKS = [
   'cluster-version',
   'clock',
   'disk',
+  'overload',
   'held-bytes',
   'settings',
   'topic-placement',

@@ -42,6 +42,7 @@ export interface GatherOptions {
 
 const OF_REPORTS: readonly Check[] = [
   'clock',
+  'overload',
   'held-bytes',
   'moved-keys',
   'forgotten-keys',

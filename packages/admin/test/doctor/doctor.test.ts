@@ -289,6 +289,14 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     }),
     /^critical moved-keys T: .* sends with a key .* a response from b/,
   ],
+  'sends keep waiting before the log': [
+    nodes({ n1: { overload: { lastedMs: 20_000, waitMs: 640, refused: 0 } } }),
+    /^warning overload a: it has been overloaded for 20 ?s: sends wait up to 0.6 s for the log/,
+  ],
+  'sends are refused for overload': [
+    nodes({ n1: { overload: { lastedMs: 20_000, waitMs: 2_010, refused: 731 } } }),
+    /^critical overload a: .* wait up to 2.0 s for the log, and it has refused 731 sends/,
+  ],
   'the retries of a group are near their limit': [
     nodes({ n1: { holdings: [{ kind: 'retry', name: '%RETRY%g', bytes: 6 << 20, bytesMax: 8 << 20 }] } }),
     /^warning held-bytes g: its retries take 6.0 MiB on a, and may take 8.0 MiB.* ledgermq groups show g$/,

@@ -1,6 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import { RequestCode } from '@ledgermq/protocol';
 import { Buckets } from './counters.ts';
+import { SendWaits } from './send-waits.ts';
 import { SeriesTable } from './series-table.ts';
 
 /** The values of RocketMQ's label `message_type`. */
@@ -39,12 +40,14 @@ export class MessageCounters {
   readonly failedSends: Map<string, number> = new Map(
     ['overloaded', 'disk-full', 'slaves-missing', 'unknown'].map((reason) => [reason, 0]),
   );
+  readonly sendWaits: SendWaits;
   /** How often this replica has become master. */
   elections = 0;
   readonly #clock: Pick<Clock, 'monotonic'>;
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
+    this.sendWaits = new SendWaits(clock);
   }
 
   /** @param arrivedAt monotonic time */

@@ -161,6 +161,17 @@ function addCounters(metrics: SampledMetrics, groups: Groups): void {
       ]),
     ),
   );
+  metrics.addHistogram(
+    'ledgermq_send_wait_seconds',
+    'Time before the log, of the sends that had to wait there.',
+    byGroup(groups, ({ counters }) => [[{}, counters.sendWaits.seconds]]),
+  );
+  metrics.add(
+    'gauge',
+    'ledgermq_overloaded',
+    '1 while this replica gets more sends than it can store.',
+    byGroup(groups, ({ counters }) => [[{}, Number(counters.sendWaits.overload() !== null)]]),
+  );
   metrics.add(
     'counter',
     'ledgermq_failed_sends_total',

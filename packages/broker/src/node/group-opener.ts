@@ -218,7 +218,7 @@ export class GroupOpener {
       {
         onOpen: (connection) =>
           connection.rejectLargeSends(
-            (head, unreadBytes) => running()?.server.isOverloadedFor(head, unreadBytes) === true,
+            (head, unreadBytes) => running()?.server.isOverloadedFor(head, unreadBytes, connection) === true,
           ),
         onFrames: (frames, connection) => {
           running()?.server.onFrames(frames, connection);

@@ -1,4 +1,4 @@
-import { SendBacklog, type TestAnswer, type TestOrder } from '@ledgermq/protocol/internal';
+import type { TestAnswer, TestOrder } from '@ledgermq/protocol/internal';
 import { ClientPlaces, MemoryBudget } from '@ledgermq/protocol/net';
 import { groupsOf } from '../config/config.ts';
 import { clientsOfThread, descriptorBudget } from '../config/descriptor-budget.ts';
@@ -11,6 +11,7 @@ import type { GroupSources } from '../metrics/metrics-page.ts';
 import { ClusterMembership } from '../remoting/cluster-membership.ts';
 import { ForwardConnections } from '../remoting/forward-connections.ts';
 import { ReplicaAddresses } from '../remoting/replica-addresses.ts';
+import { SendBacklog } from '../remoting/overload/send-backlog.ts';
 import {
   connectionOptionsOf,
   MESSAGE_BYTES_MAX,

@@ -1,7 +1,8 @@
 import type { AuditLog, RecentChanges, RefusalLog } from '@ledgermq/access/internal';
 import type { Clock, Random } from '@ledgermq/platform';
 import type { ClientPlaces, ConnectionOptions, MemoryBudget, NetPorts } from '@ledgermq/protocol/net';
-import type { CertificateState, SendBacklog } from '@ledgermq/protocol/internal';
+import type { CertificateState } from '@ledgermq/protocol/internal';
+import type { SendBacklog } from '../remoting/overload/send-backlog.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { NodeCluster } from '../cluster/node-cluster.ts';
 import type { DescriptorBudget } from '../config/descriptor-budget.ts';

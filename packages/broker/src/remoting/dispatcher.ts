@@ -6,6 +6,7 @@ import {
   decodePullHeader,
   decodeQueryConsumerOffsetHeader,
   decodeSendHeader,
+  frameBytes,
   isOneway,
   isResponse,
   notSupportedRemark,
@@ -30,7 +31,6 @@ import {
   OffsetQueries,
 } from '@ledgermq/protocol/internal';
 import type { ClusterProofs, Frame, PullHeader, RemotingCommand, SendHeader } from '@ledgermq/protocol';
-import type { MessageCounters } from '../metrics/message-counters.ts';
 import type { ClientRegistry } from '../service/clients/client-registry.ts';
 import type { ClientConnection } from '../service/common/caller.ts';
 import type { Requesters } from '../service/clients/requesters.ts';
@@ -39,7 +39,7 @@ import type { GroupPort } from '../replica/group-port.ts';
 import { RequestContext } from './request/request-context.ts';
 import type { RequestIdentity } from './request/request-context.ts';
 import { answer, answerThrown } from './request/reply.ts';
-import { finalRefusal, NOT_REPEATED, refused } from '../service/common/refusal.ts';
+import { NOT_REPEATED, refused } from '../service/common/refusal.ts';
 import {
   FORWARDED_FOR,
   FORWARDED_ONEWAY,
@@ -51,12 +51,13 @@ import type { AccessControl } from './access/access-control.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { CommitPath, type CommitPathGroup } from './commit-path.ts';
 import type { MasterRequest } from './master-request.ts';
+import type { QueuedSend } from './overload/send-queue.ts';
 import type { PullMessageProcessor } from './processors/pull-message.ts';
 import type { AllProcessors } from './processors/all-processors.ts';
 import { withAttemptId } from './processors/pop.ts';
 import type { Processor } from './processors/processor.ts';
 import type { UserQuotas } from './quotas/user-quotas.ts';
-import { SendRequest } from './send-request.ts';
+import { ONEWAY_WAIT_MS_MAX, SendRequest } from './send-request.ts';
 import type { SendRequestPorts } from './send-request.ts';
 import { commandOf, copyOf, type RequestSource } from './request-source.ts';
 
@@ -75,7 +76,6 @@ export interface DispatcherPorts extends SendRequestPorts {
   /** Whether a repeated send-back is recognised. */
   readonly sendBacks: { readonly repeatable: boolean };
   readonly pull: PullMessageProcessor;
-  readonly counters: Pick<MessageCounters, 'sendFailed'>;
   /** Determines which connections belong to other replicas, whose forwarding fields are trusted. */
   readonly proofs: Pick<ClusterProofs, 'trusts'>;
   /** Null while access control is off. */
@@ -85,8 +85,6 @@ export interface DispatcherPorts extends SendRequestPorts {
   readonly quotas: Pick<UserQuotas, 'admits' | 'send' | 'pauses'> | null;
   readonly clients: Pick<ClientRegistry, 'memberOn' | 'consumerGroup'>;
   readonly requesters: Pick<Requesters, 'sent'>;
-  /** See `SendBacklog`. */
-  readonly backlog: { isFull(nowMs: number, unreadBytes?: number): boolean; take(bytes: number): void };
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -96,6 +94,8 @@ export interface DispatcherOptions {
   readonly forwardTimeoutMs: number;
   /** Larger requests are read, so that they can be rejected without closing their connection. */
   readonly requestBytesMax: number;
+  /** While this much is being forwarded, one-way sends are not read. */
+  readonly backlogBytesMin: number;
 }
 
 /** Added to the waiting time of a forwarded pull, for its transmission. */
@@ -116,17 +116,17 @@ const WAITED_MS_MAX = 600_000;
  */
 const COSTLY_MS = 2;
 
-/** Time for which a client is paused whose one-way send finds the backlog full, or waits for its quota. */
+/** Time for which a client is paused whose one-way send waits for room or for its quota. */
 const ONEWAY_PAUSE_MS = 10;
 
 /** Limit of the requests that need no identity. They may wait, and stay in memory meanwhile. */
 const OPEN_REQUEST_BYTES_MAX = 8_192;
 
 const SUPERSEDED = { extFields: { [STALE_EPOCH]: 'true' }, remark: 'the client has abandoned this attempt' };
-const OVERLOADED = finalRefusal('overloaded');
 
 const SEND = brokerRequest('SEND_MESSAGE_V2');
 const SEND_BATCH = brokerRequest('SEND_BATCH_MESSAGE');
+const STEP = brokerRequest('LEDGERMQ_ACKNOWLEDGE_AND_SEND');
 const PULL = brokerRequest('PULL_MESSAGE');
 
 /**
@@ -154,7 +154,7 @@ export class Dispatcher {
 
   /** Processes the requests received in one chunk, in order. Those that have to wait are delivered again. */
   onFrames(frames: readonly Frame[], connection: DispatchConnection): void {
-    const { clock, backlog, quotas } = this.#ports;
+    const { clock, quotas } = this.#ports;
     const arrivedAt = clock.monotonic();
     for (let i = 0; i < frames.length; i += 1) {
       if (connection.closed) {
@@ -166,7 +166,7 @@ export class Dispatcher {
       }
       const frame = frames[i] as Frame;
       // A rejection would not reach the client, so it is slowed down instead.
-      if ((backlog.isFull(arrivedAt) && isOnewaySend(frame)) || quotas?.pauses(connection) === true) {
+      if ((this.#pausesOneway(connection) && isOnewaySend(frame)) || quotas?.pauses(connection) === true) {
         if (connection.postponeFor === undefined) connection.postpone(frames.slice(i));
         else connection.postponeFor(ONEWAY_PAUSE_MS, frames.slice(i));
         return;
@@ -176,13 +176,20 @@ export class Dispatcher {
   }
 
   /** Whether a send with this header would be rejected for overload now, so that its body need not be kept. */
-  isOverloadedFor(head: Frame, unreadBytes: number): boolean {
-    if (!this.#ports.backlog.isFull(this.#ports.clock.monotonic(), unreadBytes)) return false;
+  isOverloadedFor(head: Frame, unreadBytes: number, connection?: DispatchConnection): boolean {
+    // The length field describes the whole frame.
+    const bytes = frameBytes(head).readInt32BE(0);
+    if (this.#ports.sendQueue.hasMemoryFor(connection ?? '', bytes, unreadBytes)) return false;
     try {
       return head.serializeType === 0 || decodeCommand(head).extFields[FORWARDED_ONEWAY] === undefined;
     } catch {
       return false;
     }
+  }
+
+  #pausesOneway(connection: DispatchConnection): boolean {
+    const { sendQueue, router } = this.#ports;
+    return sendQueue.pausesOneway(connection) || router.forwardedBytes >= this.#options.backlogBytesMin;
   }
 
   #dispatch(frame: Frame, connection: DispatchConnection, arrivedAt: number): void {
@@ -319,6 +326,12 @@ export class Dispatcher {
       return;
     }
     const isStale = (): boolean => canGoStale(request) && stale.mayPrecedeStall(context.arrivedAt);
+    const runAsMaster = (): void => {
+      if (stale.isSuperseded(command) && canGoStale(request))
+        context.respond(ResponseCode.SERVICE_NOT_AVAILABLE, SUPERSEDED);
+      else if (context.repeated && !this.#isRepeatable(request)) answer(context, NOT_REPEATED);
+      else if (this.#commitPath.admits(request, command, context)) run();
+    };
     this.#submit({
       context,
       need: request.place,
@@ -330,13 +343,12 @@ export class Dispatcher {
       // Nobody repeats a one-way request, so it is still forwarded. Without its client, such a commit cannot move an offset back.
       command: () => (isStale() ? command : this.#withClient(command, context)),
       isStale: () => context.clientWaits && isStale(),
-      run: () => {
-        if (stale.isSuperseded(command) && canGoStale(request))
-          context.respond(ResponseCode.SERVICE_NOT_AVAILABLE, SUPERSEDED);
-        else if (context.repeated && !this.#isRepeatable(request)) answer(context, NOT_REPEATED);
-        else if (this.#commitPath.admits(request, command, context)) run();
-      },
+      run: request === STEP ? () => this.#queueStep({ context, bytes, execute: runAsMaster }) : runAsMaster,
     });
+  }
+
+  #queueStep(step: QueuedSend): void {
+    if (!this.#ports.sendQueue.tryAdmit(step)) this.#ports.sendQueue.push(step);
   }
 
   /** A long poll for leases. It keeps a copy of the request, and not all data that was received with it. */
@@ -408,16 +420,18 @@ export class Dispatcher {
   }
 
   #send(header: SendHeader, source: RequestSource, bytes: number, context: RequestContext): void {
-    const answerMs = this.#options.forwardTimeoutMs + (bytes >>> 20) * FORWARD_MS_PER_MIB;
+    const { sendQueue, router } = this.#ports;
+    const answerMs = context.clientWaits
+      ? this.#options.forwardTimeoutMs + (bytes >>> 20) * FORWARD_MS_PER_MIB
+      : ONEWAY_WAIT_MS_MAX;
     if (context.forwardedFor === null) this.#ports.requesters.sent(header, context.connection);
     // A one-way send has waited for room, here or at the replica that forwards it.
-    if (context.clientWaits && this.#ports.backlog.isFull(context.arrivedAt)) {
-      this.#ports.counters.sendFailed(OVERLOADED.reason);
-      answer(context, OVERLOADED);
+    if (context.clientWaits && !sendQueue.hasMemoryFor(context.forwardedFor ?? context.connection, bytes)) {
+      sendQueue.refuse(context);
       return;
     }
     const request = new SendRequest(this.#ports, header, source, bytes, context, answerMs);
-    if (context.quota === null) this.#submitSend(request);
+    if (context.quota === null) router.submit(request);
     else this.#submitWithinQuota(request, header, source);
   }
 
@@ -425,15 +439,10 @@ export class Dispatcher {
   #submitWithinQuota(request: SendRequest, header: SendHeader, { body }: RequestSource): void {
     const { quotas, router } = this.#ports;
     const { context, bytes } = request;
-    const submit = (): void => this.#submitSend(request);
+    const submit = (): void => router.submit(request);
     const countsHere = context.clientWaits ? router.mayRunHere('proposals') : context.forwardedFor === null;
     if (quotas !== null && countsHere) quotas.send({ header, body, bytes, context, submit });
     else submit();
-  }
-
-  #submitSend(request: SendRequest): void {
-    this.#ports.backlog.take(request.bytes);
-    this.#ports.router.submit(request);
   }
 
   #pull(header: PullHeader, source: RequestSource, bytes: number, context: RequestContext): void {

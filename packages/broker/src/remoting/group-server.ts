@@ -5,7 +5,7 @@ import { encodeHostAddress, SystemTopic } from '@ledgermq/protocol';
 import type { ClusterProofs, Frame, HostAddress } from '@ledgermq/protocol';
 import type { MemoryBudget } from '@ledgermq/protocol/net';
 import { addressList, parseHostPort } from '@ledgermq/settings';
-import { joinHostPort, SendBacklog, type ClusterView } from '@ledgermq/protocol/internal';
+import { joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
 import { FactTable } from '../cluster/fact-table.ts';
 import { Topology } from '../cluster/topology.ts';
 import type { BrokerConfig, GroupConfig } from '../config/config.ts';
@@ -34,6 +34,8 @@ import type { MasterClient } from './master-client.ts';
 import { StaleRequests } from './stale-requests.ts';
 import { MasterRouter } from './master-router.ts';
 import { MasterWatches } from './master-watches.ts';
+import { SendBacklog } from './overload/send-backlog.ts';
+import { SendQueue } from './overload/send-queue.ts';
 import { allProcessors } from './processors/all-processors.ts';
 import { configurationTable } from './processors/broker-facts.ts';
 import type { ProcessorParts } from './processors/processor.ts';
@@ -113,6 +115,7 @@ export class GroupServer {
   readonly #ports: GroupServerPorts;
   readonly #service: GroupService;
   readonly #router: MasterRouter;
+  readonly #sendQueue: SendQueue;
   readonly #masterWatches: MasterWatches;
   readonly #access: AccessControl | null;
   readonly #quotas: UserQuotas | null;
@@ -167,6 +170,12 @@ export class GroupServer {
     this.#ports = ports;
     this.#service = service;
     this.#router = router;
+    this.#sendQueue = new SendQueue({
+      pendingBytes: () => group.proposer.pendingBytes,
+      memoryUsage: (unreadBytes) => backlog.usage(this.backlogBytes, unreadBytes),
+      counters: service.counters,
+      clock,
+    });
     this.#stale = new StaleRequests(clock);
     this.#masterWatches = masterWatches;
     const changes = ports.changes ?? new RecentChanges();
@@ -210,7 +219,6 @@ export class GroupServer {
         send: new SendMessageProcessor(service.sends, brokerName, service.counters),
         pull: new PullMessageProcessor(service.pulls, service.slaveReads, service.traffic, service.counters),
         sendBacks: service.sendBacks,
-        counters: service.counters,
         proofs,
         access: this.#access,
         audit: new RequestAudit({
@@ -229,10 +237,7 @@ export class GroupServer {
         router,
         clock,
         logger,
-        backlog: {
-          isFull: (nowMs, unreadBytes) => backlog.isFull(this.backlogBytes, nowMs, unreadBytes),
-          take: (bytes) => backlog.take(bytes),
-        },
+        sendQueue: this.#sendQueue,
         isRepeatableSend: (header, body) =>
           config.enableSendDeduplication && isRepeatableSend(header, body, group.topics.get(header.topic)),
       },
@@ -242,7 +247,7 @@ export class GroupServer {
 
   /** See `SendBacklog`. */
   get backlogBytes(): number {
-    return this.#ports.group.proposer.pendingBytes + this.#router.forwardedBytes;
+    return this.#sendQueue.bytes + this.#ports.group.proposer.pendingBytes + this.#router.forwardedBytes;
   }
 
   /** Starts the regular removal of inactive clients. */
@@ -262,6 +267,7 @@ export class GroupServer {
     this.#quotas?.stop();
     this.#masterWatches.stop();
     this.#router.stop();
+    this.#sendQueue.handBack();
     this.#stale.stop();
     this.#service.stop();
   }
@@ -276,8 +282,8 @@ export class GroupServer {
   }
 
   /** Whether a send with this header would be rejected for overload now. */
-  isOverloadedFor(head: Frame, unreadBytes: number): boolean {
-    return this.#dispatcher.isOverloadedFor(head, unreadBytes);
+  isOverloadedFor(head: Frame, unreadBytes: number, connection?: DispatchConnection): boolean {
+    return this.#dispatcher.isOverloadedFor(head, unreadBytes, connection);
   }
 
   /** @param error why the connection broke; null if it was closed normally */
@@ -297,6 +303,7 @@ export class GroupServer {
   /** The role of this replica or the known master changed. */
   onLeadership(): void {
     this.#service.leadershipChanged();
+    if (!this.#service.context.leadership.current().leading) this.#sendQueue.handBack();
     this.#router.leadershipChanged();
     this.#masterWatches.changed();
   }

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
+import { SysFlag, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
 import type { MasterNeed } from '@ledgermq/protocol/internal';
 import type { StaleRequests } from './stale-requests.ts';
 import { NOT_REPEATED } from '../service/common/refusal.ts';
@@ -7,16 +7,21 @@ import { answer } from './request/reply.ts';
 import type { RequestContext } from './request/request-context.ts';
 import type { MasterRequest } from './master-request.ts';
 import type { MasterRouter } from './master-router.ts';
+import type { QueuedSend, SendQueue } from './overload/send-queue.ts';
 import { commandOf, type RequestSource } from './request-source.ts';
 import type { SendMessageProcessor } from './processors/send-message.ts';
 
 export interface SendRequestPorts {
   readonly send: SendMessageProcessor;
+  readonly sendQueue: SendQueue;
   readonly router: MasterRouter;
   readonly stale: StaleRequests;
   /** Whether a repeated send is detected: it has an id, and its topic is deduplicated. */
   isRepeatableSend(header: SendHeader, body: Buffer): boolean;
 }
+
+/** A one-way send has no timeout, and may wait for its turn at an overloaded master. */
+export const ONEWAY_WAIT_MS_MAX = 60_000;
 
 /**
  * A send that needs the master. The command for forwarding and the check whether it can be repeated are evaluated only
@@ -25,7 +30,7 @@ export interface SendRequestPorts {
  * The fields reference the received frame, which stays in memory until the send is answered. This avoids copying every
  * message. The limits of pending and waiting requests bound the memory.
  */
-export class SendRequest implements MasterRequest {
+export class SendRequest implements MasterRequest, QueuedSend {
   readonly bytes: number;
   readonly mayWait = false;
   readonly context: RequestContext;
@@ -33,6 +38,7 @@ export class SendRequest implements MasterRequest {
   readonly #ports: SendRequestPorts;
   readonly #header: SendHeader;
   readonly #source: RequestSource;
+  #hasWaited = false;
 
   constructor(
     ports: SendRequestPorts,
@@ -52,6 +58,10 @@ export class SendRequest implements MasterRequest {
 
   get need(): MasterNeed {
     return 'proposals';
+  }
+
+  get parkMs(): number | undefined {
+    return this.context.clientWaits || !this.#hasWaited ? undefined : ONEWAY_WAIT_MS_MAX;
   }
 
   /** The master does not detect duplicates of one-way sends, because clients do not retry them. */
@@ -81,6 +91,20 @@ export class SendRequest implements MasterRequest {
       return;
     }
     this.context.onRetry(() => this.#ports.router.defer(this));
+    const { sendQueue } = this.#ports;
+    if (sendQueue.tryAdmit(this)) return;
+    this.#hasWaited = true;
+    if (this.#isHedged) answer(this.context, NOT_REPEATED);
+    else sendQueue.push(this);
+  }
+
+  execute(): void {
     this.#ports.send.send(this.#header, this.#source.body, this.context);
+  }
+
+  /** A second attempt of `@ledgermq/client` over another replica. The first probably waits here, and the client retries if not. */
+  get #isHedged(): boolean {
+    const { repeated, forwardedFor } = this.context;
+    return repeated && forwardedFor !== null && (this.#header.sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0;
   }
 }

@@ -1,6 +1,6 @@
 import { FRAME_BYTES_MAX } from '@ledgermq/protocol';
 import type { ConnectionOptions } from '@ledgermq/protocol/net';
-import type { SendBacklogOptions } from '@ledgermq/protocol/internal';
+import type { SendBacklogOptions } from './overload/send-backlog.ts';
 import type { ColdReadThrottleOptions } from '../service/pull/cold-read-throttle.ts';
 
 /** Limits of the request server. At a limit, clients get an error or back-pressure. Times in ms. */

@@ -7,43 +7,19 @@ import {
   encodeSendHeaderV2,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { SendBacklog } from '@ledgermq/protocol/internal';
+import { SendBacklog } from '../../src/remoting/overload/send-backlog.ts';
 import { FORWARDED_FOR, FORWARDED_ONEWAY } from '../../src/remoting/request/forwarded-fields.ts';
 import { framesOf } from '../recording-connection.ts';
 import { sendHeader, ServerFixture } from '../server-fixture.ts';
 
-const LIMITS = { backlogBytesMin: 10_000, backlogBytesMax: 100_000 };
-
-/** Offers ten times what a node completes. Returns the highest backlog of the last second. */
-function backlogAt(bytesPerSecond: number): number {
-  let waiting = 0;
-  let highest = 0;
-  const backlog = new SendBacklog(LIMITS, 1, () => waiting);
-  for (let now = 0; now < 5_000; now += 10) {
-    for (let i = 0; i < bytesPerSecond / 1_000; i += 1) {
-      if (backlog.isFull(waiting, now)) continue;
-      backlog.take(100);
-      waiting += 100;
-    }
-    if (now >= 4_000) highest = Math.max(highest, waiting);
-    waiting -= Math.min(waiting, bytesPerSecond / 100);
-  }
-  return highest;
-}
-
-test('the backlog is the work of one second, within its limits', (t) => {
-  t.deepEqual(
-    [1_000, 50_000, 1_000_000].map((rate) => Math.round(backlogAt(rate) / 1_000)),
-    [10, 50, 100],
-  );
-});
+const LIMITS = { backlogBytesMin: 10_000, backlogBytesMax: 10_000 };
 
 test('a group that completes nothing does not stop the others', (t) => {
   const backlog = new SendBacklog(LIMITS, 4, () => 50_000);
-  t.true(backlog.isFull(50_000, 0));
-  t.false(backlog.isFull(0, 0));
-  t.false(backlog.isFull(2_000, 0));
-  t.true(backlog.isFull(2_500, 0));
+  t.deepEqual(
+    [50_000, 0, 2_000, 2_500].map((bytes) => backlog.usage(bytes, 0)),
+    [5, 0, 0, 5],
+  );
 });
 
 function send(fixture: ServerFixture): number | undefined {

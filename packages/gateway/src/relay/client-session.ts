@@ -14,7 +14,9 @@ import {
 import {
   takesAnyResponseForSuccess,
   BROKER_REQUESTS,
+  busyResponseTo,
   isExecuted,
+  isSendCode,
   isInReadBuffer,
   NOT_LEADER,
   unknownOutcomeRemark,
@@ -31,6 +33,7 @@ import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink, type NodeLinkPorts } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
+import { SendLimit } from './send-limit.ts';
 
 /** The connection of a client, or a `LocalClient`. */
 export type SessionClient = Pick<
@@ -43,6 +46,8 @@ export interface SessionPorts extends NodeLinkPorts {
   /** The memory budget for the pending requests of all clients. */
   readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
   readonly backlog: Pick<RelayBacklog, 'add' | 'remove'>;
+  /** A send was refused for overload. */
+  readonly onOverload?: () => void;
   /** Where the master is; null while there is none. */
   readonly target: () => HostPort | null;
   /** Whether this node is known to be running. */
@@ -88,6 +93,7 @@ export class ClientSession {
   readonly #client: SessionClient;
   readonly #ports: SessionPorts;
   readonly #requests = new HeldRequests();
+  readonly #sendLimit = new SendLimit();
   readonly #offsetQueries = new OffsetQueries();
   readonly #introduction = new Introduction();
   /** The connection for new requests. The others only wait for outstanding responses. */
@@ -111,6 +117,10 @@ export class ClientSession {
     return this.#requests.bytes > 0;
   }
 
+  get hasPendingSends(): boolean {
+    return !this.#sendLimit.isIdle;
+  }
+
   /** Requests of the client, and its responses to those of a node. Frames above the limit are delivered again later. */
   onFrames(frames: readonly Frame[]): void {
     const arrivedAt = this.#ports.net.clock.monotonic();
@@ -121,6 +131,14 @@ export class ClientSession {
       const { code, opaque } = head;
       if (isResponse(head)) {
         if (this.#asked.delete(opaque)) this.#link?.write(Buffer.from(frameBytes(frame)));
+        continue;
+      }
+      const oneway = isOneway(head);
+      const isSend = !oneway && isSendCode(code);
+      const busy = isSend && this.#sendLimit.isReached ? busyResponseTo(frame) : null;
+      if (busy !== null) {
+        this.#ports.onOverload?.();
+        this.#client.write(busy);
         continue;
       }
       const rules = BROKER_REQUESTS.get(code);
@@ -141,11 +159,11 @@ export class ClientSession {
       this.#remember(code, bytes);
       if (mustFollow) this.#follow(true);
       mustFollow = false;
-      const oneway = isOneway(head);
       const request: HeldRequest = {
         code,
         opaque,
         oneway,
+        isSend,
         bytes,
         arrivedAt,
         link: null,
@@ -161,6 +179,7 @@ export class ClientSession {
         continue;
       }
       if (!oneway) this.#ports.backlog.add(bytes.length);
+      if (isSend) this.#sendLimit.add();
       this.#forget(this.#requests.add(request));
       if (request.successOnly === true) this.#forgetAfter(SUCCESS_ONLY_HOLD_MS, request);
       if (fields === undefined || oneway) this.#send(request);
@@ -295,11 +314,12 @@ export class ClientSession {
   }
 
   #onNodeFrames(frames: readonly Frame[], link: NodeLink): void {
+    const now = this.#ports.net.clock.monotonic();
     for (const frame of frames) {
       if (this.#ended) return;
       const head = peekRequest(frame) ?? decodeCommand(frame);
       if (isResponse(head)) {
-        this.#onNodeResponse(frame, head.code, head.opaque, link);
+        this.#onNodeResponse(frame, head.code, head.opaque, link, now);
       } else if (link === this.#link) {
         if (!isOneway(head) && this.#asked.size < ASKED_MAX) this.#asked.add(head.opaque);
         this.#passOn(frame);
@@ -319,7 +339,7 @@ export class ClientSession {
     this.#client.write(copy);
   }
 
-  #onNodeResponse(frame: Frame, code: number, opaque: number, link: NodeLink): void {
+  #onNodeResponse(frame: Frame, code: number, opaque: number, link: NodeLink, now: number): void {
     const request = this.#requests.get(opaque);
     // The response to a repeated heartbeat, or to a request that is being repeated.
     if (request === null || request.link !== link) return;
@@ -330,6 +350,7 @@ export class ClientSession {
     } else if (request.repeated === true && !isExecuted(code)) {
       this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
+      if (request.isSend === true && isExecuted(code)) this.#sendLimit.stored(request.arrivedAt, now);
       this.#forget(this.#requests.take(opaque));
       if (this.#isPassedOn(request, code)) this.#passOn(frame);
     }
@@ -430,6 +451,7 @@ export class ClientSession {
     if (request === null) return;
     this.#ports.memory.give(request.bytes.length);
     this.#ports.backlog.remove(request.bytes.length);
+    if (request.isSend === true) this.#sendLimit.remove();
     if (request.expiry === undefined) return;
     this.#ports.net.clock.clearTimer(request.expiry);
     this.#timers.delete(request.expiry);

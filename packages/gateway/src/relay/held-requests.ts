@@ -10,6 +10,8 @@ export interface HeldRequest {
   readonly opaque: number;
   readonly serializeType: SerializeType;
   readonly oneway: boolean;
+  /** A send that expects a response. */
+  readonly isSend?: boolean;
   /** The whole frame, as the client sent it. */
   readonly bytes: Buffer;
   /** Monotonic milliseconds. */

@@ -1,32 +1,44 @@
-import { LARGE_SEND_BYTES, SendBacklog } from '@ledgermq/protocol/internal';
+import { LARGE_SEND_BYTES } from '@ledgermq/protocol/internal';
 
-/** As on a node. */
-const BACKLOG_BYTES_MIN = 32 * 1024 * 1024;
+/** This much may always wait, unless memory is short. */
+const BYTES_MIN = 32 * 1024 * 1024;
+/** The backlog holds the work of this time, which is well below the clients' send timeout of 3 s. */
+const PERIOD_MS = 1_000;
 
 /**
- * The large requests of one group that wait for a response. A gateway reads faster than a master stores, and the time for
- * which a send waits here counts towards its client's timeout. Small sends are left to the master, which rejects them quickly.
+ * The large requests of one group that wait for a response. A gateway reads faster than a master does, and the time for which a send
+ * waits here counts towards its client's timeout. So the backlog is limited to what was answered in the last second.
  */
 export class RelayBacklog {
-  readonly #backlog: SendBacklog;
+  readonly #bytesMax: number;
   #bytes = 0;
+  /** Monotonic start of the current period, ms. */
+  #since = -Infinity;
+  #answeredBytes = 0;
+  #answeredBefore = 0;
 
   constructor(bytesMax: number) {
-    const options = { backlogBytesMin: Math.min(BACKLOG_BYTES_MIN, bytesMax), backlogBytesMax: bytesMax };
-    this.#backlog = new SendBacklog(options, 1, () => this.#bytes);
+    this.#bytesMax = bytesMax;
   }
 
+  /** @param unreadBytes sends that were accepted by their headers and wait to be read */
   isFull(nowMs: number, unreadBytes: number): boolean {
-    return this.#backlog.isFull(this.#bytes, nowMs, unreadBytes);
+    if (nowMs >= this.#since + PERIOD_MS) {
+      this.#answeredBefore = (this.#answeredBytes * PERIOD_MS) / (nowMs - this.#since);
+      this.#answeredBytes = 0;
+      this.#since = nowMs;
+    }
+    const limit = Math.max(BYTES_MIN, this.#answeredBefore, this.#answeredBytes);
+    return this.#bytes + unreadBytes >= Math.min(limit, this.#bytesMax);
   }
 
   add(bytes: number): void {
-    if (bytes < LARGE_SEND_BYTES) return;
-    this.#bytes += bytes;
-    this.#backlog.take(bytes);
+    if (bytes >= LARGE_SEND_BYTES) this.#bytes += bytes;
   }
 
   remove(bytes: number): void {
-    if (bytes >= LARGE_SEND_BYTES) this.#bytes -= bytes;
+    if (bytes < LARGE_SEND_BYTES) return;
+    this.#bytes -= bytes;
+    this.#answeredBytes += bytes;
   }
 }

@@ -167,6 +167,11 @@ export class Connection implements MemoryHolder, IntakeOwner {
     return this.#intake.resting || this.congested || this.#net.turn.over;
   }
 
+  /** Whether a task of `later` has yet to run. */
+  get hasTasks(): boolean {
+    return this.#intake.hasTasks;
+  }
+
   /** Memory used by unread responses, and by requests that were not started. */
   get heldBytes(): number {
     return this.bufferedBytes + this.#intake.heldBytes;

@@ -99,6 +99,10 @@ export class Intake implements Resumable, Reader {
     return this.#tasks.length > 0 || this.#postponed.length > 0;
   }
 
+  get hasTasks(): boolean {
+    return this.#tasks.length > 0;
+  }
+
   get paused(): boolean {
     return this.#paused;
   }

@@ -22,6 +22,10 @@ export type OverloadCheck = (head: Frame, unreadBytes: number) => boolean;
 
 const REMARK = '[OVERLOAD]system busy, there is no room for this message now';
 
+export function isSendCode(code: number): boolean {
+  return SENDS.has(code);
+}
+
 export function isOnewaySend(frame: Frame): boolean {
   const head = peekRequest(frame);
   return head !== null && SENDS.has(head.code) && isOneway(head) && !isResponse(head);

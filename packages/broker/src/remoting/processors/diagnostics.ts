@@ -67,6 +67,7 @@ export function diagnosticProcessors(parts: ProcessorParts): Processors<Name> {
         settings: sharedSettings(config),
         clientPortExposed: !isLoopback(host),
         peerPortExposed: isExposed(config),
+        overload: service.counters.sendWaits.overload() ?? undefined,
         holdings: service.held.nearLimit(),
         leavingTopics: service.topicMoves.waits(),
         keyWaits: [...service.keyGuard.waits(), ...service.keyHolds.waits()]

@@ -71,6 +71,7 @@ export class RequestContext implements Caller {
   #gate: ResponseGate | null = null;
   #retry: (() => void) | null = null;
   #observer: ((code: number, remark: string | null) => void) | null = null;
+  #onEnd: ((isExecuted: boolean) => void) | null = null;
   #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
@@ -173,6 +174,17 @@ export class RequestContext implements Caller {
     this.#observer = observer;
   }
 
+  /** `onEnd` is called once, when the request is answered or retried. */
+  onEnd(onEnd: (isExecuted: boolean) => void): void {
+    this.#onEnd = onEnd;
+  }
+
+  #end(wasExecuted: boolean): void {
+    const onEnd = this.#onEnd;
+    this.#onEnd = null;
+    onEnd?.(wasExecuted);
+  }
+
   onRetry(retry: () => void): void {
     this.#retry = retry;
   }
@@ -182,6 +194,7 @@ export class RequestContext implements Caller {
     if (this.#retry === null) throw new Error('only a request that needs the master can be retried');
     this.#gate = null;
     this.#observer = null;
+    this.#end(false);
     this.#retry();
   }
 
@@ -197,6 +210,7 @@ export class RequestContext implements Caller {
       gate(code, parts.remark ?? null, () => this.respond(code, parts));
       return;
     }
+    this.#end(isExecuted(code));
     const observer = this.#observer;
     this.#observer = null;
     observer?.(code, parts.remark ?? null);
@@ -253,6 +267,7 @@ export class RequestContext implements Caller {
     if (this.#answered) {
       return;
     }
+    this.#end(true);
     const frame = this.oneway || this.connection.closed ? null : build();
     this.#answered = true;
     if (frame !== null) {

@@ -21,6 +21,8 @@ export interface CallerConnection {
   readonly mustWait: boolean;
   /** Runs `task` when the client no longer has to wait. Discarded if the connection closes. */
   later(task: () => void): void;
+  /** Whether such a task has yet to run. */
+  readonly hasTasks?: boolean;
   /** A request used the event loop for this time. The client's next request is delayed accordingly. */
   spent(ms: number): void;
   /** Makes `mustWait` true for the rest of this event-loop iteration. */

@@ -41,6 +41,17 @@ export interface NodeReport {
   readonly forgottenKeys?: ForgottenKeys | undefined;
   /** The shortest ones. Absent before 0.3.0. */
   readonly shortWindows?: readonly ShortWindow[];
+  /** Absent unless the replica is overloaded now. */
+  readonly overload?: Overload | undefined;
+}
+
+/** A period in which a replica gets more sends than it can store. */
+export interface Overload {
+  readonly lastedMs: number;
+  /** The longest wait of a send before the log. */
+  readonly waitMs: number;
+  /** The number of refused requests. */
+  readonly refused: number;
 }
 
 /** A topic whose deduplication keys do not fit into a broker group for their whole window. */
@@ -176,6 +187,7 @@ export const decodeNodeReport: (body: Buffer) => NodeReport = jsonDecoder('a nod
     list(object({ topic: text, windowMs: natural, keptMs: natural, isForgetting: flag })),
   ),
   delaysLateMs: optional(natural),
+  overload: optional(object({ lastedMs: natural, waitMs: natural, refused: natural })),
   keyWaits: optional(list(isKeyWait)),
   leavingTopics: optional(list(object({ topic: text, to: text, waitsFor: text, waitedMs: natural }))),
   holdings: optional(list(object({ kind: text, name: text, bytes: natural, bytesMax: natural }))),

@@ -1,0 +1,121 @@
+export interface Weighted {
+  /** In bytes. */
+  readonly load: number;
+}
+
+/** The load that a client may pass in one round. */
+const QUANTUM = 16 * 1024;
+
+interface Link<Value> {
+  readonly value: Value;
+  next: Link<Value> | null;
+}
+
+class Fifo<Value> {
+  #first: Link<Value> | null = null;
+  #last: Link<Value> | null = null;
+
+  get first(): Value | undefined {
+    return this.#first?.value;
+  }
+
+  push(value: Value): void {
+    const link = { value, next: null };
+    if (this.#last === null) this.#first = link;
+    else this.#last.next = link;
+    this.#last = link;
+  }
+
+  shift(): Value | undefined {
+    const link = this.#first;
+    if (link === null) return undefined;
+    this.#first = link.next;
+    if (link.next === null) this.#last = null;
+    // An old link would keep all later ones alive until a full garbage collection.
+    link.next = null;
+    return link.value;
+  }
+}
+
+interface ClientQueue<Client, Item> {
+  readonly client: Client;
+  readonly items: Fifo<Item>;
+  load: number;
+  credit: number;
+}
+
+/** One queue for each client, served by deficit round robin: all clients pass the same load, and each keeps its order. */
+export class FairQueue<Client, Item extends Weighted> {
+  /** Both hold exactly the queues that are not empty. */
+  readonly #byClient = new Map<Client, ClientQueue<Client, Item>>();
+  readonly #round = new Fifo<ClientQueue<Client, Item>>();
+  #load = 0;
+  #count = 0;
+
+  get load(): number {
+    return this.#load;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  loadOf(client: Client): number {
+    return this.#byClient.get(client)?.load ?? 0;
+  }
+
+  push(client: Client, item: Item): void {
+    let queue = this.#byClient.get(client);
+    if (queue === undefined) {
+      queue = { client, items: new Fifo(), load: 0, credit: QUANTUM };
+      this.#byClient.set(client, queue);
+      this.#round.push(queue);
+    }
+    queue.items.push(item);
+    queue.load += item.load;
+    this.#load += item.load;
+    this.#count += 1;
+  }
+
+  /** Removes the item whose turn it is. Clients whose first item is not ready are passed over; null if none is ready. */
+  take(isReady: (item: Item) => boolean): Item | null {
+    for (let passedOver = 0; passedOver < this.#byClient.size;) {
+      const queue = this.#round.first!;
+      const item = queue.items.first!;
+      if (!isReady(item)) {
+        passedOver += 1;
+      } else if (item.load > queue.credit) {
+        passedOver = 0;
+        queue.credit += QUANTUM;
+      } else {
+        queue.credit -= item.load;
+        this.#shift(queue);
+        if (queue.items.first === undefined) this.#round.shift();
+        return item;
+      }
+      this.#round.push(this.#round.shift()!);
+    }
+    return null;
+  }
+
+  /** Removes the first items of each client, up to one that is not due. */
+  takeWhile(isDue: (item: Item) => boolean, countMax: number = Infinity): Item[] {
+    const taken: Item[] = [];
+    for (let left = this.#byClient.size; left > 0; left -= 1) {
+      const queue = this.#round.shift()!;
+      while (taken.length < countMax && queue.items.first !== undefined && isDue(queue.items.first))
+        taken.push(this.#shift(queue));
+      if (queue.items.first !== undefined) this.#round.push(queue);
+    }
+    return taken;
+  }
+
+  #shift(queue: ClientQueue<Client, Item>): Item {
+    const item = queue.items.shift()!;
+    queue.load -= item.load;
+    this.#load -= item.load;
+    this.#count -= 1;
+    if (queue.items.first === undefined) this.#byClient.delete(queue.client);
+    return item;
+  }
+}

@@ -1,0 +1,240 @@
+import type { Clock, TimerHandle } from '@ledgermq/platform';
+import type { MessageCounters } from '../../metrics/message-counters.ts';
+import type { ClientConnection } from '../../service/common/caller.ts';
+import { finalRefusal } from '../../service/common/refusal.ts';
+import { answer, answerThrown } from '../request/reply.ts';
+import type { RequestContext } from '../request/request-context.ts';
+import { FairQueue } from './fair-queue.ts';
+import { SendWindow } from './send-window.ts';
+
+/** A request that adds messages to the log: a send or a step. */
+export interface QueuedSend {
+  readonly context: RequestContext;
+  readonly bytes: number;
+  execute(): void;
+}
+
+/** A connection, or the "ip:port" of a client of another replica. */
+export type Sender = ClientConnection | string;
+
+export interface SendQueuePorts {
+  /** Size of all proposals that have no outcome yet. */
+  readonly pendingBytes: () => number;
+  /** See `SendBacklog.usage`. */
+  readonly memoryUsage: (unreadBytes: number) => number;
+  readonly counters: Pick<MessageCounters, 'sendFailed' | 'sendWaits'>;
+  readonly clock: Clock;
+}
+
+interface Waiter {
+  readonly send: QueuedSend;
+  readonly load: number;
+  readonly queuedAt: number;
+}
+
+/** The load of a request is its size and this, which stands for its objects and its CPU time. */
+const REQUEST_LOAD = 1_024;
+const WAIT_MS_MAX = 2_000;
+/** Under overload, wait and commit together stay below this time, and so below the clients' timeout of 3 s. */
+const RESPONSE_MS_MAX = 2_500;
+/** A queue that has shrunk to this share holds the rest of a burst. */
+const BURST_REST_SHARE = 0.6;
+/** That rest may wait longer. The Java client gives an asynchronous send 4 s or more. */
+const BURST_WAIT_MS_MAX = 4_000;
+/** A send that has used up its time during an election still gets a chance. */
+const WAIT_MS_MIN = 300;
+/** A client with no more load waiting is not the cause of an overload. It may use a reserve above the memory limit. */
+const LIGHT_LOAD_MAX = 256 * 1024;
+const USAGE_WITH_RESERVE = 1.25;
+/** See `#forgetStuck`. */
+const STUCK_MS = 1_000;
+const IDLE_LOG_BYTES_MAX = 64 * 1024;
+const SCAN_MS = 20;
+/** Limits of the work in one event-loop iteration. */
+const ADMITTING_MS_MAX = 10;
+const REFUSED_PER_SCAN = 2_000;
+
+const OVERLOADED = finalRefusal('overloaded');
+
+/**
+ * Lets sends wait before the log of a master, where they can still be refused, and where they delay no command. They enter the log as
+ * `SendWindow` allows, and their clients take turns. See docs/decisions/0092-sends-wait-before-the-log.md.
+ */
+export class SendQueue {
+  readonly #ports: SendQueuePorts;
+  readonly #window = new SendWindow();
+  readonly #waiting = new FairQueue<Sender, Waiter>();
+  /** The load of the one-way sends that wait. */
+  readonly #onewayLoads = new WeakMap<ClientConnection, number>();
+  /** The load of the admitted sends without a response. `#forgetStuck` replaces the object. */
+  #inLog = { load: 0 };
+  /** The most that has waited since the queue was empty, or a send was refused. */
+  #peakLoad = 0;
+  /** Monotonic time of the last admission. */
+  #admittedAt = 0;
+  #scheduled = false;
+  #timer: TimerHandle | null = null;
+
+  constructor(ports: SendQueuePorts) {
+    this.#ports = ports;
+  }
+
+  get count(): number {
+    return this.#waiting.count;
+  }
+
+  /** Approximate memory of the waiting sends. */
+  get bytes(): number {
+    return this.#waiting.load;
+  }
+
+  /** Whether there is memory for a send of this size. */
+  hasMemoryFor(sender: Sender, bytes: number, unreadBytes: number = 0): boolean {
+    const usage = this.#ports.memoryUsage(unreadBytes);
+    if (usage < 1) return true;
+    return (
+      this.count > 0 && usage < USAGE_WITH_RESERVE && this.#waiting.loadOf(sender) + bytes <= LIGHT_LOAD_MAX
+    );
+  }
+
+  /** Whether this client's next one-way send should stay unread, because a refusal would not reach the client. */
+  pausesOneway(connection: ClientConnection): boolean {
+    if (this.count > 0 && (this.#onewayLoads.get(connection) ?? 0) >= LIGHT_LOAD_MAX) return true;
+    return !this.hasMemoryFor(connection, 0);
+  }
+
+  /** Executes the send, unless it would have to wait. */
+  tryAdmit(send: QueuedSend): boolean {
+    if (this.count > 0) return false;
+    const now = this.#ports.clock.monotonic();
+    if (!this.#hasRoom(now)) return false;
+    this.#admit(send, now);
+    return true;
+  }
+
+  /** Executes the send in its turn, or refuses it. One-way sends wait without a time limit. */
+  push(send: QueuedSend): void {
+    const { context, bytes } = send;
+    const sender = context.forwardedFor ?? context.connection;
+    const now = this.#ports.clock.monotonic();
+    if (context.clientWaits && !this.hasMemoryFor(sender, bytes)) {
+      this.refuse(context);
+    } else if (!context.clientWaits && this.#ports.memoryUsage(0) >= 2 * USAGE_WITH_RESERVE) {
+      // Other replicas forward more than fits here. The log has its own limit.
+      this.#admit(send, now);
+    } else {
+      const load = bytes + REQUEST_LOAD;
+      this.#waiting.push(sender, { send, load, queuedAt: now });
+      this.#peakLoad = this.count === 1 ? load : Math.max(this.#peakLoad, this.#waiting.load);
+      this.#addOneway(context, load);
+      this.#timer ??= this.#ports.clock.setTimer(SCAN_MS, this.#scan);
+    }
+  }
+
+  refuse(context: RequestContext): void {
+    this.#ports.counters.sendFailed(OVERLOADED.reason);
+    this.#ports.counters.sendWaits.refused();
+    this.#peakLoad = 0;
+    answer(context, OVERLOADED);
+  }
+
+  /** This replica is no longer master, or stops. The waiting sends return to the router, in the order of each client. */
+  handBack(): void {
+    if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
+    this.#timer = null;
+    for (const { send, load } of this.#waiting.takeWhile(() => true)) {
+      this.#addOneway(send.context, -load);
+      send.context.retry();
+    }
+  }
+
+  #addOneway({ oneway, connection }: RequestContext, load: number): void {
+    if (oneway) this.#onewayLoads.set(connection, (this.#onewayLoads.get(connection) ?? 0) + load);
+  }
+
+  #hasRoom(now: number): boolean {
+    if (now - this.#admittedAt > STUCK_MS) this.#forgetStuck();
+    return this.#inLog.load < this.#window.size(now);
+  }
+
+  /** An admitted send may wait for something other than the log, such as a slave or its client, or get no response at all. */
+  #forgetStuck(): void {
+    if (this.#ports.pendingBytes() < IDLE_LOG_BYTES_MAX) this.#inLog = { load: 0 };
+  }
+
+  /** A send counts from here, because a large batch reaches the log only in a later event-loop iteration. */
+  #admit(send: QueuedSend, admittedAt: number): void {
+    const { context } = send;
+    const { clock, counters } = this.#ports;
+    const inLog = this.#inLog;
+    const load = send.bytes + REQUEST_LOAD;
+    const loadInLog = (inLog.load += load);
+    const window = this.#window.size(admittedAt);
+    let usesLog = false;
+    this.#admittedAt = admittedAt;
+    context.onEnd((isExecuted) => {
+      inLog.load -= load;
+      if (this.count > 0) this.#schedule();
+      if (!isExecuted || !usesLog || inLog !== this.#inLog) return;
+      const now = clock.monotonic();
+      this.#window.stored(loadInLog, now - admittedAt, window, counters.sendWaits.isRefusing(now), now);
+    });
+    context.begin();
+    try {
+      send.execute();
+    } catch (error) {
+      answerThrown(context, error);
+    }
+    usesLog = context.mayHaveProposed || context.connection.hasTasks === true;
+  }
+
+  #schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    this.#ports.clock.immediate(this.#admitWaiting);
+  }
+
+  readonly #admitWaiting = (): void => {
+    const { clock, counters } = this.#ports;
+    this.#scheduled = false;
+    const from = clock.monotonic();
+    for (let now = from; this.#hasRoom(now); now = clock.monotonic()) {
+      if (now - from >= ADMITTING_MS_MAX) {
+        this.#schedule();
+        return;
+      }
+      const waiter = this.#waiting.take(overtakesNothing);
+      if (waiter === null) return;
+      const { send, load, queuedAt } = waiter;
+      this.#addOneway(send.context, -load);
+      counters.sendWaits.waited(now - queuedAt, now);
+      if (!send.context.abandoned) this.#admit(send, now);
+    }
+  };
+
+  readonly #scan = (): void => {
+    const { clock, counters } = this.#ports;
+    const now = clock.monotonic();
+    const waitMsMax = this.#waitMsMax(now);
+    const isOverdue = ({ send: { context }, queuedAt }: Waiter): boolean =>
+      context.clientWaits &&
+      (context.abandoned || (now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= waitMsMax));
+    for (const { send, queuedAt } of this.#waiting.takeWhile(isOverdue, REFUSED_PER_SCAN)) {
+      counters.sendWaits.waited(now - queuedAt, now);
+      if (!send.context.abandoned) this.refuse(send.context);
+    }
+    this.#timer = this.count === 0 ? null : clock.setTimer(SCAN_MS, this.#scan);
+    if (this.count > 0) this.#schedule();
+  };
+
+  #waitMsMax(now: number): number {
+    if (this.#ports.counters.sendWaits.isRefusing(now))
+      return RESPONSE_MS_MAX - this.#window.overloadedTargetMs;
+    return this.#waiting.load < BURST_REST_SHARE * this.#peakLoad ? BURST_WAIT_MS_MAX : WAIT_MS_MAX;
+  }
+}
+
+/** The task of a connection may be the rest of an earlier batch. */
+function overtakesNothing({ send }: Waiter): boolean {
+  return send.context.connection.hasTasks !== true;
+}

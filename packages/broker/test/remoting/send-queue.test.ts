@@ -1,0 +1,204 @@
+import { Buffer } from 'node:buffer';
+import test from 'ava';
+import { ManualClock } from '@ledgermq/harness';
+import { CommandFlag, createRequest, ResponseCode } from '@ledgermq/protocol';
+import { MessageCounters } from '../../src/metrics/message-counters.ts';
+import { SendQueue } from '../../src/remoting/overload/send-queue.ts';
+import { RequestContext } from '../../src/remoting/request/request-context.ts';
+import { MemoryGroup } from '../memory-group.ts';
+import { RecordingConnection } from '../recording-connection.ts';
+
+const MIB = 2 ** 20;
+const SIZE = 16_384;
+/** 4 MiB/s are 256 sends per second. */
+const SLOW_DISK = (bytes: number): number => 2 + (bytes / (4 * MIB)) * 1_000;
+
+class Client extends RecordingConnection {
+  hasTasks = false;
+  readonly sends: Send[] = [];
+
+  override write(_frame: Buffer): void {}
+}
+
+interface Send {
+  readonly context: RequestContext;
+  outcome: 'stored' | 'busy' | 'retried' | null;
+  ms: number;
+}
+
+/** The queue in front of a log that syncs everything that has gathered, one sync at a time. */
+class Master {
+  readonly clock = new ManualClock();
+  readonly counters = new MessageCounters(this.clock);
+  readonly queue: SendQueue;
+  readonly log: Send[] = [];
+  syncMs: (bytes: number) => number;
+  memoryBytes = 128 * MIB;
+  stored = 0;
+  readonly #group = { faults: new MemoryGroup().faults, proposalCount: 0, appliedEnd: 0 };
+  #syncing = false;
+
+  constructor(syncMs: (bytes: number) => number) {
+    this.syncMs = syncMs;
+    const pendingBytes = (): number => (this.log.length - this.stored) * SIZE;
+    const memoryUsage = (): number => (this.queue.bytes + pendingBytes()) / this.memoryBytes;
+    this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage });
+  }
+
+  send(client: Client, count = 1, { oneway = false, reachesLog = true } = {}): void {
+    for (let i = 0; i < count; i += 1) {
+      const identity = { ...createRequest(310, {}), flag: oneway ? CommandFlag.oneway : 0 };
+      const context = new RequestContext(this.#group, client, identity, this.clock.monotonic());
+      const send: Send = { context, outcome: null, ms: 0 };
+      context.onRetry(() => (send.outcome = 'retried'));
+      context.onResponse((code) => {
+        send.outcome = code === ResponseCode.SYSTEM_BUSY ? 'busy' : 'stored';
+        send.ms = this.clock.monotonic() - context.arrivedAt;
+      });
+      client.sends.push(send);
+      const queued = { context, bytes: SIZE, execute: () => (reachesLog ? this.#append(send) : undefined) };
+      if (!this.queue.tryAdmit(queued)) this.queue.push(queued);
+    }
+  }
+
+  /** Calls `each` every 10 ms. */
+  run(ms: number, each: (tick: number) => void = () => undefined): void {
+    for (let tick = 0; tick < ms / 10; tick += 1) {
+      each(tick);
+      this.clock.advance(10);
+      this.clock.endTurn();
+    }
+  }
+
+  #append(send: Send): void {
+    this.#group.proposalCount += 1;
+    this.log.push(send);
+    this.#sync();
+  }
+
+  #sync(): void {
+    if (this.#syncing || this.stored === this.log.length) return;
+    const sends = this.log.slice(this.stored);
+    this.#syncing = true;
+    this.clock.setTimer(this.syncMs(sends.length * SIZE), () => {
+      this.#syncing = false;
+      this.stored += sends.length;
+      for (const { context } of sends) context.respond(ResponseCode.SUCCESS);
+      this.#sync();
+    });
+  }
+}
+
+const count = ({ sends }: Client, outcome: Send['outcome']): number =>
+  sends.filter((one) => one.outcome === outcome).length;
+const slowest = ({ sends }: Client): number => sends.reduce((ms, one) => Math.max(ms, one.ms), 0);
+
+for (const perTick of [3, 5, 25]) {
+  test(`${perTick}00 sends a second on a disk for 256: it stays busy, all are answered in time and in order, and a light client passes`, (t) => {
+    const master = new Master(SLOW_DISK);
+    const [heavy, light] = [new Client(), new Client()];
+    master.memoryBytes = 32 * MIB;
+    master.run(20_000, (tick) => {
+      master.send(heavy, perTick);
+      if (tick % 100 === 0) master.send(light);
+    });
+    t.true(master.stored > 0.93 * 256 * 20, `${master.stored}`);
+    t.true(master.counters.sendWaits.overload()!.refused > 0);
+    master.run(6_000);
+    t.is(master.counters.sendWaits.overload(), null);
+    t.is(count(heavy, null), 0);
+    t.true(slowest(heavy) < 3_000, `${slowest(heavy)}`);
+    t.is(count(light, 'stored'), 20);
+    t.true(slowest(light) < 1_500, `${slowest(light)}`);
+    const stored = heavy.sends.filter(({ outcome }) => outcome === 'stored');
+    t.true(
+      master.log.filter(({ context }) => context.connection === heavy).every((one, i) => one === stored[i]),
+    );
+  });
+}
+
+test('a burst of four seconds is stored whole, and is no overload', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(client, 1_024);
+  master.run(4_500);
+  t.is(count(client, 'stored'), 1_024);
+  t.is(master.counters.sendWaits.overload(), null);
+});
+
+test('the rest of a much longer burst is refused after two seconds', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(client, 3_000);
+  master.run(3_000);
+  t.deepEqual([count(client, null), count(client, 'busy')], [0, 3_000 - master.log.length]);
+});
+
+for (const quickMs of [0, 200]) {
+  test(`syncs of 400 ms that begin after ${quickMs} ms of load do not limit the sends in the log`, (t) => {
+    const master = new Master(() => 20);
+    const client = new Client();
+    const refill = (): void => master.send(client, 400 - (client.sends.length - master.stored));
+    master.run(quickMs, refill);
+    master.syncMs = () => 400;
+    master.run(8_000, refill);
+    const before = master.stored;
+    master.run(8_000, refill);
+    t.true(master.stored - before >= 0.95 * 400 * 10, `${master.stored - before}`);
+    t.is(count(client, 'busy'), 0);
+  });
+}
+
+test('one-way sends pause their connection, and are stored however long they wait, also after it has closed', (t) => {
+  const master = new Master(() => 5_000);
+  const client = new Client();
+  while (!master.queue.pausesOneway(client)) master.send(client, 1, { oneway: true });
+  t.true(master.queue.count > 0 && master.queue.bytes < MIB);
+  t.false(master.queue.pausesOneway(new Client()));
+  client.close();
+  master.run(20_000);
+  t.is(master.stored, client.sends.length);
+});
+
+test('the waiting sends of a closed connection are dropped', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(client, 200);
+  const admitted = master.log.length;
+  client.close();
+  master.run(1_000);
+  t.deepEqual([master.log.length, master.queue.bytes], [admitted, 0]);
+});
+
+test('sends that never get a response hold up others for one second', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(new Client(), 61, { reachesLog: false });
+  master.send(client);
+  master.run(900);
+  t.is(master.stored, 0);
+  master.run(200);
+  t.is(count(client, 'stored'), 1);
+});
+
+test('a waiting send does not overtake the postponed batch of its connection, and other clients go on', (t) => {
+  const master = new Master(SLOW_DISK);
+  const [batching, other] = [new Client(), new Client()];
+  master.send(other, 100);
+  master.send(batching);
+  batching.hasTasks = true;
+  master.run(1_000);
+  t.deepEqual([count(other, 'stored'), count(batching, 'stored')], [100, 0]);
+  batching.hasTasks = false;
+  master.run(100);
+  t.is(count(batching, 'stored'), 1);
+});
+
+test('a former master hands back all that waits', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(client, 200);
+  master.queue.handBack();
+  master.run(3_000);
+  t.deepEqual([count(client, 'stored'), count(client, 'retried'), master.queue.bytes], [61, 139, 0]);
+});

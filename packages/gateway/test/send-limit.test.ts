@@ -1,0 +1,67 @@
+import test from 'ava';
+import { RelayBacklog } from '../src/relay/relay-backlog.ts';
+import { SendLimit } from '../src/relay/send-limit.ts';
+
+/** A master stores sends in their order. Both functions return sends per 10 ms. */
+function relay(offered: (now: number) => number, capacity: (now: number) => number) {
+  const limit = new SendLimit();
+  const pending: number[] = [];
+  const result = { stored: 0, refused: 0, lateSlowestMs: 0 };
+  for (let now = 0; now < 30_000; now += 10) {
+    for (let i = 0; i < offered(now); i += 1) {
+      if (limit.isReached) {
+        result.refused += 1;
+      } else {
+        limit.add();
+        pending.push(now);
+      }
+    }
+    for (const arrivedAt of pending.splice(0, capacity(now))) {
+      limit.stored(arrivedAt, now);
+      limit.remove();
+      result.stored += 1;
+      if (now > 10_000) result.lateSlowestMs = Math.max(result.lateSlowestMs, now - arrivedAt);
+    }
+  }
+  return result;
+}
+
+test('at twice the capacity, the master stays busy and the sends that pass are answered in time', (t) => {
+  const { stored, lateSlowestMs } = relay(
+    () => 20,
+    () => 10,
+  );
+  t.is(stored, 30_000);
+  t.true(lateSlowestMs < 2_600, `${lateSlowestMs}`);
+});
+
+test('the gateway refuses nothing for a burst, or for a failover under high load', (t) => {
+  t.is(
+    relay(
+      (now) => (now === 0 ? 8_000 : 0),
+      () => 10,
+    ).refused,
+    0,
+  );
+  t.is(
+    relay(
+      () => 8,
+      (now) => (now > 1_000 && now < 3_500 ? 0 : 10),
+    ).refused,
+    0,
+  );
+});
+
+test('the backlog of large sends is the work of one second, within its limits', (t) => {
+  const MIB = 2 ** 20;
+  const backlogAt = (mibPerSecond: number): number => {
+    const backlog = new RelayBacklog(128 * MIB);
+    let waiting = 0;
+    for (let now = 0; now < 5_000; now += 100) {
+      for (let i = 0; i < mibPerSecond / 10 && waiting > 0; i += 1, waiting -= 1) backlog.remove(MIB);
+      for (; !backlog.isFull(now, 0); waiting += 1) backlog.add(MIB);
+    }
+    return waiting;
+  };
+  t.deepEqual([10, 60, 1_000].map(backlogAt), [32, 60, 128]);
+});
