@@ -1,25 +1,37 @@
-import { createHash } from 'node:crypto';
-import {
-  createRequest,
-  encodeSendHeaderV2,
-  queueOfShardingKey,
-  RequestCode,
-  SysFlag,
-  type MessageQueue,
-} from '@ledgermq/protocol';
-import type { StepResult } from '@ledgermq/protocol/internal';
-import { MQClientException } from '../errors.ts';
+import { groupBy, sleep } from '@ledgermq/platform/internal';
+import { queueOfShardingKey, ResponseCode, SysFlag, type MessageQueue } from '@ledgermq/protocol';
+import { layoutInRemark, placeOfKey, RETIRING, type KeyLayout } from '@ledgermq/protocol/internal';
+import { MQClientException, MQError, RemotingConnectException } from '../errors.ts';
+import { queueKey } from '../network/message-queue.ts';
+import { pauseMs } from '../network/retry-policy.ts';
 import type { RouteCache, TopicRoute } from '../network/route-cache.ts';
+import { atMost } from '../network/silence.ts';
 import { keyIn } from '../producer/moved-keys.ts';
 import type { OutgoingMessage } from '../producer/outgoing-message.ts';
-import { readSendAnswer } from '../producer/send-answer.ts';
 import type { Lease } from './lease.ts';
-import { PERSISTENT } from './lease-answers.ts';
+import { REFUSED, type OutputFrames, type Unsent } from './output-frames.ts';
+import { OutputIds, type Output } from './output-ids.ts';
 import type { SettlerPorts } from './settler.ts';
 
 const REPORTED_MAX = 1_000;
+/** Without an answer of a name server in this time, the known routes serve. */
+const ROUTE_WAIT_MS = 1_000;
+const TRANSIENT: readonly number[] = [
+  ResponseCode.SYSTEM_BUSY,
+  ResponseCode.SERVICE_NOT_AVAILABLE,
+  ResponseCode.SYSTEM_ERROR,
+  ResponseCode.TOPIC_NOT_EXIST,
+];
 
-type Refusal = Exclude<StepResult, string>;
+/** What a step has learnt from its failed sends. */
+interface Failures {
+  /** By topic, where the last refusals said that its keys are. */
+  readonly layouts: Map<string, KeyLayout>;
+  /** By broker group, whether it may have stored outputs without saying so. */
+  readonly isInDoubt: Map<string, boolean>;
+  /** A rejection may be due to an old route or to another message of the frame. So the outputs are sent once more, one by one. */
+  wasRejected: boolean;
+}
 
 export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
   return (sysFlag & SysFlag.QUEUE_BY_KEY) !== 0 || deduplicated === true;
@@ -27,15 +39,17 @@ export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
 
 /**
  * Finds the outputs that the broker group of their input cannot store: it lacks their topic, or other groups have keys of it. These are
- * sent first, with ids that are the same for every delivery of the input, so that brokers recognise a repetition.
+ * sent first, with ids by which brokers recognise those of another attempt.
  */
 export class OutputPlacement {
   readonly #ports: SettlerPorts;
+  readonly #frames: OutputFrames;
   /** Pairs of topics that the log has named. */
   readonly #reported = new Set<string>();
 
-  constructor(ports: SettlerPorts) {
+  constructor(ports: SettlerPorts, frames: OutputFrames) {
     this.#ports = ports;
+    this.#frames = frames;
   }
 
   /** False if the output goes with its step. One without a key does so until a route says otherwise. */
@@ -47,32 +61,71 @@ export class OutputPlacement {
     return route !== null && !isStoredWith(routes, lease, route, output);
   }
 
-  /** Sends those that go ahead, and returns the others. @throws MQError if no broker responds */
-  async place(lease: Lease, outputs: readonly OutgoingMessage[]): Promise<OutgoingMessage[] | Refusal> {
-    const ports = this.#ports;
-    const { routes } = ports.core;
-    const own: OutgoingMessage[] = [];
-    for (const [at, output] of outputs.entries()) {
-      const { topic } = output;
-      const known = routes.peek(topic);
-      const stays = known === null ? !isKeyed(output) : isStoredWith(routes, lease, known, output);
-      const [route = known] = stays
-        ? []
-        : await Promise.all([topic, lease.message.topic].map((one) => routes.refresh(one)));
-      if (stays || (route !== null && isStoredWith(routes, lease, route, output))) {
+  /**
+   * Sends those that go ahead, and returns the others. Name servers are asked only for an unknown topic and after a failure.
+   *
+   * @param deadline monotonic time after which nothing is repeated
+   * @throws MQError if an output is rejected, or not stored in time
+   */
+  async place(lease: Lease, outputs: readonly Output[], deadline: number): Promise<Output[]> {
+    const { core, clock, config } = this.#ports;
+    const unknown = outputs.filter((one) => isKeyed(one) && core.routes.peek(one.topic) === null);
+    if (unknown.length > 0) await Promise.all(topicsOf(unknown).map((topic) => core.routes.refresh(topic)));
+    const ids = new OutputIds(config.consumerGroup, lease);
+    const failures: Failures = { layouts: new Map(), isInDoubt: new Map(), wasRejected: false };
+    const own: Output[] = [];
+    for (let pauses = 0, left = outputs; ; pauses += 1) {
+      const ahead: Output[] = [];
+      for (const output of left) {
+        if (this.#goesAhead(lease, output)) ahead.push(ids.lasting(output));
         // A retirement moves a failed input to the retry topic of the heir, which may have got this output already.
-        own.push(
-          isKeyed(output) && lease.isFromRetryTopic ? withLastingId(ports, lease, output, at) : output,
-        );
-        continue;
+        else own.push(isKeyed(output) && lease.isFromRetryTopic ? ids.lasting(output) : output);
       }
-      if (route === null || route.keyQueues.length === 0) throw missingOutputTopic(topic);
-      // An input that is leaving this broker group needs no remedy.
-      if (isStaying(routes, lease)) this.#report(lease.message.topic, topic);
-      const refusal = await send(ports, route, withLastingId(ports, lease, output, at));
-      if (refusal !== null) return refusal;
+      const unsent = ahead.length === 0 ? [] : await this.#send(lease, ahead, failures);
+      if (unsent[0] === undefined) return own;
+      learn(failures, unsent);
+      if (clock.monotonic() >= deadline || core.stopped.aborted) throw unsent[0].error;
+      left = unsent.flatMap((one) => one.outputs);
+      await sleep(clock, pauseMs(pauses));
+      await this.refreshRoutes(lease, left);
     }
-    return own;
+  }
+
+  /** That of the input too, because both decide where an output belongs. */
+  async refreshRoutes({ message }: Lease, outputs: readonly Output[]): Promise<void> {
+    const { core, clock } = this.#ports;
+    const lookups = [message.topic, ...topicsOf(outputs)].map((topic) => core.routes.refresh(topic));
+    await atMost(clock, ROUTE_WAIT_MS, Promise.allSettled(lookups));
+  }
+
+  #goesAhead(lease: Lease, output: Output): boolean {
+    const { routes } = this.#ports.core;
+    const route = routes.peek(output.topic);
+    return route === null ? isKeyed(output) : !isStoredWith(routes, lease, route, output);
+  }
+
+  /** The outputs of a queue keep their order. Delayed ones need a frame each, so they wait only for those of their key. */
+  async #send(lease: Lease, outputs: readonly Output[], failures: Failures): Promise<Unsent[]> {
+    const { routes } = this.#ports.core;
+    const placed = outputs.map((output) => {
+      const queue = queueFor(output, routes.peek(output.topic), failures);
+      if (queue !== undefined) return { output, queue };
+      void this.refreshRoutes(lease, [output]);
+      throw missingOutputTopic(output.topic);
+    });
+    // An input that is leaving this broker group needs no remedy.
+    if (isStaying(routes, lease))
+      for (const topic of topicsOf(outputs)) this.#report(lease.message.topic, topic);
+    const sequences = groupBy(placed, ({ output, queue }) =>
+      output.delayed && output.deduplicated !== true
+        ? `${queueKey(queue)} ${keyIn(output) || output.uniqKey}`
+        : queueKey(queue),
+    );
+    const sends = Array.from(sequences.values(), (sequence) => {
+      const inOrder = sequence.map(({ output }) => output);
+      return this.#frames.send(sequence[0].queue, inOrder, failures.wasRejected);
+    });
+    return (await Promise.all(sends)).filter((unsent) => unsent !== null);
   }
 
   #report(input: string, output: string): void {
@@ -116,47 +169,49 @@ function isStaying(routes: Pick<RouteCache, 'peek'>, { message }: Lease): boolea
   );
 }
 
-/** A `msgId` alone is no identity, because RocketMQ's clients may create equal ones. */
-function withLastingId(
-  { config }: SettlerPorts,
-  { message }: Lease,
-  output: OutgoingMessage,
-  position: number,
-): OutgoingMessage {
-  const { topic, msgId, bornTimestamp, bornHost } = message;
-  const origin = `${config.consumerGroup} ${topic} ${msgId} ${bornTimestamp} ${bornHost} ${position} ${output.topic}`;
-  const uniqKey = createHash('sha256').update(origin).digest('hex').slice(0, 32).toUpperCase();
-  return { ...output, uniqKey, properties: output.properties.replace(output.uniqKey, uniqKey) };
+export function topicsOf(outputs: readonly OutgoingMessage[]): string[] {
+  return [...new Set(outputs.map(({ topic }) => topic))].sort();
 }
 
-async function send(
-  ports: SettlerPorts,
-  route: TopicRoute,
-  output: OutgoingMessage,
-): Promise<Refusal | null> {
-  const { topic, sysFlag, flag, bornTimestamp, body } = output;
-  const queue = queueOfShardingKey(route.keyQueues, keyIn(output) || output.uniqKey) as MessageQueue;
-  const header = encodeSendHeaderV2({
-    producerGroup: ports.config.consumerGroup,
-    topic,
-    defaultTopic: topic,
-    defaultTopicQueueNums: 0,
-    queueId: queue.queueId,
-    sysFlag,
-    bornTimestamp,
-    flag,
-    properties: output.properties,
-    reconsumeTimes: 0,
-    unitMode: false,
-    maxReconsumeTimes: null,
-    batch: false,
-    brokerName: null,
-  });
-  const response = await ports.core.requests.request(
-    queue.brokerName,
-    createRequest(RequestCode.SEND_MESSAGE_V2, header, body),
-    { ...PERSISTENT, repeatable: true },
+/** Whether the state of the cluster has caused the failure of a send. */
+export function isTransient(error: Error): boolean {
+  return (
+    error instanceof RemotingConnectException ||
+    (error instanceof MQError &&
+      (TRANSIENT.includes(error.responseCode ?? -1) || error.message.includes(RETIRING)))
   );
-  const answer = readSendAnswer(response, 1);
-  return answer.type === 'stored' ? null : { code: answer.code, remark: answer.remark };
+}
+
+/** @throws the error of a second rejection */
+function learn(failures: Failures, unsent: readonly Unsent[]): void {
+  const { layouts, isInDoubt } = failures;
+  const rejection = unsent.find(({ error }) => !isTransient(error));
+  if (rejection !== undefined && failures.wasRejected) throw rejection.error;
+  failures.wasRejected ||= rejection !== undefined;
+  layouts.clear();
+  for (const { queue, error } of unsent.filter((one) => isTransient(one.error))) {
+    const layout = layoutInRemark(error.message.replace(REFUSED, ''));
+    if (layout !== null) layouts.set(queue.topic, layout);
+    const isUnknown = error instanceof MQError && error.outcome === 'unknown';
+    isInDoubt.set(queue.brokerName, isUnknown || isInDoubt.get(queue.brokerName) === true);
+  }
+}
+
+/**
+ * Without a key the id chooses the queue, so that each attempt finds the broker group that knows it. Only while that group is down, or does
+ * not take the output, another one gets it.
+ */
+function queueFor(output: Output, route: TopicRoute | null, failures: Failures): MessageQueue | undefined {
+  if (route === null) return undefined;
+  const { topic, keyQueues, publishQueues } = route;
+  const key = isKeyed(output) ? keyIn(output) : keyIn(output) || output.uniqKey;
+  const usual = queueOfShardingKey(keyQueues, key);
+  if (isKeyed(output)) {
+    const layout = failures.layouts.get(topic);
+    return layout === undefined ? usual : { topic, ...placeOfKey(layout, key) };
+  }
+  const { isInDoubt } = failures;
+  const open = publishQueues.filter(({ brokerName }) => isInDoubt.get(brokerName) !== false);
+  if (usual !== undefined && (open.includes(usual) || isInDoubt.get(usual.brokerName) === true)) return usual;
+  return queueOfShardingKey(open.length > 0 ? open : publishQueues, key) ?? usual;
 }

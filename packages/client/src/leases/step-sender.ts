@@ -7,13 +7,7 @@ import {
   STEP_OUTPUTS_MAX,
   type StepResult,
 } from '@ledgermq/protocol/internal';
-import {
-  asError,
-  MQBrokerException,
-  MQClientException,
-  MQError,
-  RemotingConnectException,
-} from '../errors.ts';
+import { asError, MQClientException, MQError } from '../errors.ts';
 import { unexpectedAnswer } from '../network/broker-requests.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { NameCheck } from '../options/option-names.ts';
@@ -25,7 +19,9 @@ import {
   type MessageInit,
   type OutgoingMessage,
 } from '../producer/outgoing-message.ts';
-import { missingOutputTopic, OutputPlacement } from './output-placement.ts';
+import { OutputFrames, refusedOutput } from './output-frames.ts';
+import type { Output } from './output-ids.ts';
+import { isTransient, missingOutputTopic, OutputPlacement, topicsOf } from './output-placement.ts';
 import type { Lease } from './lease.ts';
 import { pauseMs } from '../network/retry-policy.ts';
 import { PERSISTENCE_MS, PERSISTENT } from './lease-answers.ts';
@@ -55,12 +51,14 @@ export class StepSender {
   readonly #ports: SettlerPorts;
   readonly #ids: UniqKeyGenerator;
   readonly #names: NameCheck;
+  readonly #frames: OutputFrames;
   readonly #placement: OutputPlacement;
   #waiting: WaitingStep[] = [];
 
   constructor(ports: SettlerPorts, { process, clock }: ClientPorts) {
     this.#ports = ports;
-    this.#placement = new OutputPlacement(ports);
+    this.#frames = new OutputFrames(ports);
+    this.#placement = new OutputPlacement(ports, this.#frames);
     this.#names = new NameCheck(Object.keys(MESSAGE_NAMES), ports.config.logger, 'misspelt');
     this.#ids = new UniqKeyGenerator({
       fillRandom: (target) => process.fillUnique(target),
@@ -69,10 +67,15 @@ export class StepSender {
   }
 
   /** @throws MQClientException ERR_MQ_BAD_MESSAGE */
-  readonly encode = (message: MessageInit): OutgoingMessage => {
+  readonly encode = (message: MessageInit): Output => {
     const { config, clock } = this.#ports;
     this.#names.check(message);
-    return encodeMessage(readMessage(message, config.openTelemetry), this.#ids.next(), clock.now(), ENCODING);
+    const traced = readMessage(message, config.openTelemetry);
+    const output = encodeMessage(traced, this.#ids.next(), clock.now(), ENCODING);
+    if (config.openTelemetry === null) return output;
+    const own = readMessage(message, null).properties;
+    const added = Object.entries(traced.properties ?? {}).filter(([name, value]) => own?.[name] !== value);
+    return { ...output, traceProperties: added.map(([name]) => name) };
   };
 
   /**
@@ -80,27 +83,22 @@ export class StepSender {
    *
    * @throws MQError if an output is refused, or no broker has answered for a long time
    */
-  async complete(
-    lease: Lease,
-    emitted: readonly OutgoingMessage[],
-  ): Promise<'done' | 'stale' | 'unacknowledged'> {
+  async complete(lease: Lease, emitted: readonly Output[]): Promise<'done' | 'stale' | 'unacknowledged'> {
     const { core, clock } = this.#ports;
     const deadline = clock.monotonic() + PERSISTENCE_MS;
-    for (let pauses = 0; ; pauses += 1) {
-      const mayGoAhead = emitted.some((output) => this.#placement.mayGoAhead(lease, output));
-      const outputs = mayGoAhead ? await this.#placement.place(lease, emitted) : emitted;
-      if ('length' in outputs && outputs.length === 0) return 'unacknowledged';
-      const result = 'length' in outputs ? await this.#enqueue(lease, outputs) : outputs;
+    for (let pauses = 0, outputs = emitted; ; pauses += 1) {
+      if (outputs.some((output) => this.#placement.mayGoAhead(lease, output)))
+        outputs = await this.#placement.place(lease, outputs, deadline);
+      if (outputs.length === 0) return 'unacknowledged';
+      const result = await this.#enqueue(lease, outputs);
       if (typeof result === 'string') return result;
-      const { code, remark } = result;
-      const isElsewhere = code === ResponseCode.TOPIC_NOT_EXIST;
-      if (!(isElsewhere || PASSING.includes(code)) || clock.monotonic() >= deadline)
-        throw new MQBrokerException(`an output was refused: ${remark}`, {
-          outcome: 'rejected',
-          responseCode: code,
-        });
+      const isElsewhere = result.code === ResponseCode.TOPIC_NOT_EXIST;
+      if (!(isElsewhere || PASSING.includes(result.code)) || clock.monotonic() >= deadline)
+        throw refusedOutput(result);
       await sleep(clock, pauseMs(pauses));
-      for (const topic of isElsewhere ? topicsOf(emitted) : [])
+      if (!isElsewhere) continue;
+      await this.#placement.refreshRoutes(lease, []);
+      for (const topic of topicsOf(outputs))
         if ((await core.routes.refresh(topic)) === null) throw missingOutputTopic(topic);
     }
   }
@@ -114,6 +112,7 @@ export class StepSender {
 
   /** Access is denied to a request as a whole, so only steps with the same topics share one. */
   readonly flush = (): void => {
+    this.#frames.flush();
     const kinds = groupBy(
       this.#waiting,
       ({ lease: { queue }, outputTopics }) => `${queue.brokerName} ${queue.topic} ${outputTopics.join()}`,
@@ -163,15 +162,11 @@ export function isNoFaultOfMessage(error: Error): boolean {
   if (!(error instanceof MQError)) return false;
   const code = error.responseCode ?? -1;
   return (
-    error instanceof RemotingConnectException ||
+    isTransient(error) ||
     error.outcome === 'unknown' ||
     error.code === 'ERR_MQ_NO_ROUTE' ||
-    [...PASSING, ...TOO_OLD, ResponseCode.SYSTEM_ERROR, ResponseCode.TOPIC_NOT_EXIST].includes(code)
+    TOO_OLD.includes(code)
   );
-}
-
-function topicsOf(outputs: readonly OutgoingMessage[]): string[] {
-  return [...new Set(outputs.map(({ topic }) => topic))].sort();
 }
 
 function* batchesOf(steps: readonly WaitingStep[]): Generator<WaitingStep[]> {

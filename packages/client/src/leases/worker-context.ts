@@ -17,8 +17,9 @@ import type { Lease } from './lease.ts';
 export interface WorkerContext extends ConsumeContext {
   /**
    * Adds an output to this call. The outputs are stored exactly if the handler succeeds and its message is acknowledged, in the same step.
-   * Their topics must have queues in the broker group of the message: see `colocateWith`. An output with a sharding key or a
-   * deduplication key needs a topic in one broker group. If a broker refuses an output, the attempt has failed.
+   * For that their topics need queues in the broker group of the message, and only there if they have keys: see `colocateWith`. Other
+   * outputs are sent just before the acknowledgement; those that differ between two attempts are then both stored. If a broker refuses an
+   * output, the attempt has failed.
    *
    * Throws MQClientException ERR_MQ_BAD_MESSAGE for an invalid message, after the handler has ended, and beyond 256 outputs, 32 topics or
    * 8 MiB.

@@ -10,14 +10,23 @@ import {
   encodeReceiveResult,
   encodeSettleResults,
   encodeStepResults,
+  keyMovedRemark,
   RECEIVED_LEASE_BYTES,
+  RETIRING,
   writeReceivedLease,
   type Step,
   type StepResult,
 } from '@ledgermq/protocol/internal';
 import test, { type ExecutionContext } from 'ava';
 import { createWorker, nodeClientPorts } from '../../src/ports.ts';
-import { json, topic, type Worker, type WorkerContext, type WorkerHandler } from '../../src/index.ts';
+import {
+  json,
+  topic,
+  type Worker,
+  type WorkerContext,
+  type WorkerHandler,
+  type WorkerOptions,
+} from '../../src/index.ts';
 import { startFakeCluster } from '../fake-cluster.ts';
 import type { FakeGroup, Intervention } from '../fake-group.ts';
 import { RecordingLogger } from '../recording-logger.ts';
@@ -28,6 +37,7 @@ const {
   LEDGERMQ_SETTLE_LEASES: SETTLE,
   LEDGERMQ_ACKNOWLEDGE_AND_SEND: STEP,
   SEND_MESSAGE_V2: SEND,
+  SEND_BATCH_MESSAGE: BATCH,
 } = RequestCode;
 const SUCCESS = { type: 'answer', code: ResponseCode.SUCCESS } as const;
 /** Timers fire, but no lease gets old, however busy the machine is. */
@@ -46,6 +56,10 @@ interface Setup {
   readonly count?: number;
   /** Whether they are one run. */
   readonly isRun?: boolean;
+  /** Whether they all have the same `msgId`. */
+  readonly hasOneId?: boolean;
+  /** Default 2. */
+  readonly groupCount?: number;
   /** The answer to a request with steps, by its number from 1. Default: all are done. */
   readonly answer?: (request: number) => StepResult | Intervention;
 }
@@ -54,21 +68,28 @@ const stepsIn = ({ body, extFields }: RemotingCommand): Step[] =>
   decodeSteps(body, decodeStepHeader(extFields));
 
 /** The topics `jobs` and `results` are in broker-a. */
-async function world(t: ExecutionContext, { count = 1, isRun = false, answer = () => 'done' }: Setup = {}) {
-  const { groups, nameServer, namesrvAddr } = await startFakeCluster(t, { groups: 2 });
+async function world(t: ExecutionContext, setup: Setup = {}) {
+  const { count = 1, isRun = false, hasOneId = false, groupCount = 2, answer = () => 'done' } = setup;
+  const { groups, nameServer, namesrvAddr } = await startFakeCluster(t, { groups: groupCount });
   const [group, heir] = groups as [FakeGroup, FakeGroup];
   for (const name of ['jobs', 'results']) nameServer.setTopic(name, group.brokerName, 1);
   const leases = Buffer.alloc(count * RECEIVED_LEASE_BYTES);
   for (let at = 0; at < count; at += 1) {
     const properties = `UNIQ_KEY\u0001${at}\u0002`;
-    group.storage.append({
-      topic: 'jobs',
-      queueId: 0,
-      sysFlag: 0,
-      flag: 0,
-      body: Buffer.from(`${at}`),
-      properties,
-    });
+    group.storage.append(
+      {
+        topic: 'jobs',
+        queueId: 0,
+        sysFlag: 0,
+        flag: 0,
+        body: Buffer.from(`${at}`),
+        properties,
+      },
+      STILL.now(),
+    );
+    // The storage would take an equal id for a retry.
+    const record = group.storage.records('jobs', 0)[at];
+    if (hasOneId) record?.write('UNIQ_KEY\u00010', record.indexOf('UNIQ_KEY'));
     writeReceivedLease(leases, at * RECEIVED_LEASE_BYTES, 7_000 + at, 1);
   }
   const served = new Set<string | undefined>();
@@ -100,13 +121,13 @@ async function world(t: ExecutionContext, { count = 1, isRun = false, answer = (
       .flatMap(({ body }) => decodeSettlements(body))
       .map(({ action, queueOffset }) => `${action} ${queueOffset}`);
   return {
-    ...{ group, heir, nameServer, logger, settlements },
+    ...{ groups, group, heir, nameServer, logger, settlements },
     steps: (): Step[] => group.of(STEP).flatMap(stepsIn),
     /** Each worker gets all inputs. */
-    start: (handler: WorkerHandler): Promise<Worker> => {
+    start: (handler: WorkerHandler, options: WorkerOptions = {}): Promise<Worker> => {
       const worker = createWorker(
         'runners',
-        { namesrvAddr, logger, instanceName: `worker${served.size}` },
+        { ...options, namesrvAddr, logger, instanceName: `worker${served.size}` },
         { ...nodeClientPorts, clock: STILL },
       );
       t.teardown(() => worker.shutdown({ grace: 0 }));
@@ -300,4 +321,99 @@ test('in a retiring broker group, keyed outputs go ahead to the heir with the sa
     steps()[0]?.outputs.map(({ body }) => body.toString()),
     ['without key'],
   );
+});
+
+/** `results` is only in the second broker group, so all keyed outputs go ahead. */
+async function apart(t: ExecutionContext, setup: Setup = {}) {
+  const parts = await world(t, setup);
+  const { nameServer, group, heir } = parts;
+  nameServer.setTopic('results', group.brokerName, 1, 0);
+  nameServer.setTopic('results', heir.brokerName, 1);
+  return { ...parts, stored: (): string[] => heir.storage.bodies('results', 0) };
+}
+
+test('an output that goes ahead is known by its content and the count of equal ones', async (t) => {
+  const { start, settled, stored } = await apart(t);
+  for (const [at, bodies] of ['aab', 'bca', 'aaab'].entries()) {
+    await start((_, { emit }) => bodies.split('').forEach((body) => emit({ ...keyed, body })));
+    await settled(at + 1);
+  }
+  t.is(stored().join(''), 'aabca');
+});
+
+test('all fields of an output are its content, but not the trace context or the order of properties', async (t) => {
+  const { start, settled, stored } = await apart(t);
+  let spans = 0;
+  const inject = (_: unknown, carrier: Record<string, string>): void =>
+    void (carrier['traceparent'] = `span ${(spans += 1)}`);
+  const openTelemetry = {
+    context: { active: () => null, with: (_: unknown, run: () => unknown) => run() },
+    propagation: { inject, extract: () => null },
+  } as unknown as WorkerOptions['openTelemetry'];
+  const attempts = [
+    { properties: { a: '1', b: '2' } },
+    { properties: { b: '2', a: '1' } },
+    {},
+    { tags: 'a' },
+    { flag: 1 },
+    { shardingKey: 'other' },
+  ];
+  const counts: number[] = [];
+  for (const fields of attempts) {
+    await start((_, { emit }) => emit({ ...keyed, ...fields }), { openTelemetry });
+    await settled(counts.length + 1);
+    counts.push(stored().length);
+  }
+  t.deepEqual([counts, spans], [[1, 1, 2, 3, 4, 5], attempts.length]);
+});
+
+test('inputs with one id each get their outputs, in shared frames', async (t) => {
+  const { start, settled, stored, heir } = await apart(t, { count: 3, hasOneId: true });
+  await start((_, { emit }) => {
+    for (let left = 10; left > 0; left -= 1) emit(keyed);
+  });
+  await settled(3);
+  t.is(stored().length, 30);
+  t.true(heir.count(SEND) === 0 && heir.count(BATCH) <= 3);
+});
+
+test('outputs go ahead while no name server responds', async (t) => {
+  const { start, settled, stored, nameServer } = await apart(t, { count: 2, isRun: true });
+  await start(async ({ queueOffset }, { emit }) => {
+    if (queueOffset === 1) await nameServer.stop();
+    emit(keyed);
+  });
+  t.deepEqual([await settled(2), stored().length], [['acknowledge 0', 'acknowledge 1'], 2]);
+});
+
+test('a rejected output fails only its own input, and no later output overtakes it', async (t) => {
+  const { start, settled, stored, heir } = await apart(t, { count: 2 });
+  heir.intervene = ({ body }) =>
+    body.includes('second of 0') ? { type: 'answer', code: ResponseCode.MESSAGE_ILLEGAL } : null;
+  await start(({ queueOffset }, { emit }) => {
+    for (const word of ['first', 'second', 'third']) emit({ ...keyed, body: `${word} of ${queueOffset}` });
+  });
+  t.deepEqual(await settled(2), ['acknowledge 1', 'retry 0']);
+  t.deepEqual(stored().sort(), ['first of 0', 'first of 1', 'second of 1', 'third of 1']);
+});
+
+test('outputs follow their keys to where a broker says they are', async (t) => {
+  const { start, settled, group, heir } = await apart(t);
+  const remark = keyMovedRemark([{ brokerName: group.brokerName, writeQueues: 1 }]);
+  heir.intervene = ({ code }) =>
+    code === SEND ? { type: 'answer', code: ResponseCode.TOPIC_NOT_EXIST, remark } : null;
+  await start((_, { emit }) => emit(keyed));
+  t.deepEqual([await settled(1), group.storage.bodies('results', 0)], [['acknowledge 0'], ['out']]);
+});
+
+test('outputs without a key avoid a broker group that does not take them', async (t) => {
+  const answer = (): StepResult => ({ code: ResponseCode.TOPIC_NOT_EXIST, remark: 'no queues here' });
+  const { start, settled, stored, nameServer, groups } = await apart(t, { answer, groupCount: 3 });
+  const closed = groups[2] as FakeGroup;
+  nameServer.setTopic('results', closed.brokerName, 1);
+  closed.intervene = () => ({ type: 'answer', code: ResponseCode.NO_PERMISSION, remark: RETIRING });
+  await start((_, { emit }) => {
+    for (let left = 40; left > 0; left -= 1) emit(output);
+  });
+  t.deepEqual([await settled(1), stored().length, closed.count(BATCH)], [['acknowledge 0'], 40, 1]);
 });
