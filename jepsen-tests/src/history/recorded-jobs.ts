@@ -105,6 +105,7 @@ export class RecordedJobs {
       at,
       key,
       shardingKey,
+      content: properties.get(MessageProperty.TAGS),
       schedule,
       ...overrides,
     });

@@ -18,6 +18,7 @@ const stored = (queue: string, id: string, at: number, more: Partial<JobFacts['s
   'stored',
   { queue, offset: 0, id, at, ...more },
 ];
+const item = (content: string): Fact => stored('a/items/0', 'i1', 30, { content });
 const order = (id: string, at: number, more: Partial<JobReceipt> = {}): Send => [
   'send',
   at,
@@ -68,6 +69,13 @@ const CORRECT: Lines = {
   out3: stored('a/out/1', 'i3', 530),
   doomed: ['doomed', { group: 'g', id: 'i4' }],
   letter: stored('a/%DLQ%g/0', 'i4', 50),
+
+  varied: ['varied-promise', { topic: 'items', atomic: false }],
+  e1: ['emitted', { topic: 'items', id: 'i1', at: 10, contents: ['a', 'b', 'c'] }],
+  e2: ['emitted', { topic: 'items', id: 'i1', at: 20, contents: ['a', 'a'] }],
+  v1: item('a'),
+  v2: item('a'),
+  v3: item('b'),
 
   schedule: schedule(),
   ...Object.fromEntries([0, 1, 2, 3].map((at) => [`t${at}`, tick(500 + 1_000 * at)])),
@@ -139,11 +147,19 @@ const CASES: readonly (readonly [AnomalyType, Lines, Lines])[] = [
   ],
   ['unearned-dead-letter', { doomed: ['doomed', { group: 'other', id: 'i4' }] }, CORRECT],
   ['output-lost', { out1: null }, { end: null }],
+  ['output-lost', { v2: null }, { v4: item('c') }],
+  [
+    'output-twice',
+    { v4: item('a') },
+    { varied: ['varied-promise', { topic: 'items', atomic: false, moves: [{ from: 12, to: 15 }] }] },
+  ],
   [
     'output-twice',
     { more: stored('a/out/0', 'i1', 90) },
     { more: ['handled', { group: 'g', id: 'i1', at: 90 }] },
   ],
+  ['output-unearned', { v4: item('d') }, { v4: item('c') }],
+  ['output-unearned', { varied: ['varied-promise', { topic: 'items', atomic: true }] }, { v3: null }],
   ['output-unearned', { out3: stored('a/out/1', 'i3', 479) }, { out3: stored('a/out/1', 'i3', 480) }],
   ['output-unearned', { out1: stored('a/out/0', 'i1', 9) }, { out1: stored('a/out/0', 'i1', 10) }],
   [

@@ -11,6 +11,7 @@ test('jobs keep their promises while their broker group is retired, in the same 
     'duplicate heard the first place',
     'delayed output',
     'dead letter without outputs',
+    'varied outputs of several attempts',
     'planned time sent',
     'concurrency reached',
     'rate reached',

@@ -18,6 +18,9 @@ const [ORDERS, INVOICES, PARCELS, TICKS] = [
   'ChaosParcels',
   'ChaosTicks',
 ] as const;
+/** Is in all broker groups, so that its outputs go ahead if there are several. */
+const ITEMS = 'ChaosItems';
+const CONTENTS = ['a', 'b', 'c'];
 const BILLING = 'chaos_billing';
 const MAILS = { group: 'chaos_mailers', topic: 'ChaosMails' } as const;
 const SCHEDULE = 'second';
@@ -37,8 +40,8 @@ const MAIL_PAUSE_MS = 500;
 const FINISH_MS_MAX = 60_000;
 
 /**
- * Orders with deduplication keys pass a step with two outputs, mails with priorities go to a consumer group with limits, and a schedule
- * sends every second. It always uses LedgerMQ's client.
+ * Orders with deduplication keys pass a step with two fixed outputs and some that vary, mails with priorities go to a consumer group with
+ * limits, and a schedule sends every second. It always uses LedgerMQ's client.
  */
 export class JobWorkload implements Workload {
   /** It records its stored messages itself, because the rules need their properties. */
@@ -110,13 +113,14 @@ export class JobWorkload implements Workload {
     };
     // The checker reports what is missing.
     await Promise.all([holdsWithin(FINISH_MS_MAX, isDone), holdsWithin(FINISH_MS_MAX, isMailed)]);
-    const topics = [ORDERS, INVOICES, PARCELS, TICKS, MAILS.topic, `%DLQ%${BILLING}`];
+    const topics = [ORDERS, INVOICES, PARCELS, ITEMS, TICKS, MAILS.topic, `%DLQ%${BILLING}`];
     for (const message of await readTopics(this.#ports.cluster.namesrvAddr, ...topics))
       jobs.stored(message, { at: this.#storedAt(message) });
     for (const topic of [ORDERS, MAILS.topic])
       jobs.mark('key-promise', { topic, windowMs: WINDOW_MS, slackMs: 0 });
     jobs.mark('step-promise', { group: BILLING, topic: ORDERS, outputs: [INVOICES, PARCELS], slackMs: 0 });
     jobs.mark('step-promise', { ...MAILS, outputs: [], slackMs: 0 });
+    jobs.mark('varied-promise', { topic: ITEMS, atomic: this.#ports.cluster.groups.length === 1 });
     jobs.mark('limit-promise', { ...MAILS, ...LIMITS, stallMs: LATE_MS });
     jobs.mark('priority-promise', MAILS);
     jobs.expectEverySecond({ topic: TICKS, name: SCHEDULE, due, catchUpMs: CATCH_UP_MS, lateMs: LATE_MS });
@@ -131,6 +135,7 @@ export class JobWorkload implements Workload {
       admin.ensureTopic(INVOICES, { queues: 2, colocateWith: ORDERS }),
       admin.ensureTopic(PARCELS, { priorityLevels: LEVELS, colocateWith: ORDERS }),
       admin.ensureTopic(MAILS.topic, { priorityLevels: LEVELS, deduplicationWindow: WINDOW_MS }),
+      admin.ensureTopic(ITEMS),
       admin.ensureTopic(TICKS, { queues: 1, oneBrokerGroup: true }),
     ]);
     await admin.ensureGroup(MAILS.group, { limits: { [MAILS.topic]: LIMITS } });
@@ -162,9 +167,13 @@ export class JobWorkload implements Workload {
     const parcel = { topic: PARCELS, priority: body.readUInt8(body.length - 1) % LEVELS };
     emit({ topic: INVOICES, body, shardingKey });
     emit({ ...parcel, body });
+    const { random } = this.#ports;
+    const contents = Array.from({ length: random.between(1, CONTENTS.length) }, () => random.pick(CONTENTS));
+    for (const content of contents) emit({ topic: ITEMS, body, tags: content, shardingKey: content });
     const isDoomed = job.id.startsWith('doomed');
     if (isDoomed) this.#jobs.mark('doomed', job);
-    if (isDoomed || (reconsumeTimes === 0 && this.#ports.random.chance(0.1))) return { retryAfter: 10 };
+    if (isDoomed || (reconsumeTimes === 0 && random.chance(0.1))) return { retryAfter: 10 };
+    this.#jobs.mark('emitted', { topic: ITEMS, id: job.id, at: this.#jobs.wallNow, contents });
     this.#jobs.mark('handled', { ...job, at: this.#jobs.wallNow, outputs: [parcel] });
     return null;
   }

@@ -5,6 +5,7 @@ import { checkLimits, checkPriorities } from './check-dispatch.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { checkKeys, checkSends } from './check-sends.ts';
 import { checkSteps } from './check-steps.ts';
+import { checkVariedOutputs } from './check-varied-outputs.ts';
 import { JobHistory, type JobReport } from './job-history.ts';
 
 /** The result for one promise. */
@@ -47,6 +48,7 @@ export function checkJobs(
     ...[...jobs.sends.keys()].map((topic) => apply(checkSends, topic, `sends to ${topic}`)),
     ...jobs.facts('key-promise').map((one) => apply(checkKeys, one, `keys of ${one.topic}`)),
     ...jobs.facts('step-promise').map((one) => apply(checkSteps, one, `steps of ${one.group}`)),
+    ...jobs.facts('varied-promise').map((one) => apply(checkVariedOutputs, one, `outputs in ${one.topic}`)),
     ...jobs.facts('schedule-promise').map((one) => apply(checkSchedule, one, `schedule ${one.name}`)),
     ...jobs.facts('limit-promise').map((one) => apply(checkLimits, one, `limits of ${one.group}`)),
     ...jobs.facts('priority-promise').map((one) => apply(checkPriorities, one, `priorities of ${one.group}`)),

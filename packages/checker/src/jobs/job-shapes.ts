@@ -63,6 +63,7 @@ export const FACT_SHAPES: Readonly<Record<keyof JobFacts, Shape>> = {
     at: time,
     key: optional(text),
     shardingKey: optional(text),
+    content: optional(text),
     schedule: optional(object({ name: text, plannedAt: count })),
   }),
   handled: object({
@@ -71,6 +72,7 @@ export const FACT_SHAPES: Readonly<Record<keyof JobFacts, Shape>> = {
     at: time,
     outputs: optional(list(object({ topic: text, priority: optional(count), delayMs: optional(count) }))),
   }),
+  emitted: object({ topic: text, id: text, at: time, contents: list(text) }),
   doomed: object({ group: text, id: text }),
   leased: object({
     group: text,
@@ -83,6 +85,7 @@ export const FACT_SHAPES: Readonly<Record<keyof JobFacts, Shape>> = {
   }),
   'key-promise': object({ topic: text, windowMs: positive, slackMs: count }),
   'step-promise': object({ group: text, topic: text, outputs: list(text), slackMs: count }),
+  'varied-promise': object({ topic: text, atomic: flag, moves: optional(list(period)) }),
   'schedule-promise': object({
     topic: text,
     name: text,

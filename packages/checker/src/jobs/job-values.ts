@@ -30,6 +30,8 @@ export interface StoredJob {
   readonly at: number;
   readonly key?: string | undefined;
   readonly shardingKey?: string | undefined;
+  /** Tells the outputs of one input apart; see `EmittedJobs`. */
+  readonly content?: string | undefined;
   /** `plannedAt` is in milliseconds since 1970. */
   readonly schedule?: { readonly name: string; readonly plannedAt: number } | undefined;
 }
@@ -47,6 +49,14 @@ export interface HandledJob {
   readonly at: number;
   /** Needed only for outputs with a priority or a delay. */
   readonly outputs?: readonly JobOutput[] | undefined;
+}
+
+/** What one successful attempt with the input `id` has emitted to a topic. */
+export interface EmittedJobs {
+  readonly topic: string;
+  readonly id: string;
+  readonly at: number;
+  readonly contents: readonly string[];
 }
 
 export interface JobLease {
@@ -77,6 +87,15 @@ export interface StepPromise {
   readonly outputs: readonly string[];
   /** How much too early a delayed output may be. */
   readonly slackMs: number;
+}
+
+/** The topic gets only outputs, which may differ between the attempts of an input. */
+export interface VariedPromise {
+  readonly topic: string;
+  /** Whether no output goes ahead, so that only those of one attempt may be stored. */
+  readonly atomic: boolean;
+  /** When keys of the topic have moved. The outputs of attempts around such a period are not recognised as equal. */
+  readonly moves?: readonly Period[] | undefined;
 }
 
 /** A schedule whose planned times are the multiples of `everyMs` since 1970. */
@@ -121,11 +140,13 @@ export interface PriorityPromise {
 export interface JobFacts {
   readonly stored: StoredJob;
   readonly handled: HandledJob;
+  readonly emitted: EmittedJobs;
   /** The handlers of the group always fail with this message. */
   readonly doomed: { readonly group: string; readonly id: string };
   readonly leased: JobLease;
   readonly 'key-promise': KeyPromise;
   readonly 'step-promise': StepPromise;
+  readonly 'varied-promise': VariedPromise;
   readonly 'schedule-promise': SchedulePromise;
   readonly 'limit-promise': LimitPromise;
   readonly 'priority-promise': PriorityPromise;

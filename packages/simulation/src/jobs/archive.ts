@@ -60,6 +60,7 @@ export class Archive {
           offset: queueOffset,
           shardingKey: properties.get(MessageProperty.SHARDING_KEY),
           key: properties.get(JobProperty.DEDUPLICATION_KEY),
+          content: properties.get(MessageProperty.TAGS),
           schedule,
         };
         markJob(this.#history, 'stored', message);

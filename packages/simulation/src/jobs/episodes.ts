@@ -37,6 +37,8 @@ export class JobEpisodes {
   readonly outages: Period[] = [];
   /** When the couriers may have had no master, or their places may have been held by leases that had to run out. */
   readonly courierOutages: Period[] = [];
+  /** When keys moved to another broker group, until all routes showed it. */
+  readonly moves: Period[] = [];
   readonly #site: Site;
   readonly #operators: Operators;
   readonly #shops: Shops;
@@ -70,6 +72,7 @@ export class JobEpisodes {
     world.heal();
     await this.#site.settle();
     this.outages.push({ from, to: world.now });
+    if (episode === 'retirement') this.moves.push({ from, to: world.now + RECONNECT_MS });
     // Nobody may have seen the end of a worker that has crashed meanwhile.
     this.courierOutages.push({ from, to: world.now + RECONNECT_MS + LEASE_MS });
     await run.pass(RECONNECT_MS);

@@ -8,7 +8,10 @@ export const PARCELS = 'parcels';
 export const RECEIPTS = 'receipts';
 /** Is in all broker groups, and gets only the messages of schedules. */
 export const TICKS = 'ticks';
-export const JOB_TOPICS: readonly string[] = [ORDERS, INVOICES, PARCELS, RECEIPTS, TICKS];
+/** Is in all broker groups, and gets the outputs of `ITEMISERS`, which therefore go ahead if there are several. */
+export const ITEMS = 'items';
+export const ITEMISERS = 'itemisers';
+export const JOB_TOPICS: readonly string[] = [ORDERS, INVOICES, PARCELS, RECEIPTS, TICKS, ITEMS];
 
 export const WINDOW_MS = 12_000;
 export const LEVELS = 3;

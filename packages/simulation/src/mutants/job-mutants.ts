@@ -77,6 +77,22 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     expectedCheckers: ['output-unearned'],
   },
   {
+    name: 'outputs-known-by-position',
+    breaks: 'an output that goes ahead is taken for the one that an earlier attempt had at its position',
+    module: 'packages/client/dist/src/leases/output-ids.js',
+    find: 'const content = digestOf(output);',
+    replace: 'const content = output.topic;',
+    expectedCheckers: ['output-lost', 'output-twice'],
+  },
+  {
+    name: 'equal-outputs-not-counted',
+    breaks: 'equal outputs of one attempt that go ahead are stored as one',
+    module: 'packages/client/dist/src/leases/output-ids.js',
+    find: 'this.#counts.set(content, count + 1);',
+    replace: ';',
+    expectedCheckers: ['output-lost'],
+  },
+  {
     name: 'advances-not-checkpointed',
     breaks: 'a restarted replica sends planned times again',
     module: machine('tables/schedules'),

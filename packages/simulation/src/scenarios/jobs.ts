@@ -4,8 +4,11 @@ import { createAdmin } from '@ledgermq/client/ports';
 import type { Relaxations } from '../checks/relaxations.ts';
 import { Archive } from '../jobs/archive.ts';
 import { FAULTS, JobEpisodes, type JobEpisode } from '../jobs/episodes.ts';
+import { Itemiser } from '../jobs/itemiser.ts';
 import {
   COURIERS,
+  ITEMISERS,
+  ITEMS,
   JOB_TOPICS,
   LIMITS,
   ORDERS,
@@ -68,6 +71,7 @@ class JobScript implements Script {
   readonly #operators: Operators;
   readonly #shops: Shops;
   readonly #pipeline: Pipeline;
+  readonly #itemiser: Itemiser;
   readonly #episodes: JobEpisodes;
   readonly #archive: Archive;
   readonly #history: HistoryRecorder;
@@ -83,6 +87,7 @@ class JobScript implements Script {
     this.#history = recorderOf(() => run.world.now);
     this.#shops = new Shops(run.world, this.#history);
     this.#pipeline = new Pipeline(run.world, this.#history);
+    this.#itemiser = new Itemiser(run.world, this.#history);
     this.#episodes = new JobEpisodes(site, this.#operators, this.#shops, this.#pipeline);
     this.#archive = new Archive(site, this.#history);
     this.#takes = new TakeCheck(site, this.#archive);
@@ -105,7 +110,10 @@ class JobScript implements Script {
     await run.until('all orders have a result', () => this.#shops.isFinished, { checker: 'send-failed' });
     await this.#pauseSchedules();
     await run.eventually(
-      () => traffic.isFinished && this.#pipeline.hasFinished(this.#archive),
+      () =>
+        traffic.isFinished &&
+        this.#pipeline.hasFinished(this.#archive) &&
+        this.#itemiser.hasFinished(this.#archive, this.#site.chronicle.replicas),
       FINISH_MS,
       1_000,
     );
@@ -131,6 +139,9 @@ class JobScript implements Script {
     markJob(history, 'key-promise', { topic: ORDERS, windowMs: WINDOW_MS, slackMs: SLACK_MS });
     for (const { group, input, outputs } of STAGES)
       markJob(history, 'step-promise', { group, topic: input, outputs, slackMs: SLACK_MS });
+    markJob(history, 'step-promise', { group: ITEMISERS, topic: ORDERS, outputs: [], slackMs: 0 });
+    const atomic = this.#site.world.parameters.groups === 1;
+    markJob(history, 'varied-promise', { topic: ITEMS, atomic, moves: this.#episodes.moves });
     markJob(history, 'limit-promise', {
       ...LIMITS,
       group: COURIERS.group,
@@ -163,6 +174,7 @@ class JobScript implements Script {
     for (const shop of this.#shops.instances) shop.start();
     await run.until('the jobs are declared', () => this.#shops.isDeclared);
     for (const worker of this.#pipeline.instances) worker.start();
+    this.#itemiser.instance.start();
     site.traffic.start();
     this.#shops.open();
     await run.pass(1_000);
