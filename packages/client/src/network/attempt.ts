@@ -2,25 +2,25 @@ import type { Clock } from '@ledgermq/platform';
 import type { Frame, RemotingCommand } from '@ledgermq/protocol';
 import type { Requester } from '@ledgermq/protocol/net';
 import type { OpenAttempt, OpenAttempts } from './open-attempts.ts';
-import type { Patience } from './patience.ts';
+import type { HedgePolicy } from './hedge-policy.ts';
 
 /** The target of an attempt, and its monotonic start time. */
-export type AttemptPlace = Omit<OpenAttempt, 'onSilence'> & Pick<Attempt, 'isEarly'>;
+export type AttemptTarget = Omit<OpenAttempt, 'onSilence'> & Pick<Attempt, 'isHedged'>;
 
 /** The content of an attempt, and its callbacks. */
 export interface AttemptOwner {
   encode(opaque: number, attempt: Attempt): Buffer;
-  answered(attempt: Attempt, frame: Frame, decoded: RemotingCommand | null): void;
+  answered(attempt: Attempt, frame: Frame, decoded: RemotingCommand | null, now: number): void;
   failed(attempt: Attempt, error: Error): void;
   /** The replica does not respond. The attempt stays open, and another may be made in parallel. */
   silent(): void;
   /** The monotonic time until which the attempt waits for its response, as of now. */
-  deadlineOf(attempt: Attempt): number;
+  timeoutOf(attempt: Attempt): number;
 }
 
 export interface AttemptPorts {
   readonly openAttempts: OpenAttempts;
-  readonly patience: Patience;
+  readonly hedging: HedgePolicy;
   readonly clock: Clock;
 }
 
@@ -33,21 +33,21 @@ export class Attempt implements Requester, OpenAttempt {
   readonly startedAt: number;
   readonly transferMs: number;
   /** Whether the master may still execute an earlier attempt. */
-  readonly isEarly: boolean;
+  readonly isHedged: boolean;
   readonly #owner: AttemptOwner;
   readonly #ports: AttemptPorts;
   #silent = false;
 
-  constructor(owner: AttemptOwner, ports: AttemptPorts, place: AttemptPlace) {
+  constructor(owner: AttemptOwner, ports: AttemptPorts, target: AttemptTarget) {
     this.#owner = owner;
     this.#ports = ports;
-    this.topic = place.topic;
-    this.brokerName = place.brokerName;
-    this.address = place.address;
-    this.master = place.master;
-    this.startedAt = place.startedAt;
-    this.transferMs = place.transferMs ?? 0;
-    this.isEarly = place.isEarly;
+    this.topic = target.topic;
+    this.brokerName = target.brokerName;
+    this.address = target.address;
+    this.master = target.master;
+    this.startedAt = target.startedAt;
+    this.transferMs = target.transferMs ?? 0;
+    this.isHedged = target.isHedged;
   }
 
   encode(opaque: number): Buffer {
@@ -59,8 +59,8 @@ export class Attempt implements Requester, OpenAttempt {
     const now = this.#ports.clock.monotonic();
     this.#ports.openAttempts.answered(this, frame, now);
     // Late responses of an unresponsive replica must not affect the measured response time.
-    if (this.address === this.master && !this.#silent) this.#ports.patience.answered(now - this.startedAt);
-    this.#owner.answered(this, frame, decoded);
+    if (this.address === this.master && !this.#silent) this.#ports.hedging.answered(now - this.startedAt);
+    this.#owner.answered(this, frame, decoded, now);
   }
 
   onFailure(error: Error): void {
@@ -69,7 +69,7 @@ export class Attempt implements Requester, OpenAttempt {
   }
 
   extendedDeadline(): number {
-    return this.#owner.deadlineOf(this);
+    return this.#owner.timeoutOf(this);
   }
 
   onSilence(): void {

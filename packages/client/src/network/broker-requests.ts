@@ -16,7 +16,7 @@ import {
   type SendAttempt,
 } from '../errors.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
-import { Patience } from './patience.ts';
+import { HedgePolicy } from './hedge-policy.ts';
 import { replicasInOrder } from './replica-choice.ts';
 import type { RouteCache } from './route-cache.ts';
 
@@ -71,7 +71,7 @@ export class BrokerRequests {
   readonly #routes: RouteCache;
   readonly #ports: BrokerRequestsPorts;
   readonly #epochs: ClientEpochs;
-  readonly #patience: Patience = new Patience();
+  readonly #hedging: HedgePolicy = new HedgePolicy();
 
   constructor(connections: BrokerConnections, routes: RouteCache, ports: BrokerRequestsPorts) {
     this.#connections = connections;
@@ -170,9 +170,9 @@ export class BrokerRequests {
       onSilent: (address) => this.#noteSilence(brokerName, address, timeoutMs),
       onFailure: (attempt) => attempts.push({ brokerName, ...attempt }),
     };
-    const patience = hedged && repeatable ? this.#patience : null;
+    const hedging = hedged && repeatable ? this.#hedging : null;
     try {
-      return await firstAnswer(candidates, { patience, timeoutMs, clock: this.#ports.clock });
+      return await firstAnswer(candidates, { hedging, timeoutMs, clock: this.#ports.clock });
     } catch (cause) {
       if (cause instanceof TlsException) throw cause;
       const [refusal] = refusals;
@@ -220,7 +220,7 @@ export class BrokerRequests {
     const quietMs =
       this.#ports.clock.monotonic() -
       (this.#connections.peek(address)?.lastReceivedMs ?? Number.POSITIVE_INFINITY);
-    if (quietMs >= this.#patience.limitMs(timeoutMs)) this.#connections.noteSilence(address);
+    if (quietMs >= this.#hedging.limitMs(timeoutMs)) this.#connections.noteSilence(address);
   }
 }
 

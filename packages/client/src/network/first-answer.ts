@@ -3,7 +3,7 @@ import { tlsErrorIn } from '@ledgermq/protocol/internal/tls';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { SendAttempt } from '../errors.ts';
 import { asError } from '../errors.ts';
-import type { Patience } from './patience.ts';
+import type { HedgePolicy } from './hedge-policy.ts';
 import { afterSilence } from './silence.ts';
 import { isTlsFailure, tlsException } from '../options/tls-option.ts';
 
@@ -17,9 +17,9 @@ export interface Candidates<T> {
   onFailure(attempt: Omit<SendAttempt, 'brokerName'>): void;
 }
 
-/** `patience` is null for requests that must not be executed twice: the next server is then tried only after a failure. */
+/** `hedging` is null for requests that must not be executed twice: the next server is then tried only after a failure. */
 export interface Waiting {
-  readonly patience: Patience | null;
+  readonly hedging: HedgePolicy | null;
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
@@ -76,12 +76,12 @@ class Round<T> {
     this.#open += 1;
     this.#latest = address;
     this.#watch(address);
-    const { clock, patience } = this.#waiting;
+    const { clock, hedging } = this.#waiting;
     const askedAt = clock.monotonic();
     this.#candidates.ask(address).then(
       (answer) => {
         if (this.#settled) return;
-        patience?.answered(clock.monotonic() - askedAt);
+        hedging?.answered(clock.monotonic() - askedAt);
         this.#settle(() => this.#resolve(answer));
       },
       (error: unknown) => {
@@ -99,12 +99,12 @@ class Round<T> {
   }
 
   #watch(address: string): void {
-    const { patience, timeoutMs, clock } = this.#waiting;
-    if (patience === null) return;
-    this.#stopWatch = afterSilence(clock, patience.limitMs(timeoutMs), () => {
+    const { hedging, timeoutMs, clock } = this.#waiting;
+    if (hedging === null) return;
+    this.#stopWatch = afterSilence(clock, hedging.limitMs(timeoutMs), () => {
       this.#candidates.onSilent(address);
       if (this.#candidates.next() === null) return;
-      if (patience.tryHedge()) this.askNext();
+      if (hedging.tryHedge()) this.askNext();
       else this.#watch(address);
     });
   }

@@ -22,7 +22,7 @@ import {
   type SendAttempt,
 } from '../errors.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
-import { Patience } from './patience.ts';
+import { HedgePolicy } from './hedge-policy.ts';
 import { sharedCall } from './shared-call.ts';
 import { atMost } from './silence.ts';
 
@@ -41,7 +41,7 @@ export class NameServers {
   readonly #addresses: readonly string[];
   readonly #connections: BrokerConnections;
   readonly #clock: Clock;
-  readonly #patience: Patience = new Patience();
+  readonly #hedging: HedgePolicy = new HedgePolicy();
   /** Servers that gave no second opinion in time, and no response since. They are still asked, but not waited for. */
   readonly #late = new Set<string>();
   /** The pending requests of `doubtMaster`. */
@@ -157,7 +157,7 @@ export class NameServers {
       onSilent: () => undefined,
       onFailure: (attempt) => attempts.push({ brokerName: '', ...attempt }),
     };
-    const waiting = { patience: this.#patience, timeoutMs: REQUEST_TIMEOUT_MS, clock: this.#clock };
+    const waiting = { hedging: this.#hedging, timeoutMs: REQUEST_TIMEOUT_MS, clock: this.#clock };
     try {
       return await firstAnswer(candidates, waiting);
     } catch (cause) {

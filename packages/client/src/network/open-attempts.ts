@@ -1,7 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
 import { peekCode, ResponseCode, type Frame } from '@ledgermq/protocol';
 import type { BrokerConnections } from './broker-connections.ts';
-import type { Patience } from './patience.ts';
+import type { HedgePolicy } from './hedge-policy.ts';
 import type { RouteCache } from './route-cache.ts';
 import { afterSilence } from './silence.ts';
 
@@ -23,7 +23,7 @@ export interface OpenAttempt {
 export interface OpenAttemptsPorts {
   readonly connections: Pick<BrokerConnections, 'peek' | 'noteSilence' | 'isSilent'>;
   readonly routes: Pick<RouteCache, 'masterOf' | 'refresh'>;
-  readonly patience: Patience;
+  readonly hedging: HedgePolicy;
   readonly clock: Clock;
   /** Timeout of one attempt, ms. */
   readonly timeoutMs: number;
@@ -35,7 +35,7 @@ const LOOK_MS = 50;
 /**
  * Monitors pending attempts. A single timer serves all of them, so the cost per send is negligible.
  *
- * A second attempt is made if the server has not responded to anything for longer than usual and `patience` allows it, or
+ * A second attempt is made if the server has not responded to anything for longer than usual and `hedging` allows it, or
  * if nothing indicates an overload: another replica has become master meanwhile, or only a replica other than the master is silent.
  */
 export class OpenAttempts {
@@ -82,7 +82,7 @@ export class OpenAttempts {
   }
 
   #limitMs(): number {
-    return this.#ports.patience.limitMs(this.#ports.timeoutMs);
+    return this.#ports.hedging.limitMs(this.#ports.timeoutMs);
   }
 
   #lookIn(ms: number): void {
@@ -104,7 +104,7 @@ export class OpenAttempts {
         this.#lookIn(topics.size > 0 ? LOOK_MS : Math.max(LOOK_MS, limitMs - age));
         break;
       }
-      if (this.#shouldDouble(attempt, now, limitMs, topics)) {
+      if (this.#shouldHedge(attempt, now, limitMs, topics)) {
         this.#open.delete(attempt);
         attempt.onSilence();
       }
@@ -114,8 +114,8 @@ export class OpenAttempts {
   }
 
   /** Adds the topic to those whose routes need a refresh if the replica does not respond. */
-  #shouldDouble(attempt: OpenAttempt, now: number, limitMs: number, topics: Set<string>): boolean {
-    const { connections, routes, patience, timeoutMs } = this.#ports;
+  #shouldHedge(attempt: OpenAttempt, now: number, limitMs: number, topics: Set<string>): boolean {
+    const { connections, routes, hedging, timeoutMs } = this.#ports;
     const { address, brokerName, startedAt, transferMs = 0 } = attempt;
     const toMaster = address === attempt.master;
     const connection = connections.peek(address);
@@ -132,7 +132,7 @@ export class OpenAttempts {
     if (toMaster) connections.noteSilence(address);
     // The replica is at fault and the master is not overloaded, so the limit on second attempts does not apply.
     else if (masterIsElsewhere && this.#mayRespond(master, attempt)) return true;
-    return patience.tryHedge();
+    return hedging.tryHedge();
   }
 
   /** Unless the master is new, the send has already tried it: without a connection it is then unreachable. */

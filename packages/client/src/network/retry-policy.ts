@@ -4,6 +4,11 @@ import { BROKER_REQUESTS, isUnknownOutcome } from '@ledgermq/protocol/internal';
 
 export const PAUSE_MS_MIN = 20;
 export const PAUSE_MS_MAX = 500;
+/** The pauses of a send stop growing early, because its caller waits for the end of an election. */
+const SEND_DOUBLINGS_MAX = 3;
+const BUSY_PAUSE_MS_PER_MIB = 500;
+const TRANSFER_MS_PER_MIB = 1_000;
+const MIB = 1024 * 1024;
 
 /** The pause before the next attempt, after this many earlier pauses. */
 export function pauseMs(pauses: number): number {
@@ -14,6 +19,21 @@ export function pauseMs(pauses: number): number {
 export function spreadPauseMs(pauses: number, random: Random): number {
   const half = pauseMs(pauses) / 2;
   return half + random.nextInt(half);
+}
+
+/** The same for sends. */
+export function sendPauseMs(pauses: number, random: Random): number {
+  return spreadPauseMs(Math.min(pauses + 1, SEND_DOUBLINGS_MAX), random);
+}
+
+/** Added to the pause after an overloaded broker has rejected this many bytes, because it has to read the retry too. */
+export function busyPauseMs(bytes: number, random: Random): number {
+  return random.nextInt(1 + Math.floor((bytes / MIB) * BUSY_PAUSE_MS_PER_MIB));
+}
+
+/** Time that an attempt gets in addition for the bytes that it sends or waits behind. Sending it again would only add load. */
+export function transferMsOf(bytes: number): number {
+  return Math.floor(bytes / MIB) * TRANSFER_MS_PER_MIB;
 }
 
 /** Whether a request may be sent again although a broker may have executed it. */

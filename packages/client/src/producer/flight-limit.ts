@@ -1,7 +1,8 @@
 import type { Clock } from '@ledgermq/platform';
 import { abortedBeforeSend, onAbort } from '../network/abort-signal.ts';
 import { atMovingDeadline } from '../network/deadline.ts';
-import { RemotingTooMuchRequestException } from '../errors.ts';
+import { LinkedQueue } from './linked-queue.ts';
+import { NEVER, type Deadline } from './send-deadline.ts';
 
 /** While more sends than this wait for a slot, or more bytes, their deadlines do not move. */
 export const RENEWED_SENDS_MAX = 100_000;
@@ -21,7 +22,7 @@ export class FlightLimit {
   readonly #max: number;
   readonly #bytesMax: number;
   readonly #clock: Clock;
-  readonly #waiters: Set<Waiter> = new Set();
+  readonly #waiters: LinkedQueue<Waiter> = new LinkedQueue();
   #inFlight = 0;
   #bytes = 0;
   #waitingBytes = 0;
@@ -39,10 +40,6 @@ export class FlightLimit {
     return this.#inFlight + this.#waiters.size;
   }
 
-  get hasWaiters(): boolean {
-    return this.#waiters.size > 0;
-  }
-
   /** Whether several sends use more than half of the slots or bytes. */
   get isCrowded(): boolean {
     return this.#inFlight > 1 && (this.#inFlight > this.#max / 2 || this.#bytes > this.#bytesMax / 2);
@@ -57,29 +54,33 @@ export class FlightLimit {
   }
 
   /**
-   * Resolves when a slot was taken. `deadline` is monotonic time.
+   * Resolves when a slot was taken.
    *
-   * @param renewed returns a later deadline if there is a reason to wait on
+   * @param movedAt returns the monotonic time from which the deadline starts again
    * @throws RemotingTooMuchRequestException at the deadline, MQClientException ERR_MQ_ABORTED.
    */
   enter(
-    deadline: number,
+    deadline: Deadline,
     signal: AbortSignal | undefined,
     bytes: number = 0,
-    renewed: () => number = () => deadline,
+    movedAt: () => number = () => NEVER,
   ): Promise<void> {
     if (this.tryEnter(bytes)) return Promise.resolve();
+    deadline.hasWaited = true;
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         stopTimer();
         stopListening?.();
-        this.#waiters.delete(waiter);
+        this.#waiters.remove(link);
         this.#waitingBytes -= bytes;
       };
-      const deadlineNow = (): number => (this.#crowded ? deadline : renewed());
+      const deadlineNow = (): number => {
+        if (!this.#hasLongQueue) deadline.restart(movedAt());
+        return deadline.at(this.#clock.monotonic());
+      };
       const stopTimer = atMovingDeadline(this.#clock, deadlineNow, () => {
         leave();
-        reject(this.refusal());
+        reject(deadline.refusal(this.#reason()));
       });
       const stopListening =
         signal &&
@@ -91,21 +92,19 @@ export class FlightLimit {
         bytes,
         enter: () => {
           leave();
+          deadline.restart(movedAt());
           resolve();
         },
       };
-      this.#waiters.add(waiter);
+      const link = this.#waiters.push(waiter);
       this.#waitingBytes += bytes;
     });
   }
 
-  /** The error of a send that has waited for too long. */
-  refusal(): RemotingTooMuchRequestException {
-    const text =
-      this.#inFlight >= this.#max
-        ? `${this.#max} sends are already in flight (maxInFlight)`
-        : `${this.#bytesMax} bytes are already in flight (maxInFlightBytes)`;
-    return new RemotingTooMuchRequestException(text, { outcome: 'unavailable' });
+  #reason(): string {
+    return this.#inFlight >= this.#max
+      ? `${this.#max} sends are already in flight (maxInFlight)`
+      : `${this.#bytesMax} bytes are already in flight (maxInFlightBytes)`;
   }
 
   /** Releases the slot to the sends that have waited longest. */
@@ -113,7 +112,7 @@ export class FlightLimit {
     this.#inFlight -= 1;
     this.#bytes -= bytes;
     if (this.#waiters.size > 0) this.#admitWaiting();
-    if (this.#inFlight > 0) return;
+    if (this.#inFlight > 0 || this.#emptyWaiters.length === 0) return;
     const waiters = this.#emptyWaiters;
     this.#emptyWaiters = [];
     for (const waiter of waiters) waiter();
@@ -129,12 +128,12 @@ export class FlightLimit {
     return this.#inFlight >= this.#max || this.#bytes >= this.#bytesMax;
   }
 
-  get #crowded(): boolean {
+  get #hasLongQueue(): boolean {
     return this.#waiters.size > RENEWED_SENDS_MAX || this.#waitingBytes > RENEWED_BYTES_MAX;
   }
 
   #admitWaiting(): void {
-    for (const waiter of this.#waiters) {
+    for (let waiter = this.#waiters.first; waiter !== undefined; waiter = this.#waiters.first) {
       if (this.#full) return;
       this.#inFlight += 1;
       this.#bytes += waiter.bytes;

@@ -2,19 +2,12 @@ import type { Clock } from '@ledgermq/platform';
 import { realTime } from '@ledgermq/platform/internal';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
-import { RemotingTooMuchRequestException } from '../errors.ts';
+import { LinkedQueue, type Link } from './linked-queue.ts';
 import type { PendingSend } from './pending-send.ts';
+import { NEVER } from './send-deadline.ts';
 
 /** Identifies a frame that is being filled. */
 export type OpenFrame = object;
-
-/** A send whose deadline moves while it waits. */
-export interface WaitingSend extends PendingSend {
-  deadline: number;
-}
-
-/** Finite, so that adding an infinite timeout gives a number. */
-const NEVER = Number.MIN_SAFE_INTEGER;
 
 export interface KeyOrderPorts {
   readonly clock: Clock;
@@ -34,7 +27,7 @@ export interface KeyOrderPorts {
 export class KeyOrder {
   readonly #ports: KeyOrderPorts;
   /** Only keys with pending sends. */
-  readonly #lines: Map<string, Line> = new Map();
+  readonly #keyQueues: Map<string, KeyQueue> = new Map();
   #movedAt: number = NEVER;
   readonly #onMoved = (now: number): void => {
     this.#movedAt = now;
@@ -44,35 +37,33 @@ export class KeyOrder {
     this.#ports = ports;
   }
 
-  /** The deadline of a send, with any key or none, that waits for a slot: the sends that wait here may have taken them all. */
-  renewed(deadline: number, timeoutMs: number): number {
-    return Math.max(deadline, this.#movedAt + timeoutMs);
-  }
+  /** When the queue of any key last moved. That also restarts the time of sends that wait for a slot: those here may have taken them all. */
+  readonly movedAt = (): number => this.#movedAt;
 
   /** Must be called before the send waits for anything else, because a later one may not have to. */
-  join(topic: string, shardingKey: string): Place {
+  join(topic: string, shardingKey: string): KeyPosition {
     const name = `${topic} ${shardingKey}`;
-    let line = this.#lines.get(name);
-    if (line === undefined) {
-      line = new Line(this.#ports, this.#onMoved, () => this.#lines.delete(name));
-      this.#lines.set(name, line);
+    let keyQueue = this.#keyQueues.get(name);
+    if (keyQueue === undefined) {
+      keyQueue = new KeyQueue(this.#ports, this.#onMoved, () => this.#keyQueues.delete(name));
+      this.#keyQueues.set(name, keyQueue);
     }
-    const place = new Place(line, this.#ports.clock);
-    line.add(place);
-    return place;
+    const position = new KeyPosition(keyQueue, this.#ports.clock);
+    keyQueue.add(position);
+    return position;
   }
 }
 
 /** The pending sends of one key. */
-class Line {
+class KeyQueue {
   /** Monotonic time at which a frame was last stored while others waited. */
   movedAt: number = NEVER;
   readonly #ports: KeyOrderPorts;
   readonly #onMoved: (now: number) => void;
   readonly #onEmpty: () => void;
   /** In the order of the calls. */
-  readonly #waiting: Set<Place> = new Set();
-  readonly #started: Set<Place> = new Set();
+  readonly #waiting: LinkedQueue<KeyPosition> = new LinkedQueue();
+  readonly #started: Set<KeyPosition> = new Set();
   /** The frame of the started sends. */
   #frame: OpenFrame | null = null;
 
@@ -82,16 +73,12 @@ class Line {
     this.#onEmpty = onEmpty;
   }
 
-  add(place: Place): void {
-    this.#waiting.add(place);
+  add(position: KeyPosition): void {
+    position.link = this.#waiting.push(position);
   }
 
-  waits(place: Place): boolean {
-    return this.#waiting.has(place);
-  }
-
-  remove(place: Place, isStored: boolean): void {
-    if (!this.#started.delete(place) && !this.#waiting.delete(place)) return;
+  remove(position: KeyPosition, isStored: boolean): void {
+    if (!this.#started.delete(position) && !this.#endWait(position)) return;
     if (this.#started.size > 0) return;
     if (this.#waiting.size === 0) {
       this.#onEmpty();
@@ -107,65 +94,69 @@ class Line {
 
   /** Starts the first sends, as far as they are ready and share a frame. */
   advance(): void {
-    for (const place of this.#waiting) {
-      const { queue, send } = place;
+    for (let position = this.#waiting.first; position !== undefined; position = this.#waiting.first) {
+      const { queue, send } = position;
       if (queue === null || send === null) return;
       if (this.#started.size > 0 && (this.#frame === null || !this.#ports.fits(this.#frame, queue, send)))
         return;
-      this.#waiting.delete(place);
-      this.#started.add(place);
-      place.stopTimer();
-      send.deadline = place.deadlineOf(send);
+      this.#endWait(position);
+      this.#started.add(position);
+      position.stopTimer();
+      send.deadline.restart(this.movedAt);
       this.#frame = this.#ports.ship(queue, send);
     }
+  }
+
+  #endWait(position: KeyPosition): boolean {
+    if (position.link === null) return false;
+    this.#waiting.remove(position.link);
+    position.link = null;
+    return true;
   }
 }
 
 /** The position of one send among those of its key. */
-export class Place {
+export class KeyPosition {
   /** Both are null until the send is ready. */
   queue: MessageQueue | null = null;
-  send: WaitingSend | null = null;
-  readonly #line: Line;
+  send: PendingSend | null = null;
+  /** Null unless the send waits. */
+  link: Link<KeyPosition> | null = null;
+  readonly #keyQueue: KeyQueue;
   readonly #clock: Clock;
-  #timeoutMs = 0;
   #stopTimer: (() => void) | null = null;
 
-  constructor(line: Line, clock: Clock) {
-    this.#line = line;
+  constructor(keyQueue: KeyQueue, clock: Clock) {
+    this.#keyQueue = keyQueue;
     this.#clock = clock;
   }
 
-  /** Starts the send when it is its turn, or rejects it when less than `neededMs` of its `timeoutMs` are left. */
-  ready(queue: MessageQueue, send: WaitingSend, timeoutMs: number, neededMs: number): void {
-    this.#timeoutMs = timeoutMs;
+  /** Starts the send when it is its turn, or rejects it at its deadline. */
+  ready(queue: MessageQueue, send: PendingSend): void {
     this.queue = queue;
     this.send = send;
-    this.#line.advance();
-    if (!this.#line.waits(this)) return;
-    const latestStart = (): number => {
-      const deadline = this.deadlineOf(send);
-      return (send.extend?.(deadline, this.#clock.monotonic()) ?? deadline) - neededMs;
+    this.#keyQueue.advance();
+    if (this.link === null) return;
+    const { deadline } = send;
+    deadline.hasWaited = true;
+    const deadlineNow = (): number => {
+      deadline.restart(this.#keyQueue.movedAt);
+      return deadline.at(this.#clock.monotonic());
     };
-    this.#stopTimer = atMovingDeadline(this.#clock, latestStart, () => {
-      const text = 'earlier sends with the same shardingKey are still pending';
-      send.reject(new RemotingTooMuchRequestException(text, { outcome: 'unavailable' }));
-    });
-  }
-
-  deadlineOf({ deadline }: PendingSend): number {
-    return Math.max(deadline, this.#line.movedAt + this.#timeoutMs);
+    this.#stopTimer = atMovingDeadline(this.#clock, deadlineNow, () =>
+      send.reject(deadline.refusal('earlier sends with the same shardingKey are still pending')),
+    );
   }
 
   /** The send has its result. Idempotent. */
   leave(isStored: boolean): void {
     this.stopTimer();
-    this.#line.remove(this, isStored);
+    this.#keyQueue.remove(this, isStored);
   }
 
-  /** The caller has given up. A send that has started keeps its place, because it may still be retried. */
+  /** The caller has given up. A send that has started keeps its position, because it may still be retried. */
   withdraw(): void {
-    if (this.#line.waits(this)) this.leave(false);
+    if (this.link !== null) this.leave(false);
   }
 
   stopTimer(): void {

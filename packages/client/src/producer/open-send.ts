@@ -1,29 +1,28 @@
 import type { MQError } from '../errors.ts';
 import type { FlightLimit } from './flight-limit.ts';
-import type { Place } from './key-order.ts';
+import type { KeyPosition } from './key-order.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
-import type { DeadlineExtension, PendingSend, SendResult } from './pending-send.ts';
+import type { PendingSend, SendResult } from './pending-send.ts';
+import type { Deadline } from './send-deadline.ts';
 
-/** A send whose caller waits for a promise. Releases its slot and its place, if any, when it is completed. */
+/** A send whose caller waits for a promise. Releases its slot and its position, if any, when it is completed. */
 export class OpenSend implements PendingSend {
   readonly message: OutgoingMessage;
   readonly queueFixed: boolean;
-  /** Moves while the send waits behind others of its key. */
-  deadline: number;
-  extend: DeadlineExtension | undefined = undefined;
+  readonly deadline: Deadline;
   select: PendingSend['select'] = undefined;
   readonly #resolve: (result: SendResult) => void;
   readonly #reject: (error: MQError) => void;
-  readonly #place: Place | null;
+  readonly #position: KeyPosition | null;
   #flight: FlightLimit | null;
 
   /** `flight` is null if the caller releases the slot itself. */
   constructor(
     message: OutgoingMessage,
     queueFixed: boolean,
-    deadline: number,
+    deadline: Deadline,
     flight: FlightLimit | null,
-    place: Place | null,
+    position: KeyPosition | null,
     resolve: (result: SendResult) => void,
     reject: (error: MQError) => void,
   ) {
@@ -31,7 +30,7 @@ export class OpenSend implements PendingSend {
     this.queueFixed = queueFixed;
     this.deadline = deadline;
     this.#flight = flight;
-    this.#place = place;
+    this.#position = position;
     this.#resolve = resolve;
     this.#reject = reject;
   }
@@ -47,7 +46,7 @@ export class OpenSend implements PendingSend {
   }
 
   #leave(isStored: boolean): void {
-    this.#place?.leave(isStored);
+    this.#position?.leave(isStored);
     const flight = this.#flight;
     this.#flight = null;
     flight?.exit(this.message.body.length);

@@ -3,6 +3,7 @@ import type { MQError } from '../errors.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { OutgoingMessage } from './outgoing-message.ts';
 import type { SendStatus } from './send-answer.ts';
+import type { Deadline } from './send-deadline.ts';
 
 /** Where and how a message was stored. */
 export interface SendResult {
@@ -27,17 +28,11 @@ export interface SendResult {
   readonly duplicate?: boolean;
 }
 
-/** Adds to a deadline the time for which the event loop was blocked while it ran. */
-export type DeadlineExtension = (deadline: number, now: number) => number;
-
 /** A pending message, and the callbacks for its result. */
 export interface PendingSend {
   readonly message: OutgoingMessage;
   readonly queueFixed: boolean;
-  /** Monotonic time by which a response must have arrived. */
-  readonly deadline: number;
-  /** Absent if the caller has set its own `timeout`, which holds in real time. */
-  readonly extend?: DeadlineExtension | undefined;
+  readonly deadline: Deadline;
   /** Asks the caller's `messageQueueSelector` again, if there is one. */
   readonly select?: ((route: TopicRoute) => MessageQueue) | undefined;
   resolve(result: SendResult): void;

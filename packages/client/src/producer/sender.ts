@@ -20,7 +20,7 @@ import { SHUTDOWN_GRACE_MS, START_OPTIONS, START_TIMEOUT_MS } from '../options/c
 import type { ShutdownOptions, StartOptions } from '../options/config.ts';
 import { asError, MQClientException, RemotingTooMuchRequestException, shutDownError } from '../errors.ts';
 import { OpenAttempts } from '../network/open-attempts.ts';
-import { Patience } from '../network/patience.ts';
+import { HedgePolicy } from '../network/hedge-policy.ts';
 import { growTopic, unlessRetiring } from '../network/topic-growth.ts';
 import { NameCheck, requireNames } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
@@ -31,7 +31,7 @@ import { atMost } from '../network/silence.ts';
 import { isObserved, observe } from '../options/telemetry.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { FlightLimit } from './flight-limit.ts';
-import { KeyOrder, type OpenFrame, type Place } from './key-order.ts';
+import { KeyOrder, type OpenFrame, type KeyPosition } from './key-order.ts';
 import { LoopStalls } from './loop-stalls.ts';
 import { readMessage } from './message-input.ts';
 import { newerFeatureOf } from './newer-feature.ts';
@@ -54,9 +54,11 @@ import {
 import { isKeyed, isQueueFixed, noRoute, QueueSelector, selectionOf } from './queue-selector.ts';
 import { groupsDown, RouteFinder } from './route-finder.ts';
 import { encodeSingle, SendSigner } from './send-frame.ts';
-import type { DeadlineExtension, PendingSend, SendResult } from './pending-send.ts';
+import { Deadline, type TimeLimit } from './send-deadline.ts';
+import type { PendingSend, SendResult } from './pending-send.ts';
 import { SendOperation, type SendOperationPorts } from './send-operation.ts';
-import { TurnBatcher } from './turn-batcher.ts';
+import { SendWindows } from './send-window.ts';
+import { needsOwnFrame, TurnBatcher } from './turn-batcher.ts';
 
 /** Interval for checking whether a shutdown still has to wait. */
 const SHUTDOWN_LOOK_MS = 100;
@@ -64,8 +66,6 @@ const SHUTDOWN_LOOK_MS = 100;
 const NO_CONTACT_MS = 1000;
 /** Interval at which a one-way send checks whether its connection has room. */
 const CONGESTED_LOOK_MS = 5;
-/** Under overload, a send may still wait for its slot for the rest of its timeout. */
-const AMPLE_SHARE_MAX = 0.8;
 
 /** Answers a request of a broker. */
 export type RequestHandler = (request: RemotingCommand, connection: Connection) => void;
@@ -81,15 +81,13 @@ export class Sender {
   readonly #batcher: TurnBatcher | null;
   readonly #ports: SendOperationPorts;
   readonly #queues: QueueSelector;
-  #hasWarnedOfKey = false;
   readonly #routes: RouteFinder;
   readonly #flight: FlightLimit;
   readonly #keyOrder: KeyOrder;
   readonly #stalls: LoopStalls;
-  readonly #extend: DeadlineExtension = (deadline, now) =>
-    deadline === Infinity
-      ? deadline
-      : deadline + this.#stalls.between(deadline - this.config.retryDeadline, now);
+  readonly #windows: SendWindows;
+  /** Of the sends without a `timeout`. */
+  readonly #timeLimit: TimeLimit;
   readonly #messageNames: NameCheck;
   readonly #optionNames: NameCheck;
   readonly #openAttempts: OpenAttempts;
@@ -98,11 +96,10 @@ export class Sender {
   readonly #onewayTo: Set<string> = new Set();
   /** Null unless it is enabled and the producer was started. */
   #trace: MessageTrace | null = null;
-  /** Monotonic time at which a send last got its slot too late. */
-  #tooLateAt = -Infinity;
   #started = false;
   #warnedOfTag = false;
-  #warnedOfKey = false;
+  #warnedOfShardingKey = false;
+  #warnedOfDeduplicationKey = false;
   #stopping: Promise<void> | null = null;
   #stopListening: () => void = noop;
 
@@ -117,6 +114,8 @@ export class Sender {
     this.#queues = new QueueSelector(this.config.batch?.maxMessages ?? 1, { clock, random });
     this.#flight = new FlightLimit(this.config.maxInFlight, clock, this.config.maxInFlightBytes);
     this.#stalls = new LoopStalls(clock, () => this.#flight.size > 0 && !this.core.stopped.aborted);
+    const source = options.retryDeadline === undefined ? 'default' : 'retryDeadline';
+    this.#timeLimit = { source, ms: this.config.retryDeadline, stalls: this.#stalls };
     this.#keys = new UniqKeyGenerator({
       fillRandom: (target) => ports.process.fillUnique(target),
       now: () => clock.now(),
@@ -130,13 +129,24 @@ export class Sender {
     this.requests = this.core.requests;
     this.#routes = new RouteFinder({ core: this.core, requests: this.requests, clock });
     const { sendMsgTimeout } = this.config;
-    const patience = new Patience();
+    const hedging = new HedgePolicy();
     this.#openAttempts = new OpenAttempts({
       connections,
       routes,
-      patience,
+      hedging,
       clock,
       timeoutMs: sendMsgTimeout,
+    });
+    const otherQueue = (topic: string, brokerName: string): MessageQueue | null =>
+      this.#queues.onOtherBroker(routes.peek(topic), brokerName);
+    this.#windows = new SendWindows({
+      clock,
+      stalls: this.#stalls,
+      batch: this.config.batch,
+      responseMs: () => Math.min(2 * hedging.usualMs, sendMsgTimeout),
+      otherQueue,
+      start: (queue, sends, share) =>
+        new SendOperation(this.#ports, queue, sends, share).start(share.startedAt),
     });
     this.#ports = {
       producerGroup,
@@ -145,21 +155,22 @@ export class Sender {
       connections,
       routes,
       openAttempts: this.#openAttempts,
-      patience,
+      hedging,
       clock,
       random,
       stalls: this.#stalls,
-      otherQueue: (topic, failed) => this.#queues.onOtherBroker(routes.peek(topic), failed),
+      windows: this.#windows,
+      otherQueue,
       isStopped: () => stopped.aborted,
       nameServers: this.core.nameServers,
       keyIgnored: (brokerName) => {
         const text = 'a broker ignores deduplication keys: it is RocketMQ, or a release before 0.2.0';
-        if (!this.#warnedOfKey) this.config.logger.warn({ brokerName }, text);
-        this.#warnedOfKey = true;
+        if (!this.#warnedOfDeduplicationKey) this.config.logger.warn({ brokerName }, text);
+        this.#warnedOfDeduplicationKey = true;
       },
     };
     const ship = (queue: MessageQueue, sends: readonly PendingSend[]): void =>
-      new SendOperation(this.#ports, queue, sends).start(clock.monotonic());
+      this.#windows.submit(queue, sends, clock.monotonic());
     this.#batcher = this.config.batch === null ? null : new TurnBatcher(this.config.batch, clock, ship);
     this.#keyOrder = new KeyOrder({
       clock,
@@ -245,8 +256,7 @@ export class Sender {
       if (options.timeout !== undefined) requireTimeout(options.timeout);
       const encoded = this.#encode(message, marks, options.messageQueueSelector !== undefined);
       const now = this.clock.monotonic();
-      this.#stalls.watch(now);
-      const deadline = now + (options.timeout ?? this.config.retryDeadline);
+      const deadline = this.#newDeadline(options.timeout, now);
       const route = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       if (signal !== undefined || route === null || !this.#flight.tryEnter(encoded.body.length)) {
         return this.#sendWaiting(encoded, message, options, deadline);
@@ -261,12 +271,12 @@ export class Sender {
   #withKeptQueue({ topic, shardingKey, messageQueue }: MessageInit, options: SendOptions): SendOptions {
     if (typeof (shardingKey ?? '') === 'string' || (options.messageQueueSelector ?? messageQueue))
       return options;
-    if (!this.#hasWarnedOfKey)
+    if (!this.#warnedOfShardingKey)
       this.config.logger.warn(
         { topic },
         'all sharding keys that are no strings share one queue; change to String(key) while consumers have no lag',
       );
-    this.#hasWarnedOfKey = true;
+    this.#warnedOfShardingKey = true;
     return { ...options, messageQueueSelector: (queues) => queueOfShardingKey(queues, '') as MessageQueue };
   }
 
@@ -282,18 +292,14 @@ export class Sender {
   async #sendOneway(message: MessageInit, selector: SendOptions['messageQueueSelector']): Promise<void> {
     this.#ensureStarted();
     const encoded = this.#encode(message, null, false);
-    const { retryDeadline } = this.config;
-    this.#stalls.watch(this.clock.monotonic());
-    let deadline = this.clock.monotonic() + retryDeadline;
+    const deadline = this.#newDeadline(undefined, this.clock.monotonic());
     const bytes = encoded.body.length;
-    if (!this.#flight.tryEnter(bytes)) {
-      await this.#awaitSlot(bytes, deadline, {});
-      deadline = this.#keyOrder.renewed(deadline, retryDeadline);
-    }
+    if (!this.#flight.tryEnter(bytes))
+      await this.#flight.enter(deadline, undefined, bytes, this.#keyOrder.movedAt);
     try {
       const route = await this.#routes.find(
         message.topic,
-        () => this.#extended(deadline, {}),
+        () => deadline.at(this.clock.monotonic()),
         null,
         isKeyed(message),
         mayCreateTopic(encoded),
@@ -321,8 +327,8 @@ export class Sender {
   }
 
   /** No response slows one-way sends down, so they wait until earlier ones have left this process. */
-  async #roomOn(connection: Connection, deadline: number): Promise<void> {
-    while (connection.congested && !connection.closed && this.clock.monotonic() < deadline)
+  async #roomOn(connection: Connection, { earliest }: Deadline): Promise<void> {
+    while (connection.congested && !connection.closed && this.clock.monotonic() < earliest)
       await sleep(this.clock, CONGESTED_LOOK_MS);
     if (!connection.congested && !connection.closed) return;
     const text = `${connection.remoteAddress} has not read the earlier messages`;
@@ -396,7 +402,7 @@ export class Sender {
     route: TopicRoute,
     message: MessageInit,
     options: SendOptions,
-    deadline: number,
+    deadline: Deadline,
     now: number,
   ): Promise<SendResult> {
     let queue: MessageQueue;
@@ -408,13 +414,11 @@ export class Sender {
     }
     return new Promise((resolve, reject) => {
       const queueFixed = isQueueFixed(message, options.messageQueueSelector);
-      const place = this.#placeOf(message);
-      const { timeout = this.config.retryDeadline } = options;
-      const send = new OpenSend(encoded, queueFixed, deadline, this.#flight, place, resolve, reject);
-      if (options.timeout === undefined) send.extend = this.#extend;
+      const position = this.#positionOf(message);
+      const send = new OpenSend(encoded, queueFixed, deadline, this.#flight, position, resolve, reject);
       send.select = selectionOf(message, options.messageQueueSelector);
-      if (place === null) this.#ship(queue, send, now);
-      else place.ready(queue, send, timeout, this.#neededMs(timeout));
+      if (position === null) this.#ship(queue, send, now);
+      else position.ready(queue, send);
     });
   }
 
@@ -423,24 +427,22 @@ export class Sender {
     encoded: OutgoingMessage,
     message: MessageInit,
     options: SendOptions,
-    firstDeadline: number,
+    deadline: Deadline,
   ): Promise<SendResult> {
-    const { signal, timeout = this.config.retryDeadline } = options;
+    const { signal } = options;
     const bytes = encoded.body.length;
     const waits = !this.#flight.tryEnter(bytes);
-    const place = this.#placeOf(message);
+    const position = this.#positionOf(message);
     let entered = !waits;
     try {
-      if (waits) await this.#awaitSlot(bytes, firstDeadline, options);
+      if (waits) await this.#flight.enter(deadline, signal, bytes, this.#keyOrder.movedAt);
       entered = true;
-      const deadline = waits ? this.#keyOrder.renewed(firstDeadline, timeout) : firstDeadline;
-      if (waits && this.#isTooLate(this.#extended(deadline, options), timeout)) throw this.#flight.refusal();
       const known = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       const route =
         known ??
         (await this.#routes.find(
           message.topic,
-          () => this.#extended(deadline, options),
+          () => deadline.at(this.clock.monotonic()),
           signal ?? null,
           isKeyed(message, options.messageQueueSelector),
           mayCreateTopic(encoded),
@@ -448,15 +450,14 @@ export class Sender {
       const queue = this.#select(route, message, options);
       const queueFixed = isQueueFixed(message, options.messageQueueSelector);
       const settled = new Promise<SendResult>((resolve, reject) => {
-        const send = new OpenSend(encoded, queueFixed, deadline, null, place, resolve, reject);
-        if (options.timeout === undefined) send.extend = this.#extend;
+        const send = new OpenSend(encoded, queueFixed, deadline, null, position, resolve, reject);
         send.select = selectionOf(message, options.messageQueueSelector);
-        if (place === null) this.#ship(queue, send, this.clock.monotonic());
-        else place.ready(queue, send, timeout, this.#neededMs(timeout));
+        if (position === null) this.#ship(queue, send, this.clock.monotonic());
+        else position.ready(queue, send);
       });
       return await (signal === undefined ? settled : orAborted(settled, signal));
     } finally {
-      place?.withdraw();
+      position?.withdraw();
       if (entered) this.#flight.exit(bytes);
     }
   }
@@ -470,46 +471,22 @@ export class Sender {
     return queue;
   }
 
-  #awaitSlot(bytes: number, deadline: number, options: SendOptions): Promise<void> {
-    const { signal, timeout = this.config.retryDeadline } = options;
-    const renewed = (): number => this.#extended(this.#keyOrder.renewed(deadline, timeout), options);
-    return this.#flight.enter(deadline, signal, bytes, renewed);
+  #newDeadline(timeout: number | undefined, now: number): Deadline {
+    const stalls = this.#stalls;
+    stalls.watch(now);
+    return new Deadline(
+      timeout === undefined ? this.#timeLimit : { source: 'timeout', ms: timeout, stalls },
+      now,
+    );
   }
 
-  #extended(deadline: number, { timeout }: SendOptions): number {
-    return timeout === undefined ? this.#extend(deadline, this.clock.monotonic()) : deadline;
-  }
-
-  #placeOf({ topic, shardingKey }: MessageInit): Place | null {
+  #positionOf({ topic, shardingKey }: MessageInit): KeyPosition | null {
     return shardingKey === undefined ? null : this.#keyOrder.join(topic, shardingKey);
   }
 
-  /** A send that starts with less time left would end with an unknown outcome. */
-  #neededMs(timeout: number): number {
-    return Math.min(2 * this.#ports.patience.usualMs, this.config.sendMsgTimeout, timeout / 2);
-  }
-
-  /**
-   * Whether a send that has waited for its slot should not start. Under lasting overload some sends must fail anyway. Those that start then
-   * get enough time for a slow master or an election, so that the failures are certain and not unknown.
-   */
-  #isTooLate(deadline: number, timeout: number): boolean {
-    const now = this.clock.monotonic();
-    const { sendMsgTimeout, retryDeadline } = this.config;
-    const ampleMs = Math.min(2 * this.#ports.patience.usualMs + sendMsgTimeout, AMPLE_SHARE_MAX * timeout);
-    const isTooLate =
-      deadline - now < (now - this.#tooLateAt < sendMsgTimeout ? ampleMs : this.#neededMs(timeout));
-    // The overload is over when no send waits. One impatient caller is no sign of it.
-    if (!this.#flight.hasWaiters) this.#tooLateAt = -Infinity;
-    else if (isTooLate && timeout >= retryDeadline) this.#tooLateAt = now;
-    return isTooLate;
-  }
-
   #ship(queue: MessageQueue, send: PendingSend, now: number): OpenFrame | null {
-    // A batch cannot be part of a transaction.
-    const alone = (send.message.sysFlag & SysFlag.TRANSACTION_PREPARED) !== 0;
-    if (this.#batcher !== null && !alone) return this.#batcher.add(queue, send);
-    new SendOperation(this.#ports, queue, [send]).start(now);
+    if (this.#batcher !== null && !needsOwnFrame(send)) return this.#batcher.add(queue, send);
+    this.#windows.submit(queue, [send], now);
     return null;
   }
 

@@ -1,8 +1,6 @@
 import type { Clock } from '@ledgermq/platform';
-import type { MessageQueue } from '@ledgermq/protocol';
+import { SysFlag, type MessageQueue } from '@ledgermq/protocol';
 import type { PendingSend } from './pending-send.ts';
-
-const DEADLINE_SPREAD_MS = 20;
 
 /** How many sends share a frame. */
 export interface BatchLimits {
@@ -102,7 +100,29 @@ function canShare(first: PendingSend | undefined, next: PendingSend): boolean {
 }
 
 /** A frame has the latest deadline of its messages, which may exceed a caller's own `timeout` only by a moment. */
-function canShareDeadline(first: PendingSend, next: PendingSend): boolean {
-  if (first.extend !== undefined || next.extend !== undefined) return first.extend === next.extend;
-  return first.deadline === next.deadline || Math.abs(first.deadline - next.deadline) <= DEADLINE_SPREAD_MS;
+function canShareDeadline({ deadline: first }: PendingSend, { deadline: next }: PendingSend): boolean {
+  const { source } = first.limit;
+  return source === next.limit.source && (source !== 'timeout' || first.isNear(next));
+}
+
+/** A batch cannot be part of a transaction. */
+export function needsOwnFrame({ message }: PendingSend): boolean {
+  return (message.sysFlag & SysFlag.TRANSACTION_PREPARED) !== 0;
+}
+
+/** Whether two frames that were filled at different times can become one. Only a default deadline may get later by that. */
+export function canJoin(
+  frame: readonly PendingSend[],
+  other: readonly PendingSend[],
+  { maxMessages, maxBytes }: BatchLimits,
+): boolean {
+  const [first, next] = [frame[0], other[0]] as [PendingSend, PendingSend];
+  if (frame.length + other.length > maxMessages || needsOwnFrame(first) || !canShare(first, next))
+    return false;
+  if (first.deadline.limit.source !== 'default' && !first.deadline.isNear(next.deadline)) return false;
+  return bytesOf(frame) + bytesOf(other) <= maxBytes;
+}
+
+function bytesOf(sends: readonly PendingSend[]): number {
+  return sends.reduce((bytes, send) => bytes + sizeOf(send), 0);
 }

@@ -2,14 +2,14 @@ import { ManualClock } from '@ledgermq/harness';
 import type { Connection } from '@ledgermq/protocol/net';
 import test from 'ava';
 import { OpenAttempts, type OpenAttempt } from '../../src/network/open-attempts.ts';
-import { Patience } from '../../src/network/patience.ts';
+import { HedgePolicy } from '../../src/network/hedge-policy.ts';
 
 const TIMEOUT_MS = 3000;
 
 /** A broker group whose master is initially "a", and the attempts sent to it. */
 class Scene {
   readonly clock: ManualClock = new ManualClock();
-  readonly patience: Patience = new Patience();
+  readonly hedging: HedgePolicy = new HedgePolicy();
   readonly silent: string[] = [];
   readonly unconnected: string[] = [];
   readonly doubled: number[] = [];
@@ -34,7 +34,7 @@ class Scene {
           return null;
         },
       },
-      patience: this.patience,
+      hedging: this.hedging,
       clock: this.clock,
       timeoutMs: TIMEOUT_MS,
     });
@@ -80,22 +80,22 @@ test('a slow master that answers other requests gets no duplicates', (t) => {
 
 test('requests that usually take long are duplicated later, at the latest after half the timeout', (t) => {
   const scene = new Scene();
-  for (let i = 0; i < 50; i += 1) scene.patience.answered(600);
+  for (let i = 0; i < 50; i += 1) scene.hedging.answered(600);
   scene.add(1);
   scene.clock.advance(590);
   t.is(scene.doubled.length, 0);
   scene.clock.advance(200);
   t.is(scene.doubled.length, 1);
-  for (let i = 0; i < 50; i += 1) scene.patience.answered(60_000);
-  t.is(scene.patience.limitMs(TIMEOUT_MS), TIMEOUT_MS / 2);
+  for (let i = 0; i < 50; i += 1) scene.hedging.answered(60_000);
+  t.is(scene.hedging.limitMs(TIMEOUT_MS), TIMEOUT_MS / 2);
 });
 
 test('on average one request in twenty is duplicated', (t) => {
-  const patience = new Patience();
+  const hedging = new HedgePolicy();
   let doubled = 0;
   for (let i = 0; i < 10_000; i += 1) {
-    patience.answered(1);
-    if (patience.tryHedge()) doubled += 1;
+    hedging.answered(1);
+    if (hedging.tryHedge()) doubled += 1;
   }
   t.true(doubled > 450 && doubled < 550, `${doubled}`);
 });

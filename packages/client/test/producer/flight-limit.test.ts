@@ -2,11 +2,14 @@ import { ManualClock } from '@ledgermq/harness';
 import { nodeNet } from '@ledgermq/protocol/net';
 import test from 'ava';
 import { FlightLimit, RENEWED_BYTES_MAX } from '../../src/producer/flight-limit.ts';
+import { Deadline } from '../../src/producer/send-deadline.ts';
 import { turns } from '../signals.ts';
 
-const soon = (): number => performance.now() + 1;
+const after = (ms: number, now: number = performance.now()): Deadline =>
+  new Deadline({ source: 'default', ms, stalls: { between: () => 0 } }, now);
+const soon = (): Deadline => after(1);
 /** Timer delays must fit in an int32 of milliseconds. */
-const far = (): number => performance.now() + 60_000;
+const far = (): Deadline => after(60_000);
 
 test('places are assigned in the order of the calls', async (t) => {
   const limit = new FlightLimit(2, nodeNet.clock);
@@ -68,7 +71,9 @@ test('sends wait while the pending ones have the maximum size, and one of any si
   const limit = new FlightLimit(100, nodeNet.clock, 10);
   t.true(limit.tryEnter(25));
   t.false(limit.tryEnter(1));
-  await t.throwsAsync(limit.enter(soon(), undefined, 1), { message: /maxInFlightBytes/ });
+  await t.throwsAsync(limit.enter(soon(), undefined, 1), {
+    message: /maxInFlightBytes.*raise retryDeadline/,
+  });
   const entered: number[] = [];
   const waiting = [6, 5, 4].map((bytes) =>
     limit.enter(far(), undefined, bytes).then(() => entered.push(bytes)),
@@ -86,7 +91,7 @@ test('deadlines are renewed only as far as the waiting sends are within their li
   const limit = new FlightLimit(1, clock);
   t.true(limit.tryEnter());
   const enter = (): Promise<void> =>
-    limit.enter(10, undefined, RENEWED_BYTES_MAX, () => clock.monotonic() + 10);
+    limit.enter(after(10, clock.monotonic()), undefined, RENEWED_BYTES_MAX, () => clock.monotonic());
   const [refused, renewed] = [enter(), enter()];
   clock.advance(100);
   await t.throwsAsync(refused, { code: 'ERR_MQ_TOO_MANY' });

@@ -3,6 +3,7 @@ import { nodeNet } from '@ledgermq/protocol/net';
 import test from 'ava';
 import fc from 'fast-check';
 import type { PendingSend } from '../../src/producer/pending-send.ts';
+import { Deadline } from '../../src/producer/send-deadline.ts';
 import { TurnBatcher } from '../../src/producer/turn-batcher.ts';
 import { turns } from '../signals.ts';
 
@@ -33,7 +34,7 @@ function pendingSend({ bytes, compressed, delayed, queueFixed }: Sent, index: nu
       delayed,
     },
     queueFixed,
-    deadline: 0,
+    deadline: new Deadline({ source: 'timeout', ms: 0, stalls: { between: () => 0 } }, 0),
     resolve: () => undefined,
     reject: () => undefined,
   };

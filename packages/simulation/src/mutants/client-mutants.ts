@@ -5,8 +5,8 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: 'lost-answer-told-as-not-stored',
     breaks: 'a send whose response was lost is reported as not stored',
-    module: 'packages/client/dist/src/producer/send-operation.js',
-    find: "const outcome = this.#maybeStored ? 'unknown' : refused ? 'rejected' : 'unavailable';",
+    module: 'packages/client/dist/src/producer/send-history.js',
+    find: "const outcome = this.maybeStored ? 'unknown' : refused ? 'rejected' : 'unavailable';",
     replace: "const outcome = refused ? 'rejected' : 'unavailable';",
     expectedCheckers: ['aborted-read'],
   },

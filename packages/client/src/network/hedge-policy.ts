@@ -12,7 +12,7 @@ const HEDGES_PER_ANSWER = 0.05;
  * Decides when to send a request to a second server because the first has not responded: after clearly more time than
  * usual, and so rarely that slow servers do not get twice the load.
  */
-export class Patience {
+export class HedgePolicy {
   #mean = 0;
   #deviation = 0;
   #hedges = HEDGES_AT_ONCE;
