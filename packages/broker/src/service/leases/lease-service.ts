@@ -35,6 +35,7 @@ import { settleLeases, settlementFault } from './settle-leases.ts';
 import { performSteps, type Stepped, type StepRequest } from './steps.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { SuspectTurns } from './suspect-turns.ts';
+import { TakeDoubts } from './take-doubts.ts';
 import { declaredOrder, accessFault, takeFault } from './take-rules.ts';
 import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
 
@@ -67,6 +68,7 @@ export class LeaseService implements LeaseOperations {
   readonly #byGroup = new Map<string, Map<string, Line>>();
   readonly #due = new Set<Line>();
   readonly #attempts = new RecentAttempts();
+  readonly #doubts: TakeDoubts;
   #scheduled = false;
   /** The settlements that wait for `resume`; null unless paused. */
   #paused: (() => void)[] | null = null;
@@ -77,6 +79,7 @@ export class LeaseService implements LeaseOperations {
     const wakeGroup = (group: string): void => this.#wakeGroup(group);
     const owners = new OwnerWatch(context, parts, wakeGroup);
     this.#context = context;
+    this.#doubts = new TakeDoubts(context);
     this.#parts = {
       ...parts,
       owners,
@@ -105,7 +108,10 @@ export class LeaseService implements LeaseOperations {
   take(request: TakeRequest, caller: Caller, settle: Settle<Taken | NotDone>): void {
     settling(settle, () => {
       if (request.countMax === 0) this.#begin({ ...request, holdMs: 0 }, 'subscribe', caller, settle);
-      else this.#begin(request, 'take', caller, settle);
+      else
+        this.#begin(request, 'take', caller, (result) =>
+          this.#doubts.answer(request, caller, result, settle),
+        );
     });
   }
 
@@ -238,6 +244,7 @@ export class LeaseService implements LeaseOperations {
   }
 
   becameMaster(): void {
+    this.#doubts.becameMaster();
     this.#parts.deliveryLimits.becameMaster();
   }
 
@@ -322,6 +329,7 @@ export class LeaseService implements LeaseOperations {
     const { filter } = found;
     // A gateway's repetition may have overtaken this copy, or the client's may have been answered by an earlier master.
     const mayBeOvertaken =
+      this.#doubts.predatesMaster(request, caller) ||
       (latest >= (repetition ?? 0) && (repetition !== undefined || caller.forwardedFor !== null)) ||
       (repetition !== undefined &&
         this.#context.replica.tables.leases.leaseOfAttempt(attemptKey) !== undefined);
