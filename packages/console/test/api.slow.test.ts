@@ -1,10 +1,15 @@
-import { AdminPorts, type AdminTransport } from '@ledgermq/admin/internal';
+import { AdminPorts, probesWith, type AdminTransport } from '@ledgermq/admin/internal';
 import { DefaultMQProducer } from '@ledgermq/client';
+import { portsWithTls } from '@ledgermq/client/internal';
 import { adminRequest, type LocalCluster } from '@ledgermq/cluster';
 import test from 'ava';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import type { Call } from '../src/api/route.ts';
+import { messagingRoutes } from '../src/api/routes/messaging.ts';
 import type * as Api from '../src/api/types.ts';
+import { Caller } from '../src/callers/caller.ts';
+import { displayOf } from '../src/display/display.ts';
 import { startCluster, TestConsole, until } from './test-console.ts';
 
 let cluster: LocalCluster;
@@ -411,3 +416,26 @@ test.serial(
     t.is(await api.outcome('PATCH /topics/shrinking', { queues: 1 }), 'unconsumed');
   },
 );
+
+test.serial('a receive whose client leaves between two messages gives all of them back', async (t) => {
+  await fill('deserted', 4);
+  const namesrvs = cluster.layout.namesrvAddresses;
+  const address = { namesrvs, ports: portsWithTls(undefined), probes: probesWith(undefined) };
+  const caller = new Caller(address, null, () => Promise.resolve());
+  t.teardown(() => caller.close());
+  const client = new AbortController();
+  let bodies = 0;
+  const bodyOf: Call['memory']['bodyOf'] = ({ body }) => {
+    if ((bodies += 1) === 4) client.abort();
+    return Promise.resolve(body);
+  };
+  const call = {
+    ...{ params: { group: 'leaver', topic: 'deserted' }, query: {}, body: { max: 4, leaseMs: 600_000 } },
+    ...{ caller, gaps: caller.newGaps(), display: displayOf({}), signal: client.signal },
+    memory: { add: () => true, bodyOf },
+  };
+  await messagingRoutes.find(({ id }) => id === 'receiveMessages')?.handle(call as unknown as Call);
+  const again: Api.ReceivedMessage[] = [];
+  await until(async () => again.push(...(await receive('leaver', 'deserted', { max: 4 }))) === 4);
+  t.true(again.every(({ attempt }) => attempt === 1));
+});

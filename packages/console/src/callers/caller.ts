@@ -5,6 +5,7 @@ import type { Credentials } from '@ledgermq/protocol/internal';
 import { ResponseGaps } from './gaps.ts';
 import { AdaptiveTimeout, CONFIRMED_SILENCE_MS } from './adaptive-timeout.ts';
 import { Kept } from './kept.ts';
+import { LateTakes } from './late-takes.ts';
 import { WatchedCluster } from './watched-cluster.ts';
 
 /** Where the cluster is. */
@@ -36,6 +37,7 @@ export class Caller {
   readonly cluster: WatchedCluster;
   readonly namesrvs: readonly string[];
   readonly probes: Probes;
+  readonly lateTakes: LateTakes = new LateTakes();
   readonly #timeout: AdaptiveTimeout = new AdaptiveTimeout(CONFIRMED_SILENCE_MS, SILENT_BROKER_MS);
   readonly #figures: Map<object, Kept<Reading<unknown>>> = new Map();
   readonly #requireClusterGet: (cluster: Cluster) => Promise<void>;

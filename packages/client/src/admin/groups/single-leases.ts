@@ -1,3 +1,4 @@
+import { sleep } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import {
   decodeReceivedMessages,
@@ -6,8 +7,15 @@ import {
   encodeReceiveHeader,
 } from '@ledgermq/protocol/internal';
 import { encodeSettleHeader, encodeSettlements } from '@ledgermq/protocol/internal';
-import type { ReceivedMessage, ReceiveHeader, Settlement, SettleResult } from '@ledgermq/protocol/internal';
-import { mustRepeat } from '../../network/retry-policy.ts';
+import type {
+  Lease,
+  ReceivedMessage,
+  ReceiveHeader,
+  Settlement,
+  SettleResult,
+} from '@ledgermq/protocol/internal';
+import { MQBrokerException } from '../../errors.ts';
+import { mustRepeat, pauseMs } from '../../network/retry-policy.ts';
 import { refusalOf } from '../../leases/lease-answers.ts';
 import { ELECTION_MS, type Cluster, type RequestOptions } from '../cluster.ts';
 import { NoResponseError, refusalBy } from '../errors.ts';
@@ -30,19 +38,26 @@ export interface Wanted {
   readonly start: 'first' | 'last';
   /** Gets `ReceiveResult.rateWaitMs`, and the number of messages. */
   readonly onRate?: (rateWaitMs: number | undefined, count: number) => void;
+  /** False once the messages would only be given back. A repetition then takes as few new ones as it can. */
+  readonly isAwaited?: () => boolean;
 }
 
-/** Long enough for an election. */
+/** For a broker group of which no replica can be reached. */
 const PATIENCE_MS = 5_000;
+/** For requests without which messages could stay hidden that nobody has. Callers need not wait for their end. */
+const INSISTENCE_MS = 300_000;
+/** About 20 s. A limit for leases, which has the same response code as overload, may last for good. */
+const BUSY_RESPONSES_MAX = 40;
 
 /**
  * Takes the messages that are there now. A copy of the request that is still on its way, as in a paused gateway, could take messages
  * that nobody reads. So the request is repeated with a higher number, which gets those messages or voids that copy.
+ * No failure proves that nothing was taken, because gateways and replicas repeat requests too.
  */
 export async function receiveFrom(
   cluster: Cluster,
   { brokerName, group, topic }: LeasedTopic,
-  { count, maxBytes, leaseMs, tags, start, onRate }: Wanted,
+  { count, maxBytes, leaseMs, tags, start, onRate, isAwaited = () => true }: Wanted,
 ): Promise<ReceivedMessage[]> {
   const random = (): string => cluster.ports.random.nextInt(2 ** 30).toString(36);
   const header: ReceiveHeader = {
@@ -59,32 +74,56 @@ export async function receiveFrom(
     attemptId: random() + random() + random(),
   };
   const { clock } = cluster.ports;
-  const deadline = clock.monotonic() + ELECTION_MS;
+  const deadline = clock.monotonic() + INSISTENCE_MS;
+  let copies = 0;
+  let busyResponses = 0;
+  const onSend = (): void => void (copies += 1);
+  const isFinal = (): boolean => count === 0 || copies === 0 || clock.monotonic() >= deadline;
+  const mayPass = (error: unknown): boolean => {
+    if (!(error instanceof MQBrokerException)) return error instanceof NoResponseError;
+    if (error.responseCode !== ResponseCode.SYSTEM_BUSY) return error.outcome === 'unknown';
+    return copies > 1 && (busyResponses += 1) < BUSY_RESPONSES_MAX;
+  };
   for (let repetition = 0; ; repetition += 1) {
-    let copies = 0;
-    const fields = encodeReceiveHeader({ ...header, repetition });
-    const isFinal = (): boolean => count === 0 || clock.monotonic() >= deadline;
+    const before = copies;
+    const fields = encodeReceiveHeader({ ...header, repetition, count: isAwaited() ? count : 1 });
     try {
-      const onSend = (): void => void (copies += 1);
       const response = await ask(cluster, brokerName, RequestCode.LEDGERMQ_RECEIVE_MESSAGES, fields, {
         onSend,
       });
       const messages = decodeReceivedMessages(response);
       onRate?.(decodeReceiveResult(response.extFields).rateWaitMs, messages.length);
-      if (messages.length > 0 || copies <= 1 || isFinal()) return messages;
+      if (messages.length > 0 || copies - before <= 1 || isFinal()) return messages;
     } catch (error) {
-      if (!(error instanceof NoResponseError) || error.outcome !== 'unknown' || isFinal()) throw error;
+      if (isFinal() || !mayPass(error)) throw error;
+      await sleep(clock, pauseMs(repetition));
     }
   }
+}
+
+/** Gives back messages that nobody has received. Never rejects: after a failure they are delivered when their leases end. */
+export async function releaseAt(
+  cluster: Cluster,
+  source: LeasedTopic,
+  leases: readonly Lease[],
+  firstDelayMs: number = 0,
+): Promise<void> {
+  if (leases.length === 0) return;
+  const settlements = leases.map(({ queueId, queueOffset, lease }, at): Settlement => {
+    return { queueId, queueOffset, lease, action: 'release', ms: at === 0 ? firstDelayMs : 0 };
+  });
+  const limits = { patienceMs: INSISTENCE_MS, busyMs: INSISTENCE_MS };
+  await settleAt(cluster, source, settlements, limits).catch(() => undefined);
 }
 
 export async function settleAt(
   cluster: Cluster,
   { brokerName, group, topic }: LeasedTopic,
   settlements: readonly Settlement[],
+  limits: RequestOptions = { reachableMs: ELECTION_MS, busyMs: ELECTION_MS },
 ): Promise<SettleResult[]> {
   const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: null });
-  const options = { body: encodeSettlements(settlements) };
+  const options = { ...limits, body: encodeSettlements(settlements) };
   const { body } = await ask(cluster, brokerName, RequestCode.LEDGERMQ_SETTLE_LEASES, header, options);
   return decodeSettleResults(body, settlements.length);
 }
@@ -98,9 +137,9 @@ async function ask(
   options: RequestOptions = {},
 ): ReturnType<Cluster['askBroker']> {
   const response = await cluster.askBroker(brokerName, code, header, {
-    ...options,
     hedged: true,
     patienceMs: PATIENCE_MS,
+    ...options,
   });
   if (response.code === ResponseCode.SUCCESS) return response;
   throw (mustRepeat(response) ? refusalBy : refusalOf)(brokerName, response);

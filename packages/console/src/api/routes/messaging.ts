@@ -1,7 +1,7 @@
 import { BodyText, withPriorities } from '@ledgermq/admin/internal';
 import type { MessageQueue } from '@ledgermq/client';
 import { brokersOf, ledgermq, operand, onEach, receiveFrom, settleAt } from '@ledgermq/client/internal';
-import { storedMessage } from '@ledgermq/client/internal';
+import { releaseAt, storedMessage } from '@ledgermq/client/internal';
 import { countOf, groupBy } from '@ledgermq/platform/internal';
 import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import {
@@ -220,16 +220,35 @@ async function sourcesOf({
   throw gaps.notFound(`topic ${topic}`);
 }
 
-/** Asks one broker group after the other, from a random one, so that none is starved. */
+/** Gives the messages back if the client will not get them. */
 async function takeRound(
   call: ReceiveCall,
   brokers: readonly string[],
   hints: RateHints<string>,
 ): Promise<Result<MessageJson>[]> {
+  const items: Result<MessageJson>[] = [];
+  let isDelivered = false;
+  try {
+    await takeInto(items, call, brokers, hints);
+    isDelivered = !call.signal.aborted;
+    return isDelivered ? items : [];
+  } finally {
+    const unread = isDelivered ? [] : items.map(({ receipt }) => leaseOf(receipt));
+    for (const [brokerName, leases] of groupBy(unread, (lease) => lease.brokerName))
+      void releaseAt(call.caller.cluster, { brokerName, ...call.params }, leases);
+  }
+}
+
+/** Asks one broker group after the other, from a random one, so that none is starved. */
+async function takeInto(
+  items: Result<MessageJson>[],
+  call: ReceiveCall,
+  brokers: readonly string[],
+  hints: RateHints<string>,
+): Promise<void> {
   const { params, body, caller, gaps, memory, signal } = call;
   const { max = 1, leaseMs = LEASE_MS, tags = '*', start = 'first' } = body;
   const first = randomInt(Math.max(1, brokers.length));
-  const items: Result<MessageJson>[] = [];
   const joining: Promise<unknown>[] = [];
   let bytes = 0;
   let lacksMemory = false;
@@ -247,27 +266,24 @@ async function takeRound(
     const pauseMs = hints.pauseBefore(brokerName, items.length > 0, performance.now());
     if (pauseMs > 0) await delay(pauseMs);
     const wanted = { count: max - items.length, maxBytes: RECEIVED_BYTES_MAX - bytes, leaseMs, tags, start };
-    const taking = receiveFrom(caller.cluster, source, {
-      ...wanted,
-      onRate: (rateWaitMs, count) => hints.note(brokerName, rateWaitMs, count, performance.now()),
-    });
-    const release = async (messages: readonly Lease[], firstDelayMs = 0): Promise<void> => {
-      const settlements = messages.map(({ queueId, queueOffset, lease }, at) => ({
-        queueId,
-        queueOffset,
-        lease,
-        action: 'release' as const,
-        ms: at === 0 ? firstDelayMs : 0,
-      }));
-      if (settlements.length > 0) await settleAt(caller.cluster, source, settlements);
-    };
+    let isAwaited = true;
+    const taking = caller.lateTakes.admit(brokerName, () =>
+      receiveFrom(caller.cluster, source, {
+        ...wanted,
+        isAwaited: () => isAwaited,
+        onRate: (rateWaitMs, count) => hints.note(brokerName, rateWaitMs, count, performance.now()),
+      }),
+    );
+    const release = (messages: readonly Lease[], firstDelayMs = 0): Promise<void> =>
+      releaseAt(caller.cluster, source, messages, firstDelayMs);
     const [taken] = await gaps.fromBrokers(() => taking, [brokerName]);
-    // What comes too late goes to others at once, or else when its lease ends.
-    if (taken === undefined || signal.aborted) taking.then(release).catch(() => undefined);
-    const left = signal.aborted ? [] : [...(taken ?? [])];
+    isAwaited = false;
+    // What comes too late goes to others at once.
+    if (taken === undefined) caller.lateTakes.add(brokerName, taking.then(release));
+    const left = [...(taken ?? [])];
     const isCounted = memory.add(left.reduce((sum, { record }) => sum + record.body.length, 0));
     // Bodies grow when they are decompressed.
-    while (left[0] !== undefined && bytes < RECEIVED_BYTES_MAX) {
+    while (left[0] !== undefined && bytes < RECEIVED_BYTES_MAX && !signal.aborted) {
       // A lease that ends during the wait would cost an attempt.
       const waitMs = items.length === 0 && !lacksMemory ? Math.min(MEMORY_WAIT_MS, leaseMs / 2) : 0;
       const one = isCounted ? await itemOf(call, left[0], brokerName, waitMs) : null;
@@ -278,13 +294,12 @@ async function takeRound(
     }
     const isStuck = left.length > 0 && items.length === 0 && !signal.aborted;
     lacksMemory ||= isStuck;
-    release(left, isStuck ? NO_MEMORY_DELAY_MS : 0).catch(() => undefined);
+    void release(left, isStuck ? NO_MEMORY_DELAY_MS : 0);
   }
   // The leases run meanwhile.
   await Promise.race([Promise.all(joining), delay(JOIN_MS_MAX, undefined, { ref: false })]);
   if (items.length === 0 && lacksMemory) throw noMemory();
   if (items.length === 0) gaps.requireSome(brokers);
-  return items;
 }
 
 /** Null if there is no memory for it. */
