@@ -3,6 +3,8 @@ import type { GroupMode } from '@ledgermq/cluster';
 /** What slows each node down. */
 export interface Throttle {
   readonly bytesPerSecond?: number;
+  /** All files of a node share that rate: their syncs wait for each other. */
+  readonly isShared?: true;
   /** Added to each sync. */
   readonly syncMs?: number;
   /** The share of a core that the event loop gets. */
@@ -64,6 +66,7 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   'one-way': { ...DISK, client: 'one-way', lasting: TWICE },
   steps: { ...DISK, client: 'steps', lasting: TWICE },
   fixed: { ...DISK, mode: 'classic-sync', lasting: TWICE },
+  'three-groups': { ...DISK, throttle: { ...DISK.throttle, isShared: true }, groups: 3, lasting: TWICE },
   cpu: { ...CPU, lasting: TWICE_MEASURED },
   'cpu-kill': { ...CPU, instances: 1, lasting: { ...TWICE_MEASURED, killsMaster: true } },
   'cpu-java': { ...CPU, client: 'java', lasting: TWICE_MEASURED },

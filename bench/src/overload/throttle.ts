@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 const THREAD_TIMES = '/proc/thread-self/schedstat';
 /** An idle event loop saves up its share of this time. */
 const CREDIT_MS = 20;
+const ALL_FILES = -1;
 
 const neverChanged = new Int32Array(new SharedArrayBuffer(4));
 
@@ -12,8 +13,8 @@ function blockUntil(time: number): void {
   Atomics.wait(neverChanged, 0, 0, time - performance.now());
 }
 
-/** Each file has the whole rate, so that indexes take nothing from the known capacity of the log. */
-function slowDisk(bytesPerSecond: number, syncMs: number): void {
+/** Unless it is shared, each file has the whole rate, so that indexes take nothing from the known capacity of the log. */
+function slowDisk(bytesPerSecond: number, syncMs: number, isShared: boolean): void {
   const { writeSync, writevSync, fdatasync, fdatasyncSync, closeSync } = fs;
   const unsynced = new Map<number, number>();
   const busyUntil = new Map<number, number>();
@@ -25,10 +26,11 @@ function slowDisk(bytesPerSecond: number, syncMs: number): void {
       return bytes;
     };
   const endOfSync = (fd: number): number => {
-    const start = Math.max(performance.now(), busyUntil.get(fd) ?? 0);
+    const queue = isShared ? ALL_FILES : fd;
+    const start = Math.max(performance.now(), busyUntil.get(queue) ?? 0);
     const written = start + (1_000 * (unsynced.get(fd) ?? 0)) / bytesPerSecond;
     unsynced.delete(fd);
-    busyUntil.set(fd, written);
+    busyUntil.set(queue, written);
     return written + syncMs;
   };
   Object.assign(fs, {
@@ -86,5 +88,9 @@ process.once('SIGUSR2', () => {
   const query = new URL(import.meta.url).searchParams;
   if (query.has('coreShare')) slowEventLoop(Number(query.get('coreShare')));
   if (query.has('bytesPerSecond') || query.has('syncMs'))
-    slowDisk(Number(query.get('bytesPerSecond') ?? Infinity), Number(query.get('syncMs') ?? 0));
+    slowDisk(
+      Number(query.get('bytesPerSecond') ?? Infinity),
+      Number(query.get('syncMs') ?? 0),
+      query.has('isShared'),
+    );
 });
