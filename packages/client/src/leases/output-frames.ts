@@ -81,8 +81,8 @@ export class OutputFrames {
 
   /** Never rejects. */
   async #request({ brokerName, queueId }: MessageQueue, outputs: readonly Output[]): Promise<Error | null> {
-    const { config, core } = this.#ports;
-    const { topic, sysFlag, flag, bornTimestamp, properties, body } = outputs[0] as Output;
+    const { config, core, clock } = this.#ports;
+    const { topic, sysFlag, flag, properties, body } = outputs[0] as Output;
     const batch = outputs.length > 1;
     try {
       const header = encodeSendHeaderV2({
@@ -92,7 +92,8 @@ export class OutputFrames {
         defaultTopicQueueNums: 0,
         queueId,
         sysFlag,
-        bornTimestamp,
+        // A handler may have emitted minutes ago, and a broker would take that for a send that was held up.
+        bornTimestamp: clock.now(),
         flag: batch ? 0 : flag,
         properties: batch ? '' : properties,
         reconsumeTimes: 0,
