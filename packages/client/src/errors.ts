@@ -72,7 +72,8 @@ export type MQErrorCode =
   | 'ERR_MQ_TIMEOUT'
   /**
    * A send waited until its deadline behind others: for `maxInFlight` or `maxInFlightBytes`, for earlier sends of its sharding
-   * key, or for a congested connection. Or `maxInFlight` requests are waiting for replies. Nothing was sent.
+   * key, for an overloaded broker group, or for a congested connection.
+   * Or `maxInFlight` requests are waiting for replies. Nothing was sent.
    *
    * Send more slowly, or raise these limits or `retryDeadline`.
    */

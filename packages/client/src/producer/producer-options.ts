@@ -21,10 +21,11 @@ export interface ProducerOptions extends ClientOptions {
   /**
    * Timeout of a send over all its attempts, ms, including the time to find the cluster and the topic. It should outlast an
    * election. `Infinity`: until the producer is shut down. For a send that waits behind those of a `shardingKey`, it starts again
-   * whenever one of them is stored. Of each time that the event loop is blocked, only 250 ms count. Default 10000.
+   * whenever one of them is stored. If this option is not set, it also starts again when a send has its turn after waiting behind
+   * successful ones. Of each time that the event loop is blocked, only 250 ms count. Default 10000.
    */
   readonly retryDeadline?: number | undefined;
-  /** Maximum number of pending sends; further ones wait. Default 4096. */
+  /** Maximum number of pending sends; further ones wait. A slow broker group gets only about a second's work of them at once. Default 4096. */
   readonly maxInFlight?: number | undefined;
   /** Further sends wait while the bodies of the pending ones have this many bytes. Default 16777216 (16 MiB). */
   readonly maxInFlightBytes?: number | undefined;

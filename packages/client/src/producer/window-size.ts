@@ -10,9 +10,10 @@ const LATENCY_MS_MAX = 5_000;
 /** A response time does not depend on the load if this share of the load takes the same time, within that factor. */
 const LESS_LOAD = 0.6;
 const SAME_TIME = 1.2;
-/** A window grows while responses are within the first factor of such a time. Beyond the second, it was overload after all. */
+/** A window grows while responses are within this factor of such a time. */
 const INFERRED_GROWTH = 1.1;
-const INFERRED_TOLERANCE = 1.5;
+/** A send may wait for one more sync. Beyond that, it was overload after all. */
+const INFERRED_TOLERANCE = 2;
 /** After overload was mistaken for latency, none is inferred for this long. Producers would otherwise outbid each other. */
 const DISTRUST_MS = 15_000;
 
@@ -76,12 +77,14 @@ export class WindowSize {
     const hasShrunk =
       filled !== null && startedAt >= before.at && (wasSmallest || load <= LESS_LOAD * before.load);
     const isSameTime = ms <= SAME_TIME * before.ms && before.ms <= SAME_TIME * ms;
+    // A send waits for one sync or for two, so the responses of a whole round trip get their chance.
+    const isOutdated = hasShrunk && startedAt > before.at + ms;
     if (hasShrunk && isSameTime && at - this.#mistakenAt > DISTRUST_MS) {
       this.#isInferred = true;
       this.#latencyMs = Math.min(LATENCY_MS_MAX, INFERRED_GROWTH * ms - WORK_MS);
       this.#bytes = Math.max(WINDOW_MIN, before.load);
       this.#reference = null;
-    } else if (hasShrunk || load > before.load || this.#reference === null) {
+    } else if (isOutdated || load > before.load || this.#reference === null) {
       this.#reference = slow;
     }
   }

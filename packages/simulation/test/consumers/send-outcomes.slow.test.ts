@@ -96,3 +96,25 @@ test.serial('under lasting overload, sends fail as not stored, also when the mas
     t.deepEqual([...outcomes], ['ok', 'unavailable']);
   }),
 );
+
+test.serial('default sends to a cluster that is down fail after 10 s, also those that wait for a slot', (t) =>
+  Applications.run(1, async (apps) => {
+    const seconds: number[] = [];
+    await apps.start(({ options, ports, sleep }) => {
+      const producer = createProducer('shop', { ...options, maxInFlight: 1 }, ports);
+      const sendAfter = async (ms: number) => {
+        await sleep(ms);
+        const startedAt = apps.now;
+        await t.throwsAsync(producer.send({ topic: TOPIC, body: 'x' }));
+        seconds.push(Math.round((apps.now - startedAt) / 1_000));
+      };
+      const start = async () => {
+        await producer.send({ topic: TOPIC, body: 'before' });
+        apps.master().pause();
+        await Promise.all([1, 1, 3_000].map(sendAfter));
+      };
+      return { start, stop: () => producer.shutdown() };
+    });
+    t.deepEqual(seconds, [10, 10, 10]);
+  }),
+);
