@@ -89,7 +89,7 @@ async function allBrokers(cluster: Cluster, except: readonly string[] = []): Pro
 function brokerServer(cluster: Cluster, brokerName: string, code: number, body?: Buffer): LockServer {
   return async (holder, action) => {
     const header = { holder, release: String(action === 'release') };
-    const options = { ...(body && { body }), patienceMs: action === 'take' ? PATIENCE_MS : 0 };
+    const options = { ...(body && { body }), retryMs: action === 'take' ? PATIENCE_MS : 0 };
     const response = await cluster.askBroker(brokerName, code, header, options);
     if (response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED) return null;
     if (response.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, response);

@@ -69,7 +69,7 @@ export class QueueFollower {
   /** Ends only with an error, such as that of the aborted signal. */
   async *messages(): AsyncGenerator<StoredMessage> {
     const { filter, signal } = this.#options;
-    const options = { filter, signal, holdMs: HOLD_MS, patienceMs: Number.POSITIVE_INFINITY };
+    const options = { filter, signal, holdMs: HOLD_MS, retryMs: Number.POSITIVE_INFINITY };
     for (;;) {
       const pulled = await pull(this.#cluster, this.queue, this.#offset, options).catch((error: unknown) =>
         this.#unlessMasterless(error),

@@ -88,7 +88,7 @@ async function* lettersIn(
   if (hidden !== null) await side.putTopic(broker, { ...hidden, perm: hidden.perm | TopicPerm.read });
   try {
     const queue = { topic, brokerName: broker.name, queueId };
-    const options = { masterOnly: true, patienceMs: ELECTION_MS };
+    const options = { masterOnly: true, retryMs: ELECTION_MS };
     yield* wholeRange(range, (offset) => pullQueue(side.cluster, queue, offset, options));
   } finally {
     if (hidden !== null) await side.putTopic(broker, hidden);
@@ -149,7 +149,7 @@ async function store(
   const options = {
     body: Buffer.from(record.body),
     masterOnly: true,
-    patienceMs: ELECTION_MS,
+    retryMs: ELECTION_MS,
   };
   const answer = await cluster.askBroker(brokerName, RequestCode.SEND_MESSAGE_V2, header, options);
   // A copy that lacks its replicas does not count: the original is about to be switched off.

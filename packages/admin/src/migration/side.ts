@@ -42,7 +42,7 @@ export class Side {
 
   /** Returns the response, whatever its code. */
   async ask(broker: string, code: number, header: Header = {}, body?: Buffer): Promise<RemotingCommand> {
-    const options = { masterOnly: true, patienceMs: ELECTION_MS, timeoutMs: ELECTION_MS };
+    const options = { masterOnly: true, retryMs: ELECTION_MS, timeoutMs: ELECTION_MS };
     try {
       return await this.cluster.askBroker(
         broker,

@@ -23,7 +23,7 @@ import type { ClientPorts } from '../options/client-ports.ts';
 import { MQBrokerException, MQClientException, RemotingConnectException } from '../errors.ts';
 import { NameServers } from '../network/name-servers.ts';
 import { nodeClientPorts } from '../options/node-ports.ts';
-import { isRepeatable } from '../network/retry-policy.ts';
+import { isRepeatable, longestOf, NO_RETRY, throughOutage, throughStartup } from '../network/retry-policy.ts';
 import { RouteCache } from '../network/route-cache.ts';
 import { NoResponseError, NotFoundError, notPossible, refusalBy } from './errors.ts';
 
@@ -44,6 +44,8 @@ export type Brokers = readonly string[];
 
 /** By default a request is not hedged. */
 export interface RequestOptions extends Partial<RequestLimits> {
+  /** Adds `throughOutage` with this time to the retry policy. Default 0. */
+  readonly retryMs?: number;
   readonly body?: Buffer;
 }
 
@@ -146,9 +148,10 @@ export class Cluster implements Disposable {
     brokerName: string,
     code: number,
     header: Header = {},
-    { body, ...options }: RequestOptions = {},
+    { body, retryMs = 0, ...options }: RequestOptions = {},
   ): Promise<RemotingCommand> {
-    const limits = { timeoutMs: REQUEST_TIMEOUT_MS, unavailableMs: STARTING_MS, hedged: false, ...options };
+    const retry = longestOf(throughStartup(STARTING_MS), throughOutage(retryMs), options.retry ?? NO_RETRY);
+    const limits = { timeoutMs: REQUEST_TIMEOUT_MS, hedged: false, ...options, retry };
     await this.info();
     try {
       return await this.requests.request(brokerName, createRequest(code, header, body), limits);

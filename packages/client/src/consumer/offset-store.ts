@@ -9,6 +9,7 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { requireSuccess, type BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';
+import { whileReachable } from '../network/retry-policy.ts';
 import type { Logger } from '../options/config.ts';
 import { queueKey } from '../network/message-queue.ts';
 
@@ -41,7 +42,7 @@ export const OFFSET_LIMITS: RequestLimits = { timeoutMs: 3000 };
  * For a commit that the application awaits. All replicas may have forwarded the first round to a frozen master, so there is time for a
  * second one. Other commits are repeated anyway, and must not delay a shutdown.
  */
-export const AWAITED_COMMIT: RequestLimits = { ...OFFSET_LIMITS, reachableMs: 5000 };
+export const AWAITED_COMMIT: RequestLimits = { ...OFFSET_LIMITS, retry: whileReachable(5000) };
 
 /** Commits an offset. A failure is only logged, because the next commit makes up for it. */
 export async function tryCommit(

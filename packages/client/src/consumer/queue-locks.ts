@@ -9,6 +9,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { requireSuccess, type BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';
+import { whileReachable } from '../network/retry-policy.ts';
 import { queueKey } from '../network/message-queue.ts';
 import type { PushConsumerConfig } from './consumer-options.ts';
 
@@ -34,7 +35,7 @@ interface Lock {
 /** A slave of RocketMQ would grant a second copy of a request for a lock, without asking its master. */
 const ONCE: RequestLimits = { timeoutMs: 1000, repeatable: false };
 /** Long enough for an election. A shutdown does not wait for a broker group that is down. */
-const THROUGH_ELECTION: RequestLimits = { timeoutMs: 1000, hedged: false, reachableMs: 5000 };
+const THROUGH_ELECTION: RequestLimits = { timeoutMs: 1000, hedged: false, retry: whileReachable(5000) };
 
 /**
  * This member's locks on queues. The broker reassigns a lock long after this member has stopped relying

@@ -1,13 +1,13 @@
 import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { unexpectedAnswer, type RequestLimits } from '../network/broker-requests.ts';
+import { throughOutage } from '../network/retry-policy.ts';
 import { MQClientException, type MQError } from '../errors.ts';
 
 /** A settlement is repeated for this long. The broker accepts it even after the end of a lease, unless another member has the message. */
 export const PERSISTENCE_MS = 30_000;
 export const PERSISTENT: RequestLimits = {
   timeoutMs: 5_000,
-  patienceMs: PERSISTENCE_MS,
-  busyMs: PERSISTENCE_MS,
+  retry: throughOutage(PERSISTENCE_MS, PERSISTENCE_MS),
 };
 
 /** The error for a response that is no success. */

@@ -21,7 +21,7 @@ import { countRetry, type CodecFinder, type MessageExt } from '../message/messag
 import { onAbort } from '../network/abort-signal.ts';
 import { RemotingConnectException } from '../errors.ts';
 import { ServingReplicas } from '../consumer/serving-replicas.ts';
-import { isPassing, mustRepeat, PAUSE_MS_MAX, spreadPauseMs } from '../network/retry-policy.ts';
+import { isTransient, mustRepeat, PAUSE_MS_MAX, spreadPauseMs } from '../network/retry-policy.ts';
 import { refusalOf } from './lease-answers.ts';
 import { Lease } from './lease.ts';
 import { Settler, type SettlerPorts } from './settler.ts';
@@ -116,7 +116,7 @@ export class LeaseSource {
     try {
       const response = await this.#ports.core.requests.request(this.brokerName, command, CHECK_LIMITS);
       const isFine = response.code === ResponseCode.SUCCESS || response.code === ResponseCode.TOPIC_NOT_EXIST;
-      if (!isFine && !isPassing(response)) throw refusalOf(this.brokerName, response);
+      if (!isFine && !isTransient(response)) throw refusalOf(this.brokerName, response);
     } catch (error) {
       if (!(error instanceof RemotingConnectException)) throw error;
     }

@@ -8,6 +8,7 @@ import {
 } from '@ledgermq/protocol';
 import { asError, MQBrokerException } from '../errors.ts';
 import type { RequestLimits } from '../network/broker-requests.ts';
+import { throughOutage } from '../network/retry-policy.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { readSendAnswer } from '../producer/send-answer.ts';
 import { PERSISTENT } from './lease-answers.ts';
@@ -20,7 +21,7 @@ const FRAME_MESSAGES_MAX = 64;
 const FRAME_BYTES_MAX = 131_072;
 /** After this time a step looks at the routes again, because the outputs may belong to another broker group by now. */
 const RETRY_MS = 2_000;
-const LIMITS: RequestLimits = { ...PERSISTENT, patienceMs: RETRY_MS, busyMs: RETRY_MS, repeatable: true };
+const LIMITS: RequestLimits = { ...PERSISTENT, retry: throughOutage(RETRY_MS, RETRY_MS), repeatable: true };
 
 /** Precedes the remark of a broker in an error. */
 export const REFUSED = 'an output was refused: ';

@@ -4,7 +4,14 @@ import { STALE_EPOCH } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { ClientEpochs } from './client-epochs.ts';
-import { isInDoubt, isRepeatable, pauseMs } from './retry-policy.ts';
+import {
+  isInDoubt,
+  isRepeatable,
+  NO_RETRY,
+  pauseMs,
+  type RetryPolicy,
+  type Setback,
+} from './retry-policy.ts';
 import { accessDenied, refusalIn, requireAccess } from './access-denied.ts';
 import type { BrokerConnections } from './broker-connections.ts';
 import {
@@ -17,20 +24,15 @@ import {
 } from '../errors.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
 import { HedgePolicy } from './hedge-policy.ts';
+import { LoopStalls } from './loop-stalls.ts';
 import { replicasInOrder } from './replica-choice.ts';
 import type { RouteCache } from './route-cache.ts';
 
 export interface RequestLimits {
   /** Request timeout for each replica, ms. */
   readonly timeoutMs: number;
-  /** How long to go on while the broker group has no reachable master, ms. Default 0: each replica is tried once. */
-  readonly patienceMs?: number;
-  /** The same while a replica answers SERVICE_NOT_AVAILABLE (14), if that is longer. */
-  readonly unavailableMs?: number;
-  /** The same while a replica accepts requests, whether or not it answers them, if that is longer. */
-  readonly reachableMs?: number;
-  /** How long to go on after SYSTEM_BUSY (2), ms. Default 0. */
-  readonly busyMs?: number;
+  /** Default: `NO_RETRY`. Its time does not run while the event loop is blocked. */
+  readonly retry?: RetryPolicy;
   /** Whether an attempt may follow one that was perhaps executed. Default: as the protocol's table of requests says. */
   readonly repeatable?: boolean;
   /** Whether another replica is asked while the first is still silent. Default: if the request is repeatable. */
@@ -48,9 +50,6 @@ export interface BrokerRequestsPorts extends Pick<ClientPorts, 'clock' | 'proces
   /** Aborted when the client is shut down. */
   readonly stopped?: AbortSignal;
 }
-
-/** A round counts as at most this many timeouts, so that a blocked event loop does not use up the patience of a request. */
-const ROUND_TIMEOUTS_MAX = 3;
 
 /** A request, through all its attempts. */
 interface Call {
@@ -72,12 +71,16 @@ export class BrokerRequests {
   readonly #ports: BrokerRequestsPorts;
   readonly #epochs: ClientEpochs;
   readonly #hedging: HedgePolicy = new HedgePolicy();
+  readonly #stalls: LoopStalls;
+  /** The number of pending requests that may be retried. */
+  #timed = 0;
 
   constructor(connections: BrokerConnections, routes: RouteCache, ports: BrokerRequestsPorts) {
     this.#connections = connections;
     this.#routes = routes;
     this.#ports = ports;
     this.#epochs = new ClientEpochs(ports.process);
+    this.#stalls = new LoopStalls(ports.clock, () => this.#timed > 0);
   }
 
   /**
@@ -92,8 +95,6 @@ export class BrokerRequests {
     command: RemotingCommand,
     limits: RequestLimits,
   ): Promise<RemotingCommand> {
-    const { clock, stopped, refresh = (name) => this.#routes.refreshBroker(name) } = this.#ports;
-    const { patienceMs = 0, unavailableMs = 0, reachableMs = 0, busyMs = 0, signal } = limits;
     const call: Call = {
       brokerName,
       command,
@@ -101,30 +102,42 @@ export class BrokerRequests {
       repeatable: limits.repeatable ?? isRepeatable(command.code),
       inDoubt: 0,
     };
-    let startedAt = clock.monotonic();
+    const { retry = NO_RETRY } = limits;
+    if (retry === NO_RETRY) return requireAccess(await this.#round(call));
+    this.#timed += 1;
+    try {
+      return await this.#repeat(call, retry);
+    } finally {
+      this.#timed -= 1;
+      if (this.#timed === 0) this.#stalls.stop();
+    }
+  }
+
+  async #repeat(call: Call, retry: RetryPolicy): Promise<RemotingCommand> {
+    const { clock, stopped, refresh = (name) => this.#routes.refreshBroker(name) } = this.#ports;
+    const { brokerName, limits } = call;
+    const startedAt = clock.monotonic();
+    this.#stalls.watch(startedAt);
     let busySince: number | null = null;
-    const goesOn = (ms: number, since: number = startedAt): boolean =>
-      (call.repeatable || call.inDoubt === 0) && signal?.aborted !== true && clock.monotonic() - since < ms;
-    let roundEndedAt = startedAt;
-    const endRound = (): void => {
+    const goesOn = (setback: Setback): boolean => {
+      if ((call.inDoubt > 0 && !call.repeatable) || limits.signal?.aborted === true) return false;
       const now = clock.monotonic();
-      startedAt += Math.max(0, now - roundEndedAt - ROUND_TIMEOUTS_MAX * limits.timeoutMs);
-      roundEndedAt = now;
+      const since = setback === 'busy' ? (busySince ??= now) : startedAt;
+      return Math.max(0, now - since - this.#stalls.between(since, now)) < retry(setback);
     };
     for (let pauses = 0; ; pauses += 1) {
       const before = call.inDoubt;
       try {
-        const response = await this.#round(call).finally(endRound);
+        const response = await this.#round(call);
         const isRepeated =
           response.code === ResponseCode.SYSTEM_BUSY
-            ? goesOn(busyMs, (busySince ??= roundEndedAt))
-            : isInDoubt(response) && goesOn(Math.max(patienceMs, reachableMs));
+            ? goesOn('busy')
+            : isInDoubt(response) && goesOn('in-doubt');
         if (!isRepeated) return requireAccess(response);
       } catch (error) {
         if (!(error instanceof RemotingConnectException)) throw error;
         const isRefused = error.cause instanceof MQBrokerException;
-        const isReached = isRefused || call.inDoubt > before;
-        if (!goesOn(Math.max(patienceMs, isRefused ? unavailableMs : 0, isReached ? reachableMs : 0)))
+        if (!goesOn(isRefused ? 'unavailable' : call.inDoubt > before ? 'in-doubt' : 'unreachable'))
           throw error;
       }
       if (stopped?.aborted !== true) void refresh(brokerName).catch(() => null);

@@ -10,6 +10,42 @@ const BUSY_PAUSE_MS_PER_MIB = 500;
 const TRANSFER_MS_PER_MIB = 1_000;
 const MIB = 1024 * 1024;
 
+/** Why a round of attempts at the replicas of a broker group has brought no result. */
+export type Setback =
+  /** No replica accepted the request. */
+  | 'unreachable'
+  /** A replica accepted it, but its outcome is unknown. */
+  | 'in-doubt'
+  /** SERVICE_NOT_AVAILABLE (14). */
+  | 'unavailable'
+  /** SYSTEM_BUSY (2). The time counts from the first such response. */
+  | 'busy';
+
+/** For how many ms a request is repeated after a setback. */
+export type RetryPolicy = (setback: Setback) => number;
+
+/** Each replica is tried once. */
+export const NO_RETRY: RetryPolicy = () => 0;
+
+/** Outlasts an election, and an overload of `busyMs`, but fails at once if the whole broker group is down. */
+export function whileReachable(retryMs: number, busyMs: number = 0): RetryPolicy {
+  return (setback) => (setback === 'unreachable' ? 0 : setback === 'busy' ? busyMs : retryMs);
+}
+
+/** Also waits for a broker group that is down. */
+export function throughOutage(retryMs: number, busyMs: number = 0): RetryPolicy {
+  return (setback) => (setback === 'busy' ? busyMs : retryMs);
+}
+
+/** Waits only for a broker that says that it is not available, as after its start. */
+export function throughStartup(retryMs: number): RetryPolicy {
+  return (setback) => (setback === 'unavailable' ? retryMs : 0);
+}
+
+export function longestOf(...policies: readonly RetryPolicy[]): RetryPolicy {
+  return (setback) => Math.max(...policies.map((policy) => policy(setback)));
+}
+
 /** The pause before the next attempt, after this many earlier pauses. */
 export function pauseMs(pauses: number): number {
   return Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** pauses);
@@ -53,6 +89,6 @@ export function mustRepeat(response: RemotingCommand): boolean {
 }
 
 /** Whether the same request may succeed soon. */
-export function isPassing(response: RemotingCommand): boolean {
+export function isTransient(response: RemotingCommand): boolean {
   return response.code === ResponseCode.SYSTEM_BUSY || mustRepeat(response);
 }

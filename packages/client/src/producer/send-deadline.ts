@@ -1,5 +1,5 @@
 import { RemotingTooMuchRequestException } from '../errors.ts';
-import type { LoopStalls } from './loop-stalls.ts';
+import type { LoopStalls } from '../network/loop-stalls.ts';
 
 /** A monotonic time before all others. Finite, so that adding an infinite timeout gives a number. */
 export const NEVER: number = Number.MIN_SAFE_INTEGER;

@@ -21,7 +21,7 @@ import { busyPauseMs, sendPauseMs, transferMsOf } from '../network/retry-policy.
 import type { RouteCache } from '../network/route-cache.ts';
 import { afterSilence, atMost } from '../network/silence.ts';
 import { reroutingInRemark, reroutingInRoute, sendSeparately, type Rerouting } from './frame-splitting.ts';
-import type { LoopStalls } from './loop-stalls.ts';
+import type { LoopStalls } from '../network/loop-stalls.ts';
 import { framesFor } from './moved-keys.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import type { PendingSend } from './pending-send.ts';

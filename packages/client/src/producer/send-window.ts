@@ -2,7 +2,7 @@ import type { Clock } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
 import { LinkedQueue } from './linked-queue.ts';
-import type { LoopStalls } from './loop-stalls.ts';
+import type { LoopStalls } from '../network/loop-stalls.ts';
 import type { PendingSend } from './pending-send.ts';
 import { latestDeadline, NEVER } from './send-deadline.ts';
 import { canJoin, type BatchLimits } from './turn-batcher.ts';

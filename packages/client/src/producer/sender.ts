@@ -32,7 +32,7 @@ import { isObserved, observe } from '../options/telemetry.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { FlightLimit } from './flight-limit.ts';
 import { KeyOrder, type OpenFrame, type KeyPosition } from './key-order.ts';
-import { LoopStalls } from './loop-stalls.ts';
+import { LoopStalls } from '../network/loop-stalls.ts';
 import { readMessage } from './message-input.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import { OpenSend } from './open-send.ts';

@@ -244,7 +244,7 @@ export class DeadLetters {
 
   async #deleteBatch(batch: LetterBatch): Promise<number> {
     const { brokerName } = batch;
-    const options = { masterOnly: true, patienceMs: ELECTION_MS };
+    const options = { masterOnly: true, retryMs: ELECTION_MS };
     const header = encodeDeleteLettersHeader(batch);
     const answer = await this.#cluster.askBroker(
       brokerName,

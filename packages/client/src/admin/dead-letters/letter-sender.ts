@@ -170,7 +170,7 @@ async function resend(
   const body = batch
     ? encodeBatch([{ flag: record.flag, body: record.body, properties }])
     : Buffer.from(record.body);
-  const options = { body, patienceMs: ELECTION_MS };
+  const options = { body, retryMs: ELECTION_MS };
   const answer = await cluster.askBroker(brokerName, RequestCode.SEND_MESSAGE_V2, header, options);
   // The message is stored even if slaves are slow or missing.
   const stored: readonly number[] = [

@@ -92,6 +92,6 @@ export class ResendLock {
       onlyThisBroker: false,
       mqSet: [queue],
     });
-    return this.#cluster.call(queue.brokerName, code, header, { body, patienceMs: RENEW_MS });
+    return this.#cluster.call(queue.brokerName, code, header, { body, retryMs: RENEW_MS });
   }
 }

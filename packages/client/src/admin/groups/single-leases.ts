@@ -15,7 +15,7 @@ import type {
   SettleResult,
 } from '@ledgermq/protocol/internal';
 import { MQBrokerException } from '../../errors.ts';
-import { mustRepeat, pauseMs } from '../../network/retry-policy.ts';
+import { mustRepeat, pauseMs, throughOutage, whileReachable } from '../../network/retry-policy.ts';
 import { refusalOf } from '../../leases/lease-answers.ts';
 import { ELECTION_MS, type Cluster, type RequestOptions } from '../cluster.ts';
 import { NoResponseError, refusalBy } from '../errors.ts';
@@ -112,7 +112,7 @@ export async function releaseAt(
   const settlements = leases.map(({ queueId, queueOffset, lease }, at): Settlement => {
     return { queueId, queueOffset, lease, action: 'release', ms: at === 0 ? firstDelayMs : 0 };
   });
-  const limits = { patienceMs: INSISTENCE_MS, busyMs: INSISTENCE_MS };
+  const limits = { retry: throughOutage(INSISTENCE_MS, INSISTENCE_MS) };
   await settleAt(cluster, source, settlements, limits).catch(() => undefined);
 }
 
@@ -120,7 +120,7 @@ export async function settleAt(
   cluster: Cluster,
   { brokerName, group, topic }: LeasedTopic,
   settlements: readonly Settlement[],
-  limits: RequestOptions = { reachableMs: ELECTION_MS, busyMs: ELECTION_MS },
+  limits: RequestOptions = { retry: whileReachable(ELECTION_MS, ELECTION_MS) },
 ): Promise<SettleResult[]> {
   const header = encodeSettleHeader({ consumerGroup: group, topic, maxReconsumeTimes: null });
   const options = { ...limits, body: encodeSettlements(settlements) };
@@ -138,7 +138,7 @@ async function ask(
 ): ReturnType<Cluster['askBroker']> {
   const response = await cluster.askBroker(brokerName, code, header, {
     hedged: true,
-    patienceMs: PATIENCE_MS,
+    retryMs: PATIENCE_MS,
     ...options,
   });
   if (response.code === ResponseCode.SUCCESS) return response;

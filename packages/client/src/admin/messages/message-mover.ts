@@ -143,7 +143,7 @@ export class MessageMover {
     header: Record<string, string>,
     body: Buffer = Buffer.alloc(0),
   ): Promise<RemotingCommand> {
-    return this.#cluster.call(brokerName, code, header, { body, patienceMs: ELECTION_MS });
+    return this.#cluster.call(brokerName, code, header, { body, retryMs: ELECTION_MS });
   }
 }
 

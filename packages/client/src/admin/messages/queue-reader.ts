@@ -13,6 +13,7 @@ import {
   type TopicQueueStats,
 } from '@ledgermq/protocol';
 import { TOOLS_GROUP } from '@ledgermq/protocol/internal';
+import { throughOutage } from '../../network/retry-policy.ts';
 import { ELECTION_MS, type Cluster, type RequestOptions } from '../cluster.ts';
 import { refusalBy } from '../errors.ts';
 import { storedMessage, type StoredMessage } from './stored-message.ts';
@@ -54,7 +55,7 @@ const BUSY_MS_MAX = 10_000;
 const TIMEOUT_MS = 10_000;
 export const QUEUES_AT_ONCE = 32;
 
-export interface PullOptions extends ReadOptions, Pick<RequestOptions, 'patienceMs' | 'masterOnly'> {
+export interface PullOptions extends ReadOptions, Pick<RequestOptions, 'retryMs' | 'masterOnly'> {
   readonly countMax?: number;
   /** How long the broker waits for a message, ms. Default 0. */
   readonly holdMs?: number;
@@ -102,7 +103,7 @@ export async function pull(
   offset: number,
   options: PullOptions,
 ): Promise<Pulled> {
-  const { filter = ALL_MESSAGES, holdMs = 0, patienceMs = 0, masterOnly = false, signal } = options;
+  const { filter = ALL_MESSAGES, holdMs = 0, retryMs = 0, masterOnly = false, signal } = options;
   const header = encodePullHeader({
     consumerGroup: TOOLS_GROUP,
     topic,
@@ -120,9 +121,8 @@ export async function pull(
   });
   const answer = await cluster.askBroker(brokerName, RequestCode.PULL_MESSAGE, header, {
     timeoutMs: TIMEOUT_MS + holdMs,
-    patienceMs,
     // A broker reads only a few large messages from its disk at once.
-    busyMs: Math.min(patienceMs, BUSY_MS_MAX),
+    retry: throughOutage(retryMs, Math.min(retryMs, BUSY_MS_MAX)),
     masterOnly,
     signal,
   });
@@ -142,7 +142,7 @@ export async function* readQueue(
 ): AsyncGenerator<StoredMessage> {
   for (let offset = from; offset < to;) {
     const countMax = Math.min(MESSAGES_PER_PULL, to - offset);
-    const pulled = await pull(cluster, queue, offset, { ...options, countMax, patienceMs: ELECTION_MS });
+    const pulled = await pull(cluster, queue, offset, { ...options, countMax, retryMs: ELECTION_MS });
     for (const record of pulled.records) {
       if (record.queueOffset >= to) return;
       const message = storedMessage(record, queue.brokerName);

@@ -48,7 +48,7 @@ export class Timers {
     requireDelayed(message);
     const header = { offset: String(message.record.physicalOffset), action };
     await this.#cluster.call(message.brokerName, RequestCode.LEDGERMQ_END_TIMER, header, {
-      patienceMs: ELECTION_MS,
+      retryMs: ELECTION_MS,
     });
   }
 }

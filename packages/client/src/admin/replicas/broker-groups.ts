@@ -2,7 +2,7 @@ import { decodePropertiesText, encodePropertiesText, RequestCode } from '@ledger
 import { RETIREMENT_STATUS, type RetirementStatus } from '@ledgermq/protocol/internal';
 import { ELECTION_MS, type Cluster } from '../cluster.ts';
 
-const PATIENT = { patienceMs: ELECTION_MS } as const;
+const PATIENT = { retryMs: ELECTION_MS } as const;
 
 /** What concerns a broker group as a whole. Requests wait for an election. */
 export class BrokerGroups {

@@ -18,7 +18,7 @@ export async function guardStatus(
 ): Promise<KeyGuardStatus> {
   const header = { topic, ...(readQueues !== undefined && { readQueueNums: String(readQueues) }) };
   const response = await cluster.askBroker(brokerName, RequestCode.LEDGERMQ_GET_KEY_GUARD, header, {
-    patienceMs: GUARD_PATIENCE_MS,
+    retryMs: GUARD_PATIENCE_MS,
   });
   if (response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED) return UNSUPPORTED;
   if (response.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, response);
@@ -44,7 +44,7 @@ export async function putGuard(
   const header = { topic, ...KEY_PARTNERS.encode(brokers) };
   await poll(cluster.ports.clock, GUARD_PATIENCE_MS, async (last) => {
     const response = await cluster.askBroker(brokerName, RequestCode.LEDGERMQ_GUARD_KEYS, header, {
-      patienceMs: GUARD_PATIENCE_MS,
+      retryMs: GUARD_PATIENCE_MS,
     });
     if (response.code === ResponseCode.SUCCESS) return true;
     if (last || response.code !== ResponseCode.SYSTEM_ERROR) throw refusalBy(brokerName, response);

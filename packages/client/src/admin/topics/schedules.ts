@@ -204,7 +204,7 @@ export class Schedules {
     { topic, name }: Named,
     body?: Buffer,
   ): Promise<ScheduleOnBroker[]> {
-    const options = { patienceMs: ELECTION_MS, ...(body && { body }) };
+    const options = { retryMs: ELECTION_MS, ...(body && { body }) };
     const response = await this.#cluster.askBroker(brokerName, code, { topic, name }, options);
     if (TOO_OLD.includes(response.code)) {
       const text = `${brokerName} has no schedules: upgrade all nodes and run \`ledgermq upgrade finalize\``;

@@ -6,7 +6,7 @@ const COUNTED_MS = 250;
 /** Older stalls are forgotten. */
 const STALLS_MAX = 256;
 
-/** Notes when the event loop was blocked while sends were pending. A broker cannot respond to what this process does not write or read. */
+/** Notes when the event loop was blocked while requests were pending. A broker cannot respond to what this process does not write or read. */
 export class LoopStalls {
   readonly #clock: Clock;
   readonly #isNeeded: () => boolean;
@@ -14,13 +14,13 @@ export class LoopStalls {
   #timer: TimerHandle | null = null;
   #tickedAt = 0;
 
-  /** @param isNeeded whether sends are pending */
+  /** @param isNeeded whether requests are pending */
   constructor(clock: Clock, isNeeded: () => boolean) {
     this.#clock = clock;
     this.#isNeeded = isNeeded;
   }
 
-  /** Must be called when a send begins. `now` is monotonic time. */
+  /** Must be called when a request begins. `now` is monotonic time. */
   watch(now: number): void {
     if (this.#timer !== null) return;
     this.#tickedAt = now;
