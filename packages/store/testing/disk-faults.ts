@@ -40,6 +40,13 @@ export interface DiskSleep {
   block(ms: number): void;
 }
 
+/** A delay of syncs that depends on what was written. */
+export interface SyncCost {
+  wrote(path: string, bytes: number): void;
+  /** Returns the duration of this sync, ms. */
+  beginSync(path: string): number;
+}
+
 interface PendingFault {
   readonly fault: DiskFault;
   skip: number;
@@ -48,6 +55,7 @@ interface PendingFault {
 
 /** The faults injected into a disk. */
 export class DiskFaults {
+  syncCost: SyncCost | null = null;
   readonly #sleep: DiskSleep | null;
   #faults: PendingFault[] = [];
   #delays: DiskDelay[] = [];
@@ -118,7 +126,7 @@ export class DiskFaults {
   }
 
   #delayOf(operation: DiskOperation, path: string): number {
-    let ms = 0;
+    let ms = operation === 'sync' ? (this.syncCost?.beginSync(path) ?? 0) : 0;
     for (const delay of this.#delays) if (matches(delay, operation, path)) ms += delay.ms;
     return ms;
   }

@@ -6,6 +6,7 @@ import {
   type DiskFault,
   type DiskOperation,
   type DiskSleep,
+  type SyncCost,
 } from './disk-faults.ts';
 import type { Disk, DiskFile, DiskLock, NameSize, OpenMode } from '../src/disk/disk.ts';
 import { StoreError } from '../src/disk/errors.ts';
@@ -192,6 +193,11 @@ export abstract class FaultyDisk<Inode extends FaultyInode> implements Disk {
 
   clearDelays(): void {
     this.#faults.clearDelays();
+  }
+
+  /** Requires a `sleep` port. */
+  setSyncCost(cost: SyncCost | null): void {
+    this.#faults.syncCost = cost;
   }
 
   /** While true, no sync off the event loop returns. Blocking syncs do, because nobody could end the fault otherwise. */

@@ -124,6 +124,7 @@ export class FaultyFile implements DiskFile {
     const before = this.#inode.size;
     try {
       this.#inode.write(buffer, at);
+      this.#host.faults.syncCost?.wrote(this.path, buffer.length);
     } finally {
       this.#host.noteGrowth(this.#inode.size - before);
     }

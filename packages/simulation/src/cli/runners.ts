@@ -11,6 +11,7 @@ const MODULES: Readonly<Record<Masters, string>> = {
   workers: '../scenarios/workers.js',
   administered: '../scenarios/administered.js',
   jobs: '../scenarios/jobs.js',
+  overload: '../scenarios/overload.js',
 };
 
 /** The module with `runSeed` for runs of this kind. */

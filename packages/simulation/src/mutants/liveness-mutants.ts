@@ -23,4 +23,13 @@ export const livenessMutants: readonly Mutant[] = [
     masters: 'lasting',
     expectedCheckers: ['send-failed', 'service-resumes'],
   },
+  {
+    name: 'sends-wait-inside-the-log',
+    breaks: 'a master appends every send at once, however far its disk is behind',
+    module: 'packages/broker/dist/src/remoting/overload/send-queue.js',
+    find: '#hasRoom(now) {',
+    replace: '#hasRoom(now) { return true;',
+    masters: 'overload',
+    expectedCheckers: ['overload-lasts', 'overload-unknown', 'overload-bystander', 'overload-election'],
+  },
 ];

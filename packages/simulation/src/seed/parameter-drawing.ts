@@ -201,3 +201,29 @@ export function drawJobParameters(root: SeededRandom): RunParameters {
     checkpointIntervalMs: random.pick([1_000, 5_000]),
   };
 }
+
+/** One group with the replication limits of production, so that only its disks limit its capacity. */
+export function drawOverloadParameters(root: SeededRandom): RunParameters {
+  return {
+    ...drawWorkerParameters(root),
+    masters: root.stream('overload').pick(['elected', 'elected', 'elected', 'sync'] as const),
+    keepsClusterVersion: false,
+    topics: 2,
+    tickMs: 50,
+    heartbeatTicks: 2,
+    electionTimeoutTicks: 20,
+    appendEntriesMax: 1_024,
+    appendBytesMax: 4_194_304,
+    inflightMessagesMax: 256,
+    recentBytesMax: 33_554_432,
+    segmentBytes: 8_388_608,
+    tailCacheBytes: 4_194_304,
+    coldCacheBytes: 4_194_304,
+    coldBlockBytes: 65_536,
+    checkpointBytes: 16_777_216,
+    checkpointIntervalMs: 5_000,
+    snapshotIntervalBytes: 33_554_432,
+    socketBufferBytes: 1_048_576,
+    splitChance: 0,
+  };
+}

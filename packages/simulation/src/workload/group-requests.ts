@@ -11,7 +11,7 @@ export type Answer =
   | { readonly type: 'unknown'; readonly reason: string };
 
 /** Response codes that mean that nothing was executed. */
-const REFUSALS: ReadonlySet<number> = new Set<number>([
+export const REFUSALS: ReadonlySet<number> = new Set<number>([
   ResponseCode.SYSTEM_BUSY,
   ResponseCode.SERVICE_NOT_AVAILABLE,
   ResponseCode.NO_PERMISSION,
