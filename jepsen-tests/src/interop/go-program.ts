@@ -20,7 +20,9 @@ export function isGoInstalled(): boolean {
 export function buildGo(name = ''): ClientProgram {
   const target = `target/${name === '' ? 'interop-go' : name}`;
   const build = ['build', '-o', target, `./${name}`];
-  const { status } = spawnSync('go', build, { cwd: PROJECT, stdio: 'inherit' });
+  // The compiler is faster with fewer garbage collections.
+  const env = { GOGC: '400', ...process.env };
+  const { status } = spawnSync('go', build, { cwd: PROJECT, env, stdio: 'inherit' });
   if (status !== 0) throw new Error('rocketmq-client-go could not be downloaded or compiled');
   const modules = readFileSync(join(PROJECT, 'go.mod'), 'utf8');
   const version = /rocketmq-client-go\/v2 v([0-9.]+)/.exec(modules)?.[1] ?? '';

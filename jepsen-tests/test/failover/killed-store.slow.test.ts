@@ -41,8 +41,11 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
   let loading = true;
   t.teardown(() => void (loading = false));
   let acknowledged = 0;
+  let verification = Promise.resolve<string[]>([]);
   const load = async (): Promise<void> => {
     for (let number = 0; loading; number += 1) {
+      // What is sent during a verification would only make all later ones longer.
+      await verification;
       try {
         await producer.send({ topic: 'Killed', body: `${number} `.repeat(100) });
         acknowledged += 1;
@@ -66,7 +69,8 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
       dataDir: '',
     };
     await cluster.killNode(id);
-    t.deepEqual(await damagesIn(dataDir, scratchFolder(t)), [], `kill ${kill} of ${id}`);
+    verification = damagesIn(dataDir, scratchFolder(t));
+    t.deepEqual(await verification, [], `kill ${kill} of ${id}`);
     await cluster.startNode(id);
     await waitForCatchUp(cluster);
   }

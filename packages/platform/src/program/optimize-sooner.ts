@@ -11,9 +11,11 @@ const LIGHT_LOOKS_MIN = 3;
  * Node 20 optimises a function after thousands of calls, which code that runs once per log entry needs minutes for under a light load.
  * So the threshold is lowered once the load has been light for some seconds. Under a heavy one the compiler would take half of the
  * processors from a server that has just started. Later versions have a faster first tier, and not this flag.
+ * A threshold that was given to Node is kept.
  */
 export function optimizeSoonerUnderLightLoad(): void {
   if (!process.versions.v8.startsWith('11.')) return;
+  if (process.execArgv.some((flag) => /^--interrupt.budget=/.test(flag))) return;
   let before = { loop: performance.eventLoopUtilization(), cpu: process.cpuUsage() };
   let lightLooks = 0;
   const timer = setInterval(() => {
