@@ -1,14 +1,27 @@
 # How .ci/run prepares, runs and counts its steps.
-logs=$(mktemp -d)
+logs=.ci/logs
+mkdir -p $logs
+scratch=$(mktemp -d)
+# Tests that run as another user need the tools in it.
+chmod 755 "$scratch"
 # A run that is stopped shows what its unfinished steps have printed.
-trap 'tail -v -n 40 "$logs"/running.* 2>/dev/null; rm -rf "$logs"' EXIT
+trap 'for log in $(cat "$scratch"/running.* 2>/dev/null); do tail -v -n 40 "$log"; done; rm -rf "$scratch"' EXIT
+commit=$(git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 export CI=true
-export PATH="$PATH:/usr/sbin:$logs/tools/bin"
+export PATH="$PATH:/usr/sbin:$scratch/tools/bin"
+# The deadline of a step, unless its part sets another.
+minutes=60
 
 # Node spends a tenth of a second of each start on these certificates, and only installations need them.
 certificates=${NODE_EXTRA_CA_CERTS:-}
 unset NODE_EXTRA_CA_CERTS
-with_registry() { env ${certificates:+"NODE_EXTRA_CA_CERTS=$certificates"} "$@"; }
+with_registry() { if [ -n "$certificates" ]; then NODE_EXTRA_CA_CERTS=$certificates "$@"; else "$@"; fi; }
+
+# Any other skip is a failure. A machine may lack IPv6, a network or Rust, and an SDK may lack a feature.
+expected_skips='runs on ::1$|an address that other machines can reach|^SKIPPED rust: its language'
+expected_skips+='|: (its program (has no command|cannot choose)|the SDK has no) '
+SKIPS_WITHOUT_ROOT='as root on Linux|in another PID namespace'
+unshare --net --pid --fork --mount-proc true 2>/dev/null || expected_skips+="|$SKIPS_WITHOUT_ROOT"
 
 # Prints the end of a step's log every five minutes, until its own input ends. A run that is killed then shows where it was.
 report_progress() {
@@ -17,51 +30,65 @@ report_progress() {
   done
 }
 
-# Runs a command, and records its "N passed, N failed" and the lines that name its failures and skips.
+# Runs a command, and records its "N passed, N failed" and the lines that name its failures, skips and stopped processes.
 # A command without such a summary counts as one test. An exit code other than 0 is always a failure.
 step() {
-  local log status summary passed=0 failed=0 began=$SECONDS
-  log=$(mktemp -p "$logs" running.XXXXXX)
-  echo "== after $began s: $*"
-  # Only the subshell holds the pipe, so the reports end with the command even if that leaves a process behind.
-  ("$@" >"$log" 2>&1 </dev/null; exit $?) | report_progress "$log" "$*"
+  local log running status summary unexpected passed=0 failed=0 began=$SECONDS
+  local TIMEFORMAT='== CPU time: %0U s user, %0S s system'
+  kill -0 "$CI_RUN_PID" 2>/dev/null || exit 1
+  log=$logs/$(printf %s "$part $*" | tr -cs '[:alnum:]' - | cut -c 1-80).log
+  [ "$part" = prepare ] && log=$logs/prepare-${1##*/}.log
+  running=$(mktemp -p "$scratch" running.XXXXXX)
+  echo "$log" >"$running"
+  echo "== after $began s: $* > $log"
+  # Only the subshell holds the pipe, so the reports end with the command.
+  ({ time node scripts/supervise.mjs "$minutes" "$@"; } >"$log" 2>&1; exit $?) | report_progress "$log" "$*"
   status=${PIPESTATUS[0]}
-  summary=$(grep -oE '^[0-9]+ passed, [0-9]+ failed' "$log" | tail -n 1)
+  summary=$(grep -aoE '^[0-9]+ passed, [0-9]+ failed' "$log" | tail -n 1)
   read -r passed _ failed _ <<<"${summary:-$((status == 0)) passed, 0 failed}"
-  grep -E '^(FAILED|SKIPPED) ' "$log" | awk '!seen[$0]++' >>"$logs/named"
+  grep -aE '^(FAILED|SKIPPED|STOPPED) ' "$log" | awk '!seen[$0]++' >>"$scratch/named"
   if [ "$status" != 0 ] && [ "$failed" = 0 ]; then
     failed=1
-    echo "FAILED $*: exit code $status after: $(tail -n 1 "$log")" >>"$logs/named"
+    echo "FAILED $*: exit code $status after: $(tail -n 2 "$log" | head -n 1)" >>"$scratch/named"
   fi
-  echo "$passed $failed" >>"$logs/counts"
+  unexpected=$(grep -a '^SKIPPED ' "$log" | grep -avE "$expected_skips" | sort -u |
+    sed 's/^SKIPPED \(.*\)/FAILED \1: an unexpected skip/' | tee -a "$scratch/named" | wc -l)
+  echo "$passed $((failed + unexpected))" >>"$scratch/counts.$part"
   printf '== took %s s: %s\n%s\n' $((SECONDS - began)) "$*" "$(<"$log")"
-  rm "$log"
+  rm "$running"
 }
 
-# Runs a command at the lowest priority. A part whose shell is killed leaves its mark behind, and counts as a failure.
+# Runs the part "a-b" as the function `a b`, and records its result. A part whose shell is killed leaves its mark, and counts as a failure.
+run_part() {
+  local part=$1 began=$SECONDS result=passed
+  echo "FAILED $part: it did not run to its end" >"$scratch/unfinished.$part"
+  ${part//-/ }
+  grep -qv ' 0$' "$scratch/counts.$part" "$scratch/counts.prepare" && result=FAILED
+  echo "$commit $part $result $((SECONDS - began)) s" >>$logs/results
+  rm "$scratch/unfinished.$part"
+}
+
+# Runs a command with a fifth of the usual share of the processors. With much less, its tests would time out beside busy clusters.
 in_background() {
-  echo "FAILED $*: it did not run to its end" >"$logs/unfinished.$1"
-  (renice -n 19 -p $BASHPID >/dev/null; "$@"; rm "$logs/unfinished.$1") &
+  (renice $(($(nice) + 7)) -p $BASHPID >/dev/null; TEST_SESSION_NICENESS=7 minutes=85 "$@") &
 }
 
 prepare() {
-  touch "$logs/named"
-  step .ci/install-tools "$logs/tools" &
-  step with_registry npm run setup
+  local part=prepare minutes=20
+  touch "$scratch/named"
+  step .ci/install-tools "$scratch/tools" &
+  with_registry step npm run setup
   wait
-  grep -q '^FAILED .*npm run setup' "$logs/named" && sum_up
-  # A failure here is reported when interop:java compiles again.
-  in_background npm run interop:java -- --compile >/dev/null 2>&1
-  compiling=$!
+  grep -q '^FAILED npm run setup' "$scratch/named" && sum_up
 }
 
 sum_up() {
   wait
-  cat "$logs"/unfinished.* 2>/dev/null | tee -a "$logs/named" | sed 's/.*/0 1/' >>"$logs/counts"
-  sort -r "$logs/named"
-  awk -v skipped="$(grep -c '^SKIPPED ' "$logs/named")" '{ passed += $1; failed += $2 } END {
+  cat "$scratch"/unfinished.* 2>/dev/null | tee -a "$scratch/named" | sed 's/.*/0 1/' >"$scratch/counts.unfinished"
+  sort -r "$scratch/named"
+  awk -v skipped="$(grep -c '^SKIPPED ' "$scratch/named")" '{ passed += $1; failed += $2 } END {
     printf "%d passed, %d failed%s\n", passed, failed, skipped ? ", " skipped " skipped" : ""
     exit failed > 0
-  }' "$logs/counts"
+  }' "$scratch"/counts.*
   exit
 }

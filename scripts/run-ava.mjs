@@ -1,18 +1,15 @@
 // Runs ava once and counts its tests. What tests print goes to a file, and its last lines are shown with a failure.
-import { spawn } from 'node:child_process';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { getPriority, setPriority } from 'node:os';
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { failureLine } from './failure-line.mjs';
+import { SupervisedRun } from './supervised-run.mjs';
 
 const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
 /** Longer than any `t.timeout`. If ava's own timeout passes during a longer `t.timeout`, only the next test starts it again. */
 const SILENCE_MS_MAX = 1_500_000;
-/** Servers that end with their parent need a moment for that. */
-const LEFT_BEHIND_MS_MAX = 60_000;
 
 /**
  * The tests of a file run one after the other, so that fewer objects and processes are alive at a time.
@@ -22,12 +19,14 @@ const LEFT_BEHIND_MS_MAX = 60_000;
  */
 export async function runAva({ title, files }, env, priority, onTest) {
   const TEST_FILES = JSON.stringify(files.map((file) => relative('', file)));
-  const child = spawn(process.execPath, [...AVA, '--config', join('scripts', 'ava.config.mjs')], {
+  const run = new SupervisedRun([process.execPath, ...AVA, '--config', join('scripts', 'ava.config.mjs')], {
+    title,
+    deadlineMs: SILENCE_MS_MAX,
+    niceness: priority,
     env: { ...env, TEST_FILES, FORCE_COLOR: '0' },
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
   });
-  // Only root may raise a priority above the inherited one.
-  if (child.pid !== undefined && priority > getPriority()) setPriority(child.pid, priority);
+  const { child } = run;
 
   const log = join(LOGS, `${title.replaceAll(/\W+/g, '-')}.log`);
   mkdirSync(LOGS, { recursive: true });
@@ -59,12 +58,13 @@ export async function runAva({ title, files }, env, priority, onTest) {
     if (outcome === undefined) return failure?.lines.push(line);
     endFailure();
     last = line;
+    run.renewDeadline();
     onTest();
     if (skipped) result.skipped.push(`SKIPPED ${title}: ${name}`);
     else if (outcome === 'ok') result.passed++;
     else failure = { lines: [line], output: takeRecent() };
   });
-  const { code, problem } = await endOf(child);
+  const { code, problem } = await run.ended;
   endFailure();
   if (code !== 0 && result.failed.length === 0) {
     // This also happens when a test times out.
@@ -73,31 +73,4 @@ export async function runAva({ title, files }, env, priority, onTest) {
   }
   if (problem !== null) result.failed.push(`FAILED ${title}: ${problem}`);
   return result;
-}
-
-/**
- * Waits for a process and the end of its output, and names the `problem` if it had to give up. A test that crashes stops none of its
- * servers, and one that has inherited the output would keep it open for ever.
- */
-export function endOf(child, { silenceMsMax = SILENCE_MS_MAX, leftBehindMsMax = LEFT_BEHIND_MS_MAX } = {}) {
-  let problem = null;
-  let leftBehind;
-  const silence = setTimeout(() => {
-    problem = `it was killed after ${silenceMsMax / 1_000} s without a result`;
-    child.kill('SIGKILL');
-  }, silenceMsMax);
-  child.stdout.on('data', () => silence.refresh());
-  child.once('exit', () => {
-    clearTimeout(silence);
-    leftBehind = setTimeout(() => {
-      problem ??= 'a process that it started is still running';
-      for (const stream of child.stdio) stream?.destroy();
-    }, leftBehindMsMax);
-  });
-  return new Promise((resolve) => {
-    child.once('close', (code) => {
-      clearTimeout(leftBehind);
-      resolve({ code, problem });
-    });
-  });
 }

@@ -7,12 +7,13 @@ import './bundle.mjs';
 import { runAva } from './run-ava.mjs';
 import { findTests, planRuns, SELECTORS } from './test-plan.mjs';
 
-const USAGE = `usage: npm test -- [--all] [WORKSPACE...] [slow] [nightly] [long] [clusters] [alone] [operations] [installation]
+const USAGE = `usage: npm test -- [--all] [--shard=I/N] [WORKSPACE...] [slow] [nightly] [long] [clusters] [alone] [operations] [installation]
 WORKSPACE: the name of its folder, such as raft or store; default: all
 slow, nightly: the tests that .ci/run and .ci/run --all add
 long, clusters, alone: the slow tests in virtual time, in real time, and those that need an idle machine
 operations, installation: the tasks of operators under load; the tests that install the packages
---all: also the slow and nightly tests of the workspaces`;
+--all: also the slow and nightly tests of the workspaces
+--shard=I/N: only every Nth run of ava, from the Ith on`;
 /** A slow test keeps a processor busy with its cluster. With more of them, requests time out on two cores. */
 const REAL_TIME_RUNS = { quick: 3, slow: 2 };
 /** Half the share of a test in real time. With much less, other programs on a busy machine would starve these tests. */
@@ -21,7 +22,9 @@ const PROGRESS_MS = 10_000;
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const tests = findTests(process.cwd());
-const words = process.argv.slice(2).filter((word) => word !== '--all');
+const [shardOption, shard = 1, shards = 1] =
+  process.argv.map((word) => /^--shard=(\d+)\/(\d+)$/.exec(word)).find(Boolean) ?? [];
+const words = process.argv.slice(2).filter((word) => word !== '--all' && word !== shardOption);
 const isWorkspace = (word) => tests.some((test) => test.workspace === word);
 const unknown = words.find((word) => !Object.hasOwn(SELECTORS, word) && !isWorkspace(word));
 if (unknown !== undefined) {
@@ -33,7 +36,7 @@ const isSelected = (test) =>
   words.some((word) => SELECTORS[word]?.(test)) ||
   ((words.length === 0 || words.includes(test.workspace)) && (all || test.tier === 'quick'));
 const selected = tests.filter(isSelected);
-const runs = planRuns(selected);
+const runs = planRuns(selected).filter((_, index) => index % Number(shards) === Number(shard) - 1);
 const realTimeRuns = REAL_TIME_RUNS[selected.every(({ tier }) => tier === 'quick') ? 'quick' : 'slow'];
 
 const { env } = process;

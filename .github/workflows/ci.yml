@@ -7,18 +7,45 @@ on:
   pull_request:
   schedule:
     - cron: '17 2 * * *'
+  workflow_dispatch:
+    inputs:
+      parts:
+        description: The arguments of .ci/run
+        default: --all
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  # A push does not wait for the nightly run.
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        env:
+          PARTS: ${{ github.event_name == 'schedule' && '--all' || inputs.parts }}
+        run: xargs .ci/run --list <<<"$PARTS" | jq -Rnr '"parts=" + ([inputs] | tojson)' >>"$GITHUB_OUTPUT"
+
+  test:
+    name: ${{ matrix.part }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 80
     steps:
       - uses: actions/checkout@v5
         with:
@@ -40,10 +67,21 @@ jobs:
           go-version: '1.26'
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      # Tests with namespaces need root, because Ubuntu 24.04 restricts user namespaces.
+      - name: Run the part
+        timeout-minutes: 70
+        env:
+          PART: ${{ matrix.part }}
+        run: |
+          case "$PART" in
+          suite | platforms-24-*) .ci/run "$PART" ;;
+          *) sudo -E env "PATH=$PATH" "MAVEN_OPTS=-Duser.home=$HOME" .ci/run "$PART" ;;
+          esac
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: always()
         with:
-          name: test-logs
-          path: node_modules/.test-logs
+          name: logs-${{ matrix.part }}-${{ github.run_attempt }}
+          path: |
+            .ci/logs
+            node_modules/.test-logs
           include-hidden-files: true

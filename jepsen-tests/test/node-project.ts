@@ -16,18 +16,12 @@ const RUNNERS: Readonly<Record<string, readonly string[]>> = {
 /** These promise `require`, with types. */
 const WITH_COMMONJS = /^ledgermq-(client|testing)-/;
 
-/** A failed test that leaves a client open keeps its runner alive. */
-export const COMMAND_MS_MAX = 600_000;
-
 /** Returns the folder of the project. */
 export async function installProject(scratch: string, packages: readonly string[]): Promise<string> {
   const project = join(scratch, 'node-project');
   cpSync(SOURCE, project, { recursive: true });
   const options = ['--prefer-offline', '--no-audit', '--no-fund', '--engine-strict'];
-  const { code, stderr } = await runProgram('npm', ['install', ...options, ...packages], {
-    cwd: project,
-    timeoutMs: COMMAND_MS_MAX,
-  });
+  const { code, stderr } = await runProgram('npm', ['install', ...options, ...packages], { cwd: project });
   if (code !== 0) throw new Error(`npm install failed:\n${stderr}`);
   return project;
 }
@@ -62,6 +56,6 @@ async function succeeds(
   env: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const program = name === 'node' ? process.execPath : join(cwd, 'node_modules', '.bin', name);
-  const { code, stdout, stderr } = await runProgram(program, args, { cwd, env, timeoutMs: COMMAND_MS_MAX });
+  const { code, stdout, stderr } = await runProgram(program, args, { cwd, env });
   t.is(code, 0, `${name} ${args.join(' ')}\n${stdout}${stderr}`);
 }

@@ -93,7 +93,6 @@ process.once('exit', () => {
   rmSync(scratch, { recursive: true, force: true });
   earlier[Symbol.dispose]();
 });
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
 await testRelease(realpathSync(earlier.root), scratch);
 for (const line of [...total.seen, ...total.skipped, ...total.failed]) console.log(line);
 console.log(`${total.passed} passed, ${total.failed.length} failed, ${total.seen.length} differ as listed`);

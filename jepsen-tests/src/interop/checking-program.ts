@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import type { CaseResult } from './case-table.ts';
 import type { ClientProgram } from './client-program.ts';
-import { limitSilence } from './silence-limit.ts';
+import { endWithMain } from './end-with-main.ts';
 
 /** "ok NAME", "n/a NAME: sentence" or "FAILED NAME: reason", each perhaps with " {28=0 106=0,17}": requests and responses. */
 const CHECK = /^(ok|n\/a|FAILED) (.+?)(?:: (.*?))?(?: \{([\d=, ]*)\})?$/;
@@ -35,16 +35,17 @@ function parseRequests(text: string): Map<number, readonly number[]> {
 
 /** A program that runs its own checks and prints a line for each. */
 export class CheckingProgram {
-  readonly #child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>;
   /** The results of all checks, when the program has ended. A program that fails by itself adds one. */
   readonly results: Promise<readonly CaseResult[]>;
   /** The program is ready to send and waits for {@link go}, or has ended. */
   readonly ready: Promise<void>;
 
   constructor({ client, command, args, cwd }: ClientProgram, more: readonly string[]) {
-    const child = spawn(command, [...args, ...more], { cwd, stdio: ['pipe', 'pipe', 'inherit'] });
+    const child = spawn(command, [...args, ...more], { cwd });
+    child.stderr.on('data', (part: Buffer) => process.stderr.write(part));
     this.#child = child;
-    const howItEnded = limitSilence(child);
+    const howItEnded = endWithMain(child);
     // A program that has ended accepts no input; its exit code shows the reason.
     child.stdin.on('error', () => {});
     const results: CaseResult[] = [];

@@ -1,7 +1,7 @@
 import { until } from '@ledgermq/harness';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { limitSilence } from './silence-limit.ts';
+import { endWithMain } from './end-with-main.ts';
 
 /** How to start a program that uses an official client in another language. */
 export interface ClientProgram {
@@ -57,7 +57,7 @@ export function runClient(
   signal: AbortSignal = AbortSignal.abort(),
 ): Promise<readonly ClientEvent[]> {
   const child = spawn(command, [...args, ...more], { cwd, stdio: ['pipe', 'pipe', 'pipe'] });
-  const howItEnded = limitSilence(child);
+  const howItEnded = endWithMain(child);
   // A program that has ended accepts no input; its exit code shows the reason.
   child.stdin.on('error', () => {});
   if (signal.aborted) child.stdin.end();

@@ -6,8 +6,6 @@ import type { ClientProgram } from './client-program.ts';
 
 const PROJECT = fileURLToPath(new URL('../../../interop-java', import.meta.url));
 
-/** Long enough for empty caches. */
-const BUILD_LIMIT = { timeout: 900_000, killSignal: 'SIGKILL' } as const;
 const MQADMIN_CLASS = 'org.apache.rocketmq.tools.command.MQAdminStartup';
 export const JVM_OPTIONS: readonly string[] = [
   // The programs are short-lived and share the processors with a cluster.
@@ -65,11 +63,7 @@ export function compileJava(
   if (modifiedAt(stamp) > newestSource()) return;
   const args = ['-q', '-B', '-Dstyle.color=never', `-Drocketmq.version=${version}`, 'process-classes'];
   const selection = only === undefined ? [] : [`-Dprograms=${only.program}`, ...only.options];
-  const { status } = spawnSync('mvn', [...selection, ...args], {
-    cwd: PROJECT,
-    stdio: 'inherit',
-    ...BUILD_LIMIT,
-  });
+  const { status } = spawnSync('mvn', [...selection, ...args], { cwd: PROJECT, stdio: 'inherit' });
   if (status !== 0) throw new Error(`rocketmq-client ${version} could not be downloaded or compiled`);
   if (only === undefined) archiveClasses(version);
   writeFileSync(stamp, '');
@@ -88,7 +82,7 @@ function archiveClasses(version: string): void {
     librariesOf(version),
   ];
   const send = [MQADMIN_CLASS, 'sendMessage', '-n', '127.0.0.1:1', '-t', 'Topic', '-p', 'body'];
-  spawnSync('java', [...options, ...send], { cwd: PROJECT, stdio: 'ignore', ...BUILD_LIMIT });
+  spawnSync('java', [...options, ...send], { cwd: PROJECT, stdio: 'ignore' });
 }
 
 function archiveOf(version: string): string {

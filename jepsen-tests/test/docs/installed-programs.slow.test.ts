@@ -8,7 +8,7 @@ import { startCluster } from '@ledgermq/harness/cluster';
 import test, { type ExecutionContext } from 'ava';
 import { isGoInstalled } from '../../src/interop/go-program.ts';
 import { isJavaInstalled } from '../../src/interop/java-programs.ts';
-import { checkTarballs, COMMAND_MS_MAX, installProject, runTests } from '../node-project.ts';
+import { checkTarballs, installProject, runTests } from '../node-project.ts';
 import { blocksOf, ROOT, type CodeBlock } from './pages.ts';
 
 type Environment = Readonly<Record<string, string>>;
@@ -21,12 +21,15 @@ const FILE_NAME = /^(?:\/\/|#|<!--) ([\w.]+)(?: -->)?\n/;
 /** The last command of a block starts the program, and a comment has its output. */
 const LAST_COMMAND = /^(.*?)([^\n]*) # prints: ([^\n]*)\n$/s;
 
+const SHORT_LIVED_JVM = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC';
 const INSTALLERS: Environment = {
   // npx must not install a package if it does not find the command.
   npm_config_yes: 'false',
   // These only save time.
   npm_config_prefer_offline: 'true',
   npm_config_audit: 'false',
+  MAVEN_OPTS: `${process.env['MAVEN_OPTS'] ?? ''} ${SHORT_LIVED_JVM}`,
+  GOGC: '400',
   PIP_COMPILE: 'false',
   PIP_DISABLE_PIP_VERSION_CHECK: 'true',
 };
@@ -54,7 +57,7 @@ const SDKS: readonly Sdk[] = [
     page: 'java',
     needs: 'Java and Maven',
     isInstalled: isJavaInstalled,
-    prepare: (project) => ({ JAVA_TOOL_OPTIONS: `-Duser.home=${project}` }),
+    prepare: (project) => ({ JAVA_TOOL_OPTIONS: `-Duser.home=${project} ${SHORT_LIVED_JVM}` }),
   },
   {
     page: 'go',
@@ -74,7 +77,7 @@ const SDKS: readonly Sdk[] = [
 ];
 
 async function shell(script: string, cwd: string, env: Environment = {}): Promise<string> {
-  const options = { cwd, env: { ...INSTALLERS, ...env }, timeoutMs: COMMAND_MS_MAX };
+  const options = { cwd, env: { ...INSTALLERS, ...env } };
   const { code, stdout, stderr } = await runProgram('bash', ['-ec', script], options);
   if (code !== 0) throw new Error(`${script}\nended with ${code}:\n${stdout}${stderr}`);
   return stdout;

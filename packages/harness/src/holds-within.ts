@@ -6,6 +6,6 @@ export async function holdsWithin(
   condition: () => boolean | Promise<boolean>,
 ): Promise<boolean> {
   const deadline = performance.now() + timeoutMs;
-  const look = async () => ((await condition()) ? 'holds' : performance.now() > deadline && 'too late');
-  return (await until(look, 'the time is over', Infinity)) === 'holds';
+  const look = async () => ((await condition()) ? 'holds' : performance.now() >= deadline && 'too late');
+  return (await until(look, 'a condition can be checked', timeoutMs)) === 'holds';
 }

@@ -15,8 +15,6 @@ export interface RunOptions {
   readonly cwd?: string;
   /** Kills the program as soon as its standard error matches. */
   readonly interruptAt?: RegExp;
-  /** After this time, kills the program and the processes that it has started. They form their own process group, which Ctrl-C misses. */
-  readonly timeoutMs?: number;
 }
 
 export interface RunResult {
@@ -42,12 +40,8 @@ export class Program {
   #isClosed = false;
 
   constructor(command: string, args: readonly string[], options: RunOptions = {}, owner?: Owner) {
-    const { input, env, cwd, interruptAt, timeoutMs } = options;
-    this.child = spawn(command, args, {
-      cwd,
-      env: { ...process.env, ...env },
-      detached: timeoutMs !== undefined,
-    });
+    const { input, env, cwd, interruptAt } = options;
+    this.child = spawn(command, args, { cwd, env: { ...process.env, ...env } });
     this.ended = once(this.child, 'close').finally(() => (this.#isClosed = true)) as Promise<Ending>;
     // The program may end before it has read its input.
     this.child.stdin.on('error', () => undefined).end(input);
@@ -57,7 +51,6 @@ export class Program {
       if (interruptAt?.test(this.stderr) === true) this.child.kill('SIGKILL');
     });
     owner?.teardown(async () => void (await this.stop('SIGKILL')));
-    if (timeoutMs !== undefined) this.#killGroupAfter(timeoutMs);
   }
 
   /** Resolves with the first line that matches, after the line of the previous call. Rejects if the program ends without one. */
@@ -78,19 +71,6 @@ export class Program {
   async stop(signal: NodeJS.Signals): Promise<Ending> {
     if (this.child.kill(signal)) await once(this.child, 'exit');
     return [this.child.exitCode, this.child.signalCode];
-  }
-
-  #killGroupAfter(timeoutMs: number): void {
-    const timer = setTimeout(() => {
-      this.stderr += `\nkilled after ${timeoutMs} ms\n`;
-      try {
-        process.kill(-Number(this.child.pid), 'SIGKILL');
-      } catch {
-        // The group has ended, and a process outside it keeps the output open.
-      }
-      for (const stream of this.child.stdio) stream?.destroy();
-    }, timeoutMs);
-    this.child.once('close', () => clearTimeout(timer));
   }
 }
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Program, retryUntil, runProgram, until } from '../src/index.ts';
+import { holdsWithin, Program, retryUntil, runProgram, until } from '../src/index.ts';
 
 test('until resolves to the first result, which may be 0', async (t) => {
   const results = [false, null, undefined, 0, 1];
@@ -39,7 +39,16 @@ test('each line of a program is found once, and its end ends the wait', async (t
   t.deepEqual(await program.stop('SIGKILL'), [0, null]);
 });
 
-test('a program that has used up its time is killed, although its child holds the output', async (t) => {
-  const { code, stderr } = await runProgram('sh', ['-c', 'sleep 3600 & wait'], { timeoutMs: 100 });
-  t.deepEqual([code, stderr.trim()], [null, 'killed after 100 ms']);
+test('a wait times out although its look never returns', async (t) => {
+  const hang = () => new Promise<boolean>(() => {});
+  const real = setTimeout;
+  // Each wait sets its first timer before it returns.
+  Object.assign(globalThis, { setTimeout: (fire: () => void) => real(fire, 0) });
+  const waits = [until(hang, 'it answers'), retryUntil(hang, 'it answers'), holdsWithin(1_000, hang)];
+  Object.assign(globalThis, { setTimeout: real });
+  await Promise.all(waits.map((wait) => t.throwsAsync(wait, { message: /^timed out.*did not return$/ })));
+});
+
+test('holdsWithin resolves to false when its time is over', async (t) => {
+  t.false(await holdsWithin(0, () => false));
 });
