@@ -8,6 +8,8 @@ import test from 'ava';
 
 const KILLS = 16;
 const LOAD_MS_MAX = 600;
+/** Between the sends while a node is away. The full load would only make all later verifications longer. */
+const PAUSE_MS = 250;
 
 /** The damage that `ledgermq store verify` reports for the data directory of a stopped node. */
 async function damagesIn(directory: string, scratch: string): Promise<string[]> {
@@ -41,11 +43,10 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
   let loading = true;
   t.teardown(() => void (loading = false));
   let acknowledged = 0;
-  let verification = Promise.resolve<string[]>([]);
+  let isNodeAway = false;
   const load = async (): Promise<void> => {
     for (let number = 0; loading; number += 1) {
-      // What is sent during a verification would only make all later ones longer.
-      await verification;
+      if (isNodeAway) await delay(PAUSE_MS);
       try {
         await producer.send({ topic: 'Killed', body: `${number} `.repeat(100) });
         acknowledged += 1;
@@ -69,9 +70,11 @@ test('SIGKILL at any moment under load leaves nothing that a verification calls 
       dataDir: '',
     };
     await cluster.killNode(id);
-    verification = damagesIn(dataDir, scratchFolder(t));
-    t.deepEqual(await verification, [], `kill ${kill} of ${id}`);
+    isNodeAway = true;
+    t.deepEqual(await damagesIn(dataDir, scratchFolder(t)), [], `kill ${kill} of ${id}`);
     await cluster.startNode(id);
+    isNodeAway = false;
+    await delay(PAUSE_MS);
     await waitForCatchUp(cluster);
   }
   loading = false;
