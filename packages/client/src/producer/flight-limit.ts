@@ -40,6 +40,10 @@ export class FlightLimit {
     return this.#inFlight + this.#waiters.size;
   }
 
+  get hasWaiters(): boolean {
+    return this.#waiters.size > 0;
+  }
+
   /** Whether several sends use more than half of the slots or bytes. */
   get isCrowded(): boolean {
     return this.#inFlight > 1 && (this.#inFlight > this.#max / 2 || this.#bytes > this.#bytesMax / 2);

@@ -19,6 +19,8 @@ export interface SendWindowPorts {
   readonly batch: BatchLimits | null;
   /** The time that a response may take at present. */
   readonly responseMs: () => number;
+  /** Whether further sends wait for a slot. */
+  readonly hasBacklog: () => boolean;
   /** A queue of another broker group; null if there is none. */
   readonly otherQueue: (topic: string, brokerName: string) => MessageQueue | null;
   /** Starts a frame, which must release its share. */
@@ -87,6 +89,7 @@ export class SendWindow {
   readonly #waiting: LinkedQueue<WaitingFrame> = new LinkedQueue();
   #size: WindowSize = new WindowSize();
   #load = 0;
+  #waitingLoad = 0;
   /** When this broker group last stored a frame, or another one did while this one had none. */
   #storedAt: number = NEVER;
   #measuredAt: number = NEVER;
@@ -114,7 +117,10 @@ export class SendWindow {
     const { clock } = this.#ports;
     for (const send of sends) send.deadline.hasWaited = true;
     const deadline = latestDeadline(sends);
+    const load = loadOf(sends);
+    this.#waitingLoad += load;
     const leave = (): void => {
+      this.#waitingLoad -= load;
       stopTimer();
       this.#waiting.remove(link);
     };
@@ -202,9 +208,16 @@ export class SendWindow {
     if (!sends.some(hasWaited)) return true;
     for (const { deadline } of sends)
       if (deadline.hasWaited && deadline.limit.source === 'default') deadline.restart(this.#storedAt);
-    if (latestDeadline(sends).admits(this.#ports.responseMs(), now)) return true;
+    if (latestDeadline(sends).admits(this.#responseMs(sends), now)) return true;
     refuse(queue, sends);
     return false;
+  }
+
+  /** The end of a burst needs no reserve: no later send could use its turn instead. */
+  #responseMs(sends: readonly PendingSend[]): number {
+    const ms = this.#ports.responseMs();
+    if (this.#ports.hasBacklog()) return ms;
+    return Math.min(ms, this.#size.msFor(this.#load + loadOf(sends) + this.#waitingLoad));
   }
 }
 

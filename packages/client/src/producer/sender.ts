@@ -143,6 +143,7 @@ export class Sender {
       clock,
       stalls: this.#stalls,
       batch: this.config.batch,
+      hasBacklog: () => this.#flight.hasWaiters,
       responseMs: () => Math.min(2 * hedging.usualMs, sendMsgTimeout),
       otherQueue,
       start: (queue, sends, share) =>

@@ -52,6 +52,11 @@ export class WindowSize {
     return this.#bytes;
   }
 
+  /** The time in which this load is stored, and at least that of a full window. */
+  msFor(load: number): number {
+    return Math.max(1, load / this.#bytes) * (WORK_MS + this.#latencyMs);
+  }
+
   /** @param ms since the start of the frame, without the time for which the event loop was blocked */
   stored(frame: FrameLoad, ms: number, now: number): void {
     this.#latencyMs = Math.min(this.#latencyMs, ROUND_TRIPS * ms);

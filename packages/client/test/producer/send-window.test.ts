@@ -115,3 +115,13 @@ test('a default send behind sends that are stuck fails after 10 s, although anot
   clock.advance(1);
   t.true(hasEnded);
 });
+
+test('a burst that just fits into a retryDeadline succeeds', (t) => {
+  const { clock, group, producer } = scene({ msPerMessage: 20 });
+  producer.source = 'retryDeadline';
+  for (let i = 0; i < 100; i += 1) producer.send(group);
+  clock.advance(1_900);
+  for (let i = 0; i < 460; i += 1) producer.send(group);
+  clock.advance(10_000);
+  t.is(group.stored.length, 560);
+});

@@ -71,7 +71,8 @@ export class ModelProducer {
       clock,
       stalls,
       batch: { maxMessages: 64, maxBytes: 131_072 },
-      responseMs: () => 2_000,
+      responseMs: () => 3_000,
+      hasBacklog: () => false,
       otherQueue: (_, name) => groups.find(({ queue }) => queue.brokerName !== name)?.queue ?? null,
       start: (queue, sends, share) =>
         groups
