@@ -38,6 +38,10 @@ export class SendWaits {
     this.#refused += 1;
   }
 
+  isCalm(now: number): boolean {
+    return now - this.#until >= CALM_MS;
+  }
+
   isRefusing(now: number): boolean {
     return now - this.#refusedAt < CALM_MS;
   }
@@ -45,7 +49,7 @@ export class SendWaits {
   /** Null if there is none now. */
   overload(): Overload | null {
     const now = this.#clock.monotonic();
-    if (now - this.#until >= CALM_MS) return null;
+    if (this.isCalm(now)) return null;
     if (this.#refused === 0 && this.#until - this.#since < LASTING_MS) return null;
     return {
       lastedMs: Math.round(now - this.#since),
@@ -55,7 +59,7 @@ export class SendWaits {
   }
 
   #note(now: number): void {
-    if (now - this.#until >= CALM_MS) {
+    if (this.isCalm(now)) {
       this.#since = now;
       this.#refused = 0;
       this.#longestMs = 0;

@@ -5,7 +5,7 @@ import { finalRefusal } from '../../service/common/refusal.ts';
 import { answer, answerThrown } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { FairQueue } from './fair-queue.ts';
-import { SendWindow } from './send-window.ts';
+import { SendWindow, type Demand } from './send-window.ts';
 
 /** A request that adds messages to the log: a send or a step. */
 export interface QueuedSend {
@@ -72,6 +72,8 @@ export class SendQueue {
   #peakLoad = 0;
   /** Monotonic time of the last admission. */
   #admittedAt = 0;
+  /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
+  #busySince = 0;
   #scheduled = false;
   #timer: TimerHandle | null = null;
 
@@ -154,7 +156,7 @@ export class SendQueue {
 
   #hasRoom(now: number): boolean {
     if (now - this.#admittedAt > STUCK_MS) this.#forgetStuck();
-    return this.#inLog.load < this.#window.size(now);
+    return this.#window.hasRoom(this.#inLog.load, now);
   }
 
   /** An admitted send may wait for something other than the log, such as a slave or its client, or get no response at all. */
@@ -165,11 +167,13 @@ export class SendQueue {
   /** A send counts from here, because a large batch reaches the log only in a later event-loop iteration. */
   #admit(send: QueuedSend, admittedAt: number): void {
     const { context } = send;
-    const { clock, counters } = this.#ports;
+    const { clock } = this.#ports;
     const inLog = this.#inLog;
     const load = send.bytes + REQUEST_LOAD;
     const loadInLog = (inLog.load += load);
-    const window = this.#window.size(admittedAt);
+    const wasFirst = loadInLog === load;
+    if (wasFirst) this.#busySince = admittedAt;
+    const from = this.#busySince;
     let usesLog = false;
     this.#admittedAt = admittedAt;
     context.onEnd((isExecuted) => {
@@ -177,7 +181,8 @@ export class SendQueue {
       if (this.count > 0) this.#schedule();
       if (!isExecuted || !usesLog || inLog !== this.#inLog) return;
       const now = clock.monotonic();
-      this.#window.stored(loadInLog, now - admittedAt, window, counters.sendWaits.isRefusing(now), now);
+      this.#busySince = now;
+      this.#window.stored(loadInLog, now - from, wasFirst, this.#demand(now), now);
     });
     context.begin();
     try {
@@ -186,6 +191,12 @@ export class SendQueue {
       answerThrown(context, error);
     }
     usesLog = context.mayHaveProposed || context.connection.hasTasks === true;
+  }
+
+  #demand(now: number): Demand {
+    const { sendWaits } = this.#ports.counters;
+    if (sendWaits.isCalm(now)) return this.count === 0 ? 'light' : 'rising';
+    return sendWaits.isRefusing(now) ? 'refusing' : 'heavy';
   }
 
   #schedule(): void {
@@ -229,7 +240,7 @@ export class SendQueue {
 
   #waitMsMax(now: number): number {
     if (this.#ports.counters.sendWaits.isRefusing(now))
-      return RESPONSE_MS_MAX - this.#window.overloadedTargetMs;
+      return Math.max(WAIT_MS_MAX / 2, RESPONSE_MS_MAX - this.#window.targetMs);
     return this.#waiting.load < BURST_REST_SHARE * this.#peakLoad ? BURST_WAIT_MS_MAX : WAIT_MS_MAX;
   }
 }

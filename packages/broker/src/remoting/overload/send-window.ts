@@ -1,61 +1,95 @@
-/** This load may always be in the log. */
+/** This load may always be in the log, except during a probe. */
 const LOAD_MIN = 1024 * 1024;
-/** The time that a send should spend in the log, if commits are quick. */
+/** The time that a send should spend in the log, if the latency is short. */
 const TARGET_MS_MIN = 500;
-/** The most that it may spend there while sends are refused. More would leave no time to wait before the log. */
-const OVERLOADED_TARGET_MS_MAX = 1_200;
-/** A send waits for the running sync and for its own. The rest lets the window grow. */
-const TARGET_COMMITS = 2.5;
-/** After a send that exceeds the target by this factor, the smallest window shows whether load was the cause. */
-const RESTART_FACTOR = 1.25;
+/** In latencies. A send waits for the running sync and for its own. The rest lets the window grow. */
+const TARGET_LATENCIES = 2.5;
+/** The same until load has first delayed a send, so that a burst opens the window quickly. */
+const OPENING_LATENCIES = 4;
+/** Under load a longer latency is not believed, because other broker groups on the same disk may cause it. */
+const LOADED_LATENCY_MS_MAX = 420;
 /** Quick small writes say little about large ones. */
 const GROWTH_MAX = 4;
+/** A send that exceeds the target by this factor starts a probe. */
+const PROBE_FACTOR = 1.15;
+const PROBE_INTERVAL_MS = 10_000;
 
 /**
- * Measures how much load a master should have in its log: what it commits within a target time. Long syncs and long links delay a small
- * load as much as a large one, so the target is a multiple of the time that the smallest window takes.
+ * - `light`: no send waits, and none has waited for long lately.
+ * - `rising`: sends have just begun to wait.
+ * - `heavy`: sends have waited for long.
+ * - `refusing`: sends were refused.
+ */
+export type Demand = 'light' | 'rising' | 'heavy' | 'refusing';
+
+/**
+ * Measures how much load a master should have in its log: what it commits within a target time.
+ *
+ * Long syncs and long links delay a small load as much as a large one. So the target is a multiple of the latency, the time of a send that
+ * finds the log empty. Under load a probe measures it: the log runs empty, and one send goes alone.
  *
  * Loads are in bytes. Times are monotonic, in ms.
  */
 export class SendWindow {
   #load = 0;
   #measuredAt = -Infinity;
-  /** The time in which the smallest window is committed. */
-  #commitMs = 0;
-  #restartedAt = -Infinity;
-  #targetMs = TARGET_MS_MIN;
+  #latencyMs = 0;
+  #phase: 'opening' | 'steady' | 'probing' = 'opening';
+  #probedAt = -Infinity;
 
-  /** The target while sends are refused. */
-  get overloadedTargetMs(): number {
-    return Math.min(this.#targetMs, OVERLOADED_TARGET_MS_MAX);
+  get targetMs(): number {
+    return this.#targetOf(this.#phase === 'opening' ? OPENING_LATENCIES : TARGET_LATENCIES);
   }
 
-  /** A master that is idle, or commits nothing, returns to the smallest window. */
-  size(now: number): number {
-    return now - this.#measuredAt > 2 * this.#targetMs ? LOAD_MIN : Math.max(LOAD_MIN, this.#load);
+  /** Whether a further send may join this load. A master that is idle, or commits nothing, returns to the smallest window. */
+  hasRoom(load: number, now: number): boolean {
+    if (this.#phase === 'probing') return load === 0;
+    return load < LOAD_MIN || (load < this.#load && now - this.#measuredAt <= 2 * this.targetMs);
   }
 
   /**
    * A send was stored.
    *
    * @param load what was in the log at its admission, with itself
-   * @param size the size of the window at its admission
+   * @param ms the time in which that load was committed
+   * @param wasFirst whether it found the log empty
    */
-  stored(load: number, ms: number, size: number, isOverloaded: boolean, now: number): void {
-    if (size > LOAD_MIN && now - ms < this.#restartedAt) return;
-    this.#commitMs = size > LOAD_MIN ? Math.min(this.#commitMs, ms) : ms * Math.min(1, LOAD_MIN / load);
-    const wantedMs = Math.max(TARGET_MS_MIN, TARGET_COMMITS * this.#commitMs);
-    const targetMs = isOverloaded ? Math.min(wantedMs, OVERLOADED_TARGET_MS_MAX) : wantedMs;
-    this.#targetMs = targetMs;
-    if (ms > RESTART_FACTOR * targetMs) {
-      this.#load = 0;
-      this.#restartedAt = now;
+  stored(load: number, ms: number, wasFirst: boolean, demand: Demand, now: number): void {
+    if (wasFirst && this.#phase === 'probing') {
+      this.#latencyMs = this.#believed(ms);
+      this.#phase = 'steady';
+      this.#measuredAt = now;
       return;
     }
+    if (wasFirst && (demand === 'light' || demand === 'rising')) {
+      this.#latencyMs = demand === 'light' && load < LOAD_MIN ? ms : this.#believed(ms);
+      this.#phase = 'opening';
+    }
+    this.#latencyMs = Math.min(this.#latencyMs, ms, demand === 'refusing' ? LOADED_LATENCY_MS_MAX : ms);
+    if (this.#phase !== 'probing' && ms > PROBE_FACTOR * this.#targetOf(TARGET_LATENCIES))
+      this.#missedTarget(demand, now);
+    const { targetMs } = this;
     const fitting = load * Math.min(GROWTH_MAX, targetMs / ms);
     // A quick send beside little load does not show that more would be too much.
     if (fitting < this.#load && ms <= targetMs && now - this.#measuredAt <= targetMs) return;
     this.#load = fitting;
     this.#measuredAt = now;
+  }
+
+  #missedTarget(demand: Demand, now: number): void {
+    this.#phase = 'steady';
+    // The probe could neither shrink the smallest window nor raise the highest latency.
+    const isUseless = this.#load <= LOAD_MIN && this.#latencyMs >= LOADED_LATENCY_MS_MAX;
+    if (demand === 'light' || isUseless || now - this.#probedAt < PROBE_INTERVAL_MS) return;
+    this.#phase = 'probing';
+    this.#probedAt = now;
+  }
+
+  #believed(ms: number): number {
+    return Math.min(ms, Math.max(this.#latencyMs, LOADED_LATENCY_MS_MAX));
+  }
+
+  #targetOf(latencies: number): number {
+    return Math.max(TARGET_MS_MIN, latencies * this.#latencyMs);
   }
 }
