@@ -41,7 +41,6 @@ const JOB_BYTES = 64;
 const JOB_MS_MAX = 5_000;
 
 interface Sent {
-  readonly id: string;
   readonly at: number;
   readonly ms: number;
   readonly outcome: LoadOutcome;
@@ -80,7 +79,7 @@ class OverloadScript implements Script {
   readonly #jobs: Sent[] = [];
   /** The start times of the others, by id. */
   readonly #pending: Map<string, number> = new Map();
-  readonly #handledAt: Map<string | null, number> = new Map();
+  readonly #handled: Set<string | null> = new Set();
 
   constructor(run: Run, schedule: readonly Step[]) {
     this.#run = run;
@@ -114,10 +113,7 @@ class OverloadScript implements Script {
       world.report('overload-election', `the term went from ${term} to ${this.#term()} without a fault`);
     for (const { disk } of world.nodes) disk.setSyncCost(null);
     world.heal();
-    const isDone = (): boolean =>
-      this.#pending.size === 0 && this.#jobs.every(({ id }) => this.#handledAt.has(id));
-    await run.pass(LOOK_MS);
-    await run.eventually(isDone, JOB_MS_MAX, LOOK_MS);
+    await run.pass(JOB_MS_MAX + LOOK_MS);
   }
 
   check(): void {
@@ -125,13 +121,15 @@ class OverloadScript implements Script {
     const unknown = this.#load.filter(({ outcome }) => outcome === 'unknown').length;
     if (unknown >= UNKNOWN_SHARE_MAX * this.#load.length)
       world.report('overload-unknown', `${unknown} of ${this.#load.length} sends have an unknown outcome`);
-    const waitOf = ({ id, at }: Sent): number => Math.round((this.#handledAt.get(id) ?? Infinity) - at);
-    const neglected = this.#jobs.find((job) => job.outcome !== 'stored' || waitOf(job) > JOB_MS_MAX);
-    if (neglected !== undefined)
-      world.report(
-        'overload-bystander',
-        `${neglected.id} (${neglected.outcome}) was handled after ${waitOf(neglected)} ms`,
-      );
+    const failed = this.#jobs.filter(({ outcome }) => outcome !== 'stored').length;
+    if (failed > 0) world.report('overload-bystander', `${failed} of its sends have failed`);
+  }
+
+  #expectHandled(id: string): void {
+    const { world } = this.#run;
+    world.after(JOB_MS_MAX, () => {
+      if (!this.#handled.has(id)) world.report('overload-bystander', `${id} has waited for ${JOB_MS_MAX} ms`);
+    });
   }
 
   #repeat(everyMs: number, action: () => void): void {
@@ -189,10 +187,7 @@ class OverloadScript implements Script {
           : productionSender(ports, load, at % 4 === 0 ? KEYS_PER_PRODUCER : 0),
       ),
     );
-    await run.until(
-      'all applications work',
-      () => this.#load.length === PRODUCERS && this.#handledAt.size > 0,
-    );
+    await run.until('all applications work', () => this.#load.length === PRODUCERS && this.#handled.size > 0);
     return { producers, bystander };
   }
 
@@ -211,10 +206,11 @@ class OverloadScript implements Script {
       const send = async (): Promise<void> => {
         const [id, at] = [`${name}-${(count += 1)}`, world.now];
         this.#pending.set(id, at);
+        if (ended === this.#jobs) this.#expectHandled(id);
         const outcome = await sender(id, bytes);
         this.#pending.delete(id);
         world.count(`overload: send ${outcome}`);
-        ended.push({ id, at, outcome, ms: world.now - at });
+        ended.push({ at, outcome, ms: world.now - at });
       };
       sendLater = () => ports.clock.immediate(() => void send());
       return { start: send, stop: () => Promise.resolve() };
@@ -228,10 +224,7 @@ class OverloadScript implements Script {
     const host = world.addApplication('worker', (ports) => {
       const options = { namesrvAddr: ports.topology.namesrvAddresses, logger: false } as const;
       const worker = createWorker('bystander', options, clientPortsOf(ports));
-      worker.subscribe(topic, ({ body }) => {
-        const id = idOfText(body);
-        if (!this.#handledAt.has(id)) this.#handledAt.set(id, world.now);
-      });
+      worker.subscribe(topic, ({ body }) => void this.#handled.add(idOfText(body)));
       return { start: async () => void (await worker.start()), stop: () => worker.shutdown() };
     });
     host.start();
