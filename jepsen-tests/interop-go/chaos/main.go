@@ -1,7 +1,8 @@
 // Executes the calls that it reads from the standard input, one per line with fields separated by tabs, and prints results as JSON,
 // one per line. What a listener returns is decided by the other side: this program prints a question and waits for the answer.
 //
-//	send CALL TOPIC BODY BROKER|"" QUEUE_ID DELAY_MS     {"call", "status", "offset"} or {"call", "error"}
+//	send CALL TOPIC BODY BROKER|"" QUEUE_ID DELAY_MS OBJECT|""
+//	                                                     {"call", "attempts"} with "status" and "offset", or "error"
 //	transaction CALL TOPIC BODY                          the same; questions of type "execute" and "check"
 //	join CALL MEMBER GROUP TOPIC ORDERLY                 {"call"}; questions of type "deliver"
 //	leave CALL MEMBER                                    {"call"}
@@ -38,10 +39,24 @@ type program struct {
 	placed       rocketmq.Producer
 	transactions rocketmq.TransactionProducer
 	members      sync.Map
+	objects      sync.Map
+	attempts     sync.Map
 	lock         sync.Mutex
 	questions    map[int]chan string
 	asked        int
 	output       *json.Encoder
+}
+
+// The client selects a queue once for each attempt.
+type countingSelector struct {
+	producer.QueueSelector
+	attempts *sync.Map
+}
+
+func (s countingSelector) Select(message *primitive.Message, queues []*primitive.MessageQueue, last string) *primitive.MessageQueue {
+	before, _ := s.attempts.LoadOrStore(string(message.Body), 0)
+	s.attempts.Store(string(message.Body), before.(int)+1)
+	return s.QueueSelector.Select(message, queues, last)
 }
 
 func main() {
@@ -78,17 +93,18 @@ func main() {
 
 // Starts the producers. One of them lets the client select queues.
 func (p *program) start() (err error) {
-	options := func(group string, more ...producer.Option) []producer.Option {
-		return append(more, producer.WithNameServer(p.namesrv), producer.WithGroupName(group), producer.WithInstanceName(group))
+	options := func(group string, selector producer.QueueSelector) []producer.Option {
+		counting := producer.WithQueueSelector(countingSelector{selector, &p.attempts})
+		return []producer.Option{counting, producer.WithNameServer(p.namesrv), producer.WithGroupName(group), producer.WithInstanceName(group)}
 	}
-	if p.selected, err = rocketmq.NewProducer(options("chaos_producers")...); err != nil {
+	if p.selected, err = rocketmq.NewProducer(options("chaos_producers", producer.NewRoundRobinQueueSelector())...); err != nil {
 		return err
 	}
-	placed := options("chaos_placing_producers", producer.WithQueueSelector(producer.NewManualQueueSelector()))
+	placed := options("chaos_placing_producers", producer.NewManualQueueSelector())
 	if p.placed, err = rocketmq.NewProducer(placed...); err != nil {
 		return err
 	}
-	if p.transactions, err = rocketmq.NewTransactionProducer(p, options("chaos_transaction_producers")...); err != nil {
+	if p.transactions, err = rocketmq.NewTransactionProducer(p, options("chaos_transaction_producers", producer.NewRoundRobinQueueSelector())...); err != nil {
 		return err
 	}
 	for _, one := range []interface{ Start() error }{p.selected, p.placed, p.transactions} {
@@ -127,11 +143,21 @@ func (p *program) call(fields []string) {
 	if err != nil {
 		result["error"] = err.Error()
 	}
+	if fields[0] == "send" || fields[0] == "transaction" {
+		if attempts, known := p.attempts.LoadAndDelete(fields[3]); known {
+			result["attempts"] = attempts
+		}
+	}
 	p.print(result)
 }
 
 func (p *program) send(fields []string) (*primitive.SendResult, error) {
 	message := primitive.NewMessage(fields[2], []byte(fields[3]))
+	if fields[7] != "" {
+		object, _ := p.objects.LoadOrStore(fields[7], message)
+		message = object.(*primitive.Message)
+		message.Body = []byte(fields[3])
+	}
 	if fields[6] != "0" {
 		message.WithProperty("TIMER_DELAY_MS", fields[6])
 	}

@@ -84,7 +84,7 @@ async function measure(
   const library =
     program === null
       ? new LedgerMqLibrary(cluster.namesrvAddr, deadlineMs)
-      : new OfficialLibrary(program, cluster.namesrvAddr, onError);
+      : new OfficialLibrary(program, cluster.namesrvAddr, recorder, onError);
   try {
     const clients = new FailoverClients(cluster, library, recorder, onError);
     await cluster.caughtUp();

@@ -173,10 +173,10 @@ export const plants: Readonly<Record<Exclude<AnomalyType, JobAnomalyType>, Plant
   'duplicate-unread-response'(run) {
     const end = entriesOf(run, LOG).length;
     const sent = append(run, ['cut', 'cut'], [['send', [LOG, 'cut', null], [LOG, 'cut', end + 1]]]);
-    const value = { fault: 1, kind: 'client-cut', targets: ['clients'] };
+    const value = { id: 'cut' };
     return insert(
       sent,
-      [{ ...PROMISE, process: 'nemesis', f: 'fault-start', value }],
+      [{ ...PROMISE, process: 'clients', f: 'failed-attempt', value }],
       sent.records.length - 1,
     );
   },

@@ -7,6 +7,8 @@ export interface OutgoingMessage {
   /** Default: the client chooses one. */
   readonly messageQueue?: MessageQueue;
   readonly delayTimeMs?: number;
+  /** An official client uses one message object, and so one UNIQ_KEY, for all sends with this name. */
+  readonly object?: string;
   /** Only our client sends these two. */
   readonly shardingKey?: string;
   readonly tags?: string;

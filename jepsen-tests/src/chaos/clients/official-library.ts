@@ -1,3 +1,4 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import { MQClientException, type LocalTransactionState, type SendStatus } from '@ledgermq/client';
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -29,6 +30,7 @@ interface Result {
   readonly error?: string;
   readonly status?: SendStatus;
   readonly offset?: number;
+  readonly attempts?: number;
 }
 
 /** A listener was called, and waits for its return value. */
@@ -54,6 +56,7 @@ export class OfficialLibrary implements ClientLibrary {
   readonly name: string;
   readonly lockWaitMs: number = LOCK_WAIT_MS;
   readonly #child: ChildProcessByStdio<Writable, Readable, null>;
+  readonly #recorder: HistoryRecorder;
   readonly #ended: Promise<void>;
   readonly #pending = new Map<number, (result: Result) => void>();
   readonly #listeners = new Map<string, Listener>();
@@ -62,7 +65,12 @@ export class OfficialLibrary implements ClientLibrary {
   #closing = false;
 
   /** @param onError called if the process ends by itself */
-  constructor(program: ClientProgram, namesrvAddr: string, onError: (error: unknown) => void) {
+  constructor(
+    program: ClientProgram,
+    namesrvAddr: string,
+    recorder: HistoryRecorder,
+    onError: (error: unknown) => void,
+  ) {
     const { client, command, args, cwd } = program;
     const times = [PERSIST_OFFSETS_MS, SUSPEND_MS].map(String);
     const child = spawn(command, [...args, namesrvAddr, ...times], {
@@ -70,6 +78,7 @@ export class OfficialLibrary implements ClientLibrary {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     this.name = client;
+    this.#recorder = recorder;
     this.#child = child;
     // A process that has ended accepts no input; its exit code is reported.
     child.stdin.on('error', () => undefined);
@@ -120,9 +129,17 @@ export class OfficialLibrary implements ClientLibrary {
     await this.#ended;
   }
 
-  async #send({ topic, body, messageQueue, delayTimeMs = 0 }: OutgoingMessage): Promise<Stored> {
+  async #send({ topic, body, messageQueue, delayTimeMs = 0, object = '' }: OutgoingMessage): Promise<Stored> {
     const { brokerName = '', queueId = 0 } = messageQueue ?? {};
-    const answer = await this.#call('send', topic, body, brokerName, String(queueId), String(delayTimeMs));
+    const answer = await this.#call(
+      'send',
+      topic,
+      body,
+      brokerName,
+      String(queueId),
+      String(delayTimeMs),
+      object,
+    );
     const { status = 'SEND_OK', offset = 0 } = answer;
     return { sendStatus: status, queueOffset: offset };
   }
@@ -134,6 +151,9 @@ export class OfficialLibrary implements ClientLibrary {
       this.#pending.set(call, resolve);
       this.#child.stdin.write(`${[name, call, ...parameters].join('\t')}\n`);
     });
+    const [, id] = parameters;
+    for (let i = 1; i < (result.attempts ?? 0); i += 1)
+      this.#recorder.mark('clients', 'failed-attempt', { id });
     if (result.error === undefined) return result;
     throw new MQClientException('ERR_MQ_BROKER', result.error, { outcome: 'unknown' });
   }

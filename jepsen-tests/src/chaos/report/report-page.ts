@@ -58,9 +58,8 @@ function verdicts(runs: readonly Titled<ChaosResult>[]): string {
 
 All workloads run together while all faults that the setup allows take turns, unless the [command](#commands) selects some.
 The workload \`leases\` deletes topics and consumer groups only when it runs alone. \`lost\` counts acknowledged messages.
-The official clients do not mark their retries, so one is [stored twice](../reference/differences.md#retried-sends) if the first response is lost on a connection
-that the master still sees as open. The checker [allows that](checker.md#anomalies) only at the moment at which the clients are cut off, and while they lose packets.
-A retry is also stored twice if the master changes between a lost response and the retry. The checker counts that as a failure.
+The official clients do not mark their retries, so one may be [stored twice](../reference/differences.md#retried-sends). The checker [allows](checker.md#anomalies) one further copy
+for each failed attempt that the client has recorded. These clients also send equal messages, and each acknowledgement needs a copy of its own.
 
 ${table(head, rows)}${allowed.length === 0 ? '' : `\n${allowed.join('')}`}`;
 }

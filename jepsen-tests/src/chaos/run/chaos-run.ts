@@ -1,3 +1,4 @@
+import type { HistoryRecorder } from '@ledgermq/checker';
 import { SeededRandom } from '@ledgermq/simulation';
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -78,7 +79,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
     await cluster.caughtUp();
     const watch = new NodeWatch(cluster, recorder);
     const errors: unknown[] = [];
-    const clients = openLibrary(program, cluster.namesrvAddr, (error) => errors.push(error));
+    const clients = openLibrary(program, cluster.namesrvAddr, recorder, (error) => errors.push(error));
     const isAlone = options.workloads.length === 1;
     const ports = {
       cluster,
@@ -124,11 +125,12 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
 function openLibrary(
   program: ClientProgram | null,
   namesrvAddr: string,
+  recorder: HistoryRecorder,
   onError: (error: unknown) => void,
 ): ClientLibrary {
   return program === null
     ? new LedgerMqLibrary(namesrvAddr)
-    : new OfficialLibrary(program, namesrvAddr, onError);
+    : new OfficialLibrary(program, namesrvAddr, recorder, onError);
 }
 
 /** Average number of processors that this process has used since it started. */

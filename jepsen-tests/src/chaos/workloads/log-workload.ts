@@ -1,3 +1,4 @@
+import type { MessageQueue } from '@ledgermq/client';
 import { RecordedClient } from '../../history/recorded-client.ts';
 import type { Producer } from '../clients/client-library.ts';
 import { ClientLoops } from './client-loops.ts';
@@ -8,6 +9,7 @@ const TOPIC = 'ChaosLog';
 const QUEUES_PER_GROUP = 2;
 const SENDERS_PER_QUEUE = 2;
 const SEND_PAUSE_MS = 30;
+const EQUAL_SENDS = 10;
 const READ_PAUSE_MS = 40;
 /** Longer than a process stays paused, so that its late responses are checked and not discarded. */
 const READ_MS_MAX = 8_000;
@@ -44,6 +46,7 @@ export class LogWorkload implements Workload {
           if (await recordSend(recorder, producer, queue, `log-${++this.#ids}`)) this.#acknowledged += 1;
         });
       }
+      if (cluster.hasOfficialClients) this.#sendEqual(queue);
       for (const node of cluster.nodes) {
         const address = cluster.clientAddress(queue.brokerName, node);
         const reader = new RecordedClient({ recorder, node, address, queue, requestTimeoutMs: READ_MS_MAX });
@@ -60,6 +63,20 @@ export class LogWorkload implements Workload {
   async finish(): Promise<void> {
     for (const reader of this.#readers) reader.close();
     await this.#producer.shutdown();
+  }
+
+  /** Sends one message object again and again, and changes its body only now and then. */
+  #sendEqual(queue: MessageQueue): void {
+    const object = `equal-${++this.#ids}`;
+    const producer: Pick<Producer, 'send'> = {
+      send: (message) => this.#producer.send({ ...message, object }),
+    };
+    let sends = 0;
+    this.#loops.add(SEND_PAUSE_MS, async () => {
+      const id = `${object}-${Math.ceil(sends / EQUAL_SENDS)}`;
+      if (await recordSend(this.#ports.recorder, producer, queue, id, { send: `${sends++}` }))
+        this.#acknowledged += 1;
+    });
   }
 
   #read(reader: RecordedClient): void {

@@ -16,8 +16,7 @@ import {
 } from '../linearizability/check-linearizable.ts';
 import type { Model } from '../linearizability/model.ts';
 import { AnomalyList, type AnomalyType, type AnomalyVerdict } from '../log/anomaly.ts';
-import { topicOf } from '../history/queue-name.ts';
-import { pendingAtPacketLoss } from '../log/unread-responses.ts';
+import { failedAttemptsOf } from '../log/failed-attempts.ts';
 import { checkLogOperations, type LogCheckOptions, type LogCheckResult } from '../log/check-log.ts';
 import { groupModel, topicModel } from '../models/configuration-model.ts';
 import { consumerOffsetModel } from '../models/consumer-offset-model.ts';
@@ -77,10 +76,8 @@ export function checkHistory(
   const { operations, finalLogs } = collected;
   const { allowed = [] } = options;
   const workloads = workloadsByTopic(operations, collected.marks);
-  const hasLostPackets = pendingAtPacketLoss(collected.marks);
   const log = checkLogOperations(operations, finalLogs, {
-    // The workload `leases` always uses LedgerMQ's client, which marks its retries.
-    mayBeUnread: (send, queue) => workloads.get(topicOf(queue)) !== 'leases' && hasLostPackets(send),
+    failedAttempts: failedAttemptsOf(collected.marks),
     ...options.log,
     allowed,
   });

@@ -11,7 +11,7 @@ import { splitByQueue, type QueueHistory } from './queue-history.ts';
 import { checkRealTimeOrder } from './real-time-order.ts';
 import { SendCounts, type DoubtfulIds } from './send-counts.ts';
 import { checkSight } from './sight.ts';
-import type { MayBeUnread } from './unread-responses.ts';
+import type { SpareCopies } from './failed-attempts.ts';
 
 export interface LogCheckOptions {
   /** Old messages may have been deleted. Without this option, a log that does not start at 0 has lost messages. */
@@ -26,6 +26,8 @@ export interface LogCheckOptions {
    * are not counted.
    */
   readonly doubtful?: DoubtfulIds;
+  /** By id, the attempts that failed and were retried. One further copy for each is a `duplicate-unread-response`. */
+  readonly failedAttempts?: ReadonlyMap<string, number>;
   /** One further copy of such a send is a `duplicate-unread-response`. Default: of none. */
   readonly mayBeUnread?: (send: Operation, queue: string) => boolean;
   /** Anomalies that the system allows; they are counted but do not make a queue invalid. */
@@ -99,12 +101,14 @@ function checkQueue(history: QueueHistory, counts: SendCounts, options: LogCheck
   const rule = { retention: options.retention ?? false, sessions: options.sessions ?? true };
   const anomalies = new AnomalyList(queue);
   if (finalLogs.length === 0) anomalies.add('final-log-missing', () => 'the history contains no final log');
-  const mayBeUnread: MayBeUnread = (send) => options.mayBeUnread?.(send, queue) === true;
-  const placement = placeAll(history, anomalies, counts, mayBeUnread);
+  const spareCopies: SpareCopies = (id, ofId) =>
+    (options.failedAttempts?.get(id) ?? 0) +
+    ofId.filter((send) => options.mayBeUnread?.(send, queue) === true).length;
+  const placement = placeAll(history, anomalies, counts, spareCopies);
   counts.check(queue, anomalies, {
     retention: rule.retention,
     doubtful: options.doubtful ?? NO_DOUBT,
-    mayBeUnread,
+    spareCopies,
   });
   checkFinalLogs(finalLogs, placement, anomalies, rule);
   if (!history.filledByBrokers) checkSight(finalLogs, placement, anomalies, rule);

@@ -3,7 +3,7 @@ import { Message, type Witness } from './message.ts';
 import type { QueueHistory } from './queue-history.ts';
 import type { SendOperation } from './queue-operation.ts';
 import type { SendCounts } from './send-counts.ts';
-import type { MayBeUnread } from './unread-responses.ts';
+import type { SpareCopies } from './failed-attempts.ts';
 
 /**
  * Determines the id at each offset. The first source for an offset or id is trusted, and contradictions are anomalies; the
@@ -17,14 +17,14 @@ export class Placement {
   readonly #told = new Set<string>();
   /** Sends of ids that are counted: each of their offsets is a separate message. */
   readonly #counted: ReadonlyMap<string, readonly SendOperation[]>;
-  readonly #mayBeUnread: MayBeUnread;
+  readonly #spareCopies: SpareCopies;
 
   constructor(
     anomalies: AnomalyList,
     counted: ReadonlyMap<string, readonly SendOperation[]>,
-    mayBeUnread: MayBeUnread,
+    spareCopies: SpareCopies,
   ) {
-    this.#mayBeUnread = mayBeUnread;
+    this.#spareCopies = spareCopies;
     this.#anomalies = anomalies;
     this.#counted = counted;
   }
@@ -64,7 +64,9 @@ export class Placement {
     } else if (message.offset !== offset && message.addOtherOffset(offset)) {
       const { copies, firstEffective: send } = message;
       this.#anomalies.add(
-        copies === 2 && send !== null && this.#mayBeUnread(send) ? 'duplicate-unread-response' : 'duplicate',
+        send !== null && copies <= 1 + this.#spareCopies(message.id, [send])
+          ? 'duplicate-unread-response'
+          : 'duplicate',
         () => `${message.id} is at offset ${message.offset} and at offset ${offset}`,
         ...proofOf(message.offsetWitness, witness),
         offset,
@@ -91,10 +93,10 @@ export function placeAll(
   history: QueueHistory,
   anomalies: AnomalyList,
   counts: SendCounts,
-  mayBeUnread: MayBeUnread,
+  spareCopies: SpareCopies,
 ): Placement {
   const counted = new Map<string, SendOperation[]>();
-  const placement = new Placement(anomalies, counted, mayBeUnread);
+  const placement = new Placement(anomalies, counted, spareCopies);
   for (const send of history.sends) {
     if (!counts.has(send.id)) placement.message(send.id).addSend(send);
     else if (counted.get(send.id)?.push(send) === undefined) counted.set(send.id, [send]);

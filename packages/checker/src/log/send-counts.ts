@@ -4,7 +4,7 @@ import { brokerOf } from '../history/queue-name.ts';
 import type { AnomalyList } from './anomaly.ts';
 import type { QueueHistory } from './queue-history.ts';
 import type { SendOperation } from './queue-operation.ts';
-import type { MayBeUnread } from './unread-responses.ts';
+import type { SpareCopies } from './failed-attempts.ts';
 
 /** Ids for which the system may have stored more or fewer messages than were sent; see `LogCheckOptions.doubtful`. */
 export interface DoubtfulIds {
@@ -17,7 +17,7 @@ export interface DoubtfulIds {
 export interface SendCountRule {
   readonly retention: boolean;
   readonly doubtful: DoubtfulIds;
-  readonly mayBeUnread: MayBeUnread;
+  readonly spareCopies: SpareCopies;
 }
 
 /** All sends of one id. */
@@ -31,6 +31,8 @@ interface CountedId {
   readonly effective: Map<string, Operation>;
   /** "queue offset" of every place where it was read. */
   readonly places: Set<string>;
+  /** Those that an acknowledgement has named. The copy of a failed attempt does not make up for a merged send. */
+  readonly answered: Set<string>;
 }
 
 /**
@@ -68,6 +70,7 @@ export class SendCounts {
       acknowledged: new Map(),
       effective: new Map(),
       places: new Set(),
+      answered: new Set(),
     });
   }
 
@@ -87,19 +90,20 @@ export class SendCounts {
     counted.effective.set(name, operation);
     if (offset === -1) return;
     counted.acknowledged.set(name, operation);
+    counted.answered.add(`${queue} ${offset}`);
     counted.places.add(`${queue} ${offset}`);
   }
 
   #checkId(
     counted: CountedId,
     anomalies: AnomalyList,
-    { retention, doubtful, mayBeUnread }: SendCountRule,
+    { retention, doubtful, spareCopies }: SendCountRule,
   ): void {
-    const { id, queues, acknowledged, effective, places } = counted;
+    const { id, queues, acknowledged, effective, places, answered } = counted;
     // Deleted messages cannot be counted, and the system could not compare a retry with them either.
     if (retention && [...queues].some((queue) => this.#shortened.has(queue))) return;
     if (places.size > effective.size && !doubtful.repeated.has(id)) {
-      const unread = [...effective.values()].filter(mayBeUnread).length;
+      const unread = spareCopies(id, [...effective.values()]);
       const inOneGroup = isOncePerGroup(places, effective.size + unread)
         ? 'duplicate-unread-response'
         : 'duplicate';
@@ -110,10 +114,10 @@ export class SendCounts {
         [...effective.values()],
       );
     }
-    if (places.size < acknowledged.size && !doubtful.merged.has(id)) {
+    if (answered.size < acknowledged.size && !doubtful.merged.has(id)) {
       anomalies.add(
         'merged-sends',
-        () => `${acknowledged.size} sends of ${id} were acknowledged, but only ${places.size} are stored`,
+        () => `${acknowledged.size} sends of ${id} were acknowledged, but only ${answered.size} are stored`,
         [...acknowledged.values()],
       );
     }

@@ -39,7 +39,7 @@ export const ANOMALY_TABLE: Readonly<Record<AnomalyType, AnomalyRule>> = {
     [OTHER_CLIENTS],
   ),
   'duplicate-unread-response': rule(
-    'a send that was pending when its client was cut off or lost packets is stored twice: the master saw a prompt response on an open connection',
+    'a send has further copies, at most one for each failed attempt that its client has recorded',
     'duplicate',
     [OTHER_CLIENTS],
   ),

@@ -16,6 +16,8 @@ import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.client.hook.SendMessageContext;
+import org.apache.rocketmq.client.hook.SendMessageHook;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.LocalTransactionState;
 import org.apache.rocketmq.client.producer.SendResult;
@@ -32,7 +34,8 @@ import org.apache.rocketmq.common.message.MessageQueue;
  * JSON, one per line. What a listener returns is decided by the other side: this program prints a question and waits for the answer.
  *
  * <pre>
- * send CALL TOPIC BODY BROKER|"" QUEUE_ID DELAY_MS     {"call", "status", "offset"} or {"call", "error"}
+ * send CALL TOPIC BODY BROKER|"" QUEUE_ID DELAY_MS OBJECT|""
+ *                                                      {"call", "attempts"} with "status" and "offset", or "error"
  * transaction CALL TOPIC BODY                          the same; questions of type "execute" and "check"
  * join CALL MEMBER GROUP TOPIC ORDERLY                 {"call"}; questions of type "deliver"
  * leave CALL MEMBER                                    {"call"}
@@ -53,6 +56,8 @@ public final class ChaosClient {
   private final ExecutorService calls = Executors.newCachedThreadPool();
   private final Map<Long, CompletableFuture<String>> questions = new ConcurrentHashMap<>();
   private final Map<String, DefaultMQPushConsumer> members = new ConcurrentHashMap<>();
+  private final Map<String, Message> objects = new ConcurrentHashMap<>();
+  private final ThreadLocal<Integer> attempts = ThreadLocal.withInitial(() -> 0);
   private final AtomicLong asked = new AtomicLong();
   private final DefaultMQProducer producer;
   private final TransactionMQProducer transactions;
@@ -69,6 +74,7 @@ public final class ChaosClient {
       one.setInstanceName(one.getProducerGroup());
       one.setPollNameServerInterval(REFRESH_MS);
       one.setHeartbeatBrokerInterval(REFRESH_MS);
+      one.getDefaultMQProducerImpl().registerSendMessageHook(new AttemptCounter());
       one.start();
     }
   }
@@ -112,11 +118,18 @@ public final class ChaosClient {
     } catch (Exception error) {
       result.put("error", error.getCause() == null ? error.toString() : error + "\nCaused by: " + error.getCause());
     }
+    result.put("attempts", attempts.get());
+    attempts.remove();
     print(result);
   }
 
   private SendResult send(String[] fields) throws Exception {
     Message message = message(fields[2], fields[3]);
+    if (!fields[7].isEmpty()) {
+      objects.putIfAbsent(fields[7], message);
+      message = objects.get(fields[7]);
+      message.setBody(fields[3].getBytes(StandardCharsets.UTF_8));
+    }
     String brokerName = fields[4];
     if (!fields[6].equals("0")) {
       MessageAccessor.putProperty(message, "TIMER_DELAY_MS", fields[6]);
@@ -168,6 +181,22 @@ public final class ChaosClient {
     question.put("times", message.getReconsumeTimes());
     question.put("body", new String(message.getBody(), StandardCharsets.UTF_8));
     return Boolean.parseBoolean(ask(question));
+  }
+
+  /** The client calls it for each attempt, in the thread of the send. */
+  private final class AttemptCounter implements SendMessageHook {
+    @Override
+    public String hookName() {
+      return "attempts";
+    }
+
+    @Override
+    public void sendMessageBefore(SendMessageContext context) {
+      attempts.set(attempts.get() + 1);
+    }
+
+    @Override
+    public void sendMessageAfter(SendMessageContext context) {}
   }
 
   /** Both kinds of questions about a local transaction. */
