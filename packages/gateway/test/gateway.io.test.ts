@@ -187,6 +187,12 @@ test('a repeated change is marked, and its rejection is an unknown outcome', asy
   t.is(first?.flag, 0);
   t.like(second, { flag: CommandFlag.repeated, serializeType: 0, extFields: { topic: 'a' } });
   t.is(nodes[1].received.length, 1);
+  const { opaque } = await send(client, 'a');
+  t.like(
+    nodes[1].received[1]?.command,
+    { flag: 512, remark: `relayed ${opaque} ${first?.opaque}` },
+    'the master learns which send the client may be retrying',
+  );
 });
 
 test('the descriptor decides whether a request is repeated, and only a change is marked', async (t) => {

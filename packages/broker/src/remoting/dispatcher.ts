@@ -21,6 +21,7 @@ import {
   BROKER_REQUESTS,
   brokerRequest,
   canGoStale,
+  RELAY_NOTE_FLAG,
   STALE_EPOCH,
   type BrokerRequest,
   AFTER_LOST_OFFSET_QUERY,
@@ -221,7 +222,7 @@ export class Dispatcher {
     const request = code === SEND.code ? SEND : code === SEND_BATCH.code ? SEND_BATCH : PULL;
     if (code !== request.code) return false;
     const scanned = request === PULL ? scanPullHeader(frame) : scanSendHeaderV2(frame);
-    if (scanned === null || isResponse(scanned)) return false;
+    if (scanned === null || isResponse(scanned) || (scanned.flag & RELAY_NOTE_FLAG) !== 0) return false;
     const context = new RequestContext(this.#ports.group, connection, scanned, arrivedAt);
     this.#enter(request, context, frame, scanned.header, sizeOf(frame));
     return true;

@@ -18,6 +18,8 @@ export interface MasterRequest {
   readonly parkMs?: number | undefined;
   /** Whether its client may have gone on without it, so that another master must not execute it. Default: false. */
   isStale?(): boolean;
+  /** Whether it must not be forwarded yet, because its connection may turn out to be closed. */
+  awaitsClose?(): boolean;
   /** Executes the request here. Called only while this replica is the master. */
   run(): void;
   /** Encodes the request for forwarding. */

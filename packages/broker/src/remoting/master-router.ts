@@ -127,6 +127,7 @@ export class MasterRouter {
   /** Tries all waiting requests again, in order of arrival. */
   leadershipChanged(): void {
     this.#leadershipNow = this.#leadership.current();
+    this.#confirmer.masterChanged();
     if (this.#leadershipNow.leader !== null) this.#forwarded.abortElsewhere(this.leaderAddress());
     this.#retry(() => true);
   }
@@ -205,7 +206,7 @@ export class MasterRouter {
       this.#refuse(request, 'this replica is not the master');
     } else if (!leading && request.isStale?.() === true) {
       this.#refuse(request, STALLED);
-    } else if (address === null) {
+    } else if (address === null || request.awaitsClose?.() === true) {
       this.#park(request, deadline, 0);
     } else {
       this.#forward(request, address, deadline, overtaken);

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { SysFlag, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
-import type { MasterNeed } from '@ledgermq/protocol/internal';
+import { withRelayNote, type MasterNeed } from '@ledgermq/protocol/internal';
 import type { StaleRequests } from './stale-requests.ts';
 import { NOT_REPEATED } from '../service/common/refusal.ts';
 import { answer } from './request/reply.ts';
@@ -70,18 +70,17 @@ export class SendRequest implements MasterRequest, QueuedSend {
   }
 
   command(): RemotingCommand {
-    return commandOf(this.#source);
+    return withRelayNote(commandOf(this.#source), this.context.failedRequests);
   }
 
   /** Nobody repeats a one-way send. */
   isStale(): boolean {
     const { clientWaits, arrivedAt } = this.context;
-    const { stale } = this.#ports;
-    return (
-      clientWaits &&
-      stale.mayPrecedeStall(arrivedAt) &&
-      stale.isOldSend(this.#header.bornTimestamp, this.repeatable)
-    );
+    return clientWaits && this.#ports.stale.isStaleSend(this.#header, arrivedAt);
+  }
+
+  awaitsClose(): boolean {
+    return this.context.clientWaits && this.#ports.stale.awaitsClose(this.#header);
   }
 
   run(): void {

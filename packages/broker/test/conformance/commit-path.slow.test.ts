@@ -1,5 +1,12 @@
 import test from 'ava';
-import { CommandFlag, encodeHeartbeat, RequestCode, SysFlag, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  CommandFlag,
+  createRequest,
+  encodeHeartbeat,
+  RequestCode,
+  SysFlag,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { CLIENT_LANGUAGE, CLIENT_PROTOCOL, grpcSenderOf, SHARES_ID } from '@ledgermq/protocol/internal';
 import {
   ask,
@@ -138,10 +145,13 @@ for (const { name, prepare, effects, once = false } of CHANGING_REQUESTS) {
 test('a send that a gateway repeats is stored once, even if a master has confirmed its response', async (t) => {
   const served = await ServedCluster.start();
   const client = served.connect('n2');
-  await served.answer(client, post(served, client, send()));
+  const { opaque } = await served.answer(client, post(served, client, send()));
   await served.cluster.pass(1_000);
   await served.loseMaster();
-  t.is((await served.answer(client, post(served, client, send(), CommandFlag.repeated))).code, 0);
+  const { code, fields = {}, body } = send();
+  const again = { ...createRequest(code, fields, body, opaque), flag: CommandFlag.repeated };
+  const link = served.relink(client, 'n3');
+  t.is((await served.answer(link, served.deliver(link, again))).code, 0);
   t.deepEqual(await served.stored(), ['hello']);
 });
 

@@ -7,6 +7,11 @@ import { ServedCluster } from './served-cluster.ts';
 const KEY = 'AC110001000118B4AAC27C1E2B3C0000';
 const properties = `UNIQ_KEY\u0001${KEY}\u0002WAIT\u0001true\u0002`;
 
+/** A message object of its own for each body. */
+function object(body: string): [{ properties: string }, string] {
+  return [{ properties: properties.replace(KEY, body) }, body];
+}
+
 /** Consecutive numbers from 0, as strings. */
 function texts(count: number, prefix = ''): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}${i}`);
@@ -78,10 +83,10 @@ testRoles('a client that disconnects without a response may retry', async (t, st
   const served = await start();
   for (const node of ['n1', 'n2']) {
     const client = served.connect(node);
-    served.post(client, { properties }, `by ${node}`);
+    served.post(client, ...object(`by ${node}`));
     served.end(client);
     await served.cluster.pass(50);
-    await served.send(served.connect(node), { properties }, `by ${node}`);
+    await served.send(served.connect(node), ...object(`by ${node}`));
   }
   t.deepEqual(await served.stored(), ['by n1', 'by n2']);
 });
@@ -92,12 +97,12 @@ testRoles(
     for (const node of ['n1', 'n2']) {
       const served = await start();
       const client = served.connect(node);
-      await served.send(client, { properties }, 'answered');
-      served.post(client, { properties }, 'not answered');
+      await served.send(client, ...object('answered'));
+      served.post(client, ...object('not answered'));
       served.end(client);
       await served.cluster.pass(50);
       const again = served.connect(node);
-      for (const body of ['answered', 'not answered']) await served.send(again, { properties }, body);
+      for (const body of ['answered', 'not answered']) await served.send(again, ...object(body));
       t.deepEqual(await served.stored(), ['answered', 'not answered'], node);
     }
   },
@@ -106,7 +111,7 @@ testRoles(
 testRoles('a retry that arrives after the delivery time of its message is recognised', async (t, start) => {
   const served = await start();
   for (const name of ['TIMER_DELIVER_MS', '__STARTDELIVERTIME']) {
-    const timed = `${properties}${name}\u0001${served.cluster.clock.now() + 200}\u0002`;
+    const timed = `${object(name)[0].properties}${name}\u0001${served.cluster.clock.now() + 200}\u0002`;
     const client = served.connect('n1');
     served.post(client, { properties: timed }, name);
     served.disconnect(client);
@@ -145,19 +150,19 @@ testRoles('a send whose connection broke before the response is stored once', as
 
 // An ASYNC_MASTER does not wait for its slaves, so its response is not late.
 testRoles(
-  'a send that is retried because of a late response is stored once',
+  'a late response proves nothing, so an equal send on the same connection is stored again',
   async (t, start) => {
     const served = await start();
     const client = served.connect('n1');
     for (const id of ['n2', 'n3']) served.cluster.cut(id);
     const first = served.post(client, { properties });
     await served.cluster.pass(600);
-    const second = served.post(client, { properties }, 'another message');
+    const second = served.post(client, ...object('another message'));
     await served.cluster.pass(600);
     const retry = served.post(client, { properties });
     for (const id of ['n2', 'n3']) served.cluster.heal(id);
     for (const opaque of [first, second, retry]) t.is((await served.answer(client, opaque)).code, 0);
-    t.deepEqual((await served.stored()).sort(), ['another message', 'hello']);
+    t.deepEqual((await served.stored()).sort(), ['another message', 'hello', 'hello']);
   },
   ['SYNC_MASTER'],
 );
@@ -167,18 +172,18 @@ testRoles(
   async (t, start) => {
     const served = await start();
     const client = served.connect('n1');
-    t.is(await served.send(client, { properties }, 'answered'), 0);
+    t.is(await served.send(client, ...object('answered')), 0);
     await served.cluster.pass(300);
-    served.post(client, { properties }, 'in flight');
+    served.post(client, ...object('in flight'));
     served.cluster.clock.endTurn();
     await served.cluster.pass(20);
     await served.loseMaster();
     const { id } = await served.cluster.leader();
     const again = served.connect(id);
-    await served.send(again, { properties }, 'in flight');
+    await served.send(again, ...object('in flight'));
     t.deepEqual(await served.stored(), ['answered', 'in flight']);
-    await served.send(again, { properties }, 'answered');
-    await served.send(again, { properties }, 'in flight');
+    await served.send(again, ...object('answered'));
+    await served.send(again, ...object('in flight'));
     t.deepEqual(await served.stored(), ['answered', 'in flight', 'answered', 'in flight']);
   },
 );
@@ -188,7 +193,7 @@ test('after a transfer of the master role no new message is taken for a retry, b
   const [steady, unlucky] = [served.connect('n1'), served.connect('n1')];
   await served.send(steady, { properties }, 'tick');
   await served.send(steady, { properties: '' }, 'batch of a Go client');
-  served.post(unlucky, { properties }, 'unanswered');
+  served.post(unlucky, ...object('unanswered'));
   const { live } = served.cluster.member('n1');
   t.is(live.administration.transferLeadership('n2'), null);
   served.disconnect(unlucky);
@@ -199,7 +204,7 @@ test('after a transfer of the master role no new message is taken for a retry, b
   const later = served.connect('n2');
   await served.send(later, { properties }, 'tick');
   await served.send(later, { properties: '' }, 'batch of a Go client');
-  await served.send(later, { properties }, 'unanswered');
+  await served.send(later, ...object('unanswered'));
   const stored = await served.stored();
   for (const [body, times] of [
     ['tick', 2],
@@ -215,18 +220,18 @@ testRoles(
   async (t, start) => {
     const served = await start();
     const client = served.connect('n1');
-    t.is(await served.send(client, { properties }, 'answered'), 0);
+    t.is(await served.send(client, ...object('answered')), 0);
     await served.cluster.pass(300);
-    served.post(client, { properties }, 'in flight');
+    served.post(client, ...object('in flight'));
     served.cluster.clock.endTurn();
     await served.cluster.pass(20);
     await served.loseMaster();
     const again = served.connect((await served.cluster.leader()).id);
     for (const body of texts(3)) {
-      await served.send(again, { properties }, body);
+      await served.send(again, ...object(body));
       await served.cluster.pass(300);
     }
-    await served.send(again, { properties }, 'in flight');
+    await served.send(again, ...object('in flight'));
     t.deepEqual(await served.stored(), ['answered', 'in flight', ...texts(3)]);
   },
 );
@@ -250,13 +255,13 @@ testRoles('messages with equal checksums are distinguished', async (t, start) =>
 testRoles('one minute after the loss of the master no send is considered a retry', async (t, start) => {
   const served = await start();
   const client = served.connect('n1');
-  served.post(client, { properties }, 'in flight');
+  served.post(client, ...object('in flight'));
   served.cluster.clock.endTurn();
   await served.cluster.pass(20);
   await served.loseMaster();
   const { id } = await served.cluster.leader();
   await served.cluster.pass(61_000);
-  await served.send(served.connect(id), { properties }, 'in flight');
+  await served.send(served.connect(id), ...object('in flight'));
   t.is((await served.stored()).length, 2);
 });
 
@@ -266,15 +271,15 @@ testRoles('for forwarded sends it matters what the client received', async (t, s
   for (let i = 0; i < 3; i += 1) await served.send(client, { properties }, 'on purpose');
   t.is((await served.stored()).length, 3);
   const lost = served.connect('n2');
-  served.post(lost, { properties }, 'lost');
+  served.post(lost, ...object('lost'));
   // The notification arrives while the master processes the retry, which takes another path.
   served.cluster.clock.endTurn();
   const retry = served.connect('n1');
-  const repeated = served.post(retry, { properties }, 'lost');
+  const repeated = served.post(retry, ...object('lost'));
   served.disconnect(lost);
   t.is((await served.answer(retry, repeated)).code, 0);
   t.is((await served.stored()).length, 4);
-  for (const node of ['n2', 'n3', 'n1']) await served.send(served.connect(node), { properties }, 'lost');
+  for (const node of ['n2', 'n3', 'n1']) await served.send(served.connect(node), ...object('lost'));
   t.is((await served.stored()).length, 7);
 });
 
@@ -368,21 +373,6 @@ for (const node of ['n1', 'n2']) {
   });
 }
 
-testRoles('a message without an id is identified by its content', async (t, start) => {
-  const served = await start();
-  const client = served.connect('n1');
-  const without = { properties: 'WAIT\u0001true\u0002' };
-  t.is(await served.send(client, without, 'answered'), 0);
-  await served.cluster.pass(300);
-  served.post(client, without, 'in flight');
-  served.cluster.clock.endTurn();
-  await served.cluster.pass(20);
-  await served.loseMaster();
-  const again = served.connect((await served.cluster.leader()).id);
-  for (const body of ['in flight', 'answered', 'in flight']) await served.send(again, without, body);
-  t.deepEqual(await served.stored(), ['answered', 'in flight', 'answered', 'in flight']);
-});
-
 testRoles('a client that disconnects while its send is delayed may retry', async (t, start) => {
   const served = await start();
   await served.send(served.connect('n2'), { properties }, 'equal');
@@ -393,6 +383,19 @@ testRoles('a client that disconnects while its send is delayed may retry', async
   await served.cluster.pass(100);
   await served.send(served.connect('n1'), { properties }, 'equal');
   t.is((await served.stored()).length, 2);
+});
+
+test('a send that looks older than the full window is refused only until it comes to the master itself', async (t) => {
+  const served = await ServedCluster.start();
+  await served.cluster.pass(1_500);
+  served.cluster.member('n1').live.proposer.propose({ type: 'resizeDedupWindow', messages: 1 });
+  const codes = [];
+  for (const [i, node] of ['n2', 'n2', 'n1', 'n1'].entries()) {
+    const client = served.connect(node);
+    const old = { ...object(`${i}`)[0], sysFlag: SysFlag.UNIQ_KEY_PER_SEND, bornTimestamp: 1 };
+    codes.push((await served.answer(client, served.post(client, old))).code);
+  }
+  t.deepEqual(codes, [0, 14, 14, 0]);
 });
 
 test('the count of retries goes with its topic', async (t) => {

@@ -115,6 +115,16 @@ export class ServedCluster {
     return client;
   }
 
+  /** The link of a gateway for this client to another node, which sees the same address and port. */
+  relink({ connection }: TestClient, node: string): TestClient {
+    const client = new TestClient(
+      node,
+      new RecordingConnection(connection.remoteHost, connection.remotePort),
+    );
+    this.#clients.add(client);
+    return client;
+  }
+
   /** The connection breaks. */
   disconnect(client: TestClient): void {
     this.#close(client, new Error('read ECONNRESET'));
@@ -246,7 +256,7 @@ export class ServedCluster {
 
   /** Starts any request. The returned opaque identifies its response. */
   request(
-    { connection, node, credentials }: TestClient,
+    client: TestClient,
     code: number,
     fields: Readonly<Record<string, string>>,
     body: Buffer = Buffer.alloc(0),
@@ -254,7 +264,11 @@ export class ServedCluster {
     language = 'JAVA',
   ): number {
     this.#opaque += 1;
-    const command = { ...createRequest(code, fields, body, this.#opaque), flag, language };
+    return this.deliver(client, { ...createRequest(code, fields, body, this.#opaque), flag, language });
+  }
+
+  /** Starts a request with the opaque that it has. */
+  deliver({ connection, node, credentials }: TestClient, command: RemotingCommand): number {
     this.#servers
       .get(node)
       ?.onFrames(framesOf(credentials === null ? command : signCommand(command, credentials)), connection);

@@ -30,13 +30,28 @@ test('a replica that has slept forwards no change from its sockets', (t) => {
 
 test('a replica that has slept forwards recent and one-way sends, reads and decisions, and after a second everything', (t) => {
   const { fixture, before, send, commit, forwarded } = afterStall(600_000);
-  send(fixture.clock.now() - 10_000);
+  send(fixture.clock.now() - 10);
   send(before, 2);
   fixture.request(30, QUEUE);
   fixture.request(37, {});
   fixture.clock.advance(1_000);
   commit();
   t.deepEqual(forwarded(), [310, 310, 30, 37, 15]);
+});
+
+test('a send that its client has given up during a stall of seconds is not forwarded', (t) => {
+  const { fixture, before, send } = afterStall(5_000);
+  for (const aheadMs of [0, 60_000]) t.is(fixture.connection.answer(send(before + aheadMs))?.code, 14);
+});
+
+test('after a short stall a send is forwarded only if the end of its connection does not follow it', (t) => {
+  for (const isMoved of [true, false]) {
+    const { fixture, before, send, forwarded } = afterStall(2_000);
+    send(before);
+    if (isMoved) fixture.connection.close();
+    for (let i = 0; i < 20; i += 1) fixture.clock.advance(10);
+    t.deepEqual(forwarded(), isMoved ? [] : [310]);
+  }
 });
 
 test('a one-way commit from the socket of a replica that has slept can only advance the offset', (t) => {

@@ -7,6 +7,7 @@ import {
   isOneway,
   isResponse,
   peekRequest,
+  RequestCode,
   ResponseCode,
   type Frame,
   type RemotingCommand,
@@ -15,7 +16,9 @@ import {
   takesAnyResponseForSuccess,
   BROKER_REQUESTS,
   busyResponseTo,
+  FailedRequests,
   isExecuted,
+  isUnknownOutcome,
   isSendCode,
   isInReadBuffer,
   NOT_LEADER,
@@ -95,6 +98,8 @@ export class ClientSession {
   readonly #requests = new HeldRequests();
   readonly #sendLimit = new SendLimit();
   readonly #offsetQueries = new OffsetQueries();
+  /** The next master cannot know of these, and would take their retries for new sends. */
+  readonly #failedSends = new FailedRequests();
   readonly #introduction = new Introduction();
   /** The connection for new requests. The others only wait for outstanding responses. */
   #link: NodeLink | null = null;
@@ -293,7 +298,8 @@ export class ClientSession {
   #send(request: HeldRequest): void {
     if (this.#link?.open === true) {
       request.link = this.#link;
-      this.#link.write(frameOf(request));
+      const mayBeRetry = !this.#failedSends.isEmpty && isSend(request.code);
+      this.#link.write(frameOf(request, mayBeRetry ? this.#failedSends.at(request.arrivedAt) : null));
     } else {
       this.#scan();
     }
@@ -352,6 +358,8 @@ export class ClientSession {
     } else {
       if (request.isSend === true && isExecuted(code)) this.#sendLimit.stored(request.arrivedAt, now);
       this.#forget(this.#requests.take(opaque));
+      if (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(commandOf(frame)?.remark))
+        this.#noteFailure(request);
       if (this.#isPassedOn(request, code)) this.#passOn(frame);
     }
     this.#leaveWhenDone(link);
@@ -433,7 +441,13 @@ export class ClientSession {
     });
   }
 
-  #refuse({ opaque, serializeType, repeated, successOnly }: HeldRequest, code: number, remark: string): void {
+  #noteFailure({ code, opaque, arrivedAt }: HeldRequest): void {
+    if (isSend(code)) this.#failedSends.add(opaque, arrivedAt);
+  }
+
+  #refuse(held: HeldRequest, code: number, remark: string): void {
+    const { opaque, serializeType, repeated, successOnly } = held;
+    if (repeated === true) this.#noteFailure(held);
     this.#forget(this.#requests.take(opaque));
     if (successOnly === true) return;
     const request = { opaque, serializeType };
@@ -476,6 +490,14 @@ const UNKNOWN_OUTCOME = unknownOutcomeRemark('the master failed before it respon
  */
 function mayStayInChunk(frame: Buffer): boolean {
   return frame.length * CHUNK_FRAMES_MAX >= frame.buffer.byteLength;
+}
+
+function isSend(code: number): boolean {
+  return (
+    code === RequestCode.SEND_MESSAGE_V2 ||
+    code === RequestCode.SEND_BATCH_MESSAGE ||
+    code === RequestCode.SEND_MESSAGE
+  );
 }
 
 function isPull(code: number): boolean {

@@ -1,6 +1,7 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
 import type { SerializeType } from '@ledgermq/protocol';
+import { RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
 import type { NodeLink } from './node-link.ts';
 import { PendingTable } from './pending-table.ts';
 
@@ -106,15 +107,23 @@ export class HeldRequests {
 /** The prefix of a frame ends with the length of its header. */
 const HEADER_LENGTH_BYTES = 3;
 
-/** The frame to send to a node. */
-export function frameOf({ bytes, serializeType, repeated, late }: HeldRequest): Buffer {
-  if (repeated !== true && late !== true) return bytes;
+/** The frame to send to a node. @param failed see `RelayNote` */
+export function frameOf(
+  { bytes, serializeType, repeated, late }: HeldRequest,
+  failed: readonly number[] | null,
+): Buffer {
+  const flags =
+    (repeated === true || late === true ? CommandFlag.repeated : 0) | (failed === null ? 0 : RELAY_NOTE_FLAG);
+  if (flags === 0) return bytes;
   const bodyAt =
     FRAME_PREFIX_BYTES + bytes.readUIntBE(FRAME_PREFIX_BYTES - HEADER_LENGTH_BYTES, HEADER_LENGTH_BYTES);
   const [header, body] = [bytes.subarray(FRAME_PREFIX_BYTES, bodyAt), bytes.subarray(bodyAt)];
   try {
     const command = decodeCommand({ serializeType, header, body });
-    return encodeCommand({ ...command, flag: command.flag | CommandFlag.repeated });
+    return encodeCommand({
+      ...(failed === null ? command : withRelayNote(command, failed)),
+      flag: command.flag | flags,
+    });
   } catch {
     // The node cannot read this header either, and rejects the request.
     return bytes;

@@ -8,7 +8,6 @@ import {
   parseQueueOperation,
   queueLockModel,
   topicModel,
-  type DoubtfulIds,
   type FinalLog,
   type Model,
   type Operation,
@@ -17,6 +16,7 @@ import {
 import { withUnknownOutcome } from '../record/history.ts';
 import { reportAnomalies, type Reporter } from '../record/reporter.ts';
 import { LOCK_LIFE_MS } from '../workload/lock-operations.ts';
+import type { SendDoubts } from '../workload/send-doubts.ts';
 
 /** Maximum number of search steps, a few seconds of work; an aborted search counts as a failure. */
 const STEPS_MAX = 4_000_000;
@@ -24,7 +24,8 @@ const ANOMALIES_MAX = 5;
 /** Measured by a clock that may run at half or double speed. */
 const LOCK_LEASE = { leaseMs: 1.25 * LOCK_LIFE_MS, toleranceMs: 0.75 * LOCK_LIFE_MS + 500 };
 
-const NO_DOUBT: DoubtfulIds = { repeated: new Set(), merged: new Set() };
+type Doubts = Pick<SendDoubts, 'spareCopies' | 'merged'>;
+const NO_DOUBT: Doubts = { spareCopies: new Map(), merged: new Set() };
 
 /**
  * Checks the history of the clients. Each anomaly of a queue is reported with its own name (see the checker's list), other
@@ -38,7 +39,7 @@ export function checkHistoryOf(
   finalLogs: ReadonlyMap<string, readonly FinalLog[]>,
   retention: boolean,
   reporter: Reporter,
-  doubtful: DoubtfulIds = NO_DOUBT,
+  { spareCopies, merged }: Doubts = NO_DOUBT,
   undone: ReadonlySet<number> = new Set(),
 ): void {
   const operations = pairOperations(history).map((one) =>
@@ -47,7 +48,13 @@ export function checkHistoryOf(
   for (const [group, logs] of finalLogs) {
     const concerned = operations.filter((one) => parseQueueOperation(one)?.queue.startsWith(`${group}/`));
     // Weak reads of one client may be answered by different replicas, because clients use the current leader.
-    const { anomalies } = checkLogOperations(concerned, logs, { retention, sessions: false, doubtful });
+    const { anomalies } = checkLogOperations(concerned, logs, {
+      retention,
+      sessions: false,
+      doubtful: { repeated: new Set(), merged },
+      failedAttempts: spareCopies,
+      allowed: ['duplicate-unread-response'],
+    });
     reportAnomalies(reporter, anomalies.slice(0, ANOMALIES_MAX));
   }
   const { queues } = checkConsumeOrder(operations, [...finalLogs.values()].flat());

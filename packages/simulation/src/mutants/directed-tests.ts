@@ -31,10 +31,20 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'store/log/recovery/log-recovery': { 'any-crc-error-truncates': 'damage before the mark at the end*' },
   'store/log/recovery/surplus-cut': { 'surplus-is-deleted': 'a committed end of the log can be cut*' },
   'broker/conformance/send-deduplication': {
-    'possible-repetition-not-marked': 'elected: a client that disconnects while its send*',
+    'possible-repetition-not-marked': 'elected: a send whose connection broke before*',
     'unanswered-sends-forgotten-with-their-master': '*a new master still expects retries*',
     'answers-confirmed-before-they-are-given': '*a new master still expects retries*',
     'earlier-sends-confirmed-with-the-first-answers': '*a new master still expects retries*',
+  },
+  'broker/conformance/retry-verdicts': {
+    'open-connection-ignored': 'open-connection: *next master',
+    'reused-key-makes-a-retry': 'reused-key: *',
+    'opaque-ignored': 'same-request: *one millisecond*',
+    'doubtful-answers-confirmed': 'after-break: *fails later',
+  },
+  'simulation/consumers/stale-sends.slow': {
+    'stale-send-forwarded': '*frozen for 2500 ms*',
+    'send-older-than-the-window-stored': '*in the network*',
   },
   'broker/replica/propose/pending-entries': {
     'replaced-entry-answered-as-stored': 'an applied entry with another term*',

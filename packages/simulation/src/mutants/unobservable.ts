@@ -23,8 +23,8 @@ export const unobservableMutants: readonly UnobservableMutant[] = [
     name: 'repetition-answered-unseen',
     breaks: 'a send that the log treats as a retry is answered without comparing the messages',
     module: 'packages/broker/dist/src/service/send/retries/retried-sends.js',
-    find: 'if (!isVouchedFor(spec) && !this.#isSame(send, address))',
-    replace: 'if (false)',
+    find: 'hasSameContent(first, spec, sender.contentKey !== undefined)',
+    replace: 'true',
     because:
       'this affects only different messages with equal UNIQ_KEY, producer group and body checksum, shortly after a failure',
     test: 'packages/broker/test/conformance/send-deduplication.test.ts: messages whose checksums are equal are told apart',

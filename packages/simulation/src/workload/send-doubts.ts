@@ -1,67 +1,63 @@
-import type { DoubtfulIds } from '@ledgermq/checker';
 import type { Circumstances } from './circumstances.ts';
 
 /** How a send went, from the perspective of the client. */
 export interface SendCourse {
-  readonly attempts: number;
-  /** Longest time that the client waited for a response, ms. */
-  readonly waitedMs: number;
-  /** Its connection broke without any other disturbance. */
-  readonly broke: boolean;
+  /** Attempts with an unknown outcome that were followed by another one. */
+  readonly failed: number;
+  /** The client itself gave up one of them: after a timeout, or by closing its connection. */
+  readonly gaveUp: boolean;
+  /** The connections of its attempts. */
+  readonly connections: readonly object[];
 }
 
 /** Marks for sends without an exception; a set of seeds without any would test nothing. */
 export const RECOGNISED = 'client: retry that must be recognised';
 export const TOLD_APART = 'client: equal messages that must be told apart';
 
-/** Below this time a master can rely on the client still waiting for the response. */
-const PROMPT_MS = 900;
-
 /**
- * The sends of stock clients that a master may misclassify, because their UNIQ_KEYs are not unique and the master does not see what its
- * clients see. In no other case may a message be stored twice, or not at all:
- *
- * | what was sent                              | what the master may do     | when                                        |
- * | ------------------------------------------ | -------------------------- | ------------------------------------------- |
- * | a message, repeated after a failure by its | store it again             | the response was sent in time, but it or    |
- * | client or the replica that forwards it     |                            | its connection's close was silently lost    |
- * | a message whose client closed its          | store it again             | the response was in transit: a clean close  |
- * | connection and sends it again              |                            | implies that all responses were read        |
- * | a message whose answer was lost with the   | store it again             | the master that answered is lost too,       |
- * | replica that forwarded it                  |                            | before the client repeats the message       |
- * | a message that a consumer forwards with    | store it again             | its producer repeats it after that          |
- * | the same body before it was answered       |                            |                                             |
- * | several equal messages at once, and some   | store the repeated ones    | any of them was repeated                    |
- * | of them repeated                           | again                      |                                             |
- * | an equal message after another one, on     | return the position of     | an answer was slow or lost, a connection    |
- * | purpose                                    | the one before             | broke, or the master changed                |
- *
- * Messages that differ are never mistaken for each other, and sends of clients that set `UNIQ_KEY_PER_SEND` are never misclassified.
+ * The exceptions of "Retried sends" in docs/reference/differences.md, for each send of a stock client. Every other send has exactly one
+ * copy of its own if it is acknowledged, and otherwise at most one.
  */
-export class SendDoubts implements DoubtfulIds {
-  readonly repeated: Set<string> = new Set();
+export class SendDoubts {
+  /** By id, how many further copies it may have. */
+  readonly spareCopies: Map<string, number> = new Map();
+  /** Ids of which a send may have been taken for a retry. */
   readonly merged: Set<string> = new Set();
+  readonly #keyUses: Map<string, number> = new Map();
   readonly #count: (mark: string) => void;
 
   constructor(count: (mark: string) => void) {
     this.#count = count;
   }
 
-  /** Records a sent message. */
-  sent(id: string, { attempts, broke }: SendCourse, { silent, forwarderAndMasterLost }: Circumstances): void {
-    if (silent || broke || (attempts > 1 && forwarderAndMasterLost)) this.repeated.add(id);
-    else if (attempts > 1) this.#count(RECOGNISED);
+  /** A send begins. @param key its UNIQ_KEY and its machine */
+  uses(key: string): void {
+    this.#keyUses.set(key, (this.#keyUses.get(key) ?? 0) + 1);
   }
 
-  /** Records equal messages that were sent on purpose, one after the other or concurrently. */
-  sentEqual(id: string, courses: readonly SendCourse[], atOnce: boolean, circumstances: Circumstances): void {
-    const prompt = courses.every(({ attempts, waitedMs }) => attempts === 1 && waitedMs < PROMPT_MS);
-    if (prompt && !circumstances.restless) {
-      this.#count(TOLD_APART);
-      return;
-    }
-    this.merged.add(id);
-    if (atOnce) this.repeated.add(id);
-    else for (const course of courses) this.sent(id, course, circumstances);
+  /** Each failed attempt may have a copy, unless the master has evidence of the retry. @param key null if it has none */
+  sent(
+    id: string,
+    key: string | null,
+    { failed, gaveUp }: SendCourse,
+    { silent, forwarderAndMasterLost }: Circumstances,
+  ): void {
+    if (failed === 0) return;
+    const hasOwnKey = key !== null && this.#keyUses.get(key) === 1;
+    if (hasOwnKey && !gaveUp && !silent && !forwarderAndMasterLost) this.#count(RECOGNISED);
+    else this.allow(id, failed);
+  }
+
+  /** One message object was sent several times on purpose, one after the other or concurrently. */
+  sentEqual(id: string, courses: readonly SendCourse[], atOnce: boolean, { restless }: Circumstances): void {
+    const connections = new Set(courses.flatMap((course) => course.connections));
+    if (restless && connections.size > 1) this.merged.add(id);
+    else this.#count(TOLD_APART);
+    // A node that repeats them finds only the latest copy.
+    if (restless && atOnce) this.allow(id, courses.length);
+  }
+
+  allow(id: string, copies: number): void {
+    this.spareCopies.set(id, (this.spareCopies.get(id) ?? 0) + copies);
   }
 }

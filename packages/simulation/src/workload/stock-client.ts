@@ -98,8 +98,9 @@ export class StockClient {
     const recorded = messages.map(
       (message) => new RecordedSend(history, message.id, `${id}-${name}${(this.#sends += 1)}`),
     );
-    let waitedMs = 0;
-    let broke = false;
+    const { givenUp } = this.#requests;
+    const connections: object[] = [];
+    let failed = 0;
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = clock.monotonic();
       this.#open += 1;
@@ -109,17 +110,17 @@ export class StockClient {
           if (waiting) broken = this.#breakOff(messages[0]?.brokerName ?? '');
         });
       }
-      const stored = await this.#attempt(messages, recorded);
+      const outcome = await this.#attempt(messages, recorded, connections);
+      const stored = outcome === 'stored';
       this.#open -= 1;
       waiting = false;
       const tookMs = clock.monotonic() - startedAt;
-      waitedMs = Math.max(waitedMs, tookMs);
       if (attempt > 1) count(`client: stock send repeated${stored ? ' and stored' : ''}`);
       if (stored || attempt === attempts || draining()) {
         if (!stored) for (const send of recorded) send.gaveUp();
-        return { attempts: attempt, waitedMs, broke };
+        return { failed, gaveUp: this.#requests.givenUp > givenUp, connections };
       }
-      broke ||= broken;
+      if (outcome === 'unknown') failed += 1;
       if (broken) await sleep(clock, AFTER_BREAK_MS);
       if (missesClose && tookMs < timeoutMs) await sleep(clock, timeoutMs - tookMs);
     }
@@ -132,29 +133,33 @@ export class StockClient {
     return true;
   }
 
-  async #attempt(messages: readonly StockMessage[], recorded: readonly RecordedSend[]): Promise<boolean> {
+  async #attempt(
+    messages: readonly StockMessage[],
+    recorded: readonly RecordedSend[],
+    connections: object[],
+  ): Promise<'stored' | 'refused' | 'unknown'> {
     const { topology } = this.#ports;
     const [{ brokerName, topic } = NOWHERE] = messages;
     const queueId = (this.#turn += 1) % topology.queuesPerTopic;
     const queue = queueName({ brokerName, topic, queueId });
     for (const send of recorded) send.attempt(queue);
     const command = this.#command(messages, topic, queueId);
-    const answer = await this.#requests.ask(brokerName, command, this.habits.timeoutMs);
+    const answer = await this.#requests.ask(brokerName, command, this.habits.timeoutMs, connections);
     if (answer.type !== 'answered') {
       for (const send of recorded) send.failed(queue, answer.type, answer.reason);
-      return false;
+      return answer.type;
     }
     const { code, extFields } = answer.response;
     if (code !== ResponseCode.SUCCESS) {
       for (const send of recorded) send.failed(queue, 'unknown', `code ${code}`);
-      return false;
+      return 'unknown';
     }
     const place = decodeSendResponseHeader(extFields);
     const storedIn = queueName({ brokerName, topic, queueId: place.queueId });
     for (const [at, send] of recorded.entries()) {
       send.stored(storedIn, place.queueOffsets?.[at] ?? place.queueOffset + at);
     }
-    return true;
+    return 'stored';
   }
 
   #command(messages: readonly StockMessage[], topic: string, queueId: number): RemotingCommand {

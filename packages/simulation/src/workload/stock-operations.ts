@@ -1,6 +1,7 @@
 import { decodeProperties, type MessageRecord } from '@ledgermq/protocol';
 import type { ClientPorts } from './client-ports.ts';
 import { idOfText, messageText } from './message-text.ts';
+import type { SendCourse } from './send-doubts.ts';
 import { StockClient, stockHabits, type StockMessage } from './stock-client.ts';
 
 /** What applications do with message objects, with weights. */
@@ -49,38 +50,52 @@ export class StockOperations {
   }
 
   async #sendOne(client: StockClient, message: StockMessage): Promise<void> {
-    const { watch, doubts } = this.#ports;
     this.#held = message;
+    await this.#send(client, message);
+  }
+
+  async #send(client: StockClient, ...messages: readonly StockMessage[]): Promise<SendCourse> {
+    const { id, watch, doubts } = this.#ports;
+    const keys = messages.map(({ properties }) =>
+      properties.has('UNIQ_KEY') ? `${id} ${properties.get('UNIQ_KEY')}` : null,
+    );
+    for (const key of keys) if (key !== null) doubts.uses(key);
     const circumstances = watch();
-    doubts.sent(message.id, await client.send(message), circumstances());
+    const course = await client.send(...messages);
+    for (const [at, message] of messages.entries())
+      doubts.sent(message.id, keys[at] ?? null, course, circumstances());
+    return course;
   }
 
   /** Sends one object several times, sequentially or concurrently, also from clients whose messages happen to be equal. */
   async #sendEqual(message: StockMessage): Promise<void> {
     const { random, watch, doubts } = this.#ports;
     const circumstances = watch();
-    const clients = Array.from({ length: random.between(2, EQUAL_MAX) }, () => random.pick(this.#clients));
+    const senders = random.chance(0.7) ? [random.pick(this.#clients)] : this.#clients;
+    const clients = Array.from({ length: random.between(2, EQUAL_MAX) }, () => random.pick(senders));
     const atOnce = random.chance(0.5);
     const courses = [];
-    if (atOnce) courses.push(...(await Promise.all(clients.map((client) => client.send(message)))));
-    else for (const client of clients) courses.push(await client.send(message));
+    if (atOnce) courses.push(...(await Promise.all(clients.map((client) => this.#send(client, message)))));
+    else for (const client of clients) courses.push(await this.#send(client, message));
     doubts.sentEqual(message.id, courses, atOnce, circumstances());
   }
 
+  /** New objects. Half of the time all have one body, and so have those of a second batch, which follows or goes at once. */
   async #sendBatch(client: StockClient): Promise<void> {
-    const { random, watch, doubts } = this.#ports;
-    const circumstances = watch();
-    const first = this.#fresh(client);
-    const { brokerName, topic } = first;
-    const more = Array.from({ length: random.between(1, BATCH_MAX - 1) }, () => this.#fresh(client));
-    const batch = [first, ...more].map(({ properties, ...message }): StockMessage => {
-      const kept = client.habits.keysBatches
-        ? properties
-        : new Map([...properties].filter(([name]) => name !== 'UNIQ_KEY'));
-      return { ...message, brokerName, topic, properties: kept };
-    });
-    const course = await client.send(...batch);
-    for (const { id } of batch) doubts.sent(id, course, circumstances());
+    const { random } = this.#ports;
+    const { brokerName, topic, id, body } = this.#fresh(client);
+    const isEqual = random.chance(0.5);
+    const batchOf = (length: number): StockMessage[] =>
+      Array.from({ length }, () => {
+        const message = this.#fresh(client);
+        const properties = new Map(message.properties).set('TAGS', 'a');
+        if (!client.habits.keysBatches) properties.delete('UNIQ_KEY');
+        return { ...message, brokerName, topic, properties, ...(isEqual && { id, body }) };
+      });
+    const length = random.between(2, BATCH_MAX);
+    const first = this.#send(client, ...batchOf(length));
+    if (random.chance(0.5)) await first;
+    await Promise.all([first, isEqual ? this.#send(client, ...batchOf(length)) : Promise.resolve()]);
   }
 
   /** A consumer forwards a received message with all properties that broker and client have added. */
@@ -95,7 +110,7 @@ export class StockOperations {
     const message =
       id !== null && random.chance(0.5) ? { id, body: Buffer.from(record.body) } : this.#text(client);
     // The copy hides the first message from a retry of its producer, which may still follow.
-    if (message.id === id) this.#ports.doubts.repeated.add(id);
+    if (message.id === id) this.#ports.doubts.allow(id, 1);
     await this.#sendOne(client, { ...place, ...message });
   }
 
@@ -103,7 +118,7 @@ export class StockOperations {
     const { random, topology } = this.#ports;
     const key = this.#keys.get(client) ?? 0;
     this.#keys.set(client, key + 1);
-    const uniqKey = `AC110001${key.toString(16).toUpperCase().padStart(HEX_DIGITS, '0')}`;
+    const uniqKey = `AC11000${this.#clients.indexOf(client)}${key.toString(16).toUpperCase().padStart(HEX_DIGITS, '0')}`;
     return {
       brokerName: random.pick(topology.groups).brokerName,
       topic: random.pick(topology.topics),

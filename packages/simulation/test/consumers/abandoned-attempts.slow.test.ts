@@ -113,9 +113,9 @@ test.serial('the lock of a killed consumer ends although no master lasts as long
   }),
 );
 
-for (const [what, isFrozen, copies] of [
-  ['is stored once if the follower froze before it passed the response on', true, 1],
-  ['is stored again if the follower passed the response on', false, 2],
+for (const [what, isFrozen] of [
+  ['is stored again if the follower froze with its connections open', true],
+  ['is stored again if the follower passed the response on', false],
 ] as const) {
   test.serial(`a message that a stock client sends through a follower, and again later, ${what}`, (t) =>
     inThreeNodes(async (apps) => {
@@ -147,7 +147,7 @@ for (const [what, isFrozen, copies] of [
         };
         return { start, stop: async () => connections.stop() };
       });
-      t.deepEqual(outcomes, copies === 1 ? ['timeout', 2, 1] : [1, 2, 3]);
+      t.deepEqual(outcomes, [isFrozen ? 'timeout' : 1, 2, 3]);
     }),
   );
 }

@@ -70,6 +70,12 @@ export class Applications {
     return this.#world.node(leader.id);
   }
 
+  /** Until the next election. A replica that is not the master refuses it, or cannot commit it. */
+  shrinkRetryWindow(messages: number): void {
+    for (const { id, replica } of this.#world.members())
+      if (!this.#world.node(id).paused) replica?.proposer.propose({ type: 'resizeDedupWindow', messages });
+  }
+
   followers(): ProgramHost[] {
     return this.#world.nodes.filter((node) => node !== this.master());
   }

@@ -4,29 +4,30 @@ import { RECOGNISED, SendDoubts, TOLD_APART } from '../../src/workload/send-doub
 const quiet = { silent: false, restless: false, forwarderAndMasterLost: false };
 const restless = { ...quiet, restless: true };
 const silent = { ...restless, silent: true };
-const prompt = { attempts: 1, waitedMs: 10, broke: false };
+const once = { failed: 0, gaveUp: false, connections: [{}] };
+const retried = { ...once, failed: 1 };
 
-test('a retry is ambiguous only if a node was unreachable or its client disconnected', (t) => {
+test('only a failed attempt of which the master has no evidence may have a copy', (t) => {
   const marks: string[] = [];
   const doubts = new SendDoubts((mark) => marks.push(mark));
-  doubts.sent('a', { attempts: 2, waitedMs: 3_000, broke: false }, restless);
-  doubts.sent('b', { attempts: 2, waitedMs: 3_000, broke: false }, silent);
-  doubts.sent('c', prompt, quiet);
-  doubts.sent('d', { attempts: 2, waitedMs: 400, broke: true }, restless);
-  const both = { ...restless, forwarderAndMasterLost: true };
-  doubts.sent('e', { attempts: 2, waitedMs: 900, broke: false }, both);
-  doubts.sent('f', prompt, both);
-  t.deepEqual([[...doubts.repeated], [...doubts.merged], marks], [['b', 'd', 'e'], [], [RECOGNISED]]);
+  for (const key of ['own', 'reused', 'reused']) doubts.uses(key);
+  doubts.sent('a', 'own', retried, restless);
+  doubts.sent('b', 'own', retried, silent);
+  doubts.sent('c', 'own', once, silent);
+  doubts.sent('d', 'own', { ...once, failed: 2, gaveUp: true }, restless);
+  doubts.sent('e', 'own', retried, { ...restless, forwarderAndMasterLost: true });
+  doubts.sent('f', 'reused', retried, restless);
+  doubts.sent('g', null, retried, restless);
+  t.deepEqual(Object.fromEntries(doubts.spareCopies), { b: 1, d: 2, e: 1, f: 1, g: 1 });
+  t.deepEqual(marks, [RECOGNISED]);
 });
 
-test('equal messages are all counted if each was answered promptly without faults', (t) => {
+test('equal messages on one connection are all counted, whatever the faults are', (t) => {
   const marks: string[] = [];
   const doubts = new SendDoubts((mark) => marks.push(mark));
-  doubts.sentEqual('a', [prompt, prompt], true, quiet);
-  doubts.sentEqual('b', [prompt, { attempts: 1, waitedMs: 1_000, broke: false }], true, quiet);
-  doubts.sentEqual('c', [{ attempts: 2, waitedMs: 10, broke: false }, prompt], false, quiet);
-  doubts.sentEqual('d', [prompt, prompt], false, restless);
-  t.deepEqual([...doubts.merged], ['b', 'c', 'd']);
-  t.deepEqual([...doubts.repeated], ['b']);
-  t.deepEqual(marks, [TOLD_APART, RECOGNISED]);
+  const elsewhere = { ...once, connections: [{}] };
+  doubts.sentEqual('a', [once, elsewhere], true, quiet);
+  doubts.sentEqual('b', [once, retried], false, silent);
+  doubts.sentEqual('c', [once, elsewhere], false, restless);
+  t.deepEqual([[...doubts.merged], doubts.spareCopies.size, marks], [['c'], 0, [TOLD_APART, TOLD_APART]]);
 });

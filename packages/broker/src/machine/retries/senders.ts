@@ -16,7 +16,7 @@ export interface RecordSender {
    * earlier attempt in its term.
    */
   readonly storedFrom: number | null;
-  /** MD5 of the body, which identifies the message if the client sent no UNIQ_KEY. */
+  /** Identifies a send-back, or a message whose client sent no UNIQ_KEY. */
   readonly contentKey?: Buffer;
   /** Set for a record that is delivered later. */
   readonly timer?: RecordTimer;

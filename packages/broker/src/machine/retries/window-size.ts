@@ -32,6 +32,12 @@ export class WindowSize {
     return this.#messages;
   }
 
+  /** The store time up to which messages were forgotten for lack of room; -Infinity while there is room. */
+  get overflowedTo(): number {
+    const { dedupWindow } = this.#stores;
+    return dedupWindow.size < this.#messages ? -Infinity : dedupWindow.oldestTimestamp;
+  }
+
   /** Whether a message is still within the window. */
   remembers(topicNumber: number, uniqKey: Buffer, variant: number): boolean {
     return this.#stores.dedupWindow.find(topicNumber, uniqKey, 0, uniqKey.length, variant) >= 0;

@@ -49,14 +49,10 @@ export function clusterProcessors({
       return { extFields: { nodeId: id, raftRole: role, raftLastIndex: String(lastIndex) } };
     },
     LEDGERMQ_GET_CLUSTER: () => ({ body: encodeClusterView(publicView(clusterView())) }),
-    /** Clients whose requests another replica forwarded have disconnected, or have been given their responses. */
+    /** Clients whose requests another replica forwarded have disconnected. */
     LEDGERMQ_CLIENTS_CLOSED({ extFields, body }, { connection }) {
       const now = clock.monotonic();
-      const step = extFields[RELAYED];
-      if (step === 'mark' || step === 'confirm') {
-        retried.origins.relayedOver(connection)[step](now);
-        return DONE;
-      }
+      if (extFields[RELAYED] !== undefined) return { extFields: { [RELAYED]: 'unused' } };
       const ended = extFields[CLIENTS_ENDED] !== undefined;
       const addresses = new Set(body.toString().split('\n'));
       longPolls.forwardedClosed(connection, addresses);

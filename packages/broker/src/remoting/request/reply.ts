@@ -26,6 +26,7 @@ const CODES: Readonly<Record<RefusalReason, number>> = {
   // With this code, gateways of earlier releases renew their route too.
   'key-moved': ResponseCode.TOPIC_NOT_EXIST,
   'keys-switching': ResponseCode.SERVICE_NOT_AVAILABLE,
+  'held-up': ResponseCode.SERVICE_NOT_AVAILABLE,
   'group-missing': ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST,
   forbidden: ResponseCode.NO_PERMISSION,
   'parameter-illegal': ResponseCode.INVALID_PARAMETER,

@@ -8,7 +8,15 @@ import {
   isOneway,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { encodeCommandHead, isRepeated, isExecuted, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
+import {
+  encodeCommandHead,
+  FailedRequests,
+  isUnknownOutcome,
+  relayNoteOf,
+  isRepeated,
+  isExecuted,
+  unknownOutcomeRemark,
+} from '@ledgermq/protocol/internal';
 import type { ResponseParts } from '@ledgermq/protocol';
 import type { Caller, CallerQuota, ClientConnection } from '../../service/common/caller.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -24,6 +32,7 @@ export interface RequestIdentity {
   readonly serializeType: 0 | 1;
   readonly version: number;
   readonly language: string;
+  readonly remark?: string | null;
 }
 
 /** Data that a replica adds to a request that it forwards. */
@@ -41,6 +50,7 @@ export interface ForwardedRequest {
 export type ResponseGate = (code: number, remark: string | null, send: () => void) => void;
 
 const keepShape = shapeKeeper();
+const failures = new WeakMap<ClientConnection, FailedRequests>();
 
 /**
  * A request in RocketMQ's remoting protocol. It is answered at most once; further responses are ignored.
@@ -155,6 +165,23 @@ export class RequestContext implements Caller {
     return this.#attemptLost || isRepeated(this.identity);
   }
 
+  get requestId(): number | null {
+    const { opaque, remark } = this.identity;
+    return this.forwardedFor === null ? opaque : (relayNoteOf(remark)?.opaque ?? null);
+  }
+
+  get failedRequests(): readonly number[] {
+    const here = failures.get(this.connection)?.at(this.arrivedAt) ?? [];
+    return here.concat(relayNoteOf(this.identity.remark)?.failed ?? []);
+  }
+
+  #noteFailure(): void {
+    if (this.#answered || this.forwardedFor !== null) return;
+    const failed = failures.get(this.connection) ?? new FailedRequests();
+    failures.set(this.connection, failed);
+    failed.add(this.identity.opaque, this.arrivedAt);
+  }
+
   get lostFrom(): number | null {
     return this.repeated ? this.#forwardedFrom : null;
   }
@@ -218,6 +245,7 @@ export class RequestContext implements Caller {
       this.#answered = true;
       return;
     }
+    if (!isExecuted(code) && (this.#attemptLost || isUnknownOutcome(parts.remark))) this.#noteFailure();
     if (this.#attemptLost && !isExecuted(code)) {
       const remark = unknownOutcomeRemark(
         `an earlier attempt may have been executed; the last one returned ${code} ${parts.remark ?? ''}`,

@@ -1,4 +1,10 @@
-import { locateRecord, patchOffsets, RECORD_BYTES_MIN, recordQueueId } from '@ledgermq/protocol';
+import {
+  locateRecord,
+  patchOffsets,
+  RECORD_BYTES_MIN,
+  recordQueueId,
+  recordQueueOffset,
+} from '@ledgermq/protocol';
 import { QueueUnits, type ConsumeQueueStore, type SegmentLog } from '@ledgermq/store';
 import type {
   QueueBounds,
@@ -172,6 +178,10 @@ export class IndexedQueueReader implements QueueReader, TimeReader, RecordReader
   readStoredRecord(physicalOffset: number): Buffer | null {
     const record = this.#record(physicalOffset, () => true);
     return record === 'cold' ? null : record;
+  }
+
+  readStamp(physicalOffset: number): number {
+    return recordQueueOffset(this.#ports.log.read(physicalOffset, RECORD_BYTES_MIN), 0);
   }
 
   #minOffset(queue: Queue, expiredBefore: number): number {

@@ -96,6 +96,10 @@ export interface Caller {
   readonly mayBeGivenUp: boolean;
   /** Whether a node or gateway has lost the response to an earlier attempt of this very request. */
   readonly repeated?: boolean;
+  /** The number that the client gave a send, if it is known here. */
+  readonly requestId?: number | null;
+  /** The numbers of the latest requests on the client's connection that were answered with an unknown outcome. */
+  readonly failedRequests?: readonly number[];
   /** If a node has lost it: a log address at or after which that attempt was stored, if at all. */
   readonly lostFrom?: number | null;
   /** Whether the client disconnected without a response, or has lost its permission. */

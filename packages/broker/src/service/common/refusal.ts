@@ -15,6 +15,8 @@ export type RefusalReason =
   /** The sharding key belongs to another queue, or will in a moment; see `KeyFence`. */
   | 'key-moved'
   | 'keys-switching'
+  /** The client may have abandoned this attempt long ago. */
+  | 'held-up'
   | 'group-missing'
   | 'parameter-illegal'
   | 'message-illegal'

@@ -15,7 +15,7 @@ import type { Holders } from './held-messages.ts';
 import { IgnoredFeatures } from './ignored-features.ts';
 import { propertiesRefusal } from './message-limits.ts';
 import { withLevel } from './priority-level.ts';
-import { TrackedSend } from './retries/retried-sends.ts';
+import { TrackedSend } from './retries/tracked-send.ts';
 import { messageTypeOf } from './send-counting.ts';
 import type { SendParts } from './send-operation.ts';
 import { findSendTarget, type SendTarget } from './send-target.ts';

@@ -1,6 +1,5 @@
 import type { Buffer } from 'node:buffer';
 import { DeadLetterResend, isRetryTopic, SysFlag } from '@ledgermq/protocol';
-import type { RecordSpec } from '@ledgermq/protocol';
 import type { RecordKey } from '../../machine/entry-keys.ts';
 import type { MessageCounters, MessageType } from '../../metrics/message-counters.ts';
 import type { Caller } from '../common/caller.ts';
@@ -13,12 +12,9 @@ import { DeferredSends, type Deferred } from './retries/deferred-sends.ts';
 import type { ReplicationStatus } from '../../replica/group-port.ts';
 import type { OutcomeUnknown, Refused, SendOutcome } from '../../replica/outcome.ts';
 import { type Delay, type MessageDelays } from '../delay/message-delays.ts';
-import {
-  contentKeyOf,
-  type MessageId,
-  type RetriedSends,
-  type TrackedSend,
-} from './retries/retried-sends.ts';
+import { HeldUpSends } from './retries/held-up-sends.ts';
+import type { PreparedMessage, RetriedSends } from './retries/retried-sends.ts';
+import type { TrackedSend } from './retries/tracked-send.ts';
 import { HALF_PLACE, halfMessage, withoutTransaction } from './half-message.ts';
 import type { HeldMessages } from './held-messages.ts';
 import type { KeyFence } from './key-fence.ts';
@@ -29,12 +25,7 @@ import { findSendTarget } from './send-target.ts';
 import type { SendTarget, SendTargetParts } from './send-target.ts';
 import { StoredMessage } from './sent-message.ts';
 import type { Overtaken, SentBatch, SentMessage, StoredBatch, StoredDelay } from './sent-message.ts';
-import {
-  initialsOf,
-  valueOf,
-  type CompletedProperties,
-  type StoredProperties,
-} from '../properties/stored-properties.ts';
+import { initialsOf, valueOf, type StoredProperties } from '../properties/stored-properties.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { bodyRefusal, delayedProperties, holdersOf, specOf, storedProperties } from './sent-record.ts';
 
@@ -57,17 +48,18 @@ const DELAYED_IN_BATCH: Refusal = refused(
   'batch request does not support delayed messages',
 );
 
+const HELD_UP: Refusal = refused(
+  'held-up',
+  'the send is older than the retry window; send it to the master again',
+);
+
 /** Messages of a batch that are encoded before checking whether the event-loop iteration has time left. */
 const BATCH_MESSAGES_AT_ONCE = 256;
 /** A batch with more messages is checked, proposed, applied and answered in separate event-loop iterations. */
 const SMALL_BATCH_MAX = 1_024;
 
 /** A message of a batch that is being sent. */
-interface BatchMessage {
-  readonly sent: SentMessage;
-  readonly spec: RecordSpec;
-  readonly completed: CompletedProperties<string | Buffer>;
-  readonly id: MessageId;
+interface BatchMessage extends PreparedMessage {
   readonly key: RecordKey | null;
 }
 
@@ -80,6 +72,7 @@ export class SendOperation {
   readonly #parts: SendParts;
   readonly #properties: StoredProperties;
   readonly #deferred: DeferredSends;
+  readonly #heldUp: HeldUpSends;
   readonly #ignored: IgnoredFeatures;
 
   constructor(context: ServiceContext, parts: SendParts) {
@@ -87,6 +80,7 @@ export class SendOperation {
     this.#parts = parts;
     this.#properties = storedProperties(context);
     this.#deferred = new DeferredSends(context.clock);
+    this.#heldUp = new HeldUpSends(context.replica);
     this.#ignored = new IgnoredFeatures(context.replica.topics, context.logger);
   }
 
@@ -117,6 +111,7 @@ export class SendOperation {
       const target = found.type === 'refused' ? found : withLevel(found, message, message.properties);
       if (target.type === 'refused') settle(target);
       else if (this.#lacksSlaves(message)) settle(SLAVES_MISSING);
+      else if (this.#heldUp.refuses(message, caller)) settle(HELD_UP);
       else this.#store(message, body, target, caller, settle, deferred);
     } catch (error) {
       settle(refusalOf(error));
@@ -170,7 +165,7 @@ export class SendOperation {
     const spec = ordinary
       ? specOf(this.#context, sent, place, body, properties, origin)
       : specOf(this.#context, sent, place, body, redirectedProperties(properties, target, delay), origin);
-    const begun = retried.begin(sent, spec, completed, origin, caller, waitedMs);
+    const begun = retried.begin({ sent, spec, completed, position: 0 }, origin, caller, waitedMs);
     if (typeof begun === 'string') {
       this.#deferred.defer(begun, body.length, { origin, ms: waitedMs }, caller, settle, (longer) => {
         this.#send(message, body, caller, settle, longer);
@@ -288,6 +283,10 @@ export class SendOperation {
       settle(SLAVES_MISSING);
       return;
     }
+    if (this.#heldUp.refuses(message, caller)) {
+      settle(HELD_UP);
+      return;
+    }
     // Only a batch can carry the properties of a dead letter that are not UTF-8.
     const resent = message.producerGroup === DeadLetterResend.PRODUCER_GROUP;
     if (target.topic !== message.topic || (isRetryTopic(message.topic) && !resent)) {
@@ -337,14 +336,12 @@ export class SendOperation {
           }
           const sent = withoutTransaction(completed.forwarded ? withUsedKey(message) : message);
           const spec = specOf(this.#context, sent, place, item.body, properties, origin, item.flag);
-          const { uniqKey, generated } = completed;
-          const id = generated ? { uniqKey, generated, contentKey: contentKeyOf(item.body) } : completed;
-          messages.push({ sent, spec, completed, id, key });
+          messages.push({ sent, spec, completed, position: messages.length, key });
         }
         // A one-way sender may disconnect at once, which would discard the postponed work.
         if (end === items.length && end > SMALL_BATCH_MAX && caller.clientWaits)
           caller.connection.yieldTurn?.();
-        if (caller.connection.mustWait) {
+        if (caller.connection.mustWait && !caller.connection.closed) {
           caller.connection.later(() => {
             settling(settle, goOn);
           });
@@ -367,8 +364,8 @@ export class SendOperation {
   ): void {
     const { retried } = this.#parts;
     const sends: TrackedSend[] = [];
-    for (const { sent, spec, id, key } of messages) {
-      const send = retried.begin(sent, spec, id, deferred.origin, caller, deferred.ms);
+    for (const one of messages) {
+      const send = retried.begin(one, deferred.origin, caller, deferred.ms);
       if (typeof send === 'string') {
         for (const begun of sends) retried.end(begun, 'refused');
         this.#deferred.defer(send, batch.bytes, deferred, caller, settle, (longer) => {
@@ -376,7 +373,7 @@ export class SendOperation {
         });
         return;
       }
-      sends.push(send.keyed(key));
+      sends.push(send.keyed(one.key));
     }
     const fenced = this.#parts.fence.batchRefusal(message, messages, caller);
     if (

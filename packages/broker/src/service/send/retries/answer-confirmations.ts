@@ -1,6 +1,7 @@
 import type { Command } from '../../../machine/command.ts';
 import type { Duty, DutyRun, Steps } from '../../../replica/duties/duty.ts';
 import { RETRY_MS_MAX } from '../../common/caller.ts';
+import type { ClientOrigin } from './client-origins.ts';
 import type { SendAttempts } from './send-attempts.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
 
@@ -8,6 +9,8 @@ import type { ServiceContext } from '../../common/service-context.ts';
 const CONFIRM_MS = 100;
 /** While sends go on, a confirmation waits this much longer for one of their entries. That of the last send does not. */
 const SHARING_MS = 30;
+/** The Go client notices a broken connection only by its timeout of 3 s. */
+const RETRY_WAIT_MS = 4_000;
 
 /**
  * Records in the log up to which address sends were answered, so that after the loss of this master the next one treats
@@ -21,6 +24,8 @@ export class AnswerConfirmations implements Duty {
   #idle: DutyRun | null = null;
   /** The confirmation that waits for another entry. */
   #held: Command | null = null;
+  /** A response that is not yet confirmed may not have reached its client. */
+  #isInDoubt = false;
 
   constructor(context: ServiceContext, attempts: SendAttempts) {
     this.#context = context;
@@ -44,6 +49,12 @@ export class AnswerConfirmations implements Duty {
         yield earlierEndAt - clock.monotonic();
         this.#idle = null;
       }
+      // The next master must expect the retry. Later responses wait with it, because the log has only one address.
+      if (this.#isInDoubt) {
+        this.#isInDoubt = false;
+        answeredTo = this.#attempts.answeredTo;
+        yield* run.sleep(RETRY_WAIT_MS);
+      }
       const earlierEnded = clock.monotonic() >= earlierEndAt;
       if (earlierEnded) earlierEndAt = Infinity;
       const earlierTerms = earlierEnded && replica.earlierSendsOpen();
@@ -57,6 +68,7 @@ export class AnswerConfirmations implements Duty {
   }
 
   end(): void {
+    this.#isInDoubt = false;
     this.#held = null;
   }
 
@@ -71,6 +83,11 @@ export class AnswerConfirmations implements Duty {
   answered(): void {
     this.#idle?.wakeIn(CONFIRM_MS);
     this.#idle = null;
+  }
+
+  /** The connection of a client broke. */
+  broke({ unanswered, answeredAt, closedAt }: ClientOrigin): void {
+    if (unanswered > 0 || closedAt - answeredAt < 2 * CONFIRM_MS) this.#isInDoubt = true;
   }
 
   #hold(command: Command): void {

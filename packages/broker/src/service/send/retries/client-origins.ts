@@ -1,8 +1,8 @@
+import { crc32 } from 'node:zlib';
 import { encodeHostAddress } from '@ledgermq/protocol';
 import type { HostAddress } from '@ledgermq/protocol';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import type { Caller, CallerConnection } from '../../common/caller.ts';
-import { RelayedResponses } from './relayed-responses.ts';
 
 const UNKNOWN_HOST: HostAddress = encodeHostAddress('0.0.0.0', 0);
 
@@ -10,25 +10,26 @@ const UNKNOWN_HOST: HostAddress = encodeHostAddress('0.0.0.0', 0);
 export interface ClientOrigin {
   /** Address in the format of stored records. */
   readonly bornHost: HostAddress;
+  /** Checksum of the IP address. */
+  readonly hostHash: number;
   /**
    * Id of the connection over which another replica forwards the client's requests; null for clients of this replica.
    */
   readonly link: number | null;
-  /** What that replica has confirmed; null if there is none, or if it may be of a release that confirms nothing. */
-  relayed: RelayedResponses | null;
   /** Monotonic time at which the connection closed, ms; Infinity while it is open. */
   closedAt: number;
   /** Whether the client closed the connection normally, after reading everything written before. */
   ended: boolean;
   /** Number of sends that have no response yet. */
   unanswered: number;
+  /** Monotonic time of the last response to a send, ms. */
+  answeredAt: number;
 }
 
 interface ConnectionOrigins {
   readonly own: ClientOrigin;
   /** Clients of the replica that forwards over this connection, by "ip:port". */
   readonly forwarded: Map<string, ClientOrigin>;
-  readonly relayed: RelayedResponses;
 }
 
 /** Limit of remembered clients per forwarding connection. The oldest are removed first. */
@@ -40,24 +41,18 @@ const FORWARDED_MAX = 10_000;
  */
 export class ClientOrigins {
   readonly #connections = new WeakMap<CallerConnection, ConnectionOrigins>();
-  readonly #relaysConfirm: () => boolean;
+  readonly #onBreak: (origin: ClientOrigin) => void;
 
-  /** @param relaysConfirm whether all replicas confirm the responses that they pass on */
-  constructor(relaysConfirm: () => boolean) {
-    this.#relaysConfirm = relaysConfirm;
+  /** @param onBreak called for a connection that has ended although its client may not have read all responses */
+  constructor(onBreak: (origin: ClientOrigin) => void) {
+    this.#onBreak = onBreak;
   }
 
-  of(caller: Caller): ClientOrigin {
-    const { connection, forwardedFor } = caller;
+  of({ connection, forwardedFor, arrivedAt }: Caller): ClientOrigin {
     const origins = this.#originsOf(connection);
-    if (forwardedFor === null) return origins.own;
-    const origin = forwardedOrigin(origins, forwardedFor, connection.id);
-    if (this.#relaysConfirm()) origin.relayed = origins.relayed;
-    return origin;
-  }
-
-  relayedOver(connection: CallerConnection): RelayedResponses {
-    return this.#originsOf(connection).relayed;
+    return forwardedFor === null
+      ? origins.own
+      : forwardedOrigin(origins, forwardedFor, connection.id, arrivedAt);
   }
 
   /**
@@ -69,39 +64,49 @@ export class ClientOrigins {
   closed(connection: CallerConnection, ended: boolean, now: number): void {
     const origins = this.#connections.get(connection);
     if (origins === undefined) return;
-    origins.own.closedAt = now;
-    origins.own.ended = ended && origins.own.unanswered === 0;
-    for (const origin of origins.forwarded.values()) origin.closedAt = Math.min(origin.closedAt, now);
+    this.#close(origins.own, ended && origins.own.unanswered === 0, now);
+    for (const origin of origins.forwarded.values()) this.#close(origin, false, now);
   }
 
   /** Another replica reports that a client whose requests it forwarded has disconnected. */
   forwardedClosed(connection: CallerConnection, address: string, ended: boolean, now: number): void {
-    const origins = this.#connections.get(connection);
-    const origin = origins?.forwarded.get(address);
-    if (origin === undefined) return;
+    const origins = this.#originsOf(connection);
+    this.#close(forwardedOrigin(origins, address, connection.id, now), ended, now);
+    // Otherwise one of its sends may still wait here.
+    if (ended) origins.forwarded.delete(address);
+  }
+
+  #close(origin: ClientOrigin, ended: boolean, now: number): void {
+    if (origin.closedAt !== Infinity) return;
     origin.closedAt = now;
     origin.ended = ended;
-    origins?.forwarded.delete(address);
+    if (!ended) this.#onBreak(origin);
   }
 
   #originsOf(connection: CallerConnection): ConnectionOrigins {
     let origins = this.#connections.get(connection);
     if (origins === undefined) {
       const bornHost = encoded(connection.remoteHost, connection.remotePort) ?? UNKNOWN_HOST;
-      origins = { own: originOf(bornHost, null), forwarded: new Map(), relayed: new RelayedResponses() };
+      origins = { own: originOf(bornHost, null), forwarded: new Map() };
       this.#connections.set(connection, origins);
     }
     return origins;
   }
 }
 
-function originOf(bornHost: HostAddress, link: number | null): ClientOrigin {
-  return { bornHost, link, relayed: null, closedAt: Infinity, ended: false, unanswered: 0 };
+export function originOf(bornHost: HostAddress, link: number | null): ClientOrigin {
+  const hostHash = crc32(bornHost.host) | 0;
+  return { bornHost, hostHash, link, closedAt: Infinity, ended: false, unanswered: 0, answeredAt: -Infinity };
 }
 
-function forwardedOrigin({ own, forwarded }: ConnectionOrigins, address: string, link: number): ClientOrigin {
+function forwardedOrigin(
+  { own, forwarded }: ConnectionOrigins,
+  address: string,
+  link: number,
+  arrivedAt: number,
+): ClientOrigin {
   let origin = forwarded.get(address);
-  if (origin === undefined) {
+  if (origin === undefined || origin.closedAt <= arrivedAt) {
     if (forwarded.size >= FORWARDED_MAX) {
       const [oldest] = forwarded.keys();
       if (oldest !== undefined) forwarded.delete(oldest);

@@ -1,26 +1,18 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import {
-  MessageProperty,
-  SysFlag,
-  isSystemTopic,
-  measureRecord,
-  readRecord,
-  writeRecord,
-} from '@ledgermq/protocol';
-import type { RecordMeasure, RecordSpec } from '@ledgermq/protocol';
-import { DeadLetterFailure, GRPC_SENDER_PREFIX } from '@ledgermq/protocol/internal';
-import type { RecordKey } from '../../../machine/entry-keys.ts';
+import { MessageProperty, SysFlag, isSystemTopic, readRecord } from '@ledgermq/protocol';
+import type { MessageRecord, RecordSpec } from '@ledgermq/protocol';
+import { GRPC_SENDER_PREFIX } from '@ledgermq/protocol/internal';
+import { LRUCache } from 'lru-cache';
 import { AnswerConfirmations } from './answer-confirmations.ts';
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
 import type { SharedProducerIds } from '../../clients/shared-producer-ids.ts';
 import type { Caller } from '../../common/caller.ts';
 import { ClientOrigins, type ClientOrigin } from './client-origins.ts';
-import { SendAttempts, type AttemptEnd, type Deferral } from './send-attempts.ts';
-import type { MessageProposer, RecordWriter } from '../../../replica/group-port.ts';
+import { hasFailed, SendAttempts, type Attempt, type AttemptEnd, type Deferral } from './send-attempts.ts';
+import type { MessageProposer } from '../../../replica/group-port.ts';
 import { supports } from '../../../machine/cluster-version.ts';
-import type { RecordTimer } from '../../../machine/entry-timers.ts';
 import { variantOf } from '../../../machine/retries/send-deduplication.ts';
 import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../../machine/retries/senders.ts';
 import type { SendOutcome, SendSettled, SendsSettled } from '../../../replica/outcome.ts';
@@ -29,57 +21,28 @@ import type { SentMessage } from '../sent-message.ts';
 import { valueOf, type CompletedProperties } from '../../properties/stored-properties.ts';
 import { FETCHES_MAX } from '../../../replica/read-ports.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
+import { verdictOn, type Evidence } from './retry-verdict.ts';
+import { hasSameContent } from './same-content.ts';
+import {
+  areOneRequest,
+  hasReusedKey,
+  isRepeat,
+  opaqueOf,
+  requestOf,
+  stampOf,
+  withReusedKey,
+  type SendStamp,
+} from './send-stamp.ts';
+import { asNew, asSuccessor, TrackedSend } from './tracked-send.ts';
 
-/** The UNIQ_KEY of a message, and whether the broker generated it. */
-export interface MessageId extends Pick<CompletedProperties<string | Buffer>, 'uniqKey' | 'generated'> {
-  /** Identifies the request if the UNIQ_KEY does not. Default: the `contentKeyOf` its body. */
-  readonly contentKey?: Buffer;
-  /** Whether the message was received before, and has kept its key. */
-  readonly forwarded?: boolean;
-}
-
-/** See `RecordSender.contentKey`. */
-export function contentKeyOf(content: string | Buffer): Buffer {
-  // A buffer from the pool is cheaper than the one that `hash` would allocate.
-  return Buffer.from(hash('md5', content, 'binary'), 'latin1');
-}
-
-/** A message that is being sent. */
-export class TrackedSend implements RecordWriter {
-  readonly producerGroup: string;
-  readonly spec: RecordSpec;
-  readonly sender: RecordSender;
-  /** Number of the attempt; null if the client does not retry, or guarantees unique keys. */
-  readonly attempt: number | null;
-  readonly #measure: RecordMeasure;
-
-  constructor(producerGroup: string, spec: RecordSpec, sender: RecordSender, attempt: number | null) {
-    this.producerGroup = producerGroup;
-    this.spec = spec;
-    this.sender = sender;
-    this.attempt = attempt;
-    this.#measure = measureRecord(spec);
-  }
-
-  get size(): number {
-    return this.#measure.size;
-  }
-
-  /** The same message, to be delivered later. */
-  waiting(timer: RecordTimer): TrackedSend {
-    return new TrackedSend(this.producerGroup, this.spec, { ...this.sender, timer }, this.attempt);
-  }
-
-  /** The same message with a deduplication key. */
-  keyed(key: RecordKey | null): TrackedSend {
-    return key === null
-      ? this
-      : new TrackedSend(this.producerGroup, this.spec, { ...this.sender, key }, this.attempt);
-  }
-
-  write(target: Buffer, at: number): number {
-    return writeRecord(target, at, this.spec, this.#measure);
-  }
+/** A message that has passed all checks. */
+export interface PreparedMessage {
+  readonly sent: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>;
+  /** `RetriedSends.begin` writes the `SendStamp` into it. */
+  readonly spec: Omit<RecordSpec, 'queueOffset'> & { queueOffset: number };
+  readonly completed: CompletedProperties<string | Buffer>;
+  /** In its batch. */
+  readonly position: number;
 }
 
 type StoredSend = Extract<SendOutcome, { readonly type: 'stored' }>;
@@ -90,16 +53,9 @@ const ANYWHERE = 0;
 const GROUPS_MAX = 10_000;
 /** Limit of topics whose retries are counted. Above it the counter that was created first is dropped. */
 const COUNTED_TOPICS_MAX = 10_000;
-/** Flags that describe the record format and not the message. */
-const WRITER_FLAGS = SysFlag.BORN_HOST_V6 | SysFlag.STORE_HOST_V6;
+const CLAIMS_MAX = 10_000;
 /** The bits of a checksum that a record keeps. */
 const BODY_CRC_MASK = 0x7fffffff;
-const PAIR_END = '\u0002';
-const UNIQ_KEY = 'UNIQ_KEY\u0001';
-const PER_ATTEMPT = [UNIQ_KEY, ...Object.values(DeadLetterFailure).map((name) => `${name}\u0001`)];
-const TIMER_OUT_MS = 'TIMER_OUT_MS\u0001';
-/** Set for a half message. Clients retry on the next queue. */
-const REAL_QUEUE_ID = 'REAL_QID\u0001';
 
 /**
  * Stores a message only once if its client retries after a lost response. The log entry states which sends may be
@@ -112,9 +68,9 @@ export class RetriedSends {
   readonly #sharedIds: SharedProducerIds;
   readonly #attempts: SendAttempts;
   readonly confirmations: AnswerConfirmations;
-  readonly origins: ClientOrigins = new ClientOrigins(() =>
-    supports(this.#context.replica, 'relayConfirmations'),
-  );
+  readonly origins: ClientOrigins = new ClientOrigins((origin) => this.confirmations.broke(origin));
+  /** The request that was last answered with the copy at an address, so that one copy does not answer two sends. */
+  readonly #claims = new LRUCache<number, string>({ maxSize: CLAIMS_MAX, sizeCalculation: () => 1 });
   /** Senders of new messages, by producer group. */
   readonly #senders: Map<string, RecordSender> = new Map();
   readonly #repeated: Map<string, number> = new Map();
@@ -131,6 +87,7 @@ export class RetriedSends {
   /** This replica became master and knows no attempts yet. */
   clear(): void {
     this.#attempts.clear();
+    this.#claims.clear();
   }
 
   /** Number of retries whose message had already been stored, by topic. Deleted topics are left out. */
@@ -146,13 +103,10 @@ export class RetriedSends {
    * try again later, with the time the message has been deferred.
    */
   begin(
-    { producerGroup, sysFlag, properties }: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>,
-    spec: RecordSpec,
-    { uniqKey, generated, forwarded, contentKey: knownKey }: MessageId,
+    { sent: { producerGroup, sysFlag, properties }, spec, completed, position }: PreparedMessage,
     origin: ClientOrigin,
-    caller: Pick<Caller, 'user' | 'clientWaits' | 'arrivedAt' | 'mayBeGivenUp' | 'repeated'>,
+    caller: Caller,
     waitedMs: number,
-    unansweredOnly = false,
   ): TrackedSend | Deferral {
     let sender = this.#senderOf(producerGroup);
     if (!caller.clientWaits) {
@@ -166,35 +120,40 @@ export class RetriedSends {
       const isAmbiguous = this.#sharedIds.has(producerGroup, caller.user, caller.arrivedAt);
       return isAmbiguous ? asNew(send, NEVER_STORED) : send;
     }
-    const contentKey = generated ? (knownKey ?? contentKeyOf(spec.body)) : null;
+    const stamp = stampOf(caller.requestId ?? null, position, caller.repeated === true);
+    if (completed.generated) {
+      spec.queueOffset = stamp;
+      const client = (sender.producerGroup ^ origin.hostHash) >>> 0;
+      sender = { producerGroup: client, storedFrom: ANYWHERE, contentKey: requestKeyOf(spec, stamp) };
+      return new TrackedSend(producerGroup, spec, sender, null, caller);
+    }
     const attempt = this.#attempts.begin(
-      contentKey === null ? uniqKey : contentKey.toString('latin1'),
-      spec.body,
-      origin,
-      caller.arrivedAt,
-      // Messages without ids may have the same content and come from different clients, whose clocks cannot be
-      // compared.
-      generated ? caller.arrivedAt : spec.bornTimestamp,
+      {
+        key: completed.uniqKey,
+        kind: completed.forwarded ? 'received' : 'new',
+        producerGroup: sender.producerGroup,
+        body: spec.body,
+        bornTimestamp: spec.bornTimestamp,
+        stamp,
+        origin,
+        caller,
+        waitedMs,
+      },
       this.#context.replica.appliedEnd,
-      caller.mayBeGivenUp,
-      waitedMs,
-      unansweredOnly ? 'send-back' : generated || forwarded === true ? 'shared-key' : 'own-key',
-      sender.producerGroup,
     );
     if (typeof attempt === 'string') return attempt;
-    // A master may have confirmed a response that the repeating node never read; see `#isOtherRequest`.
+    spec.queueOffset = this.#attempts.stampOf(attempt);
+    // A master may have confirmed a response that the repeating node never read.
     const storedFrom = caller.repeated === true ? ANYWHERE : this.#attempts.storedFrom(attempt);
-    if (contentKey !== null) sender = { producerGroup: sender.producerGroup, storedFrom, contentKey };
-    else if (storedFrom !== null) sender = { ...sender, storedFrom };
-    return new TrackedSend(producerGroup, spec, sender, attempt);
+    if (storedFrom !== null) sender = { ...sender, storedFrom };
+    return new TrackedSend(producerGroup, spec, sender, attempt, caller);
   }
 
   /**
    * Like `begin`, for the record that a send-back (36) stores. Only the group and the log address of the message that failed
    * identify the request, and they are the same when the message fails again after a rewind. So it is a retry only if
    * a node or gateway has marked it as `repeated`, or this master knows that the earlier one was never acknowledged. A copy
-   * that was stored after a node first forwarded the request is its own, even if a master has confirmed the response. It is
-   * never deferred, because a second copy only repeats a delivery.
+   * that was stored after a node first forwarded the request is its own, even if a master has confirmed the response.
    */
   beginSendBack(
     {
@@ -205,19 +164,33 @@ export class RetriedSends {
     spec: RecordSpec,
     caller: Caller,
   ): TrackedSend {
-    const id = { uniqKey: '', generated: true, contentKey: contentKeyOf(`${offset} ${group}`) };
-    const waiting = {
-      user: null,
-      clientWaits: caller.clientWaits,
-      arrivedAt: caller.arrivedAt,
-      mayBeGivenUp: false,
-    };
-    const sent = { producerGroup: group, sysFlag: 0, properties: '' };
-    const origin = this.origins.of(caller);
-    const send = this.begin(sent, spec, id, origin, waiting, Infinity, !repeated) as TrackedSend;
+    const { producerGroup } = this.#senderOf(group);
+    if (!caller.clientWaits)
+      return new TrackedSend(group, spec, { producerGroup, storedFrom: NEVER_STORED }, null);
+    const key = hash('md5', `${offset} ${group}`, 'binary');
+    const attempt = this.#attempts.begin(
+      {
+        key,
+        kind: 'send-back',
+        producerGroup,
+        body: spec.body,
+        bornTimestamp: 0,
+        stamp: stampOf(null, 0, repeated),
+        origin: this.origins.of(caller),
+        caller,
+        waitedMs: 0,
+      },
+      this.#context.replica.appliedEnd,
+    ) as number;
+    const known = this.#attempts.storedFrom(attempt);
     const { lostFrom = null } = caller;
-    if (lostFrom === null || send.attempt === null) return send;
-    return asNew(send, Math.min(lostFrom, send.sender.storedFrom ?? lostFrom));
+    const storedFrom = lostFrom === null ? known : Math.min(lostFrom, known ?? lostFrom);
+    return new TrackedSend(
+      group,
+      spec,
+      { producerGroup, storedFrom, contentKey: Buffer.from(key, 'latin1') },
+      attempt,
+    );
   }
 
   /** Whether an earlier attempt is applied, so that `append` would only report its place. */
@@ -318,12 +291,8 @@ export class RetriedSends {
     if (!isRetry(outcome)) return null;
     const { producerGroup, spec, sender, attempt } = send;
     const address = outcome.physicalOffset;
-    if (!isVouchedFor(spec) && !this.#isSame(send, address)) return asNew(send, NEVER_STORED);
-    if (attempt !== null && sender.storedFrom === ANYWHERE && this.#isOtherRequest(spec, address)) {
-      // Then the copy counts only as it does for a retry of the client.
-      const storedFrom = this.#attempts.storedFrom(attempt);
-      if (storedFrom !== ANYWHERE) return asNew(send, storedFrom);
-    }
+    const other = isVouchedFor(spec) ? null : this.#unlessRetry(send, address);
+    if (other !== null) return other;
     const copy = judgeFirstCopy(this.#context.replica, spec, address);
     // Another attempt may have stored a later copy meanwhile. If the search for one finds this copy again, there is none.
     if (copy.type === 'void')
@@ -342,25 +311,52 @@ export class RetriedSends {
     return producerGroup.startsWith(GRPC_SENDER_PREFIX) && supports(this.#context.replica, 'namedSenders');
   }
 
-  #isSame({ producerGroup, spec, sender }: TrackedSend, address: number): boolean {
+  /** Compares the send with the copy at `address`. Returns null for a retry, and otherwise what to propose instead. */
+  #unlessRetry(send: TrackedSend, address: number): TrackedSend | null {
+    const { producerGroup, spec, sender, attempt, caller } = send;
     const bytes = this.#context.replica.records.readStoredRecord(address);
-    if (bytes === null) return false;
+    if (bytes === null) return asNew(send, NEVER_STORED);
     const first = readRecord(bytes, 0);
-    return (
-      first.flag === spec.flag &&
-      (first.sysFlag & ~WRITER_FLAGS) === (spec.sysFlag & ~WRITER_FLAGS) &&
-      (first.bornHost.host === spec.bornHost.host || this.#namesClient(producerGroup)) &&
-      first.body.equals(spec.body) &&
-      haveEqualPairs(first.properties, spec.properties, sender.contentKey !== undefined)
-    );
+    const isSameClient = first.bornHost.host === spec.bornHost.host || this.#namesClient(producerGroup);
+    const isSameContent = isSameClient && hasSameContent(first, spec, sender.contentKey !== undefined);
+    if (caller === null) return isSameContent ? null : asNew(send, NEVER_STORED);
+    const request = `${spec.bornHost.port} ${spec.bornTimestamp} ${requestOf(spec.queueOffset)}`;
+    if (verdictOn({ isSameContent, ...this.#evidence(send, caller, first, request) }).isRetry) {
+      // Without an opaque, the next request could look the same.
+      this.#claims.set(address, opaqueOf(spec.queueOffset) === null ? '' : request);
+      return null;
+    }
+    if (attempt === null || !isSameClient) return asNew(send, NEVER_STORED);
+    this.#attempts.reusedKey(attempt);
+    return asNew(send, NEVER_STORED, withReusedKey(spec.queueOffset));
   }
 
-  /** Clients stamp each request with the time, and nodes and gateways repeat it unchanged, for the same connection. */
-  #isOtherRequest({ bornTimestamp, bornHost }: RecordSpec, address: number): boolean {
-    const bytes = this.#context.replica.records.readStoredRecord(address);
-    if (bytes === null) return true;
-    const first = readRecord(bytes, 0);
-    return first.bornTimestamp !== bornTimestamp || first.bornHost.port !== bornHost.port;
+  /** What the log says about the send that stored `first`, and what this master has seen of the attempts since then. */
+  #evidence(
+    { spec, attempt }: TrackedSend,
+    caller: Attempt['caller'],
+    first: MessageRecord,
+    request: string,
+  ): Omit<Evidence, 'isSameContent'> {
+    const { records, tables } = this.#context.replica;
+    const address = first.physicalOffset;
+    const [stamp, firstStamp] = [spec.queueOffset, records.readStamp(address)];
+    const isFree = (this.#claims.get(address) ?? request) === request;
+    const isSameConnection = first.bornHost.port === spec.bornHost.port;
+    const lacksOpaque = opaqueOf(stamp) === null || opaqueOf(firstStamp) === null;
+    const isSameRequest =
+      isFree &&
+      isSameConnection &&
+      first.bornTimestamp === spec.bornTimestamp &&
+      (lacksOpaque ? isRepeat(stamp) : areOneRequest(stamp, firstStamp));
+    if (attempt === null) return { isSameRequest, key: 'none', isSameConnection, response: 'intact' };
+    const key = hasReusedKey(stamp) || hasReusedKey(firstStamp) ? 'reused' : 'fresh';
+    // `SendAttempts` has found that the attempts from this address on have failed, on whatever connection.
+    const failedFrom = this.#attempts.storedFrom(attempt) ?? NEVER_STORED;
+    if (address >= failedFrom || (isFree && isSameConnection && hasFailed(firstStamp, caller)))
+      return { isSameRequest, key, isSameConnection, response: 'error' };
+    const response = tables.unanswered.has(address) ? 'cut-off' : 'intact';
+    return { isSameRequest, key, isSameConnection, response };
   }
 
   #count(topic: string): void {
@@ -410,47 +406,11 @@ function senderOfClient(group: RecordSender, address: string, properties: string
   return { producerGroup: crc32(client, group.producerGroup), storedFrom: ANYWHERE };
 }
 
-/** The send with another `RecordSender.storedFrom`. */
-function asNew(
-  { producerGroup, spec, sender, attempt }: TrackedSend,
-  storedFrom: number | null,
-): TrackedSend {
-  // With this flag the state machine would find the first copy by its key again.
-  const sysFlag = spec.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND;
-  return new TrackedSend(producerGroup, { ...spec, sysFlag }, { ...sender, storedFrom }, attempt);
-}
-
-/**
- * The half message as one that ends the transaction at `address` and takes its place. It gets a new address, so that a late
- * rollback of the earlier one does not hit it.
- */
-function asSuccessor({ producerGroup, spec, sender, attempt }: TrackedSend, address: number): TrackedSend {
-  const sysFlag = (spec.sysFlag & ~SysFlag.TRANSACTION_MASK) | SysFlag.TRANSACTION_COMMIT;
-  return new TrackedSend(
-    producerGroup,
-    { ...spec, sysFlag, preparedTransactionOffset: address },
-    sender,
-    attempt,
-  );
-}
-
-/**
- * Whether two encoded properties contain the same pairs, in any order (the Go client uses a random order). Ignores
- * TIMER_OUT_MS, which follows from a delay, and with `generated` UNIQ_KEY: the broker generates both for each attempt. Nor does the
- * reason of a dead letter count, which a repeated send-back may word differently.
- */
-function haveEqualPairs(first: string | Buffer, second: string | Buffer, generated: boolean): boolean {
-  const [one, other] = [pairsOf(first, generated), pairsOf(second, generated)];
-  return one.length === other.length && one.every((pair, i) => pair === other[i]);
-}
-
-function pairsOf(properties: string | Buffer, generated: boolean): string[] {
-  const bytes = typeof properties === 'string' ? Buffer.from(properties) : properties;
-  const pairs = bytes.toString('latin1').split(PAIR_END);
-  const isSent = (pair: string): boolean =>
-    pair !== '' &&
-    !pair.startsWith(REAL_QUEUE_ID) &&
-    !pair.startsWith(TIMER_OUT_MS) &&
-    !(generated && PER_ATTEMPT.some((name) => pair.startsWith(name)));
-  return pairs.filter(isSent).sort();
+/** The key of a message without a UNIQ_KEY in the window. Only a repetition of its request has the same. */
+function requestKeyOf({ bornTimestamp, bornHost }: RecordSpec, stamp: SendStamp): Buffer {
+  const key = Buffer.allocUnsafe(16);
+  key.writeDoubleLE(bornTimestamp, 0);
+  key.writeUInt16LE(bornHost.port, 8);
+  key.writeUIntLE(requestOf(stamp), 10, 6);
+  return key;
 }

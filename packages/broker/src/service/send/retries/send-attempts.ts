@@ -1,40 +1,42 @@
 import type { Buffer } from 'node:buffer';
 import { NEVER_STORED } from '../../../machine/retries/senders.ts';
-import { RETRY_MS_MAX } from '../../common/caller.ts';
+import { RETRY_MS_MAX, type Caller } from '../../common/caller.ts';
 import type { ClientOrigin } from './client-origins.ts';
 import { KeyOrder } from './key-order.ts';
+import { verdictOn, type Evidence } from './retry-verdict.ts';
+import {
+  areOneRequest,
+  hasReusedKey,
+  isRepeat,
+  opaqueOf,
+  withReusedKey,
+  type SendStamp,
+} from './send-stamp.ts';
 
 /** Number of remembered attempts: more than a proposer allows to be pending. A power of two. */
 const ATTEMPTS_MAX = 2 ** 18;
 /** Initial capacity, in attempts. A power of two. */
 const ATTEMPTS_MIN = 2 ** 10;
-/**
- * A client that got its response within this time cannot have timed out before; the default timeout of RocketMQ's clients
- * is 3 s.
- */
-const CLIENT_TIMEOUT_MS_MIN = 1_000;
 /** A response written within this time before its connection broke may not have been read. */
 const ANSWER_READ_MS_MAX = 3_000;
 /** Maximum time for another replica to report that a client's connection closed, on a fast network. */
 export const CLOSE_NOTICE_MS_MAX = 100;
+/** What a slow network may add to that. */
+const SLOW_NOTICE_MS_MAX = 1_000;
 
 /** Approximate number of body bytes that are hashed to distinguish messages with equal keys. */
 const BODY_SAMPLES = 16;
-
-const FORGOTTEN: Pick<ClientOrigin, 'closedAt' | 'ended' | 'relayed'> = {
-  closedAt: 0,
-  ended: false,
-  relayed: null,
-};
 
 /** Positions of the numbers stored for each attempt. */
 const Field = {
   HASH: 0,
   /** The previous attempt in the same chain. */
   OLDER: 1,
+  /** The `State` in the bits of STATE_MASK, and the sample of the body in the others. */
   STATE: 2,
-  ARRIVED_AT: 3,
-  ANSWERED_AT: 4,
+  /** When it arrived, and later when it was answered. */
+  CHANGED_AT: 3,
+  STAMP: 4,
   BORN_AT: 5,
   /** If the record was stored, it is at or after this log address. */
   ADDRESS: 6,
@@ -49,6 +51,7 @@ const UNCHAINED_MAX = 512;
 const CHAINS_PER_ATTEMPT = 2;
 
 const State = { OPEN: 0, ANSWERED: 1, REFUSED: 2, UNKNOWN: 3 } as const;
+const STATE_MASK = 3;
 
 /**
  * Why a send cannot be processed yet:
@@ -59,22 +62,28 @@ const State = { OPEN: 0, ANSWERED: 1, REFUSED: 2, UNKNOWN: 3 } as const;
  */
 export type Deferral = 'early' | 'overtaken';
 
-/**
- * What it means if an equal message came before:
- *
- * - `own-key`: its producer has made the key, so this is most likely a retry.
- * - `shared-key`: little, because the key is made from the body, or is that of a received message.
- * - `send-back`: nothing, if the client may have got a response to that one.
- */
-export type SendKind = 'own-key' | 'shared-key' | 'send-back';
+/** A message that is about to be proposed. */
+export interface Attempt {
+  /** Its UNIQ_KEY, or what identifies a send-back. */
+  readonly key: string;
+  /** A `received` message is sent on with the key that its producer has made. */
+  readonly kind: 'new' | 'received' | 'send-back';
+  /** Its checksum. */
+  readonly producerGroup: number;
+  readonly body: Buffer;
+  readonly bornTimestamp: number;
+  readonly stamp: SendStamp;
+  readonly origin: ClientOrigin;
+  readonly caller: Pick<Caller, 'arrivedAt' | 'mayBeGivenUp' | 'failedRequests'>;
+  /** How long it was deferred, because it was `early`. */
+  readonly waitedMs: number;
+}
 
 /** Result of an attempt, as reported to its client. */
 export type AttemptEnd = 'answered' | 'refused' | 'unknown';
 
 /**
- * The sends that this master has processed in its term, with enough data to distinguish a retry from a new message with the
- * same UNIQ_KEY. A send is a retry only if the response to the previous attempt may not have reached the client: there was
- * none, it was written or passed on after the client's timeout, or the connection closed before it or broke soon after. Stored as numbers in a
+ * The sends that this master has processed in its term, with the evidence that `verdictOn` needs. Stored as numbers in a
  * ring, because there is one attempt per message. The ring doubles in size until it has the wanted number of slots, and
  * further, up to ATTEMPTS_MAX, rather than forget an attempt that has no response yet.
  */
@@ -114,30 +123,23 @@ export class SendAttempts {
   /**
    * Registers a send that is about to be proposed. `appliedEnd` is the log address up to which everything is applied.
    * Returns a number for the methods below.
-   *
-   * @param mayBeGivenUp as in `Caller`; without it no send is `overtaken`.
-   * @param waitedMs how long this send was deferred, because it was `early`.
-   * @param producerGroup its checksum
    */
-  begin(
-    uniqKey: string,
-    body: Buffer,
-    origin: ClientOrigin,
-    arrivedAt: number,
-    bornTimestamp: number,
-    appliedEnd: number,
-    mayBeGivenUp: boolean,
-    waitedMs: number,
-    kind: SendKind = 'shared-key',
-    producerGroup = 0,
-  ): number | Deferral {
-    const hash = withSample(this.#keys.read(uniqKey) ^ producerGroup, body);
+  begin(send: Attempt, appliedEnd: number): number | Deferral {
+    const { origin, kind } = send;
+    // A key counts as reused only among the sends of one host and producer group.
+    const hash =
+      this.#keys.read(send.key) ^ send.producerGroup ^ origin.hostHash ^ Number(kind === 'received');
+    const sample = sampleOf(send.body);
     const latest = this.#keys.isHighest ? 0 : this.#latest(hash);
-    if (latest > 0 && mayBeGivenUp && this.#isOvertaken(latest, origin, bornTimestamp)) return 'overtaken';
-    if (latest > 0 && this.#mayBeClosed(latest, origin, arrivedAt, bornTimestamp, waitedMs, kind))
-      return 'early';
-    let storedFrom = latest > 0 ? this.#judge(latest, origin, arrivedAt, bornTimestamp) : Number.NaN;
-    if (kind === 'send-back' && (latest === 0 || this.#mayBeAcknowledged(latest))) storedFrom = NEVER_STORED;
+    let { stamp } = send;
+    let storedFrom = kind === 'send-back' && !isRepeat(stamp) ? NEVER_STORED : Number.NaN;
+    if (latest > 0) {
+      const evidence = this.#evidence(latest, send, sample);
+      const deferral = this.#deferral(latest, send, evidence);
+      if (deferral !== null) return deferral;
+      storedFrom = this.#storedFromAfter(latest, evidence);
+      if (storedFrom === NEVER_STORED || evidence.key === 'reused') stamp = withReusedKey(stamp);
+    }
     this.#makeRoom();
     if (latest > 0) this.#unchain(latest);
     const attempt = this.#head;
@@ -148,9 +150,10 @@ export class SendAttempts {
     const fields = this.#attempts;
     const at = slot * ATTEMPT_FIELDS;
     fields[at + Field.HASH] = hash;
-    fields[at + Field.STATE] = State.OPEN;
-    fields[at + Field.ARRIVED_AT] = arrivedAt;
-    fields[at + Field.BORN_AT] = bornTimestamp;
+    fields[at + Field.STATE] = sample | State.OPEN;
+    fields[at + Field.CHANGED_AT] = send.caller.arrivedAt;
+    fields[at + Field.STAMP] = stamp;
+    fields[at + Field.BORN_AT] = send.bornTimestamp;
     fields[at + Field.ADDRESS] = appliedEnd;
     fields[at + Field.STORED_FROM] = storedFrom;
     this.#origins[slot] = origin;
@@ -161,8 +164,19 @@ export class SendAttempts {
 
   /** For `RecordSender.storedFrom`. */
   storedFrom(attempt: number): number | null {
-    const storedFrom = this.#get(attempt, Field.STORED_FROM);
+    const storedFrom = attempt < this.#tail ? NEVER_STORED : this.#get(attempt, Field.STORED_FROM);
     return Number.isNaN(storedFrom) ? null : storedFrom;
+  }
+
+  stampOf(attempt: number): SendStamp {
+    return this.#get(attempt, Field.STAMP);
+  }
+
+  /** The log has shown that the attempt is a new send with a key that was used before. */
+  reusedKey(attempt: number): void {
+    if (attempt < this.#tail) return;
+    this.#set(attempt, Field.STAMP, withReusedKey(this.stampOf(attempt)));
+    this.#set(attempt, Field.STORED_FROM, NEVER_STORED);
   }
 
   /** The attempt is a retry of the one whose record is at this log address. */
@@ -175,10 +189,11 @@ export class SendAttempts {
   end(attempt: number, how: AttemptEnd, now: number, appliedEnd: number): void {
     if (attempt < this.#tail) return;
     this.#release(attempt);
-    this.#set(attempt, Field.ANSWERED_AT, now);
+    this.#set(attempt, Field.CHANGED_AT, now);
+    this.#originOf(attempt).answeredAt = now;
     const state = how === 'answered' ? State.ANSWERED : how === 'refused' ? State.REFUSED : State.UNKNOWN;
-    this.#set(attempt, Field.STATE, state);
-    while (this.#firstOpen < this.#head && this.#get(this.#firstOpen, Field.STATE) !== State.OPEN) {
+    this.#set(attempt, Field.STATE, this.#sampleOf(attempt) | state);
+    while (this.#firstOpen < this.#head && this.#stateOf(this.#firstOpen) !== State.OPEN) {
       this.#firstOpen += 1;
     }
     const open = this.#firstOpen < this.#head;
@@ -208,8 +223,7 @@ export class SendAttempts {
 
   /** The client no longer waits for the response to this attempt, or no replica will report on it. */
   #release(attempt: number): void {
-    const origin = this.#originOf(attempt);
-    if (origin !== undefined && this.#get(attempt, Field.STATE) === State.OPEN) origin.unanswered -= 1;
+    if (this.#stateOf(attempt) === State.OPEN) this.#originOf(attempt).unanswered -= 1;
   }
 
   #slotOf(attempt: number): number {
@@ -220,8 +234,16 @@ export class SendAttempts {
     return hash & (this.#slots * CHAINS_PER_ATTEMPT - 1);
   }
 
-  #originOf(attempt: number): ClientOrigin | undefined {
-    return this.#origins[this.#slotOf(attempt)];
+  #originOf(attempt: number): ClientOrigin {
+    return this.#origins[this.#slotOf(attempt)] as ClientOrigin;
+  }
+
+  #stateOf(attempt: number): number {
+    return this.#get(attempt, Field.STATE) & STATE_MASK;
+  }
+
+  #sampleOf(attempt: number): number {
+    return this.#get(attempt, Field.STATE) & ~STATE_MASK;
   }
 
   #get(attempt: number, field: Field): number {
@@ -277,86 +299,80 @@ export class SendAttempts {
     else this.#newest[this.#chainOf(this.#get(latest, Field.HASH))] = older;
   }
 
+  #evidence(known: number, send: Attempt, sample: number): Evidence {
+    const stamp = this.stampOf(known);
+    const isSameContent = this.#sampleOf(known) === sample;
+    if (send.kind === 'send-back') {
+      const isSameRequest = isRepeat(send.stamp) && this.#stateOf(known) === State.OPEN;
+      // A message may fail again at once, so without a mark only a response that was never written is cut off.
+      const response = this.#responseTo(known, send, isRepeat(send.stamp) ? ANSWER_READ_MS_MAX : 0);
+      return { isSameContent, isSameRequest, key: 'fresh', isSameConnection: false, response };
+    }
+    const isSameConnection = this.#originOf(known).bornHost.port === send.origin.bornHost.port;
+    const isSameTime = this.#get(known, Field.BORN_AT) === send.bornTimestamp;
+    return {
+      isSameContent,
+      isSameRequest: isSameConnection && isSameTime && areOneRequest(stamp, send.stamp),
+      key: hasReusedKey(stamp) ? 'reused' : 'fresh',
+      isSameConnection,
+      response:
+        isSameConnection && hasFailed(stamp, send.caller)
+          ? 'error'
+          : this.#responseTo(known, send, ANSWER_READ_MS_MAX),
+    };
+  }
+
+  /** @param readMs the time that a client may need to read a response */
+  #responseTo(known: number, { caller }: Attempt, readMs: number): Evidence['response'] {
+    if (caller.arrivedAt - this.#get(known, Field.CHANGED_AT) > RETRY_MS_MAX) return 'intact';
+    if (this.#stateOf(known) === State.UNKNOWN) return 'error';
+    const { closedAt, ended } = this.#originOf(known);
+    return closedAt < this.#answeredAt(known) + (ended ? 0 : readMs) ? 'cut-off' : 'intact';
+  }
+
+  #answeredAt(attempt: number): number {
+    return this.#stateOf(attempt) === State.OPEN ? Infinity : this.#get(attempt, Field.CHANGED_AT);
+  }
+
   /** The value of `storedFrom` for an attempt that follows this one. */
-  #judge(known: number, origin: ClientOrigin, arrivedAt: number, bornTimestamp: number): number {
+  #storedFromAfter(known: number, evidence: Evidence): number {
     const storedFrom = this.#get(known, Field.STORED_FROM);
-    if (this.#get(known, Field.STATE) === State.REFUSED) return storedFrom;
-    if (!this.#isLost(known, origin, arrivedAt, bornTimestamp)) return NEVER_STORED;
+    // A refused attempt has changed nothing.
+    if (this.#stateOf(known) === State.REFUSED && evidence.isSameContent && evidence.key === 'fresh')
+      return storedFrom;
+    if (!verdictOn(evidence).isRetry) return NEVER_STORED;
     const own = this.#get(known, Field.ADDRESS);
     return Number.isNaN(storedFrom) ? own : Math.min(storedFrom, own);
   }
 
-  /** Whether success was reported while the client's connection was open. */
-  #mayBeAcknowledged(known: number): boolean {
-    const { closedAt } = this.#originOf(known) ?? FORGOTTEN;
-    return (
-      this.#get(known, Field.STATE) === State.ANSWERED && closedAt >= this.#get(known, Field.ANSWERED_AT)
-    );
-  }
-
-  /** Whether the same host sent the known attempt over another connection, and not before the new one. */
-  #isOvertaken(known: number, origin: ClientOrigin, bornTimestamp: number): boolean {
-    const later = this.#originOf(known);
-    if (later === origin || this.#get(known, Field.BORN_AT) < bornTimestamp) return false;
-    return later?.bornHost.host === origin.bornHost.host;
-  }
-
   /**
-   * Whether the client may have closed the connection of the attempt, although this is not known yet. The end of a connection can
-   * arrive after the retry: it waits behind unread requests, or another replica has to report it. New messages with shared keys are
-   * common, so they wait only if the attempt has no response yet or was just forwarded.
+   * The end of a connection can arrive after the retry: it waits behind unread requests, or another replica has to report it. A
+   * send-back never waits, because a second copy only repeats a delivery.
    */
-  #mayBeClosed(
-    known: number,
-    origin: ClientOrigin,
-    arrivedAt: number,
-    bornTimestamp: number,
-    waitedMs: number,
-    kind: SendKind,
-  ): boolean {
+  #deferral(known: number, send: Attempt, evidence: Evidence): Deferral | null {
+    const { origin, caller, kind } = send;
+    if (kind === 'send-back' || evidence.isSameConnection || !evidence.isSameContent) return null;
+    const bornLaterMs = send.bornTimestamp - this.#get(known, Field.BORN_AT);
+    if (caller.mayBeGivenUp && (bornLaterMs <= 0 || origin.closedAt !== Infinity)) return 'overtaken';
     const first = this.#originOf(known);
-    if (first === undefined || first === origin || first.closedAt !== Infinity) return false;
-    const state = this.#get(known, Field.STATE);
-    const samePath = first.link === null || first.link === origin.link;
-    if (state === State.REFUSED || (samePath && state !== State.OPEN && kind !== 'own-key')) return false;
-    if (first.bornHost.host !== origin.bornHost.host) return false;
-    if (arrivedAt - this.#get(known, Field.ARRIVED_AT) > RETRY_MS_MAX) return false;
-    const answeredAt = state === State.OPEN ? Infinity : this.#get(known, Field.ANSWERED_AT);
-    // The notification takes the path of the first attempt, which may be slow.
-    const slowMs = samePath
-      ? 0
-      : Math.min(this.#extraTransitMs(known, arrivedAt, bornTimestamp), CLIENT_TIMEOUT_MS_MIN);
-    const newsMs = CLOSE_NOTICE_MS_MAX + slowMs;
-    if (kind === 'own-key') return arrivedAt - answeredAt < ANSWER_READ_MS_MAX && waitedMs < newsMs;
-    return Math.max(0, arrivedAt - answeredAt) + waitedMs < newsMs;
+    const state = this.#stateOf(known);
+    if (evidence.key === 'reused' || first.closedAt !== Infinity || state === State.REFUSED) return null;
+    const isSamePath = first.link === null || first.link === origin.link;
+    // Consumers often send a message on through several topics.
+    if (kind === 'received' && isSamePath && state !== State.OPEN) return null;
+    // If this send is the older one, the end of its own connection may follow.
+    if (bornLaterMs >= 0 && caller.arrivedAt - this.#answeredAt(known) >= ANSWER_READ_MS_MAX) return null;
+    // The notice takes the path of the first attempt, which was slower than this one by about this time.
+    const slowerMs = isSamePath ? 0 : bornLaterMs - (caller.arrivedAt - this.#get(known, Field.CHANGED_AT));
+    const noticeMs = CLOSE_NOTICE_MS_MAX + Math.min(Math.max(0, slowerMs), SLOW_NOTICE_MS_MAX);
+    return send.waitedMs < noticeMs ? 'early' : null;
   }
+}
 
-  /** How much longer the attempt took to arrive than the next one, according to the client's clock. */
-  #extraTransitMs(known: number, arrivedAt: number, bornTimestamp: number): number {
-    const passed = arrivedAt - this.#get(known, Field.ARRIVED_AT);
-    return Math.max(0, bornTimestamp - this.#get(known, Field.BORN_AT) - passed);
-  }
-
-  #isLost(known: number, origin: ClientOrigin, arrivedAt: number, bornTimestamp: number): boolean {
-    const state = this.#get(known, Field.STATE);
-    const firstArrivedAt = this.#get(known, Field.ARRIVED_AT);
-    const passed = arrivedAt - firstArrivedAt;
-    if (passed > RETRY_MS_MAX) return false;
-    if (state === State.UNKNOWN) return true;
-    // The client sent this attempt first and retried after its timeout: the retry overtook it.
-    if (this.#get(known, Field.BORN_AT) - bornTimestamp >= CLIENT_TIMEOUT_MS_MIN) return true;
-    const answeredAt = state === State.OPEN ? Infinity : this.#get(known, Field.ANSWERED_AT);
-    const { closedAt, ended, relayed } = this.#originOf(known) ?? FORGOTTEN;
-    if (closedAt < answeredAt + (ended ? 0 : ANSWER_READ_MS_MAX)) return true;
-    // The client may have waited longer than the time measured here.
-    const extraTransitMs = this.#extraTransitMs(known, arrivedAt, bornTimestamp);
-    // Only a timeout makes a client retry on the same connection. A confirmation is also late if this master has stalled.
-    const isPrompt =
-      origin === this.#originOf(known) &&
-      bornTimestamp - this.#get(known, Field.BORN_AT) < CLIENT_TIMEOUT_MS_MIN;
-    const passedOnAt = isPrompt ? answeredAt : (relayed?.passedOnAt(answeredAt) ?? answeredAt);
-    return Math.min(passedOnAt, arrivedAt) - firstArrivedAt + extraTransitMs >= CLIENT_TIMEOUT_MS_MIN;
-  }
+/** Whether the caller was told on its connection that the outcome of the request with this stamp is unknown. */
+export function hasFailed(stamp: SendStamp, caller: Attempt['caller']): boolean {
+  const opaque = opaqueOf(stamp);
+  return opaque !== null && caller.failedRequests?.includes(opaque) === true;
 }
 
 /** Copies a ring to both halves of one of twice its size, so that each attempt is in its new slot. */
@@ -367,16 +383,16 @@ function twice(ring: Float64Array): Float64Array {
   return larger;
 }
 
-/** Adds a sample of the body to the hash of the key, which distinguishes most messages with equal keys. */
-function withSample(keyHash: number, body: Buffer): number {
-  let hash = keyHash ^ body.length;
+/** A hash of some bytes of the body, which distinguishes most messages with equal keys. */
+function sampleOf(body: Buffer): number {
+  let hash = body.length;
   const step = Math.max(1, Math.floor(body.length / BODY_SAMPLES));
   // Processes four bytes per step, because this runs for every message.
   for (let i = body.length - 1; i >= 0; i -= 4 * step) {
     const upper = ((body[i] ?? 0) << 24) | ((body[i - step] ?? 0) << 16);
     hash = mixed(hash, upper | ((body[i - 2 * step] ?? 0) << 8) | (body[i - 3 * step] ?? 0));
   }
-  return hash | 0;
+  return hash & ~STATE_MASK;
 }
 
 function mixed(hash: number, value: number): number {

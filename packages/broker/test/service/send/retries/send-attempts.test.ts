@@ -2,16 +2,41 @@ import { Buffer } from 'node:buffer';
 import test from 'ava';
 import fc from 'fast-check';
 import { encodeHostAddress } from '@ledgermq/protocol';
-import type { ClientOrigin } from '../../../../src/service/send/retries/client-origins.ts';
-import { RelayedResponses } from '../../../../src/service/send/retries/relayed-responses.ts';
-import { SendAttempts, type AttemptEnd } from '../../../../src/service/send/retries/send-attempts.ts';
+import { originOf, type ClientOrigin } from '../../../../src/service/send/retries/client-origins.ts';
+import {
+  SendAttempts,
+  type Attempt as Send,
+  type AttemptEnd,
+} from '../../../../src/service/send/retries/send-attempts.ts';
 import { NEVER_STORED } from '../../../../src/machine/retries/senders.ts';
 
 const BODY = Buffer.from('a body of some length');
 
-function origin(): ClientOrigin {
-  const bornHost = encodeHostAddress('10.0.0.1', 1);
-  return { bornHost, link: null, relayed: null, closedAt: Infinity, ended: false, unanswered: 0 };
+let port = 0;
+
+function origin(link: number | null = null, host = '10.0.0.1'): ClientOrigin {
+  return originOf(encodeHostAddress(host, (port += 1)), link);
+}
+
+function send(
+  client: ClientOrigin,
+  arrivedAt: number,
+  bornTimestamp: number,
+  { mayBeGivenUp = false, ...change }: Partial<Send> & { mayBeGivenUp?: boolean } = {},
+): Send {
+  const caller = { arrivedAt, mayBeGivenUp };
+  return {
+    key: 'K',
+    kind: 'new',
+    producerGroup: 0,
+    body: BODY,
+    stamp: 0,
+    waitedMs: 0,
+    origin: client,
+    bornTimestamp,
+    caller,
+    ...change,
+  };
 }
 
 /** Begins an attempt that has not been delayed. */
@@ -25,14 +50,8 @@ function begin(
   appliedEnd: number,
 ): number {
   const attempt = attempts.begin(
-    uniqKey,
-    body,
-    client,
-    arrivedAt,
-    bornTimestamp,
+    send(client, arrivedAt, bornTimestamp, { key: uniqKey, body, waitedMs: Infinity }),
     appliedEnd,
-    false,
-    Infinity,
   );
   if (typeof attempt === 'string') throw new Error(`a final send is ${attempt}`);
   return attempt;
@@ -64,8 +83,8 @@ test('a send is a retry only if the client may not have received the previous re
     ['answered in time, connection open', { at: 0, answeredAt: 5 }, { at: 10 }, NEVER_STORED],
     ['answered in time, much later', { at: 0, answeredAt: 5 }, { at: 30_000 }, NEVER_STORED],
     ['not answered, too early to give up', { at: 0 }, { at: 999 }, NEVER_STORED],
-    ['not answered, late enough to give up', { at: 0 }, { at: 1_000 }, 500],
-    ['answered late', { at: 0, answeredAt: 1_000 }, { at: 5_000 }, 500],
+    ['not answered, late enough to give up', { at: 0 }, { at: 3_000 }, NEVER_STORED],
+    ['answered late', { at: 0, answeredAt: 1_000 }, { at: 5_000 }, NEVER_STORED],
     ['connection closed before the answer', { at: 0, closedAt: 2 }, { at: 3 }, 500],
     [
       'connection ended before the answer',
@@ -79,15 +98,25 @@ test('a send is a retry only if the client may not have received the previous re
     ['outcome unknown', { at: 0, answeredAt: 5, how: 'unknown' }, { at: 10 }, 500],
     ['certainly not stored', { at: 0, answeredAt: 5, how: 'refused' }, { at: 10 }, null],
     // The process was blocked and reads both attempts in one iteration.
-    ['held up on its way', { at: 5_000, born: 0, answeredAt: 5_002 }, { at: 5_003, born: 3_000 }, 500],
-    ['overtaken by its retry', { at: 3_000, born: 2_000, answeredAt: 3_002 }, { at: 3_100, born: 500 }, 500],
+    [
+      'held up on its way',
+      { at: 5_000, born: 0, answeredAt: 5_002 },
+      { at: 5_003, born: 3_000 },
+      NEVER_STORED,
+    ],
+    [
+      'overtaken by its retry',
+      { at: 3_000, born: 2_000, answeredAt: 3_002 },
+      { at: 3_100, born: 500 },
+      NEVER_STORED,
+    ],
     [
       'overtaken, too early for a retry',
       { at: 50, born: 40, answeredAt: 52 },
       { at: 60, born: 0 },
       NEVER_STORED,
     ],
-    ['no client retries for so long', { at: 0 }, { at: 60_001 }, NEVER_STORED],
+    ['no client retries for so long', { at: 0, closedAt: 2 }, { at: 60_001 }, NEVER_STORED],
   ];
   for (const [what, first, again, expected] of table) t.is(second(first, again), expected, what);
 });
@@ -107,14 +136,16 @@ test('a later attempt refers to the message that an earlier one repeated', (t) =
   t.is(attempts.storedFrom(begin(attempts, 'K', BODY, client, 60, 60, 900)), 450);
 });
 
-test('messages with equal ids and different bodies are independent', (t) => {
-  const attempts = new SendAttempts(7);
-  const client = origin();
-  begin(attempts, 'K', Buffer.from('order 1'), client, 0, 0, 100);
-  const other = begin(attempts, 'K', Buffer.from('order 2'), client, 600, 600, 200);
-  t.is(attempts.storedFrom(other), null);
-  attempts.end(other, 'answered', 601, 300);
-  t.is(attempts.storedFrom(begin(attempts, 'K', Buffer.from('order 1'), client, 1_100, 1_100, 400)), 100);
+test('a key counts as reused only on its own host', (t) => {
+  for (const [host, storedFrom] of [
+    ['10.0.0.2', 100],
+    ['10.0.0.1', NEVER_STORED],
+  ] as const) {
+    const attempts = new SendAttempts(7);
+    attempts.end(begin(attempts, 'K', BODY, origin(), 0, 0, 100), 'unknown', 1, 200);
+    begin(attempts, 'K', Buffer.from('other'), origin(null, host), 600, 600, 200);
+    t.is(attempts.storedFrom(begin(attempts, 'K', BODY, origin(), 1_100, 1_100, 400)), storedFrom);
+  }
 });
 
 test('answered sends are counted up to the first pending one', (t) => {
@@ -143,7 +174,7 @@ test('the newest attempts are remembered, regardless of their number', (t) => {
   const count = 2 ** 18;
   for (let i = 0; i < count; i += 1) begin(attempts, `K${i % 1_000}`, BODY, client, 0, 0, i);
   t.is(attempts.storedFrom(begin(attempts, 'first', BODY, client, 2_000, 2_000, 5)), null, 'forgotten');
-  t.is(attempts.storedFrom(begin(attempts, 'K7', BODY, client, 2_000, 2_000, 5)), count - 144 + 7);
+  t.is(attempts.storedFrom(begin(attempts, 'K7', BODY, client, 2_000, 2_000, 5)), NEVER_STORED);
   attempts.end(lost, 'answered', 1, 9);
   t.is(attempts.answeredTo, 0, 'the end of a forgotten attempt changes nothing');
 });
@@ -164,43 +195,43 @@ test('attempts that began before there were many keep their data', (t) => {
   );
 });
 
-test('a send is delayed if another replica has just forwarded the same message', (t) => {
+test('a received message is delayed if another replica has just forwarded the same message', (t) => {
   const table: [string, number | null, number | null, number, boolean][] = [
     ['another way, just now', 7, null, 20, true],
     ['another way, over another replica', 7, 8, 20, true],
     ['the same way: news would have come before', 7, 7, 20, false],
     ['the first one was a client of this replica', null, 7, 20, false],
-    ['answered long enough ago', 7, null, 150, false],
+    ['answered long enough ago', 7, null, 3_100, false],
   ];
   for (const [what, firstLink, link, at, waits] of table) {
     const attempts = new SendAttempts(7);
-    const first = begin(attempts, 'K', BODY, { ...origin(), link: firstLink }, 0, 0, 500);
+    const first = attempts.begin(send(origin(firstLink), 0, 0, { kind: 'received' }), 500) as number;
     attempts.end(first, 'answered', 5, 600);
-    const second = attempts.begin('K', BODY, { ...origin(), link }, at, at, 900, false, 0);
+    const second = attempts.begin(send(origin(link), at, at, { kind: 'received' }), 900);
     t.is(second === 'early', waits, what);
   }
 });
 
 test('a send is delayed while the same message has no response on another connection of its host', (t) => {
   const client = { ...origin(), link: 7 };
-  const stranger = { ...client, bornHost: encodeHostAddress('10.0.0.2', 1) };
+  const stranger = origin(7, '10.0.0.2');
   const table: [string, ClientOrigin, number, boolean][] = [
-    ['another connection', { ...client }, 0, true],
-    ['after the delay', { ...client }, 100, false],
+    ['another connection', origin(7), 0, true],
+    ['after the delay', origin(7), 100, false],
     ['the same connection', client, 0, false],
     ['another host', stranger, 0, false],
   ];
   for (const [what, other, heldMs, waits] of table) {
     const attempts = new SendAttempts(7);
     begin(attempts, 'K', BODY, client, 1_000, 600, 500);
-    const second = attempts.begin('K', BODY, other, 1_001, 610, 900, false, heldMs);
+    const second = attempts.begin(send(other, 1_001, 610, { waitedMs: heldMs }), 900);
     t.is(second === 'early', waits, what);
   }
   // The end of the first connection arrived during the delay.
   const attempts = new SendAttempts(7);
   attempts.end(begin(attempts, 'K', BODY, client, 1_000, 600, 500), 'answered', 1_005, 700);
   client.closedAt = 1_002;
-  t.is(attempts.storedFrom(begin(attempts, 'K', BODY, { ...client }, 1_001, 610, 900)), 500);
+  t.is(attempts.storedFrom(begin(attempts, 'K', BODY, origin(7), 1_001, 610, 900)), 500);
 });
 
 test('the delay grows with the transmission time of the first attempt', (t) => {
@@ -212,14 +243,14 @@ test('the delay grows with the transmission time of the first attempt', (t) => {
     const attempts = new SendAttempts(7);
     // Sent 350 ms apart, received 50 ms apart.
     begin(attempts, 'K', BODY, { ...origin(), link: 7 }, 1_000, 600, 500);
-    const second = attempts.begin('K', BODY, origin(), 1_050, 950, 900, false, heldMs);
+    const second = attempts.begin(send(origin(), 1_050, 950, { waitedMs: heldMs }), 900);
     t.is(second === 'early', waits, `after ${heldMs} ms`);
   }
 });
 
 test('a forwarded send is overtaken if the same host sent the message later over another connection', (t) => {
   const client = { ...origin(), link: 7 };
-  const stranger = { ...origin(), bornHost: encodeHostAddress('10.0.0.2', 1) };
+  const stranger = origin(null, '10.0.0.2');
   const table: [string, ClientOrigin, number, boolean, boolean][] = [
     ['sent later', origin(), 140, true, true],
     ['sent in the same millisecond', origin(), 100, true, true],
@@ -231,7 +262,7 @@ test('a forwarded send is overtaken if the same host sent the message later over
   for (const [what, other, born, mayBeGivenUp, overtaken] of table) {
     const attempts = new SendAttempts(7);
     begin(attempts, 'K', BODY, other, 200, born, 500);
-    const first = attempts.begin('K', BODY, client, 210, 100, 900, mayBeGivenUp, Infinity);
+    const first = attempts.begin(send(client, 210, 100, { mayBeGivenUp, waitedMs: Infinity }), 900);
     t.is(first === 'overtaken', overtaken, what);
   }
 });
@@ -328,68 +359,26 @@ test('beyond the wanted number the oldest attempt is forgotten, unless it has no
     if (answered) attempts.end(first, 'unknown', 1, 600);
     for (let i = 0; i < 1_024; i += 1) begin(attempts, `key-${i}`, BODY, origin(), 1, 1, 600);
     const retry = begin(attempts, 'first', BODY, origin(), 3_000, 3_000, 900);
-    t.is(attempts.storedFrom(retry), answered ? null : 500);
+    t.is(attempts.storedFrom(retry), answered ? null : NEVER_STORED);
   }
 });
 
 test('a retry that arrives before the end of its first connection waits for it, and other sends do not', (t) => {
   const table = [
-    ['a retry', 'own-key', 1, 800, 0, true],
-    ['after the wait', 'own-key', 1, 800, 100, false],
-    ['the response was read long ago', 'own-key', 1, 3_100, 0, false],
-    ['another producer group sends the same object', 'own-key', 2, 20, 0, false],
-    ['a consumer sends it on', 'shared-key', 1, 20, 0, false],
+    ['a retry', 'new', 1, 800, 0, true],
+    ['after the wait', 'new', 1, 800, 100, false],
+    ['the response was read long ago', 'new', 1, 3_100, 0, false],
+    ['another producer group sends the same object', 'new', 2, 20, 0, false],
+    ['a consumer sends it on', 'received', 1, 20, 0, false],
   ] as const;
   for (const [what, kind, group, at, waitedMs, waits] of table) {
     const attempts = new SendAttempts(7);
-    const first = attempts.begin('K', BODY, origin(), 0, 0, 500, false, 0, 'own-key', 1);
+    const first = attempts.begin(send(origin(), 0, 0, { producerGroup: 1 }), 500);
     attempts.end(first as number, 'answered', 5, 600);
     t.is(
-      attempts.begin('K', BODY, origin(), at, 0, 900, false, waitedMs, kind, group) === 'early',
+      attempts.begin(send(origin(), at, 0, { waitedMs, kind, producerGroup: group }), 900) === 'early',
       waits,
       what,
     );
-  }
-});
-
-test('a forwarded response is in doubt unless the other replica has confirmed it in time', (t) => {
-  const table: [string, [marked: number, confirmed: number][], number, number][] = [
-    ['confirmed at once', [[25, 26]], 3_000, NEVER_STORED],
-    [
-      'only a later one was confirmed late',
-      [
-        [25, 26],
-        [50, 2_900],
-      ],
-      3_000,
-      NEVER_STORED,
-    ],
-    ['not confirmed, too early to give up', [], 900, NEVER_STORED],
-    ['not confirmed', [], 3_000, 500],
-    ['only an earlier one was confirmed', [[4, 6]], 3_000, 500],
-    [
-      'confirmed late',
-      [
-        [25, 2_900],
-        [2_920, 2_921],
-      ],
-      3_000,
-      500,
-    ],
-  ];
-  for (const [what, rounds, at, expected] of table) {
-    const attempts = new SendAttempts(7);
-    const relayed = new RelayedResponses();
-    attempts.end(
-      begin(attempts, 'K', BODY, { ...origin(), link: 7, relayed }, 0, 0, 500),
-      'answered',
-      5,
-      600,
-    );
-    for (const [marked, confirmed] of rounds) {
-      relayed.mark(marked);
-      relayed.confirm(confirmed);
-    }
-    t.is(attempts.storedFrom(begin(attempts, 'K', BODY, origin(), at, at, 900)), expected, what);
   }
 });

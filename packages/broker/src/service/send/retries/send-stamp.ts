@@ -1,0 +1,50 @@
+/**
+ * What a later master must know about the request that stored a record, as one number. The log keeps it in place of the queue
+ * offset, which every release overwrites when it reads the record. 0 for a record without one.
+ *
+ * Bits 0 to 31 are the client's opaque, and 32 to 43 the position in the batch. The flags below follow.
+ */
+export type SendStamp = number;
+
+const POSITION = 2 ** 32;
+/** A node of 0.3.0 does not pass the client's opaque on. */
+const HAS_OPAQUE = 2 ** 44;
+const REPEATED = 2 ** 45;
+const KEY_REUSED = 2 ** 46;
+
+export function stampOf(opaque: number | null, position: number, isRepeated: boolean): SendStamp {
+  const request = position * POSITION + (opaque === null ? 0 : HAS_OPAQUE + (opaque >>> 0));
+  return isRepeated ? request + REPEATED : request;
+}
+
+/** Equal for all attempts of one message of one request. */
+export function requestOf(stamp: SendStamp): number {
+  return stamp % REPEATED;
+}
+
+export function opaqueOf(stamp: SendStamp): number | null {
+  return has(stamp, HAS_OPAQUE) ? stamp | 0 : null;
+}
+
+/** Whether a node or gateway has marked the request as repeated. */
+export function isRepeat(stamp: SendStamp): boolean {
+  return has(stamp, REPEATED);
+}
+
+/** For two sends with one client address, port and born timestamp. Either of them may have arrived first. */
+export function areOneRequest(one: SendStamp, other: SendStamp): boolean {
+  return has(one, HAS_OPAQUE) && requestOf(one) === requestOf(other) && (isRepeat(one) || isRepeat(other));
+}
+
+/** Whether the client had used the UNIQ_KEY for another send. */
+export function hasReusedKey(stamp: SendStamp): boolean {
+  return has(stamp, KEY_REUSED);
+}
+
+export function withReusedKey(stamp: SendStamp): SendStamp {
+  return hasReusedKey(stamp) ? stamp : stamp + KEY_REUSED;
+}
+
+function has(stamp: SendStamp, flag: number): boolean {
+  return stamp % (2 * flag) >= flag;
+}

@@ -1,0 +1,216 @@
+// One or more tests for each line of "Retried sends" in docs/reference/differences.md, named after its verdict.
+import test from 'ava';
+import { CommandFlag, createRequest, encodeBatch, encodeSendHeaderV2, RequestCode } from '@ledgermq/protocol';
+import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
+import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
+import { sendHeader } from '../server-fixture.ts';
+import { ServedCluster, type TestClient } from './served-cluster.ts';
+
+const KEYED = { properties: 'UNIQ_KEY\u0001AC110001000118B4AAC27C1E2B3C0000\u0002' };
+const KEYLESS = { properties: '' };
+const BODY = Buffer.from('hello');
+
+/** All requests have one born timestamp. */
+function request(opaque: number, change: Partial<SendHeader>, body: Buffer = BODY): RemotingCommand {
+  const code = change.batch === true ? RequestCode.SEND_BATCH_MESSAGE : RequestCode.SEND_MESSAGE_V2;
+  return createRequest(code, encodeSendHeaderV2(sendHeader(change)), body, opaque);
+}
+
+const repeated = (command: RemotingCommand) => ({ ...command, flag: CommandFlag.repeated });
+
+async function offsetOf(
+  served: ServedCluster,
+  client: TestClient,
+  command: RemotingCommand,
+): Promise<number> {
+  return Number((await served.answer(client, served.deliver(client, command))).extFields['queueOffset']);
+}
+
+/** Kills the master, and returns the next one. */
+async function failOver(served: ServedCluster): Promise<string> {
+  await served.loseMaster();
+  return (await served.cluster.leader()).id;
+}
+
+/** The ways in which a client of n1 can lose a response. Each returns its next connection. */
+const BREAKS = [
+  async (served: ServedCluster, client: TestClient) => {
+    served.disconnect(client);
+    return served.connect('n1');
+  },
+  async (served: ServedCluster) => served.connect(await failOver(served)),
+];
+
+/** The offset of a send after a break, which follows the sends of these bodies. */
+async function afterBreaks(
+  bodies: readonly string[],
+  first: Partial<SendHeader>,
+  again = first,
+): Promise<number[]> {
+  const offsets = [];
+  for (const broken of BREAKS) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n1');
+    for (const body of bodies) await served.send(client, first, body);
+    offsets.push(await served.send(await broken(served, client), again, bodies.at(-1)));
+  }
+  return offsets;
+}
+
+test('other-content: a send with other properties, flags or another producer group is stored', async (t) => {
+  for (const change of [
+    { properties: `${KEYED.properties}span\u00012\u0002` },
+    { flag: 7 },
+    { producerGroup: 'other' },
+  ])
+    t.deepEqual(await afterBreaks(['a'], KEYED, { ...KEYED, ...change }), [1, 1]);
+});
+
+test('same-request: of equal sends of one millisecond, each repetition finds only its own copy', async (t) => {
+  for (const message of [KEYED, KEYLESS]) {
+    for (const wasStored of [true, false]) {
+      const served = await ServedCluster.start();
+      const client = served.connect('n2');
+      await offsetOf(served, client, request(1, message));
+      if (wasStored) await offsetOf(served, client, request(2, message));
+      const moved = served.relink(client, await failOver(served));
+      t.is(await offsetOf(served, moved, repeated(request(2, message))), 1);
+      t.is((await served.stored()).length, 2);
+    }
+  }
+});
+
+test('same-request: a request that its repetition has overtaken is stored once', async (t) => {
+  for (const message of [KEYED, KEYLESS]) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n2');
+    t.is(await offsetOf(served, served.relink(client, 'n1'), repeated(request(1, message))), 0);
+    t.is(await offsetOf(served, client, request(1, message)), 0);
+  }
+});
+
+test('same-request: batches of equal bodies without keys are each stored once, in full', async (t) => {
+  const served = await ServedCluster.start();
+  const body = encodeBatch([1, 2, 3].map(() => ({ flag: 0, body: BODY, properties: '' })));
+  const batch = (opaque: number) => request(opaque, { ...KEYLESS, batch: true }, body);
+  const client = served.connect('n1');
+  for (const opaque of [0, 1]) await offsetOf(served, client, batch(opaque));
+  const moved = served.relink(client, await failOver(served));
+  for (const opaque of [0, 1, 2]) t.is(await offsetOf(served, moved, repeated(batch(opaque))), 3 * opaque);
+  t.is((await served.stored()).length, 9);
+});
+
+test('same-request: a node of 0.3.0 passes no opaque on, and one copy answers only one of its repetitions', async (t) => {
+  const served = await ServedCluster.start();
+  const forwarded = (opaque: number): RemotingCommand => {
+    const command = request(opaque, KEYED);
+    return { ...command, serializeType: 1, extFields: { ...command.extFields, forwardedFor: '10.0.0.1:5' } };
+  };
+  await offsetOf(served, served.connect('n1'), forwarded(1));
+  const link = served.connect(await failOver(served));
+  t.is(await offsetOf(served, link, repeated(forwarded(7))), 0);
+  t.is(await offsetOf(served, link, repeated(forwarded(8))), 1);
+});
+
+test('no-key: equal bodies alone make no retry', async (t) => {
+  t.deepEqual(await afterBreaks(['a'], KEYLESS), [1, 1]);
+});
+
+test('reused-key: a message object that was sent twice, changed or not, is stored after a break too', async (t) => {
+  t.deepEqual(await afterBreaks(['a', 'a'], KEYED), [2, 2]);
+  t.deepEqual(await afterBreaks(['b', 'a'], KEYED), [2, 2]);
+});
+
+test('after-error: a retry is stored once after a node has reported an unknown outcome', async (t) => {
+  const served = await ServedCluster.start();
+  const client = served.connect('n2');
+  served.stalls = 'responses';
+  const first = served.post(client, KEYED);
+  await served.cluster.pass(20);
+  served.stalls = null;
+  served.kill('n1');
+  served.cluster.cut('n3');
+  await served.cluster.pass(3_000);
+  served.cluster.heal('n3');
+  t.true(isUnknownOutcome((await served.answer(client, first)).remark));
+  t.deepEqual([await served.send(client, KEYED), await served.send(client, KEYED)], [0, 1]);
+});
+
+test('after-error: what a gateway reports counts only for the request that has failed', async (t) => {
+  for (const [failed, offset] of [
+    [1, 0],
+    [2, 1],
+  ] as const) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n1');
+    await offsetOf(served, client, request(1, KEYED));
+    const retry = { ...withRelayNote(request(3, KEYED), [failed]), flag: RELAY_NOTE_FLAG };
+    t.is(await offsetOf(served, served.relink(client, await failOver(served)), retry), offset);
+  }
+});
+
+test('open-connection: one object goes to four queues three times, and the broker stalls in each round', async (t) => {
+  for (const node of ['n1', 'n2']) {
+    const served = await ServedCluster.start({}, 0, 'SYNC_MASTER');
+    const client = served.connect(node);
+    const places = new Set<string | undefined>();
+    for (let i = 0; i < 12; i += 1) {
+      const slaves = i % 4 === 0 ? ['n2', 'n3'] : [];
+      for (const id of slaves) served.cluster.cut(id);
+      const opaque = served.post(client, { ...KEYED, queueId: i % 4 });
+      if (slaves.length > 0) await served.cluster.pass(1_300);
+      for (const id of slaves) served.cluster.heal(id);
+      const { code, extFields } = await served.answer(client, opaque);
+      t.deepEqual([code, extFields['queueId']], [0, String(i % 4)]);
+      places.add(extFields['msgId']);
+    }
+    t.is(places.size, 12);
+  }
+});
+
+test('open-connection: behind a gateway, an equal send is stored by the next master', async (t) => {
+  for (const second of [request(2, KEYED), repeated(request(2, KEYED))]) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n1');
+    await offsetOf(served, client, request(1, KEYED));
+    t.is(await offsetOf(served, served.relink(client, await failOver(served)), second), 1);
+  }
+});
+
+test('after-break: a retry is stored once, unless detection is off', async (t) => {
+  t.deepEqual(await afterBreaks(['a'], KEYED), [0, 0]);
+  t.deepEqual(await afterBreaks(['a'], { properties: `${KEYED.properties}DEDUP\u0001false\u0002` }), [1, 1]);
+});
+
+test('after-break: the retry is expected for some seconds, also if the master fails later', async (t) => {
+  for (const [node, laterMs, offset] of [
+    ['n1', 2_000, 0],
+    ['n2', 2_000, 0],
+    ['n1', 5_000, 1],
+  ] as const) {
+    const served = await ServedCluster.start();
+    const client = served.connect(node);
+    served.post(client, KEYED);
+    served.disconnect(client);
+    await served.cluster.pass(laterMs);
+    t.is(await served.send(served.connect(await failOver(served)), KEYED), offset);
+  }
+});
+
+test('no-evidence: a retry over another connection is stored again while the first is open', async (t) => {
+  const served = await ServedCluster.start();
+  served.stalls = 'responses';
+  served.post(served.connect('n2'), KEYED);
+  await served.cluster.pass(3_000);
+  t.is(await served.send(served.connect('n1'), KEYED), 1);
+});
+
+test('a node stops confirming responses when its master needs no confirmations', async (t) => {
+  const served = await ServedCluster.start();
+  const client = served.connect('n2');
+  for (let i = 0; i < 3; i += 1) {
+    await served.send(client, KEYED);
+    await served.cluster.pass(100);
+  }
+  t.is(served.forwarded, 3 + 1);
+});
