@@ -3,18 +3,9 @@ import { RequestCode, SysFlag, type RemotingCommand, type SendHeader } from '@le
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 import { TransactionClient, type HalfMessage } from './transaction-client.ts';
 
-// A send counts as a possible retry if the answer to an equal one took a second or more.
+// A send counts as a possible retry if the connection of an equal one broke right after its answer.
 
 const KEY = '5'.repeat(32);
-
-/** Delays the answer to whatever `post` sends, as a pause of the broker's followers does. */
-async function slowly(served: ServedCluster, post: () => number): Promise<number> {
-  served.forwardingMs = 1_500;
-  const opaque = post();
-  await served.cluster.pass(1_400);
-  served.forwardingMs = 0;
-  return opaque;
-}
 
 /** An application that passes one Message object to `sendMessageInTransaction` of the Java client again and again. */
 class Application {
@@ -27,9 +18,11 @@ class Application {
   }
 
   /** The client keeps UNIQ_KEY in the object, and adds `__transactionId__` after the first answer. */
-  async begin(pace: 'slow' | 'fast'): Promise<HalfMessage> {
-    const post = (): number => this.producer.post(KEY, 'paid', { __transactionId__: KEY });
-    return this.producer.sent(pace === 'slow' ? await slowly(this.#served, post) : post());
+  async begin(connection: 'breaks' | 'stays'): Promise<HalfMessage> {
+    const sender = connection === 'breaks' ? new TransactionClient(this.#served) : this.producer;
+    const half = await sender.sent(sender.post(KEY, 'paid', { __transactionId__: KEY }));
+    if (connection === 'breaks') this.#served.disconnect(sender.client);
+    return half;
   }
 }
 
@@ -45,10 +38,10 @@ function openCount(served: ServedCluster): number {
   return served.cluster.member('n1').live.transactions.openCount;
 }
 
-test('a message that is committed after a slow attempt was rolled back is delivered', async (t) => {
+test('a message that is committed after an earlier attempt was rolled back is delivered', async (t) => {
   const { served, application, producer } = await withApplication();
-  await producer.end(await application.begin('slow'), 'rollback');
-  t.is((await producer.end(await application.begin('fast'), 'commit')).code, 0);
+  await producer.end(await application.begin('breaks'), 'rollback');
+  t.is((await producer.end(await application.begin('stays'), 'commit')).code, 0);
   t.deepEqual(await served.stored(), ['paid']);
   t.is(openCount(served), 0);
 });
@@ -58,7 +51,7 @@ test('a rollback of the first attempt does not hit the second, whenever it arriv
   for (const fromTransactionCheck of [false, true]) {
     for (let lateMs = 0; lateMs <= 24; lateMs += 3) {
       const { served, application, producer } = await withApplication();
-      const first = await application.begin('slow');
+      const first = await application.begin('breaks');
       const opaque = producer.post(KEY, 'paid', { __transactionId__: KEY });
       await served.cluster.pass(lateMs);
       await producer.end(first, 'rollback', { fromTransactionCheck });
@@ -71,7 +64,7 @@ test('a rollback of the first attempt does not hit the second, whenever it arriv
 
 test('a late commit of the first attempt delivers the message, once', async (t) => {
   const { served, application, producer } = await withApplication();
-  const [first, second] = [await application.begin('slow'), await application.begin('fast')];
+  const [first, second] = [await application.begin('breaks'), await application.begin('stays')];
   t.is(openCount(served), 1);
   t.is((await producer.end(first, 'commit')).code, 0);
   t.is((await producer.end(second, 'commit')).code, 0);
@@ -80,16 +73,16 @@ test('a late commit of the first attempt delivers the message, once', async (t) 
 
 test('a rollback of the last attempt leaves no transaction behind', async (t) => {
   const { served, application, producer } = await withApplication();
-  await application.begin('slow');
-  t.is((await producer.end(await application.begin('fast'), 'rollback')).code, 0);
+  await application.begin('breaks');
+  t.is((await producer.end(await application.begin('stays'), 'rollback')).code, 0);
   t.is(openCount(served), 0);
   t.deepEqual(await served.stored(), []);
 });
 
 test('a retry of a committed half message is not delivered again', async (t) => {
   const { served, application, producer } = await withApplication();
-  await producer.end(await application.begin('slow'), 'commit');
-  t.is((await producer.end(await application.begin('fast'), 'commit')).code, 0);
+  await producer.end(await application.begin('breaks'), 'commit');
+  t.is((await producer.end(await application.begin('stays'), 'commit')).code, 0);
   t.deepEqual(await served.stored(), ['paid']);
 });
 
@@ -97,10 +90,10 @@ test('a retry of a parked half message takes its place', async (t) => {
   const settings = { transactionTimeOut: 0, transactionCheckInterval: 200, transactionCheckMax: 1 };
   const { served, application, producer } = await withApplication(settings);
   await producer.heartbeat();
-  await application.begin('slow');
+  await application.begin('breaks');
   const { transactions } = served.cluster.member('n1').live;
   await served.cluster.until('it is parked', () => transactions.parkedCount === 1);
-  t.is((await producer.end(await application.begin('fast'), 'commit')).code, 0);
+  t.is((await producer.end(await application.begin('stays'), 'commit')).code, 0);
   t.is(transactions.parkedCount, 0, 'an operator cannot deliver it a second time');
   t.deepEqual(await served.stored(), ['paid']);
 });
@@ -125,12 +118,11 @@ test('with a key for each send, the rollback of any attempt ends the transaction
 
 const DELAYED = { properties: `UNIQ_KEY\u0001${KEY}\u0002TIMER_DELAY_MS\u00013000\u0002` };
 
-async function sendSlowly(
-  served: ServedCluster,
-  client: TestClient,
-  header: Partial<SendHeader>,
-): Promise<RemotingCommand> {
-  return served.answer(client, await slowly(served, () => served.post(client, header)));
+async function sendAndBreak(served: ServedCluster, header: Partial<SendHeader>): Promise<RemotingCommand> {
+  const client = served.connect('n1');
+  const answer = await served.answer(client, served.post(client, header));
+  served.disconnect(client);
+  return answer;
 }
 
 async function recall(served: ServedCluster, client: TestClient, sent: RemotingCommand): Promise<number> {
@@ -142,7 +134,7 @@ for (const pauseMs of [0, 4_000]) {
   test(`a recalled message that is sent again after ${pauseMs} ms is delivered`, async (t) => {
     const served = await ServedCluster.start();
     const client = served.connect('n2');
-    t.is(await recall(served, client, await sendSlowly(served, client, DELAYED)), 0);
+    t.is(await recall(served, client, await sendAndBreak(served, DELAYED)), 0);
     await served.cluster.pass(pauseMs);
     await served.send(client, DELAYED);
     await served.cluster.pass(4_000);
@@ -154,7 +146,7 @@ test('with a key for each send, a late attempt does not undo a recall', async (t
   const served = await ServedCluster.start();
   const client = served.connect('n2');
   const header = { ...DELAYED, sysFlag: SysFlag.UNIQ_KEY_PER_SEND };
-  t.is(await recall(served, client, await sendSlowly(served, client, header)), 0);
+  t.is(await recall(served, client, await sendAndBreak(served, header)), 0);
   await served.send(client, header);
   await served.cluster.pass(4_000);
   t.deepEqual(await served.stored(), []);
@@ -174,7 +166,7 @@ test('a topic without deduplication gets each delayed message', async (t) => {
     (await served.answer(client, served.request(client, RequestCode.UPDATE_AND_CREATE_TOPIC, fields))).code,
     0,
   );
-  await sendSlowly(served, client, DELAYED);
+  await sendAndBreak(served, DELAYED);
   await served.send(client, DELAYED);
   await served.cluster.pass(4_000);
   t.deepEqual(await served.stored(), ['hello', 'hello']);
@@ -188,7 +180,7 @@ for (const [sysFlag, offset, title] of [
     const served = await ServedCluster.start({}, 16_384);
     const client = served.connect('n2');
     const header = { properties: `UNIQ_KEY\u0001${KEY}\u0002`, sysFlag };
-    await sendSlowly(served, client, header);
+    await sendAndBreak(served, header);
     const { live } = served.cluster.member('n1');
     const { end } = live.logRange();
     while (live.logRange().start < end) await served.send(client, { queueId: 1 }, 'x'.repeat(2_000));

@@ -1,5 +1,11 @@
 import test from 'ava';
-import { CommandFlag, encodeSendHeaderV2, RequestCode, type RemotingCommand } from '@ledgermq/protocol';
+import {
+  CommandFlag,
+  createRequest,
+  encodeSendHeaderV2,
+  RequestCode,
+  type RemotingCommand,
+} from '@ledgermq/protocol';
 import { decodeReceivedMessages, type NodeReport } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
 import { ask, done } from './changing-requests.ts';
@@ -131,9 +137,11 @@ test('the repetition of the send that has reached the limit gets the stored mess
   const served = await ServedCluster.start(SETTINGS);
   await delay(served, 'T', 44);
   const client = served.connect('n1');
-  const fields = encodeSendHeaderV2(sendHeader(delayed(600)));
-  const send = async (flag: number): Promise<number> =>
-    addressOf(await served.answer(client, served.request(client, 310, fields, Buffer.from(BODY), flag)));
+  const request = createRequest(310, encodeSendHeaderV2(sendHeader(delayed(600))), Buffer.from(BODY), 1);
+  const send = async (flag: number): Promise<number> => {
+    const link = served.relink(client, 'n1');
+    return addressOf(await served.answer(link, served.deliver(link, { ...request, flag })));
+  };
   t.is(await send(0), await send(CommandFlag.repeated));
   t.is(await delay(served, 'T', 1), 0);
 });

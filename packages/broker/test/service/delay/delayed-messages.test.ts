@@ -11,7 +11,6 @@ import {
   type MessageRecord,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import type { SendSettled } from '../../../src/replica/outcome.ts';
 import { sendHeader, withTopic, type ServerFixture } from '../../server-fixture.ts';
 
 const SCHEDULE = 'SCHEDULE_TOPIC_XXXX';
@@ -221,17 +220,13 @@ test('a handle in the form of RocketMQ recalls the messages of that id and topic
 
 test('a send that is repeated after its response was lost gets the handle of the stored message', (t) => {
   const fixture = withTopic();
-  const send = (): string =>
-    fixture.send({ properties: properties('TIMER_DELAY_MS\u000160000\u0002') }).extFields['recallHandle'] ??
-    '';
+  const header = {
+    sysFlag: SysFlag.UNIQ_KEY_PER_SEND,
+    properties: properties('TIMER_DELAY_MS\u000160000\u0002'),
+  };
+  const send = (): string => fixture.send(header).extFields['recallHandle'] ?? '';
   const first = send();
-  const physicalOffset = decodeRecallHandle(first).physicalOffset ?? -1;
   fixture.clock.advance(3_000);
-  Object.assign(fixture.group.proposer, {
-    appendMessage: (_: unknown, settle: SendSettled) => {
-      settle({ type: 'stored', queueId: 0, queueOffset: 0, physicalOffset, duplicate: true });
-    },
-  });
   t.is(send(), first);
   t.is(recall(fixture, first), 0);
   t.is(fixture.group.timerIndex.size, 0);

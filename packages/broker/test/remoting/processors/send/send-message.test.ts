@@ -156,7 +156,7 @@ test('a suspected retry waits until the old message has been fetched', (t) => {
   for (const [flag, queueOffset, stored] of cases) {
     const fixture = withTopic();
     const { group } = fixture;
-    const lost = new RecordingConnection();
+    const lost = new RecordingConnection(undefined, 50_001);
     group.holdProposals = true;
     fixture.request(310, encodeSendHeaderV2(sendHeader()), Buffer.from('hello'), {}, lost);
     lost.close();
