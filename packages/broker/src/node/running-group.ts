@@ -63,6 +63,7 @@ export class RunningGroup {
     const { registration, listener, newSlaves } = this.#parts;
     newSlaves?.stop();
     this.#parts.topics.stop();
+    this.server.flushSends();
     await registration.stop();
     this.server.stop();
     await this.replica.stop();

@@ -95,7 +95,7 @@ export interface DispatcherOptions {
   readonly forwardTimeoutMs: number;
   /** Larger requests are read, so that they can be rejected without closing their connection. */
   readonly requestBytesMax: number;
-  /** While this much is being forwarded, one-way sends are not read. */
+  /** One-way sends that are being forwarded may take a quarter of this. */
   readonly backlogBytesMin: number;
 }
 
@@ -190,7 +190,9 @@ export class Dispatcher {
 
   #pausesOneway(connection: DispatchConnection): boolean {
     const { sendQueue, router } = this.#ports;
-    return sendQueue.pausesOneway(connection) || router.forwardedBytes >= this.#options.backlogBytesMin;
+    return (
+      sendQueue.pausesOneway(connection) || router.forwardedOnewayLoad >= this.#options.backlogBytesMin / 4
+    );
   }
 
   #dispatch(frame: Frame, connection: DispatchConnection, arrivedAt: number): void {

@@ -3,6 +3,7 @@ import { FairShares } from '../service/common/fair-shares.ts';
 import type { ClientConnection } from '../service/common/caller.ts';
 import { quotaOwnerOf } from '../service/common/quota-owner.ts';
 import type { MasterRequest } from './master-request.ts';
+import { REQUEST_LOAD } from './overload/send-queue.ts';
 
 /** A request that is being forwarded. */
 export interface Forwarded {
@@ -28,6 +29,7 @@ export class ForwardedRequests {
   readonly #longPolls: FairShares;
   readonly #byClient = new Map<ClientConnection, Set<Forwarded>>();
   #bytes = 0;
+  #onewayLoad = 0;
 
   constructor(clock: Pick<Clock, 'immediate' | 'monotonic'>, longPollsMax: number) {
     this.#clock = clock;
@@ -37,6 +39,11 @@ export class ForwardedRequests {
   /** Size of the requests other than long polls. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** What the one-way requests take in the queue of the master, which cannot refuse them. */
+  get onewayLoad(): number {
+    return this.#onewayLoad;
   }
 
   /** Returns null if the client's user or address has too many long polls. */
@@ -55,6 +62,7 @@ export class ForwardedRequests {
     if (others === undefined) this.#byClient.set(connection, new Set([forwarded]));
     else others.add(forwarded);
     if (!request.mayWait) this.#bytes += request.bytes;
+    if (request.context.oneway) this.#onewayLoad += request.bytes + REQUEST_LOAD;
     return forwarded;
   }
 
@@ -63,6 +71,7 @@ export class ForwardedRequests {
     const others = this.#byClient.get(context.connection);
     if (others?.delete(forwarded) !== true) return;
     if (others.size === 0) this.#byClient.delete(context.connection);
+    if (context.oneway) this.#onewayLoad -= bytes + REQUEST_LOAD;
     if (forwarded.owner !== null) this.#longPolls.give(forwarded.owner);
     else this.#bytes -= bytes;
   }

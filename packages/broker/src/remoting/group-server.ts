@@ -260,6 +260,11 @@ export class GroupServer {
     });
   }
 
+  /** To be called shortly before `stop`; see `SendQueue.flush`. */
+  flushSends(): void {
+    this.#sendQueue.flush();
+  }
+
   stop(): void {
     if (this.#scanTimer !== null) this.#ports.clock.clearTimer(this.#scanTimer);
     this.#scanTimer = null;

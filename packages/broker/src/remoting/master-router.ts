@@ -100,6 +100,11 @@ export class MasterRouter {
     return this.#parkedBytes;
   }
 
+  /** See `ForwardedRequests.onewayLoad`. */
+  get forwardedOnewayLoad(): number {
+    return this.#forwarded.onewayLoad;
+  }
+
   get forwardedBytes(): number {
     return this.#forwarded.bytes;
   }
@@ -129,6 +134,7 @@ export class MasterRouter {
     this.#leadershipNow = this.#leadership.current();
     this.#confirmer.masterChanged();
     if (this.#leadershipNow.leader !== null) this.#forwarded.abortElsewhere(this.leaderAddress());
+    this.#parked.sort((a, b) => a.request.context.sequence - b.request.context.sequence);
     this.#retry(() => true);
   }
 
@@ -281,7 +287,9 @@ export class MasterRouter {
 
   #forwardAnswered(request: MasterRequest, response: RemotingCommand, deadline: number): void {
     if (response.extFields[NOT_LEADER] !== undefined) {
-      this.#park(request, deadline, this.#clock.monotonic() + this.#options.retryMs);
+      // A one-way send that was forwarded has more time than at first.
+      const until = request.need === 'proposals' ? this.#deadlineOf(request) : deadline;
+      this.#park(request, until, this.#clock.monotonic() + this.#options.retryMs);
       return;
     }
     if (response.extFields[OVERTAKEN] !== undefined) {

@@ -38,7 +38,8 @@ export class SendRequest implements MasterRequest, QueuedSend {
   readonly #ports: SendRequestPorts;
   readonly #header: SendHeader;
   readonly #source: RequestSource;
-  #hasWaited = false;
+  /** It may have waited for its turn, here or at another master. */
+  #mayHaveWaited = false;
 
   constructor(
     ports: SendRequestPorts,
@@ -61,7 +62,7 @@ export class SendRequest implements MasterRequest, QueuedSend {
   }
 
   get parkMs(): number | undefined {
-    return this.context.clientWaits || !this.#hasWaited ? undefined : ONEWAY_WAIT_MS_MAX;
+    return this.context.clientWaits || !this.#mayHaveWaited ? undefined : ONEWAY_WAIT_MS_MAX;
   }
 
   /** The master does not detect duplicates of one-way sends, because clients do not retry them. */
@@ -70,6 +71,7 @@ export class SendRequest implements MasterRequest, QueuedSend {
   }
 
   command(): RemotingCommand {
+    this.#mayHaveWaited = true;
     return withRelayNote(commandOf(this.#source), this.context.failedRequests);
   }
 
@@ -92,7 +94,7 @@ export class SendRequest implements MasterRequest, QueuedSend {
     this.context.onRetry(() => this.#ports.router.defer(this));
     const { sendQueue } = this.#ports;
     if (sendQueue.tryAdmit(this)) return;
-    this.#hasWaited = true;
+    this.#mayHaveWaited = true;
     if (this.#isHedged) answer(this.context, NOT_REPEATED);
     else sendQueue.push(this);
   }
@@ -103,7 +105,12 @@ export class SendRequest implements MasterRequest, QueuedSend {
 
   /** A second attempt of `@ledgermq/client` over another replica. The first probably waits here, and the client retries if not. */
   get #isHedged(): boolean {
-    const { repeated, forwardedFor } = this.context;
-    return repeated && forwardedFor !== null && (this.#header.sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0;
+    const { repeated, forwardedFor, lostFrom } = this.context;
+    return (
+      repeated &&
+      forwardedFor !== null &&
+      lostFrom === null &&
+      (this.#header.sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0
+    );
   }
 }

@@ -2,13 +2,14 @@ import { Buffer } from 'node:buffer';
 import test from 'ava';
 import {
   asOneway,
+  CommandFlag,
   createRequest,
   createResponse,
   encodeSendHeaderV2,
   ResponseCode,
 } from '@ledgermq/protocol';
 import { SendBacklog } from '../../src/remoting/overload/send-backlog.ts';
-import { FORWARDED_FOR, FORWARDED_ONEWAY } from '../../src/remoting/request/forwarded-fields.ts';
+import { FORWARDED_FOR, FORWARDED_ONEWAY, NOT_LEADER } from '../../src/remoting/request/forwarded-fields.ts';
 import { framesOf } from '../recording-connection.ts';
 import { sendHeader, ServerFixture } from '../server-fixture.ts';
 
@@ -87,4 +88,16 @@ test('a master takes on a forwarded one-way send, whose client would not learn o
     [true, ResponseCode.SYSTEM_BUSY],
     [false, ResponseCode.SUCCESS],
   ]);
+});
+
+test('a forwarded one-way send that has waited long at a former master goes to the next', async (t) => {
+  const fixture = new ServerFixture();
+  fixture.lead('n2');
+  fixture.request(310, encodeSendHeaderV2(sendHeader()), Buffer.from('x'), { flag: CommandFlag.oneway });
+  fixture.clock.advance(8_000);
+  const [first] = fixture.master.forwarded;
+  first!.answer(createResponse(first!.command, 14, { extFields: { [NOT_LEADER]: 'true' } }));
+  await Promise.resolve();
+  fixture.lead('n3');
+  t.is(fixture.master.forwarded.length, 2);
 });

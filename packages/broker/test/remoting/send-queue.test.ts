@@ -3,6 +3,7 @@ import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
 import { CommandFlag, createRequest, ResponseCode } from '@ledgermq/protocol';
 import { MessageCounters } from '../../src/metrics/message-counters.ts';
+import { FairQueue } from '../../src/remoting/overload/fair-queue.ts';
 import { SendQueue } from '../../src/remoting/overload/send-queue.ts';
 import { RequestContext } from '../../src/remoting/request/request-context.ts';
 import { MemoryGroup } from '../memory-group.ts';
@@ -201,4 +202,27 @@ test('a former master hands back all that waits', (t) => {
   master.queue.handBack();
   master.run(3_000);
   t.deepEqual([count(client, 'stored'), count(client, 'retried'), master.queue.bytes], [61, 139, 0]);
+});
+
+test('a master that stops stores the one-way sends that wait, and refuses the others', (t) => {
+  const master = new Master(SLOW_DISK);
+  const [waiting, oneway] = [new Client(), new Client()];
+  master.send(waiting, 100);
+  master.send(oneway, 10, { oneway: true });
+  master.queue.flush();
+  t.deepEqual([master.log.length, count(waiting, 'busy')], [71, 39]);
+});
+
+test('a client with rare large sends gets its share beside fifty busy ones', (t) => {
+  const queue = new FairQueue<number, { load: number }>();
+  for (let i = 0; i < 5_000; i += 1) queue.push(i % 50, { load: SIZE });
+  const takenBefore = (item: { load: number }): number => {
+    queue.push(50, item);
+    let taken = 0;
+    while (queue.take(() => true) !== item) taken += 1;
+    return taken;
+  };
+  for (let i = 0; i < 2_000; i += 1) queue.take(() => true);
+  t.true(takenBefore({ load: MIB / 2 }) <= 50);
+  t.true(takenBefore({ load: MIB / 2 }) > 1_000, 'the first has used up what was saved');
 });

@@ -7,7 +7,6 @@ import {
   isOneway,
   isResponse,
   peekRequest,
-  RequestCode,
   ResponseCode,
   type Frame,
   type RemotingCommand,
@@ -298,7 +297,7 @@ export class ClientSession {
   #send(request: HeldRequest): void {
     if (this.#link?.open === true) {
       request.link = this.#link;
-      const mayBeRetry = !this.#failedSends.isEmpty && isSend(request.code);
+      const mayBeRetry = !this.#failedSends.isEmpty && isSendCode(request.code);
       this.#link.write(frameOf(request, mayBeRetry ? this.#failedSends.at(request.arrivedAt) : null));
     } else {
       this.#scan();
@@ -442,7 +441,7 @@ export class ClientSession {
   }
 
   #noteFailure({ code, opaque, arrivedAt }: HeldRequest): void {
-    if (isSend(code)) this.#failedSends.add(opaque, arrivedAt);
+    if (isSendCode(code)) this.#failedSends.add(opaque, arrivedAt);
   }
 
   #refuse(held: HeldRequest, code: number, remark: string): void {
@@ -490,14 +489,6 @@ const UNKNOWN_OUTCOME = unknownOutcomeRemark('the master failed before it respon
  */
 function mayStayInChunk(frame: Buffer): boolean {
   return frame.length * CHUNK_FRAMES_MAX >= frame.buffer.byteLength;
-}
-
-function isSend(code: number): boolean {
-  return (
-    code === RequestCode.SEND_MESSAGE_V2 ||
-    code === RequestCode.SEND_BATCH_MESSAGE ||
-    code === RequestCode.SEND_MESSAGE
-  );
 }
 
 function isPull(code: number): boolean {

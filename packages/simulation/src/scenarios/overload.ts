@@ -33,8 +33,6 @@ const BURST_MS = 5_000;
 const LOAD_SHARE = 0.7;
 /** The time in which the rest of the capacity stores the burst, and ten seconds. */
 const RECOVERY_MS_MAX = BURST_MS / (1 - LOAD_SHARE) + 10_000;
-/** A new master writes again what was in flight. This is the time to make up for two seconds of that. */
-const FAILOVER_MS = 2_000 / (1 - LOAD_SHARE);
 /** The group has recovered when all sends have been quick for this time. */
 const RECOVERED_MS = 2_000;
 const RECOVERED_SEND_MS_MAX = 1_000;
@@ -108,8 +106,7 @@ class OverloadScript implements Script {
       world.after(run.begin(this.#kill).nextInt(BURST_MS), () => master.kill('kill'));
     }
     await run.pass(BURST_MS);
-    const leftMs = RECOVERY_MS_MAX - BURST_MS + (this.#kill === undefined ? 0 : FAILOVER_MS);
-    if (!(await run.eventually(() => this.#hasRecovered(), leftMs, LOOK_MS)))
+    if (!(await run.eventually(() => this.#hasRecovered(), RECOVERY_MS_MAX - BURST_MS, LOOK_MS)))
       world.report('overload-lasts', `sends still fail or are slow, and ${this.#pending.size} are pending`);
 
     if (this.#kill === undefined && this.#term() !== term)

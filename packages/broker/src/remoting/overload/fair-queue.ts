@@ -5,6 +5,9 @@ export interface Weighted {
 
 /** The load that a client may pass in one round. */
 const QUANTUM = 16 * 1024;
+/** Unused turns are saved up to this load, so that a client with rare large sends gets its share too. */
+const SAVED_MAX = 4 * 1024 * 1024;
+const CLIENTS_REMEMBERED_MAX = 10_000;
 
 interface Link<Value> {
   readonly value: Value;
@@ -49,6 +52,9 @@ export class FairQueue<Client, Item extends Weighted> {
   /** Both hold exactly the queues that are not empty. */
   readonly #byClient = new Map<Client, ClientQueue<Client, Item>>();
   readonly #round = new Fifo<ClientQueue<Client, Item>>();
+  /** The load that each client could have passed since all queues were empty, and how much of it clients have used. */
+  #share = 0;
+  readonly #used = new Map<Client, number>();
   #load = 0;
   #count = 0;
 
@@ -67,7 +73,8 @@ export class FairQueue<Client, Item extends Weighted> {
   push(client: Client, item: Item): void {
     let queue = this.#byClient.get(client);
     if (queue === undefined) {
-      queue = { client, items: new Fifo(), load: 0, credit: QUANTUM };
+      const saved = Math.min(item.load, this.#share - this.#usedBy(client));
+      queue = { client, items: new Fifo(), load: 0, credit: Math.max(QUANTUM, saved) };
       this.#byClient.set(client, queue);
       this.#round.push(queue);
     }
@@ -87,8 +94,10 @@ export class FairQueue<Client, Item extends Weighted> {
       } else if (item.load > queue.credit) {
         passedOver = 0;
         queue.credit += QUANTUM;
+        this.#share += QUANTUM / this.#byClient.size;
       } else {
         queue.credit -= item.load;
+        this.#used.set(queue.client, this.#usedBy(queue.client) + item.load);
         this.#shift(queue);
         if (queue.items.first === undefined) this.#round.shift();
         return item;
@@ -110,12 +119,20 @@ export class FairQueue<Client, Item extends Weighted> {
     return taken;
   }
 
+  #usedBy(client: Client): number {
+    return Math.max(this.#used.get(client) ?? 0, this.#share - SAVED_MAX);
+  }
+
   #shift(queue: ClientQueue<Client, Item>): Item {
     const item = queue.items.shift()!;
     queue.load -= item.load;
     this.#load -= item.load;
     this.#count -= 1;
     if (queue.items.first === undefined) this.#byClient.delete(queue.client);
+    if (this.#count === 0 || this.#used.size > CLIENTS_REMEMBERED_MAX) {
+      this.#share = 0;
+      this.#used.clear();
+    }
     return item;
   }
 }

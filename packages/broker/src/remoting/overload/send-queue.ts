@@ -33,7 +33,7 @@ interface Waiter {
 }
 
 /** The load of a request is its size and this, which stands for its objects and its CPU time. */
-const REQUEST_LOAD = 1_024;
+export const REQUEST_LOAD = 1_024;
 const WAIT_MS_MAX = 2_000;
 /** Under overload, wait and commit together stay below this time, and so below the clients' timeout of 3 s. */
 const RESPONSE_MS_MAX = 2_500;
@@ -41,6 +41,8 @@ const RESPONSE_MS_MAX = 2_500;
 const BURST_REST_SHARE = 0.6;
 /** That rest may wait longer. The Java client gives an asynchronous send 4 s or more. */
 const BURST_WAIT_MS_MAX = 4_000;
+/** An earlier attempt may be stored, so a refusal would leave the outcome unknown. */
+const REPEATED_WAIT_MS_MAX = 6_000;
 /** A send that has used up its time during an election still gets a chance. */
 const WAIT_MS_MIN = 300;
 /** A client with no more load waiting is not the cause of an overload. It may use a reserve above the memory limit. */
@@ -49,6 +51,8 @@ const USAGE_WITH_RESERVE = 1.25;
 /** See `#forgetStuck`. */
 const STUCK_MS = 1_000;
 const IDLE_LOG_BYTES_MAX = 64 * 1024;
+/** A master that returns sends is handing over, and would return the next ones out of order. */
+const HANDOVER_MS = 300;
 const SCAN_MS = 20;
 /** Limits of the work in one event-loop iteration. */
 const ADMITTING_MS_MAX = 10;
@@ -74,6 +78,7 @@ export class SendQueue {
   #admittedAt = 0;
   /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
   #busySince = 0;
+  #heldUntil = -Infinity;
   #scheduled = false;
   #timer: TimerHandle | null = null;
 
@@ -122,7 +127,7 @@ export class SendQueue {
     if (context.clientWaits && !this.hasMemoryFor(sender, bytes)) {
       this.refuse(context);
     } else if (!context.clientWaits && this.#ports.memoryUsage(0) >= 2 * USAGE_WITH_RESERVE) {
-      // Other replicas forward more than fits here. The log has its own limit.
+      // Replicas of 0.3.0 forward more than fits here. The log has its own limit.
       this.#admit(send, now);
     } else {
       const load = bytes + REQUEST_LOAD;
@@ -147,6 +152,15 @@ export class SendQueue {
     for (const { send, load } of this.#waiting.takeWhile(() => true)) {
       this.#addOneway(send.context, -load);
       send.context.retry();
+    }
+  }
+
+  /** The node is about to stop. One-way sends enter the log now, because nobody would repeat them. */
+  flush(): void {
+    for (const { send, load } of this.#waiting.takeWhile(() => true)) {
+      this.#addOneway(send.context, -load);
+      if (send.context.clientWaits) this.refuse(send.context);
+      else this.#admit(send, this.#ports.clock.monotonic());
     }
   }
 
@@ -176,10 +190,11 @@ export class SendQueue {
     const from = this.#busySince;
     let usesLog = false;
     this.#admittedAt = admittedAt;
-    context.onEnd((isExecuted) => {
+    context.onEnd((ending) => {
       inLog.load -= load;
+      if (ending === 'retried' && this.count > 0) this.#heldUntil = clock.monotonic() + HANDOVER_MS;
       if (this.count > 0) this.#schedule();
-      if (!isExecuted || !usesLog || inLog !== this.#inLog) return;
+      if (ending !== 'executed' || !usesLog || inLog !== this.#inLog) return;
       const now = clock.monotonic();
       this.#busySince = now;
       this.#window.stored(loadInLog, now - from, wasFirst, this.#demand(now), now);
@@ -195,7 +210,7 @@ export class SendQueue {
 
   #demand(now: number): Demand {
     const { sendWaits } = this.#ports.counters;
-    if (sendWaits.isCalm(now)) return this.count === 0 ? 'light' : 'rising';
+    if (sendWaits.isCalm(now)) return this.count === 0 ? 'light' : 'heavy';
     return sendWaits.isRefusing(now) ? 'refusing' : 'heavy';
   }
 
@@ -209,7 +224,7 @@ export class SendQueue {
     const { clock, counters } = this.#ports;
     this.#scheduled = false;
     const from = clock.monotonic();
-    for (let now = from; this.#hasRoom(now); now = clock.monotonic()) {
+    for (let now = from; now >= this.#heldUntil && this.#hasRoom(now); now = clock.monotonic()) {
       if (now - from >= ADMITTING_MS_MAX) {
         this.#schedule();
         return;
@@ -219,7 +234,7 @@ export class SendQueue {
       const { send, load, queuedAt } = waiter;
       this.#addOneway(send.context, -load);
       counters.sendWaits.waited(now - queuedAt, now);
-      if (!send.context.abandoned) this.#admit(send, now);
+      if (!send.context.abandoned || !send.context.clientWaits) this.#admit(send, now);
     }
   };
 
@@ -227,9 +242,12 @@ export class SendQueue {
     const { clock, counters } = this.#ports;
     const now = clock.monotonic();
     const waitMsMax = this.#waitMsMax(now);
-    const isOverdue = ({ send: { context }, queuedAt }: Waiter): boolean =>
-      context.clientWaits &&
-      (context.abandoned || (now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= waitMsMax));
+    const isOverdue = ({ send: { context }, queuedAt }: Waiter): boolean => {
+      if (!context.clientWaits) return false;
+      if (context.abandoned) return true;
+      const limitMs = context.repeated ? REPEATED_WAIT_MS_MAX : waitMsMax;
+      return now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= limitMs;
+    };
     for (const { send, queuedAt } of this.#waiting.takeWhile(isOverdue, REFUSED_PER_SCAN)) {
       counters.sendWaits.waited(now - queuedAt, now);
       if (!send.context.abandoned) this.refuse(send.context);

@@ -10,17 +10,19 @@ const OPENING_LATENCIES = 4;
 const LOADED_LATENCY_MS_MAX = 420;
 /** Quick small writes say little about large ones. */
 const GROWTH_MAX = 4;
+/** Near the target, one lucky commit must not open the window wide. */
+const STEADY_GROWTH_MAX = 1.3;
 /** A send that exceeds the target by this factor starts a probe. */
 const PROBE_FACTOR = 1.15;
+const PROBE_MS_MAX = 2_000;
 const PROBE_INTERVAL_MS = 10_000;
 
 /**
  * - `light`: no send waits, and none has waited for long lately.
- * - `rising`: sends have just begun to wait.
- * - `heavy`: sends have waited for long.
+ * - `heavy`: sends wait.
  * - `refusing`: sends were refused.
  */
-export type Demand = 'light' | 'rising' | 'heavy' | 'refusing';
+export type Demand = 'light' | 'heavy' | 'refusing';
 
 /**
  * Measures how much load a master should have in its log: what it commits within a target time.
@@ -34,16 +36,17 @@ export class SendWindow {
   #load = 0;
   #measuredAt = -Infinity;
   #latencyMs = 0;
-  #phase: 'opening' | 'steady' | 'probing' = 'opening';
+  #isOpening = true;
+  #isProbing = false;
   #probedAt = -Infinity;
 
   get targetMs(): number {
-    return this.#targetOf(this.#phase === 'opening' ? OPENING_LATENCIES : TARGET_LATENCIES);
+    return this.#targetOf(this.#isOpening ? OPENING_LATENCIES : TARGET_LATENCIES);
   }
 
   /** Whether a further send may join this load. A master that is idle, or commits nothing, returns to the smallest window. */
   hasRoom(load: number, now: number): boolean {
-    if (this.#phase === 'probing') return load === 0;
+    if (this.#isProbing && now - this.#probedAt < PROBE_MS_MAX) return load === 0;
     return load < LOAD_MIN || (load < this.#load && now - this.#measuredAt <= 2 * this.targetMs);
   }
 
@@ -55,33 +58,35 @@ export class SendWindow {
    * @param wasFirst whether it found the log empty
    */
   stored(load: number, ms: number, wasFirst: boolean, demand: Demand, now: number): void {
-    if (wasFirst && this.#phase === 'probing') {
+    if (wasFirst && this.#isProbing && now - this.#probedAt < PROBE_MS_MAX + ms) {
+      const bytesPerMs = Math.max(this.#load, this.#isOpening ? LOAD_MIN : 0) / this.targetMs;
       this.#latencyMs = this.#believed(ms);
-      this.#phase = 'steady';
+      this.#load = bytesPerMs * this.targetMs;
+      this.#isProbing = false;
       this.#measuredAt = now;
       return;
     }
-    if (wasFirst && (demand === 'light' || demand === 'rising')) {
-      this.#latencyMs = demand === 'light' && load < LOAD_MIN ? ms : this.#believed(ms);
-      this.#phase = 'opening';
+    if (wasFirst && demand === 'light') {
+      this.#latencyMs = load < LOAD_MIN ? ms : this.#believed(ms);
+      this.#isOpening = true;
     }
     this.#latencyMs = Math.min(this.#latencyMs, ms, demand === 'refusing' ? LOADED_LATENCY_MS_MAX : ms);
-    if (this.#phase !== 'probing' && ms > PROBE_FACTOR * this.#targetOf(TARGET_LATENCIES))
-      this.#missedTarget(demand, now);
+    if (ms > PROBE_FACTOR * this.#targetOf(TARGET_LATENCIES)) this.#missedTarget(load, demand, now);
     const { targetMs } = this;
-    const fitting = load * Math.min(GROWTH_MAX, targetMs / ms);
+    const growthMax = this.#isOpening || ms < targetMs / GROWTH_MAX ? GROWTH_MAX : STEADY_GROWTH_MAX;
+    const fitting = load * Math.min(growthMax, targetMs / ms);
     // A quick send beside little load does not show that more would be too much.
     if (fitting < this.#load && ms <= targetMs && now - this.#measuredAt <= targetMs) return;
     this.#load = fitting;
     this.#measuredAt = now;
   }
 
-  #missedTarget(demand: Demand, now: number): void {
-    this.#phase = 'steady';
+  #missedTarget(load: number, demand: Demand, now: number): void {
+    if (load > 2 * LOAD_MIN || demand === 'refusing') this.#isOpening = false;
     // The probe could neither shrink the smallest window nor raise the highest latency.
     const isUseless = this.#load <= LOAD_MIN && this.#latencyMs >= LOADED_LATENCY_MS_MAX;
     if (demand === 'light' || isUseless || now - this.#probedAt < PROBE_INTERVAL_MS) return;
-    this.#phase = 'probing';
+    this.#isProbing = true;
     this.#probedAt = now;
   }
 

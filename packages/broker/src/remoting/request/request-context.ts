@@ -49,6 +49,9 @@ export interface ForwardedRequest {
 /** Decides whether and when a response is sent. It may respond otherwise instead. */
 export type ResponseGate = (code: number, remark: string | null, send: () => void) => void;
 
+type Ending = 'executed' | 'failed' | 'retried';
+
+let arrivals = 0;
 const keepShape = shapeKeeper();
 const failures = new WeakMap<ClientConnection, FailedRequests>();
 
@@ -62,6 +65,8 @@ export class RequestContext implements Caller {
   readonly connection: ClientConnection;
   readonly identity: RequestIdentity;
   readonly arrivedAt: number;
+  /** Orders the requests of this thread by their arrival. */
+  readonly sequence: number = (arrivals += 1);
   readonly forwardedFor: string | null;
   readonly clientId: string | null;
   /** False for a one-way request, even if the replica that forwarded it expects a response. */
@@ -81,7 +86,7 @@ export class RequestContext implements Caller {
   #gate: ResponseGate | null = null;
   #retry: (() => void) | null = null;
   #observer: ((code: number, remark: string | null) => void) | null = null;
-  #onEnd: ((isExecuted: boolean) => void) | null = null;
+  #onEnd: ((ending: Ending) => void) | null = null;
   #isSent: ((code: number) => boolean) | null = null;
 
   constructor(
@@ -202,14 +207,14 @@ export class RequestContext implements Caller {
   }
 
   /** `onEnd` is called once, when the request is answered or retried. */
-  onEnd(onEnd: (isExecuted: boolean) => void): void {
+  onEnd(onEnd: (ending: Ending) => void): void {
     this.#onEnd = onEnd;
   }
 
-  #end(wasExecuted: boolean): void {
+  #end(ending: Ending): void {
     const onEnd = this.#onEnd;
     this.#onEnd = null;
-    onEnd?.(wasExecuted);
+    onEnd?.(ending);
   }
 
   onRetry(retry: () => void): void {
@@ -221,7 +226,7 @@ export class RequestContext implements Caller {
     if (this.#retry === null) throw new Error('only a request that needs the master can be retried');
     this.#gate = null;
     this.#observer = null;
-    this.#end(false);
+    this.#end('retried');
     this.#retry();
   }
 
@@ -237,7 +242,7 @@ export class RequestContext implements Caller {
       gate(code, parts.remark ?? null, () => this.respond(code, parts));
       return;
     }
-    this.#end(isExecuted(code));
+    this.#end(isExecuted(code) ? 'executed' : 'failed');
     const observer = this.#observer;
     this.#observer = null;
     observer?.(code, parts.remark ?? null);
@@ -295,7 +300,7 @@ export class RequestContext implements Caller {
     if (this.#answered) {
       return;
     }
-    this.#end(true);
+    this.#end('executed');
     const frame = this.oneway || this.connection.closed ? null : build();
     this.#answered = true;
     if (frame !== null) {
