@@ -102,7 +102,7 @@ export interface RecordReader {
   /** Like `readRecord`, but reads from a file if necessary. Blocks the event loop, so use it only for rare requests. */
   readStoredRecord(physicalOffset: number): Buffer | null;
   /** What the log has in place of the queue offset of a record that `readStoredRecord` has just returned. */
-  readStamp(physicalOffset: number): number;
+  readStamp?(physicalOffset: number): number;
 }
 
 /** A search for messages of a topic by key. */

@@ -32,6 +32,7 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'store/log/recovery/surplus-cut': { 'surplus-is-deleted': 'a committed end of the log can be cut*' },
   'broker/conformance/send-deduplication': {
     'possible-repetition-not-marked': 'elected: a send whose connection broke before*',
+    'slow-response-makes-a-retry': '*a late response proves nothing*',
     'unanswered-sends-forgotten-with-their-master': '*a new master still expects retries*',
     'answers-confirmed-before-they-are-given': '*a new master still expects retries*',
     'earlier-sends-confirmed-with-the-first-answers': '*a new master still expects retries*',

@@ -340,7 +340,7 @@ export class RetriedSends {
   ): Omit<Evidence, 'isSameContent'> {
     const { records, tables } = this.#context.replica;
     const address = first.physicalOffset;
-    const [stamp, firstStamp] = [spec.queueOffset, records.readStamp(address)];
+    const [stamp, firstStamp] = [spec.queueOffset, records.readStamp?.(address) ?? 0];
     const isFree = (this.#claims.get(address) ?? request) === request;
     const isSameConnection = first.bornHost.port === spec.bornHost.port;
     const lacksOpaque = opaqueOf(stamp) === null || opaqueOf(firstStamp) === null;
