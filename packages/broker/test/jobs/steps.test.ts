@@ -42,6 +42,16 @@ test('of equal steps only the first stores its outputs, whether they share an en
   t.is((await group.tables()).leases.count, 0);
 });
 
+test('a step that is repeated during its commit is written once', async (t) => {
+  const group = await withInputs(1);
+  const [input] = await group.receive();
+  const step = steps([stepOf(input, 'x'.repeat(10_000))]);
+  const logEnd = async (): Promise<number> => (await group.served.cluster.leader()).live.logRange().end;
+  const before = await logEnd();
+  await group.together([step, step, step]);
+  t.is(Math.round(((await logEnd()) - before) / 10_000), 1);
+});
+
 test('only the first step of a message is stored, even if it is late and the next delivery is in the same entry', async (t) => {
   const group = await withInputs(2);
   const [expired] = await group.receive({ count: 1, invisibleMs: 100 });

@@ -30,6 +30,7 @@ import type {
 import { Line, type LineParts } from './line.ts';
 import { lostLeases } from './lost-leases.ts';
 import { OwnerWatch } from './owner-watch.ts';
+import { PendingSteps } from './pending-steps.ts';
 import { RecentAttempts } from './recent-attempts.ts';
 import { settleLeases, settlementFault } from './settle-leases.ts';
 import { performSteps, type Stepped, type StepRequest } from './steps.ts';
@@ -62,7 +63,7 @@ export class LeaseService implements LeaseOperations {
   readonly duties: readonly Duty[];
   readonly departing: DepartingRetries;
   readonly #context: ServiceContext;
-  readonly #parts: LineParts;
+  readonly #parts: LineParts & { readonly pendingSteps: PendingSteps };
   /** By topic and group, and the other way round. */
   readonly #byTopic = new Map<string, Map<string, Line>>();
   readonly #byGroup = new Map<string, Map<string, Line>>();
@@ -85,6 +86,7 @@ export class LeaseService implements LeaseOperations {
       owners,
       subscriptions: new Subscriptions(context, parts),
       lapsed: new LapsedLeases(context.replica),
+      pendingSteps: new PendingSteps(),
       suspects: new SuspectTurns(context.replica),
       deliveryLimits: new DeliveryLimits(context, parts.movingLimits),
       keys: () => this.#keyCache(),

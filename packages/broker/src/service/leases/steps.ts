@@ -2,6 +2,7 @@ import { retryTopicOf } from '@ledgermq/protocol';
 import type { StepOutput } from '@ledgermq/protocol/internal';
 import { LeaseEnding } from '../../machine/tables/leases/lease-table.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
+import type { SendOutcome } from '../../replica/outcome.ts';
 import type { Caller } from '../common/caller.ts';
 import { waitFor, type Operation } from '../common/operation.ts';
 import { notDone, type NotDone, type Refusal } from '../common/refusal.ts';
@@ -10,6 +11,7 @@ import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { LEASE_ID_MIN, type LeaseHandle } from './lease-requests.ts';
 import { discardCommand } from './lost-leases.ts';
+import type { PendingSteps } from './pending-steps.ts';
 import { settlementResult } from './settle-leases.ts';
 
 /** A leased message, and what is to be stored exactly if this acknowledges it. */
@@ -35,6 +37,7 @@ type StepParts = Pick<
   'conditionalSends' | 'commitRules' | 'counters' | 'losesAcknowledgement'
 > & {
   readonly lapsed: LapsedLeases;
+  readonly pendingSteps: PendingSteps;
 };
 
 /** Each step succeeds or fails by itself. After a failure of the request, some of them may have taken effect. */
@@ -63,12 +66,15 @@ export function* performSteps(
 
 function performStep(
   replica: GroupPort,
-  { conditionalSends, commitRules, counters, lapsed, losesAcknowledgement }: StepParts,
-  { group, topic: asked }: StepRequest,
-  { outputs, ...handle }: LeaseStep,
+  parts: StepParts,
+  request: StepRequest,
+  step: LeaseStep,
   caller: Caller,
   settle: (result: Result) => void,
 ): void {
+  const { conditionalSends, commitRules, counters, lapsed, losesAcknowledgement, pendingSteps } = parts;
+  const { group, topic: asked } = request;
+  const { outputs, ...handle } = step;
   const { queueId, offset, lease } = handle;
   const topic = handle.retry ? retryTopicOf(group) : asked;
   const withoutLease = (): Result =>
@@ -90,6 +96,8 @@ function performStep(
     settle(withoutLease());
     return;
   }
+  const key = `${group} ${topic} ${queueId} ${offset} ${lease}`;
+  if (pendingSteps.waitFor(key, () => performStep(replica, parts, request, step, caller, settle))) return;
   const checked = outputs.map((output) => conditionalSends.check(output, caller));
   const bytes = outputs.reduce((sum, { body, properties }) => sum + body.length + properties.length, 0);
   const refusal =
@@ -121,7 +129,7 @@ function performStep(
     time: isLate ? replica.timers.stamp() : 0,
     queues: [part],
   } as const;
-  conditionalSends.append(command, checked as CheckedMessage[], (outcome) => {
+  const appended = (outcome: SendOutcome): void => {
     if (outcome.type !== 'stored') {
       settle(
         outcome.type === 'refused' && outcome.reason === 'condition-failed'
@@ -134,5 +142,11 @@ function performStep(
     if (replica.offsets.get(group, topic, queueId) !== floor)
       commitRules.acknowledged({ group, topic, queueId });
     settle('done');
-  });
+  };
+  pendingSteps.track(key, (end) =>
+    conditionalSends.append(command, checked as CheckedMessage[], (outcome) => {
+      end();
+      appended(outcome);
+    }),
+  );
 }
