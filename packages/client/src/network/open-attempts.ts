@@ -31,6 +31,10 @@ export interface OpenAttemptsPorts {
 
 /** Interval for checking unresponsive servers, and their routes. */
 const LOOK_MS = 50;
+/** A broker group counts as overloaded for this long after it has said so. */
+const OVERLOADED_MS = 10_000;
+/** An overloaded master may let a send wait about this long before it starts to store it. */
+const QUEUEING_MS = 3_000;
 
 /**
  * Monitors pending attempts. A single timer serves all of them, so the cost per send is negligible.
@@ -44,6 +48,8 @@ export class OpenAttempts {
   readonly #open: Set<OpenAttempt> = new Set();
   /** By replica, the last attempt that got a slow response. Times are monotonic. */
   readonly #slow: Map<string, { readonly startedAt: number; readonly answeredAt: number }> = new Map();
+  /** By broker group, the monotonic time of its last refusal for overload. */
+  readonly #overloadedAt: Map<string, number> = new Map();
   /** Null if no timer is running. */
   #stopTimer: (() => void) | null = null;
   #stopped = false;
@@ -73,6 +79,18 @@ export class OpenAttempts {
     return ahead !== undefined && ahead.startedAt <= startedAt
       ? Math.max(startedAt, ahead.answeredAt)
       : startedAt;
+  }
+
+  overloaded({ brokerName }: OpenAttempt, now: number): void {
+    this.#overloadedAt.set(brokerName, now);
+  }
+
+  /** Time that an attempt gets in addition at an overloaded group. To give up on a master that works would make the outcome unknown. */
+  queueingMs({ brokerName, startedAt }: OpenAttempt): number {
+    const at = this.#overloadedAt.get(brokerName);
+    return at !== undefined && startedAt - at < OVERLOADED_MS
+      ? Math.min(QUEUEING_MS, this.#ports.timeoutMs)
+      : 0;
   }
 
   stop(): void {
@@ -128,7 +146,7 @@ export class OpenAttempts {
     // Another replica forwards to the master or waits for one, which may take as long as an election.
     if (silentMs < (toMaster ? limitMs : timeoutMs / 2)) return false;
     topics.add(attempt.topic);
-    if (silentMs < transferMs) return false;
+    if (silentMs < transferMs + this.queueingMs(attempt)) return false;
     if (toMaster) connections.noteSilence(address);
     // The replica is at fault and the master is not overloaded, so the limit on second attempts does not apply.
     else if (masterIsElsewhere && this.#mayRespond(master, attempt)) return true;

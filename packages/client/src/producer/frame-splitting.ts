@@ -43,9 +43,9 @@ export function sendSeparately(sends: readonly PendingSend[], start: (send: Pend
 /** Each send waits for the result of the one before, whose retry it could otherwise overtake. Never rejects. */
 async function sendInTurn(sends: readonly PendingSend[], start: (send: PendingSend) => void): Promise<void> {
   for (const send of sends) {
-    const { message, queueFixed, deadline } = send;
+    const { message, queueFixed, deadline, abortable } = send;
     await new Promise<SendResult>((resolve, reject) => {
-      start({ message, queueFixed, deadline, resolve, reject });
+      start({ message, queueFixed, deadline, abortable, resolve, reject });
     }).then(
       (result) => send.resolve(result),
       (error: MQError) => send.reject(error),

@@ -19,6 +19,16 @@ export class LinkedQueue<T> {
     return this.#head?.item;
   }
 
+  get last(): T | undefined {
+    return this.#tail?.item;
+  }
+
+  toArray(): T[] {
+    const items: T[] = [];
+    for (let link = this.#head; link !== null; link = link.next) items.push(link.item);
+    return items;
+  }
+
   push(item: T): Link<T> {
     const link: Link<T> = { item, previous: this.#tail, next: null };
     if (this.#tail === null) this.#head = link;

@@ -11,6 +11,7 @@ export class OpenSend implements PendingSend {
   readonly queueFixed: boolean;
   readonly deadline: Deadline;
   select: PendingSend['select'] = undefined;
+  abortable: PendingSend['abortable'] = undefined;
   readonly #resolve: (result: SendResult) => void;
   readonly #reject: (error: MQError) => void;
   readonly #position: KeyPosition | null;

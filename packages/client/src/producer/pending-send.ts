@@ -28,6 +28,15 @@ export interface SendResult {
   readonly duplicate?: boolean;
 }
 
+/** The state of a send that has a signal. */
+export interface Abortable {
+  readonly signal: AbortSignal;
+  /** Until then, an abort reports the send as not stored, so it must never be written afterwards. */
+  wasWritten: boolean;
+  /** Set while the frame of the send waits for a window. */
+  leaveQueue: (() => void) | null;
+}
+
 /** A pending message, and the callbacks for its result. */
 export interface PendingSend {
   readonly message: OutgoingMessage;
@@ -35,6 +44,7 @@ export interface PendingSend {
   readonly deadline: Deadline;
   /** Asks the caller's `messageQueueSelector` again, if there is one. */
   readonly select?: ((route: TopicRoute) => MessageQueue) | undefined;
+  readonly abortable?: Abortable | undefined;
   resolve(result: SendResult): void;
   reject(error: MQError): void;
 }

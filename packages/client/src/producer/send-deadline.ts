@@ -19,10 +19,12 @@ export class Deadline {
   readonly limit: TimeLimit;
   /** The send has waited behind others: for a slot, for its sharding key or for the window of its broker group. */
   hasWaited: boolean = false;
+  readonly #calledAt: number;
   #from: number;
 
   constructor(limit: TimeLimit, now: number) {
     this.limit = limit;
+    this.#calledAt = now;
     this.#from = now;
   }
 
@@ -52,6 +54,13 @@ export class Deadline {
 
   latestStart(responseMs: number, now: number): number {
     return this.at(now) - Math.min(responseMs, this.limit.ms / 2);
+  }
+
+  /** Time beyond the deadline in which a default send that has waited behind a stored one may learn its outcome. The total at most doubles. */
+  overtimeMs(storedAt: number): number {
+    const { source, ms } = this.limit;
+    if (source !== 'default' || storedAt <= this.#calledAt) return 0;
+    return Math.max(0, this.#calledAt + ms - this.#from);
   }
 
   isNear({ earliest }: Deadline): boolean {

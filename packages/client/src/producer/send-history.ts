@@ -20,6 +20,8 @@ export class SendHistory {
   leaderHint: string | null = null;
   lastFailure: SendAnswer | Error | null = null;
   failures: number = 0;
+  /** See `Deadline.overtimeMs`. Set when an overloaded master has preferred other frames. */
+  overtimeMs: number = 0;
   pauses: number = 0;
   /** The replicas that have had their turn. */
   readonly tried: Set<string> = new Set();

@@ -8,7 +8,7 @@ import {
   type RemotingCommand,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { NOT_REPEATABLE } from '@ledgermq/protocol/internal';
+import { NOT_REPEATABLE, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import { asError, type SendAttempt } from '../errors.ts';
 import { AccessDeniedException } from '../network/access-denied.ts';
@@ -20,6 +20,7 @@ import { replicasInOrder } from '../network/replica-choice.ts';
 import { busyPauseMs, sendPauseMs, transferMsOf } from '../network/retry-policy.ts';
 import type { RouteCache } from '../network/route-cache.ts';
 import { afterSilence, atMost } from '../network/silence.ts';
+import { dropAborted, isWithdrawn } from './abortable.ts';
 import { reroutingInRemark, reroutingInRoute, sendSeparately, type Rerouting } from './frame-splitting.ts';
 import type { LoopStalls } from '../network/loop-stalls.ts';
 import { framesFor } from './moved-keys.ts';
@@ -55,6 +56,8 @@ export interface SendOperationPorts extends AttemptPorts {
 const CONNECT_WAIT_MS = 500;
 /** Interval at which a send that can only wait for its open attempts looks for a route with another replica. */
 const WATCH_MS = 250;
+/** The master's own remark. A replica or gateway that puts other text around it may have had the request executed before. */
+const HEDGE_REFUSED = unknownOutcomeRemark(NOT_REPEATABLE);
 
 const keepShape = shapeKeeper();
 
@@ -68,9 +71,9 @@ const keepShape = shapeKeeper();
  */
 export class SendOperation implements AttemptOwner, SendFacts {
   readonly #ports: SendOperationPorts;
-  readonly #sends: readonly PendingSend[];
   readonly #deadline: Deadline;
   readonly #open: Attempt[] = [];
+  #sends: readonly PendingSend[];
   #queue: MessageQueue;
   #state: SendState = 'preparing';
   /** Counts the transitions, so that an action can tell that its state has ended. */
@@ -114,6 +117,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
   }
 
   get isOver(): boolean {
+    if (this.#sends.every(isWithdrawn)) return true;
     return this.#leftMs() <= 0 || this.#ports.isStopped();
   }
 
@@ -178,8 +182,9 @@ export class SendOperation implements AttemptOwner, SendFacts {
     const { stalls, clock, sendMsgTimeout, openAttempts } = this.#ports;
     const from = openAttempts.timedFrom(attempt);
     const now = clock.monotonic();
-    const timeout = from + stalls.between(from, now) + sendMsgTimeout + attempt.transferMs;
-    return Math.min(timeout, this.#deadline.at(now));
+    const ms = sendMsgTimeout + attempt.transferMs + openAttempts.queueingMs(attempt);
+    const timeout = from + stalls.between(from, now) + ms;
+    return Math.min(timeout, this.#endAt(now));
   }
 
   get #history(): SendHistory {
@@ -224,6 +229,12 @@ export class SendOperation implements AttemptOwner, SendFacts {
   }
 
   #attempt(address: string, connection: Connection, now: number): void {
+    this.#sends = dropAborted(this.#sends);
+    if (this.#sends.length === 0) {
+      this.#on('finished');
+      return;
+    }
+    for (const { abortable } of this.#sends) if (abortable) abortable.wasWritten = true;
     const { topic, brokerName } = this.#queue;
     const master = this.#ports.routes.masterOf(brokerName);
     const transferMs = transferMsOf(connection.bufferedBytes + this.#bytes());
@@ -235,7 +246,10 @@ export class SendOperation implements AttemptOwner, SendFacts {
     this.#on('written');
     try {
       const timeout = now + this.#ports.sendMsgTimeout + transferMs;
-      connection.requestFor(attempt, Math.min(timeout, this.#deadline.earliest));
+      connection.requestFor(
+        attempt,
+        Math.min(timeout, this.#deadline.earliest + (this.#historyIfAny?.overtimeMs ?? 0)),
+      );
     } catch (error) {
       attempt.onFailure(asError(error));
     }
@@ -401,7 +415,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
     const { address, startedAt, isHedged } = attempt;
     const history = this.#history;
     history.note(this.#describe(address, startedAt, `${code}: ${remark}`));
-    if (isHedged && remark.endsWith(NOT_REPEATABLE)) {
+    if (isHedged && remark === HEDGE_REFUSED) {
       history.hedgeRefused = true;
       this.#on('failed');
       return;
@@ -415,11 +429,19 @@ export class SendOperation implements AttemptOwner, SendFacts {
     }
     history.answered(answer);
     const isOverloaded = history.isBusy && (now - startedAt > WORK_MS || remark.includes('[OVERLOAD]'));
-    if (isOverloaded) this.#share?.window.refused(this.#share, now);
+    if (isOverloaded) this.#overloaded(attempt, now);
     else if (code === ResponseCode.SERVICE_NOT_AVAILABLE) this.#doubtRoute(address);
     // The reason may concern only this topic, so the retries must not keep other frames waiting.
     else if (answer.type === 'not-stored') this.#leaveWindow();
     this.#on(answer.type === 'rejected' ? 'rejected' : 'failed');
+  }
+
+  #overloaded(attempt: Attempt, now: number): void {
+    this.#ports.openAttempts.overloaded(attempt, now);
+    if (this.#share === null) return;
+    const { window } = this.#share;
+    window.refused(this.#share, now);
+    this.#history.overtimeMs ||= this.#deadline.overtimeMs(window.storedAt);
   }
 
   /** Unless the route names another master by now, its name server may be out of date. */
@@ -478,12 +500,18 @@ export class SendOperation implements AttemptOwner, SendFacts {
 
   #leftMs(): number {
     const now = this.#ports.clock.monotonic();
-    return this.#deadline.at(now) - now;
+    return this.#endAt(now) - now;
   }
 
-  /** A busy master may need the whole timeout of an attempt to respond. */
+  #endAt(now: number): number {
+    const history = this.#historyIfAny;
+    const isInDoubt = history !== null && (history.maybeStored || this.hasOpenAttempts);
+    return this.#deadline.at(now) + (isInDoubt ? history.overtimeMs : 0);
+  }
+
+  /** A busy master may need the whole timeout of an attempt to respond, or more. */
   #attemptMs(): number {
-    return this.#ports.sendMsgTimeout + transferMsOf(this.#bytes());
+    return Math.max(this.#ports.sendMsgTimeout, this.#ports.hedging.usualMs) + transferMsOf(this.#bytes());
   }
 
   /** Number of attempts: the successful one, failed ones and pending ones. */

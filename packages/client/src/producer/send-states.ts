@@ -34,7 +34,7 @@ export type SendAction =
 
 /** What a transition may depend on. Only those that matter are read. */
 export interface SendFacts {
-  /** The deadline has passed, or the producer is shut down. */
+  /** The deadline has passed, the producer is shut down, or all sends were aborted before the first attempt. */
   readonly isOver: boolean;
   readonly hasOpenAttempts: boolean;
   /** An attempt that has ended may have stored the messages. */

@@ -1,8 +1,10 @@
-import type { Clock } from '@ledgermq/platform';
+import type { Clock, TimerHandle } from '@ledgermq/platform';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
+import { dropAborted } from './abortable.ts';
 import { LinkedQueue } from './linked-queue.ts';
 import type { LoopStalls } from '../network/loop-stalls.ts';
+import { arePlacedByKey } from './moved-keys.ts';
 import type { PendingSend } from './pending-send.ts';
 import { latestDeadline, NEVER } from './send-deadline.ts';
 import { canJoin, type BatchLimits } from './turn-batcher.ts';
@@ -12,6 +14,8 @@ import { WindowSize, WORK_MS, type FrameLoad } from './window-size.ts';
 const MESSAGE_LOAD = 256;
 /** Waiting frames are joined up to this share of the window, because fewer frames cost a broker less. */
 const JOINED_SHARE = 1 / 4;
+/** Interval at which waiting frames look for another broker group. */
+const MOVE_MS = 250;
 
 export interface SendWindowPorts {
   readonly clock: Clock;
@@ -38,7 +42,7 @@ export interface WindowShare extends FrameLoad {
 
 interface WaitingFrame {
   readonly queue: MessageQueue;
-  readonly sends: readonly PendingSend[];
+  sends: readonly PendingSend[];
   readonly leave: () => void;
 }
 
@@ -60,14 +64,16 @@ export class SendWindows {
   of({ brokerName }: MessageQueue): SendWindow {
     let window = this.#windows.get(brokerName);
     if (window === undefined) {
-      window = new SendWindow(this.#ports, this.#progress);
+      window = new SendWindow(this.#ports, this.#progress, this);
       this.#windows.set(brokerName, window);
     }
     return window;
   }
 
   /** Starts the frame synchronously if there is room for it, which is the usual case. `now` is monotonic time. */
-  submit(queue: MessageQueue, sends: readonly PendingSend[], now: number): void {
+  submit(queue: MessageQueue, frame: readonly PendingSend[], now: number): void {
+    const sends = dropAborted(frame);
+    if (sends.length === 0) return;
     const window = this.of(queue);
     if (window.hasRoom) {
       window.start(queue, sends, now);
@@ -86,6 +92,7 @@ export class SendWindows {
 export class SendWindow {
   readonly #ports: SendWindowPorts;
   readonly #progress: Progress;
+  readonly #windows: Pick<SendWindows, 'of'>;
   readonly #waiting: LinkedQueue<WaitingFrame> = new LinkedQueue();
   #size: WindowSize = new WindowSize();
   #load = 0;
@@ -93,11 +100,20 @@ export class SendWindow {
   /** When this broker group last stored a frame, or another one did while this one had none. */
   #storedAt: number = NEVER;
   #measuredAt: number = NEVER;
+  /** When a waiting send was last aborted. */
+  #abortedAt: number = NEVER;
+  /** Runs while frames wait. */
+  #moveTimer: TimerHandle | null = null;
   #isScheduled = false;
 
-  constructor(ports: SendWindowPorts, progress: Progress) {
+  constructor(ports: SendWindowPorts, progress: Progress, windows: Pick<SendWindows, 'of'>) {
+    this.#windows = windows;
     this.#ports = ports;
     this.#progress = progress;
+  }
+
+  get storedAt(): number {
+    return this.#storedAt;
   }
 
   get hasRoom(): boolean {
@@ -117,20 +133,26 @@ export class SendWindow {
     const { clock } = this.#ports;
     for (const send of sends) send.deadline.hasWaited = true;
     const deadline = latestDeadline(sends);
-    const load = loadOf(sends);
-    this.#waitingLoad += load;
+    this.#waitingLoad += loadOf(sends);
     const leave = (): void => {
-      this.#waitingLoad -= load;
+      this.#waitingLoad -= loadOf(frame.sends);
       stopTimer();
       this.#waiting.remove(link);
+      for (const { abortable } of frame.sends) if (abortable) abortable.leaveQueue = null;
+      if (this.#waiting.size > 0 || this.#moveTimer === null) return;
+      clock.clearTimer(this.#moveTimer);
+      this.#moveTimer = null;
     };
-    const link = this.#waiting.push({ queue, sends, leave });
+    const frame: WaitingFrame = { queue, sends, leave };
+    const link = this.#waiting.push(frame);
+    for (const { abortable } of sends) if (abortable) abortable.leaveQueue = () => this.#dropAborted(frame);
+    this.#moveTimer ??= clock.setTimer(MOVE_MS, () => this.#moveWaiting());
     const stopTimer = atMovingDeadline(
       clock,
       () => deadline.at(clock.monotonic()),
       () => {
         leave();
-        refuse(queue, sends);
+        refuse(queue, frame.sends);
       },
     );
   }
@@ -170,15 +192,50 @@ export class SendWindow {
     return now - startedAt - this.#ports.stalls.between(startedAt, now);
   }
 
+  #dropAborted(frame: WaitingFrame): void {
+    const rest = dropAborted(frame.sends);
+    this.#abortedAt = this.#ports.clock.monotonic();
+    this.#waitingLoad -= loadOf(frame.sends) - loadOf(rest);
+    frame.sends = rest;
+    if (rest.length === 0) frame.leave();
+  }
+
+  /** Frames that fit any queue go to a broker group that has room, or that stores frames while this one does not. */
+  #moveWaiting(): void {
+    const { clock, otherQueue } = this.#ports;
+    const now = clock.monotonic();
+    this.#moveTimer = clock.setTimer(MOVE_MS, () => this.#moveWaiting());
+    for (const { queue, sends, leave } of this.#waiting.toArray()) {
+      const other = sends.every(fitsAnyQueue) ? otherQueue(queue.topic, queue.brokerName) : null;
+      if (other === null) continue;
+      const window = this.#windows.of(other);
+      if (!window.hasRoom && window.#storedAt - this.#storedAt <= 2 * WORK_MS) continue;
+      leave();
+      if (window.hasRoom) window.start(other, sends, now);
+      else window.enqueue(other, sends);
+    }
+  }
+
+  /**
+   * The oldest frame, as a rule. A signal does not tell when it will time out, but while waiting sends are being aborted, the oldest would be
+   * aborted before its response too. Then the newest goes first, unless its caller has chosen the queue. A sharding key has only one frame.
+   */
+  #next(now: number): WaitingFrame | undefined {
+    const { first, last } = this.#waiting;
+    if (now - this.#abortedAt > WORK_MS || last === undefined) return first;
+    const mayOvertake = last.sends[0]?.queueFixed === false || arePlacedByKey(last.sends);
+    return mayOvertake && first?.sends.every(({ abortable }) => abortable) === true ? last : first;
+  }
+
   #startWaiting(): void {
     this.#isScheduled = false;
     const now = this.#ports.clock.monotonic();
     const shares: WindowShare[] = [];
     while (this.#load < this.#size.bytes) {
-      const frame = this.#waiting.first;
+      const frame = this.#next(now);
       if (frame === undefined) break;
       frame.leave();
-      const sends = this.#joinNext(frame);
+      const sends = this.#joinNext(frame, now);
       if (!this.#admit(frame.queue, sends, now)) continue;
       const share = this.take(sends, now);
       shares.push(share);
@@ -188,12 +245,12 @@ export class SendWindow {
   }
 
   /** Only whole frames are joined, because the pending sends of a sharding key must stay in one. */
-  #joinNext({ queue, sends }: WaitingFrame): readonly PendingSend[] {
+  #joinNext({ queue, sends }: WaitingFrame, now: number): readonly PendingSend[] {
     const { batch } = this.#ports;
     if (batch === null) return sends;
     const limits = { ...batch, maxBytes: Math.min(batch.maxBytes, JOINED_SHARE * this.#size.bytes) };
     const joined = [...sends];
-    for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
+    for (let next = this.#next(now); next !== undefined; next = this.#next(now)) {
       const fitsQueue =
         next.queue === queue || (next.queue.topic === queue.topic && next.sends.every(fitsAnyQueue));
       if (!fitsQueue || !canJoin(joined, next.sends, limits)) break;

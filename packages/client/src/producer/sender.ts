@@ -18,7 +18,7 @@ import { ClientCore, type CoreEvents } from '../network/client-core.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { SHUTDOWN_GRACE_MS, START_OPTIONS, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ShutdownOptions, StartOptions } from '../options/config.ts';
-import { asError, MQClientException, RemotingTooMuchRequestException, shutDownError } from '../errors.ts';
+import { asError, RemotingTooMuchRequestException, shutDownError } from '../errors.ts';
 import { OpenAttempts } from '../network/open-attempts.ts';
 import { HedgePolicy } from '../network/hedge-policy.ts';
 import { growTopic, unlessRetiring } from '../network/topic-growth.ts';
@@ -30,6 +30,7 @@ import { requireTimeout } from '../network/deadline.ts';
 import { atMost } from '../network/silence.ts';
 import { isObserved, observe } from '../options/telemetry.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
+import { orAborted } from './abortable.ts';
 import { FlightLimit } from './flight-limit.ts';
 import { KeyOrder, type OpenFrame, type KeyPosition } from './key-order.ts';
 import { LoopStalls } from '../network/loop-stalls.ts';
@@ -450,13 +451,15 @@ export class Sender {
         ));
       const queue = this.#select(route, message, options);
       const queueFixed = isQueueFixed(message, options.messageQueueSelector);
+      const abortable = signal && { signal, wasWritten: false, leaveQueue: null };
       const settled = new Promise<SendResult>((resolve, reject) => {
         const send = new OpenSend(encoded, queueFixed, deadline, null, position, resolve, reject);
+        send.abortable = abortable;
         send.select = selectionOf(message, options.messageQueueSelector);
         if (position === null) this.#ship(queue, send, this.clock.monotonic());
         else position.ready(queue, send);
       });
-      return await (signal === undefined ? settled : orAborted(settled, signal));
+      return await (abortable === undefined ? settled : orAborted(settled, abortable));
     } finally {
       position?.withdraw();
       if (entered) this.#flight.exit(bytes);
@@ -529,20 +532,6 @@ function selectingBy(given: MessageInit, options: SendOptions): SendOptions {
 
 function mayCreateTopic({ sysFlag }: OutgoingMessage): boolean {
   return (sysFlag & SysFlag.NEEDS_FEATURES) === 0;
-}
-
-/** The result of the send, or an error if the signal is aborted; the message may have been sent by then. */
-function orAborted(settled: Promise<SendResult>, signal: AbortSignal): Promise<SendResult> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => {
-      const cause: unknown = signal.reason;
-      reject(new MQClientException('ERR_MQ_ABORTED', 'the send was aborted', { outcome: 'unknown', cause }));
-    };
-    if (signal.aborted) abort();
-    // A signal often outlives many sends.
-    const stopListening = onAbort(signal, abort);
-    void settled.then(resolve, reject).finally(stopListening);
-  });
 }
 
 function noop(): void {

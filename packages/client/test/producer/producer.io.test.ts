@@ -487,3 +487,18 @@ test('the error of a list gives the result of each message, and does not deny th
   ]);
   t.deepEqual(onlyGroup(cluster).storage.bodies('Orders', 0), ['a', 'c']);
 });
+
+test('a send that is aborted before it is written leaves its frame, and is not stored', async (t) => {
+  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
+  const producer = startProducer(t, cluster);
+  const message = { topic: 'Orders', shardingKey: 'k' };
+  await producer.send({ ...message, body: 'before' });
+  const abort = new AbortController();
+  const aborted = errorOf(producer.send({ ...message, body: 'aborted' }, { signal: abort.signal }));
+  const beside = producer.send({ ...message, body: 'beside' });
+  abort.abort();
+  t.like(await aborted, { code: 'ERR_MQ_ABORTED', outcome: 'unavailable' });
+  await beside;
+  await producer.send({ ...message, body: 'after' });
+  t.deepEqual(onlyGroup(cluster).storage.bodies('Orders', 0), ['before', 'beside', 'after']);
+});

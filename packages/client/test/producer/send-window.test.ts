@@ -1,5 +1,6 @@
 import { ManualClock } from '@ledgermq/harness';
 import test from 'ava';
+import { orAborted } from '../../src/producer/abortable.ts';
 import { ModelGroup, ModelProducer } from './window-model.ts';
 
 function scene(settings: Partial<ModelGroup>) {
@@ -125,3 +126,54 @@ test('a burst that just fits into a retryDeadline succeeds', (t) => {
   clock.advance(10_000);
   t.is(group.stored.length, 560);
 });
+
+function abortableBy({ signal }: AbortController) {
+  const abortable = { signal, wasWritten: false, leaveQueue: null };
+  orAborted(new Promise(() => undefined), abortable).catch(() => undefined);
+  return abortable;
+}
+
+test('an aborted send leaves the queue at once, and is never sent', (t) => {
+  const { clock, group, producer } = overloaded();
+  const controller = new AbortController();
+  const send = producer.send(group, undefined, true, abortableBy(controller));
+  controller.abort();
+  t.like(producer.errors, [{ code: 'ERR_MQ_ABORTED', outcome: 'unavailable' }]);
+  clock.advance(11_000);
+  t.false(group.stored.includes(send));
+  t.is(producer.errors.length, 1);
+});
+
+test('at twice the capacity, sends are stored before their signals time out', (t) => {
+  const { clock, group } = scene({ msPerMessage: 20 });
+  const producer = new ModelProducer(clock, [group]);
+  let inTime = 0;
+  for (let i = 0; i < 3_000; i += 1) {
+    if (i === 2_000) inTime = 0;
+    const controller = new AbortController();
+    clock.setTimer(3_000, () => controller.abort());
+    producer.send(
+      group,
+      () => (inTime += Number(!controller.signal.aborted)),
+      false,
+      abortableBy(controller),
+    );
+    clock.advance(10);
+  }
+  t.true(inTime > 450, `${inTime} of 500`);
+});
+
+for (const state of ['idle', 'busy']) {
+  test(`frames that wait for a dead group move to one that is ${state}`, (t) => {
+    const { clock, group, other, producer } = overloaded();
+    other.msPerMessage = 20;
+    if (state === 'busy') producer.keep(150, other);
+    else for (let i = 0; i < 200; i += 1) producer.send(other);
+    clock.advance(2_000);
+    group.syncMs = 60_000;
+    const free = producer.send(group, undefined, false);
+    const fixed = producer.send(group);
+    clock.advance(9_000);
+    t.deepEqual([other.stored.includes(free), other.stored.includes(fixed)], [true, false]);
+  });
+}

@@ -2,7 +2,7 @@ import type { ManualClock } from '@ledgermq/harness';
 import type { MessageQueue } from '@ledgermq/protocol';
 import type { MQError } from '../../src/errors.ts';
 import type { OutgoingMessage } from '../../src/producer/outgoing-message.ts';
-import type { PendingSend, SendResult } from '../../src/producer/pending-send.ts';
+import type { Abortable, PendingSend, SendResult } from '../../src/producer/pending-send.ts';
 import { Deadline, type TimeLimit } from '../../src/producer/send-deadline.ts';
 import { SendWindows } from '../../src/producer/send-window.ts';
 
@@ -85,14 +85,19 @@ export class ModelProducer {
     });
   }
 
-  send({ queue }: ModelGroup, then: () => void = () => undefined, queueFixed: boolean = true): PendingSend {
+  send(
+    { queue }: ModelGroup,
+    then: () => void = () => undefined,
+    queueFixed: boolean = true,
+    abortable?: Abortable,
+  ): PendingSend {
     const now = this.#clock.monotonic();
     const deadline = new Deadline({ source: this.source, ms: 10_000, stalls }, now);
     const reject = (error: MQError): void => {
       this.errors.push(error);
       then();
     };
-    const send = { message: MESSAGE, queueFixed, deadline, resolve: then, reject };
+    const send = { message: MESSAGE, queueFixed, deadline, abortable, resolve: then, reject };
     this.#windows.submit(queue, [send], now);
     return send;
   }
