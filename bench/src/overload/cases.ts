@@ -50,6 +50,12 @@ const CPU = { ...DISK, throttle: { coreShare: 0.06 }, bodyBytes: 2_048 } as cons
 const RECORD_BYTES = 190;
 const DISK_CAPACITY = Math.round(DISK.throttle.bytesPerSecond / (DISK.bodyBytes + RECORD_BYTES));
 const TWICE = { capacity: DISK_CAPACITY, factor: 2, goal: 0.9 } as const;
+/** With two cores, the gateway and the console have too little CPU for the full rate. */
+const HALF = {
+  ...DISK,
+  throttle: { bytesPerSecond: DISK.throttle.bytesPerSecond / 2 },
+  lasting: { ...TWICE, capacity: Math.round(DISK_CAPACITY / 2) },
+} as const;
 const TWICE_MEASURED = { factor: 2, goal: 0.8 } as const;
 
 export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
@@ -63,11 +69,14 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   go: { ...DISK, client: 'go', lasting: TWICE },
   grpc: { ...DISK, client: 'grpc', lasting: TWICE },
   http: { ...DISK, client: 'http', lasting: TWICE },
+  'grpc-half': { ...HALF, client: 'grpc' },
+  'http-half': { ...HALF, client: 'http' },
   'one-way': { ...DISK, client: 'one-way', lasting: TWICE },
   steps: { ...DISK, client: 'steps', lasting: TWICE },
   fixed: { ...DISK, mode: 'classic-sync', lasting: TWICE },
   'three-groups': { ...DISK, throttle: { ...DISK.throttle, isShared: true }, groups: 3, lasting: TWICE },
-  cpu: { ...CPU, lasting: TWICE_MEASURED },
+  // Fuller frames about double the capacity that was measured.
+  cpu: { ...CPU, lasting: { ...TWICE_MEASURED, factor: 4 } },
   'cpu-kill': { ...CPU, instances: 1, lasting: { ...TWICE_MEASURED, killsMaster: true } },
   'cpu-java': { ...CPU, client: 'java', lasting: TWICE_MEASURED },
   'long-syncs': {

@@ -57,7 +57,11 @@ class Master {
         send.ms = this.clock.monotonic() - context.arrivedAt;
       });
       client.sends.push(send);
-      const queued = { context, bytes: SIZE, execute: () => (reachesLog ? this.#append(send) : undefined) };
+      const queued = {
+        context,
+        bytes: SIZE,
+        execute: () => (reachesLog ? this.#append(send) : (this.#group.proposalCount += 1)),
+      };
       if (!this.queue.tryAdmit(queued)) this.queue.push(queued);
     }
   }

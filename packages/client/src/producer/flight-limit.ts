@@ -4,9 +4,11 @@ import { atMovingDeadline } from '../network/deadline.ts';
 import { LinkedQueue } from './linked-queue.ts';
 import { NEVER, type Deadline } from './send-deadline.ts';
 
-/** While more sends than this wait for a slot, or more bytes, their deadlines do not move. */
+/** While more sends than this wait for a slot, or more bytes, the progress of a sharding key does not move their deadlines. */
 export const RENEWED_SENDS_MAX = 100_000;
 export const RENEWED_BYTES_MAX: number = 256 * 1024 * 1024;
+/** The same for `Deadline.extendSlotWait`. */
+const EXTENDED_SENDS_MAX = 250_000;
 
 /** A send that waits for a free slot. */
 interface Waiter {
@@ -22,14 +24,24 @@ export class FlightLimit {
   readonly #max: number;
   readonly #bytesMax: number;
   readonly #clock: Clock;
+  readonly #storedAt: () => number;
   readonly #waiters: LinkedQueue<Waiter> = new LinkedQueue();
   #inFlight = 0;
   #bytes = 0;
   #waitingBytes = 0;
   #emptyWaiters: (() => void)[] = [];
 
-  /** @param bytesMax no further send starts while the pending ones have this size. */
-  constructor(max: number, clock: Clock, bytesMax: number = Number.POSITIVE_INFINITY) {
+  /**
+   * @param bytesMax no further send starts while the pending ones have this size
+   * @param storedAt returns the monotonic time at which a send was last stored
+   */
+  constructor(
+    max: number,
+    clock: Clock,
+    bytesMax: number = Number.POSITIVE_INFINITY,
+    storedAt: () => number = () => NEVER,
+  ) {
+    this.#storedAt = storedAt;
     this.#bytesMax = bytesMax;
     this.#max = max;
     this.#clock = clock;
@@ -80,6 +92,8 @@ export class FlightLimit {
       };
       const deadlineNow = (): number => {
         if (!this.#hasLongQueue) deadline.restart(movedAt());
+        if (this.#waiters.size <= EXTENDED_SENDS_MAX && this.#waitingBytes <= RENEWED_BYTES_MAX)
+          deadline.extendSlotWait(this.#storedAt());
         return deadline.at(this.#clock.monotonic());
       };
       const stopTimer = atMovingDeadline(this.#clock, deadlineNow, () => {
@@ -97,6 +111,7 @@ export class FlightLimit {
         enter: () => {
           leave();
           deadline.restart(movedAt());
+          deadline.extendSlotWait(this.#storedAt());
           resolve();
         },
       };

@@ -21,8 +21,8 @@ export interface ProducerOptions extends ClientOptions {
   /**
    * Timeout of a send over all its attempts, ms, including the time to find the cluster and the topic. It should outlast an
    * election. `Infinity`: until the producer is shut down. For a send that waits behind those of a `shardingKey`, it starts again
-   * whenever one of them is stored. If this option is not set, it also starts again when a send has its turn after waiting behind
-   * successful ones. Of each time that the event loop is blocked, only 250 ms count. Default 10000.
+   * whenever one of them is stored. If this option is not set, a send that waits behind successful ones may take
+   * 40 s. Of each time that the event loop is blocked, only 250 ms count. Default 10000.
    */
   readonly retryDeadline?: number | undefined;
   /** Maximum number of pending sends; further ones wait. A slow broker group gets only about a second's work of them at once. Default 4096. */

@@ -5,6 +5,8 @@ import type { LoopStalls } from '../network/loop-stalls.ts';
 export const NEVER: number = Number.MIN_SAFE_INTEGER;
 /** By this much a send may outlast a limit that the application has set, so that it can share a frame. */
 const SPREAD_MS = 20;
+/** By this much the wait of a default send for a slot may grow, so that a large import succeeds and lasting overload still fails. */
+const SLOT_EXTENSION_MS_MAX = 20_000;
 
 /** How much time a send has. Sends without a `timeout` share one such object. */
 export interface TimeLimit {
@@ -42,6 +44,12 @@ export class Deadline {
   /** Counts the time from the moment at which a send ahead of this one was stored, unless that was before. */
   restart(storedAt: number): void {
     if (storedAt > this.#from) this.#from = storedAt;
+  }
+
+  /** Like `restart`, for a send that waits for a slot. A limit that the application has set stays as it is. */
+  extendSlotWait(storedAt: number): void {
+    if (this.limit.source === 'default')
+      this.restart(Math.min(storedAt, this.#calledAt + SLOT_EXTENSION_MS_MAX));
   }
 
   /**

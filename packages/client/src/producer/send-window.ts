@@ -61,6 +61,11 @@ export class SendWindows {
     this.#ports = ports;
   }
 
+  /** The monotonic time at which any broker group last stored a frame. */
+  get storedAt(): number {
+    return this.#progress.storedAt;
+  }
+
   of({ brokerName }: MessageQueue): SendWindow {
     let window = this.#windows.get(brokerName);
     if (window === undefined) {

@@ -113,7 +113,12 @@ export class Sender {
     this.#messageNames = new NameCheck(Object.keys(MESSAGE_NAMES), this.config.logger, 'misspelt');
     this.#optionNames = new NameCheck(Object.keys(SEND_OPTIONS), this.config.logger);
     this.#queues = new QueueSelector(this.config.batch?.maxMessages ?? 1, { clock, random });
-    this.#flight = new FlightLimit(this.config.maxInFlight, clock, this.config.maxInFlightBytes);
+    this.#flight = new FlightLimit(
+      this.config.maxInFlight,
+      clock,
+      this.config.maxInFlightBytes,
+      () => this.#windows.storedAt,
+    );
     this.#stalls = new LoopStalls(clock, () => this.#flight.size > 0 && !this.core.stopped.aborted);
     const source = options.retryDeadline === undefined ? 'default' : 'retryDeadline';
     this.#timeLimit = { source, ms: this.config.retryDeadline, stalls: this.#stalls };

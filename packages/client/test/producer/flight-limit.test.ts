@@ -99,3 +99,22 @@ test('deadlines are renewed only as far as the waiting sends are within their li
   await t.notThrowsAsync(renewed);
   t.is(clock.timerCount, 0);
 });
+
+for (const [source, isMoving, waitMs] of [
+  ['default', true, 30_000],
+  ['default', false, 10_000],
+  ['retryDeadline', true, 10_000],
+  ['timeout', true, 10_000],
+] as const) {
+  test(`a send with a ${source} of 10 s waits ${waitMs} ms for a slot behind ${isMoving ? 'stored' : 'stuck'} sends`, async (t) => {
+    const clock = new ManualClock();
+    const limit = new FlightLimit(1, clock, Infinity, () => (isMoving ? clock.monotonic() : -1));
+    limit.tryEnter();
+    const deadline = new Deadline({ source, ms: 10_000, stalls: { between: () => 0 } }, clock.monotonic());
+    const refused = t.throwsAsync(limit.enter(deadline, undefined), { code: 'ERR_MQ_TOO_MANY' });
+    clock.advance(waitMs - 100);
+    t.true(limit.hasWaiters);
+    clock.advance(200);
+    await refused;
+  });
+}

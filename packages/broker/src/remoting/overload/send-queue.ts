@@ -188,10 +188,12 @@ export class SendQueue {
     const wasFirst = loadInLog === load;
     if (wasFirst) this.#busySince = admittedAt;
     const from = this.#busySince;
+    let counted = load;
     let usesLog = false;
     this.#admittedAt = admittedAt;
     context.onEnd((ending) => {
-      inLog.load -= load;
+      inLog.load -= counted;
+      counted = 0;
       if (ending === 'retried' && this.count > 0) this.#heldUntil = clock.monotonic() + HANDOVER_MS;
       if (this.count > 0) this.#schedule();
       if (ending !== 'executed' || !usesLog || inLog !== this.#inLog) return;
@@ -206,6 +208,10 @@ export class SendQueue {
       answerThrown(context, error);
     }
     usesLog = context.mayHaveProposed || context.connection.hasTasks === true;
+    if (usesLog) return;
+    // A repetition that waits for its original must not take the room of others.
+    inLog.load -= counted;
+    counted = 0;
   }
 
   #demand(now: number): Demand {
