@@ -29,6 +29,7 @@ export class FakeNode {
   /** Null for a node of a release that has none. */
   view: ClusterView | null = null;
   port: number;
+  proxyProtocol = true;
   #clients = 0;
 
   constructor(port = 0) {
@@ -120,7 +121,11 @@ export class FakeNode {
 
   #tellRole(received: Received): void {
     const { leading, term } = this.#role;
-    const extFields = { leading: String(leading), term: String(term), proxyProtocol: 'true' };
+    const extFields = {
+      leading: String(leading),
+      term: String(term),
+      proxyProtocol: String(this.proxyProtocol),
+    };
     answer(received, 0, { extFields });
   }
 

@@ -32,8 +32,9 @@ interface World {
 }
 
 /** Two nodes, the first of which is master, and a client that knows only the gateway. */
-async function world(t: ExecutionContext): Promise<World> {
+async function world(t: ExecutionContext, proxyProtocol = true): Promise<World> {
   const nodes = [await new FakeNode().start(), await new FakeNode().start()] as const;
+  for (const node of nodes) node.proxyProtocol = proxyProtocol;
   nodes[0].lead(1);
   const members = nodes.map(({ port }) => ({ host: '127.0.0.1', port }));
   const listen = { host: '127.0.0.1', port: 0 };
@@ -193,6 +194,23 @@ test('a repeated change is marked, and its rejection is an unknown outcome', asy
     { flag: 512, remark: `relayed ${opaque} ${first?.opaque}` },
     'the master learns which send the client may be retrying',
   );
+  nodes[1].onRequest = (received) => answer(received);
+  await send(client, 'a');
+  await send(client, 'a');
+  t.is(nodes[1].received[3]?.command.flag, 0, 'an acknowledged retry ends that');
+});
+
+test('a master that accepts no addresses learns the port of the client from its first send', async (t) => {
+  const { nodes, client } = await world(t, false);
+  for (const [i, node] of nodes.entries()) {
+    node.onRequest = (received) => answer(received);
+    node.lead(2 + i);
+    await node.roleKnown();
+    const { opaque } = await send(client, 'a');
+    await send(client, 'b');
+    t.is(node.received[0]?.command.remark, `relayed ${opaque}:${client.localAddress.split(':').at(-1)}`);
+    t.is(node.received[1]?.command.flag, 0);
+  }
 });
 
 test('the descriptor decides whether a request is repeated, and only a change is marked', async (t) => {

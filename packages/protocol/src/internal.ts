@@ -41,6 +41,7 @@ export {
   OffsetQueries,
 } from './net/offset-queries.ts';
 export { BROKER_REQUESTS, brokerRequest } from './frame/broker-requests.ts';
+export { earlierAttemptsFlag, earlierAttemptsOf } from './frame/earlier-attempts.ts';
 export { FailedRequests, RELAY_NOTE_FLAG, relayNoteOf, withRelayNote } from './frame/relay-note.ts';
 export { canGoStale } from './frame/request-descriptor.ts';
 export {

@@ -433,6 +433,7 @@ export class Dispatcher {
       sendQueue.refuse(context);
       return;
     }
+    context.traceSend();
     const request = new SendRequest(this.#ports, header, source, bytes, context, answerMs);
     if (context.quota === null) router.submit(request);
     else this.#submitWithinQuota(request, header, source);

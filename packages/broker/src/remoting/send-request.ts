@@ -72,7 +72,7 @@ export class SendRequest implements MasterRequest, QueuedSend {
 
   command(): RemotingCommand {
     this.#mayHaveWaited = true;
-    return withRelayNote(commandOf(this.#source), this.context.failedRequests);
+    return withRelayNote(commandOf(this.#source), this.context.failedRequests, this.context.clientPort);
   }
 
   /** Nobody repeats a one-way send. */

@@ -1,5 +1,5 @@
 // One or more tests for each line of "Retried sends" in docs/reference/differences.md, named after its verdict.
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { CommandFlag, createRequest, encodeBatch, encodeSendHeaderV2, RequestCode } from '@ledgermq/protocol';
 import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
@@ -17,6 +17,12 @@ function request(opaque: number, change: Partial<SendHeader>, body: Buffer = BOD
 }
 
 const repeated = (command: RemotingCommand) => ({ ...command, flag: CommandFlag.repeated });
+
+/** As a node of 0.3.0 forwards it. */
+const forwarded = (opaque: number, message = KEYED): RemotingCommand => {
+  const command = request(opaque, message);
+  return { ...command, serializeType: 1, extFields: { ...command.extFields, forwardedFor: '10.0.0.1:5' } };
+};
 
 async function offsetOf(
   served: ServedCluster,
@@ -102,14 +108,48 @@ test('same-request: batches of equal bodies without keys are each stored once, i
 
 test('same-request: a node of 0.3.0 passes no opaque on, and one copy answers only one of its repetitions', async (t) => {
   const served = await ServedCluster.start();
-  const forwarded = (opaque: number): RemotingCommand => {
-    const command = request(opaque, KEYED);
-    return { ...command, serializeType: 1, extFields: { ...command.extFields, forwardedFor: '10.0.0.1:5' } };
-  };
   await offsetOf(served, served.connect('n1'), forwarded(1));
   const link = served.connect(await failOver(served));
   t.is(await offsetOf(served, link, repeated(forwarded(7))), 0);
   t.is(await offsetOf(served, link, repeated(forwarded(8))), 1);
+});
+
+test('same-request: without an opaque, a send with a reused key or none does not take the copy of its neighbour', async (t) => {
+  for (const message of [KEYED, KEYLESS]) {
+    const served = await ServedCluster.start();
+    const link = served.connect('n1');
+    for (const opaque of [1, 2]) await offsetOf(served, link, forwarded(opaque, message));
+    t.is(await offsetOf(served, served.connect(await failOver(served)), repeated(forwarded(3, message))), 2);
+  }
+});
+
+test('a gateway that reports no addresses names the port once for each link', async (t) => {
+  const named = (command: RemotingCommand) => ({
+    ...withRelayNote(command, [], 7),
+    flag: command.flag | RELAY_NOTE_FLAG,
+  });
+  for (const node of ['n1', 'n2']) {
+    for (const [message, next, offset] of [
+      [KEYED, request(3, KEYED), 2],
+      [KEYLESS, repeated(request(2, KEYLESS)), 1],
+    ] as const) {
+      const served = await ServedCluster.start();
+      const link = served.connect(node);
+      await offsetOf(served, link, named(request(1, KEYLESS)));
+      await offsetOf(served, link, request(2, message));
+      t.is(await offsetOf(served, served.connect(await failOver(served)), named(next)), offset);
+    }
+  }
+});
+
+test('reused-key: a new master knows a message that its predecessor has acknowledged', async (t) => {
+  const served = await ServedCluster.start();
+  await served.send(served.connect('n1'), KEYED);
+  await served.cluster.pass(1_000);
+  const client = served.connect(await failOver(served));
+  t.is(await served.send(client, KEYED), 1);
+  served.disconnect(client);
+  t.is(await served.send(served.connect(client.node), KEYED), 2);
 });
 
 test('no-key: equal bodies alone make no retry', async (t) => {
@@ -121,7 +161,8 @@ test('reused-key: a message object that was sent twice, changed or not, is store
   t.deepEqual(await afterBreaks(['b', 'a'], KEYED), [2, 2]);
 });
 
-test('after-error: a retry is stored once after a node has reported an unknown outcome', async (t) => {
+/** A client of n2 whose send was stored by n1, which has failed. */
+async function afterError(t: ExecutionContext): Promise<[ServedCluster, TestClient]> {
   const served = await ServedCluster.start();
   const client = served.connect('n2');
   served.stalls = 'responses';
@@ -133,6 +174,25 @@ test('after-error: a retry is stored once after a node has reported an unknown o
   await served.cluster.pass(3_000);
   served.cluster.heal('n3');
   t.true(isUnknownOutcome((await served.answer(client, first)).remark));
+  return [served, client];
+}
+
+test('after-error: the copy that has answered a retry does not answer another send at the next master', async (t) => {
+  const [served, client] = await afterError(t);
+  t.is(await served.send(client, KEYED), 0);
+  const { id } = await served.cluster.leader();
+  await served.open('n1');
+  served.cluster.cut(id);
+  await served.cluster.until('the master changes', () =>
+    served.cluster.members.some((one) => one.id !== id && one.live.status().role === 'leader'),
+  );
+  served.cluster.heal(id);
+  await served.cluster.pass(500);
+  t.is(await served.send(client, KEYED), 1);
+});
+
+test('after-error: a retry is stored once after a node has reported an unknown outcome', async (t) => {
+  const [served, client] = await afterError(t);
   t.deepEqual([await served.send(client, KEYED), await served.send(client, KEYED)], [0, 1]);
 });
 
@@ -144,6 +204,8 @@ test('after-error: what a gateway reports counts only for the request that has f
     const served = await ServedCluster.start();
     const client = served.connect('n1');
     await offsetOf(served, client, request(1, KEYED));
+    // The master logs its response as read.
+    await served.cluster.pass(1_000);
     const retry = { ...withRelayNote(request(3, KEYED), [failed]), flag: RELAY_NOTE_FLAG };
     t.is(await offsetOf(served, served.relink(client, await failOver(served)), retry), offset);
   }

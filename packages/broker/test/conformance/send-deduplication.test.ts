@@ -385,19 +385,6 @@ testRoles('a client that disconnects while its send is delayed may retry', async
   t.is((await served.stored()).length, 2);
 });
 
-test('a send that looks older than the full window is refused only until it comes to the master itself', async (t) => {
-  const served = await ServedCluster.start();
-  await served.cluster.pass(1_500);
-  served.cluster.member('n1').live.proposer.propose({ type: 'resizeDedupWindow', messages: 1 });
-  const codes = [];
-  for (const [i, node] of ['n2', 'n2', 'n1', 'n1'].entries()) {
-    const client = served.connect(node);
-    const old = { ...object(`${i}`)[0], sysFlag: SysFlag.UNIQ_KEY_PER_SEND, bornTimestamp: 1 };
-    codes.push((await served.answer(client, served.post(client, old))).code);
-  }
-  t.deepEqual(codes, [0, 14, 14, 0]);
-});
-
 test('the count of retries goes with its topic', async (t) => {
   const served = await ServedCluster.start();
   const client = served.connect('n1');

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { encodeSendHeaderV2 } from '@ledgermq/protocol';
+import { encodeSendHeaderV2, SysFlag } from '@ledgermq/protocol';
 import { CLIENT_EPOCH, STALE_EPOCH } from '@ledgermq/protocol/internal';
 import { pullFields, sendHeader, withTopic } from '../server-fixture.ts';
 
@@ -42,6 +42,12 @@ test('a replica that has slept forwards recent and one-way sends, reads and deci
 test('a send that its client has given up during a stall of seconds is not forwarded', (t) => {
   const { fixture, before, send } = afterStall(5_000);
   for (const aheadMs of [0, 60_000]) t.is(fixture.connection.answer(send(before + aheadMs))?.code, 14);
+});
+
+test('after a short stall the send of a client that retries at once is refused', (t) => {
+  const { fixture } = afterStall(1_000);
+  const header = encodeSendHeaderV2(sendHeader({ sysFlag: SysFlag.UNIQ_KEY_PER_SEND }));
+  t.is(fixture.connection.answer(fixture.request(310, header, BODY))?.code, 14);
 });
 
 test('after a short stall a send is forwarded only if the end of its connection does not follow it', (t) => {

@@ -102,6 +102,8 @@ export class ClientSession {
   readonly #introduction = new Introduction();
   /** The connection for new requests. The others only wait for outstanding responses. */
   #link: NodeLink | null = null;
+  /** A link whose node may not know the client's port yet, and would take it for a new connection of the client. */
+  #unnamedLink: NodeLink | null = null;
   readonly #formerLinks = new Set<NodeLink>();
   /** Opaques of requests that the current node sent to the client. */
   readonly #asked = new Set<number>();
@@ -168,6 +170,7 @@ export class ClientSession {
         opaque,
         oneway,
         isSend,
+        mayRetry: isSend && !this.#failedSends.isEmpty ? this.#failedSends.at(arrivedAt) : undefined,
         bytes,
         arrivedAt,
         link: null,
@@ -291,14 +294,16 @@ export class ClientSession {
       onLost: (link: NodeLink) => this.#onLost(link),
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
-    return new NodeLink(target, header, events, this.#ports);
+    const link = new NodeLink(target, header, events, this.#ports);
+    this.#unnamedLink = header === null ? link : null;
+    return link;
   }
 
   #send(request: HeldRequest): void {
     if (this.#link?.open === true) {
       request.link = this.#link;
-      const mayBeRetry = !this.#failedSends.isEmpty && isSendCode(request.code);
-      this.#link.write(frameOf(request, mayBeRetry ? this.#failedSends.at(request.arrivedAt) : null));
+      const namesPort = this.#link === this.#unnamedLink && request.isSend === true;
+      this.#link.write(frameOf(request, namesPort ? this.#client.remotePort : null));
     } else {
       this.#scan();
     }
@@ -355,7 +360,7 @@ export class ClientSession {
     } else if (request.repeated === true && !isExecuted(code)) {
       this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
-      if (request.isSend === true && isExecuted(code)) this.#sendLimit.stored(request.arrivedAt, now);
+      if (request.isSend === true && isExecuted(code)) this.#noteStored(request, now);
       this.#forget(this.#requests.take(opaque));
       if (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(commandOf(frame)?.remark))
         this.#noteFailure(request);
@@ -438,6 +443,12 @@ export class ClientSession {
       }
       if (waiting.length + this.#requests.waitingOneway > 0) this.#scan();
     });
+  }
+
+  #noteStored({ arrivedAt, mayRetry, link }: HeldRequest, now: number): void {
+    this.#sendLimit.stored(arrivedAt, now);
+    if (mayRetry !== undefined) this.#failedSends.remove(mayRetry);
+    if (link === this.#unnamedLink) this.#unnamedLink = null;
   }
 
   #noteFailure({ code, opaque, arrivedAt }: HeldRequest): void {

@@ -9,6 +9,8 @@ import { PendingTable } from './pending-table.ts';
 export interface HeldRequest {
   readonly code: number;
   readonly opaque: number;
+  /** See `FailedRequests`. */
+  readonly mayRetry?: readonly number[] | undefined;
   readonly serializeType: SerializeType;
   readonly oneway: boolean;
   /** A send that expects a response. */
@@ -107,13 +109,14 @@ export class HeldRequests {
 /** The prefix of a frame ends with the length of its header. */
 const HEADER_LENGTH_BYTES = 3;
 
-/** The frame to send to a node. @param failed see `RelayNote` */
+/** The frame to send to a node. @param port see `RelayNote` */
 export function frameOf(
-  { bytes, serializeType, repeated, late }: HeldRequest,
-  failed: readonly number[] | null,
+  { bytes, serializeType, repeated, late, mayRetry }: HeldRequest,
+  port: number | null,
 ): Buffer {
+  const hasNote = mayRetry !== undefined || port !== null;
   const flags =
-    (repeated === true || late === true ? CommandFlag.repeated : 0) | (failed === null ? 0 : RELAY_NOTE_FLAG);
+    (repeated === true || late === true ? CommandFlag.repeated : 0) | (hasNote ? RELAY_NOTE_FLAG : 0);
   if (flags === 0) return bytes;
   const bodyAt =
     FRAME_PREFIX_BYTES + bytes.readUIntBE(FRAME_PREFIX_BYTES - HEADER_LENGTH_BYTES, HEADER_LENGTH_BYTES);
@@ -121,7 +124,7 @@ export function frameOf(
   try {
     const command = decodeCommand({ serializeType, header, body });
     return encodeCommand({
-      ...(failed === null ? command : withRelayNote(command, failed)),
+      ...(hasNote ? withRelayNote(command, mayRetry ?? [], port) : command),
       flag: command.flag | flags,
     });
   } catch {

@@ -6,33 +6,40 @@ export interface RelayNote {
   readonly opaque: number;
   /** See `FailedRequests`. */
   readonly failed: readonly number[];
+  /** The client's port, from a gateway that cannot report addresses. It holds for the rest of the connection. */
+  readonly port: number | null;
 }
 
 /** In `flag`: a JSON header has a note, which the fast path for sends would skip. */
 export const RELAY_NOTE_FLAG: number = CommandFlag.repeated * 2;
 
 const PREFIX = 'relayed ';
+const PORT_MASK = 0xffff;
 const FAILED_MAX = 256;
 /** Clients retry at once after an error response, a few times. */
 const FAILED_MS = 15_000;
 
 /** The note is the remark of the request, which no signature covers and earlier releases ignore. */
-export function withRelayNote(command: RemotingCommand, failed: readonly number[]): RemotingCommand {
-  return { ...command, remark: PREFIX + [command.opaque, ...failed].join(' ') };
+export function withRelayNote(
+  command: RemotingCommand,
+  failed: readonly number[],
+  port: number | null = null,
+): RemotingCommand {
+  const request = port === null ? command.opaque : `${command.opaque}:${port}`;
+  return { ...command, remark: PREFIX + [request, ...failed].join(' ') };
 }
 
 export function relayNoteOf(remark: string | null | undefined): RelayNote | null {
   if (remark?.startsWith(PREFIX) !== true) return null;
-  const [opaque = Number.NaN, ...failed] = remark
-    .slice(PREFIX.length)
-    .split(' ', 1 + FAILED_MAX)
-    .map(Number);
-  return Number.isInteger(opaque) ? { opaque, failed } : null;
+  const [request = '', ...failed] = remark.slice(PREFIX.length).split(' ', 1 + FAILED_MAX);
+  const [opaque = Number.NaN, port] = request.split(':', 2).map(Number);
+  if (!Number.isInteger(opaque)) return null;
+  return { opaque, failed: failed.map(Number), port: port === undefined ? null : port & PORT_MASK };
 }
 
 /** The latest requests of one connection whose client was told that the outcome is unknown. Times are monotonic, in ms. */
 export class FailedRequests {
-  readonly #failed: { readonly opaque: number; readonly arrivedAt: number }[] = [];
+  #failed: { readonly opaque: number; readonly arrivedAt: number }[] = [];
 
   get isEmpty(): boolean {
     return this.#failed.length === 0;
@@ -42,7 +49,12 @@ export class FailedRequests {
     if (this.#failed.push({ opaque, arrivedAt }) > FAILED_MAX) this.#failed.shift();
   }
 
-  /** The opaques of those that a request of this time may retry. */
+  /** A send that may have retried these was acknowledged. The next master would not know that their copies are taken. */
+  remove(opaques: readonly number[]): void {
+    this.#failed = this.#failed.filter(({ opaque }) => !opaques.includes(opaque));
+  }
+
+  /** The opaques of those that a request may retry. Must be called when it arrives. */
   at(arrivedAt: number): number[] {
     while ((this.#failed[0]?.arrivedAt ?? Infinity) < arrivedAt - FAILED_MS) this.#failed.shift();
     return this.#failed.map(({ opaque }) => opaque);

@@ -189,9 +189,9 @@ export const brokerMutants: readonly Mutant[] = [
   {
     name: 'send-older-than-the-window-stored',
     breaks: 'an attempt that was held up in the network is stored after its retry was forgotten',
-    module: broker('machine/retries/window-size'),
-    find: ': dedupWindow.oldestTimestamp',
-    replace: ': -Infinity',
+    module: broker('service/send/retries/held-up-sends'),
+    find: 'return retry.overtaken <= retry.rank;',
+    replace: 'return false;',
     expectedCheckers: ['duplicate'],
   },
   {

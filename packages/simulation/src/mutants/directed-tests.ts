@@ -43,8 +43,8 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'opaque-ignored': 'same-request: *one millisecond*',
     'doubtful-answers-confirmed': 'after-break: *fails later',
   },
+  'broker/remoting/stale-requests': { 'stale-send-forwarded': '*retries at once*' },
   'simulation/consumers/stale-sends.slow': {
-    'stale-send-forwarded': '*frozen for 2500 ms*',
     'send-older-than-the-window-stored': '*in the network*',
   },
   'broker/replica/propose/pending-entries': {

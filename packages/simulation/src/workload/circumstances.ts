@@ -9,4 +9,6 @@ export interface Circumstances {
   readonly restless: boolean;
   /** A replica that may have been forwarding a response ended, and later so did the term of the master that knew of it. */
   readonly forwarderAndMasterLost: boolean;
+  /** A master has stepped down and still runs. If it handed over, it has logged all its responses as read. */
+  readonly steppedDown?: boolean;
 }

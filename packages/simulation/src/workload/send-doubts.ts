@@ -6,6 +6,8 @@ export interface SendCourse {
   readonly failed: number;
   /** The client itself gave up one of them: after a timeout, or by closing its connection. */
   readonly gaveUp: boolean;
+  /** It was retried on the same connection, and another send was acknowledged meanwhile. */
+  readonly overtaken?: boolean;
   /** The connections of its attempts. */
   readonly connections: readonly object[];
 }
@@ -24,6 +26,9 @@ export class SendDoubts {
   /** Ids of which a send may have been taken for a retry. */
   readonly merged: Set<string> = new Set();
   readonly #keyUses: Map<string, number> = new Map();
+  /** Ids with a send that its client has retried, or that a node may have repeated. */
+  readonly #repeatable: Set<string> = new Set();
+  readonly #sentOn: Map<string, number> = new Map();
   readonly #count: (mark: string) => void;
 
   constructor(count: (mark: string) => void) {
@@ -39,13 +44,25 @@ export class SendDoubts {
   sent(
     id: string,
     key: string | null,
-    { failed, gaveUp }: SendCourse,
-    { silent, forwarderAndMasterLost }: Circumstances,
+    { failed, gaveUp, overtaken = false }: SendCourse,
+    { silent, restless, forwarderAndMasterLost, steppedDown = false }: Circumstances,
   ): void {
+    if ((failed > 0 || restless) && !this.#repeatable.has(id)) {
+      this.#repeatable.add(id);
+      const hidden = this.#sentOn.get(id);
+      if (hidden !== undefined) this.allow(id, hidden);
+    }
     if (failed === 0) return;
     const hasOwnKey = key !== null && this.#keyUses.get(key) === 1;
-    if (hasOwnKey && !gaveUp && !silent && !forwarderAndMasterLost) this.#count(RECOGNISED);
+    if (hasOwnKey && !gaveUp && !overtaken && !silent && !forwarderAndMasterLost && !steppedDown)
+      this.#count(RECOGNISED);
     else this.allow(id, failed);
+  }
+
+  /** A consumer sends the message on. That hides the first copy from a retry, if there is one. */
+  sentOn(id: string): void {
+    if (this.#repeatable.has(id)) this.allow(id, 1);
+    else this.#sentOn.set(id, (this.#sentOn.get(id) ?? 0) + 1);
   }
 
   /** One message object was sent several times on purpose, one after the other or concurrently. */

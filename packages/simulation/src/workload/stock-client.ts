@@ -80,6 +80,7 @@ export class StockClient {
   #turn = 0;
   #open = 0;
   #sends = 0;
+  #acknowledged = 0;
 
   constructor(ports: ClientPorts, habits: StockHabits) {
     this.#ports = ports;
@@ -101,6 +102,7 @@ export class StockClient {
     const { givenUp } = this.#requests;
     const connections: object[] = [];
     let failed = 0;
+    let acknowledgedAtFailure = Infinity;
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = clock.monotonic();
       this.#open += 1;
@@ -118,9 +120,13 @@ export class StockClient {
       if (attempt > 1) count(`client: stock send repeated${stored ? ' and stored' : ''}`);
       if (stored || attempt === attempts || draining()) {
         if (!stored) for (const send of recorded) send.gaveUp();
-        return { failed, gaveUp: this.#requests.givenUp > givenUp, connections };
+        const overtaken =
+          this.#acknowledged > acknowledgedAtFailure && new Set(connections).size < connections.length;
+        if (stored) this.#acknowledged += 1;
+        return { failed, gaveUp: this.#requests.givenUp > givenUp, overtaken, connections };
       }
       if (outcome === 'unknown') failed += 1;
+      if (failed > 0) acknowledgedAtFailure = Math.min(acknowledgedAtFailure, this.#acknowledged);
       if (broken) await sleep(clock, AFTER_BREAK_MS);
       if (missesClose && tookMs < timeoutMs) await sleep(clock, timeoutMs - tookMs);
     }

@@ -109,8 +109,7 @@ export class StockOperations {
     const id = idOfText(record.body);
     const message =
       id !== null && random.chance(0.5) ? { id, body: Buffer.from(record.body) } : this.#text(client);
-    // The copy hides the first message from a retry of its producer, which may still follow.
-    if (message.id === id) this.#ports.doubts.allow(id, 1);
+    if (message.id === id) this.#ports.doubts.sentOn(id);
     await this.#sendOne(client, { ...place, ...message });
   }
 

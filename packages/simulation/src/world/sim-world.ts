@@ -510,7 +510,13 @@ export class SimWorld implements Reporter {
     const known = this.#survivedTerms.length;
     const since = this.now - SETTLE_MS;
     const terms = this.groups.map((group) => this.#masterTerm(group));
+    const masters = this.members().flatMap(({ replica }) =>
+      replica?.status().role === 'leader' ? [replica] : [],
+    );
     return () => {
+      const steppedDown = this.members().some(({ replica }) =>
+        masters.some((one) => one === replica && one.status().role !== 'leader'),
+      );
       const paused = this.nodes.map(({ pausedUntil }) => pausedUntil);
       const silent = Math.max(this.network.silentUntil, ...paused) >= since;
       const changed = Math.max(this.network.brokenAt, this.#changedAt) >= since;
@@ -518,7 +524,7 @@ export class SimWorld implements Reporter {
       const forwarderAndMasterLost = this.#survivedTerms
         .slice(known)
         .some(({ group, term }) => this.#masterTerm(group) !== term);
-      return { silent, restless: silent || changed || !sameMasters, forwarderAndMasterLost };
+      return { silent, restless: silent || changed || !sameMasters, forwarderAndMasterLost, steppedDown };
     };
   }
 

@@ -9,9 +9,7 @@ const WINDOW = 16;
 /** Holds up what a producer sends to the master, until the result is called. */
 type Fault = (apps: Applications, producer: ProgramHost, master: ProgramHost) => () => void;
 
-const frozen: Fault = (_apps, producer, master) => {
-  // No rule may depend on the producer's clock.
-  producer.jumpWallClock(3_600_000);
+const frozen: Fault = (_apps, _producer, master) => {
   master.pause();
   return () => master.resume();
 };
@@ -57,6 +55,8 @@ for (const [where, fault, ms] of [
         });
         await apps.until('the first is sent', () => sent === 1);
         const endsAt = apps.now + ms;
+        // No rule may depend on the producer's clock.
+        host.jumpWallClock(3_600_000);
         const release = fault(apps, host, apps.master());
         allowed = 3;
         await apps.until('the retry is stored', () => sent === 3);

@@ -31,3 +31,12 @@ test('equal messages on one connection are all counted, whatever the faults are'
   doubts.sentEqual('c', [once, elsewhere], false, restless);
   t.deepEqual([[...doubts.merged], doubts.spareCopies.size, marks], [['c'], 0, [TOLD_APART, TOLD_APART]]);
 });
+
+test('a message that is sent on may have another copy only if its send may have been repeated', (t) => {
+  const doubts = new SendDoubts(() => undefined);
+  for (const id of ['a', 'b']) doubts.sentOn(id);
+  doubts.sent('a', null, once, quiet);
+  for (const id of ['b', 'c', 'd']) doubts.sent(id, null, once, restless);
+  doubts.sentOn('c');
+  t.deepEqual(Object.fromEntries(doubts.spareCopies), { b: 1, c: 1 });
+});

@@ -156,11 +156,6 @@ export class DedupWindow {
     return this.#ring.count;
   }
 
-  /** Store time of the oldest entry. The window must not be empty. */
-  get oldestTimestamp(): number {
-    return this.#timeOf(this.#ring.tail);
-  }
-
   /** Two thirds of the entries that may follow the last checkpoint before `mustWait` have been added. */
   get needsCheckpoint(): boolean {
     const reserved = this.#countMax * LOG_ENTRY_SHARE;

@@ -32,15 +32,11 @@ export class WindowSize {
     return this.#messages;
   }
 
-  /** The store time up to which messages were forgotten for lack of room; -Infinity while there is room. */
-  get overflowedTo(): number {
+  /** The log address of a message that is still within the window; otherwise null. */
+  addressOf(topicNumber: number, uniqKey: Buffer, variant: number): number | null {
     const { dedupWindow } = this.#stores;
-    return dedupWindow.size < this.#messages ? -Infinity : dedupWindow.oldestTimestamp;
-  }
-
-  /** Whether a message is still within the window. */
-  remembers(topicNumber: number, uniqKey: Buffer, variant: number): boolean {
-    return this.#stores.dedupWindow.find(topicNumber, uniqKey, 0, uniqKey.length, variant) >= 0;
+    const known = dedupWindow.find(topicNumber, uniqKey, 0, uniqKey.length, variant);
+    return known < 0 ? null : dedupWindow.address(known);
   }
 
   machineRow(): MachineRowFields {

@@ -9,6 +9,7 @@ import {
   ResponseCode,
 } from '@ledgermq/protocol';
 import {
+  earlierAttemptsOf,
   encodeCommandHead,
   FailedRequests,
   isUnknownOutcome,
@@ -53,7 +54,21 @@ type Ending = 'executed' | 'failed' | 'retried';
 
 let arrivals = 0;
 const keepShape = shapeKeeper();
-const failures = new WeakMap<ClientConnection, FailedRequests>();
+const NONE: readonly number[] = [];
+
+/** What the sends of a connection need to know of earlier ones. Most connections have none. */
+interface SendTrace {
+  readonly failed: FailedRequests;
+  port: number | null;
+}
+
+const traces = new WeakMap<ClientConnection, SendTrace>();
+
+function traceOf(connection: ClientConnection): SendTrace {
+  const trace = traces.get(connection) ?? { failed: new FailedRequests(), port: null };
+  traces.set(connection, trace);
+  return trace;
+}
 
 /**
  * A request in RocketMQ's remoting protocol. It is answered at most once; further responses are ignored.
@@ -76,6 +91,10 @@ export class RequestContext implements Caller {
   admission: Admission | null = null;
   /** Set by `UserQuotas`. */
   quota: CallerQuota | null = null;
+  /** These three are set by `traceSend`. */
+  requestId: number | null = null;
+  failedRequests: readonly number[] = NONE;
+  clientPort: number | null = null;
   readonly #group: Group;
   #proposalsBefore: number;
   #answered = false;
@@ -170,21 +189,31 @@ export class RequestContext implements Caller {
     return this.#attemptLost || isRepeated(this.identity);
   }
 
-  get requestId(): number | null {
-    const { opaque, remark } = this.identity;
-    return this.forwardedFor === null ? opaque : (relayNoteOf(remark)?.opaque ?? null);
+  get earlierAttempts(): number {
+    return earlierAttemptsOf(this.identity.flag);
   }
 
-  get failedRequests(): readonly number[] {
-    const here = failures.get(this.connection)?.at(this.arrivedAt) ?? [];
-    return here.concat(relayNoteOf(this.identity.remark)?.failed ?? []);
+  /** Must be called when a send arrives. */
+  traceSend(): void {
+    const note = relayNoteOf(this.identity.remark);
+    if (note !== null) {
+      this.requestId = note.opaque;
+      this.failedRequests = note.failed;
+      this.clientPort = note.port;
+    }
+    if (this.forwardedFor !== null) return;
+    this.requestId = this.identity.opaque;
+    if (this.clientPort !== null) traceOf(this.connection).port = this.clientPort;
+    const trace = traces.get(this.connection);
+    if (trace === undefined) return;
+    this.clientPort = trace.port;
+    if (!trace.failed.isEmpty)
+      this.failedRequests = trace.failed.at(this.arrivedAt).concat(this.failedRequests);
   }
 
   #noteFailure(): void {
     if (this.#answered || this.forwardedFor !== null) return;
-    const failed = failures.get(this.connection) ?? new FailedRequests();
-    failures.set(this.connection, failed);
-    failed.add(this.identity.opaque, this.arrivedAt);
+    traceOf(this.connection).failed.add(this.identity.opaque, this.arrivedAt);
   }
 
   get lostFrom(): number | null {
@@ -212,6 +241,10 @@ export class RequestContext implements Caller {
   }
 
   #end(ending: Ending): void {
+    if (ending !== 'retried' && this.failedRequests.length > 0) {
+      if (ending === 'executed') traces.get(this.connection)?.failed.remove(this.failedRequests);
+      this.failedRequests = NONE;
+    }
     const onEnd = this.#onEnd;
     this.#onEnd = null;
     onEnd?.(ending);

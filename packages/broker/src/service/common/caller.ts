@@ -100,6 +100,10 @@ export interface Caller {
   readonly requestId?: number | null;
   /** The numbers of the latest requests on the client's connection that were answered with an unknown outcome. */
   readonly failedRequests?: readonly number[];
+  /** The port of the client, if the address of the connection is that of its gateway. */
+  readonly clientPort?: number | null;
+  /** How many attempts of this send the client has made before, if one of them may still arrive. */
+  readonly earlierAttempts?: number;
   /** If a node has lost it: a log address at or after which that attempt was stored, if at all. */
   readonly lostFrom?: number | null;
   /** Whether the client disconnected without a response, or has lost its permission. */

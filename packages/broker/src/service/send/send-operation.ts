@@ -48,10 +48,7 @@ const DELAYED_IN_BATCH: Refusal = refused(
   'batch request does not support delayed messages',
 );
 
-const HELD_UP: Refusal = refused(
-  'held-up',
-  'the send is older than the retry window; send it to the master again',
-);
+const HELD_UP: Refusal = refused('held-up', 'a later attempt of this send has arrived first');
 
 /** Messages of a batch that are encoded before checking whether the event-loop iteration has time left. */
 const BATCH_MESSAGES_AT_ONCE = 256;
@@ -72,7 +69,7 @@ export class SendOperation {
   readonly #parts: SendParts;
   readonly #properties: StoredProperties;
   readonly #deferred: DeferredSends;
-  readonly #heldUp: HeldUpSends;
+  readonly #heldUp = new HeldUpSends();
   readonly #ignored: IgnoredFeatures;
 
   constructor(context: ServiceContext, parts: SendParts) {
@@ -80,7 +77,6 @@ export class SendOperation {
     this.#parts = parts;
     this.#properties = storedProperties(context);
     this.#deferred = new DeferredSends(context.clock);
-    this.#heldUp = new HeldUpSends(context.replica);
     this.#ignored = new IgnoredFeatures(context.replica.topics, context.logger);
   }
 
@@ -111,7 +107,6 @@ export class SendOperation {
       const target = found.type === 'refused' ? found : withLevel(found, message, message.properties);
       if (target.type === 'refused') settle(target);
       else if (this.#lacksSlaves(message)) settle(SLAVES_MISSING);
-      else if (this.#heldUp.refuses(message, caller)) settle(HELD_UP);
       else this.#store(message, body, target, caller, settle, deferred);
     } catch (error) {
       settle(refusalOf(error));
@@ -172,9 +167,10 @@ export class SendOperation {
       });
       return;
     }
-    if (fenced !== null && typeof fenced !== 'number' && !retried.isStored(begun, uniqKey)) {
+    const barred = this.#heldUp.isOvertaken(message, uniqKey, caller) ? HELD_UP : fenced;
+    if (barred !== null && typeof barred !== 'number' && !retried.isStored(begun, uniqKey)) {
       retried.end(begun, 'refused');
-      settle(fenced);
+      settle(barred);
       return;
     }
     const timer = delay?.timer ?? (half ? this.#parts.delays.undelayedHalf() : null);
@@ -283,10 +279,6 @@ export class SendOperation {
       settle(SLAVES_MISSING);
       return;
     }
-    if (this.#heldUp.refuses(message, caller)) {
-      settle(HELD_UP);
-      return;
-    }
     // Only a batch can carry the properties of a dead letter that are not UTF-8.
     const resent = message.producerGroup === DeadLetterResend.PRODUCER_GROUP;
     if (target.topic !== message.topic || (isRetryTopic(message.topic) && !resent)) {
@@ -375,7 +367,9 @@ export class SendOperation {
       }
       sends.push(send.keyed(one.key));
     }
-    const fenced = this.#parts.fence.batchRefusal(message, messages, caller);
+    const fenced = this.#heldUp.isOvertaken(message, messages[0]?.completed.uniqKey ?? '', caller)
+      ? HELD_UP
+      : this.#parts.fence.batchRefusal(message, messages, caller);
     if (
       fenced !== null &&
       !sends.every((send, i) => retried.isStored(send, messages[i]?.completed.uniqKey ?? ''))

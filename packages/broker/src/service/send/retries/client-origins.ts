@@ -9,7 +9,7 @@ const UNKNOWN_HOST: HostAddress = encodeHostAddress('0.0.0.0', 0);
 /** The connection of a client to this replica or to another one. */
 export interface ClientOrigin {
   /** Address in the format of stored records. */
-  readonly bornHost: HostAddress;
+  bornHost: HostAddress;
   /** Checksum of the IP address. */
   readonly hostHash: number;
   /**
@@ -48,11 +48,13 @@ export class ClientOrigins {
     this.#onBreak = onBreak;
   }
 
-  of({ connection, forwardedFor, arrivedAt }: Caller): ClientOrigin {
+  of({ connection, forwardedFor, arrivedAt, clientPort = null }: Caller): ClientOrigin {
     const origins = this.#originsOf(connection);
-    return forwardedFor === null
-      ? origins.own
-      : forwardedOrigin(origins, forwardedFor, connection.id, arrivedAt);
+    const origin =
+      forwardedFor === null ? origins.own : forwardedOrigin(origins, forwardedFor, connection.id, arrivedAt);
+    if (clientPort !== null && clientPort !== origin.bornHost.port)
+      origin.bornHost = encoded(origin.bornHost.host, clientPort) ?? origin.bornHost;
+    return origin;
   }
 
   /**

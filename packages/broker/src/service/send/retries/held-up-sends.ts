@@ -1,37 +1,41 @@
 import { SysFlag } from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
-import type { GroupPort } from '../../../replica/group-port.ts';
 import type { Caller } from '../../common/caller.ts';
 import type { SentMessage } from '../sent-message.ts';
 
-const DETOURS_MAX = 10_000;
+const RETRIES_MAX = 32_768;
+const KEY_CHARACTERS_MAX = 64;
+const HAS_OWN_KEY = SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT;
+
+interface Retry {
+  /** Orders the attempts of one send, and is at least the number of earlier ones. */
+  readonly rank: number;
+  /** Limited by the rank, so that a send that is still wanted gets through. */
+  overtaken: number;
+}
 
 /**
- * Finds attempts of `@ledgermq/client` that were held up for so long that the window may have forgotten their retry. Their age depends
- * on the client's clock, so a send that is still wanted always has a way: directly to the master.
+ * Finds attempts that arrive after their retry, which the window may have forgotten by then. Only retries take room here, so other
+ * sends displace nothing. Born timestamps only identify sends, and are compared with no clock.
  */
 export class HeldUpSends {
-  readonly #replica: Pick<GroupPort, 'tables'>;
-  /** By born timestamp and topic, the number of sends that came through another replica. Their first attempts may follow. */
-  readonly #detours = new LRUCache<string, number>({ maxSize: DETOURS_MAX, sizeCalculation: () => 1 });
+  readonly #retries = new LRUCache<string, Retry>({ maxSize: RETRIES_MAX, sizeCalculation: () => 1 });
+  /** Saves later sends the lookup. */
+  #latestBorn = -Infinity;
 
-  constructor(replica: Pick<GroupPort, 'tables'>) {
-    this.#replica = replica;
-  }
-
-  /** Must be called once for each request. */
-  refuses({ sysFlag, bornTimestamp, topic }: SentMessage, { clientWaits, forwardedFor }: Caller): boolean {
-    if (forwardedFor === null && this.#detours.size === 0) return false;
-    if ((sysFlag & SysFlag.UNIQ_KEY_PER_SEND) === 0 || !clientWaits) return false;
-    const isOld = bornTimestamp <= this.#replica.tables.windowSize.overflowedTo;
-    if (forwardedFor === null && !isOld) return false;
-    const id = `${bornTimestamp} ${topic}`;
-    const detours = this.#detours.get(id) ?? 0;
-    if (forwardedFor !== null) {
-      if (!isOld) this.#detours.set(id, detours + 1);
-      return isOld;
+  /** Must be called for each request. @param uniqKey of its first message */
+  isOvertaken({ sysFlag, bornTimestamp }: SentMessage, uniqKey: string, caller: Caller): boolean {
+    if ((sysFlag & HAS_OWN_KEY) === 0 || !caller.clientWaits) return false;
+    const rank = 2 * (caller.earlierAttempts ?? 0) + Number(caller.repeated === true);
+    if (rank === 0 && bornTimestamp > this.#latestBorn) return false;
+    const id = `${bornTimestamp} ${uniqKey.slice(-KEY_CHARACTERS_MAX)}`;
+    const retry = this.#retries.get(id);
+    if (rank > (retry?.rank ?? 0)) {
+      this.#retries.set(id, { rank, overtaken: 0 });
+      this.#latestBorn = Math.max(this.#latestBorn, bornTimestamp);
     }
-    if (detours > 0) this.#detours.set(id, detours - 1);
-    return detours > 0;
+    if (retry === undefined || rank >= retry.rank) return false;
+    retry.overtaken += 1;
+    return retry.overtaken <= retry.rank;
   }
 }

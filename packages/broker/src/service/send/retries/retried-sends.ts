@@ -142,9 +142,11 @@ export class RetriedSends {
       this.#context.replica.appliedEnd,
     );
     if (typeof attempt === 'string') return attempt;
+    // A master may have confirmed a response that the node or gateway of the client never read.
+    const followsFailure = caller.repeated === true || (caller.failedRequests?.length ?? 0) > 0;
+    if (!followsFailure && !completed.forwarded) this.#recallKey(attempt, spec, sender, completed.uniqKey);
     spec.queueOffset = this.#attempts.stampOf(attempt);
-    // A master may have confirmed a response that the repeating node never read.
-    const storedFrom = caller.repeated === true ? ANYWHERE : this.#attempts.storedFrom(attempt);
+    const storedFrom = followsFailure ? ANYWHERE : this.#attempts.storedFrom(attempt);
     if (storedFrom !== null) sender = { ...sender, storedFrom };
     return new TrackedSend(producerGroup, spec, sender, attempt, caller);
   }
@@ -195,12 +197,28 @@ export class RetriedSends {
 
   /** Whether an earlier attempt is applied, so that `append` would only report its place. */
   isStored({ spec, sender }: TrackedSend, uniqKey: string): boolean {
+    return (
+      (isVouchedFor(spec) || sender.storedFrom === ANYWHERE) && this.#copyOf(spec, sender, uniqKey) !== null
+    );
+  }
+
+  /** The address of the latest message in the window that looks like this one. */
+  #copyOf(spec: RecordSpec, sender: RecordSender, uniqKey: string): number | null {
     const { topics, tables } = this.#context.replica;
     const topic = topics.topic(spec.topic.toString());
-    const isVouched = isVouchedFor(spec);
-    if (topic === undefined || !(isVouched || sender.storedFrom === ANYWHERE)) return false;
-    const variant = isVouched ? 0 : variantOf(crc32(spec.body) & BODY_CRC_MASK, sender.producerGroup);
-    return tables.windowSize.remembers(topic.number, Buffer.from(uniqKey), variant);
+    if (topic === undefined) return null;
+    const variant = isVouchedFor(spec)
+      ? 0
+      : variantOf(crc32(spec.body) & BODY_CRC_MASK, sender.producerGroup);
+    return tables.windowSize.addressOf(topic.number, Buffer.from(uniqKey), variant);
+  }
+
+  /** A key that is new to this master is reused if an earlier master has acknowledged the same message. */
+  #recallKey(attempt: number, spec: RecordSpec, sender: RecordSender, uniqKey: string): void {
+    if (!this.#attempts.isTermYoung || this.#attempts.storedFrom(attempt) !== null) return;
+    const address = this.#copyOf(spec, sender, uniqKey);
+    if (address !== null && !this.#context.replica.tables.unanswered.has(address))
+      this.#attempts.reusedKey(attempt);
   }
 
   /** @param messages stores the message in its topic */
@@ -348,7 +366,9 @@ export class RetriedSends {
       isFree &&
       isSameConnection &&
       first.bornTimestamp === spec.bornTimestamp &&
-      (lacksOpaque ? isRepeat(stamp) : areOneRequest(stamp, firstStamp));
+      (lacksOpaque
+        ? isRepeat(stamp) && attempt !== null && !hasReusedKey(firstStamp)
+        : areOneRequest(stamp, firstStamp));
     if (attempt === null) return { isSameRequest, key: 'none', isSameConnection, response: 'intact' };
     const key = hasReusedKey(stamp) || hasReusedKey(firstStamp) ? 'reused' : 'fresh';
     // `SendAttempts` has found that the attempts from this address on have failed, on whatever connection.
