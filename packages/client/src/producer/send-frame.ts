@@ -9,7 +9,12 @@ import {
   writeFramePrefix,
   writeText,
 } from '@ledgermq/protocol';
-import { SIGNATURE_CHARS, SigningKey, type Credentials } from '@ledgermq/protocol/internal';
+import {
+  earlierAttemptsFlag,
+  SIGNATURE_CHARS,
+  SigningKey,
+  type Credentials,
+} from '@ledgermq/protocol/internal';
 import { allocateFrame } from './frame-blocks.ts';
 import { propertiesJson, type OutgoingMessage } from './outgoing-message.ts';
 import { DEFAULT_TOPIC_QUEUE_NUMS } from '../network/route-cache.ts';
@@ -25,6 +30,8 @@ export interface SendAddress {
   readonly oneway: boolean;
   /** The master stores the messages only if it would recognise another copy of them. Default: false. */
   readonly repeated?: boolean;
+  /** The master refuses these if they arrive much later. Default: 0. */
+  readonly earlierAttempts?: number;
 }
 
 const ONEWAY_FLAG = 2;
@@ -114,12 +121,13 @@ function encodeMany(to: SendAddress, messages: readonly OutgoingMessage[]): Buff
 
 const TAIL_START = '},"flag":0,"language":"JAVA","opaque":';
 const ONEWAY_TAIL_START = flatText(`},"flag":${ONEWAY_FLAG},"language":"JAVA","opaque":`);
-const REPEATED_TAIL_START = `},"flag":${CommandFlag.repeated},"language":"JAVA","opaque":`;
 const TAIL_END = flatText(`,"serializeTypeCurrentRPC":"JSON","version":${PROTOCOL_VERSION}}`);
 
 /** The header after the last ext field. */
-function tailOf({ oneway, repeated = false, opaque }: SendAddress): string {
-  return `${oneway ? ONEWAY_TAIL_START : repeated ? REPEATED_TAIL_START : TAIL_START}${opaque}${TAIL_END}`;
+function tailOf({ oneway, repeated = false, earlierAttempts = 0, opaque }: SendAddress): string {
+  const flag = (repeated ? CommandFlag.repeated : 0) | earlierAttemptsFlag(earlierAttempts);
+  const start = flag === 0 ? TAIL_START : `},"flag":${flag},"language":"JAVA","opaque":`;
+  return `${oneway ? ONEWAY_TAIL_START : start}${opaque}${TAIL_END}`;
 }
 
 interface HeaderStart {

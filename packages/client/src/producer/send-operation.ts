@@ -148,8 +148,18 @@ export class SendOperation implements AttemptOwner, SendFacts {
   /** Encoded for each attempt, because there is usually only one and its text need not be kept. */
   encode(opaque: number, { isHedged }: Attempt): Buffer {
     const { producerGroup, signer } = this.#ports;
+    const mayFollow = this.#open.length > 1 || this.#historyIfAny?.maybeStored === true;
+    const earlierAttempts = mayFollow ? (this.#historyIfAny?.failures ?? 0) + this.#open.length - 1 : 0;
     return encodeSends(
-      { producerGroup, signer, queueId: this.#queue.queueId, opaque, oneway: false, repeated: isHedged },
+      {
+        producerGroup,
+        signer,
+        queueId: this.#queue.queueId,
+        opaque,
+        oneway: false,
+        repeated: isHedged,
+        earlierAttempts,
+      },
       this.#sends,
     );
   }
