@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
 import { CommandFlag, createRequest, ResponseCode } from '@ledgermq/protocol';
