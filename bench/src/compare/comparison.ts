@@ -30,6 +30,7 @@ type Measured = 'messagesPerSecond' | 'clusterMicros' | 'clientMicros';
 
 const LOADS: readonly Pick<ComparedLoad, 'client' | 'inFlight'>[] = [
   { client: 'own', inFlight: 1 },
+  { client: 'own', inFlight: 64 },
   { client: 'own', inFlight: 512 },
   { client: 'own, batched', inFlight: 512 },
   { client: 'stock', inFlight: 512 },
