@@ -70,7 +70,7 @@ run_part() {
 
 # Runs a command with a fifth of the usual share of the processors. With much less, its tests would time out beside busy clusters.
 in_background() {
-  (renice $(($(nice) + 7)) -p $BASHPID >/dev/null; TEST_SESSION_NICENESS=7 minutes=85 "$@") &
+  (renice $(($(nice) + 7)) -p $BASHPID >/dev/null; TEST_SESSION_NICENESS=7 minutes=70 "$@") &
 }
 
 prepare() {

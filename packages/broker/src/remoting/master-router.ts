@@ -313,7 +313,7 @@ export class MasterRouter {
       // Every attempt would fail.
       answer(context, refused('parameter-illegal', `the request cannot be forwarded to the master: ${text}`));
     } else if (!error.written) {
-      this.#park(request, deadline, notBefore);
+      this.#park(request, need === 'proposals' ? this.#deadlineOf(request) : deadline, notBefore);
     } else if (request.repeatable) {
       if (need === 'proposals') context.loseAttempt();
       // The time that a long poll has waited at its master does not count.

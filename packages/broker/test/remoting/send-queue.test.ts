@@ -208,13 +208,14 @@ test('a former master hands back all that waits', (t) => {
   t.deepEqual([count(client, 'stored'), count(client, 'retried'), master.queue.bytes], [61, 139, 0]);
 });
 
-test('a master that stops stores the one-way sends that wait, and refuses the others', (t) => {
+test('a master that stops stores the one-way sends that wait, and hands back the others', (t) => {
   const master = new Master(SLOW_DISK);
   const [waiting, oneway] = [new Client(), new Client()];
   master.send(waiting, 100);
   master.send(oneway, 10, { oneway: true });
   master.queue.flush();
-  t.deepEqual([master.log.length, count(waiting, 'busy')], [71, 39]);
+  master.send(oneway, 5, { oneway: true });
+  t.deepEqual([master.log.length, count(waiting, 'retried')], [76, 39]);
 });
 
 test('a client with rare large sends gets its share beside fifty busy ones', (t) => {

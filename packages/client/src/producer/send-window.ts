@@ -105,7 +105,7 @@ export class SendWindow {
   /** When this broker group last stored a frame, or another one did while this one had none. */
   #storedAt: number = NEVER;
   #measuredAt: number = NEVER;
-  /** When a waiting send was last aborted. */
+  /** When a send of the oldest waiting frame was last aborted. */
   #abortedAt: number = NEVER;
   /** Runs while frames wait. */
   #moveTimer: TimerHandle | null = null;
@@ -199,7 +199,7 @@ export class SendWindow {
 
   #dropAborted(frame: WaitingFrame): void {
     const rest = dropAborted(frame.sends);
-    this.#abortedAt = this.#ports.clock.monotonic();
+    if (frame === this.#waiting.first) this.#abortedAt = this.#ports.clock.monotonic();
     this.#waitingLoad -= loadOf(frame.sends) - loadOf(rest);
     frame.sends = rest;
     if (rest.length === 0) frame.leave();

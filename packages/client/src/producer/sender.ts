@@ -151,7 +151,12 @@ export class Sender {
       batch: this.config.batch,
       hasBacklog: () => this.#flight.hasWaiters,
       responseMs: () => Math.min(2 * hedging.usualMs, sendMsgTimeout),
-      otherQueue,
+      // A frame would come back from a group that is down, and pass the window.
+      otherQueue: (topic, brokerName) => {
+        const other = otherQueue(topic, brokerName);
+        const master = other === null ? null : routes.masterOf(other.brokerName);
+        return master === null || connections.isSilent(master) ? null : other;
+      },
       start: (queue, sends, share) =>
         new SendOperation(this.#ports, queue, sends, share).start(share.startedAt),
     });

@@ -78,6 +78,7 @@ export class SendQueue {
   #admittedAt = 0;
   /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
   #busySince = 0;
+  #stopping = false;
   #heldUntil = -Infinity;
   #scheduled = false;
   #timer: TimerHandle | null = null;
@@ -126,8 +127,11 @@ export class SendQueue {
     const now = this.#ports.clock.monotonic();
     if (context.clientWaits && !this.hasMemoryFor(sender, bytes)) {
       this.refuse(context);
-    } else if (!context.clientWaits && this.#ports.memoryUsage(0) >= 2 * USAGE_WITH_RESERVE) {
-      // Replicas of 0.3.0 forward more than fits here. The log has its own limit.
+    } else if (
+      !context.clientWaits &&
+      (this.#stopping || this.#ports.memoryUsage(0) >= 2 * USAGE_WITH_RESERVE)
+    ) {
+      // Replicas of 0.3.0 may forward more than fits here. The log has its own limit.
       this.#admit(send, now);
     } else {
       const load = bytes + REQUEST_LOAD;
@@ -155,11 +159,12 @@ export class SendQueue {
     }
   }
 
-  /** The node is about to stop. One-way sends enter the log now, because nobody would repeat them. */
+  /** The node is about to stop. One-way sends enter the log at once from now on, because nobody would repeat them. */
   flush(): void {
+    this.#stopping = true;
     for (const { send, load } of this.#waiting.takeWhile(() => true)) {
       this.#addOneway(send.context, -load);
-      if (send.context.clientWaits) this.refuse(send.context);
+      if (send.context.clientWaits) send.context.retry();
       else this.#admit(send, this.#ports.clock.monotonic());
     }
   }
@@ -240,7 +245,9 @@ export class SendQueue {
       const { send, load, queuedAt } = waiter;
       this.#addOneway(send.context, -load);
       counters.sendWaits.waited(now - queuedAt, now);
-      if (!send.context.abandoned || !send.context.clientWaits) this.#admit(send, now);
+      // The scan has not seen those behind a send that may wait longer.
+      if (!isOverdue(waiter, this.#waitMsMax(now) + WAIT_MS_MIN, now)) this.#admit(send, now);
+      else if (!send.context.abandoned) this.refuse(send.context);
     }
   };
 
@@ -248,13 +255,10 @@ export class SendQueue {
     const { clock, counters } = this.#ports;
     const now = clock.monotonic();
     const waitMsMax = this.#waitMsMax(now);
-    const isOverdue = ({ send: { context }, queuedAt }: Waiter): boolean => {
-      if (!context.clientWaits) return false;
-      if (context.abandoned) return true;
-      const limitMs = context.repeated ? REPEATED_WAIT_MS_MAX : waitMsMax;
-      return now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= limitMs;
-    };
-    for (const { send, queuedAt } of this.#waiting.takeWhile(isOverdue, REFUSED_PER_SCAN)) {
+    for (const { send, queuedAt } of this.#waiting.takeWhile(
+      (one) => isOverdue(one, waitMsMax, now),
+      REFUSED_PER_SCAN,
+    )) {
       counters.sendWaits.waited(now - queuedAt, now);
       if (!send.context.abandoned) this.refuse(send.context);
     }
@@ -267,6 +271,14 @@ export class SendQueue {
       return Math.max(WAIT_MS_MAX / 2, RESPONSE_MS_MAX - this.#window.targetMs);
     return this.#waiting.load < BURST_REST_SHARE * this.#peakLoad ? BURST_WAIT_MS_MAX : WAIT_MS_MAX;
   }
+}
+
+function isOverdue({ send: { context }, queuedAt }: Waiter, waitMsMax: number, now: number): boolean {
+  if (!context.clientWaits) return false;
+  if (context.abandoned) return true;
+  // A replica that forwards a send gives up sooner than a gateway.
+  const limitMs = context.repeated && context.forwardedFor === null ? REPEATED_WAIT_MS_MAX : waitMsMax;
+  return now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= limitMs;
 }
 
 /** The task of a connection may be the rest of an earlier batch. */
