@@ -175,6 +175,7 @@ export class GroupServer {
       memoryUsage: (unreadBytes) => backlog.usage(this.backlogBytes, unreadBytes),
       counters: service.counters,
       clock,
+      logger,
     });
     this.#stale = new StaleRequests(clock);
     this.#masterWatches = masterWatches;

@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
+import { silentLogger } from '@ledgermq/platform';
 import { CommandFlag, createRequest, ResponseCode } from '@ledgermq/protocol';
 import { MessageCounters } from '../../src/metrics/message-counters.ts';
 import { FairQueue } from '../../src/remoting/overload/fair-queue.ts';
@@ -43,7 +44,7 @@ class Master {
     this.syncMs = syncMs;
     const pendingBytes = (): number => (this.log.length - this.stored) * SIZE;
     const memoryUsage = (): number => (this.queue.bytes + pendingBytes()) / this.memoryBytes;
-    this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage });
+    this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage, logger: silentLogger });
   }
 
   send(client: Client, count = 1, { oneway = false, reachesLog = true } = {}): void {

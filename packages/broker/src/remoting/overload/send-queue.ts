@@ -1,4 +1,4 @@
-import type { Clock, TimerHandle } from '@ledgermq/platform';
+import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { ClientConnection } from '../../service/common/caller.ts';
 import { finalRefusal } from '../../service/common/refusal.ts';
@@ -24,6 +24,7 @@ export interface SendQueuePorts {
   readonly memoryUsage: (unreadBytes: number) => number;
   readonly counters: Pick<MessageCounters, 'sendFailed' | 'sendWaits'>;
   readonly clock: Clock;
+  readonly logger: Pick<Logger, 'info'>;
 }
 
 interface Waiter {
@@ -143,8 +144,11 @@ export class SendQueue {
   }
 
   refuse(context: RequestContext): void {
-    this.#ports.counters.sendFailed(OVERLOADED.reason);
-    this.#ports.counters.sendWaits.refused();
+    const { counters, clock, logger } = this.#ports;
+    if (!counters.sendWaits.isRefusing(clock.monotonic()))
+      logger.info('overloaded: sends are refused', { waiting: this.count });
+    counters.sendFailed(OVERLOADED.reason);
+    counters.sendWaits.refused();
     this.#peakLoad = 0;
     answer(context, OVERLOADED);
   }
