@@ -14,7 +14,7 @@ const NIGHT = 4;
 const OTHER_HOURS = Array.from({ length: 22 }, (_, hour) => hour);
 
 /** Ensures that the last messages follow the last snapshot. */
-const BODY_BYTES = 375;
+const BODY_BYTES = 390;
 
 /**
  * A group with a log of several snapshots on a disk with enough space. The messages are sent in an hour without

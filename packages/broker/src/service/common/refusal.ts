@@ -162,7 +162,8 @@ const TABLE_FULL_REMARK =
   `${machineLimits.lockedQueuesMax} locked queues (lockedQueuesMax); delete some`;
 
 const REMARKS: Readonly<Record<Exclude<ReplicaReason, 'not-leader'>, string>> = {
-  overloaded: '[OVERLOAD]system busy, too many requests are waiting to be stored; send less, or try again later',
+  overloaded:
+    '[OVERLOAD]system busy, too many requests are waiting to be stored; send less, or try again later',
   'table-full': TABLE_FULL_REMARK,
   'disk-full': 'service not available now: the disk is full',
   stopping: 'service not available now: shutting down',
