@@ -88,7 +88,8 @@ test.serial('under lasting overload, sends fail as not stored, also when the mas
       };
       return { start, stop: () => producer.shutdown() };
     });
-    await apps.pass(25_000);
+    // Default sends wait for 30 s behind successful ones.
+    await apps.pass(60_000);
     master.pause();
     await apps.pass(2_000);
     master.resume();
