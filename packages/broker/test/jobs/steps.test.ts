@@ -91,6 +91,17 @@ test('the steps of a run store their outputs in its order', async (t) => {
   t.deepEqual(await group.bodies('U'), ['out 0', 'out 1', 'out 2']);
 });
 
+test('the rest of a run that was handed out again cannot be extended, and so does not hold up its key', async (t) => {
+  const group = await withInputs(0);
+  await group.together(['0', '1'].map((body) => message(body, { __SHARDINGKEY: 'k' })));
+  const [, second] = await group.receive({ order: 'key', runMax: 2, confirms: true, invisibleMs: 100 });
+  await group.pass(200);
+  const [again] = await group.receive({ order: 'key' });
+  await group.done(settle([{ ...stepOf(second), action: 'extend', ms: 60_000 }]));
+  await group.step(stepOf(again, 'out'));
+  t.deepEqual(bodiesOf(await group.receive({ order: 'key' })), ['1']);
+});
+
 test('a step acknowledges a message in the retry topic of its group', async (t) => {
   const group = await withInputs(0);
   await group.done(groupAttributes({}));

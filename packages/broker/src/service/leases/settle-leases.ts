@@ -132,6 +132,10 @@ export function* settleLeases(
       results[at] = judge(settlement, before);
       return;
     }
+    if (action.type === 'extend' && hasLostItsRun(rows, slot, now)) {
+      results[at] = 'stale';
+      return;
+    }
     const failures = rows.failures(slot) + Number(rows.isExcused(slot));
     const failure = rows.hasSucceeded(slot) ? null : failureOf(action, failures, config);
     if (failure !== null) {
@@ -225,6 +229,13 @@ function resultIn({ queue, next }: QueueState, { offset, lease, action }: Settle
     return valid ? 'done' : 'stale';
   }
   return offset < next && action.type !== 'extend' ? 'done' : 'stale';
+}
+
+/** Whether the lease has run out, and a predecessor in its run was handed out again. The table would then refuse its acknowledgement. */
+function hasLostItsRun(rows: LeasedQueue['rows'], slot: number, now: number): boolean {
+  if (!rows.follows(slot) || rows.isInFlight(slot, now)) return false;
+  const first = rows.offsetsOf(rows.key(slot))?.[0];
+  return first !== undefined && rows.lease(rows.find(first)) !== rows.lease(slot);
 }
 
 /** Null unless the action makes the message a dead letter. */
