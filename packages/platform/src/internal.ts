@@ -14,3 +14,4 @@ export { groupBy } from './group-by.ts';
 export * from './text/words.ts';
 export * from './time/turns.ts';
 export * from './time/waiting.ts';
+export { LinkedQueue, type Link } from './linked-queue.ts';

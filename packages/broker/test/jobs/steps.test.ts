@@ -52,6 +52,17 @@ test('a step that is repeated during its commit is written once', async (t) => {
   t.is(Math.round(((await logEnd()) - before) / 10_000), 1);
 });
 
+test('more repetitions of a step than may wait are all answered, and store one output', async (t) => {
+  const group = await withInputs(1);
+  const [input] = await group.receive();
+  const answers = await group.together(Array.from({ length: 10 }, () => steps([stepOf(input, 'a')])));
+  t.deepEqual(
+    answers.map(({ body }) => body.toString()),
+    Array(10).fill('["done"]'),
+  );
+  t.deepEqual(await group.bodies('U'), ['a']);
+});
+
 test('only the first step of a message is stored, even if it is late and the next delivery is in the same entry', async (t) => {
   const group = await withInputs(2);
   const [expired] = await group.receive({ count: 1, invisibleMs: 100 });

@@ -93,7 +93,6 @@ export class OutputFrames {
         defaultTopicQueueNums: 0,
         queueId,
         sysFlag,
-        // A handler may have emitted minutes ago, and a broker would take that for a send that was held up.
         bornTimestamp: clock.now(),
         flag: batch ? 0 : flag,
         properties: batch ? '' : properties,

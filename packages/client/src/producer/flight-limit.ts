@@ -1,7 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
+import { LinkedQueue } from '@ledgermq/platform/internal';
 import { abortedBeforeSend, onAbort } from '../network/abort-signal.ts';
 import { atMovingDeadline } from '../network/deadline.ts';
-import { LinkedQueue } from './linked-queue.ts';
 import { NEVER, type Deadline } from './send-deadline.ts';
 
 /** While more sends than this wait for a slot, or more bytes, the progress of a sharding key does not move their deadlines. */

@@ -1,8 +1,7 @@
 import type { Clock } from '@ledgermq/platform';
-import { realTime } from '@ledgermq/platform/internal';
+import { realTime, LinkedQueue, type Link } from '@ledgermq/platform/internal';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
-import { LinkedQueue, type Link } from './linked-queue.ts';
 import type { PendingSend } from './pending-send.ts';
 import { NEVER } from './send-deadline.ts';
 

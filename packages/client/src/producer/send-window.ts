@@ -1,8 +1,8 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
+import { LinkedQueue } from '@ledgermq/platform/internal';
 import type { MessageQueue } from '@ledgermq/protocol';
 import { atMovingDeadline } from '../network/deadline.ts';
 import { dropAborted } from './abortable.ts';
-import { LinkedQueue } from './linked-queue.ts';
 import type { LoopStalls } from '../network/loop-stalls.ts';
 import { arePlacedByKey } from './moved-keys.ts';
 import type { PendingSend } from './pending-send.ts';

@@ -1,3 +1,5 @@
+import { LinkedQueue } from '@ledgermq/platform/internal';
+
 export interface Weighted {
   /** In bytes. */
   readonly load: number;
@@ -9,40 +11,9 @@ const QUANTUM = 16 * 1024;
 const SAVED_MAX = 4 * 1024 * 1024;
 const CLIENTS_REMEMBERED_MAX = 10_000;
 
-interface Link<Value> {
-  readonly value: Value;
-  next: Link<Value> | null;
-}
-
-class Fifo<Value> {
-  #first: Link<Value> | null = null;
-  #last: Link<Value> | null = null;
-
-  get first(): Value | undefined {
-    return this.#first?.value;
-  }
-
-  push(value: Value): void {
-    const link = { value, next: null };
-    if (this.#last === null) this.#first = link;
-    else this.#last.next = link;
-    this.#last = link;
-  }
-
-  shift(): Value | undefined {
-    const link = this.#first;
-    if (link === null) return undefined;
-    this.#first = link.next;
-    if (link.next === null) this.#last = null;
-    // An old link would keep all later ones alive until a full garbage collection.
-    link.next = null;
-    return link.value;
-  }
-}
-
 interface ClientQueue<Client, Item> {
   readonly client: Client;
-  readonly items: Fifo<Item>;
+  readonly items: LinkedQueue<Item>;
   load: number;
   credit: number;
 }
@@ -51,7 +22,7 @@ interface ClientQueue<Client, Item> {
 export class FairQueue<Client, Item extends Weighted> {
   /** Both hold exactly the queues that are not empty. */
   readonly #byClient = new Map<Client, ClientQueue<Client, Item>>();
-  readonly #round = new Fifo<ClientQueue<Client, Item>>();
+  readonly #round = new LinkedQueue<ClientQueue<Client, Item>>();
   /** The load that each client could have passed since all queues were empty, and how much of it clients have used. */
   #share = 0;
   readonly #used = new Map<Client, number>();
@@ -74,7 +45,7 @@ export class FairQueue<Client, Item extends Weighted> {
     let queue = this.#byClient.get(client);
     if (queue === undefined) {
       const saved = Math.min(item.load, this.#share - this.#usedBy(client));
-      queue = { client, items: new Fifo(), load: 0, credit: Math.max(QUANTUM, saved) };
+      queue = { client, items: new LinkedQueue(), load: 0, credit: Math.max(QUANTUM, saved) };
       this.#byClient.set(client, queue);
       this.#round.push(queue);
     }

@@ -1,3 +1,6 @@
+/** One for each other replica, and a retry. Further ones enter the log, whose limits then bound their memory. */
+const WAITING_MAX = 3;
+
 /**
  * The steps that are in the log and not yet applied. A worker repeats a step whose commit is slow, and writing its outputs again would
  * make commits slower still.
@@ -6,16 +9,19 @@ export class PendingSteps {
   /** The repetitions that wait, by the lease of the input. */
   readonly #waiting = new Map<string, (() => void)[]>();
 
-  /** Whether this step is pending. If so, `again` is called when it has ended. */
+  /** Whether this repetition can wait for a pending step. If so, `again` is called when that has ended. */
   waitFor(key: string, again: () => void): boolean {
-    return this.#waiting.get(key)?.push(again) !== undefined;
+    const waiting = this.#waiting.get(key);
+    if (waiting === undefined || waiting.length >= WAITING_MAX) return false;
+    waiting.push(again);
+    return true;
   }
 
   /** The step is pending until `append` throws or calls `end`. */
   track(key: string, append: (end: () => void) => void): void {
     const waiting: (() => void)[] = [];
     const end = (): void => {
-      this.#waiting.delete(key);
+      if (this.#waiting.get(key) === waiting) this.#waiting.delete(key);
       for (const again of waiting.splice(0)) again();
     };
     this.#waiting.set(key, waiting);

@@ -54,6 +54,8 @@ const GROUPS_MAX = 10_000;
 /** Limit of topics whose retries are counted. Above it the counter that was created first is dropped. */
 const COUNTED_TOPICS_MAX = 10_000;
 const CLAIMS_MAX = 10_000;
+/** Messages of a batch that are compared with their stored copies in one event-loop iteration. */
+const COMPARED_PER_TURN = 256;
 /** The bits of a checksum that a record keeps. */
 const BODY_CRC_MASK = 0x7fffffff;
 
@@ -273,7 +275,7 @@ export class RetriedSends {
 
   /**
    * Finds `#substituteFor` each send. `found` is called before this method returns unless a stored message has to be
-   * fetched for the comparison.
+   * fetched for the comparison, or there are many to compare.
    */
   #findSubstitutes(
     sends: readonly TrackedSend[],
@@ -283,6 +285,7 @@ export class RetriedSends {
     const substitutes: (TrackedSend | null)[] = [];
     const goOn = (from: number, fetches: number): void => {
       let fetched = fetches;
+      let compared = 0;
       for (let i = from; i < sends.length; i += 1) {
         const send = sends[i] as TrackedSend;
         const outcome = outcomes[i];
@@ -290,10 +293,22 @@ export class RetriedSends {
           this.#context.replica.queues.fetch([outcome.physicalOffset], () => goOn(i, fetched + 1));
           return;
         }
+        if (isRetry(outcome) && !isVouchedFor(send.spec) && (compared += 1) > COMPARED_PER_TURN) {
+          this.#context.clock.immediate(() => goOnLater(i));
+          return;
+        }
         fetched = 0;
         substitutes.push(this.#substituteFor(send, outcome));
       }
       found(substitutes);
+    };
+    // An exception in a timer would end the process.
+    const goOnLater = (from: number): void => {
+      try {
+        goOn(from, 0);
+      } catch (error) {
+        this.#context.replica.faults.report('request', 'a request failed', error, {});
+      }
     };
     goOn(0, 0);
   }

@@ -38,6 +38,12 @@ export class LinkedQueue<T> {
     return link;
   }
 
+  shift(): T | undefined {
+    const head = this.#head;
+    if (head !== null) this.remove(head);
+    return head?.item;
+  }
+
   /** The link must be in this queue. */
   remove(link: Link<T>): void {
     const { previous, next } = link;
