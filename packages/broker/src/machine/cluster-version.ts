@@ -12,8 +12,9 @@ export const ClusterVersion = {
   V3: 3,
   V4: 4,
   V5: 5,
+  V6: 6,
   /** The highest version that this release can apply. */
-  CURRENT: 5,
+  CURRENT: 6,
 } as const;
 
 /**

@@ -55,6 +55,8 @@ export const Since = {
   topicMoves: 5,
   /** Every master can evaluate cron patterns such as `@midnight` and `0 9 * * SAT-SUN`. */
   cronSpellings: 5,
+  /** A record says which request of a RocketMQ client has stored it. */
+  sendStamps: 6,
 } as const;
 
 export type Capability = keyof typeof Since;
