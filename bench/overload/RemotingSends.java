@@ -11,6 +11,7 @@ public final class RemotingSends {
         DefaultMQProducer producer = new DefaultMQProducer("bench_overload");
         producer.setNamesrvAddr(args[0]);
         producer.setCompressMsgBodyOverHowmuch(Integer.MAX_VALUE);
+        if (System.getProperty("timeout") != null) producer.setSendMsgTimeout(Integer.getInteger("timeout"));
         producer.start();
         byte[] body = Sends.body(args[2]);
         Sends sends = new Sends(error -> error instanceof RemotingTooMuchRequestException

@@ -21,6 +21,8 @@ export interface OverloadCase {
   readonly bodyBytes: number;
   /** Sends that start together, at the beginning. */
   readonly burst?: number;
+  /** The send timeout of the Java client. Default: its own. */
+  readonly timeoutMs?: number;
   /** Without it, the case ends with its burst, all of which must succeed. */
   readonly lasting?: LastingLoad;
   readonly groups?: number;
@@ -89,4 +91,5 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   },
   burst: { ...DISK, instances: 1, burst: 2_000 },
   'burst-java': { ...DISK, client: 'java', burst: 500 },
+  'long-burst-java': { ...DISK, client: 'java', burst: 2_000, timeoutMs: 30_000 },
 };

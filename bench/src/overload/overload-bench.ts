@@ -37,6 +37,7 @@ export async function benchOverload({
     const missing = missingTool(chosen.client);
     if (missing !== undefined) throw new Error(`${missing} is not installed`);
     const command = buildGenerator(chosen.client, directory);
+    if (chosen.timeoutMs !== undefined) command?.splice(1, 0, `-Dtimeout=${chosen.timeoutMs}`);
     const order: CaseOrder = {
       ...chosen,
       command,

@@ -65,6 +65,11 @@ export class SendRequest implements MasterRequest, QueuedSend {
     return this.context.clientWaits || !this.#mayHaveWaited ? undefined : ONEWAY_WAIT_MS_MAX;
   }
 
+  /** A replica that forwards a send has a short timeout of its own. */
+  get failsIfRefused(): boolean {
+    return (this.#header.sysFlag & SysFlag.UNIQ_KEY_PER_SEND) === 0 && this.context.forwardedFor === null;
+  }
+
   /** The master does not detect duplicates of one-way sends, because clients do not retry them. */
   get repeatable(): boolean {
     return this.context.clientWaits && this.#ports.isRepeatableSend(this.#header, this.#source.body);

@@ -47,7 +47,7 @@ class Master {
     this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage, logger: silentLogger });
   }
 
-  send(client: Client, count = 1, { oneway = false, reachesLog = true } = {}): void {
+  send(client: Client, count = 1, { oneway = false, reachesLog = true, failsIfRefused = true } = {}): void {
     for (let i = 0; i < count; i += 1) {
       const identity = { ...createRequest(310, {}), flag: oneway ? CommandFlag.oneway : 0 };
       const context = new RequestContext(this.#group, client, identity, this.clock.monotonic());
@@ -61,6 +61,7 @@ class Master {
       const queued = {
         context,
         bytes: SIZE,
+        failsIfRefused,
         execute: () => (reachesLog ? this.#append(send) : (this.#group.proposalCount += 1)),
       };
       if (!this.queue.tryAdmit(queued)) this.queue.push(queued);
@@ -130,6 +131,40 @@ test('a burst of four seconds is stored whole, and is no overload', (t) => {
   master.run(4_500);
   t.is(count(client, 'stored'), 1_024);
   t.is(master.counters.sendWaits.overload(), null);
+});
+
+test('a burst of 32 MiB waits for a client with a long timeout, and a light client passes', (t) => {
+  const master = new Master(SLOW_DISK);
+  const [client, light] = [new Client(), new Client()];
+  master.send(client, 2_048);
+  master.run(10_000, (tick) => master.send(light, tick % 10 === 0 ? 1 : 0));
+  t.is(count(client, 'stored'), 2_048);
+  t.is(count(light, 'busy'), 0);
+  t.true(slowest(light) < 1_500, `${slowest(light)}`);
+});
+
+for (const [cause, perTick, failsIfRefused] of [
+  ['much load follows it', 2, true],
+  ['its client retries', 0, false],
+] as const) {
+  test(`the rest of such a burst is refused in time if ${cause}`, (t) => {
+    const master = new Master(SLOW_DISK);
+    const client = new Client();
+    master.send(client, 2_048, { failsIfRefused });
+    master.run(10_000, () => master.send(client, perTick));
+    t.true(count(client, 'busy') > 1_000);
+    t.true(slowest(client) < 3_000, `${slowest(client)}`);
+  });
+}
+
+test('the rest of such a burst is refused when the log stops', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.send(client, 2_048);
+  master.run(3_000);
+  master.syncMs = () => 1e9;
+  master.run(3_000);
+  t.is(count(client, 'busy'), 2_048 - master.log.length);
 });
 
 test('the rest of a much longer burst is refused after two seconds', (t) => {

@@ -11,6 +11,8 @@ import { SendWindow, type Demand } from './send-window.ts';
 export interface QueuedSend {
   readonly context: RequestContext;
   readonly bytes: number;
+  /** A refusal may reach the application, whose timeout is unknown. `@ledgermq/client` retries until its deadline instead. */
+  readonly failsIfRefused?: boolean;
   execute(): void;
 }
 
@@ -42,6 +44,11 @@ const RESPONSE_MS_MAX = 2_500;
 const BURST_REST_SHARE = 0.6;
 /** That rest may wait longer. The Java client gives an asynchronous send 4 s or more. */
 const BURST_WAIT_MS_MAX = 4_000;
+/** A burst is over if the queue has shrunk by this share of what it has passed on: little new load arrives. */
+const DRAINING_SHARE = 0.75;
+/** Then a timeout of a client cannot keep the disk busy, so this much may wait for clients with a long timeout. */
+const DRAINING_BYTES_MAX = 32 * 1024 * 1024;
+const DRAINING_WAIT_MS_MAX = 60_000;
 /** An earlier attempt may be stored, so a refusal would leave the outcome unknown. */
 const REPEATED_WAIT_MS_MAX = 6_000;
 /** A send that has used up its time during an election still gets a chance. */
@@ -75,6 +82,8 @@ export class SendQueue {
   #inLog = { load: 0 };
   /** The most that has waited since the queue was empty, or a send was refused. */
   #peakLoad = 0;
+  /** The load that has left the queue since that peak. */
+  #passedLoad = 0;
   /** Monotonic time of the last admission. */
   #admittedAt = 0;
   /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
@@ -137,7 +146,10 @@ export class SendQueue {
     } else {
       const load = bytes + REQUEST_LOAD;
       this.#waiting.push(sender, { send, load, queuedAt: now });
-      this.#peakLoad = this.count === 1 ? load : Math.max(this.#peakLoad, this.#waiting.load);
+      if (this.count === 1 || this.#waiting.load > this.#peakLoad) {
+        this.#peakLoad = this.#waiting.load;
+        this.#passedLoad = 0;
+      }
       this.#addOneway(context, load);
       this.#timer ??= this.#ports.clock.setTimer(SCAN_MS, this.#scan);
     }
@@ -248,9 +260,11 @@ export class SendQueue {
       if (waiter === null) return;
       const { send, load, queuedAt } = waiter;
       this.#addOneway(send.context, -load);
+      this.#passedLoad += load;
       counters.sendWaits.waited(now - queuedAt, now);
       // The scan has not seen those behind a send that may wait longer.
-      if (!isOverdue(waiter, this.#waitMsMax(now) + WAIT_MS_MIN, now)) this.#admit(send, now);
+      if (!isOverdue(waiter, this.#waitMsMax(send.failsIfRefused === true, now) + WAIT_MS_MIN, now))
+        this.#admit(send, now);
       else if (!send.context.abandoned) this.refuse(send.context);
     }
   };
@@ -258,9 +272,10 @@ export class SendQueue {
   readonly #scan = (): void => {
     const { clock, counters } = this.#ports;
     const now = clock.monotonic();
-    const waitMsMax = this.#waitMsMax(now);
+    // Removing overdue sends shrinks the queue too, so the limits are fixed before.
+    const [shortMs, longMs] = [this.#waitMsMax(false, now), this.#waitMsMax(true, now)];
     for (const { send, queuedAt } of this.#waiting.takeWhile(
-      (one) => isOverdue(one, waitMsMax, now),
+      (one) => isOverdue(one, one.send.failsIfRefused === true ? longMs : shortMs, now),
       REFUSED_PER_SCAN,
     )) {
       counters.sendWaits.waited(now - queuedAt, now);
@@ -270,10 +285,20 @@ export class SendQueue {
     if (this.count > 0) this.#schedule();
   };
 
-  #waitMsMax(now: number): number {
+  #waitMsMax(failsIfRefused: boolean, now: number): number {
     if (this.#ports.counters.sendWaits.isRefusing(now))
       return Math.max(WAIT_MS_MAX / 2, RESPONSE_MS_MAX - this.#window.targetMs);
+    if (failsIfRefused && this.#isDraining(now)) return DRAINING_WAIT_MS_MAX;
     return this.#waiting.load < BURST_REST_SHARE * this.#peakLoad ? BURST_WAIT_MS_MAX : WAIT_MS_MAX;
+  }
+
+  #isDraining(now: number): boolean {
+    const { load, count } = this.#waiting;
+    return (
+      this.#peakLoad - load > DRAINING_SHARE * this.#passedLoad &&
+      load - count * REQUEST_LOAD <= DRAINING_BYTES_MAX &&
+      now - this.#admittedAt < WAIT_MS_MAX
+    );
   }
 }
 
