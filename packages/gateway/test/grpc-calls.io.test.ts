@@ -162,7 +162,7 @@ const busyOnce =
       ? answer(request, ResponseCode.SYSTEM_BUSY)
       : (USUAL[code] ?? ((one) => answer(one)))(request, count);
 
-test('a message with a deduplication key follows its key to another queue', async (t) => {
+test.serial('a message with a deduplication key follows its key to another queue', async (t) => {
   const layout = [{ brokerName: 'broker-a', writeQueues: 4 }];
   const { node, sdk } = await world(t, {
     [RequestCode.SEND_MESSAGE_V2]: (request, count) =>
@@ -184,7 +184,7 @@ test('a message with a deduplication key follows its key to another queue', asyn
   );
 });
 
-test('the messages of a lost response are given back also if the master is busy', async (t) => {
+test.serial('the messages of a lost response are given back also if the master is busy', async (t) => {
   const { node, sdk } = await world(t, { [SETTLE]: busyOnce(SETTLE) });
   const consumer = sdk();
   for (let i = 0; i < 2; i += 1) t.is(await consumer.receive('repeated'), Code.OK);
@@ -192,7 +192,7 @@ test('the messages of a lost response are given back also if the master is busy'
   t.deepEqual(settlementsAt(node), ['extend 1', 'extend 1']);
 });
 
-test('the take after a refused one asks for what an earlier attempt may have taken', async (t) => {
+test.serial('the take after a refused one asks for what an earlier attempt may have taken', async (t) => {
   const { node, sdk } = await world(t, { [TAKE]: busyOnce(TAKE) });
   const consumer = sdk();
   const codes = [await consumer.receive('a'), await consumer.receive('b'), await consumer.receive('c')];
@@ -206,7 +206,7 @@ test('the take after a refused one asks for what an earlier attempt may have tak
   );
 });
 
-test('a simple consumer continues a refused take too', async (t) => {
+test.serial('a simple consumer continues a refused take too', async (t) => {
   const { node, sdk } = await world(t, { [TAKE]: busyOnce(TAKE) });
   const consumer = sdk();
   t.deepEqual(
@@ -217,30 +217,33 @@ test('a simple consumer continues a refused take too', async (t) => {
   t.is(next, refused);
 });
 
-test('settings are answered with the signature of the latest call, and with the last policy if no master tells', async (t) => {
-  const { node, sdk } = await world(t, {
-    [POLICY]: (request, count) =>
-      count === 1 ? USUAL[POLICY]?.(request, count) : answer(request, ResponseCode.NO_PERMISSION),
-  });
-  const consumer = sdk();
-  const signedAt = (time: string): Sdk['headers'] => ({
-    authorization: 'MQv2-HMAC-SHA1 Credential=user, Signature=00',
-    'x-mq-date-time': time,
-  });
-  consumer.headers = signedAt('old');
-  const exchange = consumer.telemetry();
-  const first = await exchange();
-  t.like(first, { subscription: { fifo: false }, backoffPolicy: { maxAttempts: 1_001 } });
-  consumer.headers = signedAt('new');
-  await consumer.call('Heartbeat', Buffer.alloc(0));
-  t.deepEqual(await exchange(), first);
-  t.deepEqual(
-    node.of(POLICY).map(({ command }) => command.extFields['GrpcDateTime']),
-    ['old', 'new'],
-  );
-});
+test.serial(
+  'settings are answered with the signature of the latest call, and with the last policy if no master tells',
+  async (t) => {
+    const { node, sdk } = await world(t, {
+      [POLICY]: (request, count) =>
+        count === 1 ? USUAL[POLICY]?.(request, count) : answer(request, ResponseCode.NO_PERMISSION),
+    });
+    const consumer = sdk();
+    const signedAt = (time: string): Sdk['headers'] => ({
+      authorization: 'MQv2-HMAC-SHA1 Credential=user, Signature=00',
+      'x-mq-date-time': time,
+    });
+    consumer.headers = signedAt('old');
+    const exchange = consumer.telemetry();
+    const first = await exchange();
+    t.like(first, { subscription: { fifo: false }, backoffPolicy: { maxAttempts: 1_001 } });
+    consumer.headers = signedAt('new');
+    await consumer.call('Heartbeat', Buffer.alloc(0));
+    t.deepEqual(await exchange(), first);
+    t.deepEqual(
+      node.of(POLICY).map(({ command }) => command.extFields['GrpcDateTime']),
+      ['old', 'new'],
+    );
+  },
+);
 
-test('heartbeats name the protocol and the version of the SDK', async (t) => {
+test.serial('heartbeats name the protocol and the version of the SDK', async (t) => {
   const { node, sdk } = await world(t);
   const consumer = sdk();
   consumer.headers = { 'x-mq-client-version': '5.0.7' };
@@ -249,7 +252,7 @@ test('heartbeats name the protocol and the version of the SDK', async (t) => {
   t.is(node.of(RequestCode.HEART_BEAT)[0]?.command.extFields['clientProtocol'], 'grpc 5.0.7');
 });
 
-test('a gzip body is not inflated before a master has accepted the client', async (t) => {
+test.serial('a gzip body is not inflated before a master has accepted the client', async (t) => {
   const { sdk } = await world(t, {
     [QUEUES]: (request, count) =>
       count === 1 ? answer(request, ResponseCode.NO_PERMISSION) : USUAL[QUEUES]?.(request, count),
@@ -262,36 +265,42 @@ test('a gzip body is not inflated before a master has accepted the client', asyn
   t.is(await producer.call('SendMessage', send), Code.MESSAGE_CORRUPTED);
 });
 
-test('a Node client that loses one of its connections gives back the last response on it, also during an election', async (t) => {
-  const { node, sdk } = await world(t, {
-    [SETTLE]: (request, count) =>
-      count === 1
-        ? answer(request, ResponseCode.SERVICE_NOT_AVAILABLE, { extFields: { [NOT_LEADER]: 'true' } })
-        : answer(request),
-  });
-  const [lost, kept] = [sdk(), sdk()];
-  for (const one of [lost, kept]) one.headers = { 'x-mq-language': 'HTTP' };
-  await lost.telemetry()();
-  await kept.receive('kept');
-  await lost.receive('arrived');
-  await lost.receive('perhaps lost');
-  lost.session.destroy();
-  await node.until(() => node.of(SETTLE).length === 2);
-  await kept.call('Heartbeat', Buffer.alloc(0));
-  t.deepEqual(settlementsAt(node), ['extend 3', 'extend 3']);
-});
+test.serial(
+  'a Node client that loses one of its connections gives back the last response on it, also during an election',
+  async (t) => {
+    const { node, sdk } = await world(t, {
+      [SETTLE]: (request, count) =>
+        count === 1
+          ? answer(request, ResponseCode.SERVICE_NOT_AVAILABLE, { extFields: { [NOT_LEADER]: 'true' } })
+          : answer(request),
+    });
+    const [lost, kept] = [sdk(), sdk()];
+    for (const one of [lost, kept]) one.headers = { 'x-mq-language': 'HTTP' };
+    await lost.telemetry()();
+    await kept.receive('kept');
+    await lost.receive('arrived');
+    await lost.receive('perhaps lost');
+    lost.session.destroy();
+    await node.until(() => node.of(SETTLE).length === 2);
+    await kept.call('Heartbeat', Buffer.alloc(0));
+    t.deepEqual(settlementsAt(node), ['extend 3', 'extend 3']);
+  },
+);
 
-test('the Node SDK that takes seconds for milliseconds is told delays in that unit, and no other one', async (t) => {
-  const { sdk } = await world(t);
-  const initialOf = async (version: string): Promise<number> =>
-    Number(
-      (await sdk().telemetry({ language: 8, version })())?.backoffPolicy?.exponentialBackoff?.initial
-        ?.seconds,
-    );
-  t.deepEqual([await initialOf('1.0.8'), await initialOf('1.0.9')], [4_000, 4]);
-});
+test.serial(
+  'the Node SDK that takes seconds for milliseconds is told delays in that unit, and no other one',
+  async (t) => {
+    const { sdk } = await world(t);
+    const initialOf = async (version: string): Promise<number> =>
+      Number(
+        (await sdk().telemetry({ language: 8, version })())?.backoffPolicy?.exponentialBackoff?.initial
+          ?.seconds,
+      );
+    t.deepEqual([await initialOf('1.0.8'), await initialOf('1.0.9')], [4_000, 4]);
+  },
+);
 
-test('the Node SDK gets its settings again without asking', async (t) => {
+test.serial('the Node SDK gets its settings again without asking', async (t) => {
   const { sdk } = await world(t);
   const stream = sdk().open('Telemetry');
   stream.write(
@@ -307,7 +316,7 @@ const settledAs =
   (request, count) =>
     answer(request, 0, { body: encodeSettleResults(results.slice(count - 1, count)) });
 
-test('a suspect is delivered only if the broker has started it', async (t) => {
+test.serial('a suspect is delivered only if the broker has started it', async (t) => {
   const { node, sdk } = await world(t, {
     [TAKE]: (request, count) => handOut(request, count, { suspect: 'true' }),
     [SETTLE]: settledAs('stale', 'done'),
@@ -318,7 +327,7 @@ test('a suspect is delivered only if the broker has started it', async (t) => {
   t.is(node.of(TAKE)[0]?.command.extFields['confirms'], 'true');
 });
 
-test('a late response is delivered only under a lease that is known to last', async (t) => {
+test.serial('a late response is delivered only under a lease that is known to last', async (t) => {
   const clock = new TestClock();
   let pausedMs = 0;
   clock.monotonic = () => pausedMs;
@@ -333,7 +342,7 @@ test('a late response is delivered only under a lease that is known to last', as
   t.deepEqual(settlementsAt(node), ['extend 1', 'extend 2']);
 });
 
-test('a receive finds a topic that was created elsewhere after its route was asked for', async (t) => {
+test.serial('a receive finds a topic that was created elsewhere after its route was asked for', async (t) => {
   const extFields = encodeTopicQueues({ state: 'creatable', readQueues: 0, writeQueues: 0, messageType: '' });
   const { sdk } = await world(t, {
     [QUEUES]: (request, count) =>
@@ -344,7 +353,7 @@ test('a receive finds a topic that was created elsewhere after its route was ask
   t.is(await sdk().receive('a'), Code.OK);
 });
 
-test('a take whose receive has ended is overtaken before its messages are given back', async (t) => {
+test.serial('a take whose receive has ended is overtaken before its messages are given back', async (t) => {
   const { node, sdk } = await world(t, { [TAKE]: () => undefined });
   const consumer = sdk();
   void consumer.receive('a').catch(() => null);
@@ -357,21 +366,24 @@ test('a take whose receive has ended is overtaken before its messages are given 
   t.like(node.of(TAKE)[2]?.command.extFields, { count: '0', repetition: '1' });
 });
 
-test('a send waits for a switch of the keys and follows its message group, within one call', async (t) => {
-  const SEND = RequestCode.SEND_MESSAGE_V2;
-  const moved = keyMovedRemark([{ brokerName: 'broker-a', writeQueues: 5 }]);
-  const { node, sdk } = await world(t, {
-    [SEND](request, count) {
-      if (count < 3) answer(request, ResponseCode.SERVICE_NOT_AVAILABLE, { remark: KEYS_SWITCHING });
-      else if (count === 3) answer(request, ResponseCode.TOPIC_NOT_EXIST, { remark: moved });
-      else answer(request, 0, { extFields: { msgId: '0'.repeat(32), queueId: '2', queueOffset: '0' } });
-    },
-  });
-  const systemProperties = { messageId: 'ID', messageGroup: 'a', messageType: m.MessageType.FIFO };
-  const messages = [{ topic: { name: 'T' }, systemProperties, body: Buffer.from('body') }];
-  t.is(await sdk().call('SendMessage', m.SendMessageRequest.encode({ messages }).finish()), Code.OK);
-  t.deepEqual(
-    node.of(SEND).map(({ command }) => command.extFields['e']),
-    ['0', '0', '0', '2'],
-  );
-});
+test.serial(
+  'a send waits for a switch of the keys and follows its message group, within one call',
+  async (t) => {
+    const SEND = RequestCode.SEND_MESSAGE_V2;
+    const moved = keyMovedRemark([{ brokerName: 'broker-a', writeQueues: 5 }]);
+    const { node, sdk } = await world(t, {
+      [SEND](request, count) {
+        if (count < 3) answer(request, ResponseCode.SERVICE_NOT_AVAILABLE, { remark: KEYS_SWITCHING });
+        else if (count === 3) answer(request, ResponseCode.TOPIC_NOT_EXIST, { remark: moved });
+        else answer(request, 0, { extFields: { msgId: '0'.repeat(32), queueId: '2', queueOffset: '0' } });
+      },
+    });
+    const systemProperties = { messageId: 'ID', messageGroup: 'a', messageType: m.MessageType.FIFO };
+    const messages = [{ topic: { name: 'T' }, systemProperties, body: Buffer.from('body') }];
+    t.is(await sdk().call('SendMessage', m.SendMessageRequest.encode({ messages }).finish()), Code.OK);
+    t.deepEqual(
+      node.of(SEND).map(({ command }) => command.extFields['e']),
+      ['0', '0', '0', '2'],
+    );
+  },
+);
