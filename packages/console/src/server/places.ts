@@ -15,11 +15,11 @@ interface Connection {
 
 /**
  * Bounds connections and requests. Anybody can keep a connection idle, or send or read slowly, so refusing newcomers at the limit would
- * lock everybody out. The oldest such connection is closed instead. A place is safe only while a user's request is executed.
+ * lock everybody out. The least recently used one is closed instead. A place is safe only while a user's request is executed.
  */
 export class Places {
   readonly #limits: PlaceLimits;
-  /** By the addresses of both ends, because the socket of a request with TLS is not the one that was accepted. Oldest first. */
+  /** By the addresses of both ends, because the socket of a request with TLS is not the one that was accepted. Least recently used first. */
   readonly #connections: Map<string, Connection> = new Map();
   /** Oldest first. */
   readonly #arriving: Map<IncomingMessage, Connection> = new Map();
@@ -51,12 +51,17 @@ export class Places {
   arrived(request: IncomingMessage, response: ServerResponse): boolean {
     const [oldest] = this.#arriving.values();
     if (oldest !== undefined && this.#arriving.size >= this.#limits.requests) this.#close(oldest);
-    const connection = this.#connections.get(keyOf(request.socket));
+    const key = keyOf(request.socket);
+    const connection = this.#connections.get(key);
     if (connection === undefined || connection.socket.destroyed) return false;
     connection.requests.add(request);
     this.#ends.set(request, new AbortController());
     this.#arriving.set(request, connection);
-    response.once('close', () => this.#release(request, connection));
+    response.once('close', () => {
+      this.#release(request, connection);
+      this.#use(key, connection);
+    });
+    this.#use(key, connection);
     return true;
   }
 
@@ -73,6 +78,13 @@ export class Places {
       throw new Problem('too-many-requests', `${this.#executing.size} requests are in progress`);
     this.#arriving.delete(request);
     this.#executing.set(request, connection);
+  }
+
+  /** A client's pool takes its latest connection first. If that were closed, a request on its way would have an unknown outcome. */
+  #use(key: string, connection: Connection): void {
+    if (this.#connections.get(key) !== connection) return;
+    this.#connections.delete(key);
+    this.#connections.set(key, connection);
   }
 
   /** The response to a pipelined request has no event of its own for this. */

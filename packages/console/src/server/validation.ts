@@ -19,14 +19,26 @@ const [QUOTE, COMMA, OPEN_BRACKET, BACKSLASH, OPEN_BRACE] = [0x22, 0x2c, 0x5b, 0
 /** To be called before JSON is parsed: two bytes may become an object, and then an error of validation. @throws Problem */
 export function requireFewValues(json: Buffer): void {
   let values = 0;
-  let isInString = false;
-  for (let at = 0; at < json.length && values <= VALUES_MAX; at += 1) {
+  let strings = 0;
+  // A value has two strings at most. With more, the parser stops at an error before this point.
+  for (let at = 0; at < json.length && values <= VALUES_MAX && strings <= 2 * VALUES_MAX + 2; at += 1) {
     const byte = json[at];
-    if (byte === QUOTE) isInString = !isInString;
-    else if (isInString) at += byte === BACKSLASH ? 1 : 0;
-    else if (byte === COMMA || byte === OPEN_BRACKET || byte === OPEN_BRACE) values += 1;
+    if (byte === QUOTE) {
+      at = endOfString(json, at + 1);
+      strings += 1;
+    } else if (byte === COMMA || byte === OPEN_BRACKET || byte === OPEN_BRACE) values += 1;
   }
   if (values > VALUES_MAX) throw new Problem('too-large', `a body may have ${VALUES_MAX} JSON values`);
+}
+
+/** The index of the closing quote, or at least the length. A native search finds that of a long string without escaped quotes. */
+function endOfString(json: Buffer, start: number): number {
+  const quote = json.indexOf(QUOTE, start);
+  if (quote === -1) return json.length;
+  if (json[quote - 1] !== BACKSLASH) return quote;
+  let at = start;
+  while (at < json.length && json[at] !== QUOTE) at += json[at] === BACKSLASH ? 2 : 1;
+  return at;
 }
 
 /** Reads a body, in which JSON gives the types. A missing one counts as empty. @throws Problem */

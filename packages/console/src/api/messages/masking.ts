@@ -102,8 +102,10 @@ export function restoredFrom(
   { body, encoding = 'utf8', properties = {} }: Pick<NewMessage, 'body' | 'encoding' | 'properties'>,
   original: Original | null,
 ): Restored {
-  if (encoding === 'base64' && !BASE64.test(body)) throw new Problem('invalid-request', 'body is not base64');
   const given = Buffer.from(body, encoding);
+  // Encoding again is much faster than the pattern, which also allows missing padding.
+  if (encoding === 'base64' && given.toString(encoding) !== body && !BASE64.test(body))
+    throw new Problem('invalid-request', 'body is not base64');
   if (original === null && display.mask.isEmpty) return { body: given, properties, isRestored: false };
   const restored = restoredBody(display, given, original);
   const entries = Object.entries(properties).map(
