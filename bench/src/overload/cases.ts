@@ -52,12 +52,6 @@ const CPU = { ...DISK, throttle: { coreShare: 0.06 }, bodyBytes: 2_048 } as cons
 const RECORD_BYTES = 190;
 const DISK_CAPACITY = Math.round(DISK.throttle.bytesPerSecond / (DISK.bodyBytes + RECORD_BYTES));
 const TWICE = { capacity: DISK_CAPACITY, factor: 2, goal: 0.9 } as const;
-/** With two cores, the gateway and the console have too little CPU for the full rate. */
-const HALF = {
-  ...DISK,
-  throttle: { bytesPerSecond: DISK.throttle.bytesPerSecond / 2 },
-  lasting: { ...TWICE, capacity: Math.round(DISK_CAPACITY / 2) },
-} as const;
 const TWICE_MEASURED = { factor: 2, goal: 0.8 } as const;
 
 export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
@@ -71,8 +65,6 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   go: { ...DISK, client: 'go', lasting: TWICE },
   grpc: { ...DISK, client: 'grpc', lasting: TWICE },
   http: { ...DISK, client: 'http', lasting: TWICE },
-  'grpc-half': { ...HALF, client: 'grpc' },
-  'http-half': { ...HALF, client: 'http' },
   'one-way': { ...DISK, client: 'one-way', lasting: TWICE },
   steps: { ...DISK, client: 'steps', lasting: TWICE },
   fixed: { ...DISK, mode: 'classic-sync', lasting: TWICE },

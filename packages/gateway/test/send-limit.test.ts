@@ -6,13 +6,15 @@ import { SendLimit } from '../src/relay/send-limit.ts';
 function relay(offered: (now: number) => number, capacity: (now: number) => number) {
   const limit = new SendLimit();
   const pending: number[] = [];
-  const result = { stored: 0, refused: 0, lateSlowestMs: 0 };
+  const result = { stored: 0, refused: 0, lateSlowestMs: 0, refusedAt: 0, limit };
   for (let now = 0; now < 30_000; now += 10) {
     for (let i = 0; i < offered(now); i += 1) {
       if (limit.isReached) {
+        limit.refused(now);
         result.refused += 1;
+        result.refusedAt = now;
       } else {
-        limit.add();
+        limit.add(now);
         pending.push(now);
       }
     }
@@ -32,7 +34,48 @@ test('at twice the capacity, the master stays busy and the sends that pass are a
     () => 10,
   );
   t.is(stored, 30_000);
+  t.true(lateSlowestMs < 1_500, `${lateSlowestMs}`);
+});
+
+test('waves of retries do not lift the limit', (t) => {
+  const { lateSlowestMs } = relay(
+    (now) => (now < 5_000 ? 20 : now % 2_000 === 0 ? 5_000 : 0),
+    () => 10,
+  );
   t.true(lateSlowestMs < 2_600, `${lateSlowestMs}`);
+});
+
+test('refusals end when the load falls, or the master gets faster', (t) => {
+  t.true(
+    relay(
+      (now) => (now < 10_000 ? 20 : 7),
+      () => 10,
+    ).refusedAt < 10_100,
+  );
+  t.true(
+    relay(
+      () => 20,
+      (now) => (now < 10_000 ? 1 : 30),
+    ).refusedAt < 12_000,
+  );
+});
+
+test('a send with little time left is refused only beside others that are', (t) => {
+  const [overloaded, busy] = [20, 10].map(
+    (offered) =>
+      relay(
+        (now) => (now === 0 ? 1_500 : offered),
+        () => 10,
+      ).limit,
+  );
+  t.deepEqual(
+    [
+      overloaded?.isTooLate(1_000, 30_000),
+      overloaded?.isTooLate(2_500, 30_000),
+      busy?.isTooLate(1_000, 30_000),
+    ],
+    [true, false, false],
+  );
 });
 
 test('the gateway refuses nothing for a burst, or for a failover under high load', (t) => {

@@ -157,6 +157,15 @@ for (const [cause, perTick, failsIfRefused] of [
   });
 }
 
+test('load that a gateway cuts off after two seconds is no burst', (t) => {
+  const master = new Master(SLOW_DISK);
+  const client = new Client();
+  master.run(2_000, () => master.send(client, 10));
+  master.run(3_000);
+  t.is(count(client, null), 0);
+  t.true(slowest(client) < 3_000, `${slowest(client)}`);
+});
+
 test('the rest of such a burst is refused when the log stops', (t) => {
   const master = new Master(SLOW_DISK);
   const client = new Client();

@@ -202,9 +202,16 @@ export class GrpcClient implements MemoryHolder {
   }
 
   /** Like `request`, for a caller that encodes and decodes by itself. */
-  exchange(brokerName: string, encode: (opaque: number) => Buffer, signature: ExtFields): Promise<Frame> {
+  exchange(
+    brokerName: string,
+    encode: (opaque: number) => Buffer,
+    signature: ExtFields,
+    sendTimeoutMs?: number,
+  ): Promise<Frame> {
     const link = this.#links.get(brokerName) ?? this.#connect(brokerName, signature);
-    return typeof link === 'string' ? Promise.resolve(unconnected(brokerName, link)) : link.exchange(encode);
+    return typeof link === 'string'
+      ? Promise.resolve(unconnected(brokerName, link))
+      : link.exchange(encode, sendTimeoutMs);
   }
 
   /** The client stops. @param group the one that it names; this gateway may not have heard of it */

@@ -6,6 +6,9 @@ import { Call, type OpenCall } from './call.ts';
 import type { GrpcClient } from './client.ts';
 import { firstOf, type GrpcClients } from './clients.ts';
 import type { EndpointContext } from './context.ts';
+import { encoded } from './calls/codec.ts';
+import { messaging } from './fields.ts';
+import { ArrivingSends } from './http2/arriving-sends.ts';
 import { cancelDeadline, detachWhenClosed, widenWindow } from './http2/library-internals.ts';
 import { MeteredCall } from './http2/metered-call.ts';
 import { RequestMeter } from './http2/request-meter.ts';
@@ -30,6 +33,15 @@ const MESSAGE_MS_MAX = 60_000;
 const LARGE_BYTES = 1024 * 1024;
 /** Smaller changes are not reported to the memory budget. */
 const UNCOUNTED_BYTES_MAX = 16_384;
+
+const SEND = 'SendMessage';
+const SEND_PATH = SERVICE[SEND]?.path;
+const TOO_MANY_SENDS = encoded(messaging.StatusResponse, {
+  status: {
+    code: Code.TOO_MANY_REQUESTS,
+    message: '[OVERLOAD]system busy, too many sends are arriving on this connection',
+  },
+});
 
 const HTTP2_OPTIONS = {
   'grpc.enable_channelz': 0,
@@ -78,22 +90,30 @@ export class GrpcConnection implements MemoryHolder {
     this.#ends = ends;
     this.#events = events;
     this.#progressMs = context.clock.monotonic();
+    const sends = new ArrivingSends(context.clock, () => {
+      context.count(SEND, Code.TOO_MANY_REQUESTS);
+      return TOO_MANY_SENDS;
+    });
+    const count = (name: string, code: number): void => {
+      if (code === Code.TOO_MANY_REQUESTS && name === SEND) sends.overloaded();
+      context.count(name, code);
+    };
     this.#server = new Server({
       ...HTTP2_OPTIONS,
       'grpc.max_receive_message_length': context.bodyBytesMax + FIELD_BYTES_MAX,
       interceptors: [
-        ({ requestStream }, call) => {
+        ({ path, requestStream }, call) => {
           if (requestStream) cancelDeadline(call);
           if (!this.#isWide) widenWindow(call);
           this.#isWide = true;
           detachWhenClosed(call);
-          return new MeteredCall(call, this.#hold);
+          return new MeteredCall(path === SEND_PATH ? sends.admit(call) : call, this.#hold);
         },
       ],
     });
     this.#server.addService(
       SERVICE,
-      handlersOf(context, (metadata, deadline) => this.#callOf(metadata, deadline)),
+      handlersOf({ ...context, count }, (metadata, deadline) => this.#callOf(metadata, deadline)),
     );
     this.#stream = new SocketStream(socket, (chunk) => this.#inspect(chunk));
     this.closed = new Promise((resolve) => {

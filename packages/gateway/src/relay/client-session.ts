@@ -127,6 +127,13 @@ export class ClientSession {
     return !this.#sendLimit.isIdle;
   }
 
+  /** Whether a send with this timeout is refused for overload. */
+  refusesLateSend(timeoutMs: number): boolean {
+    const isLate = this.#sendLimit.isTooLate(timeoutMs, this.#ports.net.clock.monotonic());
+    if (isLate) this.#ports.onOverload?.();
+    return isLate;
+  }
+
   /** Requests of the client, and its responses to those of a node. Frames above the limit are delivered again later. */
   onFrames(frames: readonly Frame[]): void {
     const arrivedAt = this.#ports.net.clock.monotonic();
@@ -143,6 +150,7 @@ export class ClientSession {
       const isSend = !oneway && isSendCode(code);
       const busy = isSend && this.#sendLimit.isReached ? busyResponseTo(frame) : null;
       if (busy !== null) {
+        this.#sendLimit.refused(arrivedAt);
         this.#ports.onOverload?.();
         this.#client.write(busy);
         continue;
@@ -186,7 +194,7 @@ export class ClientSession {
         continue;
       }
       if (!oneway) this.#ports.backlog.add(bytes.length);
-      if (isSend) this.#sendLimit.add();
+      if (isSend) this.#sendLimit.add(arrivedAt);
       this.#forget(this.#requests.add(request));
       if (request.successOnly === true) this.#forgetAfter(SUCCESS_ONLY_HOLD_MS, request);
       if (fields === undefined || oneway) this.#send(request);

@@ -32,6 +32,7 @@ export interface Relay {
 }
 
 const OPAQUE_MAX = 0x7fffffff;
+const TOO_LATE = '[OVERLOAD]system busy, this message could not be stored within its timeout';
 
 /** A client of one broker group within the gateway. Its requests are held and repeated like those that arrive over a connection. */
 export class LocalClient implements SessionClient {
@@ -61,8 +62,10 @@ export class LocalClient implements SessionClient {
     return this.exchange((opaque) => encodeCommand({ ...command, opaque })).then(decodeCommand);
   }
 
-  /** Like `request`, for a caller that encodes and decodes by itself. */
-  exchange(encode: (opaque: number) => Buffer): Promise<Frame> {
+  /** Like `request`, for a caller that encodes and decodes by itself. @param sendTimeoutMs how long the client of a send still waits */
+  exchange(encode: (opaque: number) => Buffer, sendTimeoutMs?: number): Promise<Frame> {
+    if (sendTimeoutMs !== undefined && this.#session.refusesLateSend(sendTimeoutMs))
+      return Promise.resolve(refusalOf(0, ResponseCode.SYSTEM_BUSY, TOO_LATE));
     const opaque = (this.#opaque = (this.#opaque % OPAQUE_MAX) + 1);
     const frame = splitFrame(encode(opaque));
     return new Promise((resolve) => {

@@ -2,6 +2,12 @@
 const SLOW_MS = 1_000;
 /** Below the clients' send timeout of 3 s. */
 const RESPONSE_MS_MAX = 2_500;
+/** Once sends are refused, a long queue stores no more than a short one. A client that is busy with its retries needs the time. */
+const REFUSING_RESPONSE_MS_MAX = 1_250;
+/** For the way of a response to a busy client. */
+const RETURN_MS = 500;
+/** Retries come in waves. So after a refusal the limit stays for this long, and quick responses only raise it. */
+const REFUSING_MS = 4_000;
 /** So few sends are slow for another reason than their number. */
 const LIMIT_MIN = 64;
 
@@ -15,6 +21,8 @@ export class SendLimit {
   /** Monotonic start of the current measurement, ms; null while the master is quick. */
   #since: number | null = null;
   #stored = 0;
+  /** Monotonic time of the last refusal, ms. */
+  #refusedAt = -Infinity;
 
   get isIdle(): boolean {
     return this.#pending === 0;
@@ -24,31 +32,48 @@ export class SendLimit {
     return this.#pending >= this.#limit;
   }
 
-  add(): void {
+  /** Whether a send whose client waits for this long would take the place of one that can be answered in time. */
+  isTooLate(timeoutMs: number, now: number): boolean {
+    return (
+      timeoutMs < REFUSING_RESPONSE_MS_MAX + RETURN_MS && this.#pending >= LIMIT_MIN && this.#isRefusing(now)
+    );
+  }
+
+  refused(now: number): void {
+    this.#refusedAt = now;
+  }
+
+  add(now: number): void {
+    if (this.#pending === 0) this.#restart(this.#isRefusing(now) ? this.#limit : Infinity);
     this.#pending += 1;
   }
 
   remove(): void {
     this.#pending -= 1;
-    if (this.#pending === 0) this.#reset();
   }
 
   /** Must be called before `remove`. Times are monotonic, in ms. */
   stored(arrivedAt: number, now: number): void {
-    if (now - arrivedAt < SLOW_MS) {
-      this.#reset();
+    const isRefusing = this.#isRefusing(now);
+    if (now - arrivedAt < (isRefusing ? SLOW_MS / 2 : SLOW_MS)) {
+      this.#restart(isRefusing ? this.#limit + 1 : Infinity);
       return;
     }
     this.#since ??= now;
     this.#stored += 1;
     if (now - this.#since < SLOW_MS) return;
-    this.#limit = Math.max(LIMIT_MIN, (this.#stored * RESPONSE_MS_MAX) / (now - this.#since));
+    const responseMs = isRefusing ? REFUSING_RESPONSE_MS_MAX : RESPONSE_MS_MAX;
+    this.#limit = Math.max(LIMIT_MIN, (this.#stored * responseMs) / (now - this.#since));
     this.#since = now;
     this.#stored = 0;
   }
 
-  #reset(): void {
-    this.#limit = Infinity;
+  #isRefusing(now: number): boolean {
+    return now - this.#refusedAt < REFUSING_MS;
+  }
+
+  #restart(limit: number): void {
+    this.#limit = limit;
     this.#since = null;
     this.#stored = 0;
   }

@@ -44,6 +44,8 @@ const RESPONSE_MS_MAX = 2_500;
 const BURST_REST_SHARE = 0.6;
 /** That rest may wait longer. The Java client gives an asynchronous send 4 s or more. */
 const BURST_WAIT_MS_MAX = 4_000;
+/** A queue that grew for longer may shrink only because a gateway refuses the new load. */
+const BURST_ARRIVAL_MS_MAX = 1_700;
 /** A burst is over if the queue has shrunk by this share of what it has passed on: little new load arrives. */
 const DRAINING_SHARE = 0.75;
 /** Then a timeout of a client cannot keep the disk busy, so this much may wait for clients with a long timeout. */
@@ -82,6 +84,9 @@ export class SendQueue {
   #inLog = { load: 0 };
   /** The most that has waited since the queue was empty, or a send was refused. */
   #peakLoad = 0;
+  /** Monotonic times of the first wait since the queue was empty, and of that peak. */
+  #formedAt = 0;
+  #peakAt = 0;
   /** The load that has left the queue since that peak. */
   #passedLoad = 0;
   /** Monotonic time of the last admission. */
@@ -146,9 +151,11 @@ export class SendQueue {
     } else {
       const load = bytes + REQUEST_LOAD;
       this.#waiting.push(sender, { send, load, queuedAt: now });
+      if (this.count === 1) this.#formedAt = now;
       if (this.count === 1 || this.#waiting.load > this.#peakLoad) {
         this.#peakLoad = this.#waiting.load;
         this.#passedLoad = 0;
+        this.#peakAt = now;
       }
       this.#addOneway(context, load);
       this.#timer ??= this.#ports.clock.setTimer(SCAN_MS, this.#scan);
@@ -295,6 +302,7 @@ export class SendQueue {
   #isDraining(now: number): boolean {
     const { load, count } = this.#waiting;
     return (
+      this.#peakAt - this.#formedAt < BURST_ARRIVAL_MS_MAX &&
       this.#peakLoad - load > DRAINING_SHARE * this.#passedLoad &&
       load - count * REQUEST_LOAD <= DRAINING_BYTES_MAX &&
       now - this.#admittedAt < WAIT_MS_MAX

@@ -88,7 +88,7 @@ async function send(
   const place = placement.place(route, messageId, hashedKey);
   const encode = (opaque: number): Buffer =>
     sendFrameOf(message, client.nextSender(), place.queueId, signature, opaque);
-  const frame = await client.exchange(place.brokerName, encode, signature);
+  const frame = await client.exchange(place.brokerName, encode, signature, call.timeoutMs);
   const stored = type === MessageType.TRANSACTION ? null : scanSendResponse(frame);
   if (stored !== null) return { status: OK, messageId, offset: stored.queueOffset };
   let response = decodeCommand(frame);

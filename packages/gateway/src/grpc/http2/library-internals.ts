@@ -1,5 +1,6 @@
 import type { Http2Stream } from 'node:http2';
 import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import type { Clock } from '@ledgermq/platform';
 
 /**
  * Leaves the deadline of a call to its client. The Java SDK gives its Telemetry stream 60 years, which grpc-js cuts to 32 bits of
@@ -16,6 +17,14 @@ export function cancelDeadline(call: ServerInterceptingCallInterface): void {
  */
 export function detachWhenClosed(call: ServerInterceptingCallInterface): void {
   streamOf(call).on('close', detach);
+}
+
+/** Discards the request of a call, and tells its client after the response to send no more of it (RFC 9113, section 8.1). */
+export function stopRequest(call: ServerInterceptingCallInterface, clock: Clock): void {
+  const stream = streamOf(call);
+  stream.removeAllListeners('data').resume();
+  // Node sends the trailers in the next iteration, and a reset would overtake them.
+  stream.once('wantTrailers', () => clock.setTimer(0, () => clock.immediate(() => stream.close())));
 }
 
 function detach(this: Http2Stream): void {
