@@ -63,7 +63,7 @@ export class TakeCheck {
       for (const offset of topic === PARCELS ? offsets : []) {
         const slot = rows?.find(offset) ?? -1;
         taken.add(`${queueId}/${offset}`);
-        if (slot < 0 || rows?.isSuspect(slot, RETRIES + 2) === false) lowest = Math.min(lowest, queueId);
+        if (rows === undefined || slot < 0 || !isSuspect(rows, slot)) lowest = Math.min(lowest, queueId);
       }
     }
     if (lowest < LEVELS && lowest > 0 && availableIn(replica, 0, take.time).length > 0)
@@ -132,10 +132,16 @@ function availableIn(replica: GroupReplica, level: number, time: number): number
     return (
       !held &&
       visibleAt < time &&
-      !rows.isSuspect(slot, RETRIES + 2) &&
+      !isSuspect(rows, slot) &&
       !rows.hasSucceeded(slot) &&
       rows.failures(slot) <= RETRIES
     );
   });
   return [...(due ?? []).map(({ offset }) => offset), ...newIn(replica, level)];
+}
+
+type LeasedQueue = NonNullable<ReturnType<GroupReplica['tables']['leases']['of']>>;
+
+function isSuspect(rows: LeasedQueue['rows'], slot: number): boolean {
+  return rows.mayBeSuspect(slot) && rows.attempts(slot) >= RETRIES + 2;
 }

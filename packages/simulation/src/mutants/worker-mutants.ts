@@ -8,9 +8,12 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'last-attempt-is-not-the-last',
     breaks: 'a message whose last attempt has ended its consumer is handed out again',
-    module: service('row-offer'),
-    find: '#hasAttempt({ rules }, slot) {',
-    replace: '#hasAttempt({ rules }, slot) { return true;',
+    module: service('verdict'),
+    find: 'policy !== null && rows.failures(slot)',
+    replace: 'false && rows.failures(slot)',
+    also: [
+      { module: service('verdict'), find: 'policy !== null && rows.isUnreported(slot)', replace: 'false' },
+    ],
     expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
   },
   {
@@ -140,9 +143,9 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'suspects-from-the-start',
     breaks: 'long jobs run one at a time after a deploy has killed two workers',
-    module: machine('lease-rows'),
-    find: ' && this.attempts(slot) >= sharedAttempts',
-    replace: '',
+    module: service('verdict'),
+    find: 'policy?.sharedAttempts ?? 0',
+    replace: '0',
     expectedCheckers: ['late-delivery', 'lease-forgotten'],
   },
   {

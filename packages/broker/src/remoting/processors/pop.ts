@@ -17,6 +17,7 @@ import {
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, LeasedMessage, Settled, Watched } from '../../service/leases/lease-requests.ts';
+import { poppedReconsumeTimes } from '../../service/leases/older-clients.ts';
 import { answering } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
@@ -67,10 +68,6 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
     return rest;
   }
 
-  /**
-   * Java's push consumer and Apache's proxy give a message up when this number reaches the retries of the group. So attempts that were no
-   * failures raise it that far only for a suspect.
-   */
   function reconsumeTimesOf(
     { consumerGroup, topic }: PollHeader,
     { queueId, offset, attempt }: LeasedMessage,
@@ -78,10 +75,7 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
     const rows = attempt > 1 ? group.tables.leases.of(consumerGroup, topic, queueId)?.rows : undefined;
     const slot = rows?.find(offset) ?? -1;
     if (rows === undefined || slot < 0) return attempt - 1;
-    const failures = rows.failures(slot) - Number(!rows.isExcused(slot));
-    const retries = group.groups.get(consumerGroup)?.retryMaxTimes ?? 0;
-    const isLast = rows.isUnreported(slot);
-    return Math.max(failures, isLast ? retries : Math.min(attempt, retries) - 1);
+    return poppedReconsumeTimes(rows, slot, attempt, group.groups.get(consumerGroup)?.retryMaxTimes ?? 0);
   }
 
   return {

@@ -32,6 +32,20 @@ export function* waitFor<Value = void>(start: (done: (value: Value) => void) => 
   return result as Value;
 }
 
+/** Runs the operations at the same time. The results are in the order in which they end. */
+export function* all<Result>(operations: readonly Operation<Result>[]): Operation<(Result | Refusal)[]> {
+  const results: (Result | Refusal)[] = [];
+  if (operations.length === 0) return results;
+  yield (resume) => {
+    for (const operation of operations) {
+      perform<Result | Refusal>(operation, (result) => {
+        if (results.push(result) === operations.length) resume();
+      });
+    }
+  };
+  return results;
+}
+
 export function proposed({ proposer }: GroupPort, command: Proposal): Operation<CommandOutcome> {
   return waitFor((done) => proposer.propose(command, done));
 }

@@ -24,6 +24,7 @@ import { countFailure } from '../send/send-counting.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import { OWN_CONNECTION, type LeaseParts } from './lease-parts.ts';
 import { discardCommand, removeLost } from './lost-leases.ts';
+import { endsUnsettled } from './verdict.ts';
 
 export interface Lease extends GroupQueue {
   readonly offset: number;
@@ -89,16 +90,14 @@ export class LeasedLetters {
     }
     const found = yield* this.#parts.records.find(entry.address, { connection: OWN_CONNECTION });
     if (found.type === 'refused') return found;
-    const [row] = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1) ?? [];
-    if (row === undefined || !replica.tables.leases.has(lease)) return UNCHANGED;
+    if (!replica.tables.leases.has(lease)) return UNCHANGED;
     if (found.type === 'none') return finalRefusal('overloaded');
     const record = copy === undefined ? found.record : readRecord(found.record, 0).body;
-    const original = { ...readRecord(record, 0), reconsumeTimes: row.attempts - 1 };
     const { rows } = replica.tables.leases.of(group, topic, queueId) as LeasedQueue;
     const slot = rows.find(offset);
-    const cause =
-      failure === EXPIRED && (rows.mayBeSuspect(slot) || rows.isUnreported(slot)) ? UNSETTLED : failure;
-    const delay = keepsDelay ? delayUntil(Math.ceil(row.visibleAt), replica.timers.stamp()) : null;
+    const original = { ...readRecord(record, 0), reconsumeTimes: rows.attempts(slot) - 1 };
+    const cause = failure === EXPIRED && endsUnsettled(rows, slot) ? UNSETTLED : failure;
+    const delay = keepsDelay ? delayUntil(Math.ceil(rows.visibleAt(slot)), replica.timers.stamp()) : null;
     const spec = retryRecord(this.#context, original, { group, failure: cause ?? EXPIRED }, target, delay);
     const properties =
       failure === null && delay === null

@@ -3,10 +3,10 @@ import type { CommandOf } from '../../machine/command.ts';
 import { pairKey } from '../../machine/table.ts';
 import { countHeld, visitHeld, type HeldScope } from '../../machine/tables/leases/held-rows.ts';
 import { LeaseEnding, type SettledQueue } from '../../machine/tables/leases/lease-table.ts';
-import { backOffMs } from '../../machine/tables/leases/suspect-back-off.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { hashOf } from '../keys/key-cache.ts';
 import { Pace, type RateShare } from './pace.ts';
+import { dueAt } from './verdict.ts';
 
 const RELEASED_MAX = 1_024;
 /** Nothing tells a waiting round when the share of a moving topic grows. */
@@ -134,7 +134,7 @@ export class DeliveryLimits {
       const visibleAt = rows.visibleAt(slot);
       if (visibleAt > now) againAt = Math.min(againAt, visibleAt);
       if (visibleAt > now || expired.length === RELEASED_MAX) return;
-      const delays = [Math.ceil(Math.max(0, visibleAt + backOffMs(rows, slot) - now))];
+      const delays = [Math.ceil(Math.max(0, dueAt(rows, slot) - now))];
       expired.push({
         topic,
         queueId,

@@ -2,9 +2,8 @@ import { MOVED_MAX } from '@ledgermq/protocol/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
-import { perform, type Operation } from '../common/operation.ts';
-import type { Buried, Lease, LeasedLetters } from './dead-letters.ts';
-import type { NotDone } from '../common/refusal.ts';
+import { all, type Operation } from '../common/operation.ts';
+import type { Lease, LeasedLetters } from './dead-letters.ts';
 import type { WatchRequest } from './lease-requests.ts';
 
 /** Of one batch; its last message may exceed that. */
@@ -29,16 +28,7 @@ export class DepartingRetries {
 
   /** Converts one batch of those that are due after this time. One that fails keeps its row, for the next call. */
   *convert(dueAfter: number, creator: string): Operation<void> {
-    const batch = this.#next(dueAfter);
-    let left = batch.length;
-    if (left === 0) return;
-    yield (resume) => {
-      for (const lease of batch) {
-        perform<Buried | NotDone>(this.#letters.bury(lease, null, creator, true), () => {
-          if ((left -= 1) === 0) resume();
-        });
-      }
-    };
+    yield* all(this.#next(dueAfter).map((lease) => this.#letters.bury(lease, null, creator, true)));
   }
 
   #next(dueAfter: number): Lease[] {

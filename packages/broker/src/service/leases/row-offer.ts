@@ -2,11 +2,11 @@ import type { Buffer } from 'node:buffer';
 import { readRecord, recordQueueOffset, SystemTopic } from '@ledgermq/protocol';
 import { Order, type LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
-import { backOffMs } from '../../machine/tables/leases/suspect-back-off.ts';
 import type { MessageFilter, ReadLimits } from '../../replica/group-port.ts';
 import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
 import type { OfferedQueue } from './offered-queue.ts';
 import type { PlannedQueue, TakePlan } from './take-plan.ts';
+import { dueAt, verdictOn, wasAlone } from './verdict.ts';
 
 const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
 
@@ -48,13 +48,11 @@ export class RowOffer {
     if (rows.suspectCount === 0 || !this.hasVisible) return;
     const end = order === Order.QUEUE ? rows.start + 1 : rows.end;
     for (let slot = rows.start; slot < end; slot += 1) {
-      if (!rows.isUsed(slot) || !rows.isSuspect(slot, plan?.rules.sharedAttempts ?? 0)) continue;
-      if (rows.hasSucceeded(slot) || this.#dealt.has(slot)) continue;
-      if (plan !== null && (!this.#hasAttempt(plan, slot) || this.#queue.isLeft(plan, rows.offset(slot))))
-        continue;
-      const dueAt = this.#dueAt(slot);
-      if (dueAt > round.now) round.lookAgainAt(dueAt);
-      else if (this.#isNext(slot)) visit(slot, dueAt);
+      if (!rows.isUsed(slot) || !rows.mayBeSuspect(slot) || this.#dealt.has(slot)) continue;
+      if (plan !== null && this.#queue.isLeft(plan, rows.offset(slot))) continue;
+      const verdict = verdictOn(rows, slot, plan?.rules ?? null, round.now);
+      if (verdict === 'wait') round.lookAgainAt(dueAt(rows, slot));
+      else if (verdict === 'deliver-alone' && this.#isNext(slot)) visit(slot, dueAt(rows, slot));
     }
   }
 
@@ -71,16 +69,15 @@ export class RowOffer {
     let slot = this.#positions.get(plan.rules.filter) ?? rows.start;
     for (; slot < rows.end && plan.hasRoomIn(part) && !round.spent; slot += 1) {
       if (!rows.isUsed(slot) || !this.#isVisible(slot) || this.#dealt.has(slot)) continue;
-      if (rows.hasSucceeded(slot)) {
+      const verdict = verdictOn(rows, slot, plan.rules, round.now);
+      if (verdict === 'discard') {
         this.#discard(slot);
         continue;
       }
       if (!this.#isNext(slot) && !this.#continuesRun(part, slot)) continue;
-      const mustWait =
-        this.#isExhausted(plan, slot) ||
-        rows.isSuspect(slot, plan.rules.sharedAttempts) ||
-        this.#dueAt(slot) > round.now;
-      const outcome = mustWait ? 'waits' : this.#dealRow(plan, part, slot);
+      let outcome: Outcome = 'waits';
+      if (verdict === 'deliver') outcome = this.#dealRow(plan, part, slot);
+      else if (verdict === 'dead-letter') outcome = this.#bury(slot);
       if (outcome !== 'dealt') part.endRun(rows.key(slot));
       if (outcome === 'stop' || (outcome === 'waits' && order === Order.QUEUE)) break;
     }
@@ -93,13 +90,12 @@ export class RowOffer {
     const rows = this.#rows;
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease || rows.hasSucceeded(slot)) continue;
-      // The beginning of its run has gone to another take, after its time was over.
-      if (rows.follows(slot) && rows.lease(this.#firstOfKey(slot)) !== plan.rules.lease) continue;
+      if (rows.hasLostItsRun(slot)) continue;
       const record = this.#read(slot);
       if (record === 'cold' || (record === 'gone' && this.#isElsewhere(slot))) return false;
       if (record === 'gone') continue;
       plan.add(part, rows.offset(slot), rows.key(slot), rows.attempts(slot), record, 0);
-      plan.suspect ||= rows.wasSuspect(slot, plan.rules.sharedAttempts);
+      plan.suspect ||= wasAlone(rows, slot, plan.rules);
       part.hasRuns ||= rows.follows(slot);
       this.#dealt.add(slot);
     }
@@ -137,25 +133,10 @@ export class RowOffer {
     this.#dealt.add(slot);
   }
 
-  /** The back-off of a message whose owner is gone is part of its time. */
-  #dueAt(slot: number): number {
-    const rows = this.#rows;
-    return rows.visibleAt(slot) + (rows.isHeld(slot) ? backOffMs(rows, slot) : 0);
-  }
-
-  /** An attempt that has run alone and ended unsettled is the last one. */
-  #hasAttempt({ rules }: TakePlan, slot: number): boolean {
-    const rows = this.#rows;
-    if (rows.isUnreported(slot) && rows.wasSuspect(slot, rules.sharedAttempts)) return false;
-    return rows.failures(slot) < rules.attemptsMax;
-  }
-
-  /** If so, the message is on its way to the dead letters. */
-  #isExhausted(plan: TakePlan, slot: number): boolean {
-    const rows = this.#rows;
-    if (this.#hasAttempt(plan, slot) || this.#leasedMessages().placeOf(slot) === null) return false;
-    this.#queue.round.exhausted(this.#queue.place, rows.offset(slot), rows.lease(slot));
-    return true;
+  #bury(slot: number): Outcome {
+    if (this.#leasedMessages().placeOf(slot) === null) return this.#isElsewhere(slot) ? 'waits' : 'passed';
+    this.#queue.round.exhausted(this.#queue.place, this.#rows.offset(slot), this.#rows.lease(slot));
+    return 'waits';
   }
 
   /** Whether the message is of the wanted topic, and its key lets it go. */
@@ -179,10 +160,6 @@ export class RowOffer {
       rows.attempts(slot) === 0 &&
       rows.offsetsOf(key)?.[part.runLength(key)] === rows.offset(slot)
     );
-  }
-
-  #firstOfKey(slot: number): number {
-    return this.#rows.find(this.#rows.offsetsOf(this.#rows.key(slot))?.[0] ?? 0);
   }
 
   #isVisible(slot: number): boolean {

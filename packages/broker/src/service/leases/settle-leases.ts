@@ -1,9 +1,10 @@
 import { retryDelayMs, retryTopicOf } from '@ledgermq/protocol';
+import type { LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
 import { LeaseEnding, type SettledQueue } from '../../machine/tables/leases/lease-table.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort, SubscriptionGroupView } from '../../replica/group-port.ts';
 import type { Caller } from '../common/caller.ts';
-import { perform, proposed, resultOf, type Operation } from '../common/operation.ts';
+import { all, proposed, resultOf, type Operation } from '../common/operation.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
 import { DONE, refused, type Done, type NotDone, type Refusal } from '../common/refusal.ts';
 import type { LetterFailure } from '../properties/retry-properties.ts';
@@ -19,6 +20,8 @@ import {
   type Settlement,
   type SettlementResult,
 } from './lease-requests.ts';
+import { isRenewal } from './older-clients.ts';
+import { earlierFailures, verdictOnFailure } from './verdict.ts';
 
 export interface SettleParts extends Pick<LeaseParts, 'levels' | 'counters' | 'commitRules'> {
   readonly letters: LeasedLetters;
@@ -84,30 +87,19 @@ export function* settleLeases(
 
   /** A letter that cannot be stored now must not fail the other settlements. After the last attempt, the next take tries again. */
   function* postpone(at: number, topic: string, { reason }: LetterFailure): Operation<Done | NotDone> {
-    const settlement = settlements[at] as Settlement;
-    const { queueId, offset, lease } = settlement;
+    const { queueId, offset, lease } = settlements[at] as Settlement;
     const attempts = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1)[0]?.attempts ?? 1;
     const delays = [reason === 'exhausted' ? 0 : policyDelayOf(attempts, config, parts)];
-    const part = {
-      topic,
-      queueId,
-      offsets: [offset],
-      leases: [lease],
-      endings: [LeaseEnding.RELEASE],
-      delays,
-    };
-    const time = replica.timers.stamp();
-    const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues: [part] }));
-    results[at] = judge(settlement);
-    return result;
+    const endings = [LeaseEnding.RELEASE];
+    return yield* commit([{ topic, queueId, offsets: [offset], leases: [lease], endings, delays }], [at]);
   }
 
-  function* commit(): Operation<Done | NotDone> {
+  function* commit(changed: Part[], places: readonly number[]): Operation<Done | NotDone> {
     const time = replica.timers.stamp();
-    const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues }));
+    const result = resultOf(yield* proposed(replica, { type: 'settleLeases', group, time, queues: changed }));
     if (result.type !== 'done') return result;
     const after = new SettledQueues(replica, group);
-    listed.forEach((at) => (results[at] = judge(settlements[at] as Settlement, after)));
+    places.forEach((at) => (results[at] = judge(settlements[at] as Settlement, after)));
     return DONE;
   }
 
@@ -132,12 +124,12 @@ export function* settleLeases(
       results[at] = judge(settlement, before);
       return;
     }
-    if (action.type === 'extend' && hasLostItsRun(rows, slot, now)) {
+    // The table would refuse the acknowledgement of such a lease.
+    if (action.type === 'extend' && !rows.isInFlight(slot, now) && rows.hasLostItsRun(slot)) {
       results[at] = 'stale';
       return;
     }
-    const failures = rows.failures(slot) + Number(rows.isExcused(slot));
-    const failure = rows.hasSucceeded(slot) ? null : failureOf(action, failures, config);
+    const failure = letterOf(action, rows, slot, config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));
       return;
@@ -152,34 +144,21 @@ export function* settleLeases(
     part.offsets.push(offset);
     part.leases.push(lease);
     part.endings.push(isLate ? LeaseEnding.SUCCEED : endingOf(action, rows, slot, now));
-    // Below cluster version 5 the table would let a start cut an extension that came through another gateway.
-    const leftMs =
-      action.type === 'extend' && action.starts === true ? Math.ceil(rows.visibleAt(slot) - now) : 0;
-    part.delays.push(Math.max(leftMs, delayOf(action, failures, config, parts)));
+    part.delays.push(
+      action.type === 'release'
+        ? (action.delayMs ?? policyDelayOf(earlierFailures(rows, slot) + 1, config, parts))
+        : extensionOf(action, rows.visibleAt(slot) - now),
+    );
     if (action.type === 'release' && action.counted && rows.isHeld(slot))
       parts.counters.retries.add(settlement.topic, group, 1, 0);
   });
-  if (queues.length > 0) work.unshift(commit());
-  const failure = yield* all(work);
+  if (queues.length > 0) work.unshift(commit(queues, listed));
+  const failure = (yield* all(work)).find((result) => result.type !== 'done');
   for (const [{ topic, queueId }, floor] of floors) {
     if (replica.offsets.get(group, topic, queueId) !== floor)
       parts.commitRules.acknowledged({ group, topic, queueId });
   }
   return failure ?? { type: 'settled', results: results as SettlementResult[] };
-}
-
-/** Runs the operations at the same time. Returns the first failure, or null. */
-function* all(operations: readonly Operation<Done | NotDone>[]): Operation<NotDone | null> {
-  const results: (Done | NotDone)[] = [];
-  if (operations.length === 0) return null;
-  yield (resume) => {
-    for (const operation of operations) {
-      perform<Done | NotDone>(operation, (result) => {
-        if (results.push(result) === operations.length) resume();
-      });
-    }
-  };
-  return results.find((result) => result.type !== 'done') ?? null;
 }
 
 /** What the applied state says of a settlement that is applied, or that cannot take effect. */
@@ -231,51 +210,37 @@ function resultIn({ queue, next }: QueueState, { offset, lease, action }: Settle
   return offset < next && action.type !== 'extend' ? 'done' : 'stale';
 }
 
-/** Whether the lease has run out, and a predecessor in its run was handed out again. The table would then refuse its acknowledgement. */
-function hasLostItsRun(rows: LeasedQueue['rows'], slot: number, now: number): boolean {
-  if (!rows.follows(slot) || rows.isInFlight(slot, now)) return false;
-  const first = rows.offsetsOf(rows.key(slot))?.[0];
-  return first !== undefined && rows.lease(rows.find(first)) !== rows.lease(slot);
-}
-
 /** Null unless the action makes the message a dead letter. */
-function failureOf(
+function letterOf(
   action: LeaseAction,
-  attempts: number,
+  rows: LeaseRows,
+  slot: number,
   group: SubscriptionGroupView,
 ): LetterFailure | null {
-  if (action.type === 'dead-letter') return action.failure;
+  if (action.type === 'dead-letter') return rows.hasSucceeded(slot) ? null : action.failure;
   if (action.type !== 'release' || !action.counted) return null;
-  const isLast = attempts >= (action.attemptsMax ?? group.retryMaxTimes + 1);
-  return isLast ? { reason: 'exhausted', error: action.error } : null;
+  const verdict = verdictOnFailure(rows, slot, action.attemptsMax ?? group.retryMaxTimes + 1);
+  return verdict === 'dead-letter' ? { reason: 'exhausted', error: action.error } : null;
 }
 
 /** Below cluster version 4, which has `START` and `POSTPONE`, no attempt is excused. */
-function endingOf(action: LeaseAction, rows: LeasedQueue['rows'], slot: number, now: number): number {
-  if (rows.hasSucceeded(slot) && action.type !== 'extend') return LeaseEnding.DISCARD;
-  const isExcused = rows.isExcused(slot);
-  const lengthens =
-    action.type === 'release' &&
-    action.mayRenew === true &&
-    now + (action.delayMs ?? 0) > rows.visibleAt(slot);
-  if (lengthens && isExcused && rows.owner(slot) === 0) return LeaseEnding.POSTPONE;
-  if (action.type === 'release') return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
-  if (action.type !== 'extend') return LeaseEnding.ACKNOWLEDGE;
-  if (action.unlessExtended === true && rows.visibleAt(slot) - now > 2 * action.invisibleMs)
-    return LeaseEnding.EXTEND;
-  return action.starts === true && (isExcused || rows.isUnreported(slot))
-    ? LeaseEnding.START
-    : LeaseEnding.EXTEND;
+function endingOf(action: LeaseAction, rows: LeaseRows, slot: number, now: number): number {
+  if (action.type === 'extend') {
+    const wasExtended = action.unlessExtended === true && rows.visibleAt(slot) - now > 2 * action.invisibleMs;
+    const starts = action.starts === true && (rows.isExcused(slot) || rows.isUnreported(slot));
+    return starts && !wasExtended ? LeaseEnding.START : LeaseEnding.EXTEND;
+  }
+  if (rows.hasSucceeded(slot)) return LeaseEnding.DISCARD;
+  if (action.type !== 'release') return LeaseEnding.ACKNOWLEDGE;
+  if (action.mayRenew === true && isRenewal(rows, slot, now + (action.delayMs ?? 0)))
+    return LeaseEnding.POSTPONE;
+  return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
 }
 
-function delayOf(
-  action: LeaseAction,
-  attempts: number,
-  group: SubscriptionGroupView,
-  parts: SettleParts,
-): number {
-  if (action.type !== 'release') return action.type === 'extend' ? action.invisibleMs : 0;
-  return action.delayMs ?? policyDelayOf(attempts, group, parts);
+/** Below cluster version 5 the table would let a start cut an extension that came through another gateway. */
+function extensionOf(action: LeaseAction, leftMs: number): number {
+  if (action.type !== 'extend') return 0;
+  return Math.max(action.invisibleMs, action.starts === true ? Math.ceil(leftMs) : 0);
 }
 
 function policyDelayOf(

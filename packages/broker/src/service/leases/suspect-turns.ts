@@ -2,16 +2,9 @@ import { LRUCache } from 'lru-cache';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
+import { ANONYMOUS_SPREAD_MS, hasFailedBySilence, SPREAD_MS } from './older-clients.ts';
 import type { TakePlan } from './take-plan.ts';
 import type { Waiter } from './waiter.ts';
-
-/**
- * A client of 0.2.0 or of POP may fail by letting the time run out, and cannot be made to wait for each one. Its suspects are spread over this time
- * instead, ms.
- */
-const SPREAD_MS = 10_000;
-/** The same for members without an id. Nothing shows whether they have survived a suspect, so only very many suspects overlap. */
-const ANONYMOUS_SPREAD_MS = 600_000;
 
 interface Turn {
   readonly topic: string;
@@ -48,26 +41,15 @@ export class SuspectTurns {
     if (!isHeld && turn.isApplied) return 0;
     const endsAt = isHeld ? rows.visibleAt(slot) : turn.begunAt + SPREAD_MS;
     if (waiter.member === null) return Math.min(endsAt, turn.begunAt + ANONYMOUS_SPREAD_MS / waiting);
-    turn.failsBySilence ||= isHeld && endsAt <= now && !rows.isExcused(slot);
+    turn.failsBySilence ||= isHeld && hasFailedBySilence(rows, slot, now);
     return turn.failsBySilence ? Math.min(endsAt, turn.begunAt + SPREAD_MS / waiting) : endsAt;
   }
 
   begin(waiter: Waiter, { queues, rules: { lease } }: TakePlan, now: number): void {
     const failsBySilence = this.#turns.get(keyOf(waiter))?.failsBySilence === true;
-    for (const {
-      topic,
-      queueId,
-      offsets: [offset = 0],
-    } of queues)
-      this.#turns.set(keyOf(waiter), {
-        topic,
-        queueId,
-        offset,
-        lease,
-        begunAt: now,
-        isApplied: false,
-        failsBySilence,
-      });
+    const turn = { lease, begunAt: now, isApplied: false, failsBySilence };
+    for (const { topic, queueId, offsets } of queues)
+      this.#turns.set(keyOf(waiter), { ...turn, topic, queueId, offset: offsets[0] ?? 0 });
   }
 
   /** From now on the table says whether the member has the suspect. */

@@ -6,14 +6,12 @@ import type { TakenQueue } from '../../machine/tables/leases/taken-queue.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
 import type { Allowance } from './delivery-limits.ts';
 import type { LeasedMessage, LeaseOrder } from './lease-requests.ts';
+import type { AttemptPolicy } from './verdict.ts';
 
-export interface PlanRules {
+export interface PlanRules extends AttemptPolicy {
   readonly lease: number;
   readonly countMax: number;
   readonly bytesMax: number;
-  readonly attemptsMax: number;
-  /** The first attempts of a message, none of which has to run alone. */
-  readonly sharedAttempts: number;
   readonly order: LeaseOrder;
   readonly runMax: number;
   readonly filter: MessageFilter | null;

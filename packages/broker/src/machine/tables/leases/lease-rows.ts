@@ -175,19 +175,6 @@ export class LeaseRows {
     return this.#excused(slot) >= SUSPECT_AFTER;
   }
 
-  /** Whether its next attempt must run alone, if that is so for all after `sharedAttempts`. */
-  isSuspect(slot: number, sharedAttempts: number): boolean {
-    return this.mayBeSuspect(slot) && this.attempts(slot) >= sharedAttempts;
-  }
-
-  /** Whether it was a suspect when it was last handed out. */
-  wasSuspect(slot: number, sharedAttempts: number): boolean {
-    return (
-      this.#excused(slot) - Number(this.isExcused(slot)) >= SUSPECT_AFTER &&
-      this.attempts(slot) > sharedAttempts
-    );
-  }
-
   /** Whether an earlier delivery was acknowledged. The row stays for the order and the limits, until the present one ends. */
   hasSucceeded(slot: number): boolean {
     return (this.marks(slot) & SUCCEEDED) !== 0;
@@ -201,6 +188,12 @@ export class LeaseRows {
   /** Whether a consumer holds the message, and its time is not over. */
   isInFlight(slot: number, now: number): boolean {
     return this.isHeld(slot) && this.visibleAt(slot) > now;
+  }
+
+  /** Whether it follows a message of its run that has since gone to another take. */
+  hasLostItsRun(slot: number): boolean {
+    const first = this.follows(slot) ? this.offsetsOf(this.key(slot))?.[0] : undefined;
+    return first !== undefined && this.lease(this.find(first)) !== this.lease(slot);
   }
 
   /** The ascending offsets of the rows with this key; undefined if there is none. */

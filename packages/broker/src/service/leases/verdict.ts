@@ -1,0 +1,54 @@
+import { SUSPECT_AFTER, type LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
+import { backOffMs } from '../../machine/tables/leases/suspect-back-off.ts';
+
+export interface AttemptPolicy {
+  /** Failures after which a message becomes a dead letter. */
+  readonly attemptsMax: number;
+  /** The first attempts of a message, none of which has to run alone. */
+  readonly sharedAttempts: number;
+}
+
+/** `wait` lasts until `dueAt`. */
+export type Verdict = 'deliver' | 'deliver-alone' | 'wait' | 'dead-letter' | 'discard';
+
+/**
+ * What happens next to a message that has a row. See docs/decisions/0059-suspects.md.
+ *
+ * @param policy null to learn whether any policy may deliver it alone
+ */
+export function verdictOn(rows: LeaseRows, slot: number, policy: AttemptPolicy | null, now: number): Verdict {
+  if (rows.visibleAt(slot) > now) return 'wait';
+  if (rows.hasSucceeded(slot)) return 'discard';
+  if (policy !== null && rows.failures(slot) >= policy.attemptsMax) return 'dead-letter';
+  if (!rows.mayBeSuspect(slot)) return 'deliver';
+  if (policy !== null && rows.isUnreported(slot) && wasAlone(rows, slot, policy)) return 'dead-letter';
+  if (dueAt(rows, slot) > now) return 'wait';
+  return rows.attempts(slot) >= (policy?.sharedAttempts ?? 0) ? 'deliver-alone' : 'deliver';
+}
+
+/** The same when its consumer reports a failure. `wait` is for the retry. */
+export function verdictOnFailure(rows: LeaseRows, slot: number, attemptsMax: number): Verdict {
+  if (rows.hasSucceeded(slot)) return 'discard';
+  return earlierFailures(rows, slot) + 1 >= attemptsMax ? 'dead-letter' : 'wait';
+}
+
+/** When the message may be delivered again. If its owner is gone, the back-off is already part of its time. */
+export function dueAt(rows: LeaseRows, slot: number): number {
+  return rows.visibleAt(slot) + (rows.isHeld(slot) ? backOffMs(rows, slot) : 0);
+}
+
+/** Failures before the last delivery. */
+export function earlierFailures(rows: LeaseRows, slot: number): number {
+  return rows.failures(slot) - Number(!rows.isExcused(slot));
+}
+
+/** Whether the last delivery had to run alone. */
+export function wasAlone(rows: LeaseRows, slot: number, { sharedAttempts }: AttemptPolicy): boolean {
+  const earlier = rows.attempts(slot) - 1;
+  return earlier - earlierFailures(rows, slot) >= SUSPECT_AFTER && earlier >= sharedAttempts;
+}
+
+/** Whether crashes or lapses have used up its attempts, rather than reported failures. */
+export function endsUnsettled(rows: LeaseRows, slot: number): boolean {
+  return rows.mayBeSuspect(slot) || rows.isUnreported(slot);
+}
