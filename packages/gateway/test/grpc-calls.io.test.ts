@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
@@ -385,5 +386,31 @@ test.serial(
       node.of(SEND).map(({ command }) => command.extFields['e']),
       ['0', '0', '0', '2'],
     );
+  },
+);
+
+test.serial(
+  'a send that is refused with half of its message does not close its connection later',
+  async (t) => {
+    const clock = new TestClock();
+    const remark = '[OVERLOAD]system busy';
+    const script: Script = {
+      [RequestCode.SEND_MESSAGE_V2]: (request) => answer(request, ResponseCode.SYSTEM_BUSY, { remark }),
+    };
+    const producer = (await world(t, script, clock.net)).sdk();
+    const message = {
+      topic: { name: 'T' },
+      body: Buffer.from('body'),
+      systemProperties: { messageId: 'ID' },
+    };
+    const request = m.SendMessageRequest.encode({ messages: [message] }).finish();
+    t.is(await producer.call('SendMessage', request), Code.TOO_MANY_REQUESTS);
+    for (let i = 0; i < 256; i += 1) producer.open('SendMessage');
+    const refused = producer.open('SendMessage');
+    refused.write(framed(request).subarray(0, 10));
+    const [response] = (await once(refused, 'data')) as [Buffer];
+    t.regex(String(response), /too many sends are arriving/);
+    clock.advance(70_000);
+    t.is(await producer.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
   },
 );

@@ -3,7 +3,7 @@ import { RelayBacklog } from '../src/relay/relay-backlog.ts';
 import { SendLimit } from '../src/relay/send-limit.ts';
 
 /** A master stores sends in their order. Both functions return sends per 10 ms. */
-function relay(offered: (now: number) => number, capacity: (now: number) => number) {
+function relay(offered: (now: number) => number, capacity: (now: number) => number, latencyMs = 0) {
   const limit = new SendLimit();
   const pending: number[] = [];
   const result = { stored: 0, refused: 0, lateSlowestMs: 0, refusedAt: 0, limit };
@@ -18,7 +18,8 @@ function relay(offered: (now: number) => number, capacity: (now: number) => numb
         pending.push(now);
       }
     }
-    for (const arrivedAt of pending.splice(0, capacity(now))) {
+    const due = pending.slice(0, capacity(now)).filter((arrivedAt) => now - arrivedAt >= latencyMs);
+    for (const arrivedAt of pending.splice(0, due.length)) {
       limit.stored(arrivedAt, now);
       limit.remove();
       result.stored += 1;
@@ -58,6 +59,14 @@ test('refusals end when the load falls, or the master gets faster', (t) => {
       (now) => (now < 10_000 ? 1 : 30),
     ).refusedAt < 12_000,
   );
+});
+
+test('long syncs do not keep the limit of an overload that has ended', (t) => {
+  const capacity = (now: number): number => (now < 5_000 ? 1 : 1_000);
+  const bursts = relay((now) => (now < 5_000 ? 3 : now % 2_000 === 0 ? 500 : 0), capacity, 700);
+  t.true(bursts.refused > 0 && bursts.refusedAt <= 12_000, `${bursts.refusedAt}`);
+  const steady = relay((now) => (now < 5_000 ? 3 : 1), capacity, 1_500);
+  t.true(steady.refused > 0 && steady.stored > 2_500, `${steady.stored}`);
 });
 
 test('a send with little time left is refused only beside others that are', (t) => {

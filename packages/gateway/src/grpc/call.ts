@@ -2,6 +2,7 @@ import { within } from '@ledgermq/platform/internal';
 import { createRequest, ResponseCode, type ExtFields, type RemotingCommand } from '@ledgermq/protocol';
 import type { GrpcClient } from './client.ts';
 import type { EndpointContext } from './context.ts';
+import type { ArrivingSends } from './http2/arriving-sends.ts';
 import type { CallConnection } from './presence.ts';
 import { Code, errorOf, isUnavailable, statusOf } from './status.ts';
 
@@ -21,12 +22,21 @@ export class Call {
   readonly signature: ExtFields;
   /** Time that the client waits from the start of the call; infinite without a deadline. */
   readonly timeoutMs: number;
+  /** Those of its connection. */
+  readonly sends: Pick<ArrivingSends, 'overloaded'> | undefined;
 
-  constructor(context: EndpointContext, client: GrpcClient, signature: ExtFields, timeoutMs: number) {
+  constructor(
+    context: EndpointContext,
+    client: GrpcClient,
+    signature: ExtFields,
+    timeoutMs: number,
+    sends?: ArrivingSends,
+  ) {
     this.context = context;
     this.client = client;
     this.signature = signature;
     this.timeoutMs = timeoutMs;
+    this.sends = sends;
   }
 
   /** The response of a broker group, whatever its code. Never rejects. */

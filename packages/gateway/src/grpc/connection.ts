@@ -1,3 +1,4 @@
+import type { Http2Stream } from 'node:http2';
 import { Server, ServerCredentials, type Metadata } from '@grpc/grpc-js';
 import { grpcSignatureFields } from '@ledgermq/protocol/internal';
 import type { MemoryHolder, Rejection, SocketPort } from '@ledgermq/protocol/net';
@@ -10,7 +11,7 @@ import { encoded } from './calls/codec.ts';
 import { messaging } from './fields.ts';
 import { ArrivingSends } from './http2/arriving-sends.ts';
 import { cancelDeadline, detachWhenClosed, widenWindow } from './http2/library-internals.ts';
-import { MeteredCall } from './http2/metered-call.ts';
+import { CALL_BYTES, MeteredCall } from './http2/metered-call.ts';
 import { RequestMeter } from './http2/request-meter.ts';
 import { FIELD_BYTES_MAX } from './messages/request-size.ts';
 import { handlersOf, SERVICE } from './calls/service.ts';
@@ -63,6 +64,7 @@ export class GrpcConnection implements MemoryHolder {
   readonly #server: Server;
   readonly #stream: SocketStream;
   readonly #meter = new RequestMeter();
+  readonly #sends: ArrivingSends;
   readonly #clients: GrpcClients;
   /** The clients that have used this connection. */
   readonly #callers = new Set<GrpcClient>();
@@ -90,14 +92,7 @@ export class GrpcConnection implements MemoryHolder {
     this.#ends = ends;
     this.#events = events;
     this.#progressMs = context.clock.monotonic();
-    const sends = new ArrivingSends(context.clock, () => {
-      context.count(SEND, Code.TOO_MANY_REQUESTS);
-      return TOO_MANY_SENDS;
-    });
-    const count = (name: string, code: number): void => {
-      if (code === Code.TOO_MANY_REQUESTS && name === SEND) sends.overloaded();
-      context.count(name, code);
-    };
+    this.#sends = new ArrivingSends(context.clock, (stream) => this.#refuseSend(stream));
     this.#server = new Server({
       ...HTTP2_OPTIONS,
       'grpc.max_receive_message_length': context.bodyBytesMax + FIELD_BYTES_MAX,
@@ -107,13 +102,13 @@ export class GrpcConnection implements MemoryHolder {
           if (!this.#isWide) widenWindow(call);
           this.#isWide = true;
           detachWhenClosed(call);
-          return new MeteredCall(path === SEND_PATH ? sends.admit(call) : call, this.#hold);
+          return new MeteredCall(path === SEND_PATH ? this.#sends.admit(call) : call, this.#hold);
         },
       ],
     });
     this.#server.addService(
       SERVICE,
-      handlersOf({ ...context, count }, (metadata, deadline) => this.#callOf(metadata, deadline)),
+      handlersOf(context, (metadata, deadline) => this.#callOf(metadata, deadline)),
     );
     this.#stream = new SocketStream(socket, (chunk) => this.#inspect(chunk));
     this.closed = new Promise((resolve) => {
@@ -163,6 +158,14 @@ export class GrpcConnection implements MemoryHolder {
     this.#countHeld();
   };
 
+  #refuseSend(stream: Http2Stream): Buffer {
+    this.#context.count(SEND, Code.TOO_MANY_REQUESTS);
+    this.#meter.discard(stream.id ?? 0);
+    this.#hold(CALL_BYTES);
+    stream.once('close', () => this.#hold(-CALL_BYTES));
+    return TOO_MANY_SENDS;
+  }
+
   #inspect(chunk: Buffer): void {
     this.#meter.read(chunk, this.#context.clock.monotonic());
     if (this.#meter.sawCompressed) this.#reject('frame', 'compressed gRPC calls are not supported');
@@ -189,7 +192,13 @@ export class GrpcConnection implements MemoryHolder {
     this.#openCalls += 1;
     this.#view.isMultiplexed ||= this.#openCalls > 1;
     return {
-      call: new Call(this.#context, client, signature, Number(deadline) - this.#context.clock.now()),
+      call: new Call(
+        this.#context,
+        client,
+        signature,
+        Number(deadline) - this.#context.clock.now(),
+        this.#sends,
+      ),
       connection: this.#view,
       end: () => {
         this.#openCalls -= 1;

@@ -4,6 +4,8 @@ const SLOW_MS = 1_000;
 const RESPONSE_MS_MAX = 2_500;
 /** Once sends are refused, a long queue stores no more than a short one. A client that is busy with its retries needs the time. */
 const REFUSING_RESPONSE_MS_MAX = 1_250;
+/** If the rate falls below this share of the best one, the short queue may be too short for long syncs. */
+const RATE_SHARE_MIN = 0.7;
 /** For the way of a response to a busy client. */
 const RETURN_MS = 500;
 /** Retries come in waves. So after a refusal the limit stays for this long, and quick responses only raise it. */
@@ -21,6 +23,8 @@ export class SendLimit {
   /** Monotonic start of the current measurement, ms; null while the master is quick. */
   #since: number | null = null;
   #stored = 0;
+  /** In sends per ms, since sends are refused. */
+  #bestRate = 0;
   /** Monotonic time of the last refusal, ms. */
   #refusedAt = -Infinity;
 
@@ -44,7 +48,8 @@ export class SendLimit {
   }
 
   add(now: number): void {
-    if (this.#pending === 0) this.#restart(this.#isRefusing(now) ? this.#limit : Infinity);
+    // The master has run out of this client's sends, so the limit may be too low.
+    if (this.#pending === 0) this.#restart(this.#isRefusing(now) ? 2 * this.#limit : Infinity);
     this.#pending += 1;
   }
 
@@ -62,8 +67,10 @@ export class SendLimit {
     this.#since ??= now;
     this.#stored += 1;
     if (now - this.#since < SLOW_MS) return;
-    const responseMs = isRefusing ? REFUSING_RESPONSE_MS_MAX : RESPONSE_MS_MAX;
-    this.#limit = Math.max(LIMIT_MIN, (this.#stored * responseMs) / (now - this.#since));
+    const rate = this.#stored / (now - this.#since);
+    this.#bestRate = isRefusing ? Math.max(rate, this.#bestRate) : 0;
+    const isShort = isRefusing && rate >= RATE_SHARE_MIN * this.#bestRate;
+    this.#limit = Math.max(LIMIT_MIN, rate * (isShort ? REFUSING_RESPONSE_MS_MAX : RESPONSE_MS_MAX));
     this.#since = now;
     this.#stored = 0;
   }

@@ -97,6 +97,7 @@ async function send(
     if (!isExecuted(response.code) && !isUnknownOutcome(response.remark))
       placement.refused(topic, messageId, hashedKey, place);
     if (response.code === ResponseCode.TOPIC_NOT_EXIST) call.context.routes.doubt(topic);
+    if (response.remark?.startsWith('[OVERLOAD]') === true) call.sends?.overloaded();
     const status = statusOf(response);
     const isLate =
       response.code === ResponseCode.MESSAGE_ILLEGAL &&

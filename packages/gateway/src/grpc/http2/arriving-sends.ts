@@ -1,3 +1,4 @@
+import type { Http2Stream } from 'node:http2';
 import { ServerInterceptingCall, status, type ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import type { Clock } from '@ledgermq/platform';
 import { stopRequest } from './library-internals.ts';
@@ -14,12 +15,12 @@ const OVERLOADED_MS = 5_000;
  */
 export class ArrivingSends {
   readonly #clock: Clock;
-  readonly #refusal: () => Buffer;
+  readonly #refusal: (stream: Http2Stream) => Buffer;
   #count = 0;
   #overloadedUntil = -Infinity;
 
   /** @param refusal returns the response for one refused send */
-  constructor(clock: Clock, refusal: () => Buffer) {
+  constructor(clock: Clock, refusal: (stream: Http2Stream) => Buffer) {
     this.#clock = clock;
     this.#refusal = refusal;
   }
@@ -61,8 +62,7 @@ export class ArrivingSends {
   }
 
   #refuse(call: ServerInterceptingCallInterface): void {
-    stopRequest(call, this.#clock);
-    call.sendMessage(this.#refusal(), () => undefined);
+    call.sendMessage(this.#refusal(stopRequest(call, this.#clock)), () => undefined);
     call.sendStatus({ code: status.OK, details: 'OK' });
   }
 }

@@ -20,11 +20,12 @@ export function detachWhenClosed(call: ServerInterceptingCallInterface): void {
 }
 
 /** Discards the request of a call, and tells its client after the response to send no more of it (RFC 9113, section 8.1). */
-export function stopRequest(call: ServerInterceptingCallInterface, clock: Clock): void {
+export function stopRequest(call: ServerInterceptingCallInterface, clock: Clock): Http2Stream {
   const stream = streamOf(call);
   stream.removeAllListeners('data').resume();
   // Node sends the trailers in the next iteration, and a reset would overtake them.
   stream.once('wantTrailers', () => clock.setTimer(0, () => clock.immediate(() => stream.close())));
+  return stream;
 }
 
 function detach(this: Http2Stream): void {

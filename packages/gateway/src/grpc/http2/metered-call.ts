@@ -4,7 +4,7 @@ import { freeBuffer } from '@ledgermq/protocol/internal';
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 
 /** The objects of an open call. */
-const CALL_BYTES = 8_192;
+export const CALL_BYTES = 8_192;
 
 /**
  * Reports the memory of a call: its latest request, and the responses that its client has not read. Messages are buffers here. A list

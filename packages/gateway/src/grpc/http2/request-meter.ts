@@ -8,6 +8,9 @@ const PREFIX_BYTES = 5;
 /** The library keeps every piece of a message as an object of its own. */
 const PIECE_BYTES = 128;
 
+/** No fewer than the streams that a client may have open. It sends no more on a stream that it has seen closed. */
+const DISCARDED_MAX = 8_192;
+
 /** A message of which a part has arrived. */
 interface Arriving {
   prefixRead: number;
@@ -30,6 +33,9 @@ export class RequestMeter {
   #awaitsPadding = false;
   /** By stream, oldest first. */
   readonly #arriving = new Map<number, Arriving>();
+  /** The newer and the older streams whose data is not kept. */
+  #discarded = new Set<number>();
+  #discardedBefore = new Set<number>();
   #heldBytes = 0;
   #sawCompressed = false;
 
@@ -46,6 +52,14 @@ export class RequestMeter {
   /** No SDK compresses its calls, and the size of a compressed one says nothing about its memory. */
   get sawCompressed(): boolean {
     return this.#sawCompressed;
+  }
+
+  /** The server keeps nothing of this stream, whose message may never become complete. */
+  discard(stream: number): void {
+    this.#forget(stream);
+    if (this.#discarded.add(stream).size < DISCARDED_MAX) return;
+    this.#discardedBefore = this.#discarded;
+    this.#discarded = new Set();
   }
 
   read(chunk: Buffer, nowMs: number): void {
@@ -91,6 +105,7 @@ export class RequestMeter {
 
   #readData(chunk: Buffer, from: number, end: number, nowMs: number): void {
     const stream = this.#stream;
+    if (this.#discarded.has(stream) || this.#discardedBefore.has(stream)) return;
     for (let at = from; at < end;) {
       const message = this.#arriving.get(stream) ?? {
         prefixRead: 0,
