@@ -1,6 +1,7 @@
 import zlib from 'node:zlib';
-import { decompressLz4 } from './lz4-frame.ts';
+import { decompressLz4, TOO_LARGE } from './lz4-frame.ts';
 import { SysFlag } from './message.ts';
+import { zstdFrames } from './zstd-frames.ts';
 
 /** Producers limit uncompressed bodies to 4 MiB by default; some are configured to send more. */
 export const BODY_BYTES_MAX = 33_554_432;
@@ -14,20 +15,34 @@ export function decompressBody(stored: Buffer, sysFlag: number): Buffer {
 
 /** As `decompressBody`. Throws as soon as the result exceeds `bytesMax`. */
 export function decompressWithin(stored: Buffer, sysFlag: number, bytesMax: number): Buffer {
-  const limit = { maxOutputLength: bytesMax };
   const compression = sysFlag & SysFlag.COMPRESSION_MASK;
   switch (compression) {
     case 0:
     case SysFlag.COMPRESSION_ZLIB:
-      return zlib.inflateSync(stored, limit);
+      return zlib.inflateSync(stored, { maxOutputLength: bytesMax });
     case SysFlag.COMPRESSION_LZ4:
       return decompressLz4(stored, bytesMax);
-    case SysFlag.COMPRESSION_ZSTD: {
-      const { zstdDecompressSync } = zlib as { readonly zstdDecompressSync?: Decompress };
-      if (zstdDecompressSync === undefined) throw new Error('Zstandard needs Node 22.15 or later');
-      return zstdDecompressSync(stored, limit);
-    }
+    case SysFlag.COMPRESSION_ZSTD:
+      return decompressZstd(stored, bytesMax);
     default:
       throw new Error(`unknown compression (sysFlag ${sysFlag})`);
   }
+}
+
+function decompressZstd(stored: Buffer, bytesMax: number): Buffer {
+  const { zstdDecompressSync } = zlib as { readonly zstdDecompressSync?: Decompress };
+  if (zstdDecompressSync === undefined) throw new Error('Zstandard needs Node 22.15 or later');
+  let left = bytesMax;
+  const parts = zstdFrames(stored).map((frame) => {
+    // Node does not accept a limit of 0.
+    const part = zstdDecompressSync(frame, { maxOutputLength: Math.max(1, left) });
+    left -= part.length;
+    if (left < 0) throw tooLarge(bytesMax);
+    return part;
+  });
+  return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
+}
+
+export function tooLarge(bytesMax: number): RangeError {
+  return Object.assign(new RangeError(`it has more than ${bytesMax} bytes`), { code: TOO_LARGE });
 }

@@ -2,10 +2,11 @@ import type { Transform } from 'node:stream';
 import zlib from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
 import { runInTurns } from '@ledgermq/platform/internal';
-import { BODY_BYTES_MAX, decompressWithin } from './body-compression.ts';
+import { BODY_BYTES_MAX, decompressWithin, tooLarge } from './body-compression.ts';
 import { freeBuffer } from './free-buffer.ts';
 import { lz4Steps, TOO_LARGE } from './lz4-frame.ts';
 import { SysFlag } from './message.ts';
+import { zstdFrames } from './zstd-frames.ts';
 
 /** Decompressing this much takes about a millisecond. */
 const AT_ONCE_BYTES_MAX = 256 * 1024;
@@ -53,11 +54,15 @@ async function decompress(
   const inThreadPool = decompressorOf(compression);
   if (inThreadPool === undefined || Math.max(bytesMax, stored.length) <= AT_ONCE_BYTES_MAX)
     return decompressWithin(stored, sysFlag, bytesMax);
+  const inputs = compression === SysFlag.COMPRESSION_ZSTD ? zstdFrames(stored) : [stored];
+  const last = inputs.pop();
   // In one chunk, because joining several would need the memory twice.
-  const plain = await firstChunkOf(inThreadPool({ chunkSize: bytesMax + 1 }).end(stored), bytesMax);
+  const decompressor = inThreadPool({ chunkSize: bytesMax + 1 });
+  for (const input of inputs) decompressor.write(input);
+  const plain = await firstChunkOf(decompressor.end(last), bytesMax);
   if (plain.length > bytesMax) {
     freeBuffer(plain);
-    throw Object.assign(new RangeError(`it has more than ${bytesMax} bytes`), { code: TOO_LARGE });
+    throw tooLarge(bytesMax);
   }
   if (plain.length >= bytesMax / 2) return plain;
   // A small part must not keep the whole chunk.
