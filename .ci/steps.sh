@@ -18,7 +18,7 @@ unset NODE_EXTRA_CA_CERTS
 with_registry() { if [ -n "$certificates" ]; then NODE_EXTRA_CA_CERTS=$certificates "$@"; else "$@"; fi; }
 
 # Any other skip is a failure. A machine may lack IPv6, a network or Rust, and an SDK may lack a feature.
-expected_skips='runs on ::1$|an address that other machines can reach|^SKIPPED rust: its language'
+expected_skips='\(needs IPv6\)$|an address that other machines can reach|^SKIPPED rust: its language'
 expected_skips+='|: (its program (has no command|cannot choose)|the SDK has no) '
 SKIPS_WITHOUT_ROOT='as root on Linux|in another PID namespace'
 unshare --net --pid --fork --mount-proc true 2>/dev/null || expected_skips+="|$SKIPS_WITHOUT_ROOT"

@@ -9,7 +9,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
  * below. A folder whose subfolders import each other has an entry of its own, such as `broker/replica`.
  */
 const ORDER = {
-  platform: ['program', 'text', 'time', 'ports'],
+  platform: ['program', 'system', 'text', 'time', 'ports'],
   protocol: ['net', 'access', 'headers', 'topic', 'security', 'message', 'value', 'frame', 'json'],
   'protocol/headers': ['extensions', 'admin', 'consume', 'send'],
   access: ['guard', 'audit', 'directory', 'policy'],

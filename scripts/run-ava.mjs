@@ -1,6 +1,6 @@
 // Runs ava once and counts its tests. What tests print goes to a file, and its last lines are shown with a failure.
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import { failureLine } from './failure-line.mjs';
 import { SupervisedRun } from './supervised-run.mjs';
@@ -18,7 +18,7 @@ const SILENCE_MS_MAX = 1_500_000;
  * @returns the number of tests that `passed`, one line for each that `failed` or was `skipped`, and the `cpuSeconds`
  */
 export async function runAva({ title, files }, env, priority, onTest) {
-  const TEST_FILES = JSON.stringify(files.map((file) => relative('', file)));
+  const TEST_FILES = JSON.stringify(files.map((file) => relative('', file).replaceAll(sep, '/')));
   const run = new SupervisedRun([process.execPath, ...AVA, '--config', join('scripts', 'ava.config.mjs')], {
     title,
     deadlineMs: SILENCE_MS_MAX,

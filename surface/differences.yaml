@@ -94,3 +94,7 @@ a34c7ca3:
 
 fcb995a4:
   - *clock
+  - file: cli/commands/up.slow
+    test: up restarts a name server that was killed, and leaves no server behind when it is killed itself
+    fails: 1 broker groups
+    reason: The first line of up said "1 broker groups".

@@ -1,6 +1,6 @@
 import { portsWithTls } from '@ledgermq/client/internal';
 import type { LocalCluster } from '@ledgermq/cluster';
-import { Signer } from '@ledgermq/protocol/internal';
+import { Signer, splitHostPort } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, type Connection } from '@ledgermq/protocol/net';
 
 const CONNECT_MS_MAX = 30_000;
@@ -10,8 +10,8 @@ export type ServerAccess = Partial<Pick<LocalCluster, 'clientTls' | 'credentials
 
 /** Opens a connection for requests to the server at "host:port". */
 export function connectTo(address: string, { clientTls, credentials }: ServerAccess): Promise<Connection> {
-  const [host = '', port = ''] = address.split(':');
+  const { host, port } = splitHostPort(address);
   const options = { ...CONNECTION_DEFAULTS, signer: credentials ? new Signer(credentials) : undefined };
   const quiet = { onFrames() {}, onClose() {} };
-  return connect(host, Number(port), options, quiet, CONNECT_MS_MAX, null, portsWithTls(clientTls).net);
+  return connect(host, port, options, quiet, CONNECT_MS_MAX, null, portsWithTls(clientTls).net);
 }

@@ -11,6 +11,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { connect, CONNECTION_DEFAULTS, ConnectionError, type Connection } from '@ledgermq/protocol/net';
+import { splitHostPort } from '@ledgermq/protocol/internal';
 import {
   commitOffsetRequest,
   getGroupRequest,
@@ -210,14 +211,14 @@ export class RecordedClient {
   async #connected(): Promise<Connection> {
     if (this.#connection !== null) return this.#connection;
     const { address } = this.#options;
-    const [host = '', port = ''] = address.split(':');
+    const { host, port } = splitHostPort(address);
     const handler = {
       onFrames() {},
       onClose: (closed: Connection) => {
         if (this.#connection === closed) this.#connection = null;
       },
     };
-    const connection = await connect(host, Number(port), CONNECTION_DEFAULTS, handler, CONNECT_TIMEOUT_MS);
+    const connection = await connect(host, port, CONNECTION_DEFAULTS, handler, CONNECT_TIMEOUT_MS);
     this.#connection = connection;
     return connection;
   }

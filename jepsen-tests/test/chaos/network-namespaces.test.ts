@@ -2,9 +2,10 @@ import test from 'ava';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { testIf } from '@ledgermq/harness';
 import { execute } from '../../src/chaos/network/network-namespaces.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'sh');
 
 onUnix('a program of an npm package does not replace the one of the system', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'ledgermq-path-'));

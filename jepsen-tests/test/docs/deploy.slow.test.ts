@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { testIf } from '@ledgermq/harness';
 import {
   EXPORTS,
   hasCopies,
@@ -130,13 +131,14 @@ async function scale(
   t.deepEqual(steps.left, []);
 }
 
-const withMachines = (await canMakeMachines()) ? test : test.skip;
+const withMachines = testIf(test, await canMakeMachines(), 'namespaces');
 const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 /** Without keepalived, the test moves the virtual address itself. */
 const hasKeepalived = isInstalled('/usr/sbin/keepalived');
 const hasPrometheus = isInstalled('prometheus');
-if (!hasKeepalived) test.skip('keepalived moves the virtual address of the deploy page', () => {});
-if (!hasPrometheus) test.skip('Prometheus raises the alert of the deploy page', () => {});
+if (!hasKeepalived)
+  test.skip('keepalived moves the virtual address of the deploy page (needs keepalived)', () => {});
+if (!hasPrometheus) test.skip('Prometheus raises the alert of the deploy page (needs Prometheus)', () => {});
 
 withMachines(
   'as root on Linux, the deploy page leads to a monitored cluster that survives the loss of a machine',

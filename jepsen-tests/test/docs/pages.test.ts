@@ -78,12 +78,13 @@ function reachedFrom(index: string, read: (page: string) => string): Set<string>
 }
 
 test('every page of the manual can be reached from its index', (t) => {
+  const [a, b] = [join('manual', 'a.md'), join('manual', 'b.md')];
   const small: Record<string, string> = {
-    'manual/a.md': '[b](b.md#c)',
-    'manual/b.md': '[a](a.md)',
-    'manual/c.md': '',
+    [a]: '[b](b.md#c)',
+    [b]: '[a](a.md)',
+    [join('manual', 'c.md')]: '',
   };
-  t.deepEqual([...reachedFrom('manual/a.md', (page) => small[page] ?? '')], ['manual/a.md', 'manual/b.md']);
+  t.deepEqual([...reachedFrom(a, (page) => small[page] ?? '')], [a, b]);
   const reached = reachedFrom(join('docs', 'README.md'), readPage);
   t.deepEqual(
     PAGES.filter((page) => page.startsWith('docs') && !reached.has(page)),

@@ -1,5 +1,6 @@
 // Follows the rescues of docs/operating/backup-and-recovery.md on the cluster of the deploy page.
 import test from 'ava';
+import { testIf } from '@ledgermq/harness';
 import {
   EXPORTS,
   hasCopies,
@@ -38,7 +39,7 @@ function responds(machine: Machine, expected: RegExp): Promise<void> {
   return printsSoon(machine, `curl -s --cacert /etc/ledgermq/ca.pem ${url}`, expected);
 }
 
-const withMachines = (await canMakeMachines()) ? test : test.skip;
+const withMachines = testIf(test, await canMakeMachines(), 'namespaces');
 
 withMachines(
   'as root on Linux, the rescue page brings back a disk, a majority and a machine with its name server',

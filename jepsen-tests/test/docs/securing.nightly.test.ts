@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { AccessDeniedException, DefaultMQProducer, DefaultMQPushConsumer } from '@ledgermq/client';
 import type { ClientOptions, Credentials, TlsOptions } from '@ledgermq/client';
 import { adminRequest, layoutOnFreePorts, ServerProcess, type ClusterLayout } from '@ledgermq/cluster';
-import { until } from '@ledgermq/harness';
+import { testIf, until } from '@ledgermq/harness';
 import { ensureTopic } from '@ledgermq/harness/cluster';
 import test from 'ava';
 import { earlierBuild } from '../../src/chaos/nodes/earlier-build.ts';
@@ -158,7 +158,7 @@ const from = process.env['UPGRADE_FROM'] ?? RELEASE;
 /** A shallow clone lacks the release. */
 const hasRelease =
   from !== RELEASE || spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status === 0;
-const withRelease = hasRelease ? test : test.skip;
+const withRelease = testIf(test, hasRelease, 'the history of the repository');
 
 withRelease('a cluster of the release before gets access control and TLS, and no send fails', async (t) => {
   t.timeout(TEST_MS_MAX);

@@ -1,5 +1,5 @@
 import { layoutOnFreePorts } from '@ledgermq/cluster';
-import { until } from '@ledgermq/harness';
+import { testIf, until } from '@ledgermq/harness';
 import test from 'ava';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -131,7 +131,7 @@ async function ask(socket: Socket): Promise<string> {
   return answer.subarray(4).toString();
 }
 
-const onLinux = process.platform === 'linux' ? test : test.skip;
+const onLinux = testIf(test, process.platform === 'linux', 'further loopback addresses of Linux');
 
 onLinux('a steady address leads to its node, or to another one of the group', async (t) => {
   const layout = await layoutOnFreePorts({ nodes: 2, groups: 1, dataDir: 'unused' });

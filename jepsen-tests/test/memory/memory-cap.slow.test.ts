@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { Cluster } from '@ledgermq/client/internal';
 import { messaging as m } from '@ledgermq/gateway/internal/messaging';
-import { LEDGERMQ, until } from '@ledgermq/harness';
+import { LEDGERMQ, testIf, until } from '@ledgermq/harness';
 import { RequestCode, ResponseCode, SysFlag } from '@ledgermq/protocol';
 import ava, { type ExecutionContext } from 'ava';
 import { CAP_MIB, CappedUp, MIB, peakMibOf } from './capped-up.ts';
 
-const test = process.platform === 'linux' ? ava.serial : ava.serial.skip;
+const test = testIf(ava.serial, process.platform === 'linux', '/proc');
 const [OK, NO_MESSAGE, TOO_MANY] = [20_000, 40_401, 42_900];
 /** Of HTTP and gRPC: the broker is late, as it is on a busy machine. */
 const LATE = [503, 50_002, 50_400];

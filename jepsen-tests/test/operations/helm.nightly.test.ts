@@ -1,4 +1,4 @@
-import { runCli, until } from '@ledgermq/harness';
+import { runCli, testIf, until } from '@ledgermq/harness';
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import test from 'ava';
 import { CheckedLoad } from './checked-load.ts';
 import { LocalRelease } from './local-release.ts';
 
-const withHelm = spawnSync('helm', ['version']).status === 0 ? test : test.skip;
+const withHelm = testIf(test, spawnSync('helm', ['version']).status === 0, 'helm');
 
 withHelm(
   'the pods and hooks of the Helm chart grow, shrink and grow again by the number of replicas',

@@ -14,7 +14,7 @@ import {
   type ClientOptions,
 } from '@ledgermq/client';
 import type { LocalCluster } from '@ledgermq/cluster';
-import { holdsWithin, until } from '@ledgermq/harness';
+import { holdsWithin, testIf, until } from '@ledgermq/harness';
 import { clientOptions, masterOf, PATIENT_FOLLOWERS, startCluster } from '@ledgermq/harness/cluster';
 import { readPage } from '../docs/pages.ts';
 import { CheckedLoad } from './checked-load.ts';
@@ -22,7 +22,7 @@ import { operatorWith } from './operator.ts';
 import { hasPrometheus, Prometheus, targetsOf } from './prometheus.ts';
 import { environmentOf } from '../../src/cluster/first-user.ts';
 
-const test = hasPrometheus ? ava.serial : ava.serial.skip;
+const test = testIf(ava.serial, hasPrometheus, 'Prometheus');
 
 const WAIT_MS_MAX = 30_000;
 const STUCK = 7;

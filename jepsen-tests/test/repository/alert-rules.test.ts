@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'ava';
+import { testIf } from '@ledgermq/harness';
 import { readPage, ROOT } from '../docs/pages.ts';
 
-const withPromtool = spawnSync('promtool', ['--version']).status === 0 ? test : test.skip;
+const withPromtool = testIf(test, spawnSync('promtool', ['--version']).status === 0, 'promtool');
 
 withPromtool('promtool finds that each alert fires when it should, and not otherwise', (t) => {
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', 'alerts.test.yml'], {

@@ -1,8 +1,8 @@
-import { processesOf, Program } from '@ledgermq/harness';
+import { processesOf, Program, testIf } from '@ledgermq/harness';
 import ava from 'ava';
 import { randomUUID } from 'node:crypto';
 
-const test = process.platform === 'linux' ? ava : ava.skip;
+const test = testIf(ava, process.platform === 'linux', '/proc');
 const { href } = new URL('../../../../scripts/supervised-run.mjs', import.meta.url);
 
 /** A runner of one shell script. It prints the output of the script, and then the result. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { verifyFolder } from '../src/node/verification/verify-folder.ts';
-import { canUnshare, OTHER_NAMESPACE, Program, runProgram, scratchFolder } from '@ledgermq/harness';
+import { canUnshare, OTHER_NAMESPACE, Program, runProgram, scratchFolder, testIf } from '@ledgermq/harness';
 
 const MAIN = fileURLToPath(new URL('../program/main.js', import.meta.url));
 /** See `ExitCode` in main.ts. */
@@ -67,6 +67,8 @@ function quarantinedIn(directory: string): string[] {
 test('a second process with the same directory exits with an error and does not affect the first one', (t) =>
   startTwo(t, []));
 
-(canUnshare() ? test : test.skip)('a second process in another PID namespace does the same', (t) =>
-  startTwo(t, OTHER_NAMESPACE),
-);
+testIf(
+  test,
+  canUnshare(),
+  'unshare',
+)('a second process in another PID namespace does the same', (t) => startTwo(t, OTHER_NAMESPACE));

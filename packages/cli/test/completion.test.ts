@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import test from 'ava';
-import { runCli } from '@ledgermq/harness';
+import { runCli, testIf } from '@ledgermq/harness';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'bash');
 
 onUnix('bash quotes the names that it inserts, and runs nothing of the line', async (t) => {
   const { stdout: script } = await runCli(['completion', 'bash']);

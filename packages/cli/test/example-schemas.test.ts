@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createDeploymentSecrets } from '@ledgermq/cluster';
-import { scratchFolder } from '@ledgermq/harness';
+import { scratchFolder, testIf } from '@ledgermq/harness';
 import { readBrokerSettings } from '@ledgermq/settings';
 import test from 'ava';
 import { DCLinter } from 'dclint';
@@ -31,7 +31,7 @@ function filesIn(folder: string, ending: string): string[] {
 
 /** Declares a test, or skips it where this command fails. */
 function testWith(command: string, ...args: readonly string[]): typeof test.skip {
-  return spawnSync(command, args).status === 0 ? test : test.skip;
+  return testIf(test, spawnSync(command, args).status === 0, command);
 }
 
 /** A view of `value` that adds the path of each field to `unread`, and removes it when the field is read. */

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { scratchFolder } from '@ledgermq/harness';
+import { scratchFolder, testIf } from '@ledgermq/harness';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'ulimit');
 const moduleOf = (name: string): string => new URL(`../src/screen/${name}.js`, import.meta.url).href;
 
 /** Runs a program whose files cannot exceed one block: as on a full disk, a write is short and the next one fails. */

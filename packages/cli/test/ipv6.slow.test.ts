@@ -1,13 +1,13 @@
 import test from 'ava';
 import { Admin, DefaultMQProducer } from '@ledgermq/client';
-import { runCli, until } from '@ledgermq/harness';
+import { runCli, testIf, until } from '@ledgermq/harness';
 import { startCluster } from '@ledgermq/harness/cluster';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import { isPortFree } from '@ledgermq/protocol/net';
 import { connectTo } from './connect-to.ts';
 
-const withIpv6 = (await isPortFree('::1', 0)) ? test : test.skip;
+const withIpv6 = testIf(test, await isPortFree('::1', 0), 'IPv6');
 
 withIpv6('a cluster with a gateway runs on ::1', async (t) => {
   // Java's spelling of the address differs from the one that is read from a message id.

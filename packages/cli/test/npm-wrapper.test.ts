@@ -1,7 +1,7 @@
 import test from 'ava';
-import { LEDGERMQ, Program, scratchFolder } from '@ledgermq/harness';
+import { LEDGERMQ, Program, scratchFolder, testIf } from '@ledgermq/harness';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'sh');
 
 /** Starts a command in a shell, as npm does, and waits for its first line. */
 const NPM = `

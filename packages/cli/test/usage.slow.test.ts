@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { runCli } from '@ledgermq/harness';
+import { runCli, testIf } from '@ledgermq/harness';
 import { freePorts } from '@ledgermq/protocol/net';
 import test from 'ava';
 import { buildProgram } from '../src/program.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'Unix');
 
 function commandsOf(program: ReturnType<typeof buildProgram>): ReturnType<typeof buildProgram>[] {
   return program.commands.flatMap((command) => [command, ...commandsOf(command)]);

@@ -13,6 +13,7 @@ import {
 } from '@ledgermq/protocol/internal';
 import { describeFault, namesrvOption, readBrokerSettings } from '@ledgermq/settings';
 import { readCredentialsFile, type Keys } from '@ledgermq/settings/internal';
+import { system } from '@ledgermq/platform/internal';
 import { certificateFilesIn, createCertificates, type CertificateFiles } from './security/certificates.ts';
 import {
   addressesOf,
@@ -191,6 +192,8 @@ export class LocalCluster {
     const { host, nodes } = this.layout;
     if (nodes.some((node) => node.id === id))
       throw new ClusterError('CONFIG_INVALID', `the layout already has a node ${id}`);
+    const nameFault = system.folderNameFault(id, [...this.#nodes.keys()]);
+    if (nameFault !== null) throw new ClusterError('CONFIG_INVALID', nameFault);
     const [peerAddress = '', adminAddress = ''] = (await freePorts(host, 2)).map((port) =>
       joinHostPort({ host, port }),
     );

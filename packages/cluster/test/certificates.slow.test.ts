@@ -12,9 +12,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { TlsFiles } from '@ledgermq/settings/internal';
+import { testIf } from '@ledgermq/harness';
 import { createCertificates, createDeploymentSecrets } from '../src/index.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test.serial;
+const onUnix = testIf(test.serial, process.platform !== 'win32', 'file modes');
 
 const DAY_MS = 86_400_000;
 const root = mkdtempSync(join(tmpdir(), 'ledgermq-certificates-'));

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { connect as connectSocket, type Socket } from 'node:net';
 import test from 'ava';
-import { until } from '@ledgermq/harness';
+import { testIf, until } from '@ledgermq/harness';
 import { createRequest, encodeCommand, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import { ANSWER_MS_MAX, connectTo, newCluster } from './cluster-fixture.ts';
 
 const LIMIT = 256;
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'ulimit');
 
 /** Opens as many connections as the server has descriptors. With a request, each waits for its response or its refusal. */
 async function idleClients(address: string, request: Buffer | null): Promise<Socket[]> {

@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import test from 'ava';
-import { processesOf, Program, scratchFolder, until } from '@ledgermq/harness';
+import { processesOf, Program, scratchFolder, testIf, until } from '@ledgermq/harness';
 
 const CLUSTER = new URL('../src/index.js', import.meta.url).href;
 /** A graceful shutdown of a server may take 10 s. */
 const GONE_MS_MAX = 20_000;
 
 /** The processes are found in /proc. */
-const withProc = existsSync('/proc/self/cmdline') ? test.serial : test.serial.skip;
+const withProc = testIf(test.serial, existsSync('/proc/self/cmdline'), '/proc');
 
 for (const [moment, word] of [
   ['while its servers are starting', 'starting'],

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { scratchFolder, until } from '@ledgermq/harness';
+import { scratchFolder, testIf, until } from '@ledgermq/harness';
 import {
   createRequest,
   encodeBrokerIdentityHeader,
@@ -12,7 +12,7 @@ import {
 import { ClusterError, type LocalCluster } from '../src/index.ts';
 import { ANSWER_MS_MAX, connectTo, newCluster } from './cluster-fixture.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'file modes');
 
 onUnix('a local cluster has its own secret, and only brokers that know it can register', async (t) => {
   const dataDir = scratchFolder(t);

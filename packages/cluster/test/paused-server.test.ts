@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ava from 'ava';
-import { scratchFolder } from '@ledgermq/harness';
+import { scratchFolder, testIf } from '@ledgermq/harness';
 import { ServerProcess } from '../src/processes/server-process.ts';
 
-const test = process.platform === 'linux' ? ava : ava.skip;
+const test = testIf(ava, process.platform === 'linux', '/proc');
 
 /** A thread takes no signal while it waits for the disk. */
 const FLUSHING = `

@@ -14,4 +14,5 @@ export {
 export { holdsWithin } from './holds-within.ts';
 export { ROCKETMQ_NAMESRV, RocketMQServers, type RocketMQSettings } from './rocketmq-servers.ts';
 export { scratchFolder, type Owner } from './scratch-folder.ts';
+export { testIf } from './test-if.ts';
 export { retryUntil, until } from './until.ts';

@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
+import { signalServer } from '@ledgermq/platform/internal/program';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { Program, runProgram, scratchFolder } from '@ledgermq/harness';
+import { Program, runProgram, scratchFolder, testIf } from '@ledgermq/harness';
 
 const MAIN = fileURLToPath(new URL('../program/main.js', import.meta.url));
 const EXIT_START_FAILED = 3;
@@ -20,7 +21,7 @@ test('a second name server with the same data directory exits with an error that
 });
 
 for (const output of ['a full disk', 'a closed pipe']) {
-  const run = output === 'a full disk' && !existsSync('/dev/full') ? test.skip : test;
+  const run = testIf(test, output !== 'a full disk' || existsSync('/dev/full'), '/dev/full');
   run(`a name server starts and stops normally although its log goes to ${output}`, async (t) => {
     const dataDir = scratchFolder(t);
     const log = output === 'a full disk' ? openSync('/dev/full', 'w') : 'pipe';
@@ -31,7 +32,7 @@ for (const output of ['a full disk', 'a closed pipe']) {
     else closeSync(log);
     const ended = once(server, 'exit');
     await Promise.race([once(server, 'message'), ended]);
-    server.kill('SIGTERM');
+    signalServer(server, 'SIGTERM');
     t.deepEqual(await ended, [0, null]);
   });
 }

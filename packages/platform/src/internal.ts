@@ -15,3 +15,5 @@ export * from './text/words.ts';
 export * from './time/turns.ts';
 export * from './time/waiting.ts';
 export { LinkedQueue, type Link } from './linked-queue.ts';
+export { systemErrorIn } from './system/error-texts.ts';
+export { CANNOT_PAUSE, letterCaseFault, system } from './system/system.ts';

@@ -36,7 +36,7 @@ test('JSON keeps its value', (t) => {
   );
 });
 
-onUnix('a shell passes a quoted name on unchanged', (t) => {
+onUnix('a shell passes a quoted name on unchanged (needs sh)', (t) => {
   const names = ['broker-a', 'broker-a # master', "it's", 'a|b', '$HOME', '*', ''];
   const printed = execFileSync('sh', ['-c', `printf '%s\\n' ${names.map(shellWord).join(' ')}`], {
     encoding: 'utf8',

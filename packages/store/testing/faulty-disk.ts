@@ -1,4 +1,5 @@
 import { dirname, join, normalize } from 'node:path/posix';
+import { system } from '@ledgermq/platform/internal';
 import { diskError } from './disk-error.ts';
 import {
   DiskFaults,
@@ -248,7 +249,7 @@ export abstract class FaultyDisk<Inode extends FaultyInode> implements Disk {
 
   /** The disk's own name for a path. */
   protected nameOf(path: string): string {
-    return normalize(path);
+    return normalize(system.withSlashes(path));
   }
 
   /** Null for a directory. */

@@ -1,4 +1,6 @@
-import { dirname, join, relative, resolve } from 'node:path/posix';
+import { resolve } from 'node:path';
+import { dirname, join, relative } from 'node:path/posix';
+import { system } from '@ledgermq/platform/internal';
 import { diskError } from './disk-error.ts';
 import type { Disk, DiskLock } from '../src/disk/disk.ts';
 import { FaultyDisk, type FaultyDiskOptions } from './faulty-disk.ts';
@@ -47,8 +49,8 @@ export class FaultyNodeDisk extends FaultyDisk<FaultyNodeInode> {
   constructor(options: FaultyNodeDiskOptions) {
     super(options);
     this.#base = options.base;
-    this.#root = resolve(options.root);
-    this.#attic = resolve(options.attic);
+    this.#root = system.withSlashes(resolve(options.root));
+    this.#attic = system.withSlashes(resolve(options.attic));
     this.#syncsBase = options.syncsBase ?? true;
     if (isWithin(this.#attic, this.#root)) throw diskError('DISK_FAILED', this.#attic, 'lies in the root');
     this.#base.mkdir(this.#attic);
@@ -82,7 +84,7 @@ export class FaultyNodeDisk extends FaultyDisk<FaultyNodeInode> {
   }
 
   protected override nameOf(path: string): string {
-    const name = resolve(path);
+    const name = system.withSlashes(resolve(path));
     if (!isWithin(name, this.#root)) throw diskError('DISK_FAILED', name, `lies outside of ${this.#root}`);
     return name;
   }

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { system } from '@ledgermq/platform/internal';
 import { LEDGERMQ } from '../clients/ledgermq-library.ts';
 import { OFFICIAL_CLIENTS } from '../clients/official-clients.ts';
 import { LOSSES, type Loss } from './failover-run.ts';
@@ -22,7 +23,7 @@ export interface FailoverOptions {
   readonly out: string | null;
 }
 
-const DEFAULT_LOSSES = 'kill,pause,isolate';
+const DEFAULT_LOSSES = system.hasSignals ? 'kill,pause,isolate' : 'kill,isolate';
 
 export const USAGE: string = `npm run chaos:failover -- [--kills 30] [--by ${DEFAULT_LOSSES}] [--nodes 3] [--groups 1]
   [--flush SYNC_FLUSH] [--profile ${Object.keys(PROFILES).join('|')}] [--gateway] [--client ${LEDGERMQ}] [--out DIRECTORY]

@@ -152,6 +152,18 @@ const NEEDS_THIS_BUILD: ReadonlySet<FaultKind> = new Set(['hung-disk', 'forgotte
 /** Only in namespaces do processes have addresses of their own. */
 const NEEDS_NAMESPACES: ReadonlySet<FaultKind> = new Set(['new-address']);
 
+const NEEDS_SIGNALS: ReadonlySet<FaultKind> = new Set([
+  'pause-master',
+  'sleep-master',
+  'pause-follower',
+  'pause-gateway',
+  'kill-lone-master',
+]);
+
+export function pausesProcess(name: FaultName): boolean {
+  return kindsOf(name).some((kind) => NEEDS_SIGNALS.has(kind));
+}
+
 export interface FaultConditions {
   readonly mode: GroupMode;
   readonly network: NetworkKind;

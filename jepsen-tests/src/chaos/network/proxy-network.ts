@@ -1,5 +1,7 @@
 import { namesrvName, type ClusterLayout } from '@ledgermq/cluster';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { joinHostPort, system } from '@ledgermq/platform/internal';
+import { freePorts } from '@ledgermq/protocol/net';
 import { Link, type ActiveEffect, type LinkEffect } from './link.ts';
 import { CLIENTS, type LinkFilter, type Network, type NetworkFault } from './network.ts';
 import { Pipe } from './pipe.ts';
@@ -14,8 +16,10 @@ interface Connection {
 
 /**
  * Proxies between all processes of a cluster and their clients. Each of them reaches the others at a loopback address of its own,
- * with unchanged ports, so that the proxies know who talks to whom. Needs no privileges, but all of 127.0.0.0/8, which
- * macOS does not configure by itself.
+ * with unchanged ports, so that the proxies know who talks to whom. Needs no privileges.
+ *
+ * macOS has only two loopback addresses. There the proxies of the nodes take other ports. Those of the clients are on ::1, because
+ * routes name the real ports.
  *
  * A connection that is opened while its link is cut is accepted, but nothing answers on it.
  */
@@ -28,6 +32,8 @@ export class ProxyNetwork implements Network {
   readonly #connections = new Set<Connection>();
   /** The sockets of forgotten connections, until they are reset or the network closes. */
   readonly #forgotten = new Set<Socket>();
+  /** By observer and real port, if a proxy has another port. */
+  readonly #movedPorts = new Map<string, number>();
   readonly #servers: Server[] = [];
 
   constructor(layout: ClusterLayout) {
@@ -42,7 +48,7 @@ export class ProxyNetwork implements Network {
   }
 
   addressFor(observer: string, address: string): string {
-    return `${this.#hostFor(observer)}:${portOf(address)}`;
+    return joinHostPort(this.#proxyOf(observer, portOf(address)));
   }
 
   get advertisedHost(): string {
@@ -113,16 +119,23 @@ export class ProxyNetwork implements Network {
     return { end: async () => chosen.length };
   }
 
+  #proxyOf(observer: string, port: number): { readonly host: string; readonly port: number } {
+    return { host: this.#hostFor(observer), port: this.#movedPorts.get(`${observer}>${port}`) ?? port };
+  }
+
   #hostFor(observer: string): string {
+    if (!system.hasLoopbackRange) return observer === CLIENTS ? '::1' : this.#host;
     return `127.0.${10 + this.#observers.indexOf(observer)}.1`;
   }
 
-  #listen(from: string, to: string, port: number): Promise<void> {
+  async #listen(from: string, to: string, port: number): Promise<void> {
+    if (this.#hostFor(from) === this.#host)
+      for (const free of await freePorts(this.#host, 1)) this.#movedPorts.set(`${from}>${port}`, free);
     const server = createServer((accepted) => this.#forward(from, to, port, accepted));
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
-      server.listen(port, this.#hostFor(from), resolve);
+      server.listen(this.#proxyOf(from, port), resolve);
     });
   }
 

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { CANNOT_PAUSE } from '@ledgermq/platform/internal';
 import type { ClientProgram } from '../../interop/client-program.ts';
 import { kindsOf } from '../faults/fault-kinds.ts';
 import { scheduleFaults, type ScheduledFault } from '../faults/fault-schedule.ts';
@@ -51,6 +52,8 @@ const BROKER = {
 export async function runChaos(options: ChaosOptions, report: (line: string) => void): Promise<string> {
   const directory = options.out ?? mkdtempSync(join(tmpdir(), 'ledgermq-chaos-'));
   mkdirSync(directory, { recursive: true });
+  if (options.impossibleFaults.length > 0)
+    report(`${CANNOT_PAUSE}, so these faults are left out: ${options.impossibleFaults.join(' ')}`);
   const schedule = scheduleFaults(options);
   const omitted = new Set(options.faults.flatMap(kindsOf));
   for (const { kind } of schedule) omitted.delete(kind);

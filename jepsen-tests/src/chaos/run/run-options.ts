@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { GROUP_MODES, type GroupMode } from '@ledgermq/cluster';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
 import { OFFICIAL_CLIENTS } from '../clients/official-clients.ts';
 import {
   COMBINATIONS,
@@ -7,6 +8,7 @@ import {
   faultsFor,
   isFaultName,
   kindsOf,
+  pausesProcess,
   type FaultConditions,
   type FaultName,
 } from '../faults/fault-kinds.ts';
@@ -19,6 +21,8 @@ export interface ChaosOptions {
   readonly command: string;
   readonly workloads: readonly WorkloadName[];
   readonly faults: readonly FaultName[];
+  /** Selected faults that this system cannot inject. */
+  readonly impossibleFaults: readonly FaultName[];
   /** The faults were named, so each of them must be injected. */
   readonly eachFault: boolean;
   readonly durationMs: number;
@@ -95,10 +99,15 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
     hasEarlierBuild: values.from !== undefined,
   });
   const omitted = values.without?.split(',').map((kind) => oneOf('without', kind, FAULT_KINDS)) ?? [];
+  const wanted = selected.filter((name) => !kindsOf(name).some((kind) => omitted.includes(kind)));
+  const impossibleFaults = system.hasSignals ? [] : wanted.filter(pausesProcess);
+  const faults = wanted.filter((name) => !impossibleFaults.includes(name));
+  if (faults.length === 0 && wanted.length > 0) throw new Error(`${CANNOT_PAUSE}; choose other faults`);
   return {
     command: commandOf(args, values.seed === undefined ? seed : null),
     workloads: selectWorkloads(values.workload, values.from !== undefined),
-    faults: selected.filter((name) => !kindsOf(name).some((kind) => omitted.includes(kind))),
+    faults,
+    impossibleFaults,
     eachFault: values.faults !== undefined,
     durationMs: parseDuration(values.time),
     seed,

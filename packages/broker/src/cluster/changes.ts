@@ -1,4 +1,5 @@
 import { parseHostPort } from '@ledgermq/settings';
+import { system } from '@ledgermq/platform/internal';
 import { clusterLimits, type GroupDefinition, type Statement } from './fact.ts';
 import type { KnownGroup, Topology } from './topology.ts';
 
@@ -144,6 +145,12 @@ function wishFault(topology: Topology, wish: NewGroup): ChangeRefusal | null {
     const message = `a new group's name has up to 127 letters, digits, "-" and "_", and is none of ${[...FILE_NAMES].join(', ')}`;
     return { reason: 'invalid-name', message };
   }
+  const names = [
+    ...topology.groups.map((group) => group.brokerName),
+    ...topology.facts.ofKind('group').map(({ name }) => name),
+  ];
+  const nameFault = system.folderNameFault(brokerName, names);
+  if (nameFault !== null) return { reason: 'invalid-name', message: nameFault };
   const unknown = members.find((id) => topology.node(id) === undefined);
   if (unknown !== undefined) return unknownNode(unknown);
   if (preferredLeader !== null && !members.includes(preferredLeader))

@@ -2,8 +2,9 @@ import { Buffer } from 'node:buffer';
 import { join } from 'node:path/posix';
 import { crc32 } from 'node:zlib';
 import { parsedJson, shape } from '@ledgermq/protocol/internal';
-import type { Disk } from '@ledgermq/store';
+import { dataLockFolder, type Disk } from '@ledgermq/store';
 import { readContent } from '@ledgermq/store/internal';
+import { letterCaseFault } from '@ledgermq/platform/internal';
 import { BrokerError } from '../errors.ts';
 import { replicaFolder } from '../replica/storage/replica-folder.ts';
 import { factsIn, type Fact } from './fact.ts';
@@ -103,9 +104,9 @@ export class ClusterFiles {
     await this.#disk.syncDirectory(this.#dataDir);
   }
 
-  /** The names of the directories that have a log. */
+  /** The names of the directories that have a log. On a disk that ignores letter case, the lock's file LOG looks like one. */
   replicaDirectories(): string[] {
-    return this.#disk.list(this.#dataDir).filter((name) => this.hasLog(name));
+    return this.#disk.list(this.#dataDir).filter((name) => name !== dataLockFolder && this.hasLog(name));
   }
 
   hasLog(directory: string): boolean {
@@ -116,12 +117,15 @@ export class ClusterFiles {
    * Makes the directory with the name of a group that of this incarnation. The data of an earlier one is moved, never deleted.
    *
    * @returns where it was moved; null if there was none
-   * @throws BrokerError STORE_FAILED if the directory is that of a later incarnation
+   * @throws BrokerError STORE_FAILED if the directory is that of a later incarnation, or of another group
    */
   async claim(brokerName: string, incarnation: number): Promise<string | null> {
     const disk = this.#disk;
     const directory = join(this.#dataDir, brokerName);
     const found = this.incarnationIn(brokerName);
+    const names = found === null ? [] : disk.list(this.#dataDir);
+    const shared = names.includes(brokerName) ? null : letterCaseFault(brokerName, names);
+    if (shared !== null) throw new BrokerError('STORE_FAILED', shared);
     if (found === incarnation || (found === null && incarnation === 0)) return null;
     if (found !== null && found > incarnation)
       throw new BrokerError('STORE_FAILED', `"${directory}" belongs to a later group with this name`);

@@ -1,3 +1,4 @@
+import { signalSelf } from '@ledgermq/platform/internal/program';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import process from 'node:process';
@@ -14,7 +15,7 @@ export function stopWithNpm(): void {
   setInterval(() => {
     if (parents.every(isRunning)) return;
     parents.length = 0;
-    process.kill(process.pid, 'SIGTERM');
+    signalSelf('SIGTERM');
   }, LOOK_MS).unref();
 }
 

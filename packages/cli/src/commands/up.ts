@@ -12,7 +12,7 @@ import {
   type ClusterLayout,
   type GroupMode,
 } from '@ledgermq/cluster';
-import { shellWord } from '@ledgermq/platform/internal';
+import { countOf, system } from '@ledgermq/platform/internal';
 import { memoryLimit } from '@ledgermq/platform/internal/program';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import { isPortFree } from '@ledgermq/protocol/net';
@@ -303,16 +303,19 @@ function welcome(
   }
   const kept = options.ephemeral ? 'deleted on exit' : 'kept between runs';
   return [
-    `LedgerMQ is ready after ${seconds} s: ${nodes.length} nodes, ${local.length} broker groups, ${modesText(modesOf(state))}, ${options.flush}`,
+    `LedgerMQ is ready after ${seconds} s: ${countOf(nodes.length, 'node')}, ${countOf(local.length, 'broker group')}, ${modesText(modesOf(state))}, ${options.flush}`,
     `console      ${web}`,
     `name server  ${cluster.namesrvAddr}`,
     `gRPC         ${grpcText(cluster.layout, grpcPortFrom(options.port))}`,
+    `metrics      ${metricsText(cluster)}`,
     `data         ${dataDir} (${kept}; logs in ${dataDir}/logs)`,
     ...securityLines(cluster),
     ...notRunLines(state),
     '',
     'Try in a second terminal:',
-    ...(options.port === DEFAULT_PORT ? [] : [`  export NAMESRV_ADDR=${cluster.namesrvAddr}`]),
+    ...(options.port === DEFAULT_PORT
+      ? []
+      : [`  ${system.variableCommand('NAMESRV_ADDR', cluster.namesrvAddr)}`]),
     ...securityVariables(cluster),
     '  npx ledgermq send hello "it works"    send a message to the topic "hello"',
     '  npx ledgermq tail hello               print messages as they arrive',
@@ -331,6 +334,20 @@ function grpcText({ grpcAddress }: ClusterLayout, port: number): string {
   return grpcAddress === undefined
     ? `off, because port ${port} is taken; --port moves it`
     : `localhost:${port}`;
+}
+
+/** The URL of the first node that runs, and the ports of the other servers. */
+function metricsText(cluster: LocalCluster): string {
+  const { nodes, gatewayMetricsAddress, namesrvMetricsAddresses = [] } = cluster.layout;
+  const [first, ...others] = [
+    ...nodes
+      .filter(({ id }) => cluster.node(id).running)
+      .map(({ id, adminAddress }) => ({ name: id, address: adminAddress })),
+    ...(gatewayMetricsAddress === null ? [] : [{ name: 'gateway', address: gatewayMetricsAddress }]),
+    ...namesrvMetricsAddresses.map((address) => ({ name: 'name server', address })),
+  ];
+  const ports = others.map(({ name, address }) => `${name} :${splitHostPort(address).port}`);
+  return `${cluster.tlsFiles === null ? 'http' : 'https'}://${first?.address}/metrics (${first?.name}; ${ports.join(', ')})`;
 }
 
 function notRunLines({ otherNodes, groups }: LocalState): string[] {
@@ -353,7 +370,7 @@ function securityLines({ tlsFiles, credentialsFile }: LocalCluster): string[] {
 function securityVariables({ tlsFiles, credentialsFile }: LocalCluster): string[] {
   const variables = { LEDGERMQ_TLS_CA: tlsFiles?.ca ?? null, LEDGERMQ_CREDENTIALS_FILE: credentialsFile };
   return Object.entries(variables).flatMap(([name, file]) =>
-    file === null ? [] : `  export ${name}=${shellWord(file)}`,
+    file === null ? [] : `  ${system.variableCommand(name, file)}`,
   );
 }
 

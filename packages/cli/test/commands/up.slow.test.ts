@@ -44,7 +44,7 @@ test('up restarts a name server that was killed, and leaves no server behind whe
     return owner.pid;
   };
 
-  await up.printed(/^LedgerMQ is ready .*: 2 nodes, 1 broker groups, classic-async/);
+  await up.printed(/^LedgerMQ is ready .*: 2 nodes, 1 broker group, classic-async/);
   const [, web = ''] = await up.printed(/^console +(\S+)/);
   t.is(web, `http://127.0.0.1:${consolePortFrom(base)}`);
   const [, namesrvAddr = ''] = await up.printed(/^name server +(\S+)/);

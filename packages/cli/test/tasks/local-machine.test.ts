@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { scratchFolder } from '@ledgermq/harness';
+import { scratchFolder, testIf } from '@ledgermq/harness';
 import { localMachine } from '../../src/tasks/backup/local-machine.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test;
+const onUnix = testIf(test, process.platform !== 'win32', 'file modes');
 
 onUnix('only its owner can enter a directory that a backup or a restore creates', async (t) => {
   const parent = scratchFolder(t);

@@ -2,6 +2,7 @@ import { realTime } from '@ledgermq/platform/internal';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { signalServer } from '@ledgermq/platform/internal/program';
 import { ClusterError } from '../errors.ts';
 import { rotateLog } from './log-rotation.ts';
 import { isActive } from './process-stat.ts';
@@ -90,6 +91,7 @@ export class ServerProcess {
     const child = spawn(command, rest, {
       stdio: ['ignore', log, log, 'ipc'],
       detached: true,
+      windowsHide: true,
       env: { ...process.env, UV_THREADPOOL_SIZE: '8', ...env },
     });
     closeSync(log);
@@ -112,7 +114,7 @@ export class ServerProcess {
     const child = this.#child;
     if (child === null) return;
     this.#child = null;
-    child.kill('SIGTERM');
+    signalServer(child, 'SIGTERM');
     const deadline = realTime.setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     await this.#ended;
     realTime.clearTimeout(deadline);
@@ -129,7 +131,7 @@ export class ServerProcess {
 
   /**
    * Sends SIGSTOP. On Linux it waits up to 5 s for the effect, because other threads go on responding until the main thread has taken
-   * the signal.
+   * the signal. Rejects on Windows.
    */
   async pause(): Promise<void> {
     const { pid } = this;
@@ -147,7 +149,7 @@ export class ServerProcess {
 
   /** Sends another signal, such as SIGCONT. */
   signal(signal: NodeJS.Signals): void {
-    this.#child?.kill(signal);
+    if (this.#child !== null) signalServer(this.#child, signal);
   }
 
   #waitReady(child: ChildProcess): Promise<void> {

@@ -1,5 +1,6 @@
 import { ClusterError, type LocalCluster } from '@ledgermq/cluster';
 import { dirname, join } from 'node:path';
+import { signalSelf } from '@ledgermq/platform/internal/program';
 import { Problem } from '../errors.ts';
 import {
   LocalNodes,
@@ -26,7 +27,7 @@ export class NodeProcesses implements Supervisor {
   /** Ends the process, as the signal does without a listener. */
   readonly #hangUp = (): void => {
     this.close();
-    process.kill(process.pid, 'SIGHUP');
+    signalSelf('SIGHUP');
   };
 
   constructor(cluster: LocalCluster, log: (line: string) => void) {

@@ -7,4 +7,5 @@ export { memoryLimit, usableMemory } from './memory-limit.ts';
 export { LOG_WAITING_BYTES_MAX, LogOutput, standardLog } from './log-output.ts';
 export * from './program.ts';
 export { replaceFile } from './replace-file.ts';
+export { signalSelf, signalServer } from './signals.ts';
 export { SuspendAwareClock, SuspendedTime } from './suspend-aware-clock.ts';

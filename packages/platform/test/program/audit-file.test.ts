@@ -57,13 +57,16 @@ test('entries wait while the file cannot be written, and those beyond the limit 
   t.like(JSON.parse(lines.at(-1) ?? ''), { count: 4 });
 });
 
-(existsSync('/dev/full') ? test : test.skip)('a full disk is reported and stops nothing', (t) => {
-  const { ports, failures } = setUp(t);
-  const file = AuditFile.open('/dev/full', ports);
-  file.write('entry\n');
-  t.is(file.waiting, 1);
-  t.regex(failures.join(), /^ENOSPC/);
-});
+(existsSync('/dev/full') ? test : test.skip)(
+  'a full disk is reported and stops nothing (needs /dev/full)',
+  (t) => {
+    const { ports, failures } = setUp(t);
+    const file = AuditFile.open('/dev/full', ports);
+    file.write('entry\n');
+    t.is(file.waiting, 1);
+    t.regex(failures.join(), /^ENOSPC/);
+  },
+);
 
 test('a line that an earlier process left incomplete does not damage the next, and a bad path is an error', (t) => {
   const { folder, ports } = setUp(t);

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
 
-const SHELL = new URL('../../src/program/program.js', import.meta.url).href;
+const SHELL = new URL('../../src/program/index.js', import.meta.url).href;
 
 /** Runs a program in a process whose supervisor leaves when it is ready. */
 async function run(create: string): Promise<{ code: unknown; said: string; messages: unknown[] }> {
-  const source = `import { reportAs, runProgram } from '${SHELL}';
+  const source = `import { reportAs, runProgram, signalSelf } from '${SHELL}';
     await runProgram({ create: ${create}, report: reportAs('x') });`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', source], {
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -51,7 +51,7 @@ const FAILURES = [
     `() => ({
       start: (stopping) => new Promise((_, reject) => {
         stopping.onabort = reject;
-        process.kill(process.pid, 'SIGTERM');
+        signalSelf('SIGTERM');
       }),
       stop: () => new Promise(setImmediate),
     })`,

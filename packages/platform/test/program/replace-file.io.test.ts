@@ -7,7 +7,7 @@ import { replaceFile } from '../../src/program/replace-file.ts';
 
 const onUnix = process.platform === 'win32' ? test.skip : test;
 
-onUnix('a file keeps its content if only a part of the new one fits', (t) => {
+onUnix('a file keeps its content if only a part of the new one fits (needs ulimit)', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'ledgermq-file-'));
   t.teardown(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'file');

@@ -2,13 +2,14 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { deflateSync, inflateSync } from 'node:zlib';
 import test from 'ava';
+import { testIf } from '@ledgermq/harness';
 import { SysFlag } from '../../src/message/message.ts';
 import { reservedBody } from '../../src/message/reserved-body.ts';
 import { nodeNet } from '@ledgermq/protocol/net';
 
 const MIB = 1024 * 1024;
 /** Other systems may count freed memory as resident. */
-const onLinux = process.platform === 'linux' ? test : test.skip;
+const onLinux = testIf(test, process.platform === 'linux', "Linux's count of resident memory");
 
 test('a large body is decompressed as zlib does it, whatever follows its end', async (t) => {
   for (const bytes of [0, 5, MIB / 4, MIB, 3 * MIB, 4 * MIB + 1]) {

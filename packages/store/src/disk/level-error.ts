@@ -1,3 +1,5 @@
+import { systemErrorIn } from '@ledgermq/platform/internal';
+
 /**
  * Cause of a LevelDB failure:
  * - locked: another process has the database open. The files are intact.
@@ -12,24 +14,18 @@ export interface LevelFailure {
   readonly message: string;
 }
 
-const FULL = /No space left on device|Disk quota exceeded/;
-const ENVIRONMENT =
-  /Permission denied|Operation not permitted|Read-only file system|Too many open files|Cannot allocate memory|No locks available|Function not implemented|Operation not supported/;
-
 /** Classifies an error of `level`. LevelDB provides messages instead of codes for system errors. */
 export function levelError(error: unknown): LevelFailure {
   const cause = deepestCause(error);
   const message = cause instanceof Error ? cause.message : String(cause);
   const code = cause instanceof Error && 'code' in cause ? cause.code : null;
-  if (FULL.test(message)) return { kind: 'full', message };
+  const reason = systemErrorIn(message);
+  if (reason === 'no-space') return { kind: 'full', message };
   const refusedLock = code === 'LEVEL_LOCKED' || /^IO error: (lock |LockFile )/.test(message);
-  if (refusedLock) return { kind: isOthersLock(message) ? 'locked' : 'environment', message };
-  return { kind: ENVIRONMENT.test(message) ? 'environment' : 'damage', message };
-}
-
-/** fcntl returns EAGAIN or, on some systems, EACCES when another process holds the lock. */
-function isOthersLock(message: string): boolean {
-  return !/No locks available|Function not implemented|Operation not supported/.test(message);
+  // fcntl returns EAGAIN or, on some systems, EACCES when another process holds the lock.
+  if (refusedLock)
+    return { kind: reason === null || reason === 'no-access' ? 'locked' : 'environment', message };
+  return { kind: reason === null ? 'damage' : 'environment', message };
 }
 
 function deepestCause(error: unknown): unknown {

@@ -1,4 +1,6 @@
-import { basename, dirname, join, normalize } from 'node:path/posix';
+import { normalize } from 'node:path';
+import { basename, dirname, join } from 'node:path/posix';
+import { system } from '@ledgermq/platform/internal';
 import type { Disk, DiskFile, DiskLock, NameSize, OpenMode } from './disk.ts';
 import { StoreError } from './errors.ts';
 import { OverlayInode } from './overlay-inode.ts';
@@ -18,7 +20,7 @@ export class OverlayDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): DiskFile {
-    const name = normalize(path);
+    const name = nameOf(path);
     const found = this.#find(name);
     if (found !== null && mode === 'create')
       throw new StoreError('FILE_EXISTS', `${name} exists`, { file: name });
@@ -29,7 +31,7 @@ export class OverlayDisk implements Disk {
   }
 
   list(directory: string): string[] {
-    const name = normalize(directory);
+    const name = nameOf(directory);
     const names = new Set<string>();
     if (this.#base.exists(name)) for (const one of this.#base.list(name)) names.add(one);
     else if (!this.#folders.has(name)) throw missing(name);
@@ -50,34 +52,34 @@ export class OverlayDisk implements Disk {
     return this.list(directory)
       .slice(0, countMax)
       .map((name) => {
-        const held = this.#files.get(normalize(join(directory, name)));
+        const held = this.#files.get(nameOf(join(directory, name)));
         return { name, bytes: held?.size ?? known.get(name) ?? null };
       });
   }
 
   mkdir(directory: string): void {
-    for (let name = normalize(directory); name !== '/' && name !== '.'; name = dirname(name)) {
+    for (let name = nameOf(directory); name !== '/' && name !== '.'; name = dirname(name)) {
       if (this.#base.exists(name)) return;
       this.#folders.add(name);
     }
   }
 
   exists(path: string): boolean {
-    const name = normalize(path);
+    const name = nameOf(path);
     if (this.#folders.has(name)) return true;
     const held = this.#files.get(name);
     return held === undefined ? this.#base.exists(name) : held !== null;
   }
 
   rename(from: string, to: string): void {
-    const inode = this.#find(normalize(from));
+    const inode = this.#find(nameOf(from));
     if (inode === null) throw missing(from);
-    this.#files.set(normalize(to), inode);
-    this.#files.set(normalize(from), null);
+    this.#files.set(nameOf(to), inode);
+    this.#files.set(nameOf(from), null);
   }
 
   remove(path: string): Promise<void> {
-    const name = normalize(path);
+    const name = nameOf(path);
     if (!this.exists(name)) return Promise.reject(missing(name));
     this.#files.set(name, null);
     return Promise.resolve();
@@ -131,10 +133,15 @@ export class OverlayDisk implements Disk {
   }
 
   #nearest(directory: string): string {
-    let name = normalize(directory);
+    let name = nameOf(directory);
     while (!this.#base.exists(name)) name = join(name, '..');
     return name;
   }
+}
+
+/** One spelling for each path. */
+function nameOf(path: string): string {
+  return system.withSlashes(normalize(path));
 }
 
 function missing(name: string): StoreError {

@@ -310,17 +310,25 @@ export class SnapshotFiles implements SnapshotStorage {
   async #keep(draftPath: string, index: LogIndex): Promise<void> {
     const path = join(this.#directory, snapshotName(index));
     try {
-      this.#disk.rename(draftPath, path);
-      await this.#disk.syncDirectory(this.#directory);
-      const file = SnapshotFile.open(this.#disk, path);
+      // Windows cannot replace an open file. A crash leaves one of the two, so the new one may serve before its name is durable.
       const replaced = this.#kept.find(({ meta }) => meta.position.index === index);
       replaced?.close();
-      this.#kept = [...this.#kept.filter((kept) => kept !== replaced), file].sort(
-        (one, other) => one.meta.position.index - other.meta.position.index,
-      );
+      this.#disk.rename(draftPath, path);
+      if (replaced !== undefined) this.#serve(path, index);
+      await this.#disk.syncDirectory(this.#directory);
+      if (replaced === undefined) this.#serve(path, index);
     } catch (error) {
       throw this.#fail('keep', error);
     }
+  }
+
+  #serve(path: string, index: LogIndex): void {
+    const file = SnapshotFile.open(this.#disk, path);
+    const replaced = this.#kept.find(({ meta }) => meta.position.index === index);
+    replaced?.close();
+    this.#kept = [...this.#kept.filter((kept) => kept !== replaced), file].sort(
+      (one, other) => one.meta.position.index - other.meta.position.index,
+    );
   }
 
   #fail(what: string, cause: unknown): StoreError {

@@ -6,7 +6,7 @@ import { openDerivedState } from '../../src/state/derived-state.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
 import { nodeLevel } from '../../src/disk/state-db.ts';
 import { temporaryDirectory } from '../log-fixture.ts';
-import { canUnshare, OTHER_NAMESPACE, Program } from '@ledgermq/harness';
+import { canUnshare, OTHER_NAMESPACE, Program, testIf } from '@ledgermq/harness';
 
 const STORE = new URL('../../src/index.js', import.meta.url).href;
 
@@ -47,7 +47,7 @@ test('a data directory in use is rejected with the process id, and is available 
   await (await lockDataDirectory(directory.path)).release();
 });
 
-const withNamespaces = canUnshare() ? test : test.skip;
+const withNamespaces = testIf(test, canUnshare(), 'unshare');
 
 withNamespaces('the lock is effective against processes in another PID namespace', async (t) => {
   const directory = temporaryDirectory();

@@ -1,7 +1,7 @@
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { scratchFolder } from '@ledgermq/harness';
+import { scratchFolder, testIf } from '@ledgermq/harness';
 import { Ballast } from '../../src/disk/ballast.ts';
 import { dataLockFolder } from '../../src/disk/data-directory-lock.ts';
 import { syncDirectory, syncDirectoryNow } from '../../src/disk/directory-sync.ts';
@@ -21,7 +21,11 @@ test('space is counted in fragments where the system reports their size', (t) =>
   t.false(spaceOf({ ...blocks, bsize: 1_048_576 }, noAnswer).certain);
 });
 
-(process.platform === 'linux' ? test : test.skip)('the system tells the size of a fragment', (t) => {
+testIf(
+  test,
+  process.platform === 'linux',
+  '/proc',
+)('the system tells the size of a fragment', (t) => {
   t.is(fragmentSizeAt('/proc'), statfsSync('/proc').bsize);
 });
 

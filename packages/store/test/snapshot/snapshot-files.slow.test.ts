@@ -217,3 +217,29 @@ test('a draft that disappears while the directory is opened is ignored', (t) => 
   t.is(storage.received(meta), 100);
   storage.close();
 });
+
+test('a snapshot is closed before another replaces it, as Windows requires', async (t) => {
+  const openPaths = new Set<string>();
+  class WindowsDisk extends MemoryDisk {
+    override open(...[path, mode]: Parameters<MemoryDisk['open']>): ReturnType<MemoryDisk['open']> {
+      const file = super.open(path, mode);
+      const close = file.close.bind(file);
+      openPaths.add(path);
+      file.close = (): void => {
+        openPaths.delete(path);
+        close();
+      };
+      return file;
+    }
+
+    override rename(from: string, to: string): void {
+      t.false(openPaths.has(to));
+      super.rename(from, to);
+    }
+  }
+  const files = open(new WindowsDisk());
+  await take(files, 7);
+  await take(files, 7, 100);
+  t.deepEqual(files.list(), [snapshotOf(7, 100).meta]);
+  t.true(await files.verify(7));
+});

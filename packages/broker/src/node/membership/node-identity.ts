@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readOwner, type Disk } from '@ledgermq/store';
 import { readContent } from '@ledgermq/store/internal';
+import { system } from '@ledgermq/platform/internal';
 import { ClusterFiles } from '../../cluster/cluster-files.ts';
 import { BrokerError } from '../../errors.ts';
 import { fileOwner } from '../../replica/storage/file-owner.ts';
@@ -73,15 +74,20 @@ function ownerOf(disk: Disk, hardStatePath: string): number {
 }
 
 /**
- * Rejects a name with white space around it, which no output shows and no properties file can repeat. It also names the
- * directory of the group, so a group that has data keeps its name.
+ * Rejects a name with white space around it, which no output shows and no properties file can repeat, and one that this system
+ * cannot give to the directory of the group. A group that has data keeps its name.
  *
  * @throws BrokerError CONFIG_INVALID
  */
 export function requirePlainNames(dataDir: string, groups: readonly { readonly brokerName: string }[]): void {
-  const faults = groups
-    .filter(({ brokerName }) => brokerName !== brokerName.trim() && !existsSync(join(dataDir, brokerName)))
-    .map(({ brokerName }) => `brokerName ${JSON.stringify(brokerName)} must not begin or end with a space`);
+  const names = groups.map(({ brokerName }) => brokerName);
+  const faults = names
+    .filter((name) => !existsSync(join(dataDir, name)))
+    .flatMap((name) =>
+      name === name.trim()
+        ? (system.folderNameFault(name, names) ?? [])
+        : `brokerName ${JSON.stringify(name)} must not begin or end with a space`,
+    );
   if (faults.length === 0) return;
   throw new BrokerError('CONFIG_INVALID', `configuration is invalid: ${faults.join('; ')}`, { faults });
 }

@@ -1,4 +1,4 @@
-import { basename, join, resolve } from 'node:path/posix';
+import { basename, join, resolve } from 'node:path';
 import { silentLogger } from '@ledgermq/platform';
 import { readRecord, SystemTopic, type MessageRecord } from '@ledgermq/protocol';
 import { ENTRY_HEADER_BYTES, EntryKind, type Entry, type LogPosition } from '@ledgermq/raft';

@@ -68,6 +68,8 @@ export async function verifyReplica(options: VerifyOptions): Promise<VerifyRepor
 class ReplicaVerification {
   readonly #options: VerifyOptions;
   readonly #overlay: OverlayDisk;
+  /** Closed before a repair, because Windows cannot rename a folder with open files. */
+  readonly #derivedOverlay: OverlayDisk;
   readonly #findings: Findings = new Findings();
   readonly #repaired: StorePart[] = [];
   #comparedTo: number | null = null;
@@ -79,6 +81,7 @@ class ReplicaVerification {
   constructor(options: VerifyOptions) {
     this.#options = options;
     this.#overlay = new OverlayDisk(options.disk);
+    this.#derivedOverlay = new OverlayDisk(options.disk);
   }
 
   async run(): Promise<VerifyReport> {
@@ -108,6 +111,7 @@ class ReplicaVerification {
       files?.hardState.close();
       await files?.log.close();
       this.#overlay.close();
+      this.#derivedOverlay.close();
     }
   }
 
@@ -208,7 +212,7 @@ class ReplicaVerification {
     return {
       part: 'key-index',
       folder: 'keyIndex',
-      check: () => checkKeyIndex({ ...index(), disk: this.#overlay, findings: this.#findings }),
+      check: () => checkKeyIndex({ ...index(), disk: this.#derivedOverlay, findings: this.#findings }),
       prepare: (upTo) => () => buildKeyIndex({ ...index(), disk }, upTo),
     };
   }
@@ -265,6 +269,7 @@ class ReplicaVerification {
 
   async #repair(derived: readonly DerivedData[]): Promise<void> {
     const { disk, directory } = this.#options;
+    this.#derivedOverlay.close();
     const aside = new Quarantine(disk, directory);
     for (const { part, folder, prepare } of derived) {
       if (!this.#findings.isDamaged(part)) continue;
@@ -304,7 +309,7 @@ class ReplicaVerification {
       if (disk.exists(database)) await copyLevel(database, join(copies, name));
     }
     return {
-      disk: this.#overlay,
+      disk: this.#derivedOverlay,
       level: (path) => {
         const copy = join(copies, path.split('/').at(-2) ?? '');
         disk.mkdir(copy);

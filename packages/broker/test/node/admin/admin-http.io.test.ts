@@ -11,7 +11,7 @@ import {
   type User,
   type UserDirectory,
 } from '@ledgermq/access/internal';
-import { scratchFolder, until } from '@ledgermq/harness';
+import { scratchFolder, testIf, until } from '@ledgermq/harness';
 import { silentLogger, SystemClock } from '@ledgermq/platform';
 import { AdminAccess } from '../../../src/node/admin/admin-access.ts';
 import { AdminAuthority } from '../../../src/node/admin/admin-authority.ts';
@@ -226,7 +226,7 @@ test('requests that may come from other machines need the token', async (t) => {
 const outside = Object.values(networkInterfaces())
   .flat()
   .find((one) => one?.family === 'IPv4' && !one.internal)?.address;
-const withNetwork = outside === undefined ? test.skip : test;
+const withNetwork = testIf(test, outside !== undefined, 'a network');
 
 withNetwork('connections to an address that other machines can reach need the token', async (t) => {
   const { port, orders } = await startAdmin(t, { adminListen: '0.0.0.0:0', adminToken: TOKEN });

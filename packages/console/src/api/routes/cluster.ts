@@ -8,6 +8,7 @@ import {
 } from '@ledgermq/admin/internal';
 import { ledgermq, type BrokerState } from '@ledgermq/client/internal';
 import { createRequest, RequestCode } from '@ledgermq/protocol';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
 import type { LocalNodes, ProcessAction } from '../../callers/local-nodes.ts';
 import { nodeAccess } from '../../callers/node-control.ts';
 import type { ReplicaLoad } from '../../callers/replica-load.ts';
@@ -167,6 +168,7 @@ async function actOnProcess(
 ): Promise<Result<ClusterChange>> {
   if (local === null)
     throw new Problem('refused', `only the console of \`ledgermq up\` can ${action} a node`);
+  if (action === 'pause' && !system.hasSignals) throw new Problem('refused', CANNOT_PAUSE);
   const survey = dryRun || action === 'kill' || action === 'pause' ? await caller.figure(SURVEY, gaps) : null;
   const isNew = local.stateOf(node) === null;
   if (isNew && action !== 'start') throw new Problem('not-found', `\`ledgermq up\` runs no node ${node}`);
@@ -193,7 +195,8 @@ async function actOnProcess(
     warnings: states
       .filter(({ state }) => needs(state, node))
       .map(({ state }) => `${state.brokerName} accepts no messages without ${node}`),
-    command: action === 'start' || pid === null ? null : `kill -${SIGNALS[action]} ${pid}`,
+    command:
+      action === 'start' || pid === null || !system.hasSignals ? null : `kill -${SIGNALS[action]} ${pid}`,
   };
 }
 
