@@ -11,6 +11,7 @@ import {
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { queueKey } from '../network/message-queue.ts';
+import { LaterQueues } from './later-queues.ts';
 import { tryCommit, type OffsetStore } from './offset-store.ts';
 import type { PullLoop } from './pull-loop.ts';
 import type { RouteCache, TopicRoute } from '../network/route-cache.ts';
@@ -73,6 +74,8 @@ export class Rebalance {
   readonly #bornLater: Set<string> = new Set();
   /** The queues that a topic had initially. */
   readonly #firstQueues: Set<string> = new Set();
+  /** Null unless this member broadcasts. */
+  readonly #later: LaterQueues | null;
   /** Queues that this member could not start consuming, and the time of the first attempt. */
   readonly #wantedSince: Map<string, number> = new Map();
   /** Queues that another member still has, and the monotonic time at which their lock was first denied. */
@@ -90,6 +93,7 @@ export class Rebalance {
 
   constructor(ports: RebalancePorts) {
     this.#ports = ports;
+    this.#later = ports.config.messageModel === 'BROADCASTING' ? new LaterQueues() : null;
   }
 
   /** Whether the last round was complete, so that no retry is needed. Topics without a route are ignored. */
@@ -223,6 +227,7 @@ export class Rebalance {
     const { config, routes, assignedQueues } = this.#ports;
     const route = routes.peek(topic) ?? (await this.#tryLookAt(topic));
     if (route === null || route.subscribeQueues.length === 0) return true;
+    this.#later?.note(route, this.#ports.clock.now());
     const chosen = assignedQueues(topic);
     let wanted: readonly MessageQueue[] = chosen ?? route.subscribeQueues;
     if (chosen === null && config.messageModel === 'CLUSTERING') {
@@ -329,7 +334,8 @@ export class Rebalance {
       this.#starting.add(key);
       const bornLater = this.#bornLater.has(queue.topic);
       const committed = await offsets.read(queue, !bornLater && !this.#firstQueues.has(key));
-      offset = committed ?? (bornLater ? 0 : await startOffset(queue, since));
+      const start = bornLater ? 'first' : this.#later?.startOf(queue);
+      offset = committed ?? (start === 'first' ? 0 : await startOffset(queue, start ?? since));
       // Commit the start offset, so that another member that takes over the queue does not choose a different one.
       const isChosen =
         offset > 0 || (config.consumeFromWhere !== 'CONSUME_FROM_FIRST_OFFSET' && !isRetryTopic(queue.topic));
@@ -372,7 +378,8 @@ export class Rebalance {
   async lookAt(topic: string): Promise<TopicRoute | null> {
     const { routes } = this.#ports;
     const isNew = routes.peek(topic) === null;
-    const route = await routes.refresh(topic);
+    const { route, absent } = await routes.lookUp(topic);
+    if (route !== null) this.#later?.note(route, this.#ports.clock.now(), absent.keys());
     if (route === null && !this.#looked.has(topic)) this.#bornLater.add(topic);
     this.#looked.add(topic);
     if (route !== null && isNew)
