@@ -2,7 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, listed, sleep, within } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
-import { encodeLimits, LIMITS_PREFIX, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import {
+  encodeLimits,
+  LIMITS_PREFIX,
+  MOVING_TO,
+  shareOf,
+  type DividedLimits,
+} from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import type { Progress, Step } from '../task/task.ts';
 import {
@@ -149,6 +155,8 @@ async function allDivisions({ admin, state }: Scaling, intended: Intended): Prom
   };
   const drained = await mapConcurrently(limited, AT_ONCE, drainedFor);
   return limited.flatMap((one, at) => {
+    // While a topic moves, its brokers divide the limits themselves.
+    if (stored.get(one.topic)?.some(({ config }) => config.attributes[MOVING_TO])) return [];
     const planned = places.filter(({ config }) => config.topicName === one.topic);
     const byBroker = new Map(
       [...(stored.get(one.topic) ?? []), ...planned].map((place) => [place.brokerName, place]),

@@ -6,7 +6,7 @@ import {
   type SubscriptionGroupConfig,
   type TopicConfig,
 } from '@ledgermq/protocol';
-import { joinHostPort, type ClusterView } from '@ledgermq/protocol/internal';
+import { joinHostPort, RESERVE_TIME, type ClusterView } from '@ledgermq/protocol/internal';
 import { changeableSettings, parseHostPort } from '@ledgermq/settings';
 import { CommandError, UsageError } from '../errors.ts';
 import { DRAINING, isDraining, isSingle, usablePerm } from '../survey/topic-places.ts';
@@ -152,7 +152,12 @@ export function topicToCopy(places: readonly TopicOnBroker[], target: string): T
       perm: own.perm | model.perm,
       readQueueNums: Math.max(own.readQueueNums, model.readQueueNums),
       writeQueueNums: Math.max(own.writeQueueNums, model.writeQueueNums),
-      attributes: { ...own.attributes, ...model.attributes, [DRAINING]: 'false' },
+      attributes: {
+        ...own.attributes,
+        ...(RESERVE_TIME in own.attributes && { [RESERVE_TIME]: '-1' }),
+        ...model.attributes,
+        [DRAINING]: 'false',
+      },
     };
   }
   return {

@@ -4,9 +4,10 @@ import type { KeyWait } from '@ledgermq/protocol/internal';
 import type { BrokerFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 
-/** A switch takes a few round trips, and a hold without a backlog as long as the next commit of offsets. */
+/** A switch takes a few round trips. */
 const SWITCH_MS = 3_000;
-const HOLD_MS = 10_000;
+/** Longer than healthy consumers take to find the new queues, and to finish the messages that they have. */
+const HOLD_MS = 60_000;
 const MOVE_MS = 600_000;
 
 /** Sends and consumers that wait because sharding keys have moved to other queues. */
@@ -52,8 +53,8 @@ export function checkLeavingTopics({ state, reports }: BrokerFacts): Finding[] {
       check: 'topic-placement',
       subject: topic,
       severity: waitedMs < MOVE_MS ? 'info' : 'warning',
-      cause: `it is moving into ${to}, and its queues on ${state.brokerName} have waited ${roughly(waitedMs)} for ${waitsFor}`,
-      remedy: 'they are deleted by themselves after that, and 45 s after the last send',
+      cause: `it is moving into ${to}, and its queues on ${state.brokerName} ${waitedMs === 0 ? 'wait' : `have waited ${roughly(waitedMs)}`} for ${waitsFor}`,
+      remedy: 'they are deleted by themselves when retention has emptied them',
       command: ledgermq('topics', 'show', operand(topic)),
     }));
 }

@@ -1,7 +1,11 @@
 import { ledgermq, operand, type TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, countText, durationText, groupBy, listed } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
-import { deduplicationWindowMs, deduplicationWindowValue, hasPriorities } from '@ledgermq/protocol/internal';
+import {
+  deduplicationWindowMs,
+  deduplicationWindowValue,
+  priorityLevelsOf,
+} from '@ledgermq/protocol/internal';
 import { isSingle, usablePerm } from '../survey/topic-places.ts';
 import type { BrokerFacts, TopicFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
@@ -93,8 +97,9 @@ export function checkTopic({ topic, places }: TopicFacts, retiring: readonly str
   return findings;
 }
 
-function settingsOf({ config: { attributes, writeQueueNums } }: TopicOnBroker): string {
-  const windowMs = deduplicationWindowMs(attributes);
-  const levels = hasPriorities(attributes) ? countOf(writeQueueNums, 'priority level') : 'no priorities';
+function settingsOf({ config }: TopicOnBroker): string {
+  const windowMs = deduplicationWindowMs(config.attributes);
+  const count = priorityLevelsOf(config);
+  const levels = count === null ? 'no priorities' : countOf(count, 'priority level');
   return `${levels} and ${windowMs === null ? 'no deduplication' : `a deduplication window of ${deduplicationWindowValue(windowMs)}`}`;
 }

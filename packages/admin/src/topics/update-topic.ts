@@ -16,7 +16,7 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, groupBy } from '@ledgermq/platform/internal';
+import { countOf, durationArgument, groupBy, listed, poll } from '@ledgermq/platform/internal';
 import type { TopicConfig } from '@ledgermq/protocol';
 import { leavesFor, reserveTimeMs } from '@ledgermq/protocol/internal';
 import { isDeepStrictEqual } from 'node:util';
@@ -29,6 +29,9 @@ import type { Step } from '../task/task.ts';
 import { requireSameFeatures, spreadWarnings } from './topic-features.ts';
 import { placeJson, shapeOf, unmetSettings } from './topic-settings.ts';
 import { otherPlaces, selectedPlaces, usageOf, type TopicUsage } from './topic-usage.ts';
+
+/** The brokers move a schedule within this time, also across an election. */
+const SCHEDULE_MOVE_MS = 30_000;
 
 /** Changes a topic in those of the selected broker groups that have it. */
 export function updateTopic(
@@ -137,14 +140,23 @@ function writeStep({ topics }: Administration, topic: string, writes: readonly T
   };
 }
 
-function schedulesStep({ schedules }: Administration, topic: string, places: readonly TopicOnBroker[]): Step {
+function schedulesStep(
+  { schedules, cluster }: Administration,
+  topic: string,
+  places: readonly TopicOnBroker[],
+): Step {
   return {
     description: `move any schedules of ${topic}`,
     async run() {
-      if (!(await moveSchedules(schedules, places)))
+      if (await moveSchedules(schedules, places)) return;
+      const leaving = brokersOf(places.filter(({ config }) => leavesFor(config.attributes) !== null));
+      await poll(cluster.ports.clock, SCHEDULE_MOVE_MS, async (last) => {
+        const left = await schedules.list(topic, leaving);
+        if (left.length === 0 || !last) return left.length === 0;
         throw new IncompleteError(
-          `${topic} is moving, but only a Super user can move its schedules, which go on where they are`,
+          `${topic} is moving, but ${listed(brokersOf(left))} still has ${countOf(left.length, 'schedule')} of it; with nodes of 0.3.0, only a Super user can move those`,
         );
+      });
     },
   };
 }

@@ -1,11 +1,13 @@
 import type { Clock } from '@ledgermq/platform';
-import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
+import { createRequest, RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import {
   KEY_ANSWER,
   KEY_QUESTION,
+  SCHEDULE_MOVE,
   type ClusterView,
   type KeyAnswer,
   type KeyQuestion,
+  type ScheduleMove,
 } from '@ledgermq/protocol/internal';
 import { GONE, type OtherGroups } from '../service/keys/other-groups.ts';
 import type { MasterClient } from './master-client.ts';
@@ -20,6 +22,7 @@ export interface GroupRequestsPorts {
 }
 
 const TIMEOUT_MS = 1_000;
+const CHANGE_TIMEOUT_MS = 3_000;
 /** A node learns of a new broker group within this time. One that stays unknown is not part of this cluster, as after a restore. */
 const UNKNOWN_MS = 30_000;
 
@@ -58,6 +61,32 @@ export class GroupRequests implements OtherGroups {
       return answer;
     }
     return null;
+  }
+
+  async moveSchedule(
+    brokerName: string,
+    { topic, name }: { topic: string; name: string },
+    move: ScheduleMove,
+  ): Promise<RemotingCommand | null> {
+    const { clusterView, addresses, masterClient } = this.#ports;
+    const group = clusterView().groups.find((one) => one.brokerName === brokerName);
+    const last = this.#responded.get(brokerName);
+    const all = group === undefined ? [] : addresses.reach(group);
+    let refusal: RemotingCommand | null = null;
+    for (const address of all.sort((a, b) => Number(b === last) - Number(a === last))) {
+      const request = createRequest(
+        RequestCode.LEDGERMQ_HAND_OVER_SCHEDULE,
+        { brokerName, topic, name },
+        SCHEDULE_MOVE.encode(move),
+      );
+      const response = await masterClient.forward(address, request, CHANGE_TIMEOUT_MS).catch(() => null);
+      if (response?.code === ResponseCode.SUCCESS) {
+        this.#responded.set(brokerName, address);
+        return response;
+      }
+      if (response?.code !== ResponseCode.REQUEST_CODE_NOT_SUPPORTED) refusal ??= response;
+    }
+    return refusal;
   }
 
   async #askAt(address: string, brokerName: string, question: KeyQuestion): Promise<KeyAnswer | null> {

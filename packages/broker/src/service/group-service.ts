@@ -53,6 +53,7 @@ import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
 import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
+import { divideAmongHolders } from './retirement/limit-parts.ts';
 import { MovingLimits } from './retirement/moving-limits.ts';
 import { TopicMoves } from './retirement/topic-moves.ts';
 import { ScheduleOperations } from './schedules/schedule-operations.ts';
@@ -198,7 +199,9 @@ export class GroupService {
     this.inheritance = new Inheritance(context, () => this.sessions.prepareKnownGroups());
     const groupCreation = new GroupCreation(replica.proposer, quotas, this.inheritance);
     this.topicCreation = topicCreation;
-    this.topicChanges = new TopicOperations(context, { topics, announcer, quotas });
+    this.topicChanges = new TopicOperations(context, { topics, announcer, quotas }, (topic) =>
+      divideAmongHolders(replica, otherGroups, topic),
+    );
     this.groupChanges = new SubscriptionGroupOperations(replica, { topics, announcer, quotas });
     this.users = new UserOperations(context, ports.users);
     this.#userTable = new UserTableReader(context, ports.users);

@@ -173,6 +173,12 @@ function jobs(): Sample[] {
     sample(RequestCode.LEDGERMQ_GET_SCHEDULES, ['Pub,Sub,Get Topic:T'], { topic: 'T' }),
     sample(RequestCode.LEDGERMQ_LIST_SCHEDULES, [GET_C]),
     sample(move.code, 'super', move.fields, move.body),
+    sample(
+      RequestCode.LEDGERMQ_HAND_OVER_SCHEDULE,
+      'node',
+      { ...move.fields, brokerName: 'broker-a' },
+      move.body,
+    ),
   ];
 }
 

@@ -440,6 +440,7 @@ const RULES = {
   LEDGERMQ_ACCEPT_MOVED: { place: 'proposals', repeat: 'safe', needs: 'super', allCopies: true },
   LEDGERMQ_RELEASE_MOVED: { place: 'proposals', repeat: 'safe', needs: 'super' },
   LEDGERMQ_MOVE_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: 'super', allCopies: true },
+  LEDGERMQ_HAND_OVER_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: 'node', allCopies: true },
 
   // Schedules
   LEDGERMQ_PUT_SCHEDULE: { place: 'proposals', repeat: 'safe', needs: [['Pub', 'topic', 'topic']] },

@@ -254,6 +254,8 @@ export const RequestCode = {
   LEDGERMQ_LIST_SCHEDULES: 32_263,
   /** One step of moving a schedule out of a retiring broker group. */
   LEDGERMQ_MOVE_SCHEDULE: 32_264,
+  /** The same between broker groups, for a topic that moves. The field `brokerName` names the one that is meant. */
+  LEDGERMQ_HAND_OVER_SCHEDULE: 32_265,
 
   POP_MESSAGE: 200_050,
   ACK_MESSAGE: 200_051,

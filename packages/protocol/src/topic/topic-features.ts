@@ -10,7 +10,7 @@ export const MESSAGE_TYPE = 'message.type';
  */
 export const ADDED_LEVELS = 'priority.levels';
 export const PRIORITY_LEVELS_MAX = 256;
-/** The broker group into which the topic is moving, or nothing. The others delete the topic when it is consumed there. */
+/** The broker group into which the topic is moving, or nothing. The others delete the topic when its messages there have expired. */
 export const MOVING_TO = 'moving.to';
 /** With the value `single`, the topic stays in one broker group. */
 export const PLACEMENT = 'placement';

@@ -1,26 +1,14 @@
-import { diagnose, gatherFacts, type Finding, type NodeCondition } from '@ledgermq/admin/internal';
+import type { Finding } from '@ledgermq/admin/internal';
 import { brokerState } from '@ledgermq/client/internal';
 import test from 'ava';
+import { doctorFindings } from '../../src/world/doctor.ts';
 import { AdminCluster } from './admin-cluster.ts';
 
-function doctor(cluster: AdminCluster): Promise<Finding[]> {
-  return cluster.command(async ({ admin, ports, options }) => {
-    const adminPort = async (address: string): Promise<NodeCondition> => {
-      const status = (await ports.statuses()).find(
-        ({ nodeId }) => cluster.world.layout.adminAddress(nodeId) === address,
-      );
-      if (status === undefined) throw new Error('no response');
-      return { notReady: [], strayGroups: [], ...status };
-    };
-    const facts = await gatherFacts(admin, {
-      namesrvs: options.namesrvAddr,
-      timeoutMs: 30_000,
-      probes: { adminPort },
-    });
-    return diagnose(facts).findings.filter(({ check }) =>
-      ['master', 'replica', 'peer-link', 'registration', 'copies'].includes(check),
-    );
-  });
+async function doctor(cluster: AdminCluster): Promise<Finding[]> {
+  const findings = await cluster.command((session) => doctorFindings(cluster.world, session));
+  return findings.filter(({ check }) =>
+    ['master', 'replica', 'peer-link', 'registration', 'copies'].includes(check),
+  );
 }
 
 for (const ids of [['n3'], ['n2', 'n3']]) {

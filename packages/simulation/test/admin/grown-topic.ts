@@ -1,7 +1,9 @@
+import { execute, updateTopic } from '@ledgermq/admin/internal';
 import type { DefaultMQAdmin, DefaultMQProducer, Worker, WorkerOptions } from '@ledgermq/client';
 import { brokersOf } from '@ledgermq/client/internal';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
+import { leavesFor } from '@ledgermq/protocol/internal';
 import type { Settings } from '../../src/world/layout.ts';
 import type { Session } from '../../src/world/terminal.ts';
 import { AdminCluster } from './admin-cluster.ts';
@@ -14,7 +16,7 @@ export class Shop {
   readonly admin: DefaultMQAdmin;
   readonly producer: DefaultMQProducer;
 
-  private constructor(session: Session) {
+  constructor(session: Session) {
     this.session = session;
     this.admin = createAdmin(session.options, session.client);
     this.producer = createProducer('shop', session.options, session.client);
@@ -71,7 +73,16 @@ export class Shop {
     }
   }
 
-  moved(topic: string): Promise<void> {
+  /** Shortens the retention of the queues that a topic leaves, as an operator may. */
+  async expireOldQueues(topic: string): Promise<void> {
+    const { admin } = this.session;
+    for (const { brokerName: broker, config } of await admin.topics.find(topic))
+      if (leavesFor(config.attributes) !== null)
+        await execute(updateTopic(admin, topic, { retention: '40s' }, { broker }));
+  }
+
+  async moved(topic: string): Promise<void> {
+    await this.expireOldQueues(topic);
     return this.until(
       `${topic} is in one broker group`,
       async () => (await this.holders(topic)).length === 1,

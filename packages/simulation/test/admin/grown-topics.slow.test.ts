@@ -126,19 +126,20 @@ test.serial('the other queues of a topic stay for as long as anything needs them
         return what.test(decodeNodeReport(body).leavingTopics?.[0]?.waitsFor ?? '');
       });
     await shop.send('orders', 12);
-    await shop.send('orders', 1, () => ({ ...there, body: 'later', delayTimeMs: 65_000 }));
+    await shop.send('orders', 1, () => ({ ...there, body: 'later', delayTimeMs: 110_000 }));
     await shop.send('mail', 12, () => ({ delayTimeMs: HOUR_MS }));
     for (const name of ['a', 'b', 'c', 'd'])
       await shop.admin.ensureSchedule('orders', name, { cron: '0 0 1 1 *', message: { body: name } });
     await shop.admin.ensureGroup('billing', { limits: { orders: { concurrency: 6 } } });
     await shop.admin.ensureTopic('orders', ONE);
     t.deepEqual(brokersOf(await admin.schedules.list('orders')), [HOME]);
-    await waitsFor(/a consumer group to read/);
+    await waitsFor(/its messages to expire/);
     const worker = shop.worker('billing');
     worker.subscribe('orders', ({ body }) => {
       if (body.toString() === 'later') throw new UnrecoverableError('no');
     });
     await worker.start();
+    await shop.expireOldQueues('orders');
     await waitsFor(/its delayed messages/);
     await waitsFor(/dead letters of billing/);
     await execute(deleteLetters(admin, 'billing', { since: 0 }));
@@ -253,6 +254,7 @@ test.serial('a move waits for a consumer group that has not reached all broker g
     await shop.admin.ensureTopic('orders', ONE);
     await shop.sleep(55_000);
     const bodies = await shop.consume('orders', 'audit');
+    await shop.sleep(2_000);
     await shop.moved('orders');
     t.is(bodies.length, 12);
   }),
@@ -272,6 +274,7 @@ test.serial('a move waits for the retries of a Consumer, which a Worker may get'
     await shop.sleep(3_000);
     await consumer.shutdown();
     await shop.admin.ensureTopic('orders', ONE);
+    await shop.expireOldQueues('orders');
     await shop.sleep(55_000);
     const bodies = await shop.consume('orders');
     await shop.moved('orders');
@@ -289,6 +292,7 @@ test.serial('a move ends although the handlers of a spread topic emit into the t
       .subscribe('carts', ({ msgId }, { emit }) => emit({ topic: 'orders', body: msgId }))
       .start();
     await shop.admin.ensureTopic('orders', ONE);
+    await shop.expireOldQueues('orders');
     for (let left = 4; left > 0; left -= 1) {
       await shop.send('carts', 12);
       await shop.sleep(20_000);

@@ -1,6 +1,7 @@
 import { readOptionalInt, readText } from '@ledgermq/protocol';
 import { KEY_ANSWER, KEY_GUARD_STATUS, KEY_PARTNERS, KEY_QUESTION } from '@ledgermq/protocol/internal';
 import { laggingGroups } from '../../service/sessions/lagging-groups.ts';
+import { limitsOfTopic } from '../../service/retirement/limit-parts.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
 
 type Name = 'LEDGERMQ_GUARD_KEYS' | 'LEDGERMQ_GET_KEY_GUARD' | 'LEDGERMQ_COMPARE_KEYS';
@@ -19,6 +20,7 @@ export function keyProcessors({ service, group }: ProcessorParts): Processors<Na
         extFields: KEY_GUARD_STATUS.encode({
           ...keyGuard.status(topic),
           unread,
+          isLimited: limitsOfTopic(group, topic).size > 0,
           lagging: laggingGroups(service, topic),
         }),
       };

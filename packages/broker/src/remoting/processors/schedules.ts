@@ -2,7 +2,7 @@ import { readText, type ExtFields } from '@ledgermq/protocol';
 import { SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_PAGE } from '@ledgermq/protocol/internal';
 import { authorOf } from '../../service/common/client-address.ts';
 import { perform } from '../../service/common/operation.ts';
-import type { NotDone } from '../../service/common/refusal.ts';
+import { refused, type NotDone } from '../../service/common/refusal.ts';
 import type { ScheduleChanged } from '../../service/schedules/schedule-operations.ts';
 import { answering } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -13,9 +13,10 @@ type Name =
   | 'LEDGERMQ_DELETE_SCHEDULE'
   | 'LEDGERMQ_GET_SCHEDULES'
   | 'LEDGERMQ_LIST_SCHEDULES'
-  | 'LEDGERMQ_MOVE_SCHEDULE';
+  | 'LEDGERMQ_MOVE_SCHEDULE'
+  | 'LEDGERMQ_HAND_OVER_SCHEDULE';
 
-export function scheduleProcessors({ service: { schedules } }: ProcessorParts): Processors<Name> {
+export function scheduleProcessors({ service: { schedules }, group }: ProcessorParts): Processors<Name> {
   return {
     LEDGERMQ_PUT_SCHEDULE({ extFields, body }, context) {
       perform(
@@ -30,6 +31,13 @@ export function scheduleProcessors({ service: { schedules } }: ProcessorParts): 
 
     LEDGERMQ_MOVE_SCHEDULE({ extFields, body }, context) {
       perform(schedules.move(namedIn(extFields), SCHEDULE_MOVE.decode(body)), withPage(context));
+    },
+
+    LEDGERMQ_HAND_OVER_SCHEDULE({ extFields, body }, context) {
+      // Another group may have got the port.
+      if (readText(extFields, 'brokerName') === group.brokerName)
+        perform(schedules.move(namedIn(extFields), SCHEDULE_MOVE.decode(body)), withPage(context));
+      else withPage(context)(refused('parameter-illegal', `this is ${group.brokerName}`));
     },
 
     LEDGERMQ_GET_SCHEDULES({ extFields }) {

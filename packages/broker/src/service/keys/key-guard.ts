@@ -95,7 +95,10 @@ export class KeyGuard implements Duty {
     const hasTopic = replica.topics.get(topic) !== undefined;
     return {
       ...answer,
-      ...(question.isMoving && { consumers: hasTopic ? consumersOf(replica, topic) : null }),
+      ...(question.isMoving && {
+        consumers: hasTopic ? consumersOf(replica, topic) : null,
+        takesSchedules: true,
+      }),
       ...(from !== undefined && { deduplication: deduplicationPage(replica, topic, from) }),
     };
   }

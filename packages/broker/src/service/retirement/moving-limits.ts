@@ -1,6 +1,5 @@
 import { retryTopicOf } from '@ledgermq/protocol';
 import {
-  leavesFor,
   limitsIn,
   MOVING_TO,
   shareOf,
@@ -30,12 +29,15 @@ const NOTHING: Amounts = { concurrency: 0, rate: 0 };
 
 /** The limits of a topic in one broker group. Times are monotonic. */
 interface Move {
+  readonly home: string;
   readonly seenAt: number;
   /** At the home: what each of the others uses, by broker name and consumer group. */
   readonly claims: Map<string, { readonly at: number; readonly groups: Map<string, LimitClaim> }>;
-  /** At the others: their shares by consumer group. Null if the home gives none, because it is retiring or gone. */
+  /** The present shares by consumer group. Null if the home gives none, as when it is gone. */
   shares: Map<string, Amounts> | null;
   isAsking: boolean;
+  /** Whether the home has heard that this broker group neither has nor wants a share. */
+  isIdle: boolean;
   /** By consumer group: its lag here, and when its share was last in use. */
   readonly progress: Map<string, { lag: number; at: number }>;
 }
@@ -62,9 +64,9 @@ export class MovingLimits implements Duty {
     if (move === null || move.shares === null) return null;
     const { replica, clock } = this.#context;
     if (!move.progress.has(group)) move.progress.set(group, { lag: 0, at: clock.monotonic() });
-    let share = move.shares.get(group) ?? NOTHING;
-    if (this.#homeOf(topic) === replica.brokerName)
-      share = this.#shareOf(replica.brokerName, move, { group, topic }, limits);
+    if (move.home === replica.brokerName)
+      move.shares.set(group, this.#shareOf(move.home, move, { group, topic }, limits));
+    const share = move.shares.get(group) ?? NOTHING;
     return {
       ...(limits.concurrency !== undefined && { concurrency: share.concurrency }),
       ...(limits.rate !== undefined && { rate: { ...limits.rate, count: share.rate } }),
@@ -75,15 +77,18 @@ export class MovingLimits implements Duty {
 
   /** Null unless the topic is moving. */
   watch(topic: string): Move | null {
-    if (this.#homeOf(topic) === null) return null;
+    const home = this.#homeOf(topic);
+    if (home === null) return null;
     let move = this.#moves.get(topic);
-    if (move === undefined) {
+    if (move?.home !== home) {
       const seenAt = this.#context.clock.monotonic();
       move = {
+        home,
         seenAt,
         claims: new Map(),
         shares: new Map(),
         isAsking: false,
+        isIdle: false,
         progress: new Map(),
       };
       this.#moves.set(topic, move);
@@ -96,7 +101,7 @@ export class MovingLimits implements Duty {
   lend(topic: string, { brokerName, groups }: LimitClaims): LimitShare[] | undefined {
     const { replica, clock } = this.#context;
     const move = this.watch(topic);
-    if (move === null || this.#homeOf(topic) !== replica.brokerName) return undefined;
+    if (move?.home !== replica.brokerName) return undefined;
     if (!this.#others.names().includes(brokerName)) return [];
     const before = move.claims.get(brokerName)?.groups;
     const claims = new Map(groups.map((claim) => [claim.group, claim]));
@@ -120,10 +125,10 @@ export class MovingLimits implements Duty {
   *work(run: DutyRun): Steps {
     this.#run = run;
     for (;;) {
-      for (const [topic, move] of this.#moves) {
-        const home = this.#homeOf(topic);
-        if (home === null) this.#moves.delete(topic);
-        else if (home !== this.#context.replica.brokerName && !move.isAsking) this.#renew(topic, home, move);
+      for (const topic of this.#moves.keys()) {
+        const move = this.watch(topic);
+        if (move === null) this.#moves.delete(topic);
+        else if (move.home !== this.#context.replica.brokerName && !move.isAsking) this.#renew(topic, move);
       }
       yield this.#moves.size === 0 ? Infinity : RENEW_MS;
     }
@@ -134,15 +139,15 @@ export class MovingLimits implements Duty {
     this.#moves.clear();
   }
 
-  /** Null also at a home that is retiring, whose command divides the limits. */
+  /** The heir of a home that is retiring has the same attribute, and borrows like the others. */
   #homeOf(topic: string): string | null {
-    const { replica, retiring } = this.#context;
-    const attributes = replica.topics.get(topic)?.attributes;
-    if (attributes?.[MOVING_TO] !== replica.brokerName) return attributes ? leavesFor(attributes) : null;
-    return retiring() ? null : replica.brokerName;
+    return this.#context.replica.topics.get(topic)?.attributes[MOVING_TO] || null;
   }
 
-  /** An equal share among those that want one, as far as the others have given it up. The home wants one always, and comes last. */
+  /**
+   * An equal share among those that want one, as far as the others have given it up. The home wants one always, and comes last. While it
+   * is retiring, it comes first as long as it has messages to deliver.
+   */
   #shareOf(
     name: string,
     move: Move,
@@ -158,10 +163,12 @@ export class MovingLimits implements Duty {
       if (claim === undefined || (isSilent && !this.#others.names().includes(other))) return [];
       return { ...claim, name: other, wants: claim.wants && !isSilent };
     });
-    const wanting = [...claims.flatMap((one) => (one.wants ? one.name : [])).sort(), replica.brokerName];
+    const wanting = claims.flatMap((one) => (one.wants ? one.name : [])).sort();
+    if (!this.#context.retiring()) wanting.push(move.home);
+    else if (this.#claimOf(scope.group, scope.topic, move)?.wants === true) wanting.unshift(move.home);
     const amountOf = (kind: keyof Amounts, total: number, usedHere: number): number => {
       const equalShare = (one: string): number =>
-        shareOf(total, { part: wanting.indexOf(one) + 1, parts: wanting.length });
+        wanting.includes(one) ? shareOf(total, { part: wanting.indexOf(one) + 1, parts: wanting.length }) : 0;
       let left =
         total - (name === replica.brokerName ? 0 : Math.max(usedHere, equalShare(replica.brokerName)));
       for (const claim of claims) if (claim.name !== name) left -= claim[kind];
@@ -173,15 +180,17 @@ export class MovingLimits implements Duty {
     };
   }
 
-  #renew(topic: string, home: string, move: Move): void {
+  #renew(topic: string, move: Move): void {
     const { replica } = this.#context;
     const known = new Set([...consumersOf(replica, topic), ...move.progress.keys()]);
     const groups = [...known].flatMap((group) => this.#claimOf(group, topic, move) ?? []);
-    if (groups.length === 0) return;
+    const isIdle = groups.every(({ wants, concurrency, rate }) => !wants && concurrency + rate === 0);
+    if (groups.length === 0 || (isIdle && move.isIdle)) return;
     const question = { topic, epoch: 0, group: null, claims: { brokerName: replica.brokerName, groups } };
     move.isAsking = true;
-    void this.#others.ask(home, question).then((answer) => {
+    void this.#others.ask(move.home, question).then((answer) => {
       move.isAsking = false;
+      move.isIdle = isIdle && answer?.shares !== undefined;
       if (answer === null) return;
       move.shares = answer.shares ? new Map(answer.shares.map((share) => [share.group, share])) : null;
     });

@@ -8,24 +8,14 @@ import { valueOf } from '../properties/stored-properties.ts';
 
 const TIMERS_AT_ONCE = 256;
 
-/**
- * Schedules and unconsumed messages. This reads no messages.
- *
- * @param others the consumer groups that other broker groups know, which may not have reached this one yet
- */
-export function unconsumedIn(replica: GroupPort, topic: string, others: readonly string[]): string | null {
-  const { tables, queues, offsets } = replica;
-  if (tables.schedules.of(topic).length > 0) return 'its schedules to move';
-  const groups = [...new Set([...consumersOf(replica, topic), ...others])];
+/** Messages that a consumer group may still read, even one that does not exist yet. This reads none of them. */
+export function storedIn(replica: GroupPort, topic: string): string | null {
+  const { tables, queues } = replica;
+  const groups = consumersOf(replica, topic);
   for (const { queueId } of tables.topics.topic(topic)?.queues.all() ?? []) {
     const { minOffset = 0, maxOffset = 0 } = queues.bounds(topic, queueId) ?? {};
-    if (groups.length === 0 && minOffset < maxOffset)
-      return 'a consumer group to read its messages, or for them to expire';
-    const behind = groups.find(
-      (group) =>
-        Math.max(minOffset, offsets.get(group, topic, queueId) ?? 0) < maxOffset ||
-        (tables.leases.of(group, topic, queueId)?.size ?? 0) > 0,
-    );
+    if (minOffset < maxOffset) return 'its messages to expire';
+    const behind = groups.find((group) => (tables.leases.of(group, topic, queueId)?.size ?? 0) > 0);
     if (behind !== undefined) return `${behind} to consume its messages`;
   }
   return null;

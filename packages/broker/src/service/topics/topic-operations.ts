@@ -16,6 +16,9 @@ import { announcedChange } from './announced-change.ts';
 /** The requested configuration of a topic. */
 export type TopicChange = Omit<CreateTopicHeader, 'defaultTopic' | 'force'>;
 
+/** Runs before the move of a topic is called off. Null if that may be done. */
+type PrepareUndo = (topic: string) => Operation<NotDone | null>;
+
 /** RocketMQ's limit for one topic. */
 const QUEUE_NUMS_MAX = 65_535;
 /** The log stores the flag without a sign, and Java clients read it from every route as an int. */
@@ -31,20 +34,27 @@ export class TopicOperations {
   readonly #context: ServiceContext;
   readonly #replica: GroupPort;
   readonly #parts: TopicParts;
+  readonly #prepareUndo: PrepareUndo;
 
-  constructor(context: ServiceContext, parts: TopicParts) {
+  constructor(context: ServiceContext, parts: TopicParts, prepareUndo: PrepareUndo) {
     const { replica } = context;
     const { brokerClusterName } = context.config;
     this.#context = context;
     this.ownTopics = new Set([brokerClusterName, replica.brokerName, `${brokerClusterName}_REPLY_TOPIC`]);
     this.#replica = replica;
     this.#parts = parts;
+    this.#prepareUndo = prepareUndo;
   }
 
   *put(change: TopicChange, caller: Caller): Operation<Done | NotDone> {
     const { announcer, quotas, topics } = this.#parts;
     const fault = faultOf(change);
     if (fault !== null) return refused('parameter-illegal', fault);
+    if (callsMoveOff(topics.stored(change.topic), change)) {
+      topics.used(change.topic);
+      const obstacle = yield* this.#prepareUndo(change.topic);
+      if (obstacle !== null) return obstacle;
+    }
     const known = topics.stored(change.topic);
     if ((known === undefined || change.growOnly === true) && this.#context.retiring())
       return refusedWhileRetiring(this.#replica.brokerName, 'new topics');
@@ -114,6 +124,12 @@ export class TopicOperations {
     }
     return null;
   }
+}
+
+function callsMoveOff(known: TopicConfig | undefined, change: TopicChange): boolean {
+  if (!known?.attributes[MOVING_TO]) return false;
+  const changed = changeAttributes(known.attributes, change.attributes);
+  return changed.type === 'changed' && !changed.attributes[MOVING_TO];
 }
 
 function configOf(change: TopicChange, attributes: TopicConfig['attributes']): TopicConfig {

@@ -1,5 +1,6 @@
 import { encodeLimits, leavesFor, limitsFault, type GroupLimits } from '@ledgermq/protocol/internal';
 import { badOptions } from '../../errors.ts';
+import { AccessDeniedException } from '../../network/access-denied.ts';
 import { requireNames, type Names } from '../../options/option-names.ts';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
 import { NotFoundError } from '../errors.ts';
@@ -43,14 +44,21 @@ export async function divideLimits(
   const stays = (one: string): boolean =>
     view?.groups.some(({ brokerName, state }) => brokerName === one && state === 'active') === true;
   // While a topic moves, its brokers divide the limits themselves.
-  const places = view === null ? [] : await new Topics(cluster).find(topic, readOnly.filter(stays));
+  const places =
+    view === null
+      ? []
+      : await new Topics(cluster).find(topic, readOnly.filter(stays)).catch((error: unknown) => {
+          // A user who may not read the topic sees only the route of a move.
+          if (error instanceof AccessDeniedException && writable.length === 1) return [];
+          throw error;
+        });
   const staying = [
     ...brokersOf(places.filter(({ config }) => leavesFor(config.attributes) === null)),
     ...writable,
   ];
   if (lowest < staying.length)
     throw badOptions(
-      `a limit of ${lowest} cannot be divided among the ${staying.length} broker groups of ${topic}: use a topic with oneBrokerGroup, and wait until it has moved there`,
+      `a limit of ${lowest} cannot be divided among the ${staying.length} broker groups of ${topic}: use a topic with oneBrokerGroup`,
     );
   return { limits, holders, down };
 }

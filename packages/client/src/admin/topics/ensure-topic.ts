@@ -32,8 +32,8 @@ export interface EnsureTopicOptions {
   readonly queues?: number | undefined;
   /**
    * Keeps all queues in one broker group, within which priorities, deduplication and steps are exact. A spread topic moves there while it
-   * is in use. False calls that off, and spreads a new topic. Default: true for a new topic with
-   * `priorityLevels` or `deduplicationWindow`; otherwise false.
+   * is in use. False spreads a new topic, and undoes a move while its old queues exist.
+   * Default: true for a new topic with `priorityLevels` or `deduplicationWindow`; otherwise false.
    */
   readonly oneBrokerGroup?: boolean | undefined;
   /** The same for the broker group of this topic, which must have `oneBrokerGroup` itself. Default: none. */
@@ -98,6 +98,26 @@ export class TopicGrowth {
 
   /** Returns the queues that producers find. The share of a broker that is retiring goes to the others. */
   async run(running: Brokers): Promise<readonly MessageQueue[]> {
+    const { oneBrokerGroup, ...others } = this.#features;
+    if (oneBrokerGroup !== false || Object.values(others).some((value) => value !== undefined))
+      return this.#change(running);
+    // This asks nothing of a topic that is not moving, so it needs no permission.
+    const route = await this.#parts.cluster.routes.refresh(this.#topic);
+    if (route === null || route.publishQueues.length < (this.#queues ?? 1)) return this.#change(running);
+    const holders = brokersOf(route.subscribeQueues);
+    if (holders.length === 1) return route.publishQueues;
+    return this.#change(running).catch((error: unknown) => {
+      if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
+      if (holders.length > brokersOf(route.publishQueues).length)
+        this.#warn(
+          {},
+          'a topic may be moving, and oneBrokerGroup: false undoes that only with the permission Create',
+        );
+      return route.publishQueues;
+    });
+  }
+
+  async #change(running: Brokers): Promise<readonly MessageQueue[]> {
     const { cluster, schedules } = this.#parts;
     for (let left = this.#namesFeatures ? PLANS_MAX : 1; ;) {
       const found = await cluster.routes.lookUp(this.#topic);
@@ -106,8 +126,7 @@ export class TopicGrowth {
         return queues;
       const plan = await this.#plan(found, running);
       if (plan.stages.length === 0) {
-        if (asksForOneGroup(this.#features) && !(await moveSchedules(schedules, plan.after)))
-          this.#warn({}, 'schedules follow a topic into its broker group only if a Super user moves it');
+        if (asksForOneGroup(this.#features)) await moveSchedules(schedules, plan.after);
         return queues;
       }
       if (await this.#carryOut(plan, found, running)) left -= 1;
@@ -129,13 +148,13 @@ export class TopicGrowth {
     const brokers = [...new Set([...brokersOf(places), wish.home ?? []].flat())];
     const state = { topic, places, open, canMove: true };
     let plan = planTopic(state, wish);
-    if (
-      places.length > 0 &&
-      plan.stages.length > 0 &&
-      !canMoveAmong(brokers, await this.#statuses(brokers))
-    ) {
-      state.canMove = false;
-      plan = planTopic(state, { ...wish, oneBrokerGroup: this.#features.oneBrokerGroup });
+    if (places.length > 0 && plan.stages.length > 0) {
+      const statuses = await this.#statuses(brokers);
+      state.canMove = canMoveAmong(brokers, statuses);
+      // A further broker group would deliver on top of the limits that are divided among the present ones.
+      if (statuses.some(({ isLimited }) => isLimited === true) && brokers.some((name) => open.includes(name)))
+        state.open = open.filter((name) => brokers.includes(name));
+      plan = planTopic(state, state.canMove ? wish : { ...wish, oneBrokerGroup: this.#placementIn(places) });
     }
     if (down.length === 0 || plan.stages.length === 0) return this.#checked(plan);
     if (
@@ -152,12 +171,19 @@ export class TopicGrowth {
     return places.length === 0 || rest.movesKeys ? { ...rest, after: places, stages: [] } : rest;
   }
 
+  /** Other topics may be colocated with one that stays in its broker group, so only an operator can end that. */
+  #placementIn(places: readonly TopicOnBroker[]): boolean | undefined {
+    const { oneBrokerGroup } = this.#features;
+    const isAtRest = places.length > 0 && !places.some(({ config }) => config.attributes[MOVING_TO]);
+    return oneBrokerGroup === false && isAtRest ? undefined : oneBrokerGroup;
+  }
+
   async #wishFor(places: readonly TopicOnBroker[], open: Brokers): Promise<TopicWish> {
     const { colocateWith, oneBrokerGroup } = this.#features;
     const writable = places.filter(({ config }) => routedWriteQueues(config) > 0);
     const single = writable.filter(({ config }) => staysInOneBrokerGroup(config.attributes));
     const queuesMin = this.#queues ?? (this.#namesFeatures && places.length > 0 ? 0 : DEFAULT_QUEUES);
-    const wish = { ...this.#features, queuesMin };
+    const wish = { ...this.#features, oneBrokerGroup: this.#placementIn(places), queuesMin };
     const other = colocateWith === undefined ? null : await homesOf(this.#parts, colocateWith);
     if (single.length > 1 && !single.some(({ config }) => config.attributes[MOVING_TO])) {
       this.#warn(
@@ -169,7 +195,9 @@ export class TopicGrowth {
     if (other === null) {
       // A send may have created it elsewhere before the brokers knew of its home.
       const hasStrays = single.length > 0 && writable.some(({ config }) => !(PLACEMENT in config.attributes));
-      return hasStrays && this.#namesFeatures ? { ...wish, oneBrokerGroup: oneBrokerGroup ?? true } : wish;
+      return hasStrays && this.#namesFeatures && oneBrokerGroup !== false
+        ? { ...wish, oneBrokerGroup: true }
+        : wish;
     }
     const candidates = [...brokersOf(single), ...other.filter((name) => open.includes(name))];
     return { ...wish, home: candidates.find((name) => other.includes(name)) ?? other[0] };

@@ -3,7 +3,10 @@ import { AccessDeniedException } from '../../network/access-denied.ts';
 import type { Schedules } from './schedules.ts';
 import type { TopicOnBroker } from './topics.ts';
 
-/** Lets the schedules of a topic follow it into its one broker group. Returns false if the user may not; they go on where they are. */
+/**
+ * Moves the schedules of a topic into its one broker group at once. Returns false unless the user is a Super user. The brokers then do it
+ * within seconds, except those of 0.3.0.
+ */
 export async function moveSchedules(
   schedules: Schedules,
   places: readonly TopicOnBroker[],

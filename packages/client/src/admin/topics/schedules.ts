@@ -4,6 +4,7 @@ import {
   SCHEDULE_CHANGE,
   SCHEDULE_MOVE,
   SCHEDULE_MOVING,
+  SCHEDULE_NOT_TAKEN,
   SCHEDULE_PAGE,
   scheduleNameFault,
   type ScheduleChange,
@@ -31,7 +32,6 @@ interface Holders {
 }
 
 const PAUSE_MS = 200;
-const NOT_TAKEN = /\[LIMIT\]|has no queues in/;
 const TOO_OLD: readonly number[] = [
   ResponseCode.REQUEST_CODE_NOT_SUPPORTED,
   ResponseCode.VERSION_NOT_SUPPORTED,
@@ -138,8 +138,7 @@ export class Schedules {
     try {
       await step(held.movingTo ?? to, { action: 'accept', schedule: held });
     } catch (error) {
-      // After these refusals the target does not have it, so it can go on where it was.
-      if (error instanceof MQBrokerException && NOT_TAKEN.test(error.message))
+      if (error instanceof MQBrokerException && SCHEDULE_NOT_TAKEN.test(error.message))
         await step(source, { action: 'keep' });
       throw error;
     }

@@ -10,6 +10,8 @@ import {
   MOVING_TO,
   PLACEMENT,
   priorityLevelsOf,
+  RESERVE_TIME,
+  reserveTimeMs,
   routedWriteQueues,
   staysInOneBrokerGroup,
 } from '@ledgermq/protocol/internal';
@@ -152,7 +154,7 @@ function withPlacement(state: TopicState, wish: TopicWish, places: Places): Plac
     return new Map(
       Array.from(places, ([name, config]) => [
         name,
-        config.attributes[MOVING_TO] ? moving(config, '', false) : config,
+        config.attributes[MOVING_TO] ? moving(reopened(state, config), '', false) : config,
       ]),
     );
   if (!asksForOneGroup(wish) || wish.home === null) return places;
@@ -168,7 +170,8 @@ function withPlacement(state: TopicState, wish: TopicWish, places: Places): Plac
       `${state.topic} has queues in ${brokersOf(state.places).join(', ')}, and cannot move to ${wish.home ?? 'one broker group'} ` +
         'below cluster version 5: upgrade all nodes, and run `ledgermq upgrade finalize`',
     );
-  const model = own !== undefined && own.writeQueueNums > 0 ? own : copyOf(state.places, home);
+  const model =
+    own !== undefined && own.writeQueueNums > 0 ? reopened(state, own) : copyOf(state.places, home);
   // Consumers that pull keep their number of queues. Those of a topic with priorities cannot change without mixing its levels.
   const total = movable.reduce((sum, { config }) => sum + routedWriteQueues(config), 0);
   const hasBegun = isThere && staysInOneBrokerGroup(own.attributes);
@@ -192,9 +195,23 @@ function homeAmong(topic: string, places: readonly TopicOnBroker[]): string | un
 }
 
 function copyOf(places: readonly TopicOnBroker[], except: string): TopicConfig {
-  const { config } = (places.find(({ brokerName }) => brokerName !== except) ?? places[0]) as TopicOnBroker;
+  const others = places.filter(({ brokerName }) => brokerName !== except);
+  const { config } = (others.find((one) => routedWriteQueues(one.config) > 0) ??
+    others[0] ??
+    places[0]) as TopicOnBroker;
   const copied = Object.entries(config.attributes).filter(([name]) => !FIXED_ATTRIBUTES.includes(name));
   return { ...config, attributes: Object.fromEntries(copied) };
+}
+
+/** An operator may have shortened the retention of old queues to be rid of them. That must not apply to new messages. */
+function reopened({ places }: TopicState, config: TopicConfig): TopicConfig {
+  const home = places.find(({ brokerName }) => brokerName === leavesFor(config.attributes))?.config;
+  const keptMs = ({ attributes }: TopicConfig): number => reserveTimeMs(attributes) ?? Infinity;
+  if (home === undefined || keptMs(config) >= keptMs(home)) return config;
+  return {
+    ...config,
+    attributes: { ...config.attributes, [RESERVE_TIME]: home.attributes[RESERVE_TIME] ?? '-1' },
+  };
 }
 
 /** @param home empty to call the move off */
@@ -269,7 +286,7 @@ function risksOf({ before, config }: TopicWrite): string[] {
       `${topic} may get queues in other broker groups, away from the topics that are colocated with it`,
     home !== null &&
       leavesFor(before.attributes) === null &&
-      `${topic} moves into ${home}: its other queues are deleted when they are consumed, and their messages cannot be read again`,
+      `${topic} moves into ${home}: its other queues get no new messages, and are deleted when retention has emptied them`,
     home !== null &&
       leavesFor(before.attributes) === null &&
       now.deduplicationWindowMs !== null &&

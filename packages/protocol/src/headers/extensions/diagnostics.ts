@@ -33,6 +33,7 @@ export interface NodeReport {
     readonly topic: string;
     readonly to: string;
     readonly waitsFor: string;
+    /** 0 while they wait for their messages, which takes days in a healthy cluster. */
     readonly waitedMs: number;
   }[];
   /** By how much delayed messages will miss their time on the wall clock, ms. Only from a master, and if that is a minute or more. */

@@ -50,6 +50,8 @@ export interface KeyGuardStatus {
   /** Some consumer groups that consume in order, and are stuck or far behind. Absent before 0.3.0, as is the version. */
   readonly lagging?: readonly string[];
   readonly clusterVersion?: number;
+  /** Whether a consumer group has limits in the topic. Absent up to 0.3.0. */
+  readonly isLimited?: boolean;
 }
 
 /** LEDGERMQ_COMPARE_KEYS: what a master asks those of other broker groups. */
@@ -109,6 +111,8 @@ export interface KeyAnswer {
   readonly deduplication?: DeduplicationPage;
   /** The consumer groups with offsets in the topic; null if it lacks the topic. */
   readonly consumers?: readonly string[] | null;
+  /** With `consumers`: it serves LEDGERMQ_HAND_OVER_SCHEDULE. Absent up to 0.3.0. */
+  readonly takesSchedules?: boolean;
   /** Absent if the stored parts of the limits apply. */
   readonly shares?: readonly LimitShare[] | undefined;
 }
@@ -156,6 +160,7 @@ export const KEY_GUARD_STATUS: FieldCodec<KeyGuardStatus> = codec(
     unread: orNull(text),
     lagging: optional(list(text)),
     clusterVersion: optional(natural),
+    isLimited: optional(flag),
   }),
 );
 export const KEY_QUESTION: FieldCodec<KeyQuestion> = codec(
@@ -180,6 +185,7 @@ export const KEY_ANSWER: FieldCodec<KeyAnswer> = codec(
       object({ hashes: text, remainingMs: list(natural), next: natural, end: natural }),
     ),
     shares: optional(list(object(share))),
+    takesSchedules: optional(flag),
     consumers: optional(orNull(list(text))),
   }),
 );

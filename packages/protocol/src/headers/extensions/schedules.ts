@@ -82,6 +82,9 @@ export type ScheduleMove =
   | { readonly action: 'release' }
   | { readonly action: 'keep' };
 
+/** After these refusals of `accept` the other broker group does not have the schedule, so it can go on where it was. */
+export const SCHEDULE_NOT_TAKEN: RegExp = /\[LIMIT\]|has no queues in/;
+
 /** Null if the name is valid. */
 export function scheduleNameFault(name: string): string | null {
   return typeof name === 'string' && /^\w[\w.:@-]{0,127}$/.test(name)

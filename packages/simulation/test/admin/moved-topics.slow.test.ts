@@ -1,0 +1,262 @@
+import { execute, updateTopic } from '@ledgermq/admin/internal';
+import type { DefaultMQAdmin, EnsureTopicOptions } from '@ledgermq/client';
+import { Administration, brokerGroupFor, brokersOf, Cluster } from '@ledgermq/client/internal';
+import { createAdmin, createPushConsumer } from '@ledgermq/client/ports';
+import { sleep } from '@ledgermq/platform/internal';
+import { RequestCode } from '@ledgermq/protocol';
+import { reserveTimeMs, SCHEDULE_MOVE } from '@ledgermq/protocol/internal';
+import test, { type ExecutionContext } from 'ava';
+import { ADMINISTRATOR } from '../../src/workload/user-client.ts';
+import { doctorWarnings } from '../../src/world/doctor.ts';
+import { AdminCluster } from './admin-cluster.ts';
+import { HOUR_MS, Shop } from './grown-topic.ts';
+import { add, retire } from './scaling.ts';
+
+const ALL = ['broker-a', 'broker-b', 'broker-c'];
+const HOME = brokerGroupFor('orders', ALL);
+const LEAVER = ALL.find((name) => name !== HOME) as string;
+const FAR = ['x', 'y', 'z', 'w'].find((name) => brokerGroupFor(name, ALL) !== HOME) as string;
+const ONE = { oneBrokerGroup: true };
+const UNDO = { oneBrokerGroup: false };
+const YEARLY = { cron: '0 0 1 7 *', message: { body: 'a' } };
+
+/** A test that must also leave `doctor` without a new warning. */
+function healthy(title: string, program: (t: ExecutionContext, shop: Shop) => Promise<void>): void {
+  test.serial(title, (t) =>
+    Shop.run(async (shop, { world }) => {
+      const before = await doctorWarnings(world, shop.session);
+      await program(t, shop);
+      t.deepEqual(await doctorWarnings(world, shop.session), before);
+    }),
+  );
+}
+
+function limit(shop: Shop, concurrency: number): Promise<unknown> {
+  return shop.admin.ensureGroup('billing', { limits: { orders: { concurrency } } });
+}
+
+async function broadcast({ session: { options, client } }: Shop): Promise<string[]> {
+  const bodies: string[] = [];
+  await createPushConsumer('caches', { ...options, messageModel: 'BROADCASTING' }, client)
+    .subscribe('orders', ({ body }) => void bodies.push(body.toString()))
+    .start();
+  return bodies;
+}
+
+healthy(
+  'a group that starts long after a move gets all messages, until retention ends the move',
+  async (t, shop) => {
+    await shop.send('orders', 120);
+    await execute(updateTopic(shop.session.admin, 'orders', { retention: '90s' }));
+    await shop.consume('orders');
+    await shop.admin.ensureTopic('orders', ONE);
+    await shop.sleep(60_000);
+    const bodies = await shop.consume('orders', 'audit');
+    await shop.sleep(45_000);
+    t.deepEqual([bodies.length, await shop.holders('orders')], [120, [HOME]]);
+  },
+);
+
+test.serial('old queues that wait for retention or for a delayed message are no warning', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      const warnings = (): Promise<string[]> =>
+        cluster.command((session) => doctorWarnings(cluster.world, session));
+      const before = await warnings();
+      await cluster.command(async (session) => {
+        const shop = new Shop(session);
+        await shop.send('orders', 12);
+        await shop.send('mail', 12, () => ({ delayTimeMs: HOUR_MS }));
+        for (const topic of ['orders', 'mail']) await shop.admin.ensureTopic(topic, ONE);
+      });
+      await cluster.pass(660_000);
+      t.deepEqual(await warnings(), before);
+    },
+    { founders: 1, groups: 2, tickMs: 250 },
+  ),
+);
+
+healthy('priorities are exact beside the old queues', async (t, shop) => {
+  await shop.send('orders', 12);
+  const first = await shop
+    .worker('billing')
+    .subscribe('orders', () => undefined)
+    .start();
+  await shop.admin.ensureTopic('orders', { ...ONE, priorityLevels: 3 });
+  await shop.sleep(31_000);
+  await first.shutdown();
+  await shop.send('orders', 9, (at) => ({ priority: at % 3, body: String(at % 3) }));
+  const bodies = await shop.consume('orders', 'billing', { concurrency: 1 });
+  await shop.sleep(3_000);
+  t.is(bodies.join(''), '222111000');
+});
+
+for (const change of [
+  ONE,
+  { colocateWith: FAR },
+  { priorityLevels: 3 },
+  { queues: 12 },
+] as EnsureTopicOptions[])
+  healthy(
+    `a broadcasting Consumer gets all new messages after ${JSON.stringify(change)}`,
+    async (t, shop) => {
+      await shop.admin.ensureTopic(FAR, ONE);
+      await shop.admin.ensureTopic('orders', { queues: 4, oneBrokerGroup: 'colocateWith' in change });
+      await shop.send('orders', 8);
+      const bodies = await broadcast(shop);
+      await shop.admin.ensureTopic('orders', change);
+      await shop.send('orders', 100, (at) =>
+        'priorityLevels' in change ? { priority: at % 3 } : { shardingKey: `k${at}` },
+      );
+      await shop.sleep(31_000);
+      t.is(bodies.length, 100);
+    },
+  );
+
+healthy('a move is not undone while a limit is too small to be divided', async (t, shop) => {
+  await shop.send('orders', 30);
+  await shop.admin.ensureTopic('orders', ONE);
+  await limit(shop, 1);
+  const message = /billing has a limit of 1, which cannot be divided among 3/;
+  await t.throwsAsync(shop.admin.ensureTopic('orders', UNDO), { message });
+  await t.throwsAsync(execute(updateTopic(shop.session.admin, 'orders', UNDO)), { message });
+  await shop.send('orders', 30);
+  const bodies = await shop.consume('orders');
+  await shop.until('all have come', () => bodies.length === 60);
+  await limit(shop, 3);
+  t.deepEqual(brokersOf((await shop.admin.ensureTopic('orders', UNDO)).queues), ALL);
+});
+
+healthy('a limit from before a move still adds up after the undo, and after growth', async (t, shop) => {
+  for (const topic of ['orders', FAR]) await shop.admin.ensureTopic(topic, ONE);
+  await limit(shop, 2);
+  await shop.admin.ensureTopic('orders', { colocateWith: FAR });
+  await shop.admin.ensureTopic('orders', UNDO);
+  const { queues } = await shop.admin.ensureTopic('orders', { queues: 30 });
+  t.deepEqual([queues.length, brokersOf(queues).length], [30, 2]);
+});
+
+for (const heir of [LEAVER, 'broker-d'])
+  test.serial(
+    `a concurrency of 1 holds while the home of a topic with old queues retires into ${heir}`,
+    (t) =>
+      Shop.run(async (shop) => {
+        await shop.send('orders', 12);
+        await shop.admin.ensureTopic('orders', ONE);
+        await limit(shop, 1);
+        if (!ALL.includes(heir)) await add(heir, [])(shop.session);
+        let [running, most, done] = [0, 0, 0];
+        const worker = shop.worker('billing').subscribe('orders', async () => {
+          most = Math.max(most, (running += 1));
+          await shop.sleep(300);
+          [running, done] = [running - 1, done + 1];
+        });
+        await worker.start();
+        const retirement = retire(HOME, { to: heir })(shop.session);
+        for (let left = 20; left > 0; left -= 1) {
+          await shop.send('orders', 5, (at) => ({ shardingKey: `k${at}` }));
+          await shop.sleep(1_000);
+        }
+        await retirement;
+        await shop.until('all have come', () => done === 112);
+        await shop.moved('orders');
+        t.deepEqual([most, await shop.holders('orders')], [1, [heir]]);
+      }),
+  );
+
+for (const [name, reopen] of Object.entries<(shop: Shop) => Promise<unknown>>({
+  'the undo': ({ admin }) => admin.ensureTopic('orders', UNDO),
+  'another move': ({ session }) => execute(updateTopic(session.admin, 'orders', ONE, { broker: LEAVER })),
+  'a retirement': ({ session }) => retire(HOME, { to: LEAVER })(session),
+}))
+  test.serial(`old queues lose their shortened retention when ${name} opens them again`, (t) =>
+    Shop.run(async (shop) => {
+      await shop.admin.ensureTopic('orders');
+      await shop.admin.ensureTopic('orders', ONE);
+      await shop.expireOldQueues('orders');
+      await reopen(shop);
+      const places = await shop.session.admin.topics.find('orders', [LEAVER]);
+      t.deepEqual(
+        places.map(({ config }) => reserveTimeMs(config.attributes)),
+        [null],
+      );
+    }),
+  );
+
+healthy('oneBrokerGroup: false leaves a topic that was created in one broker group', async (t, shop) => {
+  await shop.admin.ensureTopic('orders', ONE);
+  for (const others of [{}, { queues: 12 }, { deduplicationWindow: HOUR_MS }])
+    await shop.admin.ensureTopic('orders', { ...UNDO, ...others });
+  await shop.admin.ensureTopic('invoices', { colocateWith: 'orders' });
+  t.deepEqual([await shop.holders('orders'), await shop.holders('invoices')], [[HOME], [HOME]]);
+});
+
+healthy(
+  'brokers finish the move of a schedule that was left on its way, also after the undo',
+  async (t, shop) => {
+    const { schedules, cluster } = shop.session.admin;
+    await shop.admin.ensureTopic('orders');
+    await shop.admin.ensureSchedule('orders', 'a', YEARLY);
+    for (const options of [ONE, UNDO]) await shop.admin.ensureTopic('orders', options);
+    const body = SCHEDULE_MOVE.encode({ action: 'hold', to: LEAVER });
+    await cluster.askBroker(
+      HOME,
+      RequestCode.LEDGERMQ_MOVE_SCHEDULE,
+      { topic: 'orders', name: 'a' },
+      { body },
+    );
+    await shop.sleep(3_000);
+    t.deepEqual(brokersOf(await schedules.list('orders')), [LEAVER]);
+  },
+);
+
+test.serial('teams move their topics, with schedules and limits, by their own grants', (t) =>
+  AdminCluster.run(
+    (cluster) =>
+      cluster.command(async ({ options, client }) => {
+        const root = new Administration(new Cluster(options.namesrvAddr, client, ADMINISTRATOR));
+        const owner = createAdmin({ ...options, credentials: ADMINISTRATOR }, client);
+        const user = async (
+          accessKey: string,
+          grants: Record<string, string[]>,
+        ): Promise<[DefaultMQAdmin, Administration]> => {
+          const credentials = { accessKey, secretKey: 'the secret of a team' };
+          const entries = Object.entries(grants).map(([resource, actions]) => ({
+            resource,
+            actions,
+            sourceIps: [],
+            decision: 'Allow',
+          }));
+          await root.users.create(accessKey, { password: credentials.secretKey });
+          await root.users.putEntries(accessKey, { policyType: 'Custom', entries });
+          await sleep(client.clock, 2_000);
+          return [
+            createAdmin({ ...options, credentials }, client),
+            new Administration(new Cluster(options.namesrvAddr, client, credentials)),
+          ];
+        };
+        await sleep(client.clock, 5_000);
+        for (const topic of ['orders', 'mail']) {
+          await owner.ensureTopic(topic);
+          for (const name of ['a', 'b', 'c', 'd']) await owner.ensureSchedule(topic, name, YEARLY);
+        }
+        await owner.ensureTopic('pinned', ONE);
+        const ownersOf = async (topic: string): Promise<string[]> =>
+          (await root.schedules.list(topic)).map(({ brokerName }) => brokerName);
+
+        const [, commands] = await user('shop', { 'Topic:orders': ['Get', 'Create'] });
+        await execute(updateTopic(commands, 'orders', ONE));
+        t.deepEqual(await ownersOf('orders'), Array(4).fill(HOME));
+
+        const [reader] = await user('billing', { 'Group:billing': ['Get', 'Create'] });
+        for (const topic of ['pinned', 'mail', 'orders']) await reader.ensureTopic(topic, UNDO);
+        await reader.ensureGroup('billing', { limits: { orders: { concurrency: 1 } } });
+
+        const [mailer] = await user('mailer', { 'Topic:mail': ['Create'], 'Topic:orders': ['Get'] });
+        await mailer.ensureTopic('mail', { colocateWith: 'orders' });
+        await sleep(client.clock, 5_000);
+        t.deepEqual(await ownersOf('mail'), Array(4).fill(HOME));
+      }),
+    { groups: 3, secured: true },
+  ),
+);
