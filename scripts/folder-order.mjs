@@ -103,6 +103,7 @@ const ORDER = {
     'cli',
     'scenarios',
     'jobs',
+    'moves',
     'operator',
     'run',
     'checks',

@@ -11,6 +11,7 @@ const MODULES: Readonly<Record<Masters, string>> = {
   workers: '../scenarios/workers.js',
   administered: '../scenarios/administered.js',
   jobs: '../scenarios/jobs.js',
+  moves: '../scenarios/moves.js',
   overload: '../scenarios/overload.js',
 };
 

@@ -6,6 +6,7 @@ import { leaseMutants } from './lease-mutants.ts';
 import { livenessMutants } from './liveness-mutants.ts';
 import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
+import { moveMutants } from './move-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { raftMutants } from './raft-mutants.ts';
 import { recoveryMutants } from './recovery-mutants.ts';
@@ -33,6 +34,7 @@ export const mutants: readonly Mutant[] = [
   ...workerMutants,
   ...taskMutants,
   ...jobMutants,
+  ...moveMutants,
   ...livenessMutants,
 ];
 

@@ -5,7 +5,7 @@ import type { RareStory } from '../seed/parameters.ts';
  * without its majority, or with either kind of master and all features together, leases, or access control.
  * `workers` has elected masters and the production workers, `administered` has operators who run the real plans, and `jobs` has
  * priorities, deduplication keys, steps, schedules and limits. `lasting` is a short `elected` for the liveness phase.
- * `overload` has a burst of sends on slow disks.
+ * `overload` has a burst of sends on slow disks, and `moves` has deploys that change a topic and its filters.
  */
 export const mastersKinds = [
   'elected',
@@ -18,6 +18,7 @@ export const mastersKinds = [
   'workers',
   'administered',
   'jobs',
+  'moves',
   'overload',
 ] as const;
 
