@@ -2,19 +2,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CaseResult } from './case-table.ts';
-import { compatibilityPage, SECURED, UPSTREAM } from './compatibility-page.ts';
-
-/** The stored result of a case. */
-export interface StoredResult {
-  readonly state: 'works' | 'fails' | 'does not apply';
-  /** Why it does not apply, as the client was told. */
-  readonly reason?: string;
-  /** Response codes by request code. */
-  readonly requests?: Readonly<Record<string, readonly number[]>>;
-}
-
-/** The cases of one client, by name. */
-export type ClientResults = Readonly<Record<string, StoredResult>>;
+import {
+  compatibilityPage,
+  SECURED,
+  UPSTREAM,
+  type ClientResults,
+  type StoredResult,
+} from './compatibility-page.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const RESULTS = join(ROOT, 'jepsen-tests', 'results');

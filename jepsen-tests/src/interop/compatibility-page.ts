@@ -1,4 +1,14 @@
-import type { ClientResults, StoredResult } from './case-results.ts';
+/** The stored result of a case. */
+export interface StoredResult {
+  readonly state: 'works' | 'fails' | 'does not apply';
+  /** Why it does not apply, as the client was told. */
+  readonly reason?: string;
+  /** Response codes by request code. */
+  readonly requests?: Readonly<Record<string, readonly number[]>>;
+}
+
+/** The cases of one client, by name. */
+export type ClientResults = Readonly<Record<string, StoredResult>>;
 
 /** Cases with this prefix run a command of RocketMQ's administration tool. */
 export const MQADMIN = 'mqadmin ';

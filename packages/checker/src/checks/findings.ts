@@ -70,7 +70,8 @@ export function findingsOf(verdict: HistoryVerdict): Finding[] {
   }
   for (const result of verdict.jobs) {
     const cases = [...result.cases].map(([name, count]) => `${name}: ${count}`);
-    add('jobs', result.object, cases.join('; ') || 'no case occurred', result);
+    const without = result.anomalies.length > 0 ? 'a promise was broken' : 'no case occurred';
+    add('jobs', result.object, cases.join('; ') || without, result);
   }
   for (const { model, result } of verdict.models) findings.push(modelFinding(model, result));
   return findings;
