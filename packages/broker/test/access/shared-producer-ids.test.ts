@@ -11,7 +11,7 @@ test('a user who reports a client id as shared ends the deduplication of its own
   const shared = { [CLIENT_LANGUAGE]: 'NODE_JS', [CLIENT_PROTOCOL]: 'grpc', [SHARES_ID]: 'true' };
   const header = sendHeader({
     sysFlag: SysFlag.UNIQ_KEY_PER_CLIENT,
-    producerGroup: grpcSenderOf('id'),
+    producerGroup: `${grpcSenderOf('id')}~stream`,
     properties: 'UNIQ_KEY\u0001A\u0002',
   });
   await world.addUser('stranger', ['Pub Topic:other']);

@@ -99,6 +99,8 @@ export class GrpcClient implements MemoryHolder {
   readonly #openStreams = new Set<Telemetry>();
   /** Those that count as the client's own; see `admit`. */
   readonly #streams = new Set<Telemetry>();
+  /** The sender with a random name for its latest stream. */
+  #streamSender = '';
   #language: string;
   #sharedUntil = -Infinity;
   #announcedAt = -Infinity;
@@ -144,9 +146,15 @@ export class GrpcClient implements MemoryHolder {
    * The name under which brokers look for an earlier attempt of the next send. If several clients may have this id, each send gets a name
    * of its own, so that no message is taken for another's retry. Threads of Node that start in one millisecond have one id, and the ids
    * of the Rust SDK, which never retries, contain no time.
+   *
+   * Another thread may have ended already, or use a gateway of which the master has not heard yet. So only a stream identifies one.
    */
   nextSender(): string {
-    return this.#mayShareId() ? GRPC_SENDER_PREFIX + randomUUID() : this.#sender;
+    if (!this.#mayShareId()) {
+      if (this.#language !== 'NODE_JS') return this.#sender;
+      if (this.#streams.size === 1 && this.presence.hasOwnConnection) return this.#streamSender;
+    }
+    return GRPC_SENDER_PREFIX + randomUUID();
   }
 
   /** @throws CallError */
@@ -161,7 +169,9 @@ export class GrpcClient implements MemoryHolder {
 
   /** No node has rejected the signature of the stream. A second such stream means that the id is shared. */
   admit(telemetry: Telemetry): void {
-    if (this.#openStreams.has(telemetry)) this.#streams.add(telemetry);
+    if (!this.#openStreams.has(telemetry) || this.#streams.has(telemetry)) return;
+    this.#streams.add(telemetry);
+    this.#streamSender = `${this.#sender}~${randomUUID()}`;
   }
 
   /** Without a stream a producer cannot be asked about transactions, so brokers must not count on it. */

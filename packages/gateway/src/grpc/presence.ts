@@ -47,7 +47,7 @@ export class Presence {
 
   get whereabouts(): Whereabouts {
     if (this.#isInterrupted) return 'doubtful';
-    const isHere = this.#openCalls > 0 || [...this.#connections].some(({ isMultiplexed }) => isMultiplexed);
+    const isHere = this.#openCalls > 0 || this.hasOwnConnection;
     return isHere ? 'here' : 'unknown';
   }
 
@@ -55,6 +55,12 @@ export class Presence {
     this.#heardAt = this.#clock.monotonic();
     this.#isInterrupted = false;
     this.#clearTimer();
+  }
+
+  /** Behind a proxy that opens a connection for each call it has none. */
+  get hasOwnConnection(): boolean {
+    for (const { isMultiplexed } of this.#connections) if (isMultiplexed) return true;
+    return false;
   }
 
   callBegan(connection: CallConnection): void {

@@ -37,11 +37,11 @@ export class SharedProducerIds {
     if (this.#seenAt.size > IDS_MAX) this.#seenAt.delete(oldest);
   }
 
-  /** @param sender see `grpcSenderOf` */
+  /** @param sender see `grpcSenderOf`; a gateway may add `~` and a name for the client's stream */
   has(sender: string, user: ClientAccess['user'], now: number): boolean {
-    return (
-      this.#seenAt.size > 0 && now - (this.#seenAt.get(keyOf(sender, user)) ?? -Infinity) < REMEMBERED_MS
-    );
+    if (this.#seenAt.size === 0) return false;
+    const [client = ''] = sender.split('~', 1);
+    return now - (this.#seenAt.get(keyOf(client, user)) ?? -Infinity) < REMEMBERED_MS;
   }
 }
 
