@@ -14,6 +14,8 @@ export interface LogCut {
 /** Nobody misses these after a restore. */
 const HOUSEKEEPING: ReadonlySet<CommandType> = new Set([
   'confirmAnswers',
+  'claimCopies',
+  'noteAttempt',
   'passGroupTime',
   'lockQueues',
   'unlockQueues',

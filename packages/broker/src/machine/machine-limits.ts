@@ -17,6 +17,11 @@ export const machineLimits = {
   uniqKeyCountMax: 1_048_576,
   /** How long a UNIQ_KEY is remembered, by store timestamp; ms. */
   uniqKeyWindowMs: 600_000,
+  /** Sends whose latest attempt is remembered; see `LatestAttempts`. */
+  retriedSendsMax: 32_768,
+  /** Stored messages that have answered a retry, and the retries of each; see `ClaimedCopies`. */
+  claimedCopiesMax: 32_768,
+  copyClaimsMax: 16,
   /** Messages that wait until they are due; 20 to 40 bytes of memory each. */
   timersMax: 10_000_000,
   subscriptionGroupsMax: 50_000,

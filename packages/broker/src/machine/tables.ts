@@ -16,6 +16,8 @@ import type { Commands, ReplicatedTable } from './table.ts';
 import { TopicTable } from './tables/topics.ts';
 import { TransactionTable } from './tables/transactions.ts';
 import { UserTable } from './tables/user-table.ts';
+import { ClaimedCopies } from './retries/claimed-copies.ts';
+import { LatestAttempts } from './retries/latest-attempts.ts';
 import { UnansweredSends } from './retries/unanswered-sends.ts';
 import { WindowSize } from './retries/window-size.ts';
 import { WaitingRecords } from './tables/waiting-records.ts';
@@ -46,6 +48,8 @@ export class Tables {
   readonly leaseAttempts: Receipts = this.leases.attempts;
   readonly users: UserTable = new UserTable();
   readonly unanswered: UnansweredSends = new UnansweredSends();
+  readonly claimedCopies: ClaimedCopies = new ClaimedCopies();
+  readonly latestAttempts: LatestAttempts = new LatestAttempts();
   readonly retirement: RetirementTable = new RetirementTable();
   readonly acceptedMessages: Receipts = this.retirement.accepted;
   /** It holds as many keys as the window holds messages, so both follow the memory budget. */

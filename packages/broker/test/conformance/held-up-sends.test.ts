@@ -1,8 +1,15 @@
 import test from 'ava';
-import { CommandFlag, encodeSendHeaderV2, RequestCode, ResponseCode, SysFlag } from '@ledgermq/protocol';
+import {
+  CommandFlag,
+  createRequest,
+  encodeSendHeaderV2,
+  RequestCode,
+  ResponseCode,
+  SysFlag,
+} from '@ledgermq/protocol';
 import { earlierAttemptsFlag } from '@ledgermq/protocol/internal';
 import { sendHeader } from '../server-fixture.ts';
-import { ServedCluster } from './served-cluster.ts';
+import { ServedCluster, type TestClient } from './served-cluster.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -46,4 +53,27 @@ test('an attempt that follows its retry gets the copy while the window has it', 
   const send = await start(SysFlag.UNIQ_KEY_PER_SEND, 0);
   await send('n2', 'A', earlierAttemptsFlag(1));
   t.is(await send('n1', 'A'), ResponseCode.SUCCESS);
+});
+
+test('the next master refuses an attempt that follows its forgotten retry', async (t) => {
+  for (const [sysFlag, retryFlag] of [
+    [SysFlag.UNIQ_KEY_PER_SEND, earlierAttemptsFlag(1)],
+    [SysFlag.UNIQ_KEY_PER_CLIENT, CommandFlag.repeated],
+    [0, CommandFlag.repeated],
+  ] as const) {
+    const served = await ServedCluster.start();
+    await served.cluster.pass(2_000);
+    served.cluster.member('n1').live.proposer.propose({ type: 'resizeDedupWindow', messages: 2 });
+    const send = (client: TestClient, number: number, flag = 0) => {
+      const fields = encodeSendHeaderV2(sendHeader({ sysFlag, properties: `UNIQ_KEY\u0001${number}\u0002` }));
+      const request = createRequest(RequestCode.SEND_MESSAGE_V2, fields, Buffer.from(`${number}`), number);
+      return served.answer(client, served.deliver(client, { ...request, flag }));
+    };
+    const client = served.connect('n1');
+    for (const number of [1, 2, 3, 4]) await send(client, number, number === 2 ? retryFlag : 0);
+    await served.loseMaster();
+    const late = await send(served.relink(client, (await served.cluster.leader()).id), 2);
+    t.is(late.code, ResponseCode.SERVICE_NOT_AVAILABLE);
+    t.deepEqual(await served.stored(), ['1', '2', '3', '4']);
+  }
 });

@@ -3,6 +3,7 @@ import test, { type ExecutionContext } from 'ava';
 import { CommandFlag, createRequest, encodeBatch, encodeSendHeaderV2, RequestCode } from '@ledgermq/protocol';
 import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
+import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 
@@ -36,6 +37,20 @@ async function offsetOf(
 async function failOver(served: ServedCluster): Promise<string> {
   await served.loseMaster();
   return (await served.cluster.leader()).id;
+}
+
+/** After `failOver`: starts n1 again, and kills its successor. */
+async function failOverAgain(served: ServedCluster): Promise<string> {
+  const { id } = await served.cluster.leader();
+  served.kill(id);
+  await served.open('n1');
+  return (await served.cluster.leader()).id;
+}
+
+async function atVersion5(): Promise<ServedCluster> {
+  const served = await ServedCluster.start({}, 0, 'elected', { clusterVersion: ClusterVersion.LOWEST });
+  await served.cluster.raiseTo(ClusterVersion.V5);
+  return served;
 }
 
 /** The ways in which a client of n1 can lose a response. Each returns its next connection. */
@@ -84,6 +99,16 @@ test('same-request: of equal sends of one millisecond, each repetition finds onl
       t.is((await served.stored()).length, 2);
     }
   }
+});
+
+test('same-request: each of several pending sends of one object finds its own copy', async (t) => {
+  const served = await ServedCluster.start();
+  const client = served.connect('n1');
+  for (const opaque of [0, 1, 2]) await offsetOf(served, client, request(opaque, KEYED));
+  const moved = served.relink(client, await failOver(served));
+  const opaques = [0, 1, 2, 3].map((opaque) => served.deliver(moved, repeated(request(opaque, KEYED))));
+  for (const opaque of opaques)
+    t.is((await served.answer(moved, opaque)).extFields['queueOffset'], String(opaque));
 });
 
 test('same-request: a request that its repetition has overtaken is stored once', async (t) => {
@@ -239,6 +264,32 @@ test('open-connection: behind a gateway, an equal send is stored by the next mas
   }
 });
 
+test('open-connection: the copy that has answered a retry answers no other send of its connection at the next master', async (t) => {
+  for (const [at, broken] of BREAKS.entries()) {
+    for (const [next, isSameConnection, offset] of [
+      [request(3, KEYED), true, 1],
+      [repeated(request(3, KEYED)), true, 1],
+      [repeated(request(2, KEYED)), true, 0],
+      [request(3, KEYED), false, 0],
+    ] as const) {
+      const served = await ServedCluster.start();
+      const first = served.connect('n1');
+      await offsetOf(served, first, request(1, KEYED));
+      const client = await broken(served, first);
+      t.is(await offsetOf(served, client, request(2, KEYED)), 0);
+      const master = await (at === 0 ? failOver : failOverAgain)(served);
+      t.is(
+        await offsetOf(
+          served,
+          isSameConnection ? served.relink(client, master) : served.connect(master),
+          next,
+        ),
+        offset,
+      );
+    }
+  }
+});
+
 test('after-break: a retry is stored once, unless detection is off', async (t) => {
   t.deepEqual(await afterBreaks(['a'], KEYED), [0, 0]);
   t.deepEqual(await afterBreaks(['a'], { properties: `${KEYED.properties}DEDUP\u0001false\u0002` }), [1, 1]);
@@ -275,4 +326,36 @@ test('a node stops confirming responses when its master needs no confirmations',
     await served.cluster.pass(100);
   }
   t.is(served.forwarded, 3 + 1);
+});
+
+test('at cluster version 5 the log has neither stamps nor claims, so only the same master recognises a retry', async (t) => {
+  const served = await atVersion5();
+  const first = served.connect('n1');
+  await offsetOf(served, first, repeated(request(1, KEYED)));
+  served.disconnect(first);
+  const client = served.connect('n1');
+  t.is(await offsetOf(served, client, request(2, KEYED)), 0);
+  t.is(await offsetOf(served, served.relink(client, await failOver(served)), request(3, KEYED)), 1);
+  const { records, tables } = (await served.cluster.leader()).live;
+  for (const { physicalOffset } of await served.records('T'))
+    t.deepEqual(
+      [records.readStamp?.(physicalOffset), tables.claimedCopies.of(physicalOffset)],
+      [0, undefined],
+    );
+  t.is(tables.latestAttempts.latestBorn, -Infinity);
+});
+
+test('at cluster version 5 a repeated request is stored once, and a reused object again', async (t) => {
+  for (const [stored, again, offset] of [
+    [[request(1, KEYED)], request(1, KEYED), 0],
+    [[request(1, KEYLESS)], request(1, KEYLESS), 0],
+    [[request(1, KEYLESS)], request(2, KEYLESS), 1],
+    [[request(1, KEYED), request(2, KEYED)], request(3, KEYED), 2],
+    [[request(1, KEYLESS), request(2, { ...KEYED, queueId: 1 })], request(3, KEYED), 1],
+  ] as const) {
+    const served = await atVersion5();
+    const client = served.connect('n1');
+    for (const one of stored) await offsetOf(served, client, one);
+    t.is(await offsetOf(served, served.relink(client, await failOver(served)), repeated(again)), offset);
+  }
 });

@@ -100,6 +100,8 @@ export class ModelMachine {
       case 'unlockQueues':
       case 'countTransactionChecks':
       case 'ageLocks':
+      case 'claimCopies':
+      case 'noteAttempt':
       // So have leases.
       case 'takeLeases':
       case 'settleLeases':

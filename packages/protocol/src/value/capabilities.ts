@@ -57,6 +57,8 @@ export const Since = {
   cronSpellings: 5,
   /** A record says which request of a RocketMQ client has stored it. */
   sendStamps: 6,
+  /** The next master knows which sends were retried, and which copies have answered a retry. */
+  loggedRetries: 6,
 } as const;
 
 export type Capability = keyof typeof Since;

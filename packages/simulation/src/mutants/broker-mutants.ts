@@ -195,6 +195,22 @@ export const brokerMutants: readonly Mutant[] = [
     expectedCheckers: ['duplicate'],
   },
   {
+    name: 'retry-forgotten-with-its-master',
+    breaks: 'the next master stores an attempt that its retry has overtaken',
+    module: broker('service/send/retries/held-up-sends'),
+    find: "supports(replica, 'loggedRetries')",
+    replace: 'false',
+    expectedCheckers: ['duplicate'],
+  },
+  {
+    name: 'claim-forgotten-with-its-master',
+    breaks: 'the next master answers an equal send with the copy that a retry has got',
+    module: broker('service/send/retries/retried-sends'),
+    find: 'if (claims.length === 0)',
+    replace: 'if (true)',
+    expectedCheckers: ['merged-sends'],
+  },
+  {
     name: 'reads-beyond-the-queue',
     breaks: 'the reported end of a queue is too high by one',
     module: broker('remoting/processors/queues'),

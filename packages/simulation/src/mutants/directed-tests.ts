@@ -42,7 +42,9 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'reused-key-makes-a-retry': 'reused-key: *',
     'opaque-ignored': 'same-request: *one millisecond*',
     'doubtful-answers-confirmed': 'after-break: *fails later',
+    'claim-forgotten-with-its-master': 'open-connection: *has answered a retry*',
   },
+  'broker/conformance/held-up-sends': { 'retry-forgotten-with-its-master': '*next master*' },
   'broker/remoting/stale-requests': { 'stale-send-forwarded': '*retries at once*' },
   'simulation/consumers/stale-sends.slow': {
     'send-older-than-the-window-stored': '*in the network*',

@@ -22,8 +22,8 @@ export const unobservableMutants: readonly UnobservableMutant[] = [
   {
     name: 'repetition-answered-unseen',
     breaks: 'a send that the log treats as a retry is answered without comparing the messages',
-    module: 'packages/broker/dist/src/service/send/retries/retried-sends.js',
-    find: 'hasSameContent(first, spec, sender.contentKey !== undefined)',
+    module: 'packages/broker/dist/src/service/send/retries/stored-copies.js',
+    find: 'hasSameContent(copy, spec, sender.contentKey !== undefined)',
     replace: 'true',
     because:
       'this affects only different messages with equal UNIQ_KEY, producer group and body checksum, shortly after a failure',

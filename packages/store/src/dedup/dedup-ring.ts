@@ -16,6 +16,8 @@ export class DedupRing {
   readonly #chunkBits: number;
   readonly #chunkMask: number;
   readonly #chunks: (Uint32Array | undefined)[];
+  /** For the chunks that need it: by how many entries each one follows the entry that it hides; 0 if it hides none. */
+  readonly #distances: (Uint32Array | undefined)[];
   /** A released chunk, reused for the next one. */
   #spare: Uint32Array | undefined = undefined;
   /** Sequence number of the oldest entry. */
@@ -34,6 +36,7 @@ export class DedupRing {
     this.#chunkBits = Math.min(bits, Math.log2(CHUNK_ENTRIES_MAX));
     this.#chunkMask = 2 ** this.#chunkBits - 1;
     this.#chunks = new Array<Uint32Array | undefined>(2 ** (bits - this.#chunkBits)).fill(undefined);
+    this.#distances = this.#chunks.slice();
     this.tail = firstSequence;
     this.head = firstSequence;
   }
@@ -48,7 +51,9 @@ export class DedupRing {
 
   /** Bytes of memory in use. */
   get bytes(): number {
-    const chunks = this.#chunks.reduce((sum, chunk) => sum + (chunk?.byteLength ?? 0), 0);
+    const chunks = this.#chunks
+      .concat(this.#distances)
+      .reduce((sum, chunk) => sum + (chunk?.byteLength ?? 0), 0);
     return chunks + (this.#spare?.byteLength ?? 0);
   }
 
@@ -74,8 +79,23 @@ export class DedupRing {
       this.#chunks[chunk] = this.#spare ?? new Uint32Array((this.#chunkMask + 1) * ENTRY_WORDS);
       this.#spare = undefined;
     }
+    const distances = this.#distances[chunk];
+    if (distances !== undefined) distances[slot & this.#chunkMask] = 0;
     this.head += 1;
     return slot;
+  }
+
+  /** The entry in `slot` has the key of the older one in `hidden`. */
+  hide(slot: number, hidden: number): void {
+    const distances = (this.#distances[slot >>> this.#chunkBits] ??= new Uint32Array(this.#chunkMask + 1));
+    distances[slot & this.#chunkMask] = (slot - hidden) & this.#mask;
+  }
+
+  /** The slot of the entry that this one hides; -1 if there is none, or it has been removed. */
+  hiddenBy(slot: number): number {
+    const distance = this.#distances[slot >>> this.#chunkBits]?.[slot & this.#chunkMask] ?? 0;
+    const older = (slot - this.#tailSlot) & this.#mask;
+    return distance === 0 || distance > older ? -1 : (slot - distance) & this.#mask;
   }
 
   /** Removes the oldest entry. The ring must not be empty. */
@@ -89,6 +109,7 @@ export class DedupRing {
     if (inUse) return;
     this.#spare = this.#chunks[chunk];
     this.#chunks[chunk] = undefined;
+    this.#distances[chunk] = undefined;
   }
 
   /** Number of contiguous slots starting at this one. */

@@ -53,7 +53,7 @@ const STEP_MS_MAX = 1_000;
  * own. The age of an entry is the sum of the steps of storeTimestamp since then. Backward steps count as zero and forward
  * steps as one second at most: timestamps come from the masters' wall clocks, and a clock that is wrong or being set must
  * not cause entries to be forgotten early. Only `resize` also changes the content, so replicas with the same calls have
- * the same content. Inserting an existing key permanently hides the older entry.
+ * the same content. Inserting an existing key permanently hides the older entry from `find`.
  *
  * The ring file is larger than the window, so that the window of the last checkpoint stays intact while further entries
  * follow. `needsCheckpoint` and then `mustWait` become true well before it would not. After `resize`, the next checkpoint
@@ -197,6 +197,11 @@ export class DedupWindow {
     const place = this.#placeOfKey();
     this.#absent = place < 0;
     return place < 0 ? -1 : this.#index.slotAt(place);
+  }
+
+  /** The handle of the previous entry with the same key, or -1. */
+  previous(handle: number): number {
+    return this.#ring.hiddenBy(handle);
   }
 
   queueNumber(handle: number): number {
@@ -407,8 +412,12 @@ export class DedupWindow {
   #addToIndex(slot: number): void {
     const place = this.#absent ? -1 : this.#placeOfKey();
     this.#absent = false;
-    if (place >= 0) this.#index.replace(place, slot);
-    else this.#index.add(this.#hash, slot);
+    if (place < 0) {
+      this.#index.add(this.#hash, slot);
+      return;
+    }
+    this.#ring.hide(slot, this.#index.slotAt(place));
+    this.#index.replace(place, slot);
   }
 
   /** Removes the entries that leave the window when an entry with this time is added, and adds the time step. */

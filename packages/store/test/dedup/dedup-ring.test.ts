@@ -72,3 +72,17 @@ test('runs end at the end of a segment', (t) => {
   t.is(bytes.length, 2 * ENTRY_BYTES);
   t.is(bytes.readUInt32LE(ENTRY_BYTES), CHUNK + 4);
 });
+
+test('an entry leads to the one that it hides while both are in the ring', (t) => {
+  const ring = new DedupRing(0, 4);
+  const advance = (): number => {
+    if (ring.count === 4) ring.shift();
+    return ring.push();
+  };
+  const [, , hidden = 0, , slot = 0] = Array.from({ length: 5 }, advance);
+  ring.hide(slot, hidden);
+  for (const expected of [hidden, hidden, -1, -1, -1]) {
+    t.is(ring.hiddenBy(slot), expected);
+    advance();
+  }
+});

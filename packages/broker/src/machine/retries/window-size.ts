@@ -3,6 +3,13 @@ import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Commands, MachineRow, MachineRowFields } from '../table.ts';
 
+/** Where a message of the window is stored. */
+export interface WindowCopy {
+  readonly address: number;
+  readonly queueNumber: number;
+  readonly queueOffset: number;
+}
+
 /**
  * The size of the deduplication window. It decides whether a send is stored, so it is replicated: all replicas forget the
  * same messages at the same entry, whatever their own memory and disks are.
@@ -32,11 +39,19 @@ export class WindowSize {
     return this.#messages;
   }
 
-  /** The log address of a message that is still within the window; otherwise null. */
-  addressOf(topicNumber: number, uniqKey: Buffer, variant: number): number | null {
+  /** The latest messages with this key that are still within the window, newest first. */
+  copiesOf(topicNumber: number, key: Buffer, variant: number, countMax: number): WindowCopy[] {
     const { dedupWindow } = this.#stores;
-    const known = dedupWindow.find(topicNumber, uniqKey, 0, uniqKey.length, variant);
-    return known < 0 ? null : dedupWindow.address(known);
+    const copies: WindowCopy[] = [];
+    let known = dedupWindow.find(topicNumber, key, 0, key.length, variant);
+    for (; known >= 0 && copies.length < countMax; known = dedupWindow.previous(known)) {
+      copies.push({
+        address: dedupWindow.address(known),
+        queueNumber: dedupWindow.queueNumber(known),
+        queueOffset: dedupWindow.queueOffset(known),
+      });
+    }
+    return copies;
   }
 
   machineRow(): MachineRowFields {

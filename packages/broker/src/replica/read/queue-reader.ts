@@ -181,7 +181,10 @@ export class IndexedQueueReader implements QueueReader, TimeReader, RecordReader
   }
 
   readStamp(physicalOffset: number): number {
-    return recordQueueOffset(this.#ports.log.read(physicalOffset, RECORD_BYTES_MIN), 0);
+    const { log } = this.#ports;
+    return physicalOffset < log.startAddress()
+      ? 0
+      : recordQueueOffset(log.read(physicalOffset, RECORD_BYTES_MIN), 0);
   }
 
   #minOffset(queue: Queue, expiredBefore: number): number {

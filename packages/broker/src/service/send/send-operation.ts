@@ -69,7 +69,7 @@ export class SendOperation {
   readonly #parts: SendParts;
   readonly #properties: StoredProperties;
   readonly #deferred: DeferredSends;
-  readonly #heldUp = new HeldUpSends();
+  readonly #heldUp: HeldUpSends;
   readonly #ignored: IgnoredFeatures;
 
   constructor(context: ServiceContext, parts: SendParts) {
@@ -77,6 +77,7 @@ export class SendOperation {
     this.#parts = parts;
     this.#properties = storedProperties(context);
     this.#deferred = new DeferredSends(context.clock);
+    this.#heldUp = new HeldUpSends(context.replica);
     this.#ignored = new IgnoredFeatures(context.replica.topics, context.logger);
   }
 
@@ -160,14 +161,21 @@ export class SendOperation {
     const spec = ordinary
       ? specOf(this.#context, sent, place, body, properties, origin)
       : specOf(this.#context, sent, place, body, redirectedProperties(properties, target, delay), origin);
-    const begun = retried.begin({ sent, spec, completed, position: 0 }, origin, caller, waitedMs);
+    const isOvertaken = this.#heldUp.isOvertaken(message, uniqKey, origin, caller);
+    const begun = retried.begin(
+      { sent, spec, completed, position: 0 },
+      origin,
+      caller,
+      waitedMs,
+      isOvertaken,
+    );
     if (typeof begun === 'string') {
       this.#deferred.defer(begun, body.length, { origin, ms: waitedMs }, caller, settle, (longer) => {
         this.#send(message, body, caller, settle, longer);
       });
       return;
     }
-    const barred = this.#heldUp.isOvertaken(message, uniqKey, caller) ? HELD_UP : fenced;
+    const barred = isOvertaken ? HELD_UP : fenced;
     if (barred !== null && typeof barred !== 'number' && !retried.isStored(begun, uniqKey)) {
       retried.end(begun, 'refused');
       settle(barred);
@@ -355,9 +363,11 @@ export class SendOperation {
     deferred: Deferred,
   ): void {
     const { retried } = this.#parts;
+    const firstKey = messages[0]?.completed.uniqKey ?? '';
+    const isOvertaken = this.#heldUp.isOvertaken(message, firstKey, deferred.origin, caller);
     const sends: TrackedSend[] = [];
     for (const one of messages) {
-      const send = retried.begin(one, deferred.origin, caller, deferred.ms);
+      const send = retried.begin(one, deferred.origin, caller, deferred.ms, isOvertaken);
       if (typeof send === 'string') {
         for (const begun of sends) retried.end(begun, 'refused');
         this.#deferred.defer(send, batch.bytes, deferred, caller, settle, (longer) => {
@@ -367,9 +377,7 @@ export class SendOperation {
       }
       sends.push(send.keyed(one.key));
     }
-    const fenced = this.#heldUp.isOvertaken(message, messages[0]?.completed.uniqKey ?? '', caller)
-      ? HELD_UP
-      : this.#parts.fence.batchRefusal(message, messages, caller);
+    const fenced = isOvertaken ? HELD_UP : this.#parts.fence.batchRefusal(message, messages, caller);
     if (
       fenced !== null &&
       !sends.every((send, i) => retried.isStored(send, messages[i]?.completed.uniqKey ?? ''))

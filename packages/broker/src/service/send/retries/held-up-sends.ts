@@ -1,10 +1,14 @@
+import { crc32 } from 'node:zlib';
 import { SysFlag } from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
+import { supports } from '../../../machine/cluster-version.ts';
+import { machineLimits } from '../../../machine/machine-limits.ts';
+import { attemptKeyOf } from '../../../machine/retries/latest-attempts.ts';
+import type { GroupPort } from '../../../replica/group-port.ts';
 import type { Caller } from '../../common/caller.ts';
 import type { SentMessage } from '../sent-message.ts';
+import type { ClientOrigin } from './client-origins.ts';
 
-const RETRIES_MAX = 32_768;
-const KEY_CHARACTERS_MAX = 64;
 const HAS_OWN_KEY = SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT;
 
 interface Retry {
@@ -19,23 +23,53 @@ interface Retry {
  * sends displace nothing. Born timestamps only identify sends, and are compared with no clock.
  */
 export class HeldUpSends {
-  readonly #retries = new LRUCache<string, Retry>({ maxSize: RETRIES_MAX, sizeCalculation: () => 1 });
+  readonly #replica: GroupPort;
+  /** What this replica has seen as master, whether or not the log has it. */
+  readonly #retries = new LRUCache<string, Retry>({
+    maxSize: machineLimits.retriedSendsMax,
+    sizeCalculation: () => 1,
+  });
   /** Saves later sends the lookup. */
   #latestBorn = -Infinity;
 
-  /** Must be called for each request. @param uniqKey of its first message */
-  isOvertaken({ sysFlag, bornTimestamp }: SentMessage, uniqKey: string, caller: Caller): boolean {
-    if ((sysFlag & HAS_OWN_KEY) === 0 || !caller.clientWaits) return false;
+  constructor(replica: GroupPort) {
+    this.#replica = replica;
+  }
+
+  /** Must be called for each request, before its records are proposed. @param uniqKey of its first message */
+  isOvertaken(
+    { sysFlag, bornTimestamp }: SentMessage,
+    uniqKey: string,
+    origin: ClientOrigin,
+    caller: Caller,
+  ): boolean {
     const rank = 2 * (caller.earlierAttempts ?? 0) + Number(caller.repeated === true);
-    if (rank === 0 && bornTimestamp > this.#latestBorn) return false;
-    const id = `${bornTimestamp} ${uniqKey.slice(-KEY_CHARACTERS_MAX)}`;
-    const retry = this.#retries.get(id);
-    if (rank > (retry?.rank ?? 0)) {
-      this.#retries.set(id, { rank, overtaken: 0 });
+    const { latestBorn } = this.#replica.tables.latestAttempts;
+    if (rank === 0 && bornTimestamp > this.#latestBorn && bornTimestamp > latestBorn) return false;
+    const name = (sysFlag & HAS_OWN_KEY) === 0 ? requestNameOf(origin, caller) : uniqKey;
+    return name !== null && caller.clientWaits && this.#arrived(bornTimestamp, crc32(name), rank);
+  }
+
+  #arrived(bornTimestamp: number, send: number, rank: number): boolean {
+    const replica = this.#replica;
+    const key = attemptKeyOf(bornTimestamp, send);
+    const logged = replica.tables.latestAttempts.get(key)?.rank ?? 0;
+    // The command precedes the records, so a master that has them also knows the rank.
+    if (rank > logged && supports(replica, 'loggedRetries'))
+      replica.proposer.propose({ type: 'noteAttempt', bornTimestamp, send, rank });
+    let retry = this.#retries.get(key);
+    if (Math.max(rank, logged) > (retry?.rank ?? 0)) {
+      retry = { rank: Math.max(rank, logged), overtaken: 0 };
+      this.#retries.set(key, retry);
       this.#latestBorn = Math.max(this.#latestBorn, bornTimestamp);
     }
     if (retry === undefined || rank >= retry.rank) return false;
     retry.overtaken += 1;
     return retry.overtaken <= retry.rank;
   }
+}
+
+/** A UNIQ_KEY of RocketMQ's remoting clients may stand for several sends. What a node or gateway repeats is the request. */
+function requestNameOf({ bornHost }: ClientOrigin, { requestId = null }: Caller): string | null {
+  return requestId === null ? null : `${bornHost.host} ${bornHost.port} ${requestId}`;
 }

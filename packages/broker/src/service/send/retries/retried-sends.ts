@@ -1,19 +1,17 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { MessageProperty, SysFlag, isSystemTopic, readRecord } from '@ledgermq/protocol';
-import type { MessageRecord, RecordSpec } from '@ledgermq/protocol';
+import { MessageProperty, SysFlag, isSystemTopic } from '@ledgermq/protocol';
+import type { RecordSpec } from '@ledgermq/protocol';
 import { GRPC_SENDER_PREFIX } from '@ledgermq/protocol/internal';
-import { LRUCache } from 'lru-cache';
 import { AnswerConfirmations } from './answer-confirmations.ts';
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
 import type { SharedProducerIds } from '../../clients/shared-producer-ids.ts';
 import type { Caller } from '../../common/caller.ts';
 import { ClientOrigins, type ClientOrigin } from './client-origins.ts';
-import { hasFailed, SendAttempts, type Attempt, type AttemptEnd, type Deferral } from './send-attempts.ts';
+import { SendAttempts, type AttemptEnd, type Deferral } from './send-attempts.ts';
 import type { MessageProposer } from '../../../replica/group-port.ts';
 import { supports } from '../../../machine/cluster-version.ts';
-import { variantOf } from '../../../machine/retries/send-deduplication.ts';
 import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../../machine/retries/senders.ts';
 import type { SendOutcome, SendSettled, SendsSettled } from '../../../replica/outcome.ts';
 import { isVouchedFor, judgeFirstCopy, waits } from './first-copy.ts';
@@ -21,31 +19,22 @@ import type { SentMessage } from '../sent-message.ts';
 import { valueOf, type CompletedProperties } from '../../properties/stored-properties.ts';
 import { FETCHES_MAX } from '../../../replica/read-ports.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
-import { verdictOn, type Evidence } from './retry-verdict.ts';
 import { hasSameContent } from './same-content.ts';
-import {
-  areOneRequest,
-  hasReusedKey,
-  isRepeat,
-  opaqueOf,
-  requestOf,
-  stampOf,
-  withReusedKey,
-  type SendStamp,
-} from './send-stamp.ts';
+import { requestOf, stampOf, withReusedKey, type SendStamp } from './send-stamp.ts';
+import { StoredCopies, type CopyClaim, type StoredSend } from './stored-copies.ts';
 import { asNew, asSuccessor, TrackedSend } from './tracked-send.ts';
 
 /** A message that has passed all checks. */
 export interface PreparedMessage {
   readonly sent: Pick<SentMessage, 'producerGroup' | 'sysFlag' | 'properties'>;
-  /** `RetriedSends.begin` writes the `SendStamp` into it. */
-  readonly spec: Omit<RecordSpec, 'queueOffset'> & { queueOffset: number };
+  readonly spec: RecordSpec;
   readonly completed: CompletedProperties<string | Buffer>;
   /** In its batch. */
   readonly position: number;
 }
 
-type StoredSend = Extract<SendOutcome, { readonly type: 'stored' }>;
+/** What becomes of a send that the state machine has applied: its outcome, or what must be proposed in its place. */
+type Review = SendOutcome | TrackedSend;
 
 /** A `storedFrom` that matches every stored record. */
 const ANYWHERE = 0;
@@ -53,11 +42,8 @@ const ANYWHERE = 0;
 const GROUPS_MAX = 10_000;
 /** Limit of topics whose retries are counted. Above it the counter that was created first is dropped. */
 const COUNTED_TOPICS_MAX = 10_000;
-const CLAIMS_MAX = 10_000;
 /** Messages of a batch that are compared with their stored copies in one event-loop iteration. */
 const COMPARED_PER_TURN = 256;
-/** The bits of a checksum that a record keeps. */
-const BODY_CRC_MASK = 0x7fffffff;
 
 /**
  * Stores a message only once if its client retries after a lost response. The log entry states which sends may be
@@ -71,8 +57,7 @@ export class RetriedSends {
   readonly #attempts: SendAttempts;
   readonly confirmations: AnswerConfirmations;
   readonly origins: ClientOrigins = new ClientOrigins((origin) => this.confirmations.broke(origin));
-  /** The request that was last answered with the copy at an address, so that one copy does not answer two sends. */
-  readonly #claims = new LRUCache<number, string>({ maxSize: CLAIMS_MAX, sizeCalculation: () => 1 });
+  readonly #copies: StoredCopies;
   /** Senders of new messages, by producer group. */
   readonly #senders: Map<string, RecordSender> = new Map();
   readonly #repeated: Map<string, number> = new Map();
@@ -83,13 +68,14 @@ export class RetriedSends {
     this.#context = context;
     const { windowMessages } = memoryPlanOf(context.config);
     this.#attempts = new SendAttempts(context.random.nextInt(0x7fffffff), windowMessages);
+    this.#copies = new StoredCopies(context.replica, this.#attempts);
     this.confirmations = new AnswerConfirmations(context, this.#attempts);
   }
 
   /** This replica became master and knows no attempts yet. */
   clear(): void {
     this.#attempts.clear();
-    this.#claims.clear();
+    this.#copies.clear();
   }
 
   /** Number of retries whose message had already been stored, by topic. Deleted topics are left out. */
@@ -103,12 +89,15 @@ export class RetriedSends {
   /**
    * Must be called once for each message before `append`, and followed by `end`. If it returns `early`, the caller must
    * try again later, with the time the message has been deferred.
+   *
+   * @param isOvertaken a repetition of the request has arrived first
    */
   begin(
     { sent: { producerGroup, sysFlag, properties }, spec, completed, position }: PreparedMessage,
     origin: ClientOrigin,
     caller: Caller,
     waitedMs: number,
+    isOvertaken: boolean,
   ): TrackedSend | Deferral {
     let sender = this.#senderOf(producerGroup);
     if (!caller.clientWaits) {
@@ -122,16 +111,19 @@ export class RetriedSends {
       const isAmbiguous = this.#sharedIds.has(producerGroup, caller.user, caller.arrivedAt);
       return isAmbiguous ? asNew(send, NEVER_STORED) : send;
     }
-    const stamp = stampOf(caller.requestId ?? null, position, caller.repeated === true);
+    const { replica } = this.#context;
+    const { uniqKey } = completed;
+    const isLogged = supports(replica, 'sendStamps');
+    const isRepeated = isOvertaken || caller.repeated === true;
+    const stamp = stampOf(caller.requestId ?? null, position, isRepeated);
     if (completed.generated) {
-      spec.queueOffset = stamp;
       const client = (sender.producerGroup ^ origin.hostHash) >>> 0;
       sender = { producerGroup: client, storedFrom: ANYWHERE, contentKey: requestKeyOf(spec, stamp) };
-      return new TrackedSend(producerGroup, spec, sender, null, caller);
+      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, isLogged, caller });
     }
     const attempt = this.#attempts.begin(
       {
-        key: completed.uniqKey,
+        key: uniqKey,
         kind: completed.forwarded ? 'received' : 'new',
         producerGroup: sender.producerGroup,
         body: spec.body,
@@ -141,16 +133,15 @@ export class RetriedSends {
         caller,
         waitedMs,
       },
-      this.#context.replica.appliedEnd,
+      replica.appliedEnd,
     );
     if (typeof attempt === 'string') return attempt;
     // A master may have confirmed a response that the node or gateway of the client never read.
-    const followsFailure = caller.repeated === true || (caller.failedRequests?.length ?? 0) > 0;
-    if (!followsFailure && !completed.forwarded) this.#recallKey(attempt, spec, sender, completed.uniqKey);
-    spec.queueOffset = this.#attempts.stampOf(attempt);
+    const followsFailure = isRepeated || (caller.failedRequests?.length ?? 0) > 0;
     const storedFrom = followsFailure ? ANYWHERE : this.#attempts.storedFrom(attempt);
     if (storedFrom !== null) sender = { ...sender, storedFrom };
-    return new TrackedSend(producerGroup, spec, sender, attempt, caller);
+    const request = { uniqKey, stamp: this.#attempts.stampOf(attempt), isLogged, caller };
+    return new TrackedSend(producerGroup, spec, sender, attempt, request);
   }
 
   /**
@@ -198,29 +189,9 @@ export class RetriedSends {
   }
 
   /** Whether an earlier attempt is applied, so that `append` would only report its place. */
-  isStored({ spec, sender }: TrackedSend, uniqKey: string): boolean {
-    return (
-      (isVouchedFor(spec) || sender.storedFrom === ANYWHERE) && this.#copyOf(spec, sender, uniqKey) !== null
-    );
-  }
-
-  /** The address of the latest message in the window that looks like this one. */
-  #copyOf(spec: RecordSpec, sender: RecordSender, uniqKey: string): number | null {
-    const { topics, tables } = this.#context.replica;
-    const topic = topics.topic(spec.topic.toString());
-    if (topic === undefined) return null;
-    const variant = isVouchedFor(spec)
-      ? 0
-      : variantOf(crc32(spec.body) & BODY_CRC_MASK, sender.producerGroup);
-    return tables.windowSize.addressOf(topic.number, Buffer.from(uniqKey), variant);
-  }
-
-  /** A key that is new to this master is reused if an earlier master has acknowledged the same message. */
-  #recallKey(attempt: number, spec: RecordSpec, sender: RecordSender, uniqKey: string): void {
-    if (!this.#attempts.isTermYoung || this.#attempts.storedFrom(attempt) !== null) return;
-    const address = this.#copyOf(spec, sender, uniqKey);
-    if (address !== null && !this.#context.replica.tables.unanswered.has(address))
-      this.#attempts.reusedKey(attempt);
+  isStored(send: TrackedSend, uniqKey: string): boolean {
+    const isSought = isVouchedFor(send.spec) || send.sender.storedFrom === ANYWHERE;
+    return isSought && this.#copies.like(send, uniqKey, 1).length > 0;
   }
 
   /** @param messages stores the message in its topic */
@@ -231,12 +202,12 @@ export class RetriedSends {
         settle(outcome);
         return;
       }
-      this.#findSubstitutes([send], [outcome], ([substitute = null]) => {
-        if (substitute === null) {
-          settle(outcome);
+      this.#reviewAll([send], [outcome], ([review = outcome]) => {
+        if (!(review instanceof TrackedSend)) {
+          settle(review);
           return;
         }
-        this.append(substitute, messages, (again) => {
+        this.append(review, messages, (again) => {
           // The half message that was to be replaced got its decision first.
           if (again.type === 'refused' && again.reason === 'transaction-ended')
             this.append(send, messages, settle);
@@ -249,18 +220,18 @@ export class RetriedSends {
   /** Like `append`, for the messages of a batch, which are stored in one entry. */
   appendAll(sends: readonly TrackedSend[], messages: MessageProposer, settle: SendsSettled): void {
     messages.appendMessages(sends, (outcomes) => {
-      this.#findSubstitutes(sends, outcomes, (substitutes) => {
-        const unstored = substitutes.filter((send) => send !== null);
-        if (unstored.length === 0) {
-          settle(outcomes);
-          return;
-        }
-        this.appendAll(unstored, messages, (again) => {
-          const corrected = again.values();
+      this.#reviewAll(sends, outcomes, (reviews) => {
+        const unstored = reviews.filter((review) => review instanceof TrackedSend);
+        const finish = (again: readonly SendOutcome[]): void => {
+          let next = 0;
           settle(
-            outcomes.map((outcome, i) => (substitutes[i] ? (corrected.next().value ?? outcome) : outcome)),
+            reviews.map((review) =>
+              review instanceof TrackedSend ? (again[next++] as SendOutcome) : review,
+            ),
           );
-        });
+        };
+        if (unstored.length === 0) finish([]);
+        else this.appendAll(unstored, messages, finish);
       });
     });
   }
@@ -274,21 +245,22 @@ export class RetriedSends {
   }
 
   /**
-   * Finds `#substituteFor` each send. `found` is called before this method returns unless a stored message has to be
-   * fetched for the comparison, or there are many to compare.
+   * Reviews each send. `done` is called before this method returns unless a stored message has to be fetched for the comparison,
+   * there are many to compare, or a claim has to be logged.
    */
-  #findSubstitutes(
+  #reviewAll(
     sends: readonly TrackedSend[],
     outcomes: readonly SendOutcome[],
-    found: (substitutes: readonly (TrackedSend | null)[]) => void,
+    done: (reviews: readonly Review[]) => void,
   ): void {
-    const substitutes: (TrackedSend | null)[] = [];
+    const reviews: Review[] = [];
+    const claims: CopyClaim[] = [];
     const goOn = (from: number, fetches: number): void => {
       let fetched = fetches;
       let compared = 0;
       for (let i = from; i < sends.length; i += 1) {
         const send = sends[i] as TrackedSend;
-        const outcome = outcomes[i];
+        const outcome = outcomes[i] as SendOutcome;
         if (fetched < FETCHES_MAX && this.#isCold(send, outcome)) {
           this.#context.replica.queues.fetch([outcome.physicalOffset], () => goOn(i, fetched + 1));
           return;
@@ -298,9 +270,15 @@ export class RetriedSends {
           return;
         }
         fetched = 0;
-        substitutes.push(this.#substituteFor(send, outcome));
+        reviews.push(isRetry(outcome) ? this.#review(send, outcome, claims) : outcome);
       }
-      found(substitutes);
+      if (claims.length === 0) {
+        done(reviews);
+        return;
+      }
+      this.#context.replica.proposer.propose({ type: 'claimCopies', claims }, (logged) => {
+        done(logged.type === 'applied' ? reviews : outcomes.map((one) => (isRetry(one) ? logged : one)));
+      });
     };
     // An exception in a timer would end the process.
     const goOnLater = (from: number): void => {
@@ -319,12 +297,12 @@ export class RetriedSends {
     return this.#context.replica.records.readRecord(outcome.physicalOffset) === 'cold';
   }
 
-  /** What must be stored for a send that the state machine took for a retry; null if the outcome stands. */
-  #substituteFor(send: TrackedSend, outcome: SendOutcome | undefined): TrackedSend | null {
-    if (!isRetry(outcome)) return null;
+  /** For a send that the state machine took for a retry. @param claims see `StoredCopies.take` */
+  #review(send: TrackedSend, latest: StoredSend, claims: CopyClaim[]): Review {
     const { producerGroup, spec, sender, attempt } = send;
+    const outcome = sender.storedFrom === ANYWHERE ? this.#copies.ownOr(latest, send) : latest;
     const address = outcome.physicalOffset;
-    const other = isVouchedFor(spec) ? null : this.#unlessRetry(send, address);
+    const other = isVouchedFor(spec) ? null : this.#unlessRetry(send, address, claims);
     if (other !== null) return other;
     const copy = judgeFirstCopy(this.#context.replica, spec, address);
     // Another attempt may have stored a later copy meanwhile. If the search for one finds this copy again, there is none.
@@ -333,7 +311,7 @@ export class RetriedSends {
     if (attempt !== null) this.#attempts.repeated(attempt, address);
     this.#count(spec.topic.toString());
     this.#report(producerGroup, spec, address);
-    return copy.type === 'undecided' ? asSuccessor(send, copy.address) : null;
+    return copy.type === 'undecided' ? asSuccessor(send, copy.address) : outcome;
   }
 
   /**
@@ -345,53 +323,17 @@ export class RetriedSends {
   }
 
   /** Compares the send with the copy at `address`. Returns null for a retry, and otherwise what to propose instead. */
-  #unlessRetry(send: TrackedSend, address: number): TrackedSend | null {
-    const { producerGroup, spec, sender, attempt, caller } = send;
-    const bytes = this.#context.replica.records.readStoredRecord(address);
-    if (bytes === null) return asNew(send, NEVER_STORED);
-    const first = readRecord(bytes, 0);
-    const isSameClient = first.bornHost.host === spec.bornHost.host || this.#namesClient(producerGroup);
-    const isSameContent = isSameClient && hasSameContent(first, spec, sender.contentKey !== undefined);
-    if (caller === null) return isSameContent ? null : asNew(send, NEVER_STORED);
-    const request = `${spec.bornHost.port} ${spec.bornTimestamp} ${requestOf(spec.queueOffset)}`;
-    if (verdictOn({ isSameContent, ...this.#evidence(send, caller, first, request) }).isRetry) {
-      // Without an opaque, the next request could look the same.
-      this.#claims.set(address, opaqueOf(spec.queueOffset) === null ? '' : request);
-      return null;
-    }
-    if (attempt === null || !isSameClient) return asNew(send, NEVER_STORED);
+  #unlessRetry(send: TrackedSend, address: number, claims: CopyClaim[]): TrackedSend | null {
+    const { producerGroup, spec, sender, attempt, request } = send;
+    const copy = this.#copies.read(address);
+    if (copy === null || (copy.bornHost.host !== spec.bornHost.host && !this.#namesClient(producerGroup)))
+      return asNew(send, NEVER_STORED);
+    if (request === null)
+      return hasSameContent(copy, spec, sender.contentKey !== undefined) ? null : asNew(send, NEVER_STORED);
+    if (this.#copies.take(copy, send, request, claims)) return null;
+    if (attempt === null) return asNew(send, NEVER_STORED);
     this.#attempts.reusedKey(attempt);
-    return asNew(send, NEVER_STORED, withReusedKey(spec.queueOffset));
-  }
-
-  /** What the log says about the send that stored `first`, and what this master has seen of the attempts since then. */
-  #evidence(
-    { spec, attempt }: TrackedSend,
-    caller: Attempt['caller'],
-    first: MessageRecord,
-    request: string,
-  ): Omit<Evidence, 'isSameContent'> {
-    const { records, tables } = this.#context.replica;
-    const address = first.physicalOffset;
-    const [stamp, firstStamp] = [spec.queueOffset, records.readStamp?.(address) ?? 0];
-    const isFree = (this.#claims.get(address) ?? request) === request;
-    const isSameConnection = first.bornHost.port === spec.bornHost.port;
-    const lacksOpaque = opaqueOf(stamp) === null || opaqueOf(firstStamp) === null;
-    const isSameRequest =
-      isFree &&
-      isSameConnection &&
-      first.bornTimestamp === spec.bornTimestamp &&
-      (lacksOpaque
-        ? isRepeat(stamp) && attempt !== null && !hasReusedKey(firstStamp)
-        : areOneRequest(stamp, firstStamp));
-    if (attempt === null) return { isSameRequest, key: 'none', isSameConnection, response: 'intact' };
-    const key = hasReusedKey(stamp) || hasReusedKey(firstStamp) ? 'reused' : 'fresh';
-    // `SendAttempts` has found that the attempts from this address on have failed, on whatever connection.
-    const failedFrom = this.#attempts.storedFrom(attempt) ?? NEVER_STORED;
-    if (address >= failedFrom || (isFree && isSameConnection && hasFailed(firstStamp, caller)))
-      return { isSameRequest, key, isSameConnection, response: 'error' };
-    const response = tables.unanswered.has(address) ? 'cut-off' : 'intact';
-    return { isSameRequest, key, isSameConnection, response };
+    return asNew(send, NEVER_STORED, { ...request, stamp: withReusedKey(request.stamp) });
   }
 
   #count(topic: string): void {

@@ -3,7 +3,7 @@ export interface Evidence {
   readonly isSameContent: boolean;
   /** A node or gateway has repeated it: client address and port, opaque and born timestamp are equal. */
   readonly isSameRequest: boolean;
-  /** The UNIQ_KEY of the client; `reused` if it is known to stand for more than one send. */
+  /** The UNIQ_KEY of the client; `reused` if it stands for more than one send, or the log cannot rule that out. */
   readonly key: 'none' | 'reused' | 'fresh';
   /** By the client's address and port, so also through a gateway and across a change of master. */
   readonly isSameConnection: boolean;

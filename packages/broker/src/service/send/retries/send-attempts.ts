@@ -110,7 +110,6 @@ export class SendAttempts {
   /** All attempts before this one have completed. */
   #firstOpen = 1;
   #answeredTo = 0;
-  #firstOfTerm = 1;
 
   /**
    * @param seed random, so that clients cannot choose keys that collide.
@@ -201,11 +200,6 @@ export class SendAttempts {
     this.#answeredTo = open ? this.#get(this.#firstOpen, Field.ADDRESS) : appliedEnd;
   }
 
-  /** Whether no attempt of this term has been forgotten yet. */
-  get isTermYoung(): boolean {
-    return this.#tail === this.#firstOfTerm;
-  }
-
   /** Whether all sends have been answered. */
   get allAnswered(): boolean {
     return this.#firstOpen === this.#head;
@@ -222,7 +216,6 @@ export class SendAttempts {
     // Not replaced by an empty array: writing to the middle of one would turn it into a slow hash table.
     this.#origins.fill(undefined);
     this.#tail = this.#head;
-    this.#firstOfTerm = this.#head;
     this.#chained = this.#head;
     this.#firstOpen = this.#head;
     this.#answeredTo = 0;

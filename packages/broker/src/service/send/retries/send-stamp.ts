@@ -1,6 +1,6 @@
 /**
- * What a later master must know about the request that stored a record, as one number. The log keeps it in place of the queue
- * offset, which every release overwrites when it reads the record. 0 for a record without one.
+ * What a later master must know about the request that stored a record, as one number. From cluster version 6 on, the log
+ * keeps it in place of the queue offset, which readers overwrite. 0 for a record without one.
  *
  * Bits 0 to 31 are the client's opaque, and 32 to 43 the position in the batch. The flags below follow.
  */

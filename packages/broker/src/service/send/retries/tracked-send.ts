@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { measureRecord, SysFlag, writeRecord } from '@ledgermq/protocol';
+import { measureRecord, patchOffsets, SysFlag, writeRecord } from '@ledgermq/protocol';
 import type { RecordMeasure, RecordSpec } from '@ledgermq/protocol';
 import type { RecordKey } from '../../../machine/entry-keys.ts';
 import type { RecordTimer } from '../../../machine/entry-timers.ts';
@@ -8,6 +8,15 @@ import type { RecordWriter } from '../../../replica/group-port.ts';
 import type { Attempt } from './send-attempts.ts';
 import type { SendStamp } from './send-stamp.ts';
 
+/** The request of a RocketMQ remoting client that has brought a message. */
+export interface StampedRequest {
+  readonly uniqKey: string;
+  readonly stamp: SendStamp;
+  /** Whether the cluster version lets the record carry the stamp. */
+  readonly isLogged: boolean;
+  readonly caller: Attempt['caller'];
+}
+
 /** A message that is being sent. */
 export class TrackedSend implements RecordWriter {
   readonly producerGroup: string;
@@ -15,8 +24,7 @@ export class TrackedSend implements RecordWriter {
   readonly sender: RecordSender;
   /** Number of the attempt; null if the client does not retry, guarantees unique keys, or sends none. */
   readonly attempt: number | null;
-  /** Set if `spec.queueOffset` is a `SendStamp`. */
-  readonly caller: Attempt['caller'] | null;
+  readonly request: StampedRequest | null;
   readonly #measure: RecordMeasure;
 
   constructor(
@@ -24,9 +32,9 @@ export class TrackedSend implements RecordWriter {
     spec: RecordSpec,
     sender: RecordSender,
     attempt: number | null,
-    caller: Attempt['caller'] | null = null,
+    request: StampedRequest | null = null,
   ) {
-    this.caller = caller;
+    this.request = request;
     this.producerGroup = producerGroup;
     this.spec = spec;
     this.sender = sender;
@@ -45,7 +53,7 @@ export class TrackedSend implements RecordWriter {
       this.spec,
       { ...this.sender, timer },
       this.attempt,
-      this.caller,
+      this.request,
     );
   }
 
@@ -53,29 +61,26 @@ export class TrackedSend implements RecordWriter {
   keyed(key: RecordKey | null): TrackedSend {
     return key === null
       ? this
-      : new TrackedSend(this.producerGroup, this.spec, { ...this.sender, key }, this.attempt, this.caller);
+      : new TrackedSend(this.producerGroup, this.spec, { ...this.sender, key }, this.attempt, this.request);
   }
 
   write(target: Buffer, at: number): number {
-    return writeRecord(target, at, this.spec, this.#measure);
+    const size = writeRecord(target, at, this.spec, this.#measure);
+    if (this.request?.isLogged === true) patchOffsets(target, at, this.request.stamp, 0);
+    return size;
   }
 }
 
 /** The send with another `RecordSender.storedFrom`. */
 export function asNew(
-  { producerGroup, spec, sender, attempt, caller }: TrackedSend,
+  send: TrackedSend,
   storedFrom: number | null,
-  stamp: SendStamp = spec.queueOffset,
+  request: StampedRequest | null = send.request,
 ): TrackedSend {
+  const { producerGroup, spec, sender, attempt } = send;
   // With this flag the state machine would find the first copy by its key again.
   const sysFlag = spec.sysFlag & ~SysFlag.UNIQ_KEY_PER_SEND;
-  return new TrackedSend(
-    producerGroup,
-    { ...spec, sysFlag, queueOffset: stamp },
-    { ...sender, storedFrom },
-    attempt,
-    caller,
-  );
+  return new TrackedSend(producerGroup, { ...spec, sysFlag }, { ...sender, storedFrom }, attempt, request);
 }
 
 /**
@@ -83,7 +88,7 @@ export function asNew(
  * rollback of the earlier one does not hit it.
  */
 export function asSuccessor(
-  { producerGroup, spec, sender, attempt, caller }: TrackedSend,
+  { producerGroup, spec, sender, attempt, request }: TrackedSend,
   address: number,
 ): TrackedSend {
   const sysFlag = (spec.sysFlag & ~SysFlag.TRANSACTION_MASK) | SysFlag.TRANSACTION_COMMIT;
@@ -92,6 +97,6 @@ export function asSuccessor(
     { ...spec, sysFlag, preparedTransactionOffset: address },
     sender,
     attempt,
-    caller,
+    request,
   );
 }

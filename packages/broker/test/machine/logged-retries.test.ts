@@ -1,0 +1,54 @@
+import test from 'ava';
+import { runAtOnce } from '@ledgermq/platform/internal';
+import { machineLimits } from '../../src/machine/machine-limits.ts';
+import { ClaimedCopies } from '../../src/machine/retries/claimed-copies.ts';
+import { attemptKeyOf, LatestAttempts } from '../../src/machine/retries/latest-attempts.ts';
+import type { RowTable } from '../../src/machine/table.ts';
+
+function restore<Row extends object>(from: RowTable<Row>, to: RowTable<Row>): void {
+  from.takeChanges();
+  const rows = (from.nextChanges()?.puts ?? []).map(({ key, value }) => ({
+    key: key.slice(from.prefix.length),
+    row: to.decodeRow(value),
+  }));
+  runAtOnce(to.prepareRestore(rows))();
+}
+
+function claim(table: ClaimedCopies, address: number, port: number): void {
+  const claims = [{ address, port, stamp: 2 ** 44 + port, bornTimestamp: -5 }];
+  table.commands.claimCopies.apply(
+    { type: 'claimCopies', claims },
+    {},
+    { term: 1, incarnation: address + 1 },
+  );
+}
+
+test('claims and latest attempts are the same after a restore', (t) => {
+  const [claims, restoredClaims] = [new ClaimedCopies(), new ClaimedCopies()];
+  for (const port of [7, 8]) claim(claims, 100, port);
+  restore(claims, restoredClaims);
+  t.like(restoredClaims.of(100), { ports: [7, 8], stamp: 2 ** 44 + 8, bornTimestamp: -5, loggedAt: 101 });
+
+  const [attempts, restored] = [new LatestAttempts(), new LatestAttempts()];
+  for (const rank of [4, 2])
+    attempts.commands.noteAttempt.apply(
+      { type: 'noteAttempt', bornTimestamp: 9, send: 1, rank },
+      {},
+      { term: 1, incarnation: 0 },
+    );
+  restore(attempts, restored);
+  restored.restored();
+  t.deepEqual([restored.get(attemptKeyOf(9, 1))?.rank, restored.latestBorn], [4, 9]);
+});
+
+test('a copy whose claims may have been forgotten does not count as unclaimed', (t) => {
+  const { claimedCopiesMax, copyClaimsMax } = machineLimits;
+  const table = new ClaimedCopies();
+  for (let port = 0; port <= copyClaimsMax; port += 1) claim(table, 0, port);
+  t.deepEqual([table.knowsAll(0), table.knowsAll(1)], [false, true]);
+  for (let address = 1; address <= claimedCopiesMax; address += 1) claim(table, address, 7);
+  t.deepEqual(
+    [table.of(1), table.knowsAll(1), table.knowsAll(claimedCopiesMax + 1)],
+    [undefined, false, true],
+  );
+});
