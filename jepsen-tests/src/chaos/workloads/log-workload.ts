@@ -9,7 +9,7 @@ const TOPIC = 'ChaosLog';
 const QUEUES_PER_GROUP = 2;
 const SENDERS_PER_QUEUE = 2;
 const SEND_PAUSE_MS = 30;
-const EQUAL_SENDS = 10;
+const EQUAL_SENDS = 20;
 const READ_PAUSE_MS = 40;
 /** Longer than a process stays paused, so that its late responses are checked and not discarded. */
 const READ_MS_MAX = 8_000;
@@ -65,17 +65,28 @@ export class LogWorkload implements Workload {
     await this.#producer.shutdown();
   }
 
-  /** Sends one message object again and again, and changes its body only now and then. */
+  /**
+   * Sends one message object again and again, and changes its body only now and then. Every master sees the reuse once the log has two
+   * copies of a body. Until then a send looks like a retry if its client has reconnected, which the official clients do not report.
+   */
   #sendEqual(queue: MessageQueue): void {
     const object = `equal-${++this.#ids}`;
+    const { recorder } = this.#ports;
+    const offsets = new Set<number>();
     const producer: Pick<Producer, 'send'> = {
-      send: (message) => this.#producer.send({ ...message, object }),
+      send: async (message) => {
+        const stored = await this.#producer.send({ ...message, object });
+        offsets.add(stored.queueOffset);
+        return stored;
+      },
     };
     let sends = 0;
     this.#loops.add(SEND_PAUSE_MS, async () => {
-      const id = `${object}-${Math.ceil(sends / EQUAL_SENDS)}`;
-      if (await recordSend(this.#ports.recorder, producer, queue, id, { send: `${sends++}` }))
-        this.#acknowledged += 1;
+      if (sends % EQUAL_SENDS === 0) offsets.clear();
+      const id = `${object}-${Math.floor(sends / EQUAL_SENDS)}`;
+      const send = `${object}-${sends++}`;
+      if (offsets.size === 1) recorder.mark('clients', 'possible-retry', { send });
+      if (await recordSend(recorder, producer, queue, id, { send })) this.#acknowledged += 1;
     });
   }
 

@@ -18,6 +18,7 @@ export interface SendCountRule {
   readonly retention: boolean;
   readonly doubtful: DoubtfulIds;
   readonly spareCopies: SpareCopies;
+  readonly possibleRetries: ReadonlySet<string>;
 }
 
 /** All sends of one id. */
@@ -31,8 +32,8 @@ interface CountedId {
   readonly effective: Map<string, Operation>;
   /** "queue offset" of every place where it was read. */
   readonly places: Set<string>;
-  /** Those that an acknowledgement has named. The copy of a failed attempt does not make up for a merged send. */
-  readonly answered: Set<string>;
+  /** By place, the sends that were acknowledged with it, in the order of their calls. The copy of a failed attempt does not make up for a merged send. */
+  readonly answered: Map<string, Set<string>>;
 }
 
 /**
@@ -70,7 +71,7 @@ export class SendCounts {
       acknowledged: new Map(),
       effective: new Map(),
       places: new Set(),
-      answered: new Set(),
+      answered: new Map(),
     });
   }
 
@@ -90,14 +91,15 @@ export class SendCounts {
     counted.effective.set(name, operation);
     if (offset === -1) return;
     counted.acknowledged.set(name, operation);
-    counted.answered.add(`${queue} ${offset}`);
-    counted.places.add(`${queue} ${offset}`);
+    const place = `${queue} ${offset}`;
+    counted.answered.set(place, (counted.answered.get(place) ?? new Set<string>()).add(name));
+    counted.places.add(place);
   }
 
   #checkId(
     counted: CountedId,
     anomalies: AnomalyList,
-    { retention, doubtful, spareCopies }: SendCountRule,
+    { retention, doubtful, spareCopies, possibleRetries }: SendCountRule,
   ): void {
     const { id, queues, acknowledged, effective, places, answered } = counted;
     // Deleted messages cannot be counted, and the system could not compare a retry with them either.
@@ -114,7 +116,8 @@ export class SendCounts {
         [...effective.values()],
       );
     }
-    if (answered.size < acknowledged.size && !doubtful.merged.has(id)) {
+    const merged = [...answered.values()].flatMap((names) => [...names].slice(1));
+    if (merged.some((name) => !possibleRetries.has(name)) && !doubtful.merged.has(id)) {
       anomalies.add(
         'merged-sends',
         () => `${acknowledged.size} sends of ${id} were acknowledged, but only ${answered.size} are stored`,

@@ -12,9 +12,11 @@ interface Tried {
  * send, because until then any may be the one that stored the message.
  */
 export class RecordedSend {
+  readonly name: string;
+  /** Queue and offset of its acknowledgement. */
+  place: string | null = null;
   readonly #history: HistoryRecorder;
   readonly #id: string;
-  readonly #name: string;
   readonly #tried: Map<string, Tried> = new Map();
 
   /**
@@ -24,7 +26,7 @@ export class RecordedSend {
   constructor(history: HistoryRecorder, id: string, name: string) {
     this.#history = history;
     this.#id = id;
-    this.#name = name;
+    this.name = name;
   }
 
   attempt(queue: string): void {
@@ -39,7 +41,8 @@ export class RecordedSend {
 
   /** The response may name the queue of an earlier attempt. */
   stored(queue: string, offset: number): void {
-    this.#of(queue).operation.ok([queue, this.#id, offset, { send: this.#name }]);
+    this.#of(queue).operation.ok([queue, this.#id, offset, { send: this.name }]);
+    this.place = `${queue} ${offset}`;
     this.#tried.delete(queue);
     this.gaveUp();
   }
@@ -55,7 +58,7 @@ export class RecordedSend {
   #of(queue: string): Tried {
     let tried = this.#tried.get(queue);
     if (tried === undefined) {
-      const operation = this.#history.invoke('send', [queue, this.#id, null, { send: this.#name }]);
+      const operation = this.#history.invoke('send', [queue, this.#id, null, { send: this.name }]);
       tried = { operation, unknown: 0, reason: 'stored elsewhere' };
       this.#tried.set(queue, tried);
     }

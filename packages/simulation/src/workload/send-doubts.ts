@@ -2,14 +2,17 @@ import type { Circumstances } from './circumstances.ts';
 
 /** How a send went, from the perspective of the client. */
 export interface SendCourse {
+  /** Its name in the history, and the queue and offset with which it was acknowledged. In a batch, those of the first message. */
+  readonly send: string;
+  readonly place: string | null;
   /** Attempts with an unknown outcome that were followed by another one. */
   readonly failed: number;
   /** The client itself gave up one of them: after a timeout, or by closing its connection. */
   readonly gaveUp: boolean;
   /** It was retried on the same connection, and another send was acknowledged meanwhile. */
   readonly overtaken?: boolean;
-  /** The connections of its attempts. */
-  readonly connections: readonly object[];
+  /** The connection of its last attempt. */
+  readonly connection: object | undefined;
 }
 
 /** Marks for sends without an exception; a set of seeds without any would test nothing. */
@@ -23,12 +26,12 @@ export const TOLD_APART = 'client: equal messages that must be told apart';
 export class SendDoubts {
   /** By id, how many further copies it may have. */
   readonly spareCopies: Map<string, number> = new Map();
-  /** Ids of which a send may have been taken for a retry. */
-  readonly merged: Set<string> = new Set();
+  /** The names of the sends that have met the one case that no broker can decide. */
+  readonly possibleRetries: Set<string> = new Set();
   readonly #keyUses: Map<string, number> = new Map();
-  /** Ids with a send that its client has retried, or that a node may have repeated. */
-  readonly #repeatable: Set<string> = new Set();
-  readonly #sentOn: Map<string, number> = new Map();
+  /** By id, the attempts that are recognised unless a consumer sends the message on. */
+  readonly #recognised: Map<string, number> = new Map();
+  readonly #sentOn: Set<string> = new Set();
   readonly #count: (mark: string) => void;
 
   constructor(count: (mark: string) => void) {
@@ -45,33 +48,51 @@ export class SendDoubts {
     id: string,
     key: string | null,
     { failed, gaveUp, overtaken = false }: SendCourse,
-    { silent, restless, forwarderAndMasterLost, steppedDown = false }: Circumstances,
+    { silent, restless, forwarderAndMasterLost, steppedDown = false, unstamped = false }: Circumstances,
   ): void {
-    if ((failed > 0 || restless) && !this.#repeatable.has(id)) {
-      this.#repeatable.add(id);
-      const hidden = this.#sentOn.get(id);
-      if (hidden !== undefined) this.allow(id, hidden);
-    }
-    if (failed === 0) return;
     const hasOwnKey = key !== null && this.#keyUses.get(key) === 1;
-    if (hasOwnKey && !gaveUp && !overtaken && !silent && !forwarderAndMasterLost && !steppedDown)
-      this.#count(RECOGNISED);
-    else this.allow(id, failed);
+    // Without stamps, what a node repeats is recognised only by its key, and a client's retry only by the same master.
+    if (unstamped && restless && key !== null) this.#repeated(id, 1, hasOwnKey);
+    if (failed === 0) return;
+    const lacksEvidence = gaveUp || overtaken || silent || forwarderAndMasterLost || steppedDown || unstamped;
+    if (hasOwnKey && !lacksEvidence) this.#count(RECOGNISED);
+    this.#repeated(id, failed, hasOwnKey && !lacksEvidence);
   }
 
   /** A consumer sends the message on. That hides the first copy from a retry, if there is one. */
   sentOn(id: string): void {
-    if (this.#repeatable.has(id)) this.allow(id, 1);
-    else this.#sentOn.set(id, (this.#sentOn.get(id) ?? 0) + 1);
+    this.#sentOn.add(id);
+    const hidden = this.#recognised.get(id);
+    this.#recognised.delete(id);
+    if (hidden !== undefined) this.allow(id, hidden);
   }
 
-  /** One message object was sent several times on purpose, one after the other or concurrently. */
-  sentEqual(id: string, courses: readonly SendCourse[], atOnce: boolean, { restless }: Circumstances): void {
-    const connections = new Set(courses.flatMap((course) => course.connections));
-    if (restless && connections.size > 1) this.merged.add(id);
-    else this.#count(TOLD_APART);
-    // A node that repeats them finds only the latest copy.
-    if (restless && atOnce) this.allow(id, courses.length);
+  /**
+   * One message object was sent several times on purpose, one after the other or concurrently. Sends may share a copy only after a
+   * fault, each on a connection of its own, and before a second copy has shown that the object is reused.
+   */
+  sentEqual(
+    courses: readonly SendCourse[],
+    atOnce: boolean,
+    { restless, unstamped = false }: Circumstances,
+  ): void {
+    const acknowledged = courses.filter(({ place }) => place !== null);
+    const places = new Set<string | null>();
+    for (const course of acknowledged) {
+      const others = acknowledged.filter((one) => one !== course && one.place === course.place);
+      const hasOwnConnection = others.every(({ connection }) => connection !== course.connection);
+      // Without stamps, equal requests of one millisecond have nothing that tells them apart.
+      const looksLikeRetry = atOnce ? hasOwnConnection || unstamped : hasOwnConnection && places.size < 2;
+      if (others.length > 0 && restless && looksLikeRetry) this.possibleRetries.add(course.send);
+      places.add(course.place);
+    }
+    if (places.size > 1) this.#count(TOLD_APART);
+  }
+
+  #repeated(id: string, attempts: number, isRecognised: boolean): void {
+    if (isRecognised && !this.#sentOn.has(id))
+      this.#recognised.set(id, (this.#recognised.get(id) ?? 0) + attempts);
+    else this.allow(id, attempts);
   }
 
   allow(id: string, copies: number): void {

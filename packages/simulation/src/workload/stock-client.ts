@@ -123,7 +123,9 @@ export class StockClient {
         const overtaken =
           this.#acknowledged > acknowledgedAtFailure && new Set(connections).size < connections.length;
         if (stored) this.#acknowledged += 1;
-        return { failed, gaveUp: this.#requests.givenUp > givenUp, overtaken, connections };
+        const { name: send, place } = recorded[0] as RecordedSend;
+        const gaveUp = this.#requests.givenUp > givenUp;
+        return { send, place, failed, gaveUp, overtaken, connection: connections.at(-1) };
       }
       if (outcome === 'unknown') failed += 1;
       if (failed > 0) acknowledgedAtFailure = Math.min(acknowledgedAtFailure, this.#acknowledged);

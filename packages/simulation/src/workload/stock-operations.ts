@@ -77,7 +77,7 @@ export class StockOperations {
     const courses = [];
     if (atOnce) courses.push(...(await Promise.all(clients.map((client) => this.#send(client, message)))));
     else for (const client of clients) courses.push(await this.#send(client, message));
-    doubts.sentEqual(message.id, courses, atOnce, circumstances());
+    doubts.sentEqual(courses, atOnce, circumstances());
   }
 
   /** New objects. Half of the time all have one body, and so have those of a second batch, which follows or goes at once. */

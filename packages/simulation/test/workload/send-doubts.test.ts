@@ -1,10 +1,10 @@
 import test from 'ava';
-import { RECOGNISED, SendDoubts, TOLD_APART } from '../../src/workload/send-doubts.ts';
+import { RECOGNISED, SendDoubts } from '../../src/workload/send-doubts.ts';
 
 const quiet = { silent: false, restless: false, forwarderAndMasterLost: false };
 const restless = { ...quiet, restless: true };
 const silent = { ...restless, silent: true };
-const once = { failed: 0, gaveUp: false, connections: [{}] };
+const once = { send: 's', place: 'q 0', failed: 0, gaveUp: false, connection: {} };
 const retried = { ...once, failed: 1 };
 
 test('only a failed attempt of which the master has no evidence may have a copy', (t) => {
@@ -22,21 +22,27 @@ test('only a failed attempt of which the master has no evidence may have a copy'
   t.deepEqual(marks, [RECOGNISED]);
 });
 
-test('equal messages on one connection are all counted, whatever the faults are', (t) => {
-  const marks: string[] = [];
-  const doubts = new SendDoubts((mark) => marks.push(mark));
-  const elsewhere = { ...once, connections: [{}] };
-  doubts.sentEqual('a', [once, elsewhere], true, quiet);
-  doubts.sentEqual('b', [once, retried], false, silent);
-  doubts.sentEqual('c', [once, elsewhere], false, restless);
-  t.deepEqual([[...doubts.merged], doubts.spareCopies.size, marks], [['c'], 0, [TOLD_APART, TOLD_APART]]);
+test('equal sends may share a copy only after a fault, on different connections, before the reuse shows', (t) => {
+  const elsewhere = { ...once, send: 'later', connection: {} };
+  for (const [courses, circumstances, isExcused] of [
+    [[once, elsewhere], restless, true],
+    [[once, elsewhere], quiet, false],
+    [[once, { ...retried, send: 'later' }], silent, false],
+    [[once, { ...elsewhere, send: 'retry' }, elsewhere], silent, false],
+    [[{ ...once, place: 'q 1' }, once, elsewhere], silent, false],
+  ] as const) {
+    const doubts = new SendDoubts(() => undefined);
+    doubts.sentEqual(courses, false, circumstances);
+    t.is(doubts.possibleRetries.has('later'), isExcused);
+  }
 });
 
-test('a message that is sent on may have another copy only if its send may have been repeated', (t) => {
+test('a message that is sent on or reused may have another copy only after a failed attempt', (t) => {
   const doubts = new SendDoubts(() => undefined);
+  for (const key of ['own', 'reused', 'reused']) doubts.uses(key);
   for (const id of ['a', 'b']) doubts.sentOn(id);
-  doubts.sent('a', null, once, quiet);
-  for (const id of ['b', 'c', 'd']) doubts.sent(id, null, once, restless);
+  doubts.sent('a', 'reused', once, silent);
+  for (const id of ['b', 'c', 'd']) doubts.sent(id, 'own', retried, restless);
   doubts.sentOn('c');
   t.deepEqual(Object.fromEntries(doubts.spareCopies), { b: 1, c: 1 });
 });
