@@ -61,7 +61,7 @@ const keysIgnored: Mutant = {
   name: 'leases-pass-their-key',
   breaks: 'a message is leased while an earlier one of its key waits for its retry',
   module: 'packages/broker/dist/src/service/leases/queue-offer.js',
-  find: 'if (leased?.rows.offsetsOf(key) !== undefined)',
+  find: 'if (this.#queue.rowsOf(key) !== undefined)',
   replace: 'if (false)',
   expectedCheckers: [],
 };

@@ -5,7 +5,9 @@ import { AT_ONCE, broadcasts } from './scaling.ts';
 export interface Lag {
   readonly group: string;
   readonly topic: string;
+  /** Including the messages that are set aside, which would be lost too. */
   readonly lag: number;
+  readonly setAside?: number;
 }
 
 /** The messages that the topics of one broker hold. */
@@ -45,13 +47,12 @@ export async function backlogOf(
     if (topic.startsWith(DLQ_TOPIC_PREFIX)) backlog.deadLetters += messages;
     else if (groups.length === 0 && messages > 0) backlog.unconsumed.push(topic);
     for (const group of groups) {
-      const lag = (await admin.offsets.byQueue(group, topic, [source])).reduce(
-        (sum, queue) => sum + queue.lag,
-        0,
-      );
+      const queues = await admin.offsets.byQueue(group, topic, [source]);
+      const setAside = queues.reduce((sum, queue) => sum + (queue.setAside ?? 0), 0);
+      const lag = queues.reduce((sum, queue) => sum + queue.lag, setAside);
       if (lag === 0) continue;
       if (await broadcasts(admin, group, all)) broadcasting.add(group);
-      else backlog.lags.push({ group, topic, lag });
+      else backlog.lags.push({ group, topic, lag, ...(setAside > 0 && { setAside }) });
     }
   });
   backlog.lags.sort((a, b) => b.lag - a.lag);

@@ -90,7 +90,7 @@ export class Evacuation {
     for (const group of await admin.topics.consumers(topic, all)) {
       if (isSystemGroup(group) || (await broadcasts(admin, group, all))) continue;
       const queues = await admin.offsets.byQueue(group, topic, [this.#source]);
-      if (isAwaited(group) && queues.some(({ lag }) => lag > 0)) return null;
+      if (isAwaited(group) && queues.some(({ lag, setAside = 0 }) => lag + setAside > 0)) return null;
       const offsets = new Map(queues.map(({ queueId, consumerOffset }) => [queueId, consumerOffset]));
       readers.set(group, ({ queueId, queueOffset }) => queueOffset < (offsets.get(queueId) ?? 0));
     }

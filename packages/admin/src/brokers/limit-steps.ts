@@ -149,7 +149,10 @@ async function allDivisions({ admin, state }: Scaling, intended: Intended): Prom
     if (name === undefined) return null;
     for (const one of [topic, retryTopicOf(group)]) {
       if (stored.get(one)?.some(({ brokerName }) => brokerName === name) !== true) continue;
-      if ((await admin.offsets.byQueue(group, one, [name])).some(({ lag }) => lag > 0)) return null;
+      if (
+        (await admin.offsets.byQueue(group, one, [name])).some(({ lag, setAside = 0 }) => lag + setAside > 0)
+      )
+        return null;
     }
     return name;
   };

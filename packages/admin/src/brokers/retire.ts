@@ -427,7 +427,15 @@ function pendingText(
     parkedTransactions > 0 &&
       `${countOf(parkedTransactions, 'transaction')} that you must end with \`ledgermq transactions\``,
     behind.length > 0 &&
-      listed(behind.map(({ group, topic, lag }) => `${group} to consume ${countText(lag)} in ${topic}`)),
+      listed(
+        behind.map(
+          ({ group, topic, lag, setAside }) =>
+            `${group} to consume ${countText(lag)} in ${topic}` +
+            (setAside === undefined
+              ? ''
+              : ` (${countText(setAside)} are set aside: see \`ledgermq groups show\`)`),
+        ),
+      ),
   ].filter((part) => part !== false);
   return parts.length === 0 ? null : parts.join('; ');
 }

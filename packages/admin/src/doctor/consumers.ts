@@ -6,6 +6,7 @@ import {
   idleMembers,
   isStuck,
   subscribedQueues,
+  type GroupQueue,
 } from '../survey/group-activity.ts';
 import type { GroupFacts, UnattendedGroup } from './facts.ts';
 import { type Finding } from './finding.ts';
@@ -50,7 +51,7 @@ export function withoutConsumers({
 
 function checkStuckQueues({ group, queues }: GroupFacts): Finding[] {
   const [worst, ...others] = queues
-    .filter((queue) => isStuck(queue) && (queue.holder !== null || queue.leases?.absentFilters === undefined))
+    .filter((queue) => isStuck(queue) && (queue.holder !== null || !waitsForFilter(queue)))
     .sort((a, b) => b.stalledMs - a.stalledMs);
   if (worst === undefined) return [];
   const { topic, brokerName, queueId, nextOffset, stalledMs, holder, leases } = worst;
@@ -73,6 +74,12 @@ function checkStuckQueues({ group, queues }: GroupFacts): Finding[] {
   ];
 }
 
+/** Whether messages of a filter without members are still part of the lag. */
+function waitsForFilter({ leases }: GroupQueue): boolean {
+  return leases?.absentFilters !== undefined && leases.setAside === undefined;
+}
+
+/** An ordinary deploy leaves a filter that is set aside, so that is no warning. */
 function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
   const awaited = queues.flatMap((queue) =>
     (queue.leases?.absentFilters ?? []).map((filter) => ({ ...queue, filter })),
@@ -81,11 +88,19 @@ function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
     groupBy(awaited, ({ topic, filter }) => `${topic} ${filter}`).values(),
     (own): Finding => {
       const { topic, filter } = own[0];
+      const setAside = queues.reduce(
+        (sum, one) => sum + (one.topic === topic ? (one.leases?.setAside ?? 0) : 0),
+        0,
+      );
+      const kept =
+        setAside === 0 ? '' : `; the group has set aside ${countOf(setAside, 'message')} of this topic`;
       return {
-        severity: own.some(({ oldestAgeMs }) => oldestAgeMs >= UNATTENDED_MS) ? 'warning' : 'info',
+        severity: own.some((one) => waitsForFilter(one) && one.oldestAgeMs >= UNATTENDED_MS)
+          ? 'warning'
+          : 'info',
         check: 'absent-filter',
         subject: group,
-        cause: `messages of ${topic} wait for the filter "${filter}", which has no member`,
+        cause: `messages of ${topic} wait for the filter "${filter}", which has no member${kept}`,
         remedy:
           'start a member with this filter. If none will return, drop the filter, which skips these messages',
         command: ledgermq('groups', 'drop-filter', operand(group), '--topic', topic, '--filter', filter),

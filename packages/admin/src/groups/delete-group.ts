@@ -104,6 +104,6 @@ async function consumptionOf(
   });
   return {
     isConsumed: connections.length > 0 || (activity !== null && hasConsumers(activity)),
-    lag: activity?.queues.reduce((sum, { lag }) => sum + lag, 0) ?? null,
+    lag: activity?.queues.reduce((sum, { lag, leases }) => sum + lag + (leases?.setAside ?? 0), 0) ?? null,
   };
 }

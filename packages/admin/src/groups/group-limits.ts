@@ -5,7 +5,13 @@ import {
   type LimitsDivision,
 } from '@ledgermq/client/internal';
 import { durationArgument, groupBy, listed } from '@ledgermq/platform/internal';
-import { allLimitsOf, limitsIn, priorityFactorOf, type GroupLimits } from '@ledgermq/protocol/internal';
+import {
+  allLimitsOf,
+  filterWaitMsOf,
+  limitsIn,
+  priorityFactorOf,
+  type GroupLimits,
+} from '@ledgermq/protocol/internal';
 
 /** At most `count` deliveries in any period. */
 export interface Rate {
@@ -32,6 +38,7 @@ export interface DeliverySettings {
   /** Sorted by topic. */
   readonly limits: readonly TopicLimits[];
   readonly priorityFactor: number;
+  readonly filterWaitMs: number;
   /** One sentence for each setting on which the broker groups disagree. */
   readonly differences: readonly string[];
 }
@@ -49,7 +56,9 @@ export function deliverySettingsOf(places: readonly GroupOnBroker[]): DeliverySe
   return {
     limits: topics.map((topic) => limitsOf(places, topic)),
     priorityFactor: priorityFactorOf(places[0]?.config.attributes ?? {}),
+    filterWaitMs: filterWaitMsOf(places[0]?.config.attributes ?? {}),
     differences: [
+      ...difference('filterWaitMs', ({ config }) => String(filterWaitMsOf(config.attributes))),
       ...difference('priorityFactor', ({ config }) => String(priorityFactorOf(config.attributes))),
       ...topics.flatMap((topic) =>
         difference(`the limit in ${topic}`, (place) => limitsText(limitsOf([place], topic))),

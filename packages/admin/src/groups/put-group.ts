@@ -12,9 +12,9 @@ import {
   type GroupChanges,
   type GroupOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, listed } from '@ledgermq/platform/internal';
+import { countOf, durationArgument, listed } from '@ledgermq/platform/internal';
 import { defaultSubscriptionGroup, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { poppedTopics, priorityFactorOf } from '@ledgermq/protocol/internal';
+import { filterWaitFault, filterWaitMsOf, poppedTopics, priorityFactorOf } from '@ledgermq/protocol/internal';
 import { isDeepStrictEqual } from 'node:util';
 import { CommandError } from '../errors.ts';
 import { consumedTopics } from '../survey/group-activity.ts';
@@ -79,6 +79,7 @@ export function updateGroup(
         (one) => `limits in ${one.topic}: ${limitsText(changedLimits(known, one))}`,
       ),
       ...(update.priorityFactor === undefined ? [] : [`priority factor ${update.priorityFactor}`]),
+      ...(update.filterWaitMs === undefined ? [] : [`filter wait ${durationArgument(update.filterWaitMs)}`]),
     ];
     const effect = changes.consumeEnable === undefined ? `changes the settings of ${members}` : delivery;
     return {
@@ -117,9 +118,11 @@ function toRepeat(warning: string): string {
 }
 
 function requireValid(
-  { limitChanges = [], priorityFactor = 100 }: GroupUpdate,
+  { limitChanges = [], priorityFactor = 100, filterWaitMs }: GroupUpdate,
   { broker }: BrokerSelection,
 ): void {
+  const waitFault = filterWaitFault('the filter wait', filterWaitMs);
+  if (waitFault !== null) throw badOptions(waitFault);
   if (priorityFactor > 100) throw badOptions(`the priority factor is from 0 to 100, not ${priorityFactor}`);
   if (limitChanges.length > 0 && broker !== undefined)
     throw badOptions('limits hold over all broker groups, so they cannot be changed in only one');
@@ -188,6 +191,7 @@ function hasChanges(place: GroupOnBroker, changes: GroupChanges): boolean {
     names.every((name) => changes[name] === undefined || isDeepStrictEqual(changes[name], config[name])) &&
     [...(changes.requestModes ?? [])].every(([topic, mode]) => popped.includes(topic) === (mode === 'POP')) &&
     (changes.priorityFactor ?? factor) === factor &&
+    [undefined, filterWaitMsOf(config.attributes)].includes(changes.filterWaitMs) &&
     [...(changes.limits ?? [])].every(([topic, division]) => hasDivision(place, topic, division))
   );
 }

@@ -36,6 +36,7 @@ export function joinedSummaries(parts: readonly BrokerGroupSummary[]): GroupSumm
 }
 
 function join(a: GroupSummary, b: GroupSummary): GroupSummary {
+  const setAside = (a.setAside ?? 0) + (b.setAside ?? 0);
   const idleInB = b.idleMembers && new Set(b.idleMembers);
   return {
     group: a.group,
@@ -51,6 +52,7 @@ function join(a: GroupSummary, b: GroupSummary): GroupSummary {
     stalledMs: Math.max(a.stalledMs, b.stalledMs),
     inFlight: a.inFlight + b.inFlight,
     waitingForRetry: a.waitingForRetry + b.waitingForRetry,
+    ...(setAside > 0 && { setAside }),
     deadLetters: a.deadLetters + b.deadLetters,
     lastLetterAt: Math.max(a.lastLetterAt, b.lastLetterAt),
   };

@@ -9,6 +9,8 @@ export interface ConsumerLag {
   /** Those of them that are on lease; see `LeaseCounts`. */
   readonly inFlight: number;
   readonly waitingForRetry: number;
+  /** Not among them. */
+  readonly setAside: number;
 }
 
 /** The members of a consumer group that are alike. */

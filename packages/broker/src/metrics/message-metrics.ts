@@ -224,6 +224,12 @@ function addMasterGauges(metrics: SampledMetrics, masters: () => readonly Survey
     'waitingForRetry',
     hasLeases,
   );
+  ofLags(
+    'ledgermq_consumer_set_aside_messages',
+    'Messages that are kept for a filter without members, and are no lag.',
+    'setAside',
+    (lag) => lag.setAside > 0 || hasLeases(lag),
+  );
   gauge(
     'ledgermq_consumer_concurrency_used',
     'Leases that count towards a concurrency limit.',

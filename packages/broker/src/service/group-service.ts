@@ -297,6 +297,7 @@ export class GroupService {
     const conditionalSends = new ConditionalSends(context, sendParts);
     const movingLimits = (this.movingLimits = new MovingLimits(context, otherGroups));
     this.leases = new LeaseService(context, {
+      otherGroups,
       movingLimits,
       ...pullParts,
       offsets: this.offsets,

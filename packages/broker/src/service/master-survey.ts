@@ -13,7 +13,7 @@ import type { ClientEntry, ClientRegistry } from './clients/client-registry.ts';
 import { keyCapacity } from './common/key-capacity.ts';
 import type { ServiceContext } from './common/service-context.ts';
 import { limitsInForce } from './leases/limits-in-force.ts';
-import { leaseCounts } from './offsets/lease-counts.ts';
+import { lagStart, leaseCounts } from './offsets/lease-counts.ts';
 import { deletedLettersIn } from './topics/deleted-letters.ts';
 
 type Steps<Result> = Generator<void, Result>;
@@ -82,6 +82,7 @@ export class MasterSurvey {
       ms: Math.max(others?.ms ?? 0, row.ms),
       inFlight: (others?.inFlight ?? 0) + row.inFlight,
       waitingForRetry: (others?.waitingForRetry ?? 0) + row.waitingForRetry,
+      setAside: (others?.setAside ?? 0) + row.setAside,
     }));
     for (const group of distinct(offsets.groups(), (name) => name)) {
       const subscribed = this.#clients.consumerGroup(group)?.subscriptions;
@@ -102,27 +103,38 @@ export class MasterSurvey {
     let messages = 0;
     let inFlight = 0;
     let waitingForRetry = 0;
+    let setAside = 0;
     let oldest = Infinity;
     for (let queueId = 0; queueId < count; queueId += 1) {
       if (this.#pauses()) yield;
       const bounds = queues.bounds(topic, queueId);
       if (bounds === null) continue;
       const stored = offsets.get(group, topic, queueId) ?? 0;
-      const next = Math.max(bounds.minOffset, stored);
+      const next = lagStart(replica, { group, topic, queueId }, Math.max(bounds.minOffset, stored));
       if (stored < bounds.maxOffset) {
         const leases = leaseCounts(replica, group, topic, queueId);
         messages += Math.max(
           0,
-          bounds.maxOffset - (leases === null ? next : stored + leases.acknowledgedAhead),
+          bounds.maxOffset -
+            (leases === null ? next : stored + leases.acknowledgedAhead + (leases.setAside ?? 0)),
         );
         inFlight += leases?.inFlight ?? 0;
         waitingForRetry += leases?.waitingForRetry ?? 0;
+        setAside += leases?.setAside ?? 0;
         oldest = Math.min(oldest, queues.storeTimestampAt(topic, queueId, next) ?? Infinity);
       }
       // The bounds and the time may have been read from a file.
       yield;
     }
-    return { group, topic, messages, inFlight, waitingForRetry, ms: Math.max(0, clock.now() - oldest) };
+    return {
+      group,
+      topic,
+      messages,
+      inFlight,
+      waitingForRetry,
+      setAside,
+      ms: Math.max(0, clock.now() - oldest),
+    };
   }
 
   *#deadLetters(): Steps<LetterCount[]> {

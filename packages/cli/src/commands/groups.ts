@@ -15,7 +15,7 @@ import { Option } from 'commander';
 import { topicOption } from '../options/common-options.ts';
 import { rate } from '../options/rate.ts';
 import { retryDelays } from '../options/retry-delays.ts';
-import { noneAsNull, orNone, parseNames, positiveNumber, wholeNumber } from '../options/values.ts';
+import { duration, noneAsNull, orNone, parseNames, positiveNumber, wholeNumber } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
 import { runQuietly } from '../tasks/task.ts';
@@ -34,6 +34,7 @@ interface ChangeOptions extends ConfirmOptions, BrokerSelection {
   readonly concurrency?: number | 'none';
   readonly rate?: Rate | 'none';
   readonly priorityFactor?: number;
+  readonly filterWait?: number;
   readonly deadLetters: boolean;
 }
 
@@ -117,6 +118,11 @@ export function addGroups(program: ClusterCommand): void {
         'receives that begin at the highest priority; the others take the levels in turn (100 for a new group)',
         wholeNumber,
       )
+      .option(
+        '--filter-wait <duration>',
+        'how long a filter without members keeps its place in the order and the lag (1m for a new group)',
+        duration,
+      )
       .selects('cluster', 'broker')
       .examples(
         `ledgermq groups ${verb} billing --retries 5 --retry-delays 1s,10s,1m`,
@@ -180,6 +186,7 @@ async function put(
     consumeMessageOrderly: options.fifo,
     requestModes: new Map((options.pop ?? options.pull)?.map((topic) => [topic, mode])),
     priorityFactor: options.priorityFactor,
+    filterWaitMs: options.filterWait,
     limitChanges: limitChangesOf(options),
   };
   await runQuietly((verb === 'create' ? createGroup : updateGroup)(admin, group, changes, options), options);

@@ -19,6 +19,7 @@ export const LAG_COLUMNS: readonly Column<TopicProgress>[] = [
   { title: 'GROUP', cell: ({ group }) => group, long: true },
   { title: 'TOPIC', cell: ({ topic }) => topic, long: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
+  { title: 'SET ASIDE', cell: setAsideText, right: true, rare: true },
   { title: 'OLDEST', cell: ({ oldestAgeMs: age }) => (age === 0 ? '-' : durationText(age)), right: true },
   { title: 'CONSUMED/S (1 MIN)', cell: ({ consumedPerSecond }) => countText(consumedPerSecond), right: true },
   timeColumn('LAST CONSUMED', ({ lastConsumedTimestamp }) => lastConsumedTimestamp),
@@ -53,6 +54,7 @@ const QUEUES: readonly Column<QueueProgress & Leveled>[] = [
   { title: 'CONSUMED TO', cell: ({ consumerOffset }) => countText(consumerOffset), right: true },
   { title: 'END', cell: ({ brokerOffset }) => countText(brokerOffset), right: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
+  { title: 'SET ASIDE', cell: setAsideText, right: true, rare: true },
   timeColumn('LAST CONSUMED', ({ lastConsumedTimestamp }) => lastConsumedTimestamp),
 ];
 
@@ -96,4 +98,8 @@ async function lag(admin: Administration, argument: string | undefined, options:
     const rows = await worstFirst((name) => offsets.byTopic(name, topic));
     await printResults(rows, { columns: LAG_COLUMNS, json, none });
   }
+}
+
+export function setAsideText({ setAside }: { readonly setAside?: number }): string {
+  return setAside === undefined ? '' : countText(setAside);
 }

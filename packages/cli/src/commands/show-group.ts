@@ -17,6 +17,7 @@ import { brokersOf, mapConcurrently, MQError, problemOf } from '@ledgermq/client
 import type { Administration, Cluster } from '@ledgermq/client/internal';
 import { countText, durationText, groupBy } from '@ledgermq/platform/internal';
 import type { ClientConnectionInfo, SubscriptionData } from '@ledgermq/protocol';
+import { FILTER_WAIT_MS } from '@ledgermq/protocol/internal';
 import process from 'node:process';
 import { retryDelaysText } from '../options/retry-delays.ts';
 import { printFindings } from '../screen/findings.ts';
@@ -24,7 +25,7 @@ import { print, warn } from '../screen/output.ts';
 import { printFields, printJson } from '../screen/results.ts';
 import { printTable, type Column } from '../screen/table.ts';
 import type { ClusterOptions } from './cluster-command.ts';
-import { columnsFor, LAG_COLUMNS, PRIORITY_COLUMN } from './lag.ts';
+import { columnsFor, LAG_COLUMNS, PRIORITY_COLUMN, setAsideText } from './lag.ts';
 
 interface Member extends ClientConnectionInfo {
   /** Number of queues that it holds, without those of retries; null if unknown. */
@@ -78,6 +79,7 @@ const QUEUES: readonly Column<ShownQueue>[] = [
   },
   { title: 'OFFSET', cell: ({ nextOffset }) => String(nextOffset), right: true },
   { title: 'LAG', cell: ({ lag }) => countText(lag), right: true },
+  { title: 'SET ASIDE', cell: ({ leases }) => setAsideText(leases ?? {}), right: true, rare: true },
   ...LEASES,
   {
     title: 'UNMOVED FOR',
@@ -108,7 +110,7 @@ export async function showGroup(
     [...subscribed, ...progress].map(({ topic }) => topic),
   );
   const { retryMaxTimes, retryPolicy, consumeEnable, fifo, popTopics } = settings;
-  const { limits, priorityFactor, ...delivery } = deliverySettingsOf(places);
+  const { limits, priorityFactor, filterWaitMs, ...delivery } = deliverySettingsOf(places);
   const differences = [...settings.differences, ...delivery.differences];
   const subscriptions = subscribed.map(({ topic, subString }) => ({ topic, expression: subString }));
   const held =
@@ -129,6 +131,7 @@ export async function showGroup(
       ...settings,
       limits,
       priorityFactor,
+      filterWaitMs,
       differences,
       messageModel,
       members,
@@ -151,6 +154,7 @@ export async function showGroup(
       'priority factor',
       priorityFactor === 100 ? null : `${priorityFactor} % of receives begin at the highest level`,
     ],
+    ['filter wait', filterWaitMs === FILTER_WAIT_MS.usual ? null : durationText(filterWaitMs)],
     ...limits.map((one) => ['limits', `${one.topic}: ${limitsText(one)}`] as const),
     ...differences.map(
       (text) => ['differs', `${text} (\`ledgermq groups update\` sets it everywhere)`] as const,

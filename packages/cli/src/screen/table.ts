@@ -13,6 +13,8 @@ export interface Column<Row> {
   readonly long?: boolean;
   /** Left out on a terminal if no row has a value. */
   readonly optional?: boolean;
+  /** Also left out in a pipe, if none of the first rows has a value. */
+  readonly rare?: boolean;
 }
 
 /** A column with local times. The heading names their zone. */
@@ -71,8 +73,11 @@ function shownColumns<Row>(
   { isTTY }: TextOutput,
 ): readonly Column<Row>[] {
   // Rows that were not measured may have a value.
-  if (isTTY !== true || rows.length >= MEASURED_ROWS) return columns;
-  return columns.filter(({ optional, cell }) => optional !== true || rows.some((row) => cell(row) !== ''));
+  const hidesOptional = isTTY === true && rows.length < MEASURED_ROWS;
+  return columns.filter(
+    ({ optional = false, rare = false, cell }) =>
+      !(rare || (optional && hidesOptional)) || rows.some((row) => cell(row) !== ''),
+  );
 }
 
 class Layout<Row> {

@@ -8,6 +8,9 @@ import {
 import {
   type ScheduleChange,
   allLimitsOf,
+  FILTER_WAIT_MS,
+  filterWaitFault,
+  filterWaitMsOf,
   priorityFactorOf,
   type GroupLimits,
 } from '@ledgermq/protocol/internal';
@@ -24,6 +27,7 @@ import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
 import type { Explanation } from './explain/explanation.ts';
 import { divideLimits, type LimitsDivision } from './groups/group-limits.ts';
+import { setAsideIn } from './groups/offsets.ts';
 import { describeTopic, type TopicDescription } from './topics/describe-topic.ts';
 import { TopicGrowth, type EnsureTopicOptions } from './topics/ensure-topic.ts';
 import {
@@ -56,6 +60,11 @@ export interface EnsureGroupOptions {
    */
   readonly priorityFactor?: number | undefined;
   /**
+   * For how long the messages of a filter without members keep their place in the order and in the lag, from a minute to 30 days. Default:
+   * unchanged; 60,000 for a new group.
+   */
+  readonly filterWaitMs?: number | undefined;
+  /**
    * By topic, which must exist: a concurrency and a rate over all workers of the group. Null removes those of a topic. The group can then
    * not pull the topic. Limits are divided among the broker groups of the topic. Default: unchanged; none for a new group.
    */
@@ -74,6 +83,8 @@ export interface GroupDescription {
   readonly limits?: Readonly<Record<string, GroupLimits>>;
   /** The percentage of receives that begin at the highest priority; absent if it is 100. */
   readonly priorityFactor?: number;
+  /** For how long it waits for a filter without members; absent if that is a minute. */
+  readonly filterWaitMs?: number;
 }
 
 /** How far a group has consumed a queue. */
@@ -92,6 +103,8 @@ export interface QueueLag {
 export interface GroupLag {
   /** Number of messages in all queues that the group has not consumed. */
   readonly lag: number;
+  /** Messages that are kept for a filter without members, and are no lag; absent if there are none. */
+  readonly setAside?: number;
   /** The same for each queue. */
   readonly queues: readonly QueueLag[];
 }
@@ -112,6 +125,7 @@ const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   maxReconsumeTimes: true,
   retryPolicy: true,
   priorityFactor: true,
+  filterWaitMs: true,
   limits: true,
 };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
@@ -250,7 +264,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
   async ensureGroup(group: string, options: EnsureGroupOptions = {}): Promise<void> {
     requireNames(options, ENSURE_GROUP_OPTIONS);
     requireNoFaults(faultsOf(options));
-    const { maxReconsumeTimes: retryMaxTimes, retryPolicy, priorityFactor } = options;
+    const { maxReconsumeTimes: retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs } = options;
     const brokers = await this.#brokers();
     const limits = new Map<string, LimitsDivision | null>();
     for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
@@ -262,7 +276,11 @@ export class DefaultMQAdmin implements AsyncDisposable {
         );
       limits.set(topic, division);
     }
-    await this.#admin.groups.put(group, { retryMaxTimes, retryPolicy, priorityFactor, limits }, brokers);
+    await this.#admin.groups.put(
+      group,
+      { retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs, limits },
+      brokers,
+    );
   }
 
   /**
@@ -281,7 +299,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     const queues = progress.map(({ topic: name, brokerName, queueId, consumerOffset, brokerOffset, lag }) => {
       return { messageQueue: { topic: name, brokerName, queueId }, consumerOffset, brokerOffset, lag };
     });
-    return { lag: queues.reduce((sum, queue) => sum + queue.lag, 0), queues };
+    return { lag: queues.reduce((sum, queue) => sum + queue.lag, 0), ...setAsideIn(progress), queues };
   }
 
   /**
@@ -353,6 +371,7 @@ function describeGroup(config: SubscriptionGroupConfig): GroupDescription {
     allLimitsOf(config),
     ([topic, { part: _part, parts: _parts, ...whole }]) => [topic, whole] as const,
   );
+  const filterWaitMs = filterWaitMsOf(config.attributes);
   const priorityFactor = priorityFactorOf(config.attributes);
   return {
     group: config.groupName,
@@ -360,6 +379,7 @@ function describeGroup(config: SubscriptionGroupConfig): GroupDescription {
     retryPolicy: config.retryPolicy,
     ...(limits.length > 0 && { limits: Object.fromEntries(limits) }),
     ...(priorityFactor < 100 && { priorityFactor }),
+    ...(filterWaitMs > FILTER_WAIT_MS.usual && { filterWaitMs }),
   };
 }
 
@@ -367,6 +387,7 @@ function faultsOf({
   maxReconsumeTimes = 0,
   retryPolicy = null,
   priorityFactor = 100,
+  filterWaitMs,
 }: EnsureGroupOptions): string[] {
   const isFactor = Number.isInteger(priorityFactor) && priorityFactor >= 0 && priorityFactor <= 100;
   const isCount = Number.isInteger(maxReconsumeTimes) && maxReconsumeTimes >= 0;
@@ -374,5 +395,6 @@ function faultsOf({
     isCount ? null : `maxReconsumeTimes must be a whole number from 0, not ${maxReconsumeTimes}`,
     retryPolicy === null ? null : newRetryPolicyFault(retryPolicy),
     isFactor ? null : `priorityFactor must be a whole number from 0 to 100, not ${priorityFactor}`,
+    filterWaitFault('filterWaitMs', filterWaitMs),
   ].filter((fault) => fault !== null);
 }

@@ -22,6 +22,9 @@ export const DEDUPLICATION_WINDOW_MS_MAX: number = 30 * 86_400_000;
 const UNITS_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
 /** The attribute of a consumer group: the percentage of its receives that begin at the highest level. */
 export const PRIORITY_FACTOR = 'priority.factor';
+/** The attribute of a consumer group: for how long it waits for a filter without members before it sets that aside, ms. */
+export const FILTER_WAIT = 'filter.wait.ms';
+export const FILTER_WAIT_MS = { usual: 60_000, max: 2_592_000_000 } as const;
 
 export function hasPriorities(attributes: Attributes): boolean {
   return attributes[MESSAGE_TYPE] === 'PRIORITY' || addedLevels(attributes) > 0;
@@ -69,6 +72,17 @@ export function routedWriteQueues({ perm, writeQueueNums, attributes }: TopicCon
 /** @param attributes those of a consumer group */
 export function priorityFactorOf(attributes: Attributes): number {
   return Number(attributes[PRIORITY_FACTOR] ?? 100);
+}
+
+/** @param attributes those of a consumer group */
+export function filterWaitMsOf(attributes: Attributes): number {
+  return Number(attributes[FILTER_WAIT]) || FILTER_WAIT_MS.usual;
+}
+
+/** Null if a group can have this `FILTER_WAIT`. */
+export function filterWaitFault(name: string, ms: number = FILTER_WAIT_MS.usual): string | null {
+  if (Number.isInteger(ms) && ms >= FILTER_WAIT_MS.usual && ms <= FILTER_WAIT_MS.max) return null;
+  return `${name} must be from a minute to 30 days, not ${ms} ms`;
 }
 
 export function isDeduplicationWindow(value: string): boolean {

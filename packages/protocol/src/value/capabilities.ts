@@ -55,6 +55,8 @@ export const Since = {
   topicMoves: 5,
   /** Every master can evaluate cron patterns such as `@midnight` and `0 9 * * SAT-SUN`. */
   cronSpellings: 5,
+  /** The next master knows since when a filter has had no member, and a group can lengthen the wait for one. */
+  filterWait: 6,
   /** A record says which request of a RocketMQ client has stored it. */
   sendStamps: 6,
   /** The next master knows which sends were retried, and which copies have answered a retry. */

@@ -45,6 +45,10 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'claim-forgotten-with-its-master': 'open-connection: *has answered a retry*',
   },
   'broker/conformance/held-up-sends': { 'retry-forgotten-with-its-master': '*next master*' },
+  'broker/service/leases/set-aside.slow': {
+    'set-aside-messages-are-skipped': 'a canary * (TAG, order key, version 6)',
+    'new-queues-know-no-filters': 'nothing is skipped while another broker group is silent',
+  },
   'broker/remoting/stale-requests': { 'stale-send-forwarded': '*retries at once*' },
   'simulation/consumers/stale-sends.slow': {
     'send-older-than-the-window-stored': '*in the network*',

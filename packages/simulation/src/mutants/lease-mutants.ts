@@ -68,7 +68,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'keys-do-not-wait',
     breaks: 'a message is handed out while an earlier one of its key waits for its retry',
     module: offer,
-    find: 'if (leased?.rows.offsetsOf(key) !== undefined)',
+    find: 'if (this.#queue.rowsOf(key) !== undefined)',
     replace: 'if (false)',
     expectedCheckers: ['key-overtaken'],
   },

@@ -28,7 +28,8 @@ export function keyProcessors({ service, group }: ProcessorParts): Processors<Na
     LEDGERMQ_COMPARE_KEYS({ extFields }) {
       const question = KEY_QUESTION.decode(extFields);
       const shares = question.claims && service.movingLimits.lend(question.topic, question.claims);
-      const answer = KEY_ANSWER.encode({ ...keyGuard.answer(question), shares });
+      const filters = service.leases.tellFilters(question);
+      const answer = KEY_ANSWER.encode({ ...keyGuard.answer(question), shares, filters });
       return { extFields: { brokerName: group.brokerName, ...answer } };
     },
   };

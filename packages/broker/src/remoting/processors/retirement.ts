@@ -34,6 +34,7 @@ export function retirementProcessors({ service, group }: ProcessorParts): Proces
       extFields: RETIREMENT_STATUS.encode(departures.status(extFields['withSchedules'] === 'true')),
     }),
     LEDGERMQ_CLOSE_BROKER({ extFields }, context) {
+      service.leases.handOverFilters();
       perform(departures.setClosed(readBoolean(extFields, 'closed')), answering(context));
     },
     LEDGERMQ_TAKE_TIMERS({ extFields }, context) {

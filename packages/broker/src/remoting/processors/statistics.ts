@@ -149,7 +149,10 @@ function* brokerTable(
     yield* statistics.allConsumedQueues(orderedOnly),
     ([name, queue]) => {
       const stats = statistics.progress(name, queue);
-      totalDiff += Math.max(0, stats.brokerOffset - stats.consumerOffset - (stats.acknowledgedAhead ?? 0));
+      totalDiff += Math.max(
+        0,
+        stats.brokerOffset - stats.consumerOffset - (stats.acknowledgedAhead ?? 0) - (stats.setAside ?? 0),
+      );
       // One list entry for each queue: readers go through all of them.
       return `{${JSON.stringify(name)}:[{"consumeTps":0,"offsetTable":{${consumedQueueStatsText(stats)}}}]}`;
     },

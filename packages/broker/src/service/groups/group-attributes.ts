@@ -1,5 +1,8 @@
 import { isRetryTopic, validateTopic } from '@ledgermq/protocol';
 import {
+  FILTER_WAIT,
+  FILTER_WAIT_MS,
+  filterWaitFault,
   PRIORITY_FACTOR,
   REQUEST_MODE_PREFIX,
   decodeLimits,
@@ -55,6 +58,14 @@ const RULES: readonly AttributeRule[] = [
     usual: '100',
     fault: (name, value) =>
       /^\d{1,2}$/.test(value) ? null : `attribute ${name} must be from 0 to 100, not "${value}"`,
+  },
+  {
+    name: FILTER_WAIT,
+    perTopic: false,
+    feature: 'a longer wait for filters',
+    since: Since.filterWait,
+    usual: String(FILTER_WAIT_MS.usual),
+    fault: (name, value) => filterWaitFault(`attribute ${name}`, Number(value)),
   },
 ];
 

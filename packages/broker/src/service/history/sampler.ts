@@ -99,7 +99,10 @@ export class Sampler {
       const { minOffset = 0, maxOffset = 0 } = replica.queues.bounds(topic, queueId) ?? {};
       const committed = replica.offsets.get(group, topic, queueId) ?? 0;
       const leases = leaseCounts(replica, group, topic, queueId);
-      const passed = leases === null ? Math.max(minOffset, committed) : committed + leases.acknowledgedAhead;
+      const passed =
+        leases === null
+          ? Math.max(minOffset, committed)
+          : committed + leases.acknowledgedAhead + (leases.setAside ?? 0);
       stored += maxOffset;
       lag += Math.max(0, maxOffset - passed);
       // The bounds may have been read from a file.

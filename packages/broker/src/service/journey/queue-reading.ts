@@ -118,9 +118,10 @@ function leaseOf(
  * other message.
  */
 function awaitedBy(
-  { rows, cursors }: LeasedQueue,
+  leased: LeasedQueue,
   { place, properties, record, message: { queueOffset } }: FoundCopy,
 ): number | null {
+  const { rows, cursors } = leased;
   if (cursors.tagCount > 0 && cursors.spans(tagCursorOf(record, 0), queueOffset)) return queueOffset;
   const shardingKey = place === 'topic' ? properties.get(MessageProperty.SHARDING_KEY) : undefined;
   const key = shardingKey === undefined ? null : hashOf(shardingKey);
@@ -131,9 +132,9 @@ function awaitedBy(
       ? cursor !== undefined && cursor.first <= queueOffset && queueOffset <= cursor.last
       : rows.lease(own) === 0 || (rows.follows(own) && rows.attempts(own) === 0);
   if (!isPassedOver) return null;
-  if (own >= 0 && rows.strictestOrder === Order.NONE) return queueOffset;
+  if (own >= 0 && (rows.strictestOrder === Order.NONE || !leased.isAwaited(own))) return queueOffset;
   for (let slot = rows.start; slot < rows.end; slot += 1)
-    if (rows.isUsed(slot) && rows.key(slot) === key) return rows.offset(slot);
+    if (leased.isAwaited(slot) && rows.key(slot) === key) return rows.offset(slot);
   return cursor?.first ?? queueOffset;
 }
 

@@ -36,7 +36,7 @@ export function progressOf(
       if (offset < to) holdAllFrom(offset);
     }
     const leased = replica.tables.leases.of(group, row.topic, queueId);
-    if (leased !== undefined && !everyUnacknowledged(leased, end, list)) holdAllFrom(leased.floor);
+    if (leased !== undefined && !everyUnacknowledged(leased, end, list)) holdAllFrom(leased.firstAwaited);
   }
   return { epoch: epoch === Infinity ? null : epoch, keys: [...keys].filter(([, first]) => first < epoch) };
 }
@@ -51,7 +51,8 @@ function unreadRanges(
 ): OffsetRange[] {
   const { topic } = row;
   if (queueId >= (topics.get(topic)?.readQueueNums ?? 0)) return [];
-  const position = tables.leases.of(group, topic, queueId)?.next ?? offsets.get(group, topic, queueId) ?? 0;
+  const position =
+    tables.leases.of(group, topic, queueId)?.nextAwaited ?? offsets.get(group, topic, queueId) ?? 0;
   let from = Math.max(position, queues.bounds(topic, queueId)?.minOffset ?? end);
   const ranges: OffsetRange[] = [];
   for (const finished of [...finishedRanges(row, group, queueId, groups), { from: end, to: end }]) {
@@ -61,15 +62,16 @@ function unreadRanges(
   return ranges;
 }
 
-/** Visits the rows and cursors before `end` for as long as `visit` returns true. */
+/** Visits the rows and cursors before `end` that are not set aside, for as long as `visit` returns true. */
 function everyUnacknowledged(
-  { rows, cursors }: LeasedQueue,
+  leased: LeasedQueue,
   end: number,
   visit: (key: number, offset: number) => boolean,
 ): boolean {
+  const { rows } = leased;
   for (let slot = rows.start, last = rows.seek(end); slot < last; slot += 1)
-    if (rows.isUsed(slot) && !visit(rows.key(slot), rows.offset(slot))) return false;
-  for (const { key, kind, first } of cursors.all())
+    if (leased.isAwaited(slot) && !visit(rows.key(slot), rows.offset(slot))) return false;
+  for (const { key, kind, first } of leased.awaitedCursors())
     if (kind === CursorKind.KEY && first < end && !visit(key, first)) return false;
   return true;
 }

@@ -11,6 +11,7 @@ import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { MessageFilter, ReadLimits } from '../../replica/group-port.ts';
 import { keyOf, SHARDING_KEY, tagCursorOf } from '../keys/key-cache.ts';
 import type { OfferedQueue } from './offered-queue.ts';
+import type { SetAside } from './set-aside.ts';
 import type { PlannedQueue, ResumedKey, TakePlan } from './take-plan.ts';
 
 /** Searching this many keys in the cache takes as long as dealing out a message. */
@@ -28,6 +29,9 @@ export class CursorOffer {
   readonly #lists = new Map<MessageFilter | null, KeyCursor[]>();
   /** A cursor moves once in a round, so that no take depends on whether the table accepts another. */
   readonly #moved = new Set<KeyCursor>();
+  /** The set-aside messages that leave the cursor which is being moved, and the part that collects such moves. */
+  readonly #passed: number[] = [];
+  #passing: PlannedQueue | null = null;
 
   constructor(queue: OfferedQueue, leased: LeasedQueue) {
     this.#queue = queue;
@@ -36,6 +40,11 @@ export class CursorOffer {
 
   get hasFree(): boolean {
     const [first] = this.#free();
+    return first !== undefined;
+  }
+
+  get hasAwaited(): boolean {
+    const [first] = this.#leased.awaitedCursors();
     return first !== undefined;
   }
 
@@ -59,12 +68,21 @@ export class CursorOffer {
       const count = Math.min(share, part.countMax, queue.room());
       const isWarm =
         cursor.kind === CursorKind.KEY
-          ? this.#resume(plan, part, resumed, end, Math.min(count, part.runMax))
+          ? this.#resume(
+              plan,
+              part,
+              resumed,
+              end,
+              queue.mayBeginRun(cursor.key) ? Math.min(count, part.runMax) : 1,
+            )
           : this.#resumeTag(plan, part, resumed, end, this.#goesSingly(cursor) ? 1 : count);
       // Another take of this round may add messages behind the last one.
       resumed.to = Math.min(resumed.to, cursor.last + 1);
-      if (resumed.to > resumed.from) {
-        this.#moved.add(cursor);
+      if (resumed.to > resumed.from) this.#moved.add(cursor);
+      if (this.#passed.length > 0) {
+        if (this.#passing === null) queue.round.passedOver.push((this.#passing = queue.newPart(plan, 0)));
+        this.#passing.resumed.push({ ...resumed, offsets: this.#passed.splice(0) });
+      } else if (resumed.to > resumed.from) {
         part.resumed.push(resumed);
         part.lost += cursor.count - messagesFrom(cursor, queue.minOffset);
         if (resumed.to > cursor.last) part.finishedKeys.add(cursorIdOf(cursor));
@@ -75,7 +93,14 @@ export class CursorOffer {
 
   #free(): Iterable<KeyCursor> {
     const { rows, cursors } = this.#leased;
+    if ((this.#queue.setAside?.marks.offsets.size ?? 0) > 0) return this.#freeBesideSetAside();
     return this.#queue.order === Order.NONE ? cursors.all() : cursors.free(rows);
+  }
+
+  *#freeBesideSetAside(): IterableIterator<KeyCursor> {
+    const queue = this.#queue;
+    for (const cursor of this.#leased.awaitedCursors())
+      if (queue.order === Order.NONE || queue.rowsOf(cursorIdOf(cursor)) === undefined) yield cursor;
   }
 
   #listFor(plan: TakePlan): KeyCursor[] {
@@ -84,7 +109,7 @@ export class CursorOffer {
     const list: KeyCursor[] = [];
     for (const cursor of this.#free()) {
       if (cursor.first >= this.#queue.heldFrom(cursor.key)) continue;
-      if (this.#goesSingly(cursor) && this.#leased.floor < cursor.first) continue;
+      if (this.#goesSingly(cursor) && this.#leased.firstAwaited < cursor.first) continue;
       if (!this.#queue.isLeft(plan, cursor.first) && list.push(cursor) === LISTED_MAX) break;
     }
     this.#lists.set(plan.rules.filter, list);
@@ -155,9 +180,31 @@ export class CursorOffer {
       const recipient = this.#belongsTo(resumed, bytes, at) ? queue.recipientOf(plan, bytes, at) : 'nobody';
       queue.round.spend(1, 0);
       if (recipient === 'nobody') continue;
-      if (recipient === 'another-member' || !plan.addResumed(part, resumed, resumed.to, bytes, at))
+      if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
+      if (
+        recipient !== 'this-take' ||
+        this.#passed.length > 0 ||
+        !plan.addResumed(part, resumed, resumed.to, bytes, at)
+      )
         return false;
       queue.useRoom(recordTotalSize(bytes, at));
+    }
+    return true;
+  }
+
+  /** The set-aside message at `resumed.to` leaves its cursor only if another one waits behind it. Returns whether it does. */
+  #passOver(resumed: ResumedKey): boolean {
+    const queue = this.#queue;
+    const { marks } = queue.setAside as SetAside;
+    marks.offsets.add(resumed.to);
+    const isInTheWay = marks.isWantedAfter(cursorIdOf(resumed), resumed.to);
+    if (!isInTheWay || resumed.offsets.length > 0 || queue.room() <= 0) return false;
+    if (queue.isCrowded) {
+      marks.offsets.delete(resumed.to);
+      queue.round.skipped = true;
+    } else {
+      this.#passed.push(resumed.to);
+      queue.useRoom(0);
     }
     return true;
   }

@@ -16,7 +16,7 @@ import type { WatchRequest } from './lease-requests.ts';
 import type { LineReader } from './line-reader.ts';
 import { OfferedQueue, type Round } from './offered-queue.ts';
 import { QueueOffer } from './queue-offer.ts';
-import type { TakePlan } from './take-plan.ts';
+import type { PlannedQueue, TakePlan } from './take-plan.ts';
 
 /** What one round reads at most, which takes a few milliseconds. */
 const MESSAGES_MAX = 4_096;
@@ -68,6 +68,7 @@ export class DealRound implements Round {
   limit: string | null = null;
   crowded = false;
   skipped = false;
+  readonly passedOver: PlannedQueue[] = [];
   cold = false;
   readonly allowance: Allowance | null;
   /** Messages that the allowance still has room for. */
@@ -207,6 +208,14 @@ export class DealRound implements Round {
     else if (levelTurn === null) this.#dealByLevel(plan, request);
     else this.#dealInTurn(plan, request, levelTurn);
     this.#open = this.#open.filter(({ closed }) => !closed);
+  }
+
+  /** Uses the rest of the round to find set-aside messages. A round that may have freed a key is spent, so that another one follows. */
+  catchUp(): void {
+    if (this.demand.wanted === null) return;
+    let hasGotOn = false;
+    for (const offer of this.#all) if (!(hasGotOn && this.spent) && offer.catchUp()) hasGotOn = true;
+    if (hasGotOn || this.passedOver.length > 0) this.spend(MESSAGES_MAX, 0);
   }
 
   /** See `QueueOffer.dealAgain`. */

@@ -1,19 +1,24 @@
 import type { Buffer } from 'node:buffer';
 import { ExpressionType, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
+import type { SetAsideMarks } from '../../machine/tables/leases/set-aside-marks.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
-import type { Interest } from './interest.ts';
+import { hasMembers, type GroupFilter } from './group-filter.ts';
 
 /** For whom a message is, seen from one take. */
-export type Recipient = 'this-take' | 'another-member' | 'nobody';
+export type Recipient = 'this-take' | 'another-member' | 'set-aside' | 'nobody';
 
 /** Offsets that are remembered as left to another member. At the limit all are forgotten, and their messages are read again. */
 const LEFT_MAX = 250_000;
 
 /** What a group wants from a topic, also for members that are absent. It is replaced when that changes. */
 export class Demand {
-  /** Accepts what any member accepts. */
+  /** Accepts what any filter of the group accepts. */
   readonly filter: MessageFilter | null;
+  /** The same without those that are set aside; null unless that may leave out a message. */
+  readonly wanted: MessageFilter | null;
+  /** By the number of the queue. */
+  readonly marks: Map<number, SetAsideMarks>;
   /** The strictest `Order` of any member. */
   readonly order: number;
   /** Whether the members have different filters. */
@@ -22,29 +27,29 @@ export class Demand {
   readonly isByTags: boolean;
   /** Whether a member has asked for an order, even if it is absent now. */
   readonly hadOrder: boolean;
-  /** See `Interest.isAbandoned`. */
-  readonly hasAbandoned: boolean;
-  readonly #interests: readonly Interest[];
-  /** `Interest.awaitedIn` of those without members. */
-  readonly #awaited: Map<Interest, Set<number>>;
+  readonly #filters: readonly GroupFilter[];
+  readonly #hasAbsent: boolean;
   /** By filter and queue. */
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
   #leftCount = 0;
 
-  constructor(interests: readonly Interest[], order: number) {
-    const distinct = [...new Set(interests.map(({ filter }) => filter))];
-    const [only = null] = distinct;
-    if (distinct.includes(null)) this.filter = null;
-    else this.filter = distinct.length > 1 ? anyOf(distinct as MessageFilter[]) : only;
-    this.order = order;
-    this.isMixed = distinct.length > 1;
-    this.isByTags = interests.every(({ expressionType }) => expressionType === ExpressionType.tag);
-    this.hadOrder = interests.some((one) => one.order > Order.NONE);
-    this.hasAbandoned = interests.some(({ isAbandoned }) => isAbandoned);
-    this.#interests = interests;
-    this.#awaited = new Map(
-      interests.filter(({ members }) => members.size === 0).map((one) => [one, one.awaitedIn]),
-    );
+  constructor(filters: readonly GroupFilter[], marks: Map<number, SetAsideMarks>) {
+    const present = filters.filter(hasMembers);
+    const awaited = filters.filter(({ isSetAside }) => !isSetAside);
+    this.filter = unionOf(filters);
+    this.wanted = awaited.length < filters.length ? unionOf(awaited) : null;
+    this.marks = marks;
+    this.order = Math.max(Order.NONE, ...present.map(({ order }) => order));
+    this.isMixed = filters.some(({ filter }) => filter !== filters[0]?.filter);
+    this.isByTags = filters.every(({ expressionType }) => expressionType === ExpressionType.tag);
+    this.hadOrder = filters.some((one) => one.order > Order.NONE);
+    this.#filters = filters;
+    this.#hasAbsent = present.length < filters.length;
+  }
+
+  /** See `MessageFilter.work`. */
+  get work(): number {
+    return this.#filters.reduce((sum, { filter }) => sum + (filter?.work ?? 0), 0);
   }
 
   recipientOf(own: MessageFilter | null, records: Buffer, at: number): Recipient {
@@ -58,9 +63,7 @@ export class Demand {
   /** Takes with this filter need not read the message again. `queue` is its number, which no other queue ever has. */
   leave(own: MessageFilter | null, queue: number, records: Buffer, at: number): void {
     const offset = recordQueueOffset(records, at);
-    const wanting = this.#awaited.size === 0 ? [] : this.#wanting(records, at);
-    if (wanting.every((one) => this.#awaited.has(one)))
-      for (const one of wanting) this.#awaited.get(one)?.add(queue);
+    if (this.#hasAbsent) this.#waitsForAbsent(queue, records, at);
     if ((this.#leftCount += 1) % LEFT_MAX === 0) this.#left.clear();
     const queues = this.#left.get(own) ?? new Map<number, Set<number>>();
     this.#left.set(own, queues.set(queue, (queues.get(queue) ?? new Set<number>()).add(offset)));
@@ -70,30 +73,31 @@ export class Demand {
     return this.#leftCount > 0 && this.#left.get(own)?.get(queue)?.has(offset) === true;
   }
 
-  /** Whether only abandoned interests want the message. */
-  isAbandoned(records: Buffer, at: number): boolean {
-    return this.hasAbandoned && this.#wanting(records, at).every(({ isAbandoned }) => isAbandoned);
-  }
-
-  get hasAbsent(): boolean {
-    return this.#awaited.size > 0;
-  }
-
-  /** An order makes a take wait for a message of this queue that is left to another filter. */
-  heldUp(queue: number): void {
-    for (const [interest, queues] of this.#awaited) interest.holdsUp ||= queues.has(queue);
+  /** Whether only filters that are set aside accept this message of a queue. */
+  isSetAside(queue: number, records: Buffer, at: number): boolean {
+    const isWanted = this.wanted?.matches(records, at, recordTotalSize(records, at)) !== false;
+    return !isWanted && this.#waitsForAbsent(queue, records, at);
   }
 
   /** The expressions without a member for which messages wait in this queue. */
   awaitedIn(queue: number): string[] {
-    return [...this.#awaited].flatMap(([{ expression }, queues]) => (queues.has(queue) ? expression : []));
+    return this.#filters.flatMap(({ expression, awaitedIn }) => (awaitedIn.has(queue) ? expression : []));
   }
 
-  #wanting(records: Buffer, at: number): Interest[] {
-    return this.#interests.filter(
-      ({ filter }) => filter?.matches(records, at, recordTotalSize(records, at)) !== false,
-    );
+  /** If so, it notes that for `awaitedIn`. */
+  #waitsForAbsent(queue: number, records: Buffer, at: number): boolean {
+    const size = recordTotalSize(records, at);
+    const accepting = this.#filters.filter(({ filter }) => filter?.matches(records, at, size) !== false);
+    if (accepting.some(hasMembers)) return false;
+    for (const { awaitedIn } of accepting) awaitedIn.add(queue);
+    return accepting.length > 0;
   }
+}
+
+function unionOf(filters: readonly GroupFilter[]): MessageFilter | null {
+  const distinct = [...new Set(filters.map(({ filter }) => filter))];
+  if (distinct.includes(null)) return null;
+  return distinct.length > 1 ? anyOf(distinct as MessageFilter[]) : (distinct[0] ?? null);
 }
 
 function anyOf(filters: readonly MessageFilter[]): MessageFilter {

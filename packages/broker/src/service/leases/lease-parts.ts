@@ -4,6 +4,7 @@ import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { CallerConnection } from '../common/caller.ts';
 import type { DelayLevels } from '../delay/delay-levels.ts';
 import type { IdleGroups } from '../groups/idle-groups.ts';
+import type { OtherGroups } from '../keys/other-groups.ts';
 import type { OffsetAdmission } from '../offsets/offset-admission.ts';
 import type { OffsetOperations } from '../offsets/offset-operations.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
@@ -14,6 +15,7 @@ import type { PresentLimits } from './delivery-limits.ts';
 import type { LeaseHandle } from './lease-requests.ts';
 
 export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'excludesPull'>, TopicParts {
+  readonly otherGroups: OtherGroups;
   readonly movingLimits: PresentLimits;
   readonly offsets: OffsetOperations;
   readonly offsetAdmission: OffsetAdmission;

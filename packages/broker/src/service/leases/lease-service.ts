@@ -1,4 +1,5 @@
 import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
+import type { KeyQuestion, ToldFilter } from '@ledgermq/protocol/internal';
 import { Since, supports } from '../../machine/cluster-version.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
@@ -168,6 +169,16 @@ export class LeaseService implements LeaseOperations {
     return this.#fault() ?? (yield* this.#parts.subscriptions.drop(group, topic, expression));
   }
 
+  /** See `Subscriptions.tell`. */
+  tellFilters({ filtersOf, topic, hasFilters = false }: KeyQuestion): ToldFilter[] | undefined {
+    return filtersOf === undefined ? undefined : this.#parts.subscriptions.tell(filtersOf, topic, hasFilters);
+  }
+
+  /** See `Subscriptions.handOver`. */
+  handOverFilters(): void {
+    this.#parts.subscriptions.handOver();
+  }
+
   /** The filters without a member for which messages wait in this queue. */
   absentFilters({ group, topic, queueId }: GroupQueue): string[] {
     const { topics, tables } = this.#context.replica;
@@ -319,9 +330,7 @@ export class LeaseService implements LeaseOperations {
     const wanted = { group, topic, expression: expression ?? { type: '', text: '*' }, subVersion: 0 };
     const parsed = refusal ?? filters.find(wanted, { consumeBroadcastEnable: true });
     const found =
-      parsed.type === 'refused' || purpose === 'watch'
-        ? parsed
-        : subscriptions.join(request, member, parsed.filter);
+      parsed.type === 'refused' || purpose === 'watch' ? parsed : subscriptions.join(request, member);
     if (found.type === 'refused') {
       settle(found);
       return;

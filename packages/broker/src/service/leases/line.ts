@@ -1,6 +1,7 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
+import type { Command } from '../../machine/command.ts';
 import { LeaseEnding } from '../../machine/tables/leases/lease-table.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { perform } from '../common/operation.ts';
@@ -12,6 +13,7 @@ import type { Taken } from './lease-requests.ts';
 import { discardCommand, reportLoss } from './lost-leases.ts';
 import { WAITING_ROWS_MAX } from './offered-queue.ts';
 import type { OwnerWatch } from './owner-watch.ts';
+import { passOverCommands } from './set-aside.ts';
 import { copyTaken, endangeredIn, storeCopies, type Copies } from './take-copies.ts';
 import type { TakePlan } from './take-plan.ts';
 import { TakePlanner, type PlannerParts } from './take-planner.ts';
@@ -223,6 +225,7 @@ export class Line {
         if (plan.queues.length > 0) plans.set(waiter, plan);
       } else if (this.#planner.wouldGet(round, waiter)) this.#answer(waiter, AVAILABLE);
     }
+    round.catchUp();
     this.#limit = round.limit;
     this.#tidy(round);
     for (const waiter of this.#fresh) {
@@ -238,9 +241,12 @@ export class Line {
   }
 
   /** Acts on what a round has found besides messages. */
-  #tidy({ discarded, crowded, skipped, allowance }: DealRound): void {
+  #tidy({ discarded, passedOver, crowded, skipped, allowance }: DealRound): void {
     const { replica, logger } = this.#context;
-    const commands = Array.from(discarded, ([place, rows]) => discardCommand(replica, place, rows));
+    const commands: Command[] = Array.from(discarded, ([place, rows]) =>
+      discardCommand(replica, place, rows),
+    );
+    for (const part of passedOver) commands.push(...passOverCommands(replica, this.group, part));
     if (allowance !== null && allowance.expired.length > 0)
       commands.push({
         type: 'settleLeases',

@@ -1,16 +1,18 @@
 import type { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform/internal';
-import { readRecord, retryTopicOf } from '@ledgermq/protocol';
+import { readRecord, recordQueueOffset, retryTopicOf, SystemTopic } from '@ledgermq/protocol';
 import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, ReadLimits } from '../../replica/group-port.ts';
+import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
 import type { KeyHold } from '../keys/key-holds.ts';
 import type { Demand, Recipient } from './demand.ts';
 import { hashOf, type KeyCache } from '../keys/key-cache.ts';
 import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LineReader, Records } from './line-reader.ts';
+import { SetAside } from './set-aside.ts';
 import { PlannedQueue, type TakePlan } from './take-plan.ts';
 
 /**
@@ -18,6 +20,9 @@ import { PlannedQueue, type TakePlan } from './take-plan.ts';
  * round goes through all of those.
  */
 export const WAITING_ROWS_MAX = 10_000;
+/** Set-aside messages leave this much room to the others. Near it, they get only this many rows of a queue. */
+const RESERVE = { room: 100_000, rows: 512 };
+const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
 /** From this number of rows on, the messages for other members wait at the cursors of their tags if they can. */
 const TAG_CURSORS_FROM = 256;
 /** Dealing out a message takes about as long as this work of a filter, or as scanning this many entries of the index. */
@@ -49,8 +54,10 @@ export interface Round {
   limit: string | null;
   /** Whether `WAITING_ROWS_MAX` has held back messages. That passes by itself, so no take is refused. */
   crowded: boolean;
-  /** Whether that limit has cost a message that only a filter without members accepts. */
+  /** Whether that limit has cost a message that was set aside. */
   skipped: boolean;
+  /** Set-aside messages that have to leave their cursors; see `passOverCommands`. */
+  readonly passedOver: PlannedQueue[];
   /** Whether some messages have to be read from disk first. */
   cold: boolean;
   /** Whether the round has read enough for one event-loop iteration. */
@@ -83,8 +90,12 @@ export class OfferedQueue {
   readonly holdsRetries: boolean;
   /** If the takes have asked for another topic than that, the key of its messages; otherwise null. */
   readonly topicKey: number | null;
+  /** Null unless a filter of the group is set aside. */
+  readonly setAside: SetAside | null;
   /** Rows and cursors, with those that this round adds. */
   #size: number;
+  #messages: LeasedMessages | null = null;
+  #rowsByKey: Map<number, readonly number[] | undefined> | null = null;
 
   constructor(round: Round, place: GroupQueue, number: number) {
     keepShape(this);
@@ -99,15 +110,43 @@ export class OfferedQueue {
     this.maxOffset = bounds?.maxOffset ?? 0;
     this.holdsRetries = topic === retryTopicOf(group);
     this.topicKey = topic === round.topic ? null : hashOf(round.topic);
+    const { wanted } = round.demand;
+    this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this, wanted);
     // Below version 4 a row cannot say that it has only inherited its order, which would then never end.
-    const inFlight = round.hasKeyCursors && !this.holdsRetries ? leased?.rows.strictestOrder : undefined;
+    const inFlight =
+      round.hasKeyCursors && !this.holdsRetries ? leased && orderOfRows(leased, round.order) : undefined;
     this.order = this.topicKey === null ? Math.max(round.order, inFlight ?? Order.NONE) : Order.NONE;
     this.#size = leased?.size ?? 0;
   }
 
   /** See `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
-    return this.#size >= WAITING_ROWS_MAX;
+    const isScarce = this.setAside !== null && this.round.room < RESERVE.room;
+    return this.#size >= (isScarce ? RESERVE.rows : WAITING_ROWS_MAX);
+  }
+
+  /** Only for a queue with rows. */
+  get messages(): LeasedMessages {
+    return (this.#messages ??= new LeasedMessages(this.round.replica, this.leased as LeasedQueue));
+  }
+
+  /** The offsets of the rows for which later messages of a key wait; undefined if there is none. */
+  rowsOf(key: number): readonly number[] | undefined {
+    const { leased } = this;
+    const offsets = leased?.rows.offsetsOf(key);
+    if (this.setAside === null || leased === undefined || offsets === undefined) return offsets;
+    if (!(this.#rowsByKey ??= new Map()).has(key)) {
+      const awaited = offsets.filter((offset) => leased.isAwaited(leased.rows.find(offset)));
+      this.#rowsByKey.set(key, awaited.length > 0 ? awaited : undefined);
+    }
+    return this.#rowsByKey.get(key);
+  }
+
+  /** The table acknowledges a run from the first row of its key, so there is none behind a row that is set aside. */
+  mayBeginRun(key: number): boolean {
+    return (
+      this.setAside === null || this.order !== Order.KEY || this.leased?.rows.offsetsOf(key) === undefined
+    );
   }
 
   /** Whether a message for another member may begin a cursor of its tag. Such a cursor does not keep the order of keys among tags. */
@@ -115,6 +154,7 @@ export class OfferedQueue {
     const { demand, replica } = this.round;
     if (this.#size < TAG_CURSORS_FROM || this.isCrowded || this.holdsRetries || this.room() <= 1)
       return false;
+    if (this.order === Order.QUEUE) return false;
     const mayKeepOrder = this.order !== Order.NONE || demand.hadOrder || this.hasKeyCursors;
     return demand.isByTags && !(hasKey && mayKeepOrder) && supports(replica, 'absentFilters');
   }
@@ -194,15 +234,34 @@ export class OfferedQueue {
     return read;
   }
 
+  readRow(slot: number): Buffer | 'cold' | 'gone' {
+    const place = this.messages.placeOf(slot);
+    if (place === null) return 'gone';
+    const read = this.read(place.offset, ONE_MESSAGE, place);
+    if (read === null) return 'cold';
+    if (read.bytes.length === 0 || recordQueueOffset(read.bytes, 0) !== place.offset) return 'gone';
+    return place.topic === SystemTopic.LEASED ? readRecord(read.bytes, 0).body : read.bytes;
+  }
+
+  /** See `Demand.isSetAside`. */
+  isSetAside(records: Buffer, at: number): boolean {
+    if (this.setAside === null) return false;
+    const { demand } = this.round;
+    const workBefore = demand.work;
+    const isSetAside = demand.isSetAside(this.number, records, at);
+    this.round.spend((demand.work - workBefore) / MESSAGE_NS, 0);
+    return isSetAside;
+  }
+
   /** A message in the retry topic has passed a filter before. */
   recipientOf({ rules: { filter } }: TakePlan, records: Buffer, at: number): Recipient {
+    if (this.isSetAside(records, at)) return 'set-aside';
     if (filter === null || this.topicKey !== null) return 'this-take';
     const { demand } = this.round;
     const workBefore = filter.work + (demand.filter?.work ?? 0);
     const recipient = demand.recipientOf(filter, records, at);
     this.round.spend((filter.work + (demand.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
     if (recipient === 'another-member') demand.leave(filter, this.number, records, at);
-    if (recipient === 'another-member' && this.order === Order.QUEUE) demand.heldUp(this.number);
     return recipient;
   }
 
@@ -215,4 +274,14 @@ export class OfferedQueue {
   earlierAttempts(records: Buffer, at: number): number {
     return this.holdsRetries ? Math.min(Math.max(0, readRecord(records, at).reconsumeTimes), 1_000_000) : 0;
   }
+}
+
+/** The strictest order of the rows that are not set aside. It is exact only above `asked`. */
+function orderOfRows(leased: LeasedQueue, asked: number): number {
+  const { rows } = leased;
+  if (leased.setAside === null || rows.strictestOrder <= asked) return rows.strictestOrder;
+  let order = asked;
+  for (let slot = rows.start; slot < rows.end; slot += 1)
+    if (rows.order(slot) > order && leased.isAwaited(slot)) order = rows.order(slot);
+  return order;
 }

@@ -95,7 +95,7 @@ export class QueueOffer {
     const rowsAreDealt = this.#rows?.deal(plan, part) ?? true;
     // A key that waits for the disk does not hold up the others.
     if (rowsAreDealt) this.#cursors?.deal(plan, part);
-    const mayAdd = rowsAreDealt && (order !== Order.QUEUE || this.#cursors === null);
+    const mayAdd = rowsAreDealt && (order !== Order.QUEUE || this.#cursors?.hasAwaited !== true);
     const hasMore = mayAdd && this.#dealNew(plan, part, false);
     const end = (): void => {
       this.#close(plan, part);
@@ -110,6 +110,11 @@ export class QueueOffer {
           end();
         }
       : null;
+  }
+
+  /** See `SetAside.catchUp`. */
+  catchUp(): boolean {
+    return this.#queue.setAside?.catchUp() === true;
   }
 
   /** See `RowOffer.dealAgain`. */
@@ -158,8 +163,7 @@ export class QueueOffer {
   #mustStop(plan: TakePlan): boolean {
     const queue = this.#queue;
     const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.hasKeyCursors);
-    const isCrowded =
-      queue.isCrowded && (needsRows || (queue.isLeft(plan, this.#next) && !queue.round.demand.hasAbandoned));
+    const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
     queue.round.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
   }
@@ -179,44 +183,29 @@ export class QueueOffer {
       round.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
       if (this.#joinsTag(part, bytes, at)) continue;
-      if (key !== 0 && queue.order === Order.KEY && round.demand.hasAbsent)
-        this.#noteHoldUp(plan, key, bytes, at);
       if (
         this.#isFree(part, key, offset) &&
         (isFiltered || queue.recipientOf(plan, bytes, at) === 'this-take')
       ) {
         if (!plan.add(part, offset, key, queue.earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
         queue.useRoom(recordTotalSize(bytes, at));
-      } else if (queue.order === Order.QUEUE) return offset;
-      else if (
-        !(key !== 0 && hasCursors
-          ? this.#defer(part, key, offset)
-          : this.#passOver(plan, part, key, bytes, at))
-      ) {
-        if (!queue.holdsRetries && round.demand.isAbandoned(bytes, at)) {
+      } else {
+        const isSetAside = queue.setAside?.noteWaiting(bytes, at) === true;
+        if (queue.order === Order.QUEUE && !isSetAside) return offset;
+        const hasRoom =
+          key !== 0 && hasCursors
+            ? this.#defer(part, key, offset)
+            : this.#passOver(plan, part, key, bytes, at, isSetAside);
+        if (!hasRoom) {
+          round.crowded ||= !isSetAside;
+          if (!isSetAside || queue.setAside?.isInTheWay(offset) !== true) return offset;
           round.skipped = true;
           continue;
         }
-        round.crowded = true;
-        return offset;
       }
       if (key !== 0 && queue.order === Order.KEY) this.#busyKeys.add(key);
     }
     return null;
-  }
-
-  /** Tells the demand if the take wants this message, and the first one of its key is left to another filter. */
-  #noteHoldUp(plan: TakePlan, key: number, bytes: Buffer, at: number): void {
-    const queue = this.#queue;
-    const { leased } = queue;
-    const first =
-      leased?.rows.offsetsOf(key)?.[0] ?? leased?.cursors.get(key)?.first ?? this.#deferredKeys.get(key);
-    if (
-      first !== undefined &&
-      queue.isLeft(plan, first) &&
-      queue.recipientOf(plan, bytes, at) === 'this-take'
-    )
-      queue.round.demand.heldUp(queue.number);
   }
 
   /** Whether all earlier messages of the key are acknowledged, or are a run of this take that may go on. */
@@ -228,8 +217,10 @@ export class QueueOffer {
     if (offset >= this.#queue.heldFrom(key)) return false;
     if (leased?.cursors.get(key) !== undefined && !part.finishedKeys.has(key)) return false;
     if (order !== Order.KEY) return true;
-    if (leased?.rows.offsetsOf(key) !== undefined) return false;
-    return part.runLength(key) > 0 ? part.mayContinue(key) : !this.#busyKeys.has(key);
+    if (this.#queue.rowsOf(key) !== undefined) return false;
+    return part.runLength(key) > 0
+      ? part.mayContinue(key) && this.#queue.mayBeginRun(key)
+      : !this.#busyKeys.has(key);
   }
 
   /**
@@ -239,7 +230,7 @@ export class QueueOffer {
   #defer(part: PlannedQueue, key: number, offset: number): boolean {
     const queue = this.#queue;
     if (!this.#deferredKeys.has(key) && queue.leased?.cursors.get(key) === undefined) {
-      const isBusy = this.#busyKeys.has(key) || queue.leased?.rows.offsetsOf(key) !== undefined;
+      const isBusy = this.#busyKeys.has(key) || queue.rowsOf(key) !== undefined;
       if (!isBusy && (queue.isCrowded || queue.room() === 1)) return false;
       queue.useRoom(0);
     }
@@ -257,6 +248,7 @@ export class QueueOffer {
     const exists =
       this.#deferredTags.has(id) || (cursors?.get(id) !== undefined && !part.finishedKeys.has(id));
     if (exists) this.#deferToTag(part, name, recordQueueOffset(bytes, at));
+    if (exists) this.#queue.setAside?.noteWaiting(bytes, at);
     return exists;
   }
 
@@ -266,9 +258,17 @@ export class QueueOffer {
   }
 
   /** Returns false if there is no room. */
-  #passOver(plan: TakePlan, part: PlannedQueue, key: number, bytes: Buffer, at: number): boolean {
+  #passOver(
+    plan: TakePlan,
+    part: PlannedQueue,
+    key: number,
+    bytes: Buffer,
+    at: number,
+    isSetAside: boolean,
+  ): boolean {
     const queue = this.#queue;
     if (queue.isCrowded) return false;
+    if (isSetAside) queue.setAside?.marks.offsets.add(recordQueueOffset(bytes, at));
     const beginsCursor = queue.takesTagCursor(key !== 0);
     queue.useRoom(0);
     if (beginsCursor) {

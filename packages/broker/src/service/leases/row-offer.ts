@@ -1,14 +1,9 @@
-import type { Buffer } from 'node:buffer';
-import { readRecord, recordQueueOffset, SystemTopic } from '@ledgermq/protocol';
 import { Order, type LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
 import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
-import type { MessageFilter, ReadLimits } from '../../replica/group-port.ts';
-import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
+import type { MessageFilter } from '../../replica/group-port.ts';
 import type { OfferedQueue } from './offered-queue.ts';
 import type { PlannedQueue, TakePlan } from './take-plan.ts';
 import { dueAt, verdictOn, wasAlone } from './verdict.ts';
-
-const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
 
 /** `passed`: it is gone. `waits`: it stays for a later take. `stop`: this take can get nothing more from the queue. */
 type Outcome = 'dealt' | 'passed' | 'waits' | 'stop';
@@ -21,7 +16,6 @@ export class RowOffer {
   /** The slot at which the next take with each filter goes on. */
   readonly #positions = new Map<MessageFilter | null, number>();
   readonly #dealt = new Set<number>();
-  #messages: LeasedMessages | null = null;
   readonly hasVisible: boolean;
 
   constructor(queue: OfferedQueue, leased: LeasedQueue) {
@@ -37,7 +31,7 @@ export class RowOffer {
   hasInvisible(): boolean {
     const rows = this.#rows;
     for (let slot = rows.start; slot < rows.end; slot += 1)
-      if (rows.isUsed(slot) && !this.#isVisible(slot)) return true;
+      if (this.#leased.isAwaited(slot) && !this.#isVisible(slot)) return true;
     return false;
   }
 
@@ -46,9 +40,9 @@ export class RowOffer {
     const rows = this.#rows;
     const { round, order } = this.#queue;
     if (rows.suspectCount === 0 || !this.hasVisible) return;
-    const end = order === Order.QUEUE ? rows.start + 1 : rows.end;
+    const end = order === Order.QUEUE ? Math.min(rows.end, this.#leased.firstAwaitedSlot + 1) : rows.end;
     for (let slot = rows.start; slot < end; slot += 1) {
-      if (!rows.isUsed(slot) || !rows.mayBeSuspect(slot) || this.#dealt.has(slot)) continue;
+      if (!this.#leased.isAwaited(slot) || !rows.mayBeSuspect(slot) || this.#dealt.has(slot)) continue;
       if (plan !== null && this.#queue.isLeft(plan, rows.offset(slot))) continue;
       const verdict = verdictOn(rows, slot, plan?.rules ?? null, round.now);
       if (verdict === 'wait') round.lookAgainAt(dueAt(rows, slot));
@@ -68,7 +62,7 @@ export class RowOffer {
     if (!this.hasVisible) return true;
     let slot = this.#positions.get(plan.rules.filter) ?? rows.start;
     for (; slot < rows.end && plan.hasRoomIn(part) && !round.spent; slot += 1) {
-      if (!rows.isUsed(slot) || !this.#isVisible(slot) || this.#dealt.has(slot)) continue;
+      if (!this.#leased.isAwaited(slot) || !this.#isVisible(slot) || this.#dealt.has(slot)) continue;
       const verdict = verdictOn(rows, slot, plan.rules, round.now);
       if (verdict === 'discard') {
         this.#discard(slot);
@@ -91,7 +85,7 @@ export class RowOffer {
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       if (!rows.isHeld(slot) || rows.lease(slot) !== plan.rules.lease || rows.hasSucceeded(slot)) continue;
       if (rows.hasLostItsRun(slot)) continue;
-      const record = this.#read(slot);
+      const record = this.#queue.readRow(slot);
       if (record === 'cold' || (record === 'gone' && this.#isElsewhere(slot))) return false;
       if (record === 'gone') continue;
       plan.add(part, rows.offset(slot), rows.key(slot), rows.attempts(slot), record, 0);
@@ -106,14 +100,16 @@ export class RowOffer {
     const queue = this.#queue;
     const rows = this.#rows;
     const offset = rows.offset(slot);
-    const attempts = rows.attempts(slot);
+    // A master may have ended between the two `passOverCommands`.
+    const attempts = rows.lease(slot) === 0 ? 0 : rows.attempts(slot);
     if (queue.isLeft(plan, offset)) return 'waits';
-    const record = this.#read(slot);
+    const record = this.#queue.readRow(slot);
     if (record === 'cold') return 'stop';
     // `lostLeases` removes its row, or the next master has the message.
     if (record === 'gone') return this.#isElsewhere(slot) ? 'waits' : 'passed';
     const recipient = queue.recipientOf(plan, record, 0);
-    if (recipient === 'another-member') return 'waits';
+    if (recipient === 'set-aside') queue.setAside?.marks.offsets.add(offset);
+    if (recipient === 'another-member' || recipient === 'set-aside') return 'waits';
     // A retry is never skipped: the group has wanted the message.
     if (recipient === 'nobody' && attempts === 0) {
       this.#discard(slot);
@@ -134,7 +130,7 @@ export class RowOffer {
   }
 
   #bury(slot: number): Outcome {
-    if (this.#leasedMessages().placeOf(slot) === null) return this.#isElsewhere(slot) ? 'waits' : 'passed';
+    if (this.#queue.messages.placeOf(slot) === null) return this.#isElsewhere(slot) ? 'waits' : 'passed';
     this.#queue.round.exhausted(this.#queue.place, this.#rows.offset(slot), this.#rows.lease(slot));
     return 'waits';
   }
@@ -146,7 +142,7 @@ export class RowOffer {
     const key = rows.key(slot);
     if (topicKey !== null) return key === 0 || key === topicKey;
     if (key === 0 || order !== Order.KEY) return true;
-    const offsets = rows.offsetsOf(key) ?? [];
+    const offsets = this.#queue.rowsOf(key) ?? [];
     // A consumer may be further on in a run whose first acknowledgements are lost.
     const isInFlight = (other: number): boolean => rows.isHeld(other) && !this.#isVisible(other);
     return offsets[0] === rows.offset(slot) && !offsets.some((offset) => isInFlight(rows.find(offset)));
@@ -169,21 +165,8 @@ export class RowOffer {
     return visibleAt <= round.now;
   }
 
-  #read(slot: number): Buffer | 'cold' | 'gone' {
-    const place = this.#leasedMessages().placeOf(slot);
-    if (place === null) return 'gone';
-    const read = this.#queue.read(place.offset, ONE_MESSAGE, place);
-    if (read === null) return 'cold';
-    if (read.bytes.length === 0 || recordQueueOffset(read.bytes, 0) !== place.offset) return 'gone';
-    return place.topic === SystemTopic.LEASED ? readRecord(read.bytes, 0).body : read.bytes;
-  }
-
   /** Whether this master lacks the message, and another member may have it. */
   #isElsewhere(slot: number): boolean {
-    return this.#leasedMessages().isMissing(slot) && !this.#queue.round.replica.timers.leasesLost;
-  }
-
-  #leasedMessages(): LeasedMessages {
-    return (this.#messages ??= new LeasedMessages(this.#queue.round.replica, this.#leased));
+    return this.#queue.messages.isMissing(slot) && !this.#queue.round.replica.timers.leasesLost;
   }
 }

@@ -1,6 +1,6 @@
 import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
+import { filterWaitMsOf, reserveTimeMs, type ToldFilter } from '@ledgermq/protocol/internal';
 import { supports } from '../../machine/cluster-version.ts';
-import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import {
   sizeOfSubscription,
   type StoredSubscription,
@@ -8,13 +8,15 @@ import {
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
-import type { MessageFilter } from '../../replica/group-port.ts';
 import { proposed, resultOf, type Operation } from '../common/operation.ts';
 import { refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { FilterFound } from '../filter/message-filters.ts';
+import { writableQueues } from '../keys/key-answer.ts';
+import { askAll, type Answers } from '../keys/other-groups.ts';
 import { Demand } from './demand.ts';
-import { isReplaced, PRESENT, type Interest } from './interest.ts';
+import { hasMembers, isSameFilter, isUnknown, reviewAbsence, UNKNOWN_FILTERS } from './group-filter.ts';
+import type { FilterName, GroupFilter } from './group-filter.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { ORDERS, type TakeRequest } from './lease-requests.ts';
 
@@ -24,66 +26,78 @@ export const MEMBER_KEPT_MS = 60_000;
 const ANONYMOUS_KEPT_MS_MAX = 3_600_000;
 const ROUND_MS = 5_000;
 export const INTERESTS_MAX = 32;
-/** Members of an interest that are known by their ids, and that are stored. All others count as one without an id. */
+/** Members of a filter that are known by their ids, and that are stored. All others count as one without an id. */
 const MEMBERS_MAX = 1_024;
 const STORED_MEMBERS_MAX = 16;
 const ANONYMOUS = '';
-const EVERYTHING = new Demand([], Order.NONE);
+const HOUR_MS = 3_600_000;
+/** Subscriptions about which other broker groups are asked at once. */
+const QUESTIONS_MAX = 256;
+const EVERYTHING = new Demand([], new Map());
+
+type Parts = Pick<LeaseParts, 'clients' | 'filters' | 'otherGroups'>;
+type StoredFilter = StoredSubscription['interests'][number];
 
 interface Subscription {
   readonly group: string;
   readonly topic: string;
-  interests: Interest[];
-  /** Null after a change of the interests. */
-  demand: Demand | null;
+  filters: GroupFilter[];
+  demand: Demand;
+  /** The filters as `#review` has left them. */
+  reviewed: readonly {
+    readonly one: GroupFilter;
+    readonly isPresent: boolean;
+    readonly isSetAside: boolean;
+  }[];
   /** See `sizeOfSubscription`; with all members. */
   size: number;
   isStored: boolean;
+  /** Its first take may not have stored offsets yet. */
+  isNew: boolean;
+  /** Whether the other broker groups were asked for their filters, and whether all that take sends had some then. */
+  hasAsked: boolean;
+  isKnownToOthers: boolean;
 }
 
 /**
  * One subscription for each group and topic, made of what its members ask for. They differ during every deploy, and a filter
- * outlives its members unless it is replaced. The master decides from memory, and stores each change for its successor.
+ * outlives its members. The master decides from memory, and stores each change for its successor. See decision 61.
  */
 export class Subscriptions implements Duty {
   readonly name = 'lease-subscriptions';
   readonly #context: ServiceContext;
-  readonly #parts: Pick<LeaseParts, 'clients' | 'filters'>;
+  readonly #parts: Parts;
   /** By `pairKey`. */
   readonly #all = new Map<string, Subscription>();
+  /** Those about which other broker groups are being asked, and those that wait for their turn. */
+  readonly #asking = new Set<Subscription>();
+  readonly #toAsk = new Set<Subscription>();
   #size = 0;
   #run: DutyRun | null = null;
 
-  constructor(context: ServiceContext, parts: Pick<LeaseParts, 'clients' | 'filters'>) {
+  constructor(context: ServiceContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
 
   demandOf(group: string, topic: string): Demand {
-    const subscription = this.#all.get(pairKey(group, topic));
-    if (subscription === undefined) return EVERYTHING;
-    if (subscription.demand !== null) return subscription.demand;
-    const interests = subscription.interests.filter(({ members }) => members.size > 0);
-    return (subscription.demand = new Demand(
-      subscription.interests,
-      Math.max(Order.NONE, ...interests.map(({ order }) => order)),
-    ));
+    return this.#all.get(pairKey(group, topic))?.demand ?? EVERYTHING;
   }
 
   /** Notes what a take asks for. Returns the filter that all takes with its expression share, or the refusal at a limit. */
-  join(request: TakeRequest, member: string | null, filter: MessageFilter | null): FilterFound {
+  join(request: TakeRequest, member: string | null): FilterFound {
     const subscription = this.#open(request.group, request.topic);
     const now = this.#context.clock.monotonic();
-    const expressionType = request.expression?.type || ExpressionType.tag;
-    const expression = request.expression?.text ?? SUBSCRIBE_ALL;
-    const order = ORDERS[request.order];
+    const wanted = {
+      expressionType: request.expression?.type || ExpressionType.tag,
+      expression: request.expression?.text ?? SUBSCRIBE_ALL,
+      order: ORDERS[request.order],
+    };
     const isFull = this.#size >= machineLimits.subscriptionCharactersMax;
-    let interest = subscription.interests.find(
-      (one) => one.expression === expression && one.expressionType === expressionType && one.order === order,
-    );
-    if (interest === undefined) {
-      const oldest = subscription.interests.find(({ members }) => members.size === 0);
-      if (oldest !== undefined && (isFull || subscription.interests.length >= INTERESTS_MAX)) {
+    let own = subscription.filters.find((one) => isSameFilter(one, wanted));
+    if (own === undefined) {
+      const oldest = subscription.filters.find((one) => !hasMembers(one));
+      if (oldest !== undefined && (isFull || subscription.filters.length >= INTERESTS_MAX)) {
         this.#end(subscription, oldest, 'the subscription is full');
         this.#changed(subscription);
       }
@@ -92,218 +106,327 @@ export class Subscriptions implements Duty {
           'limit',
           '[LIMIT]this broker group has too many subscriptions (subscriptionCharactersMax)',
         );
-      if (subscription.interests.length >= INTERESTS_MAX) {
+      if (subscription.filters.length >= INTERESTS_MAX) {
         const subject = `group [${request.group}] receives [${request.topic}]`;
         return refused(
           'limit',
           `[LIMIT]${subject} with ${INTERESTS_MAX} different filters or orders (interestsMax)`,
         );
       }
-      interest = {
-        expressionType,
-        expression,
-        order,
-        filter,
-        anonymousMs: MEMBER_KEPT_MS,
-        members: new Map(),
-        awaitedIn: new Set(),
-        since: now,
-        ...PRESENT,
-      };
-      subscription.interests.push(interest);
+      if (subscription.filters.length === 0) this.#begin(subscription);
+      own = this.#add(subscription, wanted);
     }
-    const { members } = interest;
+    const { members } = own;
     const isNamed = member !== null && (members.has(member) || (!isFull && members.size < MEMBERS_MAX));
     const name = isNamed ? member : ANONYMOUS;
     const isNew = !members.has(name);
-    if (members.size === 0) {
-      subscription.demand = null;
-      interest.awaitedIn.clear();
-    }
-    if (members.size === 0 || interest.isWithdrawn) Object.assign(interest, PRESENT);
+    if (members.size === 0) own.awaitedIn.clear();
+    own.isWithdrawn = false;
     const busyMs = isNamed ? 0 : Math.min(request.invisibleMs, ANONYMOUS_KEPT_MS_MAX);
-    keep(interest, name, now + Math.max(MEMBER_KEPT_MS, busyMs));
-    if (isNew || busyMs > interest.anonymousMs) {
-      interest.anonymousMs = Math.max(interest.anonymousMs, busyMs);
-      // The former interest of this client ends by time: two processes may share its id.
-      for (const other of isNamed ? subscription.interests : []) {
-        if (other === interest || !other.members.delete(name)) continue;
+    keep(own, name, now + Math.max(MEMBER_KEPT_MS, busyMs));
+    if (isNew || busyMs > own.anonymousMs) {
+      own.anonymousMs = Math.max(own.anonymousMs, busyMs);
+      // The former filter of this client ends by time: two processes may share its id.
+      for (const other of isNamed ? subscription.filters : []) {
+        if (other === own || !other.members.delete(name)) continue;
         keep(other, ANONYMOUS, now + MEMBER_KEPT_MS);
         other.isWithdrawn = other.members.size === 1;
       }
       this.#changed(subscription);
     }
-    return { type: 'filter', filter: interest.filter };
+    return { type: 'filter', filter: own.filter };
   }
 
   /** The client has said that it leaves the group. */
   leave(group: string, member: string): void {
     for (const topic of this.#context.replica.tables.offsets.topicsOf(group)) {
       const subscription = this.#all.get(pairKey(group, topic));
-      if (subscription?.interests.some(({ members }) => members.delete(member)) === true)
-        this.#changed(subscription);
+      const own = subscription?.filters.find(({ members }) => members.delete(member));
+      if (subscription === undefined || own === undefined) continue;
+      own.absentSince = this.#ago(0);
+      this.#changed(subscription);
     }
   }
 
   /** Ends a filter without members, so that the messages which only it accepts are skipped. */
   *drop(group: string, topic: string, expression: string): Operation<Done | NotDone> {
     const subscription = this.#open(group, topic);
-    const named = subscription.interests.filter((one) => one.expression === expression);
-    if (named.some(({ members }) => members.size > 0))
+    const named = subscription.filters.filter((one) => one.expression === expression);
+    if (named.some(hasMembers))
       return refused(
         'failed',
         `a member of [${group}] uses this filter, or has done so within the last minute`,
       );
-    for (const interest of named) this.#end(subscription, interest, 'an operator has dropped it');
+    for (const one of named) this.#end(subscription, one, 'an operator has dropped it');
     this.#changed(subscription);
-    const row = rowOf(subscription, STORED_MEMBERS_MAX);
+    const row = this.#rowOf(subscription, STORED_MEMBERS_MAX);
     return resultOf(yield* proposed(this.#context.replica, { type: 'putSubscription', ...row }));
   }
 
+  /** The filters of a group, for another broker group. See `KeyQuestion.hasFilters`. */
+  tell(group: string, topic: string, askerHasFilters: boolean): ToldFilter[] {
+    if (this.#context.replica.offsets.queueCount(group, topic) === 0) return [];
+    const subscription = this.#open(group, topic);
+    if (askerHasFilters && subscription.filters.length === 0) this.#begin(subscription);
+    return subscription.filters
+      .filter((one) => !isUnknown(one))
+      .map((one) => {
+        const { absentSince, isMissed, ...told } = storedForm(one, STORED_MEMBERS_MAX);
+        return { ...told, missedMs: isMissed ? Math.max(0, this.#ago(0) - absentSince) : null };
+      });
+  }
+
+  /** This broker group may be removed before the next round. */
+  handOver(): void {
+    for (const subscription of this.#all.values()) this.#ask(subscription);
+  }
+
   *work(run: DutyRun): Steps {
+    const { subscriptions, leases } = this.#context.replica.tables;
     this.#run = run;
-    for (const { group, topic } of this.#context.replica.tables.subscriptions.all()) {
+    for (const { group, topic } of subscriptions.all()) {
       this.#open(group, topic);
       if (run.spend()) yield 0;
     }
     for (;;) {
       yield this.#all.size === 0 ? Infinity : run.untilBeat(ROUND_MS);
       for (const [key, subscription] of this.#all) {
-        const hasExpired = this.#expire(subscription);
-        if (this.#review(subscription) || hasExpired || !subscription.isStored) this.#changed(subscription);
-        const isGone =
-          this.#context.replica.tables.subscriptions.get(subscription.group, subscription.topic) ===
-          undefined;
-        if (subscription.interests.length === 0 && isGone) this.#all.delete(key);
+        const { group, topic } = subscription;
+        this.#expire(subscription);
+        // These samples tell later for how long a queue has stood.
+        if (subscription.demand.wanted !== null)
+          for (const queue of leases.queuesIn(group, topic)) queue.setAside?.unmovedMs(queue.firstAwaited);
+        this.#review(subscription);
+        if (!subscription.isStored) this.#changed(subscription);
+        if (subscription.filters.length > 0) this.#ask(subscription);
+        else if (subscriptions.get(group, topic) === undefined) this.#all.delete(key);
         if (run.spend()) yield 0;
       }
     }
   }
 
   end(): void {
+    for (const subscription of this.#all.values()) this.#forgetMarks(subscription);
     this.#run = null;
     this.#all.clear();
+    this.#toAsk.clear();
     this.#size = 0;
   }
 
-  /** The members that an earlier master has stored count as just seen. */
   #open(group: string, topic: string): Subscription {
     const known = this.#all.get(pairKey(group, topic));
     if (known !== undefined) return known;
-    const { replica, clock } = this.#context;
-    const stored = replica.tables.subscriptions.get(group, topic) ?? { group, topic, interests: [] };
-    const now = clock.monotonic();
-    const interests = stored.interests.map((one): Interest => {
-      const parsed = this.#parts.filters.ofExpression({ type: one.expressionType, text: one.expression });
-      const found = this.#parts.filters.forGroup(group, topic, parsed);
-      const members = new Map(
-        one.members.map((name) => [name, now + (name === ANONYMOUS ? one.anonymousMs : MEMBER_KEPT_MS)]),
-      );
-      return {
-        ...one,
-        ...PRESENT,
-        awaitedIn: new Set(),
-        since: -Infinity,
-        filter: found.type === 'filter' ? found.filter : null,
-        members,
-      };
-    });
-    const subscription = {
+    const stored = this.#context.replica.tables.subscriptions.get(group, topic) ?? {
       group,
       topic,
-      interests,
-      demand: null,
-      size: sizeOfSubscription(stored),
-      isStored: true,
+      interests: [],
     };
+    const subscription: Subscription = {
+      ...{ group, topic, filters: [], demand: EVERYTHING, reviewed: [], size: sizeOfSubscription(stored) },
+      ...{ isStored: true, isNew: stored.interests.some(isUnknown), hasAsked: false, isKnownToOthers: false },
+    };
+    for (const one of stored.interests) this.#add(subscription, one);
+    this.#review(subscription);
     this.#size += subscription.size;
     this.#all.set(pairKey(group, topic), subscription);
     this.#run?.wakeIn(ROUND_MS);
     return subscription;
   }
 
-  /** Returns whether it has removed a member. */
-  #expire({ group, topic, interests }: Subscription): boolean {
+  /** The members that another master has known count as just seen. */
+  #add({ group, topic, filters }: Subscription, known: FilterName & Partial<StoredFilter>): GroupFilter {
+    const { expressionType, expression, order, members = [], anonymousMs = MEMBER_KEPT_MS } = known;
+    const { absentSince = 0, isMissed = false } = known;
     const now = this.#context.clock.monotonic();
+    const parsed = this.#parts.filters.ofExpression({ type: expressionType, text: expression });
+    const found = this.#parts.filters.forGroup(group, topic, parsed);
+    const added: GroupFilter = {
+      ...{ expressionType, expression, order, anonymousMs, absentSince, isMissed },
+      filter: found.type === 'filter' ? found.filter : null,
+      members: new Map(
+        members.map((name) => [name, now + (name === ANONYMOUS ? anonymousMs : MEMBER_KEPT_MS)]),
+      ),
+      awaitedIn: new Set(),
+      isSetAside: false,
+      isWithdrawn: false,
+    };
+    filters.push(added);
+    return added;
+  }
+
+  /** The group may have consumed the topic elsewhere before these queues came, so nothing is skipped until that is known. */
+  #begin(subscription: Subscription): void {
+    if (!supports(this.#context.replica, 'absentFilters') || this.#parts.otherGroups.names().length === 0)
+      return;
+    Object.assign(subscription, { isNew: true, hasAsked: false });
+    this.#add(subscription, UNKNOWN_FILTERS);
+    this.#ask(subscription);
+  }
+
+  /** Asks the other broker groups while their filters are unknown, or while they may lack those of queues that are closing. */
+  #ask(subscription: Subscription): void {
+    const { group, topic, filters } = subscription;
+    const { otherGroups } = this.#parts;
+    const hasFilters = writableQueues(this.#context, topic) === 0 && !filters.every(isUnknown);
+    subscription.isKnownToOthers &&= hasFilters;
+    if (!filters.some(isUnknown) && (!hasFilters || subscription.isKnownToOthers)) return;
+    if (this.#asking.size >= QUESTIONS_MAX) this.#toAsk.add(subscription);
+    if (this.#asking.has(subscription) || this.#asking.size >= QUESTIONS_MAX) return;
+    this.#asking.add(subscription);
+    const question = { topic, epoch: 0, group: null, isMoving: true, filtersOf: group, hasFilters };
+    askAll(otherGroups, otherGroups.names(), question)
+      .finally(() => {
+        this.#asking.delete(subscription);
+        for (const next of this.#toAsk) {
+          if (this.#asking.size >= QUESTIONS_MAX) break;
+          this.#toAsk.delete(next);
+          this.#ask(next);
+        }
+      })
+      .then((answers) => this.#learn(subscription, answers))
+      .catch((error: unknown) =>
+        this.#context.replica.faults.report(
+          this.name,
+          'cannot learn the filters of a group, retrying later',
+          error,
+        ),
+      );
+  }
+
+  #learn(subscription: Subscription, { answers, silent }: Answers): void {
+    const { group, topic, filters } = subscription;
+    const all = [...answers.values()];
+    const writable = all.filter(({ share }) => share > 0);
+    subscription.hasAsked = true;
+    subscription.isKnownToOthers =
+      silent.length === 0 && writable.length > 0 && writable.every((one) => (one.filters?.length ?? 0) > 0);
+    const unknown = filters.find(isUnknown);
+    if (unknown === undefined || this.#all.get(pairKey(group, topic)) !== subscription) return;
+    // A master of release 0.3.0 tells only whether the group consumes there.
+    unknown.isWithdrawn =
+      silent.length === 0 &&
+      all.every((one) => one.filters !== undefined || one.consumers?.includes(group) !== true);
+    for (const { missedMs, ...told } of all.flatMap((one) => one.filters ?? [])) {
+      if (filters.length > INTERESTS_MAX || filters.some((one) => isSameFilter(one, told))) continue;
+      const members = told.members.filter(
+        (name) => name === ANONYMOUS || !filters.some((one) => one.members.has(name)),
+      );
+      const absence = missedMs === null ? {} : { absentSince: this.#ago(missedMs), isMissed: true };
+      this.#add(subscription, { ...told, members, ...absence });
+      subscription.isStored = false;
+    }
+    this.#review(subscription);
+    if (!subscription.isStored) this.#changed(subscription);
+  }
+
+  #expire(subscription: Subscription): void {
+    const { group, topic, filters } = subscription;
+    const { clock, replica } = this.#context;
+    const now = clock.monotonic();
     const connected = this.#parts.clients.consumerGroup(group)?.clients;
-    let changed = false;
-    for (const interest of interests) {
-      for (const [name, until] of interest.members) {
-        const client = connected?.get(name);
+    // Members of a topic that has moved away stay connected. If it returns, its filters must be learned anew.
+    const hasTopic = replica.topics.get(topic) !== undefined;
+    for (const one of filters) {
+      for (const [name, until] of one.members) {
+        const client = hasTopic ? connected?.get(name) : undefined;
         if (client !== undefined && client.topics?.has(topic) !== false)
-          keep(interest, name, now + MEMBER_KEPT_MS);
-        else if (until <= now) changed = interest.members.delete(name);
+          keep(one, name, now + MEMBER_KEPT_MS);
+        else if (until <= now || !hasTopic) {
+          one.members.delete(name);
+          one.absentSince = this.#ago(MEMBER_KEPT_MS);
+          subscription.isStored = false;
+        }
       }
     }
-    return changed;
   }
 
-  /** Looks at the interests without members. Returns whether one ends. */
-  #review(subscription: Subscription): boolean {
-    const { interests } = subscription;
-    const absent = interests.filter(({ members }) => members.size === 0);
-    if (absent.length === 0) return false;
-    const now = this.#context.clock.monotonic();
-    for (const one of absent) {
-      one.absentSince = Math.min(one.absentSince, now);
-      one.replacedSince = isReplaced(one, interests) ? Math.min(one.replacedSince, now) : Infinity;
-      if (now - one.replacedSince >= MEMBER_KEPT_MS) this.#end(subscription, one, 'another has replaced it');
-      if (one.isAbandoned || now - one.absentSince < MEMBER_KEPT_MS) continue;
-      one.isAbandoned = true;
-      subscription.demand = null;
+  /** Sets aside and ends the filters without members, and renews the demand if anything has changed. */
+  #review(subscription: Subscription): void {
+    const { replica, config } = this.#context;
+    const { group, topic, filters, reviewed } = subscription;
+    const now = this.#ago(0);
+    const isAttended = filters.some(hasMembers);
+    const waitMs = filterWaitMsOf(replica.groups.get(group)?.attributes ?? {});
+    const retentionMs =
+      reserveTimeMs(replica.topics.get(topic)?.attributes ?? {}) ??
+      config.store.retention.fileReservedTime * HOUR_MS;
+    // A group or topic that was deleted has no offsets.
+    const hasOffsets = replica.offsets.queueCount(group, topic) > 0;
+    subscription.isNew &&= isAttended && !hasOffsets;
+    const keepsAbsent = (hasOffsets || subscription.isNew) && supports(replica, 'absentFilters');
+    for (const one of filters) {
+      const { absentSince, isMissed } = one;
+      reviewAbsence(one, isAttended, now, waitMs);
+      subscription.isStored &&= one.absentSince === absentSince && one.isMissed === isMissed;
+      if (one.isSetAside && now - one.absentSince >= retentionMs)
+        this.#end(subscription, one, 'the retention of its topic has passed');
+      // A broker group that does not respond holds up no key.
+      one.isSetAside ||= isUnknown(one) && subscription.hasAsked;
     }
-    return absent.some(({ isWithdrawn }) => isWithdrawn) || !this.#keepsAbsent(subscription);
+    const kept = filters.filter((one) => hasMembers(one) || (keepsAbsent && !one.isWithdrawn));
+    subscription.filters = kept;
+    subscription.isStored &&= kept.length === filters.length;
+    const keepsMarks =
+      kept.length === reviewed.length &&
+      reviewed.every(({ one, isSetAside }, at) => one === kept[at] && one.isSetAside === isSetAside);
+    if (keepsMarks && reviewed.every(({ one, isPresent }) => hasMembers(one) === isPresent)) return;
+    if (!keepsMarks) this.#forgetMarks(subscription);
+    subscription.demand = new Demand([...kept], keepsMarks ? subscription.demand.marks : new Map());
+    subscription.reviewed = kept.map((one) => ({
+      one,
+      isPresent: hasMembers(one),
+      isSetAside: one.isSetAside,
+    }));
   }
 
-  /** `#changed` must follow. */
-  #end({ group, topic }: Subscription, absent: Interest, reason: string): void {
+  #forgetMarks({ group, topic }: Subscription): void {
+    for (const queue of this.#context.replica.tables.leases.queuesIn(group, topic)) queue.setAside = null;
+  }
+
+  /** `#review` removes it. */
+  #end({ group, topic }: Subscription, absent: GroupFilter, reason: string): void {
     absent.isWithdrawn = true;
-    this.#context.logger.info('a filter without members has ended', {
-      group,
-      topic,
-      filter: absent.expression,
-      reason,
-    });
-  }
-
-  /** A group or topic that was deleted has no offsets. */
-  #keepsAbsent({ group, topic }: Subscription): boolean {
-    const { replica } = this.#context;
-    return supports(replica, 'absentFilters') && replica.offsets.queueCount(group, topic) > 0;
+    const fields = { group, topic, filter: absent.expression, reason };
+    this.#context.logger.info('a filter without members has ended', fields);
   }
 
   #changed(subscription: Subscription): void {
     const { replica } = this.#context;
-    const keepsAbsent = this.#keepsAbsent(subscription);
-    if (subscription.interests.some(({ members }) => members.size === 0)) subscription.demand = null;
-    subscription.interests = subscription.interests.filter(
-      ({ members, isWithdrawn }) => members.size > 0 || (keepsAbsent && !isWithdrawn),
-    );
+    this.#review(subscription);
     this.#size -= subscription.size;
-    this.#size += subscription.size = sizeOfSubscription(rowOf(subscription, Infinity));
+    this.#size += subscription.size = sizeOfSubscription(this.#rowOf(subscription, Infinity));
     subscription.isStored = supports(replica, 'subscriptions');
     if (!subscription.isStored) return;
     replica.proposer.propose(
-      { type: 'putSubscription', ...rowOf(subscription, STORED_MEMBERS_MAX) },
+      { type: 'putSubscription', ...this.#rowOf(subscription, STORED_MEMBERS_MAX) },
       ({ type }) => {
         if (type !== 'applied') subscription.isStored = false;
       },
     );
   }
+
+  #rowOf({ group, topic, filters }: Subscription, membersMax: number): StoredSubscription {
+    const omitted = supports(this.#context.replica, 'filterWait') ? {} : { absentSince: 0, isMissed: false };
+    return {
+      group,
+      topic,
+      interests: filters.map((one) => ({ ...storedForm(one, membersMax), ...omitted })),
+    };
+  }
+
+  /** A time of the group clock, never 0. */
+  #ago(ms: number): number {
+    return Math.max(1, Math.floor(this.#context.replica.timers.now() - ms));
+  }
 }
 
-function keep({ members }: Interest, name: string, until: number): void {
+function keep({ members }: GroupFilter, name: string, until: number): void {
   members.set(name, Math.max(until, members.get(name) ?? 0));
 }
 
-function rowOf({ group, topic, interests }: Subscription, membersMax: number): StoredSubscription {
-  return {
-    group,
-    topic,
-    interests: interests.map(({ expressionType, expression, order, anonymousMs, members }) => {
-      const names = [...members.keys()].slice(0, membersMax);
-      if (names.length < members.size && !names.includes(ANONYMOUS)) names.push(ANONYMOUS);
-      return { expressionType, expression, order, anonymousMs, members: names };
-    }),
-  };
+function storedForm(one: GroupFilter, membersMax: number): StoredFilter {
+  const { expressionType, expression, order, anonymousMs, absentSince, isMissed } = one;
+  const members = [...one.members.keys()].slice(0, membersMax);
+  if (members.length < one.members.size && !members.includes(ANONYMOUS)) members.push(ANONYMOUS);
+  return { expressionType, expression, order, anonymousMs, absentSince, isMissed, members };
 }

@@ -136,9 +136,10 @@ export class TakePlanner {
     const plan = new TakePlan(this.#rulesOf(watch, 0));
     trial.deal(plan, watch.request, this.#maySuspect(trial, watch));
     round.include(trial);
-    // Only a take gets past messages that nobody wants, and a hold may wait for that.
+    // Only a take gets past messages that no member wants, and a hold or a key may wait for that.
+    const mustPass = (trial.hold !== null || trial.demand.wanted !== null) && plan.queues.length > 0;
     const available =
-      plan.count + trial.discarded.size > 0 || trial.spent || (trial.hold !== null && plan.queues.length > 0);
+      plan.count + trial.discarded.size + trial.passedOver.length > 0 || trial.spent || mustPass;
     round.trials.set(key, available);
     return available;
   }

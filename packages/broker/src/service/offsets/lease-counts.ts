@@ -1,3 +1,5 @@
+import { messagesFrom } from '../../machine/tables/leases/key-cursors.ts';
+import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 
 /** What a group has between its offset in a queue and the next message to hand out. */
@@ -8,6 +10,8 @@ export interface LeaseCounts {
   readonly waitingForRetry: number;
   /** Acknowledged, filtered out or deleted, although the offset of the group is before them. They are no lag. */
   readonly acknowledgedAhead: number;
+  /** Kept for a filter that is set aside. They are no lag either. Absent if there are none. */
+  readonly setAside?: number;
 }
 
 export type LeasingGroup = Pick<GroupPort, 'tables' | 'timers' | 'queues'>;
@@ -25,10 +29,12 @@ export function leaseCounts(
   const now = replica.timers.now();
   let inFlight = 0;
   let waitingForRetry = 0;
+  let setAside = rows.count;
   for (let slot = rows.start; slot < rows.end; slot += 1) {
+    if (!queue.isAwaited(slot)) continue;
+    setAside -= 1;
     // Such a message only waits for an earlier one of its key, or for a member with another filter.
-    if (!rows.isUsed(slot) || rows.lease(slot) === 0 || (rows.follows(slot) && rows.attempts(slot) === 0))
-      continue;
+    if (rows.lease(slot) === 0 || (rows.follows(slot) && rows.attempts(slot) === 0)) continue;
     if (rows.isHeld(slot) && rows.visibleAt(slot) > now) inFlight += 1;
     else waitingForRetry += 1;
   }
@@ -36,5 +42,20 @@ export function leaseCounts(
   const minOffset = replica.queues.bounds(topic, queueId)?.minOffset ?? 0;
   const passed = Math.max(queue.next, minOffset) - queue.floor;
   const acknowledgedAhead = Math.max(0, passed - queue.count - queue.cursors.countFrom(minOffset));
-  return { inFlight, waitingForRetry, acknowledgedAhead };
+  if (queue.setAside !== null) {
+    for (const cursor of queue.cursors.all())
+      if (queue.setAside.hasCursor(cursor)) setAside += messagesFrom(cursor, minOffset);
+    setAside += Math.max(0, queue.nextAwaited - Math.max(queue.next, minOffset));
+  }
+  return { inFlight, waitingForRetry, acknowledgedAhead, ...(setAside > 0 && { setAside }) };
+}
+
+/** Where the lag of a group begins, given its offset. */
+export function lagStart(
+  { tables }: LeasingGroup,
+  { group, topic, queueId }: GroupQueue,
+  offset: number,
+): number {
+  const queue = tables.leases.of(group, topic, queueId);
+  return queue?.setAside ? Math.max(offset, queue.firstAwaited) : offset;
 }

@@ -4,7 +4,7 @@ import { perSecond } from '../../metrics/traffic-history.ts';
 import type { TrafficStats, TrafficWithin } from '../../metrics/traffic-stats.ts';
 import type { GroupPort, QueueBounds } from '../../replica/group-port.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
-import { leaseCounts, type LeasingGroup } from './lease-counts.ts';
+import { lagStart, leaseCounts, type LeasingGroup } from './lease-counts.ts';
 import type { OffsetCommitRules } from './offset-commit-rules.ts';
 import type { ServedTopics } from '../topics/served-topics.ts';
 
@@ -114,6 +114,7 @@ export class QueueStatistics {
           ? commitRules.pulledTo(group, topic, queueId, consumerOffset)
           : consumerOffset + leases.inFlight + leases.waitingForRetry,
       acknowledgedAhead: leases?.acknowledgedAhead,
+      setAside: leases?.setAside,
       lastTimestamp: this.#timeBefore(queue, bounds, consumerOffset),
     };
   }
@@ -121,7 +122,8 @@ export class QueueStatistics {
   timeSpan(group: string, queue: MessageQueue): QueueTimeSpan {
     const bounds = this.#boundsOf(queue);
     const minTimeStamp = bounds.maxOffset > bounds.minOffset ? this.#timeAt(queue, bounds.minOffset) : 0;
-    const next = this.#ports.commitRules.get(group, queue.topic, queue.queueId) ?? 0;
+    const committed = this.#ports.commitRules.get(group, queue.topic, queue.queueId) ?? 0;
+    const next = lagStart(this.#group, { ...queue, group }, committed);
     const nextTime = next < bounds.maxOffset ? this.#timeAt(queue, Math.max(next, bounds.minOffset)) : 0;
     return {
       queue,

@@ -38,7 +38,11 @@ export function* groupDetails(
     visited += rows.end - rows.start;
     for (let slot = rows.start; slot < rows.end; slot += 1) {
       // As in `leaseCounts`.
-      if (!rows.isUsed(slot) || rows.lease(slot) === 0 || (rows.follows(slot) && rows.attempts(slot) === 0))
+      if (
+        !queue.isAwaited(slot) ||
+        rows.lease(slot) === 0 ||
+        (rows.follows(slot) && rows.attempts(slot) === 0)
+      )
         continue;
       const attempt = Math.min(rows.attempts(slot), ATTEMPT_MAX);
       const counts = attempts.get(attempt) ?? { attempt, inFlight: 0, waitingForRetry: 0 };

@@ -59,7 +59,15 @@ type Sums = Omit<BrokerGroupSummary, 'group' | 'exists' | 'consumeEnable' | 'top
 type Letters = Pick<BrokerGroupSummary, 'deadLetters' | 'lastLetterAt'>;
 
 function summed({ members, broadcasting, queues }: GroupQueues): Sums {
-  const sums = { lag: 0, oldestAgeMs: 0, stalledMs: 0, inFlight: 0, waitingForRetry: 0, leasing: false };
+  const sums = {
+    lag: 0,
+    oldestAgeMs: 0,
+    stalledMs: 0,
+    inFlight: 0,
+    waitingForRetry: 0,
+    setAside: 0,
+    leasing: false,
+  };
   const holders = new Set<string | null>();
   for (const { topic, holder, lag, oldestAgeMs, stalledMs, leases } of queues) {
     sums.lag += lag;
@@ -71,10 +79,12 @@ function summed({ members, broadcasting, queues }: GroupQueues): Sums {
     }
     sums.inFlight += leases.inFlight;
     sums.waitingForRetry += leases.waitingForRetry;
+    sums.setAside += leases.setAside ?? 0;
     sums.leasing ||= leases.active || leases.inFlight > 0;
   }
   const idleMembers = holders.size === 0 ? null : members.filter((member) => !holders.has(member));
-  return { ...sums, broadcasting, members: members.length, idleMembers };
+  const { setAside, ...always } = sums;
+  return { ...always, ...(setAside > 0 && { setAside }), broadcasting, members: members.length, idleMembers };
 }
 
 function lettersOf(replica: GroupPort, statistics: QueueStatistics, group: string): Letters {

@@ -11,7 +11,7 @@ import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { QueueLockOperations } from '../locks/queue-lock-operations.ts';
-import { leaseCounts } from '../offsets/lease-counts.ts';
+import { lagStart, leaseCounts } from '../offsets/lease-counts.ts';
 import type { OffsetCommitRules } from '../offsets/offset-commit-rules.ts';
 
 export interface QueueHolderParts {
@@ -48,7 +48,11 @@ export function* queueHolders(
     if (held.length > 0 && held.length % QUEUES_PER_TURN === 0) yield;
     const place = { group, topic, queueId };
     const { minOffset = 0, maxOffset = 0 } = replica.queues.bounds(topic, queueId) ?? {};
-    const nextOffset = Math.max(minOffset, commitRules.get(group, topic, queueId) ?? 0);
+    const nextOffset = lagStart(
+      replica,
+      place,
+      Math.max(minOffset, commitRules.get(group, topic, queueId) ?? 0),
+    );
     const storedAt =
       nextOffset < maxOffset ? replica.queues.storeTimestampAt(topic, queueId, nextOffset) : null;
     const oldestAgeMs = storedAt === null ? 0 : Math.max(0, Math.floor(clock.now() - storedAt));
@@ -101,13 +105,14 @@ function withLeases(
   const { topic, queueId, nextOffset } = queue;
   const counts = leaseCounts(replica, group, topic, queueId);
   if (counts === null && !active) return queue;
-  const { inFlight = 0, waitingForRetry = 0, acknowledgedAhead = 0 } = counts ?? {};
+  const { inFlight = 0, waitingForRetry = 0, acknowledgedAhead = 0, setAside = 0 } = counts ?? {};
   const leased = replica.tables.leases.of(group, topic, queueId);
   // Messages that wait for their retry, or for one that does, are no sign that a consumer hangs.
   const end = nextOffset + queue.lag;
-  const onlyWaits = inFlight === 0 && waitingForRetry > 0 && leased?.next === end;
+  const onlyWaits = inFlight === 0 && waitingForRetry > 0 && leased?.nextAwaited === end;
+  const unmovedMs = setAside > 0 ? leased?.setAside?.unmovedMs(leased.firstAwaited) : undefined;
   let [waitingForKey, deletedBehindKey] = [0, 0];
-  for (const cursor of leased?.cursors.all() ?? []) {
+  for (const cursor of leased?.awaitedCursors() ?? []) {
     if (cursor.kind !== CursorKind.KEY) continue;
     const kept = messagesFrom(cursor, nextOffset);
     waitingForKey += kept;
@@ -115,15 +120,16 @@ function withLeases(
   }
   return {
     ...queue,
-    holder: leased?.list(0, 1)[0]?.owner ?? null,
-    lag: Math.max(0, end - (leased?.floor ?? nextOffset) - acknowledgedAhead),
-    stalledMs: onlyWaits ? 0 : queue.stalledMs,
+    holder: leased?.list(leased.firstAwaited, 1)[0]?.owner ?? null,
+    lag: Math.max(0, end - (leased?.floor ?? nextOffset) - acknowledgedAhead - setAside),
+    stalledMs: onlyWaits ? 0 : Math.min(queue.stalledMs, Math.round(unmovedMs ?? Infinity)),
     leases: {
       active,
       inFlight,
       waitingForRetry,
       waitingForKey,
       ...(deletedBehindKey > 0 && { deletedBehindKey }),
+      ...(setAside > 0 && { setAside }),
       ...(absentFilters.length > 0 && { absentFilters }),
     },
   };

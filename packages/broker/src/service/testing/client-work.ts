@@ -1,6 +1,6 @@
 import type { ClientWork, TestSubscription } from '@ledgermq/protocol/internal';
-import { Order, type LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
-import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
+import { Order } from '../../machine/tables/leases/lease-rows.ts';
+import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { ClientRegistry } from '../clients/client-registry.ts';
 import type { OffsetCommitRules } from '../offsets/offset-commit-rules.ts';
@@ -31,25 +31,30 @@ export function* clientWork(
 function* leasedWork(replica: GroupPort, { group, topic, queueId }: GroupQueue): Generator<ClientWork> {
   const name = `${group} ${topic} ${queueId}`;
   const queue = replica.tables.leases.of(group, topic, queueId);
-  const next = queue?.next ?? replica.offsets.get(group, topic, queueId);
+  const next = queue?.nextAwaited ?? replica.offsets.get(group, topic, queueId);
   if ((next ?? 0) < (replica.queues.bounds(topic, queueId)?.maxOffset ?? 0))
     yield { id: `${name} from ${next}`, kind: next === undefined ? 'discovery' : 'handler' };
   if (queue === undefined) return;
   const { rows } = queue;
   // Messages behind the cursor of a key may be free, or wait for a retry.
-  if (queue.size > queue.count) yield { id: `${name} keys ${queue.floor} ${queue.size}`, kind: 'unreported' };
+  if (queue.awaitedCursors().next().done !== true)
+    yield { id: `${name} keys ${queue.floor} ${queue.size}`, kind: 'unreported' };
   const now = replica.timers.now();
   for (let slot = rows.start; slot < rows.end; slot += 1) {
-    if (!rows.isUsed(slot)) continue;
+    if (!queue.isAwaited(slot)) continue;
     const isHeld = rows.isHeld(slot);
-    if (isHeld || (rows.visibleAt(slot) <= now && !waitsForItsTurn(rows, slot)))
+    if (isHeld || (rows.visibleAt(slot) <= now && !waitsForItsTurn(queue, slot)))
       yield { id: `${name} ${rows.offset(slot)} ${rows.lease(slot)} ${isHeld}`, kind: 'handler' };
   }
 }
 
-function waitsForItsTurn(rows: LeaseRows, slot: number): boolean {
-  if (rows.order(slot) === Order.QUEUE) return slot !== rows.start;
-  const first = rows.order(slot) === Order.KEY ? rows.offsetsOf(rows.key(slot))?.[0] : undefined;
+function waitsForItsTurn(queue: LeasedQueue, slot: number): boolean {
+  const { rows } = queue;
+  if (rows.order(slot) === Order.QUEUE) return slot !== queue.firstAwaitedSlot;
+  const first =
+    rows.order(slot) === Order.KEY
+      ? rows.offsetsOf(rows.key(slot))?.find((offset) => queue.isAwaited(rows.find(offset)))
+      : undefined;
   return first !== undefined && first !== rows.offset(slot);
 }
 

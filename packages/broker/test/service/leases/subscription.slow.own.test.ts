@@ -71,12 +71,13 @@ for (const order of ['none', 'key'] as const) {
 }
 
 for (const wider of ['a || b', '*']) {
-  test(`a group whose members narrow the filter "${wider}" goes on by itself`, async (t) => {
+  test(`a group whose members narrow the filter "${wider}" keeps its messages`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.take(wanting(wider));
     await leave(leases, wider);
     await leases.send(numbered(1_000), { tags: 'b' });
     await keepAsking(leases, wanting('a'));
+    t.is((await leases.drain({ ...wanting(wider), countMax: 1_000 })).length, 1_000);
     t.is(await leases.floor(), 1_000);
   });
 }
@@ -99,7 +100,7 @@ for (const order of ['key', 'queue'] as const) {
     const handled: string[] = [];
     for (let i = 0; i < 8; i += 1)
       handled.push(...(await leases.drain({ ...wanting('b'), order, holdMs: 10_000 })));
-    t.deepEqual([handled, await leases.floor()], [['k:b'], 2]);
+    t.deepEqual([handled, await leases.drain(wanting('a')), await leases.floor()], [['k:b'], ['k:a'], 2]);
   });
 }
 

@@ -19,6 +19,7 @@ import {
   GROUP_TABLE,
   REQUEST_MODE_PREFIX,
   type RequestMode,
+  FILTER_WAIT,
   PRIORITY_FACTOR,
   LIMITS_PREFIX,
 } from '@ledgermq/protocol/internal';
@@ -47,6 +48,7 @@ export interface GroupChanges {
   readonly consumeEnable?: boolean | undefined;
   readonly consumeMessageOrderly?: boolean | undefined;
   readonly priorityFactor?: number | undefined;
+  readonly filterWaitMs?: number | undefined;
   /** By topic; null removes the limits. See `divideLimits`. */
   readonly limits?: ReadonlyMap<string, LimitsDivision | null> | undefined;
   /** By topic. */
@@ -167,7 +169,7 @@ export class Groups {
 
 /** Brokers change only the attributes that are named. */
 function attributesOf(
-  { requestModes = new Map(), priorityFactor, limits = new Map() }: GroupChanges,
+  { requestModes = new Map(), priorityFactor, filterWaitMs, limits = new Map() }: GroupChanges,
   brokerName: string,
 ): Record<string, string> {
   return {
@@ -179,5 +181,6 @@ function attributesOf(
     ),
     ...Object.fromEntries([...requestModes].map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
     ...(priorityFactor !== undefined && { [`+${PRIORITY_FACTOR}`]: String(priorityFactor) }),
+    ...(filterWaitMs !== undefined && { [`+${FILTER_WAIT}`]: String(filterWaitMs) }),
   };
 }

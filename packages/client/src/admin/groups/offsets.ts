@@ -34,6 +34,8 @@ export interface TopicProgress {
   readonly lag: number;
   /** Age of the oldest of them, ms; 0 without a lag. */
   readonly oldestAgeMs: number;
+  /** Messages that are kept for a filter without members, and are no lag; absent if there are none. */
+  readonly setAside?: number;
   /** During the last minute. */
   readonly consumedPerSecond: number;
   /** Store time of the message that was consumed last; null if there is none. */
@@ -47,6 +49,8 @@ export interface QueueProgress extends MessageQueue {
   /** Next offset of the queue. */
   readonly brokerOffset: number;
   readonly lag: number;
+  /** See `TopicProgress`. */
+  readonly setAside?: number;
   readonly lastConsumedTimestamp: number | null;
 }
 
@@ -69,6 +73,12 @@ export interface QueueReset extends MessageQueue, ResetTotals {
 
 /** This time resets the offset to the end of the queue. */
 const END_OF_QUEUE = -1;
+
+/** The field `setAside` for all of these queues. */
+export function setAsideIn(queues: readonly QueueProgress[]): { readonly setAside?: number } {
+  const setAside = queues.reduce((sum, queue) => sum + (queue.setAside ?? 0), 0);
+  return setAside > 0 ? { setAside } : {};
+}
 
 /** The offsets of consumer groups. */
 export class Offsets {
@@ -96,6 +106,7 @@ export class Offsets {
         group,
         topic,
         lag,
+        ...setAsideIn(queues),
         oldestAgeMs,
         consumedPerSecond,
         lastConsumedTimestamp: last === 0 ? null : last,
@@ -115,21 +126,24 @@ export class Offsets {
     const firsts = new Map(
       stats.flatMap((one) => one.queues).map((one) => [queueKey(one.queue), one.minOffset]),
     );
-    return queues.map(({ queue, brokerOffset, consumerOffset, acknowledgedAhead, lastTimestamp }) => ({
-      group,
-      ...queue,
-      consumerOffset,
-      brokerOffset,
-      lag: Math.max(
-        0,
-        // With leases, the broker has allowed for them.
-        brokerOffset -
-          (acknowledgedAhead === undefined
-            ? Math.max(consumerOffset, firsts.get(queueKey(queue)) ?? 0)
-            : consumerOffset + acknowledgedAhead),
-      ),
-      lastConsumedTimestamp: lastTimestamp === 0 ? null : lastTimestamp,
-    }));
+    return queues.map(
+      ({ queue, brokerOffset, consumerOffset, acknowledgedAhead, setAside = 0, lastTimestamp }) => ({
+        group,
+        ...queue,
+        consumerOffset,
+        brokerOffset,
+        lag: Math.max(
+          0,
+          // With leases, the broker has allowed for them.
+          brokerOffset -
+            (acknowledgedAhead === undefined
+              ? Math.max(consumerOffset, firsts.get(queueKey(queue)) ?? 0)
+              : consumerOffset + acknowledgedAhead + setAside),
+        ),
+        ...(setAside > 0 && { setAside }),
+        lastConsumedTimestamp: lastTimestamp === 0 ? null : lastTimestamp,
+      }),
+    );
   }
 
   /** Stores that a group begins at the start of an empty queue, so that its consumers do not choose. */

@@ -16,7 +16,7 @@ import {
 import { brokersOf } from '@ledgermq/client/internal';
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import type { GroupOnBroker } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
+import { durationArgument, groupBy } from '@ledgermq/platform/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
 import type { GroupDetails } from '@ledgermq/protocol/internal';
 import { GROUPS } from '../../callers/survey.ts';
@@ -60,19 +60,21 @@ export const groupRoutes: readonly Route[] = [
     method: 'PATCH',
     path: '/groups/:group',
     id: 'updateGroup',
-    summary: 'Pause or resume the delivery to a consumer group, or change its limits or its priority factor',
+    summary:
+      'Pause or resume the delivery to a consumer group, or change its limits, priority factor or filter wait',
     params: GroupPath,
     query: ChangeQuery,
     body: GroupUpdate,
     answer: GroupChange,
     async handle(call) {
       if (Object.keys(call.body).length === 0)
-        throw new Problem('invalid-request', 'give paused, limits or priorityFactor');
+        throw new Problem('invalid-request', 'give paused, limits, priorityFactor or filterWaitMs');
       const [{ group }, { paused, limits: limitChanges, priorityFactor }] = [call.params, call.body];
       const update = {
         consumeEnable: paused === undefined ? undefined : !paused,
         limitChanges,
         priorityFactor,
+        filterWaitMs: call.body.filterWaitMs,
       };
       const done = await perform(call, updateGroup(call.caller.admin, group, update));
       return { ...done, command: updateCommand(group, call.body) };
@@ -128,12 +130,15 @@ export function groupsByLag(groups: readonly GroupSummary[]): GroupSummary[] {
 export function summaryJson(summary: GroupSummary): Result<SummaryJson> {
   const { group, broadcasting, lag, oldestAgeMs, inFlight, waitingForRetry, members, topics, deadLetters } =
     summary;
-  const figures = { lag, oldestAgeMs, inFlight, waitingForRetry };
+  const figures = { lag, oldestAgeMs, inFlight, waitingForRetry, setAside: summary.setAside ?? 0 };
   return { group, paused: !summary.consumeEnable, broadcasting, ...figures, members, topics, deadLetters };
 }
 
 /** One command changes the limits of one topic. */
-function updateCommand(group: string, { paused, limits = [], priorityFactor }: GroupUpdate): string | null {
+function updateCommand(
+  group: string,
+  { paused, limits = [], priorityFactor, filterWaitMs }: GroupUpdate,
+): string | null {
   if (limits.length > 1) return null;
   const { topic, concurrency, rate } = limits[0] ?? {};
   const flags = flagsOf({
@@ -143,6 +148,7 @@ function updateCommand(group: string, { paused, limits = [], priorityFactor }: G
     concurrency: concurrency === null ? 'none' : concurrency?.toString(),
     rate: rate === null ? 'none' : rate && rateText(rate),
     'priority-factor': priorityFactor?.toString(),
+    'filter-wait': filterWaitMs === undefined ? undefined : durationArgument(filterWaitMs),
   });
   return ledgermq('groups', 'update', operand(group), ...flags);
 }
@@ -170,13 +176,15 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
   const detailsOf = memberDetails(found?.details.values() ?? []);
   const queues = activity.queues.filter(({ topic, lag }) => !isRetryTopic(topic) || lag > 0);
   const worst = queues.toSorted((a, b) => b.lag - a.lag).slice(0, QUEUES_SHOWN_MAX);
-  const { limits, priorityFactor } = deliverySettingsOf(places);
+  const { limits, priorityFactor, filterWaitMs } = deliverySettingsOf(places);
   return {
     limits,
     priorityFactor,
+    filterWaitMs,
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
     inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),
+    setAside: queues.reduce((sum, { leases }) => sum + (leases?.setAside ?? 0), 0),
     passed: passedBy(activity.queues, [...(found?.details.values() ?? [])]),
     retries: places[0].config.retryMaxTimes,
     members: connections.map((member) => ({
@@ -195,6 +203,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
       ...queue,
       inFlight: leases?.inFlight ?? null,
       waitingForRetry: leases?.waitingForRetry ?? null,
+      setAside: leases?.setAside ?? 0,
     })),
     findings: (found === null ? [] : checkGroup({ ...found, consumeEnable })).map(
       ({ severity, cause, remedy, command }) => ({ severity, cause, remedy, command }),

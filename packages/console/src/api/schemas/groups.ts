@@ -1,4 +1,4 @@
-import { LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
+import { FILTER_WAIT_MS, LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, GroupName, input, nullable, page, PAGING } from './common.ts';
 import { SEARCH, text, time, TopicName } from './common.ts';
@@ -19,6 +19,7 @@ const FIGURES = {
   oldestAgeMs: count('Age of the oldest of them: the lag in time.'),
   inFlight: count('Messages that its consumers have on lease.'),
   waitingForRetry: count('Messages whose lease has ended in a failure.'),
+  setAside: count('Messages that are kept for a filter without members. They are not part of the lag.'),
 };
 
 export const GroupSummary = Type.Object(
@@ -49,6 +50,7 @@ export const GroupQueue = Type.Object(
     stalledMs: count('For how long members have not got past that message.'),
     inFlight: nullable(count('Null unless the group uses leases.')),
     waitingForRetry: nullable(count('Null unless the group uses leases.')),
+    setAside: FIGURES.setAside,
   },
   { title: 'GroupQueue' },
 );
@@ -86,6 +88,12 @@ const PriorityFactor = Type.Integer({
   minimum: 0,
   maximum: 100,
 });
+const FilterWaitMs = Type.Integer({
+  description:
+    'For how long the messages of a filter without members keep their place in the order and in the lag.',
+  minimum: FILTER_WAIT_MS.usual,
+  maximum: FILTER_WAIT_MS.max,
+});
 
 export const TopicLimits = Type.Object(
   { topic: Type.String(), concurrency: Concurrency, rate: Rate },
@@ -97,6 +105,7 @@ export const Group = answer('Group', {
   ...FIGURES,
   limits: Type.Array(TopicLimits),
   priorityFactor: PriorityFactor,
+  filterWaitMs: FilterWaitMs,
   passed: count(
     'The messages that it is done with, or began after. Its increase is the rate at which it consumes.',
   ),
@@ -132,6 +141,7 @@ export const GroupUpdate = input({
     ),
   ),
   priorityFactor: Type.Optional(PriorityFactor),
+  filterWaitMs: Type.Optional(FilterWaitMs),
 });
 export type GroupUpdate = Static<typeof GroupUpdate>;
 

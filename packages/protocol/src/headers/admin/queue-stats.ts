@@ -108,6 +108,8 @@ export interface ConsumedQueueStats {
   readonly pullOffset: number;
   /** LedgerMQ only: messages after `consumerOffset` that are done, because leases end in any order. Absent without leases. */
   readonly acknowledgedAhead?: number | undefined;
+  /** LedgerMQ only: messages after `consumerOffset` that are kept for a filter without members. Absent if there are none. */
+  readonly setAside?: number | undefined;
   /** Store time of the message before `consumerOffset` in ms; 0 if there is none. */
   readonly lastTimestamp: number;
 }
@@ -131,6 +133,7 @@ export function consumedQueueStatsText(stats: ConsumedQueueStats): string {
     lastTimestamp,
     pullOffset,
     acknowledgedAhead,
+    setAside: stats.setAside,
   });
   return `${writeJavaJson(messageQueueToJson(queue))}:${figures}`;
 }
@@ -147,6 +150,7 @@ export function decodeConsumeStats(body: Buffer): ConsumeStats {
     return {
       queue: messageQueueFromJson(key),
       ...('acknowledgedAhead' in stats && { acknowledgedAhead: jsonInteger(stats, 'acknowledgedAhead', 0) }),
+      ...('setAside' in stats && { setAside: jsonInteger(stats, 'setAside', 0) }),
       brokerOffset: jsonInteger(stats, 'brokerOffset', 0),
       consumerOffset: jsonInteger(stats, 'consumerOffset', 0),
       pullOffset: jsonInteger(stats, 'pullOffset', 0),

@@ -112,7 +112,7 @@ export interface HeldQueue {
   readonly holder: string | null;
   /** Whether the holder has locked the queue to consume it in order. */
   readonly ordered: boolean;
-  /** The first stored message that the group has not consumed, or the end of the queue. */
+  /** The first stored message that the group has neither consumed nor set aside, or the end of the queue. */
   readonly nextOffset: number;
   readonly lag: number;
   /** Age of that message, ms; 0 without a lag. */
@@ -132,6 +132,8 @@ export interface QueueLeases {
   readonly waitingForKey?: number;
   /** An estimate of those that retention has deleted meanwhile; absent if there are none. */
   readonly deletedBehindKey?: number;
+  /** Messages that are kept for filters which are set aside, and are no lag; absent if there are none. */
+  readonly setAside?: number;
   /** The filters without a member for which messages wait; absent if there are none. */
   readonly absentFilters?: readonly string[];
 }
@@ -208,6 +210,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           waitingForRetry: natural,
           waitingForKey: optional(natural),
           deletedBehindKey: optional(natural),
+          setAside: optional(natural),
           absentFilters: optional(list(text)),
         }),
       ),

@@ -22,6 +22,7 @@ export interface BrokerGroupSummary {
   readonly stalledMs: number;
   readonly inFlight: number;
   readonly waitingForRetry: number;
+  readonly setAside?: number;
   readonly deadLetters: number;
   /** Store time of the newest dead letter; 0 if there is none. */
   readonly lastLetterAt: number;
@@ -36,14 +37,14 @@ export interface GroupSummaryPage {
 
 export const SUMMARY_TOPICS_MAX = 16;
 
-const { text, flag, natural, orNull, list, object } = shape;
+const { text, flag, natural, orNull, optional, list, object } = shape;
 const isPage = object({
   more: flag,
   groups: list(
     object({
       ...{ group: text, exists: flag, consumeEnable: flag, broadcasting: flag, leasing: flag },
       ...{ members: natural, idleMembers: orNull(list(text)), topics: list(text) },
-      ...{ lag: natural, oldestAgeMs: natural, stalledMs: natural },
+      ...{ lag: natural, oldestAgeMs: natural, stalledMs: natural, setAside: optional(natural) },
       ...{ inFlight: natural, waitingForRetry: natural, deadLetters: natural, lastLetterAt: natural },
     }),
   ),

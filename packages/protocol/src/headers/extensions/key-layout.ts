@@ -67,6 +67,21 @@ export interface KeyQuestion {
   readonly isMoving?: boolean;
   /** Asks the broker group into which the topic is moving for `shares`. */
   readonly claims?: LimitClaims;
+  /** Asks for the `filters` of this consumer group. */
+  readonly filtersOf?: string;
+  /** The asking broker group knows them and may lose the topic, so one that lacks them should ask now. */
+  readonly hasFilters?: boolean;
+}
+
+/** A filter of a consumer group that takes leases. */
+export interface ToldFilter {
+  readonly expressionType: string;
+  readonly expression: string;
+  readonly order: number;
+  readonly members: readonly string[];
+  readonly anonymousMs: number;
+  /** For how long the group has gone on without a member that has it. */
+  readonly missedMs: number | null;
 }
 
 /** A part of the limits of a consumer group; 0 for a limit that it does not have. */
@@ -115,6 +130,8 @@ export interface KeyAnswer {
   readonly takesSchedules?: boolean;
   /** Absent if the stored parts of the limits apply. */
   readonly shares?: readonly LimitShare[] | undefined;
+  /** Absent up to 0.3.0. */
+  readonly filters?: readonly ToldFilter[] | undefined;
 }
 
 /** How far a consumer group has got in one broker group. */
@@ -170,6 +187,8 @@ export const KEY_QUESTION: FieldCodec<KeyQuestion> = codec(
     group: orNull(text),
     deduplicationFrom: optional(natural),
     isMoving: optional(flag),
+    filtersOf: optional(text),
+    hasFilters: optional(flag),
     claims: optional(object({ brokerName: text, groups: list(object({ ...share, wants: flag })) })),
   }),
 );
@@ -186,6 +205,18 @@ export const KEY_ANSWER: FieldCodec<KeyAnswer> = codec(
     ),
     shares: optional(list(object(share))),
     takesSchedules: optional(flag),
+    filters: optional(
+      list(
+        object({
+          expressionType: text,
+          expression: text,
+          order: natural,
+          members: list(text),
+          anonymousMs: natural,
+          missedMs: orNull(natural),
+        }),
+      ),
+    ),
     consumers: optional(orNull(list(text))),
   }),
 );

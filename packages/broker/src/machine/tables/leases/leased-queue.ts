@@ -3,9 +3,10 @@ import type { ledgermq } from '#generated/command.js';
 import type { LeaseReset } from '@ledgermq/protocol/internal';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { pairKey, splitPairKey } from '../../table.ts';
-import { cursorIdOf, KeyCursors } from './key-cursors.ts';
+import { cursorIdOf, KeyCursors, type KeyCursor } from './key-cursors.ts';
 import type { LeaseOwners } from './lease-owners.ts';
 import { LeaseRows, Order } from './lease-rows.ts';
+import type { SetAsideMarks } from './set-aside-marks.ts';
 
 type Row = ledgermq.machine.LeaseRow;
 
@@ -73,6 +74,8 @@ export class LeasedQueue implements GroupQueue {
   next: number;
   /** By offset, for messages that retention would have deleted; see `CopyLeases`. Null until there is one. */
   copies: Map<number, number> | null = null;
+  /** Not replicated. The master sets it while a filter of the group is set aside. */
+  setAside: SetAsideMarks | null = null;
   readonly #owners: LeaseOwners;
   /** The names of its owners once it is abandoned or preserved, because their numbers are then used again. */
   #formerOwners: Map<number, string | null> | null = null;
@@ -119,6 +122,38 @@ export class LeasedQueue implements GroupQueue {
   get floor(): number {
     const { rows } = this;
     return Math.min(this.cursors.first, rows.count === 0 ? this.next : rows.offset(rows.start));
+  }
+
+  /** Like `floor`, but behind the messages that are set aside. */
+  get firstAwaited(): number {
+    const { rows, setAside } = this;
+    if (setAside === null) return this.floor;
+    const slot = this.firstAwaitedSlot;
+    let first = slot < rows.end ? rows.offset(slot) : this.nextAwaited;
+    for (const cursor of this.awaitedCursors()) first = Math.min(first, cursor.first);
+    return first;
+  }
+
+  /** Like `next`, in the same way. */
+  get nextAwaited(): number {
+    return this.setAside?.tail.from === this.next ? this.setAside.tail.to : this.next;
+  }
+
+  /** Like `LeaseRows.start`, in the same way. */
+  get firstAwaitedSlot(): number {
+    let slot = this.rows.start;
+    while (slot < this.rows.end && !this.isAwaited(slot)) slot += 1;
+    return slot;
+  }
+
+  /** Whether the slot has a row that is not set aside. */
+  isAwaited(slot: number): boolean {
+    return this.rows.isUsed(slot) && (this.setAside === null || !this.setAside.hasRow(this.rows, slot));
+  }
+
+  /** Those that are not set aside. */
+  *awaitedCursors(): IterableIterator<KeyCursor> {
+    for (const cursor of this.cursors.all()) if (this.setAside?.hasCursor(cursor) !== true) yield cursor;
   }
 
   /** Whether a consumer holds a message whose time is not over. */

@@ -53,6 +53,11 @@ export function GroupQueues({ queues }: { readonly queues: readonly GroupQueue[]
           kind: 'number',
           cell: ({ lag }) => <Amount value={lag} of={longest} />,
         },
+        queues.some(({ setAside }) => setAside > 0) && {
+          title: 'Set aside',
+          kind: 'number',
+          cell: ({ setAside }) => number(setAside),
+        },
         {
           title: 'Oldest',
           kind: 'number',

@@ -45,6 +45,12 @@ export function GroupTable({ groups, partial, clears }: GroupTableProps): VNode 
               <Amount value={lag} of={longest} />
             ),
         },
+        groups.some(({ setAside }) => setAside > 0) && {
+          title: 'Set aside',
+          kind: 'number',
+          secondary: true,
+          cell: ({ setAside }) => sum(setAside, partial),
+        },
         {
           title: 'Oldest',
           kind: 'number',

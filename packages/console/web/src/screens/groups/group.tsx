@@ -107,6 +107,7 @@ function Details({ group }: { readonly group: Group }): VNode {
       <dl class="card padded figures">
         <Figure label="State" value={<GroupState {...group} members={group.members.length} />} />
         <Figure label="Lag" value={group.broadcasting ? UNKNOWN : sum(lag, partial)} />
+        {group.setAside > 0 && <Figure label="Set aside" value={sum(group.setAside, partial)} />}
         <Figure label="Oldest waiting" value={lag > 0 ? duration(group.oldestAgeMs) : UNKNOWN} />
         <Figure label="Clears at" value={partial ? UNKNOWN : clearsAt(group, slopeOf(readings, 'lag'))} />
         <Figure label="In flight" value={sum(group.inFlight, partial)} />

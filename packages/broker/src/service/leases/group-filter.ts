@@ -1,0 +1,58 @@
+import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
+import { Order } from '../../machine/tables/leases/lease-rows.ts';
+import type { MessageFilter } from '../../replica/group-port.ts';
+
+export interface FilterName {
+  readonly expressionType: string;
+  readonly expression: string;
+  readonly order: number;
+}
+
+/** A filter and an order that some members of a group ask for, or have asked for. See `Interest` in command.proto. */
+export interface GroupFilter extends FilterName {
+  readonly filter: MessageFilter | null;
+  anonymousMs: number;
+  /** The monotonic time until which each counts, by client id. */
+  readonly members: Map<string, number>;
+  /** While it has no members, the numbers of the queues in which takes have left messages to it alone. */
+  readonly awaitedIn: Set<number>;
+  absentSince: number;
+  isMissed: boolean;
+  isSetAside: boolean;
+  /** It ends as soon as it has no members. */
+  isWithdrawn: boolean;
+}
+
+/** Stands for the filters that only other broker groups may know, until all of those have told theirs. */
+export const UNKNOWN_FILTERS: FilterName = {
+  expressionType: ExpressionType.tag,
+  expression: SUBSCRIBE_ALL,
+  order: Order.UNSTATED,
+};
+
+export function isUnknown({ order }: FilterName): boolean {
+  return order === UNKNOWN_FILTERS.order;
+}
+
+export function hasMembers({ members }: GroupFilter): boolean {
+  return members.size > 0;
+}
+
+export function isSameFilter(a: FilterName, b: FilterName): boolean {
+  return a.expression === b.expression && a.expressionType === b.expressionType && a.order === b.order;
+}
+
+/**
+ * Sets a filter aside `waitMs` after its last member. If the whole group is stopped by then, the wait begins once more with the next
+ * member, because the members of a group do not start at the same moment.
+ *
+ * @param now by the group clock
+ */
+export function reviewAbsence(one: GroupFilter, groupHasMembers: boolean, now: number, waitMs: number): void {
+  // The clock of a new master may be behind.
+  one.absentSince = Math.min(one.absentSince, now);
+  if (hasMembers(one)) [one.absentSince, one.isMissed] = [0, false];
+  else if (!one.isMissed && (one.absentSince === 0 || now - one.absentSince >= waitMs))
+    [one.absentSince, one.isMissed] = groupHasMembers ? [one.absentSince || now, true] : [0, false];
+  one.isSetAside = one.isMissed && now - one.absentSince >= waitMs;
+}

@@ -1,0 +1,286 @@
+import { deepStrictEqual } from 'node:assert';
+import { runAtOnce } from '@ledgermq/platform/internal';
+import type { HeldQueue } from '@ledgermq/protocol/internal';
+import test from 'ava';
+import fc from 'fast-check';
+import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';
+import { GONE } from '../../../src/service/keys/other-groups.ts';
+import type { LeaseOrder, TakeRequest } from '../../../src/service/leases/lease-requests.ts';
+import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
+import { queueHolders } from '../../../src/service/sessions/queue-holders.ts';
+import { topicConfig } from '../../machine/machine-world.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release, TAKE } from './lease-cluster.ts';
+
+type Member = Partial<TakeRequest>;
+
+function member(tag: string, order: LeaseOrder = 'key', type = 'TAG'): Member {
+  const text = type === 'TAG' ? tag : `TAGS = '${tag}'`;
+  return { clientId: tag, expression: { type, text }, order, countMax: 1_000, runMax: 256, holdMs: 500 };
+}
+
+async function leave(leases: LeaseCluster, { clientId }: Member): Promise<void> {
+  (await leases.master()).leases.ownerLeft('g', clientId ?? '');
+}
+
+async function visit(leases: LeaseCluster, one: Member): Promise<void> {
+  await leases.take(one);
+  await leave(leases, one);
+}
+
+async function work(leases: LeaseCluster, one: Member, ms: number): Promise<string[]> {
+  const { clock } = leases.cluster;
+  const bodies: string[] = [];
+  for (const end = clock.monotonic() + ms; clock.monotonic() < end;)
+    bodies.push(...(await leases.drain({ ...one, holdMs: 2_000 })));
+  return bodies;
+}
+
+async function shown(leases: LeaseCluster): Promise<HeldQueue | undefined> {
+  const queue = { topic: 'T', queueId: 0, brokerName: '' };
+  return runAtOnce(queueHolders(await leases.master(), 'g', [queue])).queues[0];
+}
+
+/** Sends `KEY:TAG0`, `KEY:TAG1` and so on. */
+async function sendTags(leases: LeaseCluster, ...all: string[]): Promise<void> {
+  for (const [at, tags] of all.entries()) await leases.send([`k:${tags}${at}`], { tags });
+}
+
+const byKey = (bodies: readonly string[]): string[] =>
+  bodies.toSorted((a, b) => a.charCodeAt(0) - b.charCodeAt(0));
+
+for (const [type, order, version] of [
+  ['TAG', 'key', 6],
+  ['SQL92', 'key', 6],
+  ['TAG', 'queue', 6],
+  ['TAG', 'key', 5],
+] as const) {
+  test(`a canary that is taken back holds up others for a minute, and keeps its messages (${type}, order ${order}, version ${version})`, async (t) => {
+    const leases = await LeaseCluster.atVersion(version);
+    const [stable, canary] = [member('a', order, type), member('b', order, type)];
+    await leases.take(stable);
+    await leases.take(canary);
+    const sent = { a: [] as string[], b: [] as string[] };
+    for (let at = 0; at < 21; at += 1) {
+      const tags = at % 2 === 0 ? 'b' : 'a';
+      const bodies = numbered(5).map((key) => `${key}:${at}`);
+      sent[tags].push(...bodies);
+      await leases.send(bodies, { tags });
+    }
+    await leases.settle(await leases.take({ ...canary, countMax: 1 }), release(140_000));
+    await leave(leases, canary);
+    t.deepEqual(await work(leases, stable, 50_000), []);
+    await leases.killMaster();
+    // Version 5 does not store when the minute began.
+    t.deepEqual(byKey(await work(leases, stable, version === 5 ? 66_000 : 16_000)), byKey(sent.a));
+    const [stored] = (await leases.cluster.leader()).live.tables.subscriptions.all();
+    t.is(
+      stored?.interests.some(({ absentSince, isMissed }) => absentSince > 0 || isMissed),
+      version > 5,
+    );
+    if (version > 5) await leases.restartAll();
+    await leases.send(['0:x', '0:y'], { tags: 'a' });
+    t.deepEqual(await work(leases, stable, 1), ['0:x', '0:y']);
+    const absentFilters = [canary.expression?.text];
+    t.like(await shown(leases), {
+      lag: 0,
+      oldestAgeMs: 0,
+      stalledMs: 0,
+      leases: { setAside: 55, waitingForRetry: 0, absentFilters },
+    });
+    t.like(runAtOnce((await leases.master()).survey.figures())?.lags, [{ messages: 0, ms: 0, setAside: 55 }]);
+    t.deepEqual(byKey(await work(leases, canary, 80_000)), byKey(sent.b));
+    t.is(await leases.floor(), 107);
+  });
+}
+
+test('the minute of a member that crashes begins when it was last seen, and its order ends too', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.take(member('a', 'none'));
+  await sendTags(leases, 'b', 'a');
+  await leases.take(member('b', 'queue'));
+  t.deepEqual(await work(leases, member('a', 'none'), 66_000), ['k:a1']);
+  await sendTags(leases, 'a', 'a');
+  t.like(await leases.taken(member('a', 'none')), { ordered: false });
+});
+
+test('a group can lengthen the minute', async (t) => {
+  const leases = await LeaseCluster.start();
+  await leases.putGroup({ attributes: { 'filter.wait.ms': '100000' } });
+  await visit(leases, member('b'));
+  await sendTags(leases, 'b', 'a');
+  t.deepEqual(await work(leases, member('a'), 95_000), []);
+  t.like(await shown(leases), { lag: 2 });
+  t.deepEqual(await work(leases, member('a'), 12_000), ['k:a1']);
+  for (const value of ['59999', '2592000001', '1h', ''])
+    t.like(changeGroupAttributes({}, { 'filter.wait.ms': value }), { type: 'fault' });
+  t.like(changeGroupAttributes({}, { 'filter.wait.ms': '100000' }), { newest: { since: 6 } });
+});
+
+test('a stopped group keeps its lag, and its order when its members start one by one', async (t) => {
+  const leases = await LeaseCluster.start();
+  for (const tag of ['a', 'b']) await visit(leases, member(tag));
+  await sendTags(leases, 'b', 'a');
+  await leases.cluster.pass(70_000);
+  t.deepEqual(await work(leases, member('a'), 10_000), []);
+  t.like(await shown(leases), { lag: 2 });
+  await leave(leases, member('a'));
+  await leases.cluster.pass(60_000);
+  t.deepEqual(await leases.drain(member('a')), ['k:a1'], 'a member that runs only briefly waits once');
+});
+
+test('a filter ends with the retention of its topic, or when its member subscribes anew', async (t) => {
+  const leases = await LeaseCluster.start();
+  const topic = { ...topicConfig('T', 4), attributes: { 'reserve.time': '2m' } };
+  await leases.change({ type: 'putTopic', topic, autoCreate: false });
+  await visit(leases, member('b'));
+  await leases.take({ ...member('c'), clientId: 'a' });
+  await work(leases, member('a'), 100_000);
+  await sendTags(leases, 'c', 'b', 'a');
+  await work(leases, member('a'), 1);
+  t.is(await leases.floor(), 1);
+  await work(leases, member('a'), 26_000);
+  t.is(await leases.floor(), 3);
+});
+
+for (const order of ['key', 'queue'] as const) {
+  test(`beyond the limit, only set-aside messages that are in the way are skipped (order ${order})`, async (t) => {
+    const leases = await LeaseCluster.start();
+    const [stays, returns] = [member('a', order), member('b', order)];
+    const backlog = numbered(WAITING_ROWS_MAX + 100, 'k:');
+    await visit(leases, returns);
+    await leases.send(backlog, { tags: 'b' });
+    await work(leases, stays, 68_000);
+    t.like(await shown(leases), { lag: 0, leases: { setAside: backlog.length } });
+    t.deepEqual(leases.warnings, []);
+    await sendTags(leases, 'a', 'a');
+    t.deepEqual(await work(leases, stays, 1), ['k:a0', 'k:a1']);
+    t.regex(leases.warnings.join(), /skipped/);
+    const kept = await leases.drain(returns);
+    t.deepEqual(kept, backlog.slice(0, Math.max(kept.length, WAITING_ROWS_MAX - 1)));
+  });
+}
+
+test('set-aside messages leave room for the others', async (t) => {
+  const leases = await LeaseCluster.start();
+  leases.otherLeases = 4_000_000 - 1_000;
+  await visit(leases, member('b'));
+  await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
+  await sendTags(leases, 'a');
+  t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
+});
+
+test('a watch reports a message behind a set-aside one, and not that one', async (t) => {
+  const leases = await LeaseCluster.start();
+  const watch = async (): Promise<unknown> => {
+    const results: unknown[] = [];
+    (await leases.master()).leases.watch({ ...TAKE, holdMs: 2_000 }, leases.caller(), (one) =>
+      results.push(one),
+    );
+    return leases.result(results);
+  };
+  await visit(leases, member('b'));
+  await work(leases, member('a'), 66_000);
+  await sendTags(leases, 'b', 'a', 'b');
+  t.like(await watch(), { available: true });
+  t.deepEqual(await leases.bodies({ ...member('a'), holdMs: 0 }), ['k:a1']);
+  t.like(await watch(), { available: false });
+});
+
+for (const [how, answer] of [
+  ['is silent', null],
+  ['runs 0.3.0', { ...GONE, consumers: ['g'] }],
+] as const) {
+  test(`nothing is skipped while another broker group ${how}`, async (t) => {
+    const leases = await LeaseCluster.start();
+    leases.otherGroups.names = () => ['broker-z'];
+    leases.otherGroups.ask = () => Promise.resolve(answer);
+    await sendTags(leases, 'b', 'c', 'a');
+    t.deepEqual(await leases.drain(member('a')), ['k:a2']);
+    await leases.killMaster();
+    const filter = {
+      expressionType: 'TAG',
+      expression: 'b',
+      order: 2,
+      members: [],
+      anonymousMs: 0,
+      missedMs: 70_000,
+    };
+    leases.otherGroups.ask = () => Promise.resolve({ ...GONE, filters: [filter] });
+    await work(leases, member('a'), 8_000);
+    t.like(await shown(leases), { lag: 0, leases: { setAside: 1, absentFilters: ['b'] } });
+    t.deepEqual([await leases.drain(member('b')), await leases.floor()], [['k:b0'], 3]);
+  });
+}
+
+const TAGS = ['a', 'b', 'c'];
+const tagOf = fc.constantFrom(...TAGS);
+const phase = fc.record({
+  present: fc.subarray(TAGS, { minLength: 1 }),
+  sends: fc.array(fc.tuple(tagOf, fc.constantFrom('x:', 'y:', 'z'), fc.constantFrom(1, 1, 3, 300)), {
+    maxLength: 10,
+  }),
+  failsOver: fc.boolean(),
+});
+
+test('whichever members come and go, each gets all its messages once and in order', async (t) => {
+  const orders = fc.constantFrom('none', 'key', 'key', 'queue');
+  const phases = fc.array(phase, { minLength: 2, maxLength: 4 });
+  const property = fc.asyncProperty(
+    orders,
+    fc.constantFrom('TAG', 'SQL92'),
+    phases,
+    async (order, type, drawn) => {
+      const leases = await LeaseCluster.start();
+      const members = TAGS.map((tag) => ({
+        tag,
+        take: member(tag, order, type),
+        sent: [] as string[],
+        got: [] as string[],
+      }));
+      const inOrder = (bodies: string[]): string[] =>
+        order === 'queue'
+          ? bodies
+          : order === 'none'
+            ? bodies.toSorted()
+            : byKey([
+                ...bodies.filter((one) => one[0] !== 'z'),
+                ...bodies.filter((one) => one[0] === 'z').sort(),
+              ]);
+      for (const { take } of members) await leases.take(take);
+      for (const { present, sends, failsOver } of [
+        ...drawn,
+        { present: TAGS, sends: [], failsOver: false },
+      ]) {
+        const working = members.filter(({ tag }) => present.includes(tag));
+        const handle = async (): Promise<void> => {
+          for (let idle = 0, turn = 0; idle < 2 * working.length; turn += 1) {
+            const { take, got } = working[turn % working.length] as (typeof working)[number];
+            const taken = await leases.take({ ...take, holdMs: 0 });
+            got.push(...bodiesOf(taken));
+            idle = taken.length > 0 ? 0 : idle + 1;
+            if (taken.length > 0) await leases.settle(taken, ACK);
+          }
+        };
+        for (const one of members) if (!working.includes(one)) await leave(leases, one.take);
+        for (let third = 0; third < 3; third += 1) {
+          if (third > 0) await leases.cluster.pass(33_000);
+          if (third === 2 && failsOver) await leases.killMaster();
+          for (const [tags, key, count] of third === 1 ? [] : sends) {
+            const { sent } = members[TAGS.indexOf(tags)] as (typeof members)[number];
+            const bodies = numbered(count, `${key}${sent.length}-`);
+            sent.push(...bodies);
+            await leases.send(bodies, { tags });
+          }
+          await handle();
+        }
+        for (const { sent, got } of working) deepStrictEqual(inOrder(got), inOrder(sent));
+        const queue = await shown(leases);
+        const missing = members.reduce((sum, { sent, got }) => sum + sent.length - got.length, 0);
+        deepStrictEqual([queue?.lag, queue?.leases?.setAside ?? 0], [0, missing]);
+      }
+    },
+  );
+  await t.notThrowsAsync(
+    fc.assert(property, { numRuns: Number(process.env['FILTER_RUNS'] ?? 3), endOnFailure: true }),
+  );
+});
