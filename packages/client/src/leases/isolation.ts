@@ -19,7 +19,7 @@ export interface IsolationPorts {
 /** Work that has lasted this long is not waited for, so that a slow or hung handler does not stop the others. */
 const APART_MS = 3_000;
 const LOOK_MS = 50;
-/** A message that was delivered this often before does not begin beside a suspect, which also waits for it up to half a lease. */
+/** A message that was delivered this often before lets a suspect of any consumer of the process go first. A suspect waits for it up to half a lease. */
 const REPEATED_FROM = 2;
 
 /** A crash ends all consumers of a process. */
@@ -72,7 +72,8 @@ export class Isolation {
   /** Whether this message, which is no suspect, may begin. If not, it is given back. Otherwise `ended` must follow. */
   admits(lease: Lease, now: number): boolean {
     if (lease.message.reconsumeTimes < REPEATED_FROM) return true;
-    const isFree = this.#current === null && this.#waiting.length === 0 && !this.#hasRival(now);
+    const suspect = this.#hasRival(now) ? this.#process.latest.#current : this.#current;
+    const isFree = suspect === null ? this.#waiting.length === 0 : now - suspect.since >= APART_MS;
     if (isFree) this.#process.repeated.add(lease);
     else lease.giveBack(APART_MS);
     return isFree;

@@ -67,6 +67,25 @@ test.serial('a message that ends the process buries no long job of another worke
   }),
 );
 
+test.serial('a long suspect holds back no job, however often that has come back', (t) =>
+  Applications.run(1, async (apps) => {
+    const team = new Team(apps);
+    await apps.send(1);
+    const handler: Handler = ({ body, reconsumeTimes }) => {
+      if (body.toString() === apps.sent[0]) return never();
+      return reconsumeTimes < 2 ? { retryAfter: 10 } : null;
+    };
+    for (let calls = 1; calls <= 5; calls += 1) {
+      const host = await team.add(handler, { maxReconsumeTimes: 2 });
+      await team.until(calls);
+      if (calls < 5) host.kill('kill');
+    }
+    await apps.send(10);
+    await apps.pass(4_000);
+    t.deepEqual([team.calls.length, await lagOf(apps)], [5 + 3 * 10, 1]);
+  }),
+);
+
 test.serial('a batch that its application leaves at the first message costs the others no attempt', (t) =>
   Applications.run(1, async (apps) => {
     await apps.send(5);
