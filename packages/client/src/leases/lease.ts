@@ -98,6 +98,12 @@ export class Lease implements CallSource {
     this.settle(failure.final ? 'dead-letter' : 'retry', settled, failure.retryAfterMs ?? undefined, error);
   }
 
+  /** Like `fail` if the message has failed in this way for a minute. Until then it is given back, for at least `ms`. */
+  failWithGrace(failure: Failure, ms: number, settled: Settled): void {
+    this.#settler.withGrace = true;
+    this.settle('release', settled, ms, summaryOfFailure(failure) ?? undefined);
+  }
+
   /** Others can get the message after this time, and this delivery does not count as an attempt. The rest of its run goes back too. */
   giveBack(ms = 0): void {
     for (const lease of this.run()) lease.settle('release', null, ms);

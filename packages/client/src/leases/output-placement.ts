@@ -1,6 +1,12 @@
 import { groupBy, sleep } from '@ledgermq/platform/internal';
 import { queueOfShardingKey, ResponseCode, SysFlag, type MessageQueue } from '@ledgermq/protocol';
-import { layoutInRemark, placeOfKey, RETIRING, type KeyLayout } from '@ledgermq/protocol/internal';
+import {
+  layoutInRemark,
+  placeOfKey,
+  RETIRING,
+  type AbsentQueues,
+  type KeyLayout,
+} from '@ledgermq/protocol/internal';
 import { MQClientException, MQError, RemotingConnectException } from '../errors.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { pauseMs } from '../network/retry-policy.ts';
@@ -107,12 +113,15 @@ export class OutputPlacement {
   /** The outputs of a queue keep their order. Delayed ones need a frame each, so they wait only for those of their key. */
   async #send(lease: Lease, outputs: readonly Output[], failures: Failures): Promise<Unsent[]> {
     const { routes } = this.#ports.core;
-    const placed = outputs.map((output) => {
+    const placed: { output: Output; queue: MessageQueue }[] = [];
+    for (const output of outputs) {
       const queue = queueFor(output, routes.peek(output.topic), failures);
-      if (queue !== undefined) return { output, queue };
-      void this.refreshRoutes(lease, [output]);
-      throw missingOutputTopic(output.topic);
-    });
+      if (queue === undefined) {
+        void this.refreshRoutes(lease, []);
+        throw missingOutputTopic(output.topic, (await routes.lookUp(output.topic)).absent);
+      }
+      placed.push({ output, queue });
+    }
     // An input that is leaving this broker group needs no remedy.
     if (isStaying(routes, lease))
       for (const topic of topicsOf(outputs)) this.#report(lease.message.topic, topic);
@@ -140,9 +149,17 @@ export class OutputPlacement {
   }
 }
 
-export function missingOutputTopic(topic: string): MQClientException {
-  const text = `no running broker group takes sends to ${topic}, and an output does not create it: use ensureTopic`;
-  return new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable' });
+/** @param absent the broker groups of the topic that are down */
+export function missingOutputTopic(topic: string, absent: AbsentQueues): MQError {
+  const text = `no running broker group takes sends to ${topic}`;
+  const details = { outcome: 'unavailable' } as const;
+  return absent.size > 0
+    ? new RemotingConnectException(`${text}; down: ${[...absent.keys()].join(', ')}`, details)
+    : new MQClientException(
+        'ERR_MQ_NO_ROUTE',
+        `${text}, and an output does not create it: use ensureTopic`,
+        details,
+      );
 }
 
 /**

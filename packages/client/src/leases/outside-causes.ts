@@ -1,27 +1,84 @@
-import { ResponseCode } from '@ledgermq/protocol';
+import { createRequest, MASTER_ID, RequestCode, ResponseCode, SystemTopic } from '@ledgermq/protocol';
+import { decodeAbsentQueues } from '@ledgermq/protocol/internal';
 import { isError, MQError } from '../errors.ts';
+import type { NameServers } from '../network/name-servers.ts';
+
+/**
+ * Why a failure may not be the fault of its message. An `outage` of the worker's own cluster never counts. A `transient` cause may also
+ * last for ever, so the broker counts it after a minute. See docs/decisions/0096-excuses-end.md.
+ */
+export type Excuse = 'outage' | 'transient';
 
 /** Applications wrap errors. A chain of causes may be a circle. */
 const CAUSES_MAX = 4;
 
-/** Whether a handler has failed because it followed an aborted signal, or used a client that was shut down. */
+interface ClusterHealth {
+  /** The broker groups that have no master. */
+  readonly down: ReadonlySet<string>;
+  readonly addresses: ReadonlySet<string>;
+}
+
+/** Whether a handler has failed because it followed an aborted signal. */
 export function isInterruption(error: unknown): boolean {
   return causesOf(error).some((one) =>
-    one instanceof MQError
-      ? one.code === 'ERR_MQ_ABORTED' || one.code === 'ERR_MQ_SHUT_DOWN'
-      : one.name === 'AbortError',
+    one instanceof MQError ? one.code === 'ERR_MQ_ABORTED' : one.name === 'AbortError',
   );
 }
 
-/** Whether a handler has failed because a client of its own could not reach a master, or was shut down. */
-export function isOutage(error: unknown): boolean {
-  return causesOf(error).some(
-    (one) =>
-      one instanceof MQError &&
-      (one.code === 'ERR_MQ_CONNECT' ||
+/** The error of a handler's own client that was shut down, or whose cluster was unreachable, silent or overloaded. */
+export function clientFaultIn(error: unknown): MQError | undefined {
+  return causesOf(error)
+    .filter((one) => one instanceof MQError)
+    .find(
+      (one) =>
+        isUnreachable(one) ||
         one.code === 'ERR_MQ_SHUT_DOWN' ||
-        one.responseCode === ResponseCode.SERVICE_NOT_AVAILABLE),
+        one.code === 'ERR_MQ_TOO_MANY' ||
+        one.responseCode === ResponseCode.SYSTEM_BUSY ||
+        (one.code === 'ERR_MQ_TIMEOUT' && one.attempts.length > 0),
+    );
+}
+
+/** Tells an outage of the worker's cluster from a client with a wrong address, or one of another cluster. */
+export class OutageCheck {
+  readonly #nameServers: NameServers;
+  #asking: Promise<ClusterHealth> | null = null;
+
+  constructor(nameServers: NameServers) {
+    this.#nameServers = nameServers;
+  }
+
+  /** For a result of `clientFaultIn`. Never rejects. */
+  async excuseFor(fault: MQError): Promise<Excuse> {
+    if (fault.code === 'ERR_MQ_SHUT_DOWN') return 'transient';
+    this.#asking ??= this.#ask().finally(() => (this.#asking = null));
+    const health = await this.#asking.catch(() => null);
+    return health === null || isOutage(fault, health) ? 'outage' : 'transient';
+  }
+
+  async #ask(): Promise<ClusterHealth> {
+    const { brokerAddrTable, clusterAddrTable } = await this.#nameServers.clusterInfo();
+    const brokers = [...brokerAddrTable.values()];
+    const down = new Set(brokers.flatMap((one) => (one.brokerAddrs.has(MASTER_ID) ? [] : one.brokerName)));
+    // Broker groups have these topics from the start. A restarted name server learns only the latter of a group that is down.
+    for (const topic of [SystemTopic.SELF_TEST, ...clusterAddrTable.keys()]) {
+      const request = createRequest(RequestCode.GET_ROUTEINFO_BY_TOPIC, { topic });
+      const { extFields } = await this.#nameServers.lookUp(request);
+      for (const brokerName of decodeAbsentQueues(extFields).keys()) down.add(brokerName);
+    }
+    return { down, addresses: new Set(brokers.flatMap(({ brokerAddrs }) => [...brokerAddrs.values()])) };
+  }
+}
+
+export function isOutage(fault: MQError, { down, addresses }: ClusterHealth): boolean {
+  if (addresses.size === 0 || (fault.attempts.length === 0 && down.size > 0)) return true;
+  return fault.attempts.some(
+    ({ brokerName, address }) => down.has(brokerName) || (isUnreachable(fault) && addresses.has(address)),
   );
+}
+
+function isUnreachable({ code, responseCode }: MQError): boolean {
+  return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }
 
 function causesOf(error: unknown): Error[] {

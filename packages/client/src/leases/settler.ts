@@ -5,6 +5,7 @@ import {
   encodeSettleHeader,
   encodeSettlements,
   SETTLED_AT_ONCE_MAX,
+  WITH_GRACE,
   type Settlement,
   type SettleResult,
 } from '@ledgermq/protocol/internal';
@@ -36,6 +37,8 @@ const REQUESTS_MAX = 4;
 export class Settler {
   readonly topic: string;
   readonly brokerName: string;
+  /** See `WITH_GRACE`. */
+  withGrace = false;
   readonly #ports: SettlerPorts;
   #waiting: Entry[] = [];
   #requests = 0;
@@ -104,6 +107,7 @@ export class Settler {
   async #settle(entries: readonly Entry[]): Promise<SettleResult[]> {
     const { consumerGroup, maxReconsumeTimes } = this.#ports.config;
     const header = encodeSettleHeader({ consumerGroup, topic: this.topic, maxReconsumeTimes });
+    if (this.withGrace) header[WITH_GRACE] = 'true';
     const command = createRequest(RequestCode.LEDGERMQ_SETTLE_LEASES, header, encodeSettlements(entries));
     const response = await this.#ports.core.requests.request(this.brokerName, command, PERSISTENT);
     if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);

@@ -22,6 +22,7 @@ import {
 import { OutputFrames, refusedOutput } from './output-frames.ts';
 import type { Output } from './output-ids.ts';
 import { isTransient, missingOutputTopic, OutputPlacement, topicsOf } from './output-placement.ts';
+import type { Excuse } from './outside-causes.ts';
 import type { Lease } from './lease.ts';
 import { pauseMs } from '../network/retry-policy.ts';
 import { PERSISTENCE_MS, PERSISTENT } from './lease-answers.ts';
@@ -98,8 +99,10 @@ export class StepSender {
       await sleep(clock, pauseMs(pauses));
       if (!isElsewhere) continue;
       await this.#placement.refreshRoutes(lease, []);
-      for (const topic of topicsOf(outputs))
-        if ((await core.routes.refresh(topic)) === null) throw missingOutputTopic(topic);
+      for (const topic of topicsOf(outputs)) {
+        const { route, absent } = await core.routes.lookUp(topic);
+        if (route === null) throw missingOutputTopic(topic, absent);
+      }
     }
   }
 
@@ -157,16 +160,13 @@ export class StepSender {
   }
 }
 
-/** Whether a step has failed because of the state of the cluster, which says nothing about its message. */
-export function isNoFaultOfMessage(error: Error): boolean {
-  if (!(error instanceof MQError)) return false;
+/** Null if a step has failed because of its message. */
+export function excuseOfStep(error: Error): Excuse | null {
+  if (!(error instanceof MQError)) return null;
   const code = error.responseCode ?? -1;
-  return (
-    isTransient(error) ||
-    error.outcome === 'unknown' ||
-    error.code === 'ERR_MQ_NO_ROUTE' ||
-    TOO_OLD.includes(code)
-  );
+  if (error.code === 'ERR_MQ_NO_ROUTE' || code === ResponseCode.TOPIC_NOT_EXIST || TOO_OLD.includes(code))
+    return 'transient';
+  return isTransient(error) || error.outcome === 'unknown' ? 'outage' : null;
 }
 
 function* batchesOf(steps: readonly WaitingStep[]): Generator<WaitingStep[]> {

@@ -26,17 +26,17 @@ import {
 } from './lease-options.ts';
 import { LeaseRenewal } from './lease-renewal.ts';
 import { type Lease, leaseLost } from './lease.ts';
-import { isInterruption, isOutage } from './outside-causes.ts';
+import { clientFaultIn, type Excuse, isInterruption, OutageCheck } from './outside-causes.ts';
 import { Overruns } from './overruns.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Settled } from './settler.ts';
-import { isNoFaultOfMessage } from './step-sender.ts';
+import { excuseOfStep } from './step-sender.ts';
 import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
-/** Time after which a message is delivered again if the cluster could not store what its handler has sent or emitted. */
-const OUTAGE_PAUSE_MS = 5_000;
+/** Time after which a message is delivered again if its failure has an `Excuse`. */
+const EXCUSED_PAUSE_MS = 5_000;
 /** A call that lasts this long may have blocked the event loop, and so may the next one. */
 const LONG_CALL_MS = 50;
 
@@ -53,6 +53,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   readonly #isolation: Isolation;
   readonly #renewal: LeaseRenewal;
   readonly #overruns: Overruns;
+  readonly #outages: OutageCheck;
   readonly #readAhead: ReadAhead = new ReadAhead();
   readonly #life: Lifecycle;
   /** Null unless it is enabled and the worker was started. */
@@ -90,6 +91,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         new MessageExt(body, at, brokerName, topic, codecOf),
     };
     this.#member = new LeaseMember(config, role, ports);
+    this.#outages = new OutageCheck(this.#member.membership.core.nameServers);
     this.#calls = new ListenerCalls(
       {
         ...config,
@@ -283,7 +285,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#running += 1;
     this.#following += lease.runLength - 1;
     if (!lease.isSuspect) this.#isolation.begun(startedAt);
-    const finish = (failure: Failure | null, isSettled: boolean): void => {
+    const finish = (failure: Failure | null, isSettled: boolean, excuse: Excuse | null = null): void => {
       const now = clock.monotonic();
       const hasSucceeded = failure === null && this.#countsSuccess(lease);
       hasEnded = true;
@@ -299,16 +301,20 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       if (failure !== null || lease.isLost || this.#suspended || this.#stopping) follower?.giveBack();
       else if (follower !== null) this.#backlog.continueRun(follower);
       if (hasSucceeded && !isSettled) lease.settle('acknowledge', this.#acknowledged);
-      else if (failure !== null && !lease.isLost) this.#failed(lease, failure);
+      else if (failure !== null && !lease.isLost) this.#failed(lease, failure, excuse);
       this.#hurry(startedAt, now);
     };
     const ended = (failure: Failure | null): void => {
-      if (failure !== null || lease.outputs === null || !this.#countsSuccess(lease)) {
-        finish(failure, false);
+      const fault = failure === null || failure.final ? undefined : clientFaultIn(failure.error);
+      let ending: Promise<void>;
+      if (fault !== undefined && !this.#stopping) {
+        ending = this.#outages.excuseFor(fault).then((excuse) => finish(failure, false, excuse));
+      } else if (failure !== null || lease.outputs === null || !this.#countsSuccess(lease)) {
+        finish(failure, false, fault === undefined ? null : 'transient');
         return;
-      }
+      } else ending = this.#step(lease, lease.outputs, finish);
       this.#renewal.add(lease);
-      this.#calls.occupy(this.#step(lease, lease.outputs, finish));
+      this.#calls.occupy(ending);
       this.#hurry(startedAt, clock.monotonic());
     };
     const createContext = (stopping: AbortSignal): StepContext =>
@@ -329,7 +335,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   async #step(
     lease: Lease,
     outputs: readonly OutgoingMessage[],
-    finish: (failure: Failure | null, isSettled: boolean) => void,
+    finish: (failure: Failure | null, isSettled: boolean, excuse?: Excuse | null) => void,
   ): Promise<void> {
     const { logger } = this.#config;
     const result = await this.#member.steps.complete(lease, outputs).catch(asError);
@@ -338,12 +344,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         { ...messageDetails(lease.message), error: String(result) },
         'the outputs of a handler were not stored',
       );
-      if (!isNoFaultOfMessage(result)) {
-        finish(failureOfError(result), false);
-        return;
-      }
-      lease.giveBack(OUTAGE_PAUSE_MS);
-      finish(null, true);
+      finish(failureOfError(result), false, excuseOfStep(result));
       return;
     }
     if (result === 'stale') {
@@ -362,17 +363,17 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#config.logger.warn(messageDetails(message), text);
   };
 
-  #failed(lease: Lease, failure: Failure): void {
+  #failed(lease: Lease, failure: Failure, excuse: Excuse | null): void {
     const { error, timedOut = false } = failure;
     const isUndecided = !failure.final && failure.retryAfterMs === null;
-    if (isUndecided && ((this.#stopping && isInterruption(error)) || isOutage(error))) {
-      lease.giveBack(this.#stopping ? 0 : OUTAGE_PAUSE_MS);
-      return;
-    }
     const retryAfterMs = (timedOut ? this.#timeToEnd(lease) : null) ?? failure.retryAfterMs;
-    lease.fail({ ...failure, retryAfterMs }, (result) => {
+    const settled: Settled = (result) => {
       if (result === 'dead-letter') reportDeadLetter(this, this.#config, lease.message, failure);
-    });
+    };
+    if (this.#stopping && (excuse !== null || (isUndecided && isInterruption(error)))) lease.giveBack();
+    else if (excuse === 'outage') lease.giveBack(EXCUSED_PAUSE_MS);
+    else if (excuse === 'transient') lease.failWithGrace(failure, EXCUSED_PAUSE_MS, settled);
+    else lease.fail({ ...failure, retryAfterMs }, settled);
   }
 
   /** How long an aborted handler has to end before its message goes to the next one; null unless that could break their order. */

@@ -230,7 +230,7 @@ test('a refused output fails the attempt, and the rest of the run goes back', as
   t.regex(logger.lines.join(), /an output was refused: too large/);
 });
 
-test('an output whose topic is missing costs the message no attempt', async (t) => {
+test('an output whose topic is missing is a release, which a broker of 0.3.0 does not count', async (t) => {
   const answer = (): StepResult => ({ code: ResponseCode.TOPIC_NOT_EXIST, remark: 'no queues here' });
   const { start, settled, logger } = await world(t, { answer });
   await start((_, { emit }) => emit({ ...output, topic: 'missing' }));

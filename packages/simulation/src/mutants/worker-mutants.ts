@@ -34,6 +34,14 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
   },
   {
+    name: 'excuses-never-end',
+    breaks: 'a job that emits to a misspelt topic repeats for ever, and blocks its key',
+    module: service('grace-periods'),
+    find: 'failingMs >= GRACE_MS',
+    replace: 'false',
+    expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
+  },
+  {
     name: 'lapses-not-restored',
     breaks: 'a restarted replica has forgotten which deliveries were free',
     module: machine('leased-queue'),

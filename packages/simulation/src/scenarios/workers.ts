@@ -12,12 +12,14 @@ import { LEASE_MS, RELEASE_MS, WorkerTeam, type TeamOptions } from '../world/wor
 import { absentWorker, blockedLoop, failingHandlers, killedDeploy } from './everyday-work.ts';
 
 const EPISODES = ['poison', 'hot key', 'deploy', 'reset', 'pauses'] as const;
-/** Each run ends with one of these. */
+/** Each run has one of these. */
 const EVERYDAY = ['killed deploy', 'blocked loop', 'failing handlers', 'absent worker'] as const;
 const OUTAGES = ['master killed', 'master paused', 'all killed', 'gateway paused'] as const;
 const EPISODES_PER_RUN = 3;
 /** `flooded key` is a hot key with more messages than a queue may have leases in order. */
-export type WorkerStep = EpisodeStep<(typeof EPISODES | typeof EVERYDAY)[number] | 'flooded key' | 'upgrade'>;
+export type WorkerStep = EpisodeStep<
+  (typeof EPISODES | typeof EVERYDAY)[number] | 'flooded key' | 'misspelt topic' | 'upgrade'
+>;
 
 /** Far below the lease time, and below the time for which a key is blocked. */
 const BOUND_MS = 3_000;
@@ -25,6 +27,7 @@ const BLOCKED_MS = 9_000;
 const FINISH_MS = 2 * LEASE_MS;
 const COMMIT_MS = 250;
 const FLOOD_CHANCE = 0.1;
+const MISSPELT_CHANCE = 0.25;
 const FLOOD_JOBS = 10_500;
 
 const TEAMS = {
@@ -44,6 +47,7 @@ const workers: Scenario<WorkerStep> = {
         .slice(0, EPISODES_PER_RUN)
         .map((name) => (name === 'hot key' && random.chance(FLOOD_CHANCE) ? 'flooded key' : name)),
       random.pick(EVERYDAY),
+      ...(random.chance(MISSPELT_CHANCE) ? (['misspelt topic'] as const) : []),
     ]),
   script: (run, schedule) => new WorkerScript(run, schedule),
 };
@@ -121,6 +125,8 @@ class WorkerScript implements Script {
         return this.#upgrade(random);
       case 'poison':
         return this.#poison(random);
+      case 'misspelt topic':
+        return this.#misspeltTopic(random);
       case 'hot key':
         return this.#hotKey(random, random.pick([20, 300]));
       case 'flooded key':
@@ -176,6 +182,19 @@ class WorkerScript implements Script {
     }
     await this.#run.pass(random.between(100, 4 * RELEASE_MS));
     if (random.chance(0.25)) await this.#outage(random);
+    await this.#awaitDeadLetters();
+  }
+
+  /** The failure of a job looks transient but never ends, and no worker lives for a minute. Its key must go on. */
+  async #misspeltTopic(random: SeededRandom): Promise<void> {
+    const run = this.#run;
+    const team = this.#team('keyed');
+    for (const one of this.#teams) if (one !== team) one.traffic = { ...one.traffic, tags: [] };
+    await run.eventually(() => team.blocks.every(({ to }) => to + BOUND_MS < run.world.now), FINISH_MS, 500);
+    team.send({ key: 'misspelt', failures: Infinity, misspells: true });
+    team.send({ key: 'misspelt' }, 3);
+    await run.pass(random.between(25_000, 50_000));
+    for (const host of team.workers) void team.crash(host);
     await this.#awaitDeadLetters();
   }
 

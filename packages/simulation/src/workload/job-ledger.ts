@@ -21,6 +21,8 @@ export interface Job {
   readonly crashes: boolean;
   /** Whether the event loop stands still during its work. */
   readonly blocks: boolean;
+  /** Whether it emits to a topic that does not exist. */
+  readonly misspells: boolean;
 }
 
 /** An acknowledgement is committed within this time. */

@@ -24,8 +24,10 @@ const RESTART_MS = 300;
 export const RELEASE_MS = 1_000;
 /** The longest back-off of a suspect with up to three failures. */
 const BACK_OFF_MS = 2_000;
-/** A worker gives a job back for this time if its handler cannot reach a broker. */
-const OUTAGE_PAUSE_MS = 5_000;
+/** Failures whose cause may pass count after a minute, by a clock that may be fast. Until then a job rests for these times. */
+const GRACE_MS = 55_000;
+const GRACE_PAUSES_MS = [5_000, 16_000, 40_000];
+const FIRST_RETRY_MS = 3_000;
 const QUEUES = 2;
 const KEYS = 6;
 /** Mean time between two ordinary jobs, ms. */
@@ -38,6 +40,7 @@ const HEALTHY: Job = {
   retryMs: 0,
   crashes: false,
   blocks: false,
+  misspells: false,
 };
 
 /** A consumer group of production workers, each on its own machine, and an application that sends them jobs at a steady rate. */
@@ -51,13 +54,15 @@ export class WorkerTeam {
   readonly crashes: Period[] = [];
   /** When the event loop of a worker stood still. Its waiting request may have leased jobs meanwhile. */
   readonly blocks: Period[] = [];
-  /** Whether every handler fails, because the broker group of its results is down. */
+  /** Whether every handler fails, because the cluster for its results is down. */
   isCutOff = false;
   /** For the workers that start from now on. */
   subscription: SubscribeOptions;
   /** The tags of the ordinary jobs, and whether they must keep their order. No tags: none are sent. */
   traffic: { readonly tags: readonly string[]; readonly ordered: boolean } = { tags: [], ordered: false };
   readonly #world: SimWorld;
+  /** The times at which each job has failed for a cause that may pass. */
+  readonly #excusedAt = new Map<SentJob, number[]>();
   #client: { readonly ports: ClientPorts; readonly producer: DefaultMQProducer } | null = null;
 
   constructor(world: SimWorld, options: TeamOptions) {
@@ -155,15 +160,20 @@ export class WorkerTeam {
     ports.onEnd(() => {
       for (const call of running) Object.assign(call, { endedAt: world.now, restMs: BACK_OFF_MS });
     });
-    worker.subscribe(name, subscription, async ({ body }) => {
+    worker.subscribe(name, subscription, async ({ body }, { emit }) => {
       const job = this.ledger.jobs.get(body.toString()) as SentJob;
       if (subscription.selector === 'a' && job.tag !== 'a')
         ports.report('filter-ignored', `${ports.id} got ${job.id}`);
       const fails = job.calls.filter(({ outcome }) => outcome === 'failed').length < job.failures;
       const call: OpenCall = { startedAt: world.now, endedAt: Infinity, outcome: 'interrupted', restMs: 0 };
       job.calls.push(call);
-      if (this.isCutOff) {
-        Object.assign(call, { endedAt: world.now, restMs: OUTAGE_PAUSE_MS });
+      if (this.isCutOff || job.misspells) {
+        const times = [...(this.#excusedAt.get(job) ?? []), world.now];
+        this.#excusedAt.set(job, times);
+        call.endedAt = world.now;
+        call.restMs = GRACE_PAUSES_MS[times.length - 1] ?? FIRST_RETRY_MS;
+        if (world.now - Math.min(...times) >= GRACE_MS) call.outcome = 'failed';
+        if (job.misspells) return emit({ topic: 'misspelt', body, shardingKey: job.id });
         throw new RemotingConnectException('no replica responds', { outcome: 'unavailable' });
       }
       running.add(call);

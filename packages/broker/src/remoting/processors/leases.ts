@@ -15,6 +15,7 @@ import {
   type Lease,
   IF_RECEIVING,
   IN_RETRY_TOPIC,
+  WITH_GRACE,
 } from '@ledgermq/protocol/internal';
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
@@ -78,10 +79,11 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
     LEDGERMQ_SETTLE_LEASES({ extFields, body }, context) {
       const { consumerGroup, topic, maxReconsumeTimes } = decodeSettleHeader(extFields);
       const attemptsMax = attemptsOf(maxReconsumeTimes);
+      const withGrace = extFields[WITH_GRACE] !== undefined;
       const decoded = decodeSettlements(body);
       const settlements = decoded.map((one) => {
         const { retry, queueId, offset, lease } = handleOf(one);
-        return { topic, retry, queueId, offset, lease, action: actionOf(one, attemptsMax) };
+        return { topic, retry, queueId, offset, lease, action: actionOf(one, attemptsMax, withGrace) };
       });
       const settle = answering<Settled>(context, ({ results }) => ({ body: encodeSettleResults(results) }));
       const member = extFields[IF_RECEIVING];
@@ -123,7 +125,11 @@ function attemptsOf(maxReconsumeTimes: number | null): number | null {
   return maxReconsumeTimes === null || maxReconsumeTimes < 0 ? null : maxReconsumeTimes + 1;
 }
 
-function actionOf({ action, ms, error }: Settlement, attemptsMax: number | null): LeaseAction {
+function actionOf(
+  { action, ms, error }: Settlement,
+  attemptsMax: number | null,
+  withGrace: boolean,
+): LeaseAction {
   switch (action) {
     case 'acknowledge':
       return ACKNOWLEDGE;
@@ -136,6 +142,8 @@ function actionOf({ action, ms, error }: Settlement, attemptsMax: number | null)
     case 'retry':
       return { type: 'release', delayMs: ms ?? null, counted: true, attemptsMax, error: error ?? null };
     case 'release':
+      if (withGrace && error !== undefined)
+        return { type: 'release', delayMs: ms ?? 0, counted: false, hasGrace: true, attemptsMax, error };
       return { type: 'release', delayMs: ms ?? 0, counted: false, attemptsMax: Infinity, error: null };
     case 'dead-letter':
       return { type: 'dead-letter', failure: { reason: 'rejected', error: error ?? null } };

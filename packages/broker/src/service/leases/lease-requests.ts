@@ -139,6 +139,8 @@ export type LeaseAction =
       readonly delayMs: number | null;
       /** False if this delivery does not count as an attempt. */
       readonly counted: boolean;
+      /** It counts after all if the message keeps failing like this; see `GracePeriods`. */
+      readonly hasGrace?: boolean;
       /** If this lengthens a lease without an owner, its consumer may only want to keep the message, so the attempt is no failure. */
       readonly mayRenew?: boolean;
       /**

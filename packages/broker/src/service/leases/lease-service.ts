@@ -16,6 +16,7 @@ import { LeasedLetters } from './dead-letters.ts';
 import { DeliveryLimits } from './delivery-limits.ts';
 import { DepartingRetries } from './departing-retries.ts';
 import { KeyCache } from '../keys/key-cache.ts';
+import { GracePeriods } from './grace-periods.ts';
 import { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { LEASE_ID_MIN, leaseRequestLimits } from './lease-requests.ts';
@@ -64,7 +65,7 @@ export class LeaseService implements LeaseOperations {
   readonly duties: readonly Duty[];
   readonly departing: DepartingRetries;
   readonly #context: ServiceContext;
-  readonly #parts: LineParts & { readonly pendingSteps: PendingSteps };
+  readonly #parts: LineParts & { readonly pendingSteps: PendingSteps; readonly grace: GracePeriods };
   /** By topic and group, and the other way round. */
   readonly #byTopic = new Map<string, Map<string, Line>>();
   readonly #byGroup = new Map<string, Map<string, Line>>();
@@ -87,6 +88,7 @@ export class LeaseService implements LeaseOperations {
       owners,
       subscriptions: new Subscriptions(context, parts),
       lapsed: new LapsedLeases(context.replica),
+      grace: new GracePeriods(),
       pendingSteps: new PendingSteps(),
       suspects: new SuspectTurns(context.replica),
       deliveryLimits: new DeliveryLimits(context, parts.movingLimits),

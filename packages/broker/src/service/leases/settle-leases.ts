@@ -10,6 +10,7 @@ import { DONE, refused, type Done, type NotDone, type Refusal } from '../common/
 import type { LetterFailure } from '../properties/retry-properties.ts';
 import { FIRST_RETRY_LEVEL } from '../send/send-back.ts';
 import type { Buried, LeasedLetters } from './dead-letters.ts';
+import type { GracePeriods } from './grace-periods.ts';
 import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import {
@@ -26,6 +27,7 @@ import { earlierFailures, verdictOnFailure } from './verdict.ts';
 export interface SettleParts extends Pick<LeaseParts, 'levels' | 'counters' | 'commitRules'> {
   readonly letters: LeasedLetters;
   readonly lapsed: LapsedLeases;
+  readonly grace: GracePeriods;
 }
 
 interface Part extends SettledQueue {
@@ -109,7 +111,8 @@ export function* settleLeases(
   const before = new SettledQueues(replica, group);
   // V8 optimizes a loop in a generator late.
   settlements.forEach((settlement, at) => {
-    const { queueId, offset, lease, action } = settlement;
+    const { queueId, offset, lease } = settlement;
+    let { action } = settlement;
     const topic = settlement.retry ? retryTopic : settlement.topic;
     const { queue } = before.of(settlement);
     const rows = queue?.rows;
@@ -129,6 +132,8 @@ export function* settleLeases(
       results[at] = 'stale';
       return;
     }
+    if (action.type === 'release' && action.hasGrace === true)
+      action = parts.grace.resolve(queue as LeasedQueue, offset, action, now);
     const failure = letterOf(action, rows, slot, config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));

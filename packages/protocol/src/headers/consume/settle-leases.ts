@@ -23,6 +23,12 @@ export interface SettleHeader {
  */
 export const IF_RECEIVING = 'ifReceiving';
 
+/**
+ * A further field of the request. With it, a `release` that has an `error` backs off, and is a `retry` once its message has failed like
+ * that for a minute. Release 0.3.0 ignores the field.
+ */
+export const WITH_GRACE = 'withGrace';
+
 /** In the order of their codes. */
 const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'start', 'silence'] as const;
 

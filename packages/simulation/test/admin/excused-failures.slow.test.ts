@@ -1,0 +1,136 @@
+import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
+import { MQBrokerException, type WorkerHandler } from '@ledgermq/client';
+import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
+import { plainTopic, ResponseCode } from '@ledgermq/protocol';
+import test from 'ava';
+import { Instance } from '../../src/jobs/instance.ts';
+import type { Session } from '../../src/world/terminal.ts';
+import { AdminCluster } from './admin-cluster.ts';
+import { createOrders } from './scaling.ts';
+
+type Work = (session: Session) => WorkerHandler;
+
+const RESULT = { topic: 'results', body: 'result' };
+const KEYED = { ...RESULT, shardingKey: 'customer' };
+const emitting =
+  (output: typeof RESULT): Work =>
+  () =>
+  (_, { emit }) =>
+    emit(output);
+const sending =
+  (change: object = {}): Work =>
+  ({ options, client }) => {
+    const producer = createProducer('results', { ...options, retryDeadline: 1_000, ...change }, client);
+    return () => producer.send(KEYED);
+  };
+const closed: Work = ({ options, client }) => {
+  const producer = createProducer('results', options, client);
+  return () => producer.shutdown().then(() => producer.send(RESULT));
+};
+const overloaded: Work = () => () => {
+  throw new MQBrokerException('busy', { outcome: 'unavailable', responseCode: ResponseCode.SYSTEM_BUSY });
+};
+
+/** A group that does its work for the message `job`. The message `next` has the same key. */
+function startGroup({ world }: AdminCluster, name: string, work: Work, maxReconsumeTimes: number, size = 1) {
+  const group = { name, runsAt: [] as number[], letters: [] as string[], hasGoneOn: false };
+  const main = (session: Session): Promise<unknown> => {
+    const handler = work(session);
+    return createWorker(name, { ...session.options, maxReconsumeTimes }, session.client)
+      .on('dead-letter', (_, error) => void group.letters.push(String(error)))
+      .subscribe('orders', { order: 'key' }, (message, context) => {
+        if (message.body.toString() === 'next') return void (group.hasGoneOn = true);
+        group.runsAt.push(world.now);
+        return handler(message, context);
+      })
+      .start();
+  };
+  const workers = Array.from({ length: size }, (_, at) => new Instance(world, `${name}-${at}`, main));
+  for (const worker of workers) worker.start();
+  return Object.assign(group, { workers });
+}
+
+async function sendJobs(cluster: AdminCluster): Promise<void> {
+  await cluster.pass(1_000);
+  await cluster.command(async ({ options, client }) => {
+    const producer = createProducer('shop', options, client);
+    for (const body of ['job', 'next']) await producer.send({ topic: 'orders', body, shardingKey: 'k' });
+  });
+}
+
+test.serial('lasting failures back off and count after a minute, whichever worker has them', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await cluster.command(createOrders('broker-a'));
+      const misaddressed = sending({ namesrvAddr: `${cluster.world.addressOf('n1')}:1` });
+      const works = { misspelt: emitting(RESULT), keyed: emitting(KEYED), closed, misaddressed, overloaded };
+      const groups = Object.entries(works).map(([name, work]) => startGroup(cluster, name, work, 2, 2));
+      await sendJobs(cluster);
+      await cluster.pass(40_000);
+      for (const worker of groups.flatMap(({ workers }) => workers)) worker.crash(300);
+      await cluster.pass(40_000);
+      for (const { name, runsAt, letters, hasGoneOn } of groups) {
+        t.deepEqual([runsAt.length, letters.length, hasGoneOn], [6, 1, true], name);
+        t.true((runsAt[3] ?? 0) - (runsAt[0] ?? 0) > 59_000, name);
+      }
+      t.regex(groups[0]?.letters.join() ?? '', /takes sends to results/);
+    },
+    { founders: 1 },
+  ),
+);
+
+test.serial('a new master ends the excuse too, and a topic that comes in time costs no attempt', (t) =>
+  AdminCluster.run(async (cluster) => {
+    await cluster.command(createOrders('broker-a'));
+    const lasting = startGroup(cluster, 'closed', closed, 0);
+    const early = startGroup(cluster, 'early', emitting(RESULT), 0);
+    await sendJobs(cluster);
+    await cluster.pass(10_000);
+    cluster.world.node(cluster.master()?.memberId ?? '').kill('kill');
+    await cluster.pass(35_000);
+    await cluster.command(({ options, client }) => createAdmin(options, client).ensureTopic('results'));
+    await cluster.until('both keys go on', () => lasting.hasGoneOn && early.hasGoneOn);
+    t.deepEqual([lasting.letters.length, early.letters], [1, []]);
+  }),
+);
+
+test.serial('a long outage of another broker group or of the name servers costs no attempt', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      const { world } = cluster;
+      await cluster.command(createOrders('broker-a'));
+      await cluster.start('n2');
+      await cluster.pass(3_000);
+      await cluster.command(({ admin, ports }) =>
+        execute(addBrokerGroup({ admin, ports, graceMs: 1_000 }, 'broker-b', { nodes: ['n2'], topics: [] })),
+      );
+      const config = plainTopic('results', 1, 6);
+      await cluster.command(({ admin }) => admin.topics.put([{ brokerName: 'broker-b', config }]));
+      const works = { plain: emitting(RESULT), keyed: emitting(KEYED), sent: sending() };
+      const startAll = (suffix: string) =>
+        Object.entries(works).map(([name, work]) => startGroup(cluster, name + suffix, work, 0));
+      const withRoutes = startAll('-old');
+      await sendJobs(cluster);
+      await cluster.pass(10_000);
+      world.node('n2').kill('kill');
+      const groups = [...withRoutes, ...startAll('-new')];
+      const lasting = startGroup(cluster, 'misspelt', emitting({ ...RESULT, topic: 'misspelt' }), 0);
+      for (const group of groups) group.hasGoneOn = false;
+      await sendJobs(cluster);
+      await cluster.pass(100_000);
+      t.not(lasting.letters.length, 0, 'the outage excuses no other fault');
+      for (const host of world.nameServers) host.kill('kill');
+      await cluster.pass(70_000);
+      for (const host of world.nameServers) host.start();
+      await cluster.pass(100_000);
+      for (const { name, letters, hasGoneOn } of groups) t.deepEqual([letters, hasGoneOn], [[], false], name);
+      await cluster.start('n2');
+      await cluster.until('all keys go on', () => groups.every(({ hasGoneOn }) => hasGoneOn), 15_000);
+      t.deepEqual(
+        groups.flatMap(({ letters }) => letters),
+        [],
+      );
+    },
+    { founders: 1 },
+  ),
+);
