@@ -6,7 +6,7 @@ import { delay, monotonic } from './real-time.ts';
 export interface AdvanceOptions {
   /**
    * How long the time stands still for a handler that has not ended, in real ms. Default 1000, and 50 where the broker cannot see the
-   * end: for consumers that pull, and for checkers of transactions.
+   * end: for consumers that pull, and for checkers of transactions. A `Worker` that takes longer causes a process warning.
    */
   readonly handlerTimeout?: number | undefined;
 }
@@ -50,7 +50,9 @@ export class SkippedTime {
   }
 
   async #advance(ms: number, handlerMs: number | undefined): Promise<void> {
+    const warnings = new Set<string>();
     let agendas = await this.#settled(handlerMs);
+    warnOfHandlers(agendas, handlerMs, warnings);
     for (let leftMs = ms, steps = 0; leftMs > 0; steps += 1) {
       if (steps === STEPS_MAX)
         throw new RangeError(`advance has stopped after ${STEPS_MAX} events and ${ms - leftMs} ms`);
@@ -62,6 +64,7 @@ export class SkippedTime {
       // Schedules follow only now, so that a message which their consumers delay cannot be overtaken by this step.
       this.#orders.skippedMs += stepMs;
       agendas = await this.#settled(handlerMs);
+      warnOfHandlers(agendas, handlerMs, warnings);
     }
   }
 
@@ -111,6 +114,22 @@ export class SkippedTime {
       if (monotonic() > deadline)
         throw new Error(`${lacking} has had no master that can store entries for ${STORED_MS_MAX / 1000} s`);
     }
+  }
+}
+
+/** It is no error, because a test may keep a handler running on purpose. `given` has the earlier warnings of this call. */
+function warnOfHandlers(
+  agendas: readonly GroupAgenda[],
+  handlerMs: number | undefined,
+  given: Set<string>,
+): void {
+  for (const { heldBy } of agendas.flatMap(({ clientWork }) => clientWork)) {
+    if (heldBy === undefined) continue;
+    const text =
+      `advance went on while a handler of the group ${heldBy.group} was running for the topic ${heldBy.topic}, so what it sends or retries ` +
+      `comes late. To wait for it, raise the option handlerTimeout of advance above ${handlerMs ?? HANDLER_MS} ms.`;
+    if (!given.has(text)) process.emitWarning(text, { code: 'LEDGERMQ_HANDLER_RUNNING' });
+    given.add(text);
   }
 }
 

@@ -154,6 +154,41 @@ test.serial('a running handler keeps its lease or its queue lock', async (t) => 
   t.deepEqual(calls.toSorted(), ['consumer', 'worker']);
 });
 
+test.serial('a handler that is left behind causes one warning, and one that is awaited none', async (t) => {
+  const warnings: string[] = [];
+  const note = ({ message }: Error): void => void warnings.push(message);
+  process.on('warning', note);
+  t.teardown(() => void process.off('warning', note));
+  await admin.ensureTopic('monthly');
+  const next = { topic: 'monthly', body: 'bill', delayTimeMs: DAY };
+  let runs = 0;
+  let advancing: Promise<void> | null = null;
+  await using worker = new Worker('biller', optionsOf(mq)).subscribe('monthly', async () => {
+    await (advancing ?? delay(50));
+    if ((runs += 1) < 5) await producer.send(next);
+  });
+  await worker.start();
+  await producer.send(next);
+  await mq.advance(4 * DAY + HOUR, PATIENT);
+  t.deepEqual({ runs, warnings }, { runs: 4, warnings: [] });
+  await (advancing = mq.advance(4 * DAY));
+  await mq.drained('biller');
+  t.is(warnings.length, 1);
+  t.regex(warnings.join(), /group biller .* topic monthly.*handlerTimeout of advance above 1000 ms/);
+});
+
+test.serial('the minute in which a missing topic costs no attempt is skipped too', async (t) => {
+  await admin.ensureTopic('typos');
+  let runs = 0;
+  await using worker = new Worker('typos', { ...optionsOf(mq), maxReconsumeTimes: 2 });
+  worker.subscribe('typos', (_, { emit }) => emit({ topic: 'misspelt', body: `${(runs += 1)}` }));
+  await worker.start();
+  await producer.send({ topic: 'typos', body: 'job' });
+  await mq.advance(5 * MINUTE, PATIENT);
+  t.is((await admin.lag('typos')).lag, 0);
+  t.true(runs > 3 && runs <= 6, `${runs} runs`);
+});
+
 test.serial('a transaction is checked again and again, until its producer knows', async (t) => {
   await admin.ensureTopic('payments');
   const seen: string[] = [];

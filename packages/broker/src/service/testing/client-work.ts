@@ -44,7 +44,11 @@ function* leasedWork(replica: GroupPort, { group, topic, queueId }: GroupQueue):
     if (!queue.isAwaited(slot)) continue;
     const isHeld = rows.isHeld(slot);
     if (isHeld || (rows.visibleAt(slot) <= now && !waitsForItsTurn(queue, slot)))
-      yield { id: `${name} ${rows.offset(slot)} ${rows.lease(slot)} ${isHeld}`, kind: 'handler' };
+      yield {
+        id: `${name} ${rows.offset(slot)} ${rows.lease(slot)} ${isHeld}`,
+        kind: 'handler',
+        heldBy: rows.isInFlight(slot, now) ? { group, topic } : undefined,
+      };
   }
 }
 

@@ -40,6 +40,8 @@ export interface ClientWork {
   readonly id: string;
   /** `discovery`: a consumer has yet to find a queue. `unreported`: the client may finish without telling the broker. */
   readonly kind: 'discovery' | 'handler' | 'unreported';
+  /** Set if a consumer holds the lease of a message. */
+  readonly heldBy?: { readonly group: string; readonly topic: string } | undefined;
 }
 
 /** What a master waits for. */
