@@ -6,8 +6,8 @@ import type { Finding } from './finding.ts';
 
 /** A switch takes a few round trips. */
 const SWITCH_MS = 3_000;
-/** Longer than healthy consumers take to find the new queues, and to finish the messages that they have. */
-const HOLD_MS = 60_000;
+/** As for other keys that wait: longer than consumers take to restart, and than a filter without a member holds its keys. */
+const HOLD_MS = 300_000;
 const MOVE_MS = 600_000;
 
 /** Sends and consumers that wait because sharding keys have moved to other queues. */

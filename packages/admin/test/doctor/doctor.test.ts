@@ -279,7 +279,7 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
   ],
   'a moved key waits for an older message': [
     nodes({
-      n1: { keyWaits: [{ topic: 'T', group: 'g', waitedMs: 90_000, behind: ['b'], silent: [], keys: 1 }] },
+      n1: { keyWaits: [{ topic: 'T', group: 'g', waitedMs: 300_000, behind: ['b'], silent: [], keys: 1 }] },
     }),
     /^warning moved-keys g: .* 1 key of T have waited on a .* older ones on b.* ledgermq groups show g$/,
   ],
