@@ -110,6 +110,10 @@ test.serial('the limits of a group are set and removed', async (t) => {
     command: 'ledgermq groups update billing --topic jobs --concurrency 5 --rate 100/s --priority-factor 80',
   });
   t.like(await api.ok('GET /groups/billing'), { limits, priorityFactor: 80, paused: false });
+  t.like(await api.ok('PATCH /groups/billing', { filterWaitMs: 600_000 }), {
+    command: 'ledgermq groups update billing --filter-wait 10m',
+  });
+  t.like(await api.ok('GET /groups/billing'), { filterWaitMs: 600_000, setAside: 0 });
   await api.ok('PATCH /groups/billing', { limits: [{ topic: 'jobs', concurrency: null, rate: null }] });
   t.deepEqual((await api.ok<Api.Group>('GET /groups/billing')).limits, []);
   t.is(

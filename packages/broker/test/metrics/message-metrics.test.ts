@@ -122,6 +122,7 @@ test('with leases, lag is what is not acknowledged, and its parts are reported',
   t.deepEqual(page('rocketmq_consumer_lag_messages'), [5]);
   t.deepEqual(page('rocketmq_consumer_inflight_messages'), [2]);
   t.deepEqual(page('ledgermq_consumer_retry_waiting_messages'), [1]);
+  t.deepEqual(page('ledgermq_consumer_set_aside_messages'), [0]);
 });
 
 test('priorities, keys, limits and schedules have their figures', async (t) => {

@@ -78,6 +78,8 @@ test.serial('a group shows its limits, and its lag by priority', async (t) => {
       priorityFactor: 99,
     },
   ]);
+  await run('groups update billing --filter-wait 10m');
+  t.like((await run('groups show billing --json')).json, [{ filterWaitMs: 600_000 }]);
 });
 
 test.serial('a schedule is set, sends, and is paused, shown and deleted', async (t) => {

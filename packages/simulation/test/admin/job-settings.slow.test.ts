@@ -171,7 +171,11 @@ test.serial('limits are divided among the broker groups, and change one by one',
     await make(cluster, (admin) =>
       createGroup(admin, 'billing', { limitChanges: [{ topic, concurrency: 5 }] }),
     );
-    for (const changes of [{ limitChanges: [{ topic, rate }] }, { priorityFactor: 80 }]) {
+    for (const changes of [
+      { limitChanges: [{ topic, rate }] },
+      { priorityFactor: 80 },
+      { filterWaitMs: 90_000 },
+    ]) {
       await t.throwsAsync(makeWithoutSteps(cluster, update(changes)), { instanceOf: IncompleteError });
       await make(cluster, update(changes));
     }
@@ -193,6 +197,7 @@ test.serial('limits are divided among the broker groups, and change one by one',
     t.deepEqual(deliverySettingsOf(await places()), {
       limits: [{ topic, concurrency: null, rate }],
       priorityFactor: 80,
+      filterWaitMs: 90_000,
       differences: ['priorityFactor is 80 on broker-a, and 50 on broker-b'],
     });
     await make(cluster, (admin) => deleteTopic(admin, topic));

@@ -99,8 +99,11 @@ export class CursorOffer {
 
   *#freeBesideSetAside(): IterableIterator<KeyCursor> {
     const queue = this.#queue;
-    for (const cursor of this.#leased.awaitedCursors())
+    for (const cursor of this.#leased.cursors.all()) {
+      // Only a take removes a cursor whose messages have all expired.
+      if (cursor.last >= queue.minOffset && queue.setAside?.marks.hasCursor(cursor) === true) continue;
       if (queue.order === Order.NONE || queue.rowsOf(cursorIdOf(cursor)) === undefined) yield cursor;
+    }
   }
 
   #listFor(plan: TakePlan): KeyCursor[] {

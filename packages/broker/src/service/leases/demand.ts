@@ -33,7 +33,7 @@ export class Demand {
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
   #leftCount = 0;
 
-  constructor(filters: readonly GroupFilter[], marks: Map<number, SetAsideMarks>) {
+  constructor(filters: readonly GroupFilter[], marks: Map<number, SetAsideMarks> = new Map()) {
     const present = filters.filter(hasMembers);
     const awaited = filters.filter(({ isSetAside }) => !isSetAside);
     this.filter = unionOf(filters);

@@ -33,7 +33,7 @@ const ANONYMOUS = '';
 const HOUR_MS = 3_600_000;
 /** Subscriptions about which other broker groups are asked at once. */
 const QUESTIONS_MAX = 256;
-const EVERYTHING = new Demand([], new Map());
+const EVERYTHING = new Demand([]);
 
 type Parts = Pick<LeaseParts, 'clients' | 'filters' | 'otherGroups'>;
 type StoredFilter = StoredSubscription['interests'][number];
@@ -371,7 +371,7 @@ export class Subscriptions implements Duty {
       reviewed.every(({ one, isSetAside }, at) => one === kept[at] && one.isSetAside === isSetAside);
     if (keepsMarks && reviewed.every(({ one, isPresent }) => hasMembers(one) === isPresent)) return;
     if (!keepsMarks) this.#forgetMarks(subscription);
-    subscription.demand = new Demand([...kept], keepsMarks ? subscription.demand.marks : new Map());
+    subscription.demand = new Demand([...kept], keepsMarks ? subscription.demand.marks : undefined);
     subscription.reviewed = kept.map((one) => ({
       one,
       isPresent: hasMembers(one),

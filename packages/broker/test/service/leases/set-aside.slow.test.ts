@@ -160,13 +160,19 @@ for (const order of ['key', 'queue'] as const) {
   });
 }
 
-test('set-aside messages leave room for the others', async (t) => {
+test('set-aside messages leave room for the others, and nothing when they expire', async (t) => {
   const leases = await LeaseCluster.start();
   leases.otherLeases = 4_000_000 - 1_000;
   await visit(leases, member('b'));
+  await leases.send(['first:b'], { tags: 'b' });
   await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
   await sendTags(leases, 'a');
   t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
+  await leases.send(['other:b'], { tags: 'b' });
+  await leases.drain(member('a'));
+  await leases.expireAll();
+  await work(leases, member('a'), 6_000);
+  t.is(await leases.queue(), undefined);
 });
 
 test('a watch reports a message behind a set-aside one, and not that one', async (t) => {
