@@ -15,3 +15,4 @@ export { checkTransactions } from './deferred/check-transactions.ts';
 export type { Observation } from './deferred/observations.ts';
 export { checkLeases } from './delivery/check-leases.ts';
 export { AnomalyList } from './log/anomaly.ts';
+export { throughputCase } from './verdict/judge.ts';

@@ -1,6 +1,6 @@
-import type { HistoryRecorder } from '@ledgermq/checker';
+import { parseRunDescription, RUN_FILES, type HistoryRecorder } from '@ledgermq/checker';
 import { SeededRandom } from '@ledgermq/simulation';
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -21,13 +21,14 @@ import { ChaosCluster } from './chaos-cluster.ts';
 import { FinalState } from './final-state.ts';
 import { HistoryFile } from './history-file.ts';
 import { NodeWatch } from './node-watch.ts';
+import { Overtime } from './overtime.ts';
 import { commitOf, writeRunFile } from './run-file.ts';
 import type { ChaosOptions } from './run-options.ts';
 
 /** Undisturbed work before the first fault and after the last one. */
 const CALM_MS = 3_000;
 /** On a slow machine, the faults may exceed the planned duration by this factor. Later ones are recorded as skipped. */
-const OVERTIME_MAX = 4;
+const SLOWDOWN_MAX = 4;
 const RECOVERY_MS_MAX = 10_000;
 /** Factor by which pauses grow when several workloads run together, to leave CPU time for the cluster. */
 const SHARED_PACE = 2;
@@ -62,7 +63,8 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
   const { officialClient } = options;
   const program = officialClient === null ? null : buildOfficialClient(officialClient);
   using earlier = options.from === null ? null : earlierBuild(options.from);
-  const history = new HistoryFile(join(directory, 'history.ndjson'));
+  const overtime = new Overtime();
+  const history = new HistoryFile(join(directory, 'history.ndjson'), (record) => overtime.note(record));
   const { recorder } = history;
   describeRun(directory, options, { schedule, program, commit, startedAt: history.startedAt });
   const processes = join(directory, 'processes');
@@ -100,10 +102,12 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
     await delay(CALM_MS);
     recorder.mark('nemesis', 'phase', { name: 'faults' });
     const plannedMs = Math.max(options.durationMs, schedule.at(-1)?.atMs ?? 0);
-    await new FaultInjector(cluster, recorder, report).run(schedule, plannedMs * OVERTIME_MAX);
+    await new FaultInjector(cluster, recorder, report).run(schedule, plannedMs * SLOWDOWN_MAX);
     recorder.mark('nemesis', 'phase', { name: 'recovery' });
     // Consumers of the official clients may still wait for a node that is gone; their messages would count as never delivered.
     await delay(CALM_MS + (officialClient === null ? 0 : officialRecoveryMs(officialClient)));
+    const run = parseRunDescription(readFileSync(join(directory, RUN_FILES.run), 'utf8'));
+    if (errors.length === 0) await overtime.untilEnoughWrites(run, { recorder, report, sleep: delay });
     recorder.mark('nemesis', 'phase', { name: 'drain' });
     await settle(workloads, (name) => recorder.mark('checker', 'caught-up', { workload: name }));
     await clients.close();

@@ -1,4 +1,4 @@
-import { encodeRecord, HistoryRecorder } from '@ledgermq/checker';
+import { encodeRecord, HistoryRecorder, type HistoryRecord } from '@ledgermq/checker';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import { ServedClients } from './served-clients.ts';
@@ -11,7 +11,7 @@ export class HistoryFile {
   readonly served: ServedClients = new ServedClients();
   readonly #stream: WriteStream;
 
-  constructor(path: string) {
+  constructor(path: string, onRecord?: (record: HistoryRecord) => void) {
     this.#stream = createWriteStream(path);
     this.recorder = new HistoryRecorder({
       clock: () => performance.now() * 1e6,
@@ -19,6 +19,7 @@ export class HistoryFile {
       // Clients may still be busy when a run is aborted.
       onRecord: (record) => {
         this.served.note(record);
+        onRecord?.(record);
         if (!this.#stream.writableEnded) this.#stream.write(encodeRecord(record));
       },
     });

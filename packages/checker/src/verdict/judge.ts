@@ -83,7 +83,7 @@ export function judge({ history, findings, run, faults, allowed, fatalLines }: J
     cases.push(
       progressCase(history, faults, run),
       ...convergenceCases(faults),
-      throughputCase(history, run),
+      throughputCase(history, run, phaseStart(history.marks, 'overtime') ?? workEnd(history)),
       coverageCase(history, faults, run),
       electionCase(history, faults),
       processCase(history, faults, fatalLines),
@@ -190,11 +190,14 @@ function replicaCase(
 
 /** The time until which clients write: the last write, or the start of the phase `drain`. */
 function workEnd({ operations, marks, endedAt }: History): number {
-  const drain = marks.find(
-    ({ f, value }) => f === 'phase' && (value as { readonly name?: unknown } | null)?.name === 'drain',
-  );
   const lastWrite = writesOf(operations).reduce((last, write) => Math.max(last, knownEndOf(write)), 0);
-  return Math.min(drain?.time ?? endedAt, lastWrite);
+  return Math.min(phaseStart(marks, 'drain') ?? endedAt, lastWrite);
+}
+
+function phaseStart(marks: History['marks'], name: string): number | undefined {
+  return marks.find(
+    ({ f, value }) => f === 'phase' && (value as { readonly name?: unknown } | null)?.name === name,
+  )?.time;
 }
 
 function progressCase(history: History, { faults }: FaultHistory, run: RunDescription): Case {
@@ -264,16 +267,18 @@ function convergenceCases({ faults }: FaultHistory): Case[] {
   return [caseOf('convergence', convergence <= CONVERGENCE_MS_MAX * NS_PER_MS ? 'valid' : 'invalid', detail)];
 }
 
-function throughputCase(history: History, run: RunDescription): Case {
+/** The time until `plannedEnd` determines how many writes a run needs. A slow machine may make up for them in the phase `overtime`. */
+export function throughputCase(history: History, run: RunDescription, plannedEnd: number): Case {
   let acknowledged = 0;
   for (const times of acknowledgementsOf(history.operations).values()) acknowledged += times.length;
   const streams = writeStreamsOf(history.operations);
   // The time in which the cluster and the clients start does not count.
   const from = Math.min(...streams.map(({ startedAt }) => startedAt));
-  const duration = Math.max(1, (workEnd(history) - from) / NS_PER_S);
+  const duration = Math.max(1, (plannedEnd - from) / NS_PER_S);
   const rate = acknowledged / duration;
   const expected = run.expected.acknowledgedPerSecond;
-  const detail = `${rate.toFixed(1)} acknowledged writes per second, at least ${expected} expected`;
+  const late = phaseStart(history.marks, 'overtime') === undefined ? '' : ' including those of the overtime';
+  const detail = `${rate.toFixed(1)} acknowledged writes per second${late}, at least ${expected} expected`;
   if (rate < expected) return caseOf('throughput', 'unknown', detail);
   const least = (STREAM_RATE_SHARE * expected) / run.cluster.groups;
   const slow = streams
