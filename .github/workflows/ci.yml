@@ -67,6 +67,11 @@ jobs:
           go-version: '1.26'
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+      # The Node for Wine comes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        if: startsWith(matrix.part, 'systems-wine')
+        with:
+          init-shell: none
       # Tests with namespaces need root, because Ubuntu 24.04 restricts user namespaces.
       - name: Run the part
         timeout-minutes: 70
@@ -84,4 +89,37 @@ jobs:
           path: |
             .ci/logs
             node_modules/.test-logs
+          include-hidden-files: true
+
+  # The quick start of the README on the systems that .ci/run can only imitate.
+  quick-start:
+    name: quick start on ${{ matrix.runner }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, windows-2025, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    defaults:
+      run:
+        working-directory: My Clone
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          path: My Clone
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: npm run setup
+      - run: node scripts/platforms/quick-start.mjs
+      - run: npm test
+        if: ${{ !cancelled() }}
+      - run: npm run chaos
+        if: ${{ !cancelled() && github.event_name == 'schedule' }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: logs-${{ matrix.runner }}-${{ github.run_attempt }}
+          path: My Clone/node_modules/.test-logs
           include-hidden-files: true

@@ -171,7 +171,7 @@ testWith('haproxy', '-v')('HAProxy accepts its file', async (t) => {
   const folder = scratchFolder(t);
   await createDeploymentSecrets(folder);
   const copy = join(folder, 'haproxy.cfg');
-  writeFileSync(copy, readFileSync(HAPROXY_FILE, 'utf8').replaceAll('/etc/ledgermq', folder));
+  writeFileSync(copy, readFileSync(HAPROXY_FILE, 'utf8').replaceAll('/etc/ledgermq', `"${folder}"`));
   const { status, stderr } = spawnSync('haproxy', ['-c', '-f', copy], { encoding: 'utf8' });
   t.deepEqual([status, stderr], [0, '']);
 });
