@@ -185,6 +185,35 @@ test.serial('a message with a deduplication key follows its key to another queue
   );
 });
 
+test.serial(
+  'equal sends of the Node SDK look like attempts of one only while they belong to one Telemetry stream',
+  async (t) => {
+    const message = {
+      topic: { name: 'T' },
+      body: Buffer.from('body'),
+      systemProperties: { messageId: 'ID' },
+    };
+    const request = m.SendMessageRequest.encode({ messages: [message] }).finish();
+    const senders: unknown[] = [];
+    // Threads with one client id, each at its own gateway.
+    for (const hasStream of [true, true, false]) {
+      const { node, sdk } = await world(t, {
+        [RequestCode.SEND_MESSAGE_V2]: (sent) =>
+          answer(sent, 0, { extFields: { msgId: '0'.repeat(32), queueId: '0', queueOffset: '0' } }),
+      });
+      const thread = sdk();
+      thread.headers = { 'x-mq-language': 'HTTP' };
+      if (hasStream) await thread.telemetry()();
+      for (let i = 0; i < 2; i += 1) t.is(await thread.call('SendMessage', request), Code.OK);
+      senders.push(...node.of(RequestCode.SEND_MESSAGE_V2).map(({ command }) => command.extFields['a']));
+    }
+    t.deepEqual(
+      senders.map((sender) => senders.indexOf(sender)),
+      [0, 0, 2, 2, 4, 5],
+    );
+  },
+);
+
 test.serial('the messages of a lost response are given back also if the master is busy', async (t) => {
   const { node, sdk } = await world(t, { [SETTLE]: busyOnce(SETTLE) });
   const consumer = sdk();
