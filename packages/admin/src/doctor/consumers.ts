@@ -79,7 +79,7 @@ function waitsForFilter({ leases }: GroupQueue): boolean {
   return leases?.absentFilters !== undefined && leases.setAside === undefined;
 }
 
-/** An ordinary deploy leaves a filter that is set aside, so that is no warning. */
+/** An ordinary deploy leaves a filter that is set aside, so that is no warning until messages are skipped. */
 function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
   const awaited = queues.flatMap((queue) =>
     (queue.leases?.absentFilters ?? []).map((filter) => ({ ...queue, filter })),
@@ -92,15 +92,17 @@ function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
         (sum, one) => sum + (one.topic === topic ? (one.leases?.setAside ?? 0) : 0),
         0,
       );
+      const skips = own.some(({ leases }) => leases?.skipsSetAside === true);
       const kept =
         setAside === 0 ? '' : `; the group has set aside ${countOf(setAside, 'message')} of this topic`;
       return {
-        severity: own.some((one) => waitsForFilter(one) && one.oldestAgeMs >= UNATTENDED_MS)
-          ? 'warning'
-          : 'info',
+        severity:
+          skips || own.some((one) => waitsForFilter(one) && one.oldestAgeMs >= UNATTENDED_MS)
+            ? 'warning'
+            : 'info',
         check: 'absent-filter',
         subject: group,
-        cause: `messages of ${topic} wait for the filter "${filter}", which has no member${kept}`,
+        cause: `messages of ${topic} wait for the filter "${filter}", which has no member${kept}${skips ? ', and skips further ones for lack of room' : ''}`,
         remedy:
           'start a member with this filter. If none will return, drop the filter, which skips these messages',
         command: ledgermq('groups', 'drop-filter', operand(group), '--topic', topic, '--filter', filter),

@@ -51,6 +51,13 @@ export class KeyCache {
     return this.#blockOf(queue, offset)[offset % BLOCK_OFFSETS] !== UNKNOWN;
   }
 
+  /** Whether the message is known to have another key. This adds nothing to the cache. */
+  hasOther(queue: number, offset: number, key: number): boolean {
+    const at = offset % BLOCK_OFFSETS;
+    const known = this.#blocks.peek(`${queue}/${offset - at}`)?.[at] ?? UNKNOWN;
+    return known !== UNKNOWN && known !== key;
+  }
+
   /** The first offset from `from` on that has this key or an unknown one; `to` if there is none before that. */
   seek(queue: number, key: number, from: number, to: number): number {
     for (let offset = from; offset < to;) {

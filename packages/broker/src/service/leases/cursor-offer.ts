@@ -93,7 +93,8 @@ export class CursorOffer {
 
   #free(): Iterable<KeyCursor> {
     const { rows, cursors } = this.#leased;
-    if ((this.#queue.setAside?.marks.offsets.size ?? 0) > 0) return this.#freeBesideSetAside();
+    const marks = this.#queue.setAside?.marks;
+    if (marks !== undefined && marks.offsets.size + marks.heads.size > 0) return this.#freeBesideSetAside();
     return this.#queue.order === Order.NONE ? cursors.all() : cursors.free(rows);
   }
 
@@ -113,10 +114,19 @@ export class CursorOffer {
     for (const cursor of this.#free()) {
       if (cursor.first >= this.#queue.heldFrom(cursor.key)) continue;
       if (this.#goesSingly(cursor) && this.#leased.firstAwaited < cursor.first) continue;
-      if (!this.#queue.isLeft(plan, cursor.first) && list.push(cursor) === LISTED_MAX) break;
+      if (!this.#isLeft(plan, cursor) && list.push(cursor) === LISTED_MAX) break;
     }
     this.#lists.set(plan.rules.filter, list);
     return list.sort((a, b) => b.first - a.first);
+  }
+
+  /** A cursor may stand at a message of another key or tag, which says nothing about its own. */
+  #isLeft(plan: TakePlan, { key, kind, first }: KeyCursor): boolean {
+    const { round, place, number } = this.#queue;
+    if (!this.#queue.isLeft(plan, first)) return false;
+    if (kind === CursorKind.KEY) return !round.keys.hasOther(number, first, key);
+    const [entry] = round.replica.queues.entries(place.topic, place.queueId, first, 1);
+    return entry !== undefined && entry.tagsCode >>> 0 === key;
   }
 
   /** Moves `resumed.to` towards `end`, past up to `count` messages for the take. Returns false if it has to wait for the disk. */
@@ -199,13 +209,12 @@ export class CursorOffer {
   #passOver(resumed: ResumedKey): boolean {
     const queue = this.#queue;
     const { marks } = queue.setAside as SetAside;
-    marks.offsets.add(resumed.to);
+    marks.heads.set(cursorIdOf(resumed), resumed.to);
     const isInTheWay = marks.isWantedAfter(cursorIdOf(resumed), resumed.to);
     if (!isInTheWay || resumed.offsets.length > 0 || queue.room() <= 0) return false;
-    if (queue.isCrowded) {
-      marks.offsets.delete(resumed.to);
-      queue.round.skipped = true;
-    } else {
+    if (queue.isCrowded) queue.round.skipped = marks.hasSkipped = true;
+    else {
+      marks.offsets.add(resumed.to);
       this.#passed.push(resumed.to);
       queue.useRoom(0);
     }

@@ -47,6 +47,11 @@ export class Demand {
     this.#hasAbsent = present.length < filters.length;
   }
 
+  /** Whether takes have left messages to a filter that is set aside. */
+  get keepsSetAside(): boolean {
+    return this.#filters.some(({ isSetAside, awaitedIn }) => isSetAside && awaitedIn.size > 0);
+  }
+
   /** See `MessageFilter.work`. */
   get work(): number {
     return this.#filters.reduce((sum, { filter }) => sum + (filter?.work ?? 0), 0);

@@ -18,6 +18,8 @@ export interface GroupFilter extends FilterName {
   readonly awaitedIn: Set<number>;
   absentSince: number;
   isMissed: boolean;
+  /** Its wait has begun a second time at this master. */
+  waitsAgain: boolean;
   isSetAside: boolean;
   /** It ends as soon as it has no members. */
   isWithdrawn: boolean;
@@ -29,6 +31,8 @@ export const UNKNOWN_FILTERS: FilterName = {
   expression: SUBSCRIBE_ALL,
   order: Order.UNSTATED,
 };
+
+const NOT_WAITING = { absentSince: 0, isMissed: false, waitsAgain: false };
 
 export function isUnknown({ order }: FilterName): boolean {
   return order === UNKNOWN_FILTERS.order;
@@ -46,13 +50,19 @@ export function isSameFilter(a: FilterName, b: FilterName): boolean {
  * Sets a filter aside `waitMs` after its last member. If the whole group is stopped by then, the wait begins once more with the next
  * member, because the members of a group do not start at the same moment.
  *
- * @param now by the group clock
+ * @param stoppedAt when the last member of the group was seen; null while it has one. Times are those of the group clock
  */
-export function reviewAbsence(one: GroupFilter, groupHasMembers: boolean, now: number, waitMs: number): void {
+export function reviewAbsence(one: GroupFilter, stoppedAt: number | null, now: number, waitMs: number): void {
   // The clock of a new master may be behind.
   one.absentSince = Math.min(one.absentSince, now);
-  if (hasMembers(one)) [one.absentSince, one.isMissed] = [0, false];
-  else if (!one.isMissed && (one.absentSince === 0 || now - one.absentSince >= waitMs))
-    [one.absentSince, one.isMissed] = groupHasMembers ? [one.absentSince || now, true] : [0, false];
+  const endsAt = one.absentSince + waitMs;
+  if (hasMembers(one)) Object.assign(one, NOT_WAITING);
+  else if (one.absentSince === 0) {
+    if (stoppedAt === null) Object.assign(one, { absentSince: now, isMissed: true, waitsAgain: true });
+  } else if (now >= endsAt) {
+    if (stoppedAt === null) one.isMissed = true;
+    // Members that have crashed count for a while, so `isMissed` may have been wrong.
+    else if (!one.isMissed || (stoppedAt < endsAt && !one.waitsAgain)) Object.assign(one, NOT_WAITING);
+  }
   one.isSetAside = one.isMissed && now - one.absentSince >= waitMs;
 }

@@ -121,8 +121,15 @@ export class LeaseService implements LeaseOperations {
   }
 
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void {
+    // A watch has no filter. Only a take shows whether its client is the member for which messages are set aside.
+    const mayReturn = (): boolean =>
+      this.#parts.subscriptions.demandOf(request.group, request.topic).keepsSetAside;
     const watched: Settle<Taken | NotDone> = (result) =>
-      settle(result.type === 'taken' ? { type: 'watched', available: result === AVAILABLE } : result);
+      settle(
+        result.type === 'taken'
+          ? { type: 'watched', available: result === AVAILABLE || mayReturn() }
+          : result,
+      );
     settling(settle, () =>
       this.#begin({ ...request, ...NO_TAKE, attemptId: request.attemptId ?? null }, 'watch', caller, watched),
     );

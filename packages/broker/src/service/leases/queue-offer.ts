@@ -199,7 +199,7 @@ export class QueueOffer {
         if (!hasRoom) {
           round.crowded ||= !isSetAside;
           if (!isSetAside || queue.setAside?.isInTheWay(offset) !== true) return offset;
-          round.skipped = true;
+          round.skipped = queue.setAside.marks.hasSkipped = true;
           continue;
         }
       }

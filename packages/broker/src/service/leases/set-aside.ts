@@ -110,15 +110,15 @@ export class SetAside {
 
   /** Marks from `next` on, and within cursors, may belong to a take that is not applied yet. */
   #prune({ rows, cursors, next }: LeasedQueue): void {
-    const { offsets, lastWanted, prunedAt } = this.marks;
-    if (offsets.size + lastWanted.size < prunedAt) return;
-    const firsts = new Set(Array.from(cursors.all(), ({ first }) => first));
+    const { offsets, heads, lastWanted, prunedAt } = this.marks;
+    const size = (): number => offsets.size + heads.size + lastWanted.size;
+    if (size() < prunedAt) return;
     const end = Math.max(this.#queue.minOffset, Math.min(cursors.first, next));
-    for (const offset of offsets)
-      if (offset < end && !firsts.has(offset) && rows.find(offset) < 0) offsets.delete(offset);
-    for (const [id, last] of lastWanted)
-      if (last < next && cursors.get(id) === undefined) lastWanted.delete(id);
-    this.marks.prunedAt = PRUNED_FROM + 2 * (offsets.size + lastWanted.size);
+    for (const offset of offsets) if (offset < end && rows.find(offset) < 0) offsets.delete(offset);
+    for (const byCursor of [heads, lastWanted])
+      for (const [id, offset] of byCursor)
+        if (offset < next && cursors.get(id) === undefined) byCursor.delete(id);
+    this.marks.prunedAt = PRUNED_FROM + 2 * size();
   }
 }
 

@@ -33,6 +33,8 @@ const ANONYMOUS = '';
 const HOUR_MS = 3_600_000;
 /** Subscriptions about which other broker groups are asked at once. */
 const QUESTIONS_MAX = 256;
+/** Rounds between two prompts to other broker groups. The closed queues of a topic that moves stay for more than twice as long. */
+const PROMPT_ROUNDS = 4;
 const EVERYTHING = new Demand([]);
 
 type Parts = Pick<LeaseParts, 'clients' | 'filters' | 'otherGroups'>;
@@ -57,6 +59,11 @@ interface Subscription {
   /** Whether the other broker groups were asked for their filters, and whether all that take sends had some then. */
   hasAsked: boolean;
   isKnownToOthers: boolean;
+  /** By the group clock: since when it has had members, and when the last one was seen. Infinity if this master does not know. */
+  attendedSince: number;
+  leftAt: number;
+  /** Rounds that have passed at this master. */
+  rounds: number;
 }
 
 /**
@@ -143,7 +150,7 @@ export class Subscriptions implements Duty {
       const subscription = this.#all.get(pairKey(group, topic));
       const own = subscription?.filters.find(({ members }) => members.delete(member));
       if (subscription === undefined || own === undefined) continue;
-      own.absentSince = this.#ago(0);
+      own.absentSince = subscription.leftAt = this.#ago(0);
       this.#changed(subscription);
     }
   }
@@ -198,8 +205,11 @@ export class Subscriptions implements Duty {
           for (const queue of leases.queuesIn(group, topic)) queue.setAside?.unmovedMs(queue.firstAwaited);
         this.#review(subscription);
         if (!subscription.isStored) this.#changed(subscription);
-        if (subscription.filters.length > 0) this.#ask(subscription);
-        else if (subscriptions.get(group, topic) === undefined) this.#all.delete(key);
+        const isDue =
+          (subscription.rounds += 1) % PROMPT_ROUNDS === 0 || subscription.filters.some(isUnknown);
+        if (isDue) this.#ask(subscription);
+        if (subscription.filters.length === 0 && subscriptions.get(group, topic) === undefined)
+          this.#all.delete(key);
         if (run.spend()) yield 0;
       }
     }
@@ -224,6 +234,7 @@ export class Subscriptions implements Duty {
     const subscription: Subscription = {
       ...{ group, topic, filters: [], demand: EVERYTHING, reviewed: [], size: sizeOfSubscription(stored) },
       ...{ isStored: true, isNew: stored.interests.some(isUnknown), hasAsked: false, isKnownToOthers: false },
+      ...{ attendedSince: Infinity, leftAt: Infinity, rounds: 0 },
     };
     for (const one of stored.interests) this.#add(subscription, one);
     this.#review(subscription);
@@ -247,6 +258,7 @@ export class Subscriptions implements Duty {
         members.map((name) => [name, now + (name === ANONYMOUS ? anonymousMs : MEMBER_KEPT_MS)]),
       ),
       awaitedIn: new Set(),
+      waitsAgain: false,
       isSetAside: false,
       isWithdrawn: false,
     };
@@ -333,7 +345,7 @@ export class Subscriptions implements Duty {
           keep(one, name, now + MEMBER_KEPT_MS);
         else if (until <= now || !hasTopic) {
           one.members.delete(name);
-          one.absentSince = this.#ago(MEMBER_KEPT_MS);
+          one.absentSince = subscription.leftAt = this.#ago(MEMBER_KEPT_MS);
           subscription.isStored = false;
         }
       }
@@ -346,6 +358,9 @@ export class Subscriptions implements Duty {
     const { group, topic, filters, reviewed } = subscription;
     const now = this.#ago(0);
     const isAttended = filters.some(hasMembers);
+    subscription.attendedSince = isAttended ? Math.min(subscription.attendedSince, now) : Infinity;
+    // After a stop of the whole group, its members get the time to start.
+    const hasStarted = now - subscription.attendedSince >= MEMBER_KEPT_MS;
     const waitMs = filterWaitMsOf(replica.groups.get(group)?.attributes ?? {});
     const retentionMs =
       reserveTimeMs(replica.topics.get(topic)?.attributes ?? {}) ??
@@ -356,9 +371,9 @@ export class Subscriptions implements Duty {
     const keepsAbsent = (hasOffsets || subscription.isNew) && supports(replica, 'absentFilters');
     for (const one of filters) {
       const { absentSince, isMissed } = one;
-      reviewAbsence(one, isAttended, now, waitMs);
+      reviewAbsence(one, isAttended ? null : subscription.leftAt, now, waitMs);
       subscription.isStored &&= one.absentSince === absentSince && one.isMissed === isMissed;
-      if (one.isSetAside && now - one.absentSince >= retentionMs)
+      if (one.isSetAside && hasStarted && now - one.absentSince >= retentionMs)
         this.#end(subscription, one, 'the retention of its topic has passed');
       // A broker group that does not respond holds up no key.
       one.isSetAside ||= isUnknown(one) && subscription.hasAsked;

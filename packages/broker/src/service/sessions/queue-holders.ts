@@ -130,6 +130,7 @@ function withLeases(
       waitingForKey,
       ...(deletedBehindKey > 0 && { deletedBehindKey }),
       ...(setAside > 0 && { setAside }),
+      ...(setAside > 0 && leased?.setAside?.hasSkipped === true && { skipsSetAside: true }),
       ...(absentFilters.length > 0 && { absentFilters }),
     },
   };

@@ -128,6 +128,33 @@ test('a stopped group keeps its lag, and its order when its members start one by
   t.deepEqual(await leases.drain(member('a')), ['k:a1'], 'a member that runs only briefly waits once');
 });
 
+test('a group whose members crash one after the other keeps its filters and order beyond the retention', async (t) => {
+  const leases = await LeaseCluster.start();
+  const topic = { ...topicConfig('T', 4), attributes: { 'reserve.time': '2m' } };
+  await leases.change({ type: 'putTopic', topic, autoCreate: false });
+  await leases.take(member('b'));
+  await work(leases, member('a'), 10_000);
+  await leases.cluster.pass(130_000);
+  await sendTags(leases, 'b', 'a');
+  t.deepEqual([await leases.drain(member('a')), await leases.drain(member('b'))], [[], ['k:b0']]);
+});
+
+for (const [state, ms] of [
+  ['absent', 1],
+  ['set aside', 66_000],
+] as const) {
+  test(`the cursor of a tag gets past a message whose filter is ${state}`, async (t) => {
+    const leases = await LeaseCluster.start();
+    for (const tag of ['b', 'c']) await visit(leases, member(tag, 'none'));
+    await leases.send(numbered(256), { tags: 'c' });
+    await sendTags(leases, 'b', 'c', 'b', 'c', 'b');
+    await work(leases, member('a', 'none'), ms);
+    await leases.take({ ...member('b', 'none'), countMax: 0 });
+    await leases.take(member('a', 'none'));
+    t.deepEqual(await leases.drain({ ...member('b', 'none'), countMax: 1 }), ['k:b0', 'k:b2', 'k:b4']);
+  });
+}
+
 test('a filter ends with the retention of its topic, or when its member subscribes anew', async (t) => {
   const leases = await LeaseCluster.start();
   const topic = { ...topicConfig('T', 4), attributes: { 'reserve.time': '2m' } };
@@ -155,6 +182,7 @@ for (const order of ['key', 'queue'] as const) {
     await sendTags(leases, 'a', 'a');
     t.deepEqual(await work(leases, stays, 1), ['k:a0', 'k:a1']);
     t.regex(leases.warnings.join(), /skipped/);
+    t.like(await shown(leases), { leases: { skipsSetAside: true } });
     const kept = await leases.drain(returns);
     t.deepEqual(kept, backlog.slice(0, Math.max(kept.length, WAITING_ROWS_MAX - 1)));
   });
@@ -175,21 +203,22 @@ test('set-aside messages leave room for the others, and nothing when they expire
   t.is(await leases.queue(), undefined);
 });
 
-test('a watch reports a message behind a set-aside one, and not that one', async (t) => {
+test('a watch reports a message behind a set-aside one at once, and that one when its time is over', async (t) => {
   const leases = await LeaseCluster.start();
   const watch = async (): Promise<unknown> => {
     const results: unknown[] = [];
+    const end = leases.cluster.clock.monotonic() + 2_000;
     (await leases.master()).leases.watch({ ...TAKE, holdMs: 2_000 }, leases.caller(), (one) =>
       results.push(one),
     );
-    return leases.result(results);
+    return [await leases.result(results), leases.cluster.clock.monotonic() >= end];
   };
   await visit(leases, member('b'));
   await work(leases, member('a'), 66_000);
   await sendTags(leases, 'b', 'a', 'b');
-  t.like(await watch(), { available: true });
+  t.like(await watch(), [{ available: true }, false]);
   t.deepEqual(await leases.bodies({ ...member('a'), holdMs: 0 }), ['k:a1']);
-  t.like(await watch(), { available: false });
+  t.like(await watch(), [{ available: true }, true]);
 });
 
 for (const [how, answer] of [

@@ -134,6 +134,8 @@ export interface QueueLeases {
   readonly deletedBehindKey?: number;
   /** Messages that are kept for filters which are set aside, and are no lag; absent if there are none. */
   readonly setAside?: number;
+  /** Present if further ones were skipped for lack of room. */
+  readonly skipsSetAside?: boolean;
   /** The filters without a member for which messages wait; absent if there are none. */
   readonly absentFilters?: readonly string[];
 }
@@ -211,6 +213,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           waitingForKey: optional(natural),
           deletedBehindKey: optional(natural),
           setAside: optional(natural),
+          skipsSetAside: optional(flag),
           absentFilters: optional(list(text)),
         }),
       ),

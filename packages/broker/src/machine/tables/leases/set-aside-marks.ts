@@ -6,8 +6,12 @@ import type { LeaseRows } from './lease-rows.ts';
  * command may depend on it. A message without a mark is treated like any other.
  */
 export class SetAsideMarks {
-  /** Those that have a row, or are the first of a cursor. */
+  /** Those that have a row. */
   readonly offsets: Set<number> = new Set();
+  /** By `cursorIdOf`: the one at which the cursor has stopped. A cursor may also stand at a message that is not its own. */
+  readonly heads: Map<number, number> = new Map();
+  /** Whether one was skipped for lack of room. */
+  hasSkipped = false;
   /** By `cursorIdOf`: the last message that is not set aside. */
   readonly lastWanted: Map<number, number> = new Map();
   /** New messages for which there was no room. They end at the first one that is not set aside, if `isFollowed`. */
@@ -32,7 +36,8 @@ export class SetAsideMarks {
   }
 
   hasCursor(cursor: KeyCursor): boolean {
-    return this.offsets.has(cursor.first) && !this.isWantedAfter(cursorIdOf(cursor), cursor.first);
+    const id = cursorIdOf(cursor);
+    return this.heads.get(id) === cursor.first && !this.isWantedAfter(id, cursor.first);
   }
 
   isWantedAfter(cursorId: number, offset: number): boolean {
