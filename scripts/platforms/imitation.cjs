@@ -2,7 +2,7 @@
 //
 //   both    our code sees that platform; there is no /proc, /sys, /dev/shm or /dev/full; temporary files ignore letter case
 //   darwin  127.0.0.1 is the only loopback address of IPv4
-//   win32   a signal kills its process, or is unknown
+//   win32   a signal kills its process, or is unknown; a file that this process has open cannot be replaced, nor its folder renamed
 const { ChildProcess } = require('node:child_process');
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
@@ -16,6 +16,7 @@ const WITH_PATH =
   'access exists lstat mkdir open readdir readFile readlink realpath rm stat statfs unlink writeFile';
 const TEMPORARY = tmpdir();
 const { existsSync, readdirSync } = fs;
+const realpathSync = fs.realpathSync.native;
 
 /** Node and the libraries must still find their native code, so they see Linux. */
 function platformOfCaller() {
@@ -69,6 +70,21 @@ function signalOfWindows(signal = 'SIGTERM') {
   throw new TypeError(`Unknown signal: ${signal}`);
 }
 
+function realPathOf(path) {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
+  }
+}
+
+function renameAsWindows(rename, [from, to]) {
+  const open = readdirSync('/proc/self/fd').map((fd) => realPathOf(`/proc/self/fd/${fd}`));
+  const [source, target] = [from, to].map(realPathOf);
+  if (!open.some((path) => path === target || path.startsWith(`${source}/`))) return rename(from, to);
+  throw Object.assign(new Error(`EPERM: operation not permitted, rename '${from}'`), { code: 'EPERM' });
+}
+
 Object.defineProperty(process, 'platform', { get: platformOfCaller });
 for (const name of WITH_PATH.split(' ')) {
   const withPath = (original, [path, ...rest]) => original(imitatedPath(path), ...rest);
@@ -78,6 +94,7 @@ for (const name of WITH_PATH.split(' ')) {
 }
 if (PLATFORM === 'darwin') wrap(Server.prototype, 'listen', listenAsMacOS);
 if (PLATFORM === 'win32') {
+  wrap(fs, 'renameSync', renameAsWindows);
   wrap(process, 'kill', (kill, [pid, signal]) => kill(pid, signalOfWindows(signal)));
   wrap(ChildProcess.prototype, 'kill', (kill, [signal]) => kill(signalOfWindows(signal)));
 }

@@ -17,13 +17,27 @@ fs.promises.symlink = async (target, path) => {
   while (!fs.existsSync(path)) await delay(10);
 };
 
-// Such a link looks like a folder, so Node would load the modules of a workspace twice, under both paths.
+// Each question about a file takes milliseconds, and tests load thousands of modules. So ours are found without asking.
+process.setSourceMapsEnabled(false);
+const isCompiled = (url = '') => /\/dist\/.*\.js$/.test(url) && !url.includes('/node_modules/');
+const packages = new Map();
+
+/** A link looks like a folder, so Node would load the modules of a workspace twice, under both paths. */
+function behindLink(found) {
+  if (!/\/node_modules\/@?ledgermq\//.test(found.url)) return found;
+  return { ...found, url: pathToFileURL(fs.realpathSync.native(new URL(found.url))).href };
+}
+
 registerHooks({
   resolve(specifier, context, next) {
-    if (specifier === 'esbuild' && /\/scripts\/\w+\.mjs$/.test(context.parentURL))
+    const { parentURL, conditions } = context;
+    if (specifier === 'esbuild' && /\/scripts\/\w+\.mjs$/.test(parentURL))
       return next('./platforms/wine-esbuild.mjs', context);
-    const found = next(specifier, context);
-    if (!/\/node_modules\/@?ledgermq\//.test(found.url)) return found;
-    return { ...found, url: pathToFileURL(fs.realpathSync.native(new URL(found.url))).href };
+    if (!isCompiled(parentURL) || ![...conditions].includes('import'))
+      return behindLink(next(specifier, context));
+    if (specifier.startsWith('.')) return { url: new URL(specifier, parentURL).href, shortCircuit: true };
+    const key = `${parentURL.split('/dist/')[0]} ${specifier}`;
+    if (!packages.has(key)) packages.set(key, behindLink(next(specifier, context)));
+    return { ...packages.get(key), shortCircuit: true };
   },
 });

@@ -27,6 +27,7 @@ import {
   thisMachine,
 } from '@ledgermq/settings';
 import type { ConfigurationFile } from '@ledgermq/settings';
+import { system } from '@ledgermq/platform/internal';
 import { Broker } from './broker.ts';
 import { groupsOf, validConfig } from './config/config.ts';
 import type { BrokerConfig } from './config/config.ts';
@@ -170,6 +171,11 @@ async function lockData(dataDir: string): Promise<void> {
 
 /** Returns the reason with which the process must end at once. */
 function setAsideRemoved(disk: Disk, dataDir: string, clock: Clock): BrokerError {
+  if (!system.renamesOpenFolders)
+    return new BrokerError(
+      'JOIN_REFUSED',
+      `this node was removed from the cluster. Windows cannot move "${dataDir}" while it is in use: move it away, and start again`,
+    );
   const time = new Date(clock.now()).toISOString().replaceAll(/\D/g, '');
   const aside = resolve(dataDir, '..', `removed-${time.slice(0, 8)}-${time.slice(8)}`);
   disk.rename(dataDir, aside);

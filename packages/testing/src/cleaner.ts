@@ -15,6 +15,7 @@ export class Cleaner {
     this.#process = spawn(process.execPath, [program, dataDir], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       detached: true,
+      windowsHide: true,
     });
     this.#process.unref();
     this.#process.channel?.unref();

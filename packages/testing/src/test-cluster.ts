@@ -149,11 +149,16 @@ export class TestCluster implements AsyncDisposable {
     await this.#orders.give();
   }
 
-  /** Suspends a node, so that it is connected but does not respond. Takes the same names as `kill`. Resolves to its id. */
+  /** Suspends a node, so that it is connected but does not respond. Takes the same names as `kill`. Resolves to its id. Rejects on Windows. */
   async pause(target: string): Promise<string> {
     const node = await this.#nodeOf(target);
     this.#orders.paused.add(node);
-    await this.#cluster.node(node).pause();
+    try {
+      await this.#cluster.node(node).pause();
+    } catch (error) {
+      this.#orders.paused.delete(node);
+      throw error;
+    }
     return node;
   }
 

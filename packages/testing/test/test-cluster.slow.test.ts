@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import test from 'ava';
 import { DefaultMQAdmin, DefaultMQProducer, DefaultMQPushConsumer } from '@ledgermq/client';
-import { processesOf, Program, until } from '@ledgermq/harness';
+import { processesOf, Program, testIf, until } from '@ledgermq/harness';
 import { startTestCluster } from '../src/index.ts';
 
-const onUnix = process.platform === 'win32' ? test.skip : test.serial;
+const onUnix = testIf(test.serial, process.platform !== 'win32', 'signals');
 
 const GONE_MS_MAX = 20_000;
 
@@ -56,7 +56,7 @@ onUnix('three nodes: sends succeed while masters are killed and suspended', asyn
 });
 
 /** The processes are found in /proc. */
-const withProc = existsSync('/proc/self/cmdline') ? test.serial : test.serial.skip;
+const withProc = testIf(test.serial, existsSync('/proc/self/cmdline'), '/proc');
 
 withProc('a killed test process leaves nothing behind, not even a suspended node', async (t) => {
   const program = `

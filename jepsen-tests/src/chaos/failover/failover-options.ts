@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { system } from '@ledgermq/platform/internal';
+import { CANNOT_PAUSE, system } from '@ledgermq/platform/internal';
 import { LEDGERMQ } from '../clients/ledgermq-library.ts';
 import { OFFICIAL_CLIENTS } from '../clients/official-clients.ts';
 import { LOSSES, type Loss } from './failover-run.ts';
@@ -60,6 +60,7 @@ export function parseFailoverOptions(args: readonly string[]): FailoverOptions {
     losses: by.split(',').map((name) => {
       const loss = LOSSES.find((known) => known === name);
       if (loss === undefined) throw new Error(`--by must be some of ${LOSSES.join(',')}, not ${name}`);
+      if (loss === 'pause' && !system.hasSignals) throw new Error(`${CANNOT_PAUSE}; choose others with --by`);
       return loss;
     }),
     nodes: countOf('nodes', nodes),

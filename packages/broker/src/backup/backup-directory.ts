@@ -1,9 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import { dirname, join } from 'node:path/posix';
+import { basename, dirname, join } from 'node:path/posix';
 import { unescape } from 'node:querystring';
 import { RaftError, type Entry, type LogIndex } from '@ledgermq/raft';
 import { dataLockFolder, type Disk, type DiskFile } from '@ledgermq/store';
+import { letterCaseFault } from '@ledgermq/platform/internal';
 import { BackupError } from './backup-error.ts';
 import { entriesIn } from './entry-stream.ts';
 import {
@@ -93,6 +94,7 @@ export class BackupDirectory {
 
   /** The manifest must not name this file: what an interrupted run has left there is replaced. */
   create(path: string): NewFile {
+    this.#requireOwnFolder(dirname(path));
     const folders: string[] = [];
     for (let at = dirname(path); at.length >= this.path.length && !folders.includes(at); at = dirname(at))
       folders.push(at);
@@ -151,6 +153,15 @@ export class BackupDirectory {
       }
       if (disk.list(folder).length === 0) await disk.removeTree(folder);
     }
+  }
+
+  /** On a disk that ignores letter case, two broker groups could overwrite each other's files. */
+  #requireOwnFolder(folder: string): void {
+    const groups = join(this.path, GROUPS);
+    if (dirname(folder) !== groups || !this.#disk.exists(folder)) return;
+    const [name, names] = [basename(folder), this.#disk.list(groups)];
+    const shared = names.includes(name) ? null : letterCaseFault(name, names);
+    if (shared !== null) throw new BackupError(shared);
   }
 
   #folderOf(brokerName: string, { number }: Pick<History, 'number'>): string {

@@ -1,6 +1,7 @@
 import { dataLockFolder } from '@ledgermq/store';
 import { MemoryDisk } from '@ledgermq/store/testing';
 import test from 'ava';
+import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { ClusterFiles } from '../../src/cluster/cluster-files.ts';
 
 class CaselessDisk extends MemoryDisk {
@@ -27,4 +28,14 @@ test('a broker group does not take the folder of one whose name differs only in 
     t.is(await new ClusterFiles(exact, '/data').claim('Broker-A', incarnation), null);
   }
   t.deepEqual(caseless.list('/data'), ['broker-a']);
+});
+
+test('a backup does not write two broker groups into one folder', (t) => {
+  const writeBoth = (disk: MemoryDisk): void => {
+    const backup = BackupDirectory.openOrNew(disk, '/backup');
+    for (const name of ['broker-a', 'Broker-A', 'Broker-A'])
+      backup.create(backup.logPath(name, { number: 1 }, 1)).close();
+  };
+  t.notThrows(() => writeBoth(new MemoryDisk()));
+  t.throws(() => writeBoth(new CaselessDisk()), { message: /differ only in letter case/ });
 });

@@ -7,6 +7,8 @@ export interface System {
   readonly hasSignals: boolean;
   /** Whether a server can listen on every address of 127.0.0.0/8. macOS has only 127.0.0.1. */
   readonly hasLoopbackRange: boolean;
+  /** Whether a folder can be renamed while a file in it is open. */
+  readonly renamesOpenFolders: boolean;
   /** The same path with `/` between its parts, for code that compares or splits paths. */
   withSlashes(path: string): string;
   /** Why a folder cannot have this name beside those of `siblings` on the system's usual disks; null if it can. */
@@ -20,6 +22,7 @@ const NOT_ON_WINDOWS = /[<>:"|?*\\]|[. ]$|^(con|prn|aux|nul|com[1-9]|lpt[1-9])(\
 const LINUX: System = {
   hasSignals: true,
   hasLoopbackRange: true,
+  renamesOpenFolders: true,
   withSlashes: (path) => path,
   folderNameFault: () => null,
   variableCommand: (name, value) => `export ${name}=${shellWord(value)}`,
@@ -30,6 +33,7 @@ const MACOS: System = { ...LINUX, hasLoopbackRange: false, folderNameFault: lett
 const WINDOWS: System = {
   hasSignals: false,
   hasLoopbackRange: true,
+  renamesOpenFolders: false,
   withSlashes: (path) => path.replaceAll('\\', '/'),
   folderNameFault: (name, siblings) =>
     NOT_ON_WINDOWS.test(name) ? `Windows allows no folder named "${name}"` : letterCaseFault(name, siblings),
