@@ -10,6 +10,8 @@ const QUEUES_PER_GROUP = 2;
 const SENDERS_PER_QUEUE = 2;
 const SEND_PAUSE_MS = 30;
 const EQUAL_SENDS = 20;
+/** Consecutive sends of a client that may each have a new connection: one at the start of a fault, and one at its end. */
+const RECONNECTS_MAX = 2;
 const READ_PAUSE_MS = 40;
 /** Longer than a process stays paused, so that its late responses are checked and not discarded. */
 const READ_MS_MAX = 8_000;
@@ -72,20 +74,21 @@ export class LogWorkload implements Workload {
   #sendEqual(queue: MessageQueue): void {
     const object = `equal-${++this.#ids}`;
     const { recorder } = this.#ports;
-    const offsets = new Set<number>();
+    let offsets: number[] = [];
     const producer: Pick<Producer, 'send'> = {
       send: async (message) => {
         const stored = await this.#producer.send({ ...message, object });
-        offsets.add(stored.queueOffset);
+        offsets.push(stored.queueOffset);
         return stored;
       },
     };
     let sends = 0;
     this.#loops.add(SEND_PAUSE_MS, async () => {
-      if (sends % EQUAL_SENDS === 0) offsets.clear();
+      if (sends % EQUAL_SENDS === 0) offsets = [];
       const id = `${object}-${Math.floor(sends / EQUAL_SENDS)}`;
       const send = `${object}-${sends++}`;
-      if (offsets.size === 1) recorder.mark('clients', 'possible-retry', { send });
+      if (new Set(offsets).size === 1 && offsets.length <= RECONNECTS_MAX)
+        recorder.mark('clients', 'possible-retry', { send });
       if (await recordSend(recorder, producer, queue, id, { send })) this.#acknowledged += 1;
     });
   }

@@ -120,6 +120,15 @@ test('same-request: a request that its repetition has overtaken is stored once',
   }
 });
 
+test('same-request: an overtaken request is not stored, however many equal sends have followed', async (t) => {
+  const served = await ServedCluster.start();
+  const client = served.connect('n1');
+  await offsetOf(served, client, repeated(request(0, KEYED)));
+  for (let opaque = 1; opaque < 70; opaque += 1) await offsetOf(served, client, request(opaque, KEYED));
+  await offsetOf(served, served.relink(client, 'n2'), request(0, KEYED));
+  t.is((await served.stored()).length, 70);
+});
+
 test('same-request: batches of equal bodies without keys are each stored once, in full', async (t) => {
   const served = await ServedCluster.start();
   const body = encodeBatch([1, 2, 3].map(() => ({ flag: 0, body: BODY, properties: '' })));
@@ -342,7 +351,7 @@ test('at cluster version 5 the log has neither stamps nor claims, so only the sa
       [records.readStamp?.(physicalOffset), tables.claimedCopies.of(physicalOffset)],
       [0, undefined],
     );
-  t.is(tables.latestAttempts.latestBorn, -Infinity);
+  t.false(tables.latestAttempts.born.has(sendHeader().bornTimestamp));
 });
 
 test('at cluster version 5 a repeated request is stored once, and a reused object again', async (t) => {

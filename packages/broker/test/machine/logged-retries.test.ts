@@ -38,7 +38,10 @@ test('claims and latest attempts are the same after a restore', (t) => {
     );
   restore(attempts, restored);
   restored.restored();
-  t.deepEqual([restored.get(attemptKeyOf(9, 1))?.rank, restored.latestBorn], [4, 9]);
+  t.deepEqual(
+    [restored.get(attemptKeyOf(9, 1))?.rank, restored.born.has(9), restored.born.has(8)],
+    [4, true, false],
+  );
 });
 
 test('a copy whose claims may have been forgotten does not count as unclaimed', (t) => {

@@ -10,9 +10,37 @@ export interface LatestAttempt {
   readonly rank: number;
 }
 
+/** The born timestamps of some retries, and perhaps of forgotten ones. They save all other sends the lookup. */
+export class BornTimestamps {
+  readonly #retries: () => Iterable<LatestAttempt>;
+  readonly #all = new Set<number>();
+  #latest = -Infinity;
+
+  /** @param retries lists at most `retriedSendsMax` */
+  constructor(retries: () => Iterable<LatestAttempt>) {
+    this.#retries = retries;
+  }
+
+  has(bornTimestamp: number): boolean {
+    return bornTimestamp <= this.#latest && this.#all.has(bornTimestamp);
+  }
+
+  add(bornTimestamp: number): void {
+    if (this.#all.size >= 2 * machineLimits.retriedSendsMax) this.rebuild();
+    this.#all.add(bornTimestamp);
+    this.#latest = Math.max(this.#latest, bornTimestamp);
+  }
+
+  rebuild(): void {
+    this.#all.clear();
+    this.#latest = -Infinity;
+    for (const { bornTimestamp } of this.#retries()) this.add(bornTimestamp);
+  }
+}
+
 /** The sends of which an earlier attempt may still arrive, by `attemptKeyOf`. Every later master refuses that attempt. */
 export class LatestAttempts extends RecentRows<ledgermq.machine.AttemptRow, LatestAttempt> {
-  #latestBorn = -Infinity;
+  readonly born: BornTimestamps = new BornTimestamps(() => this.values());
 
   readonly commands: Commands<'noteAttempt'> = {
     noteAttempt: {
@@ -21,7 +49,7 @@ export class LatestAttempts extends RecentRows<ledgermq.machine.AttemptRow, Late
         const key = attemptKeyOf(bornTimestamp, send);
         if (rank <= (this.get(key)?.rank ?? 0)) return 'unchanged';
         this.add(key, { bornTimestamp, rank });
-        this.#latestBorn = Math.max(this.#latestBorn, bornTimestamp);
+        this.born.add(bornTimestamp);
         return 'changed';
       },
     },
@@ -31,15 +59,8 @@ export class LatestAttempts extends RecentRows<ledgermq.machine.AttemptRow, Late
     super('retried/', ledgermq.machine.AttemptRow, machineLimits.retriedSendsMax);
   }
 
-  /** No row has a later born timestamp. */
-  get latestBorn(): number {
-    return this.#latestBorn;
-  }
-
   restored(): void {
-    this.#latestBorn = -Infinity;
-    for (const { bornTimestamp } of this.values())
-      this.#latestBorn = Math.max(this.#latestBorn, bornTimestamp);
+    this.born.rebuild();
   }
 }
 

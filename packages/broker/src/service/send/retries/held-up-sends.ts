@@ -3,7 +3,11 @@ import { SysFlag } from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
 import { supports } from '../../../machine/cluster-version.ts';
 import { machineLimits } from '../../../machine/machine-limits.ts';
-import { attemptKeyOf } from '../../../machine/retries/latest-attempts.ts';
+import {
+  attemptKeyOf,
+  BornTimestamps,
+  type LatestAttempt,
+} from '../../../machine/retries/latest-attempts.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 import type { Caller } from '../../common/caller.ts';
 import type { SentMessage } from '../sent-message.ts';
@@ -11,9 +15,7 @@ import type { ClientOrigin } from './client-origins.ts';
 
 const HAS_OWN_KEY = SysFlag.UNIQ_KEY_PER_SEND | SysFlag.UNIQ_KEY_PER_CLIENT;
 
-interface Retry {
-  /** Orders the attempts of one send, and is at least the number of earlier ones. */
-  readonly rank: number;
+interface Retry extends LatestAttempt {
   /** Limited by the rank, so that a send that is still wanted gets through. */
   overtaken: number;
 }
@@ -29,8 +31,7 @@ export class HeldUpSends {
     maxSize: machineLimits.retriedSendsMax,
     sizeCalculation: () => 1,
   });
-  /** Saves later sends the lookup. */
-  #latestBorn = -Infinity;
+  readonly #born = new BornTimestamps(() => this.#retries.values());
 
   constructor(replica: GroupPort) {
     this.#replica = replica;
@@ -44,8 +45,8 @@ export class HeldUpSends {
     caller: Caller,
   ): boolean {
     const rank = 2 * (caller.earlierAttempts ?? 0) + Number(caller.repeated === true);
-    const { latestBorn } = this.#replica.tables.latestAttempts;
-    if (rank === 0 && bornTimestamp > this.#latestBorn && bornTimestamp > latestBorn) return false;
+    const { born } = this.#replica.tables.latestAttempts;
+    if (rank === 0 && !this.#born.has(bornTimestamp) && !born.has(bornTimestamp)) return false;
     const name = (sysFlag & HAS_OWN_KEY) === 0 ? requestNameOf(origin, caller) : uniqKey;
     return name !== null && caller.clientWaits && this.#arrived(bornTimestamp, crc32(name), rank);
   }
@@ -59,9 +60,9 @@ export class HeldUpSends {
       replica.proposer.propose({ type: 'noteAttempt', bornTimestamp, send, rank });
     let retry = this.#retries.get(key);
     if (Math.max(rank, logged) > (retry?.rank ?? 0)) {
-      retry = { rank: Math.max(rank, logged), overtaken: 0 };
+      retry = { bornTimestamp, rank: Math.max(rank, logged), overtaken: 0 };
       this.#retries.set(key, retry);
-      this.#latestBorn = Math.max(this.#latestBorn, bornTimestamp);
+      this.#born.add(bornTimestamp);
     }
     if (retry === undefined || rank >= retry.rank) return false;
     retry.overtaken += 1;

@@ -121,6 +121,11 @@ export class RetriedSends {
       sender = { producerGroup: client, storedFrom: ANYWHERE, contentKey: requestKeyOf(spec, stamp) };
       return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, isLogged, caller });
     }
+    // It gets its own copy or a refusal, so it never waits, and is no evidence for later sends.
+    if (isOvertaken) {
+      sender = { producerGroup: sender.producerGroup, storedFrom: ANYWHERE };
+      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, isLogged, caller });
+    }
     const attempt = this.#attempts.begin(
       {
         key: uniqKey,
@@ -191,7 +196,7 @@ export class RetriedSends {
   /** Whether an earlier attempt is applied, so that `append` would only report its place. */
   isStored(send: TrackedSend, uniqKey: string): boolean {
     const isSought = isVouchedFor(send.spec) || send.sender.storedFrom === ANYWHERE;
-    return isSought && this.#copies.like(send, uniqKey, 1).length > 0;
+    return isSought && this.#copies.has(send, uniqKey);
   }
 
   /** @param messages stores the message in its topic */

@@ -47,7 +47,7 @@ export class StoredCopies {
   }
 
   /** The latest messages in the window that look like this one, newest first. */
-  like({ spec, sender }: TrackedSend, uniqKey: string, countMax: number): WindowCopy[] {
+  #like({ spec, sender }: TrackedSend, uniqKey: string, countMax: number): WindowCopy[] {
     const { topics, tables } = this.#replica;
     const topic = topics.topic(spec.topic.toString());
     if (topic === undefined) return [];
@@ -62,19 +62,28 @@ export class StoredCopies {
     );
   }
 
+  /** Whether the window has a copy that may stand for the send. For a repeated request, only its own counts. */
+  has(send: TrackedSend, uniqKey: string): boolean {
+    return isStampedRepeat(send.request)
+      ? this.#ownOf(send, send.request) !== undefined
+      : this.#like(send, uniqKey, 1).length > 0;
+  }
+
   /** The state machine finds the latest equal message. That of a repeated request may be an earlier one. */
   ownOr(latest: StoredSend, send: TrackedSend): StoredSend {
-    const { spec, request } = send;
-    if (request?.isLogged !== true || !isRepeat(request.stamp)) return latest;
-    const copies = this.like(send, request.uniqKey, SEARCHED_MAX);
-    if (copies.length === 1) return latest;
-    const own = copies.find(({ address }) => {
-      const copy = areOneRequest(request.stamp, this.#stampAt(address)) ? this.read(address) : null;
-      return copy?.bornTimestamp === spec.bornTimestamp && isFromConnection(copy, spec);
-    });
+    const { request } = send;
+    if (!isStampedRepeat(request) || this.#like(send, request.uniqKey, 2).length === 1) return latest;
+    const own = this.#ownOf(send, request);
     const queue = own && this.#replica.tables.topics.queueByNumber(own.queueNumber);
     if (own === undefined || queue === undefined) return latest;
     return { ...latest, queueId: queue.queueId, queueOffset: own.queueOffset, physicalOffset: own.address };
+  }
+
+  #ownOf(send: TrackedSend, { uniqKey, stamp }: StampedRequest): WindowCopy | undefined {
+    return this.#like(send, uniqKey, SEARCHED_MAX).find(({ address }) => {
+      const copy = areOneRequest(stamp, this.#stampAt(address)) ? this.read(address) : null;
+      return copy?.bornTimestamp === send.spec.bornTimestamp && isFromConnection(copy, send.spec);
+    });
   }
 
   /** Null if retention has deleted it. */
@@ -145,7 +154,7 @@ export class StoredCopies {
     if (hasOpaque && opaqueOf(copyStamp) !== null) return areOneRequest(request.stamp, copyStamp);
     // The rest is for cluster versions below 6.
     if (!isRepeat(request.stamp)) return false;
-    // The window has found the copy by the opaque.
+    // The window has found the copy by the opaque, or nobody waits for this attempt.
     if (attempt === null) return hasOpaque;
     const isKnownAsNew = hasOpaque && this.#attempts.storedFrom(attempt) === NEVER_STORED;
     return (
@@ -157,7 +166,7 @@ export class StoredCopies {
 
   /** Whether the client has sent the same message before the copy at this address, also to an earlier master. */
   #followsEqual(address: number, send: TrackedSend, { uniqKey }: StampedRequest): boolean {
-    const earlier = this.like(send, uniqKey, SEARCHED_MAX).filter((copy) => copy.address < address);
+    const earlier = this.#like(send, uniqKey, SEARCHED_MAX).filter((copy) => copy.address < address);
     if (earlier.length > COMPARED_MAX) return true;
     return earlier.some((one) => {
       const copy = this.read(one.address);
@@ -168,6 +177,10 @@ export class StoredCopies {
   #stampAt(address: number): SendStamp {
     return this.#replica.records.readStamp?.(address) ?? 0;
   }
+}
+
+function isStampedRepeat(request: StampedRequest | null): request is StampedRequest {
+  return request?.isLogged === true && isRepeat(request.stamp);
 }
 
 function isFromConnection({ bornHost }: MessageRecord, spec: RecordSpec): boolean {
