@@ -78,7 +78,7 @@ a34c7ca3:
   - file: client/leases/emit.io
     test: a refused output fails the attempt, and the rest of the run goes back
     fails: Test timeout exceeded
-    reason: An output whose topic lay elsewhere or was missing made a dead letter of its healthy input. It now costs no attempt.
+    reason: An output whose topic lay elsewhere or was missing made a dead letter of its healthy input. It now goes ahead, or costs no attempt for a minute.
   - &spread
     file: client/leases/emit.io
     test: a keyed output for a spread topic fails the attempt

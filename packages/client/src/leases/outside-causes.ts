@@ -11,6 +11,10 @@ export type Excuse = 'outage' | 'transient';
 
 /** Applications wrap errors. A chain of causes may be a circle. */
 const CAUSES_MAX = 4;
+/** A shorter silence may only mean that the handler's timeout is too short. */
+const SILENT_MS = 1_000;
+/** RocketMQ has no response code for this. */
+const FEW_REPLICAS = 'in-sync replicas not enough';
 
 interface ClusterHealth {
   /** The broker groups that have no master. */
@@ -35,7 +39,8 @@ export function clientFaultIn(error: unknown): MQError | undefined {
         one.code === 'ERR_MQ_SHUT_DOWN' ||
         one.code === 'ERR_MQ_TOO_MANY' ||
         one.responseCode === ResponseCode.SYSTEM_BUSY ||
-        (one.code === 'ERR_MQ_TIMEOUT' && one.attempts.length > 0),
+        ((one.code === 'ERR_MQ_TIMEOUT' || one.responseCode === ResponseCode.SYSTEM_ERROR) &&
+          one.attempts.length > 0),
     );
 }
 
@@ -77,7 +82,9 @@ export function isOutage(fault: MQError, { down, addresses }: ClusterHealth): bo
   );
 }
 
-function isUnreachable({ code, responseCode }: MQError): boolean {
+function isUnreachable({ code, responseCode, attempts, message }: MQError): boolean {
+  if (code === 'ERR_MQ_TIMEOUT') return attempts.reduce((sum, { ms }) => sum + ms, 0) >= SILENT_MS;
+  if (responseCode === ResponseCode.SYSTEM_ERROR) return message.includes(FEW_REPLICAS);
   return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }
 

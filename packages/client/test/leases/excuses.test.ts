@@ -6,10 +6,15 @@ import { clientFaultIn, isOutage } from '../../src/leases/outside-causes.ts';
 import { excuseOfStep } from '../../src/leases/step-sender.ts';
 
 /** @param at the broker group and the address of its attempt */
-function errorOf(code: MQErrorCode, at?: string, responseCode?: number): MQError {
+function errorOf(
+  code: MQErrorCode,
+  at?: string,
+  responseCode?: number,
+  { ms = 1, remark = '' } = {},
+): MQError {
   const [brokerName = '', address = ''] = at?.split('@') ?? [];
-  const attempts = at === undefined ? [] : [{ brokerName, address, ms: 1, error: '' }];
-  return new MQError(code, `${code} ${at} ${responseCode}`, {
+  const attempts = at === undefined ? [] : [{ brokerName, address, ms, error: '' }];
+  return new MQError(code, `${code} ${at} ${responseCode} ${remark}`, {
     outcome: 'unavailable',
     attempts,
     responseCode,
@@ -28,6 +33,15 @@ test('only the own cluster has outages', (t) => {
     [errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_BUSY), false],
     [errorOf('ERR_MQ_TIMEOUT', 'b@gone:1'), true],
     [errorOf('ERR_MQ_TIMEOUT', 'a@own:1'), false],
+    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 3_000 }), true],
+    [errorOf('ERR_MQ_TIMEOUT', 'a@other:1', undefined, { ms: 3_000 }), false],
+    [
+      errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_ERROR, {
+        remark: 'in-sync replicas not enough',
+      }),
+      true,
+    ],
+    [errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_ERROR), false],
     [errorOf('ERR_MQ_TIMEOUT'), undefined],
     [errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.MESSAGE_ILLEGAL), undefined],
   ];

@@ -88,7 +88,7 @@ export class LeaseService implements LeaseOperations {
       owners,
       subscriptions: new Subscriptions(context, parts),
       lapsed: new LapsedLeases(context.replica),
-      grace: new GracePeriods(),
+      grace: new GracePeriods(() => context.leadership.current().term),
       pendingSteps: new PendingSteps(),
       suspects: new SuspectTurns(context.replica),
       deliveryLimits: new DeliveryLimits(context, parts.movingLimits),

@@ -132,8 +132,7 @@ export function* settleLeases(
       results[at] = 'stale';
       return;
     }
-    if (action.type === 'release' && action.hasGrace === true)
-      action = parts.grace.resolve(queue as LeasedQueue, offset, action, now);
+    if (action.type === 'release') action = parts.grace.resolve(queue as LeasedQueue, offset, action, now);
     const failure = letterOf(action, rows, slot, config);
     if (failure !== null) {
       work.push(bury(at, topic, failure));
