@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
+import { guardStatus, mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, listed, sleep, within } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
 import {
@@ -19,6 +19,7 @@ import {
   type LimitedTopic,
   type LimitPart,
 } from '../survey/limit-parts.ts';
+import { isMoving } from '../survey/topic-places.ts';
 import { AT_ONCE, CHECK_MS, type Scaling } from './scaling.ts';
 
 /** The cluster for which limits are divided, as far as it differs from the one that the task was planned for. */
@@ -157,9 +158,15 @@ async function allDivisions({ admin, state }: Scaling, intended: Intended): Prom
     return name;
   };
   const drained = await mapConcurrently(limited, AT_ONCE, drainedFor);
+  // While a topic moves, its brokers divide the limits themselves. A home of 0.3.0 stops that when it retires.
+  const areLent = await mapConcurrently(limited, AT_ONCE, async ({ topic }) => {
+    const own = stored.get(topic) ?? [];
+    const home = own.find(({ brokerName, config }) => config.attributes[MOVING_TO] === brokerName);
+    if (home === undefined) return isMoving(own);
+    return (await guardStatus(admin.cluster, home.brokerName, topic)).isLimited !== undefined;
+  });
   return limited.flatMap((one, at) => {
-    // While a topic moves, its brokers divide the limits themselves.
-    if (stored.get(one.topic)?.some(({ config }) => config.attributes[MOVING_TO])) return [];
+    if (areLent[at] === true) return [];
     const planned = places.filter(({ config }) => config.topicName === one.topic);
     const byBroker = new Map(
       [...(stored.get(one.topic) ?? []), ...planned].map((place) => [place.brokerName, place]),

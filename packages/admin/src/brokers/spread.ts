@@ -6,7 +6,7 @@ import { CommandError } from '../errors.ts';
 import { keepKeyOrder, type KeyOrder } from '../key-order/keep-order.ts';
 import type { Step, Task } from '../task/task.ts';
 import { limitSteps, requireShares, unlessDivided, type Intended } from './limit-steps.ts';
-import { DRAINING, isSingle } from '../survey/topic-places.ts';
+import { DRAINING, isMoving, isSingle } from '../survey/topic-places.ts';
 import { groupToCopy, isOrdered, topicToCopy } from './plans.ts';
 import {
   AT_ONCE,
@@ -84,12 +84,12 @@ export async function chosenTopics(
   const chosen = allTopics ? [...known.keys()] : [...new Set(names)];
   const staying = chosen.filter((topic) => {
     const places = known.get(topic) ?? [];
-    return isSingle(places) && topicToCopy(places, target) !== null;
+    return (isSingle(places) || isMoving(places)) && topicToCopy(places, target) !== null;
   });
   if (!allTopics && staying.length > 0)
     throw new CommandError(
       `${listed(staying)} must stay in one broker group, within which priorities, deduplication and steps are exact; ` +
-        'to give that up, first set the attribute placement=spread',
+        'to give that up, first run `ledgermq topics update TOPIC --no-one-broker-group`',
     );
   const topics = chosen.filter((topic) => !staying.includes(topic));
   const spreads = topics.flatMap((topic) => {

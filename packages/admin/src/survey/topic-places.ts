@@ -1,6 +1,6 @@
 import type { TopicOnBroker } from '@ledgermq/client/internal';
 import { TopicPerm, type TopicConfig } from '@ledgermq/protocol';
-import { DRAINING, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { DRAINING, MOVING_TO, staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
 
 export { DRAINING };
 
@@ -13,6 +13,10 @@ export function usablePerm(config: TopicConfig): number {
 
 export function isDraining({ attributes }: TopicConfig): boolean {
   return attributes[DRAINING] === 'true';
+}
+
+export function isMoving(places: readonly TopicOnBroker[]): boolean {
+  return places.some(({ config }) => config.attributes[MOVING_TO]);
 }
 
 export function isSingle(places: readonly TopicOnBroker[]): boolean {

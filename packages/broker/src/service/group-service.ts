@@ -53,8 +53,8 @@ import { relocation } from './relocation/relocation.ts';
 import { waitingHalves } from './relocation/waiting-halves.ts';
 import { waitingLeases } from './relocation/waiting-leases.ts';
 import { waitingTimers } from './relocation/waiting-timers.ts';
-import { divideAmongHolders } from './retirement/limit-parts.ts';
 import { MovingLimits } from './retirement/moving-limits.ts';
+import { prepareReopening } from './retirement/reopening.ts';
 import { TopicMoves } from './retirement/topic-moves.ts';
 import { ScheduleOperations } from './schedules/schedule-operations.ts';
 import { ScheduleRuns } from './schedules/schedule-runs.ts';
@@ -199,8 +199,8 @@ export class GroupService {
     this.inheritance = new Inheritance(context, () => this.sessions.prepareKnownGroups());
     const groupCreation = new GroupCreation(replica.proposer, quotas, this.inheritance);
     this.topicCreation = topicCreation;
-    this.topicChanges = new TopicOperations(context, { topics, announcer, quotas }, (topic) =>
-      divideAmongHolders(replica, otherGroups, topic),
+    this.topicChanges = new TopicOperations(context, { topics, announcer, quotas }, (change) =>
+      prepareReopening(replica, otherGroups, change),
     );
     this.groupChanges = new SubscriptionGroupOperations(replica, { topics, announcer, quotas });
     this.users = new UserOperations(context, ports.users);

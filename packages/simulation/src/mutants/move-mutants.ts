@@ -5,9 +5,8 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'consumed-queues-deleted',
     breaks: 'the old queues of a topic are deleted as soon as the present consumer groups have read them',
     module: 'packages/broker/dist/src/service/retirement/topic-remains.js',
-    find: 'if (minOffset < maxOffset)',
-    replace:
-      'if (groups.some((group) => Math.max(minOffset, replica.offsets.get(group, topic, queueId) ?? 0) < maxOffset))',
+    find: 'minOffset < maxOffset && isYoung()',
+    replace: 'false',
     expectedCheckers: ['skipped'],
   },
   {

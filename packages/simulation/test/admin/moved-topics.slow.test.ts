@@ -4,7 +4,7 @@ import { Administration, brokerGroupFor, brokersOf, Cluster } from '@ledgermq/cl
 import { createAdmin, createPushConsumer } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import { RequestCode } from '@ledgermq/protocol';
-import { reserveTimeMs, SCHEDULE_MOVE } from '@ledgermq/protocol/internal';
+import { reserveTimeMs, SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_MOVING } from '@ledgermq/protocol/internal';
 import test, { type ExecutionContext } from 'ava';
 import { ADMINISTRATOR } from '../../src/workload/user-client.ts';
 import { doctorWarnings } from '../../src/world/doctor.ts';
@@ -166,6 +166,11 @@ for (const heir of [LEAVER, 'broker-d'])
 
 for (const [name, reopen] of Object.entries<(shop: Shop) => Promise<unknown>>({
   'the undo': ({ admin }) => admin.ensureTopic('orders', UNDO),
+  'a client of 0.3.0': async ({ session: { admin } }) => {
+    const attributes = { draining: 'false', placement: 'spread', 'moving.to': '' };
+    for (const { brokerName, config } of await admin.topics.find('orders'))
+      await admin.topics.put([{ brokerName, config: { ...config, attributes } }], Object.keys(attributes));
+  },
   'another move': ({ session }) => execute(updateTopic(session.admin, 'orders', ONE, { broker: LEAVER })),
   'a retirement': ({ session }) => retire(HOME, { to: LEAVER })(session),
 }))
@@ -208,6 +213,42 @@ healthy(
     await shop.sleep(3_000);
     t.deepEqual(brokersOf(await schedules.list('orders')), [LEAVER]);
   },
+);
+
+healthy('the change of a schedule that has just left is repeated at its new place', async (t, shop) => {
+  const { schedules, cluster } = shop.session.admin;
+  await shop.admin.ensureTopic('orders');
+  await shop.admin.ensureSchedule('orders', 'a', YEARLY);
+  await shop.admin.ensureTopic('orders', ONE);
+  const [definition] = await schedules.list('orders');
+  const body = SCHEDULE_CHANGE.encode({ definition });
+  const { remark } = await cluster.askBroker(
+    LEAVER,
+    RequestCode.LEDGERMQ_PUT_SCHEDULE,
+    { topic: 'orders', name: 'a' },
+    { body },
+  );
+  t.true(remark?.includes(SCHEDULE_MOVING));
+});
+
+test.serial('consumed old queues end at their time, although the log of a quiet broker group stays', (t) =>
+  Shop.run(async (shop) => {
+    const { cluster } = shop.session.admin;
+    await shop.send('orders', 12);
+    await shop.consume('orders');
+    await shop.admin.ensureTopic('orders', ONE);
+    await cluster.askBroker(
+      LEAVER,
+      RequestCode.UPDATE_BROKER_CONFIG,
+      {},
+      { body: Buffer.from('fileReservedTime=0') },
+    );
+    await shop.sleep(55_000);
+    t.deepEqual(
+      await shop.holders('orders'),
+      ALL.filter((name) => name !== LEAVER),
+    );
+  }),
 );
 
 test.serial('teams move their topics, with schedules and limits, by their own grants', (t) =>

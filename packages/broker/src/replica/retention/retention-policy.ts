@@ -65,7 +65,7 @@ export function hourInUtc(now: number): number {
   return Math.floor(now / HOUR_MS) % 24;
 }
 
-export function reservedMs(rules: RetentionRules): number {
+export function reservedMs(rules: Pick<RetentionRules, 'fileReservedTime'>): number {
   return rules.fileReservedTime * HOUR_MS;
 }
 

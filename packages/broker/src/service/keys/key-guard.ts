@@ -1,5 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { KeyAnswer, KeyGuardStatus, KeyLayout, KeyQuestion, KeyWait } from '@ledgermq/protocol/internal';
+import {
+  reserveTimeMs,
+  type KeyAnswer,
+  type KeyGuardStatus,
+  type KeyLayout,
+  type KeyQuestion,
+  type KeyWait,
+} from '@ledgermq/protocol/internal';
 import { Since, supports } from '../../machine/cluster-version.ts';
 import { isSwitching, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
@@ -98,6 +105,7 @@ export class KeyGuard implements Duty {
       ...(question.isMoving && {
         consumers: hasTopic ? consumersOf(replica, topic) : null,
         takesSchedules: true,
+        retentionMs: reserveTimeMs(replica.topics.get(topic)?.attributes ?? {}),
       }),
       ...(from !== undefined && { deduplication: deduplicationPage(replica, topic, from) }),
     };

@@ -230,6 +230,7 @@ export class MovingLimits implements Duty {
       for (const { queueId } of tables.topics.topic(name)?.queues.all() ?? []) {
         const { minOffset = 0, maxOffset = 0 } = queues.bounds(name, queueId) ?? {};
         const leased = tables.leases.of(group, name, queueId);
+        if (leased?.setAside && leased.firstAwaited >= maxOffset) continue;
         const next = Math.max(minOffset, leased?.next ?? offsets.get(group, name, queueId) ?? 0);
         lag += maxOffset - next + (leased?.size ?? 0);
       }

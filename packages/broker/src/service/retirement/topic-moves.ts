@@ -183,7 +183,7 @@ export class TopicMoves implements Duty {
     };
     const isNeeded = (): boolean =>
       waits(replica.tables.schedules.of(topic).length > 0 ? SCHEDULES : null, true) ||
-      waits(storedIn(replica, topic), false);
+      waits(storedIn(this.#context, topic), false);
     if (topics.watched.get(topic) === true) {
       topics.watched.set(topic, false);
       move.pausedUntil = startedAt + UNUSED_MS;

@@ -1,7 +1,10 @@
 // What still needs the queues of a topic in this broker group. Each function returns it in words, or null.
 import { dlqTopicOf, MessageProperty, retryTopicOf } from '@ledgermq/protocol';
+import { restoredSince } from '../../machine/machine-settings.ts';
 import type { DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
+import { reservedMs } from '../../replica/retention/retention-policy.ts';
+import type { ServiceContext } from '../common/service-context.ts';
 import type { WaitingMessages } from '../delay/waiting-messages.ts';
 import { consumersOf } from '../keys/key-answer.ts';
 import { valueOf } from '../properties/stored-properties.ts';
@@ -9,13 +12,22 @@ import { valueOf } from '../properties/stored-properties.ts';
 const TIMERS_AT_ONCE = 256;
 
 /** Messages that a consumer group may still read, even one that does not exist yet. This reads none of them. */
-export function storedIn(replica: GroupPort, topic: string): string | null {
-  const { tables, queues } = replica;
+export function storedIn({ replica, config }: ServiceContext, topic: string): string | null {
+  const { tables, queues, offsets } = replica;
+  const keptFrom = replica.expiryTime() - reservedMs(config.store.retention);
   const groups = consumersOf(replica, topic);
   for (const { queueId } of tables.topics.topic(topic)?.queues.all() ?? []) {
     const { minOffset = 0, maxOffset = 0 } = queues.bounds(topic, queueId) ?? {};
-    if (minOffset < maxOffset) return 'its messages to expire';
-    const behind = groups.find((group) => (tables.leases.of(group, topic, queueId)?.size ?? 0) > 0);
+    // The log is deleted in whole segments, so a broker group without sends keeps its last messages beyond their time.
+    const isYoung = (): boolean =>
+      (queues.storeTimestampAt(topic, queueId, maxOffset - 1) ?? Infinity) >= keptFrom ||
+      restoredSince(tables.configuration.settings, keptFrom);
+    if (minOffset < maxOffset && isYoung()) return 'its messages to expire';
+    const behind = groups.find(
+      (group) =>
+        Math.max(minOffset, offsets.get(group, topic, queueId) ?? 0) < maxOffset ||
+        (tables.leases.of(group, topic, queueId)?.size ?? 0) > 0,
+    );
     if (behind !== undefined) return `${behind} to consume its messages`;
   }
   return null;

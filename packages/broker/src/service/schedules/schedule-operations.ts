@@ -6,6 +6,7 @@ import {
   SCHEDULE_MOVING,
   scheduleNameFault,
   JobProperty,
+  leavesFor,
   type ScheduleChange,
   type ScheduleDefinition,
   type ScheduleMove,
@@ -82,6 +83,9 @@ export class ScheduleOperations {
   ): Operation<ScheduleChanged | NotDone> {
     const { replica } = this.#context;
     return this.#change(named, (old) => {
+      // The caller has found it here just before it left.
+      const home = leavesFor(replica.topics.get(named.topic)?.attributes ?? {});
+      if (old === undefined && home !== null) return moving({ ...named, movingTo: home });
       if (old === undefined && definition === undefined) return null;
       if (old === undefined && this.#context.retiring())
         return refusedWhileRetiring(replica.brokerName, 'new schedules');
@@ -330,7 +334,7 @@ function deleteCommand({ topic, name, revision }: Schedule): Proposal {
   return { type: 'deleteSchedule', topic, name, revision };
 }
 
-function moving({ name, movingTo }: Schedule): Refusal {
+function moving({ name, movingTo }: Pick<Schedule, 'name' | 'movingTo'>): Refusal {
   return refused(
     'limit',
     `${SCHEDULE_MOVING}schedule ${name} is moving to ${movingTo}; if "ledgermq brokers retire" was interrupted, run it again`,

@@ -16,8 +16,14 @@ import { announcedChange } from './announced-change.ts';
 /** The requested configuration of a topic. */
 export type TopicChange = Omit<CreateTopicHeader, 'defaultTopic' | 'force'>;
 
-/** Runs before the move of a topic is called off. Null if that may be done. */
-type PrepareUndo = (topic: string) => Operation<NotDone | null>;
+/** Attributes that the broker sets together with a change. */
+export interface FurtherAttributes {
+  readonly type: 'attributes';
+  readonly attributes: TopicConfig['attributes'];
+}
+
+/** Runs before a change, and may refuse it. */
+type Prepare = (change: TopicChange) => Operation<FurtherAttributes | NotDone>;
 
 /** RocketMQ's limit for one topic. */
 const QUEUE_NUMS_MAX = 65_535;
@@ -34,27 +40,25 @@ export class TopicOperations {
   readonly #context: ServiceContext;
   readonly #replica: GroupPort;
   readonly #parts: TopicParts;
-  readonly #prepareUndo: PrepareUndo;
+  readonly #prepare: Prepare;
 
-  constructor(context: ServiceContext, parts: TopicParts, prepareUndo: PrepareUndo) {
+  constructor(context: ServiceContext, parts: TopicParts, prepare: Prepare) {
     const { replica } = context;
     const { brokerClusterName } = context.config;
     this.#context = context;
     this.ownTopics = new Set([brokerClusterName, replica.brokerName, `${brokerClusterName}_REPLY_TOPIC`]);
     this.#replica = replica;
     this.#parts = parts;
-    this.#prepareUndo = prepareUndo;
+    this.#prepare = prepare;
   }
 
   *put(change: TopicChange, caller: Caller): Operation<Done | NotDone> {
     const { announcer, quotas, topics } = this.#parts;
     const fault = faultOf(change);
     if (fault !== null) return refused('parameter-illegal', fault);
-    if (callsMoveOff(topics.stored(change.topic), change)) {
-      topics.used(change.topic);
-      const obstacle = yield* this.#prepareUndo(change.topic);
-      if (obstacle !== null) return obstacle;
-    }
+    topics.used(change.topic);
+    const further = yield* this.#prepare(change);
+    if (further.type !== 'attributes') return further;
     const known = topics.stored(change.topic);
     if ((known === undefined || change.growOnly === true) && this.#context.retiring())
       return refusedWhileRetiring(this.#replica.brokerName, 'new topics');
@@ -81,10 +85,11 @@ export class TopicOperations {
     const creator = quotas.requesterOf(caller);
     const refusal = known === undefined ? quotas.admit('topics', creator) : null;
     if (refusal !== null) return refusal;
+    const attributes = { ...changed.attributes, ...further.attributes };
     const topic =
       known !== undefined && change.growOnly === true
-        ? { ...grown(known, change), attributes: changed.attributes }
-        : configOf(change, changed.attributes);
+        ? { ...grown(known, change), attributes }
+        : configOf(change, attributes);
     const command = {
       type: 'putTopic',
       topic: withLevelQueues(topic),
@@ -124,12 +129,6 @@ export class TopicOperations {
     }
     return null;
   }
-}
-
-function callsMoveOff(known: TopicConfig | undefined, change: TopicChange): boolean {
-  if (!known?.attributes[MOVING_TO]) return false;
-  const changed = changeAttributes(known.attributes, change.attributes);
-  return changed.type === 'changed' && !changed.attributes[MOVING_TO];
 }
 
 function configOf(change: TopicChange, attributes: TopicConfig['attributes']): TopicConfig {

@@ -102,9 +102,11 @@ export class TopicGrowth {
     if (oneBrokerGroup !== false || Object.values(others).some((value) => value !== undefined))
       return this.#change(running);
     // This asks nothing of a topic that is not moving, so it needs no permission.
-    const route = await this.#parts.cluster.routes.refresh(this.#topic);
+    const { route, absent } = await this.#parts.cluster.routes.lookUp(this.#topic);
     if (route === null || route.publishQueues.length < (this.#queues ?? 1)) return this.#change(running);
     const holders = brokersOf(route.subscribeQueues);
+    const down = [...absent].flatMap(([name, count]) => (count === 0 ? name : []));
+    if (down.length > 0) this.#warn({ down }, 'a move is not undone in broker groups that are down');
     if (holders.length === 1) return route.publishQueues;
     return this.#change(running).catch((error: unknown) => {
       if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;

@@ -128,6 +128,8 @@ export interface KeyAnswer {
   readonly consumers?: readonly string[] | null;
   /** With `consumers`: it serves LEDGERMQ_HAND_OVER_SCHEDULE. Absent up to 0.3.0. */
   readonly takesSchedules?: boolean;
+  /** Likewise: the retention of the topic; null for that of the broker group. */
+  readonly retentionMs?: number | null;
   /** Absent if the stored parts of the limits apply. */
   readonly shares?: readonly LimitShare[] | undefined;
   /** Absent up to 0.3.0. */
@@ -204,6 +206,7 @@ export const KEY_ANSWER: FieldCodec<KeyAnswer> = codec(
       object({ hashes: text, remainingMs: list(natural), next: natural, end: natural }),
     ),
     shares: optional(list(object(share))),
+    retentionMs: optional(orNull(natural)),
     takesSchedules: optional(flag),
     filters: optional(
       list(
