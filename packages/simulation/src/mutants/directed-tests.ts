@@ -112,6 +112,9 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'simulation/admin/restored-copy.slow': {
     'copy-keeps-its-surroundings': 'a copy from the time of a migration*',
   },
+  'simulation/admin/moved-topics.slow': {
+    'undo-ignores-limits': 'a move is not undone while*',
+  },
   'simulation/admin/moved-context.slow': {
     'moved-letters-come-again': 'a group that pulls gets moved dead letters once*',
   },
