@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -10,6 +11,7 @@ export interface Owner {
 /** A new temporary folder. It is deleted when its owner ends; without an owner, the caller deletes it. */
 export function scratchFolder(owner?: Owner): string {
   const folder = mkdtempSync(join(tmpdir(), 'ledgermq-test-'));
-  owner?.teardown(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  // Windows may keep a file until it is closed, which needs the event loop.
+  owner?.teardown(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }));
   return folder;
 }

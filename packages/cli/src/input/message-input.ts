@@ -43,7 +43,10 @@ export async function* messagesIn(
       const fault = messageFault(message);
       if (fault !== null) throw new CommandError(`line ${line}: ${fault}`);
     }
-    if (first.bytesRead === 0) return;
+    if (first.bytesRead === 0) {
+      if (file !== '-') first.close();
+      return;
+    }
     // A shell may have read the beginning of standard input.
     const start = file === '-' ? Math.max(0, fstatSync(fd).size - first.bytesRead) : 0;
     yield* parsed(createReadStream(file, { fd, start, end: start + first.bytesRead - 1 }));

@@ -55,7 +55,9 @@ test('lines beyond the limit are dropped, and counted where they are missing', (
   t.true(file.text === `${line.repeat(4)}${notice}later\n`);
 });
 
-test('a process goes on and exits although nobody reads its log', async (t) => {
+const onUnix = process.platform === 'win32' ? test.skip : test;
+
+onUnix('a process goes on and exits although nobody reads its log (needs non-blocking pipes)', async (t) => {
   const module = new URL('../../src/program/log-output.js', import.meta.url).href;
   const source = `import { standardLog } from '${module}';
     for (let i = 0; i < 1000; i += 1) standardLog().write('x'.repeat(10_000));`;
