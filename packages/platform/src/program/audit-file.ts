@@ -53,7 +53,9 @@ export class AuditFile {
   static open(path: string, ports: AuditFilePorts): AuditFile {
     try {
       mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
-      closeSync(openSync(path, APPEND, OWNER_WRITES_GROUP_READS));
+      const stats = withFile(openSync(path, APPEND, OWNER_WRITES_GROUP_READS), (file) => fstatSync(file));
+      // Windows opens a directory too.
+      if (stats.isDirectory()) throw new Error(`EISDIR: ${path} is a directory`);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOSPC' && code !== 'EDQUOT')

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-/** A position in a compiled module: "file:///…/main.js:12:34". */
-const POSITION = /(file:\/\/[^\s():]+\.js):(\d+):(\d+)/g;
+/** A position in a compiled module: "file:///…/main.js:12:34", on Windows with a drive. */
+const POSITION = /(file:\/\/(?:\/[A-Za-z]:)?[^\s():]+\.js):(\d+):(\d+)/g;
 
 /**
  * Maps positions in compiled modules to their sources. Node can do this itself, but then reads the source maps at every

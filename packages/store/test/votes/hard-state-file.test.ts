@@ -157,7 +157,7 @@ test('the file is created completely or not at all', (t) => {
   }
 });
 
-test('the file works on a real disk', (t) => {
+test('the file works on a real disk', async (t) => {
   const directory = temporaryDirectory();
   t.teardown(directory.remove);
   const disk = new NodeDisk();
@@ -168,4 +168,5 @@ test('the file works on a real disk', (t) => {
   const next = HardStateFile.open(disk, real);
   t.deepEqual(next.load(), { term: 8, votedFor: 'n1', commit: 3, memberState: 'full' });
   next.close();
+  await Promise.all([file.settled(), next.settled()]);
 });
