@@ -34,7 +34,7 @@ for (const [kind, fieldsOf] of Object.entries({
         await worker.start();
         await shop.sleep(12_000);
         await shop.admin.ensureTopic('invoices', { deduplicationWindow: HOUR_MS });
-        await shop.sleep(7_000);
+        await shop.sleep(15_000);
         t.is(await shop.stored('invoices'), 30);
         await shop.admin.ensureTopic('orders', { colocateWith: 'invoices' });
         await shop.send('orders', 30);
