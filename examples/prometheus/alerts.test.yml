@@ -159,6 +159,16 @@ tests:
             exp_annotations: { summary: 'g is behind in T' }
   - interval: 1m
     input_series:
+      - { series: 'ledgermq_consumer_set_aside_messages{consumer_group="g",topic="T"}', values: 3x30 }
+      - { series: 'ledgermq_consumer_set_aside_messages{consumer_group="h",topic="T"}', values: 3 3 0x28 }
+    alert_rule_test:
+      - alertname: LedgerMQFilterWithoutMember
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { consumer_group: g, topic: T, severity: warning }
+            exp_annotations: { summary: 'no member of g takes some messages of T' }
+  - interval: 1m
+    input_series:
       - {
           series: 'rocketmq_send_to_dlq_messages_total{job="ledgermq",consumer_group="g"}',
           values: _x20 1x10,

@@ -76,6 +76,12 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.consumer_group }} is behind in {{ $labels.topic }}' }
+      - alert: LedgerMQFilterWithoutMember
+        expr: max by (cluster, consumer_group, topic) (ledgermq_consumer_set_aside_messages) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          { summary: 'no member of {{ $labels.consumer_group }} takes some messages of {{ $labels.topic }}' }
       # The first dead letter of a group begins a series, which increase() does not count.
       - alert: LedgerMQDeadLetters
         expr: |

@@ -81,14 +81,14 @@ async function lag(admin: Administration, argument: string | undefined, options:
   const group = argument ?? options.group;
   if (group !== undefined) await groups.require(group);
   const names = group === undefined ? [...(await groups.list('application')).keys()] : [group];
-  const worstFirst = async <Row extends { readonly lag: number }>(
+  const worstFirst = async <Row extends { readonly lag: number; readonly setAside?: number }>(
     ask: (name: string) => Promise<Row[]>,
   ): Promise<Row[]> => {
     const found = await mapConcurrently(names, GROUPS_AT_ONCE, ask);
     return found
       .flat()
       .filter((row) => row.lag >= min)
-      .sort((a, b) => b.lag - a.lag);
+      .sort((a, b) => b.lag - a.lag || (b.setAside ?? 0) - (a.setAside ?? 0));
   };
   const none = 'no group has consumed messages yet, or none is so far behind';
   if (options.queues) {

@@ -157,7 +157,7 @@ export function missingOutputTopic(topic: string, absent: AbsentQueues): MQError
     ? new RemotingConnectException(`${text}; down: ${[...absent.keys()].join(', ')}`, details)
     : new MQClientException(
         'ERR_MQ_NO_ROUTE',
-        `${text}, and an output does not create it: use ensureTopic`,
+        `${text}, so it may not exist. Check its name, or use ensureTopic: an output creates no topic`,
         details,
       );
 }

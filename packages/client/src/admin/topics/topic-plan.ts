@@ -283,7 +283,7 @@ function risksOf({ before, config }: TopicWrite): string[] {
       `${topic} will refuse or ignore the deduplication keys of messages`,
     old.oneBrokerGroup &&
       !now.oneBrokerGroup &&
-      `${topic} may get queues in other broker groups, away from the topics that are colocated with it`,
+      `${topic} may get queues in other broker groups, away from any topics that are colocated with it`,
     home !== null &&
       leavesFor(before.attributes) === null &&
       `${topic} moves into ${home}: its other queues get no new messages, and are deleted when retention has emptied them`,
