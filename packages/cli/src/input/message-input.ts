@@ -39,14 +39,17 @@ export async function* messagesIn(
       return;
     }
     const first = createReadStream(file, { fd, autoClose: false });
-    for await (const { line, message } of parsed(first)) {
-      const fault = messageFault(message);
-      if (fault !== null) throw new CommandError(`line ${line}: ${fault}`);
+    let readsAgain = false;
+    try {
+      for await (const { line, message } of parsed(first)) {
+        const fault = messageFault(message);
+        if (fault !== null) throw new CommandError(`line ${line}: ${fault}`);
+      }
+      readsAgain = first.bytesRead > 0;
+    } finally {
+      if (!readsAgain && file !== '-') first.close();
     }
-    if (first.bytesRead === 0) {
-      if (file !== '-') first.close();
-      return;
-    }
+    if (!readsAgain) return;
     // A shell may have read the beginning of standard input.
     const start = file === '-' ? Math.max(0, fstatSync(fd).size - first.bytesRead) : 0;
     yield* parsed(createReadStream(file, { fd, start, end: start + first.bytesRead - 1 }));
