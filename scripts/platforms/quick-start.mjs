@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Producer } from '@ledgermq/client';
+import { Producer, Worker } from '@ledgermq/client';
 import { LEDGERMQ, runProgram, scratchFolder, until } from '@ledgermq/harness';
-import { freePortOfUp } from '@ledgermq/harness/cluster';
+import { freePortOfUp, masterOf, startCluster } from '@ledgermq/harness/cluster';
 import { isPortFree } from '@ledgermq/protocol/net';
 import { startTestCluster } from '@ledgermq/testing';
 
@@ -94,6 +94,23 @@ async function testing(owner) {
   await send();
 }
 
+/** With the timeouts of the harness. Under QEMU, nodes take longer to start than the product waits. */
+async function failover(owner) {
+  const cluster = await startCluster({ nodes: 3, groups: 1 }, owner);
+  const options = { namesrvAddr: cluster.namesrvAddr, logger: false };
+  const producer = new Producer('shop', { ...options, retryDeadline: STEP_MS_MAX });
+  owner.teardown(() => producer.shutdown());
+  await producer.send({ topic: 'orders', body: 'before' });
+  await cluster.killNode(await masterOf(cluster, 'broker-a'));
+  await producer.send({ topic: 'orders', body: 'after' });
+  const received = new Set();
+  const worker = new Worker('billing', options);
+  owner.teardown(() => worker.shutdown());
+  worker.subscribe('orders', ({ body }) => void received.add(body.toString()));
+  await worker.start();
+  await until(() => received.has('before') && received.has('after'), 'both have arrived', STEP_MS_MAX);
+}
+
 async function demo() {
   await run([LEDGERMQ, 'demo', 'failover', '--groups', '1', '--kills', '2', '--rate', '50']);
 }
@@ -112,7 +129,7 @@ async function chaos(owner) {
 }
 
 /** Each resolves to nothing, or to what the machine lacks for it. */
-const CASES = { up, testing, demo, chaos };
+const CASES = { up, testing, failover, demo, chaos };
 
 async function attempt(name) {
   const cleanUps = [];
