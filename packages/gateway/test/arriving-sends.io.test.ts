@@ -40,7 +40,7 @@ test('only an overloaded connection refuses a send by its headers, while 256 oth
     let text = '';
     let status: unknown;
     stream.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')));
-    stream.on('trailers', (trailers) => (status = trailers['grpc-status']));
+    stream.on('trailers', (trailers: Record<string, unknown>) => (status = trailers['grpc-status']));
     const closed = once(stream, 'close').then(() => `${text.slice(EMPTY_MESSAGE.length)} ${String(status)}`);
     const finish = () => {
       stream.end(EMPTY_MESSAGE);

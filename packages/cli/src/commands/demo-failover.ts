@@ -9,6 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { countOf } from '@ledgermq/platform/internal';
 import { ErrorTally } from '../failover-demo/error-tally.ts';
 import type { LedgerSummary } from '../failover-demo/ledger.ts';
 import { Workload } from '../failover-demo/workload.ts';
@@ -59,7 +60,7 @@ export async function demoFailover(options: DemoFailoverOptions): Promise<number
   const brokerNames = layout.groups.map((group) => group.brokerName);
   const note = options.json ? warn : print;
   note(
-    `starting ${options.nodes} nodes and ${options.groups} broker groups; ` +
+    `starting ${options.nodes} nodes and ${countOf(options.groups, 'broker group')}; ` +
       `${options.rate} messages/s, ${options.kills} kills, ${options.flush}`,
   );
   await cluster.start();
