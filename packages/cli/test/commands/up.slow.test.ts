@@ -93,8 +93,8 @@ test.serial('up follows the mode that a cluster was changed to', async (t) => {
   // The slave may not have caught up yet.
   const change = (): Promise<boolean> =>
     until(async () => (await runCli(toRaft)).code === 0, 'the mode changes');
-  t.regex(await bannerOf('classic-async', change), /groups, classic-async,/);
-  t.regex(await bannerOf('raft'), /groups, raft,/);
+  t.regex(await bannerOf('classic-async', change), /1 broker group, classic-async,/);
+  t.regex(await bannerOf('raft'), /1 broker group, raft,/);
   const refused = await runCli([...args, '--mode', 'classic-async']);
   t.is(refused.code, 1);
   t.regex(refused.stderr, /in mode raft[^]*ledgermq mode BROKER classic-async.*--data/);
