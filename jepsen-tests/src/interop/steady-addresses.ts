@@ -80,9 +80,9 @@ class Passage {
     this.#host = host;
     client.pause();
     client.on('error', () => client.destroy());
-    client.on('close', () => {
+    client.on('close', (wasReset) => {
       // A clean close would tell the broker that the client has read everything.
-      if (this.#answersAreLost) this.#broker?.resetAndDestroy();
+      if (wasReset || this.#answersAreLost) this.#broker?.resetAndDestroy();
       else this.#broker?.destroy();
       onClose();
     });

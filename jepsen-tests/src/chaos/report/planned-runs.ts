@@ -33,6 +33,11 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
     args: '--gateway --client java-5.3.3 --pace 2 --time 5m --seed 1',
   },
   {
+    name: 'gateway-go',
+    title: 'official Go client through a gateway',
+    args: '--gateway --client go --faults kill-master,pause-master --pace 2 --time 2m --seed 1',
+  },
+  {
     name: 'sleep',
     title: 'a master that sleeps for minutes, and blocked clients',
     args: '--faults sleep-master,block-clients --pace 2 --time 3m --seed 1',

@@ -1,6 +1,13 @@
 // One or more tests for each line of "Retried sends" in docs/reference/differences.md, named after its verdict.
 import test, { type ExecutionContext } from 'ava';
-import { CommandFlag, createRequest, encodeBatch, encodeSendHeaderV2, RequestCode } from '@ledgermq/protocol';
+import {
+  CommandFlag,
+  createRequest,
+  DeadLetterResend,
+  encodeBatch,
+  encodeSendHeaderV2,
+  RequestCode,
+} from '@ledgermq/protocol';
 import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
 import { ClusterVersion } from '../../src/machine/cluster-version.ts';
@@ -317,6 +324,49 @@ test('after-break: the retry is expected for some seconds, also if the master fa
     await served.cluster.pass(laterMs);
     t.is(await served.send(served.connect(await failOver(served)), KEYED), offset);
   }
+});
+
+test('after-break: an asynchronous Java retry is stored once, however and whenever its connection has ended', async (t) => {
+  for (const node of ['n1', 'n2']) {
+    for (const [close, unreadMs] of [
+      ['end', 10],
+      ['disconnect', 4_000],
+    ] as const) {
+      const served = await ServedCluster.start();
+      for (const opaque of [2 ** 31 - 9, 2 ** 31 - 1, -(2 ** 31)]) {
+        const client = served.connect(node);
+        t.is(await offsetOf(served, client, request(opaque, KEYED)), 0);
+        await served.cluster.pass(unreadMs);
+        served[close](client);
+        await served.cluster.pass(1);
+      }
+    }
+  }
+});
+
+test('no-evidence: after a normal close, a later send, that of an equal program and a second resend are stored', async (t) => {
+  const resent = { ...KEYED, producerGroup: DeadLetterResend.PRODUCER_GROUP };
+  for (const [first, second] of [
+    [KEYED, request(2, { ...KEYED, bornTimestamp: sendHeader().bornTimestamp + 1 })],
+    [KEYED, request(1, KEYED)],
+    [resent, request(2, resent)],
+  ] as const) {
+    const served = await ServedCluster.start();
+    const client = served.connect('n1');
+    await offsetOf(served, client, request(1, first));
+    served.end(client);
+    t.is(await offsetOf(served, served.connect('n1'), second), 1);
+  }
+});
+
+test('no-evidence: two producers send one object at once, and the first then shuts down', async (t) => {
+  const served = await ServedCluster.start();
+  const [first, second] = [served.connect('n1'), served.connect('n1')];
+  await offsetOf(served, first, request(1, KEYED));
+  served.deliver(second, request(2, KEYED));
+  await served.cluster.pass(10);
+  served.end(first);
+  t.is((await served.answer(second, 2)).extFields['queueOffset'], '1');
 });
 
 test('no-evidence: a retry over another connection is stored again while the first is open', async (t) => {

@@ -18,7 +18,7 @@ export interface ClientOrigin {
   readonly link: number | null;
   /** Monotonic time at which the connection closed, ms; Infinity while it is open. */
   closedAt: number;
-  /** Whether the client closed the connection normally, after reading everything written before. */
+  /** Whether the client closed the connection normally, when all its sends had their responses. */
   ended: boolean;
   /** Number of sends that have no response yet. */
   unanswered: number;

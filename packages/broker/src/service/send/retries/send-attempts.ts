@@ -1,4 +1,6 @@
 import type { Buffer } from 'node:buffer';
+import { crc32 } from 'node:zlib';
+import { DeadLetterResend } from '@ledgermq/protocol';
 import { NEVER_STORED } from '../../../machine/retries/senders.ts';
 import { RETRY_MS_MAX, type Caller } from '../../common/caller.ts';
 import type { ClientOrigin } from './client-origins.ts';
@@ -7,6 +9,7 @@ import { verdictOn, type Evidence } from './retry-verdict.ts';
 import {
   areOneRequest,
   hasReusedKey,
+  isNumberedAfter,
   isRepeat,
   opaqueOf,
   withReusedKey,
@@ -23,6 +26,9 @@ const ANSWER_READ_MS_MAX = 3_000;
 export const CLOSE_NOTICE_MS_MAX = 100;
 /** What a slow network may add to that. */
 const SLOW_NOTICE_MS_MAX = 1_000;
+
+/** Each resend of a dead letter has the born timestamp of its message, so there an equal one proves nothing. */
+const RESEND_GROUP = crc32(DeadLetterResend.PRODUCER_GROUP);
 
 /** Approximate number of body bytes that are hashed to distinguish messages with equal keys. */
 const BODY_SAMPLES = 16;
@@ -323,11 +329,26 @@ export class SendAttempts {
   }
 
   /** @param readMs the time that a client may need to read a response */
-  #responseTo(known: number, { caller }: Attempt, readMs: number): Evidence['response'] {
-    if (caller.arrivedAt - this.#get(known, Field.CHANGED_AT) > RETRY_MS_MAX) return 'intact';
+  #responseTo(known: number, send: Attempt, readMs: number): Evidence['response'] {
+    const { arrivedAt } = send.caller;
+    if (arrivedAt - this.#get(known, Field.CHANGED_AT) > RETRY_MS_MAX) return 'intact';
     if (this.#stateOf(known) === State.UNKNOWN) return 'error';
     const { closedAt, ended } = this.#originOf(known);
+    if (closedAt <= arrivedAt && this.#isRenumbered(known, send)) return 'cut-off';
     return closedAt < this.#answeredAt(known) + (ended ? 0 : readMs) ? 'cut-off' : 'intact';
+  }
+
+  /**
+   * Whether the send is the known request with a new opaque. When any synchronous request times out, the Java client closes its
+   * connection normally, whatever it has not read, and retries its asynchronous sends in this way. A send that is made after the
+   * response has a later born timestamp.
+   */
+  #isRenumbered(known: number, { bornTimestamp, stamp, producerGroup }: Attempt): boolean {
+    return (
+      this.#get(known, Field.BORN_AT) === bornTimestamp &&
+      isNumberedAfter(stamp, this.stampOf(known)) &&
+      producerGroup !== RESEND_GROUP
+    );
   }
 
   #answeredAt(attempt: number): number {

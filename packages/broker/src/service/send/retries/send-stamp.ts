@@ -36,6 +36,11 @@ export function areOneRequest(one: SendStamp, other: SendStamp): boolean {
   return has(one, HAS_OPAQUE) && requestOf(one) === requestOf(other) && (isRepeat(one) || isRepeat(other));
 }
 
+/** Whether the opaque follows that of `earlier`. It may wrap around. */
+export function isNumberedAfter(stamp: SendStamp, earlier: SendStamp): boolean {
+  return has(stamp, HAS_OPAQUE) && has(earlier, HAS_OPAQUE) && ((stamp - earlier) | 0) > 0;
+}
+
 /** Whether the client had used the UNIQ_KEY for another send. */
 export function hasReusedKey(stamp: SendStamp): boolean {
   return has(stamp, KEY_REUSED);
