@@ -24,6 +24,20 @@ test('the reference has every option that the help shows', (t) => {
   );
 });
 
+test('the section of a command names each of its options, except those for a cluster', (t) => {
+  const sections = commandsPage().split(/^#{2,} /m);
+  const sectionOf = (title: string): string => sections.find((one) => one.startsWith(`${title}\n`)) ?? '';
+  const nameOf = (one: Command): string =>
+    one.parent === null ? one.name() : `${nameOf(one.parent)} ${one.name()}`;
+  const listed = COMMANDS.filter((one) => sectionOf(nameOf(one)).includes('Usage: '));
+  t.true(listed.length > 50);
+  for (const command of listed) {
+    const text = sectionOf(nameOf(command)) + sectionOf('Options for a cluster');
+    for (const { long } of command.options.filter(({ hidden }) => !hidden))
+      t.regex(text, new RegExp(`\`(-\\w, )?${long}[ \`]`), nameOf(command));
+  }
+});
+
 test('the help says "node" or "broker group", not "broker" alone', (t) => {
   // The options of the name server are its settings, and it also serves the brokers of RocketMQ.
   const texts = COMMANDS.filter((command) => command.name() !== 'namesrv').flatMap((command) => [

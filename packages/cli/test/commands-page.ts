@@ -17,9 +17,25 @@ The [README of the command line](../../packages/cli/README.md) has the exit code
 /** The options that `administer` adds to every command for a running cluster. */
 const CLUSTER_OPTIONS: readonly Option[] = new ClusterCommand().administer(() => Promise.resolve()).options;
 
+/** An option that this many top-level commands have is described once, at the top of the page. */
+const SHARED_FROM = 4;
+/** A command refers to an earlier one instead of repeating this many options, or this many JSON fields. */
+const SAME_OPTIONS_MIN = 3;
+const SAME_FIELDS_MIN = 10;
+
+const TOP_COMMANDS = subcommandsOf(buildProgram());
+const LEAVES = TOP_COMMANDS.flatMap(leavesOf);
+const SHARED_OPTIONS = [...groupBy(LEAVES.flatMap(ownOptionsOf), textOf).values()]
+  .map(([option]) => option)
+  .filter(
+    (option) =>
+      TOP_COMMANDS.filter((top) => leavesOf(top).some((one) => takes(one, option))).length >= SHARED_FROM,
+  );
+
 /** The text of docs/reference/commands.md. */
 export function commandsPage(): string {
-  const sections = [...groupBy(subcommandsOf(buildProgram()), (one) => one.helpGroup().replace(/:$/, ''))];
+  const sections = [...groupBy(TOP_COMMANDS, (one) => one.helpGroup().replace(/:$/, ''))];
+  const unconnected = LEAVES.filter((one) => !connects(one));
   const blocks = [
     INTRODUCTION,
     table(
@@ -27,8 +43,11 @@ export function commandsPage(): string {
       sections.map(([title, commands]) => [title, commands.map(linkTo).join(', ')]),
     ),
     '## Options for a cluster',
-    'Every command that connects to a running cluster takes these options.',
-    table(['option', 'meaning', 'default'], CLUSTER_OPTIONS.map(optionRow)),
+    `All commands take these options, except ${unconnected.map(linkTo).join(', ')}.`,
+    table(['option', 'meaning'], CLUSTER_OPTIONS.map(optionRow)),
+    '## Shared options',
+    'A command takes those of these options that follow its usage.',
+    table(['option', 'meaning'], SHARED_OPTIONS.map(optionRow)),
     ...sections.flatMap(([title, commands]) => [
       `## ${title}`,
       ...commands.flatMap((one) => blocksOf(one, 3)),
@@ -53,12 +72,40 @@ function subcommandsOf(command: Command): Command[] {
     .filter((one) => one.name() !== 'help');
 }
 
+function leavesOf(command: Command): Command[] {
+  const subcommands = subcommandsOf(command);
+  return subcommands.length === 0 ? [command] : subcommands.flatMap(leavesOf);
+}
+
+function connects({ options }: Command): boolean {
+  return CLUSTER_OPTIONS.every((shared) =>
+    options.some(({ flags, hidden }) => !hidden && flags === shared.flags),
+  );
+}
+
+/** Those that the help shows, without the options for a cluster. */
+function ownOptionsOf(command: Command): Option[] {
+  const omitted = connects(command) ? CLUSTER_OPTIONS : [];
+  return command.options.filter(
+    ({ flags, hidden }) => !hidden && !omitted.some((one) => one.flags === flags),
+  );
+}
+
+/** Whether the command has an option with the same flags, meaning and default. */
+function takes(command: Command, option: Option): boolean {
+  return ownOptionsOf(command).some((one) => one.flags === option.flags && textOf(one) === textOf(option));
+}
+
+function textOf(option: Option): string {
+  return optionRow(option).join('|');
+}
+
 function nameOf(command: Command): string {
   return command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`;
 }
 
 function linkTo(command: Command): string {
-  return `[\`${command.name()}\`](#${nameOf(command).replaceAll(' ', '-')})`;
+  return `[\`${nameOf(command).replace('ledgermq ', '')}\`](#${nameOf(command).replaceAll(' ', '-')})`;
 }
 
 function blocksOf(command: Command, level: number): string[] {
@@ -73,35 +120,55 @@ function blocksOf(command: Command, level: number): string[] {
 }
 
 function usageOf(command: Command): string[] {
-  const options = command.options.filter(({ hidden }) => !hidden);
-  const connects = CLUSTER_OPTIONS.every((shared) => options.some(({ flags }) => flags === shared.flags));
-  const own = options.filter(({ flags }) => !connects || !CLUSTER_OPTIONS.some((one) => one.flags === flags));
+  const options = ownOptionsOf(command);
+  const shared = options.filter((option) => SHARED_OPTIONS.some((one) => textOf(one) === textOf(option)));
+  const rest = options.filter((option) => !shared.includes(option));
+  const earlier = LEAVES.slice(0, LEAVES.indexOf(command));
+  const alike = earlier.find(
+    (one) =>
+      one.parent === command.parent && rest.filter((option) => takes(one, option)).length >= SAME_OPTIONS_MIN,
+  );
+  const same = rest.filter((option) => alike !== undefined && takes(alike, option));
   const rows = [
     ...command.registeredArguments
       .filter(({ description }) => description !== '')
-      .map((one) => [`\`${one.name()}\``, withChoices(one.description, one.argChoices), '']),
-    ...own.map(optionRow),
+      .map((one) => [`\`${one.name()}\``, withChoices(one.description, one.argChoices)]),
+    ...rest.filter((option) => !same.includes(option)).map(optionRow),
   ];
-  const usage = `Usage: \`${nameOf(command)} ${command.usage()}\`.`;
+  const links = shared.map(({ long }) => `[\`${long}\`](#shared-options)`).join(', ');
   return [
-    connects ? `${usage} It takes the [options for a cluster](#options-for-a-cluster).` : usage,
-    ...(rows.length === 0 ? [] : [table(['argument or option', 'meaning', 'default'], rows)]),
+    `Usage: \`${nameOf(command)} ${command.usage()}\`${links === '' ? '' : `, with ${links}`}.`,
+    ...(alike === undefined
+      ? []
+      : [`As for ${linkTo(alike)}: ${same.map(({ long }) => `\`${long}\``).join(', ')}.`]),
+    ...(rows.length === 0 ? [] : [table(['parameter', 'meaning'], rows)]),
     ...paragraphsAfterHelp(command).map(blockOf),
-    ...jsonFieldsOf(command),
+    ...jsonSentenceOf(command, earlier),
   ];
 }
 
-/** A sentence with the top-level fields that the recorded surface has for this command, if it has any. */
+/** The top-level fields that the recorded surface has for this command. */
 function jsonFieldsOf(command: Command): string[] {
   const lines = SURFACE.matchAll(new RegExp(`^${nameOf(command)} --json prints \\.(\\w+)$`, 'gm'));
-  const fields = Array.from(lines, ([, field]) => `\`${field}\``);
-  return fields.length === 0 ? [] : [`Fields of \`--json\`: ${fields.join(', ')}.`];
+  return Array.from(lines, ([, field]) => `\`${field}\``);
+}
+
+function jsonSentenceOf(command: Command, earlier: readonly Command[]): string[] {
+  const fields = jsonFieldsOf(command);
+  if (fields.length === 0) return [];
+  for (const other of fields.length < SAME_FIELDS_MIN ? [] : earlier) {
+    const same = jsonFieldsOf(other);
+    if (same.length < SAME_FIELDS_MIN || !same.every((field) => fields.includes(field))) continue;
+    const further = fields.filter((field) => !same.includes(field)).join(', ');
+    return [`Fields of \`--json\`: those of ${linkTo(other)}${further === '' ? '' : `, and ${further}`}.`];
+  }
+  return [`Fields of \`--json\`: ${fields.join(', ')}.`];
 }
 
 function optionRow(option: Option): string[] {
   const { flags, description, argChoices, envVar, mandatory } = option;
   const meaning = withChoices(description, argChoices) + (envVar === undefined ? '' : ` (env: ${envVar})`);
-  return [`\`${flags}\``, meaning, mandatory ? 'required' : defaultOf(option)];
+  return [`\`${flags}\``, meaning + (mandatory ? ' (required)' : defaultOf(option))];
 }
 
 function withChoices(description: string, choices: readonly string[] | undefined): string {
@@ -112,7 +179,7 @@ function withChoices(description: string, choices: readonly string[] | undefined
 function defaultOf(option: Option): string {
   if (option.isBoolean() || option.negate || option.defaultValue === undefined) return '';
   const text = option.defaultValueDescription ?? String(option.defaultValue);
-  return text === '' ? '' : `\`${text}\``;
+  return text === '' ? '' : ` (default: \`${text}\`)`;
 }
 
 /** Commander does not tell what `addHelpText` has added, but it prints it. */

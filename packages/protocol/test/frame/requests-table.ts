@@ -18,7 +18,7 @@ const REPEATS: Readonly<Record<BrokerRequest['repeat'], string>> = {
   'if-recognised': 'if recognised',
   never: 'no',
 };
-const REFUSALS = { 'silent-query': 'never', 'silent-for-go': 'not to Go clients' } as const;
+const REFUSALS = { 'silent-query': '; no errors', 'silent-for-go': '; no errors to Go clients' } as const;
 
 const SENDERS = {
   anyone: 'nothing',
@@ -36,8 +36,12 @@ const RESOURCES: Readonly<Record<Need['on'], string>> = {
   'reply-topic': 'the reply topic',
 };
 
+/** The page names these fields once, above the table. */
+const USUAL_FIELDS: readonly string[] = ['topic', 'consumerGroup'];
+
 function needText({ actions, on, field, absent }: Need): string {
-  const named = field === null ? '' : ` \`${field.replace(' or ', '` or `')}\``;
+  const named =
+    field === null || USUAL_FIELDS.includes(field) ? '' : ` \`${field.replace(' or ', '` or `')}\``;
   const otherwise =
     absent === undefined
       ? ''
@@ -53,14 +57,14 @@ function needsText(needs: Needs): string {
 
 function rowOf({ code, name, place, repeat, refusal, replicasOnly, needs }: BrokerRequest): string {
   const from = replicasOnly === true ? ', only for other replicas' : '';
-  const errors = refusal === undefined ? 'yes' : REFUSALS[refusal];
-  return `| ${code} | \`${name}\` | ${PLACES[place]}${from} | ${REPEATS[repeat]} | ${errors} | ${needsText(needs)} |\n`;
+  const errors = refusal === undefined ? '' : REFUSALS[refusal];
+  return `| ${code} | \`${name}\` | ${PLACES[place]}${from}${errors} | ${REPEATS[repeat]} | ${needsText(needs)} |\n`;
 }
 
 /** The page with the table of the current descriptors in place of its own. */
 export function withRequestsTable(page: string): string {
   if (!TABLE.test(page)) throw new Error('the page has no table of requests');
   const rows = [...BROKER_REQUESTS.values()].sort((a, b) => a.code - b.code).map(rowOf);
-  const head = '| code | request | served by | repeated | errors sent | needs |\n|---|---|---|---|---|---|\n';
+  const head = '| code | request | served by | repeated | needs |\n|---|---|---|---|---|\n';
   return page.replace(TABLE, head + rows.join(''));
 }
