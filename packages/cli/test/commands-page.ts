@@ -18,7 +18,7 @@ The [README of the command line](../../packages/cli/README.md) has the exit code
 const CLUSTER_OPTIONS: readonly Option[] = new ClusterCommand().administer(() => Promise.resolve()).options;
 
 /** An option that this many top-level commands have is described once, at the top of the page. */
-const SHARED_FROM = 4;
+const SHARED_FROM = 3;
 /** A command refers to an earlier one instead of repeating this many options, or this many JSON fields. */
 const SAME_OPTIONS_MIN = 3;
 const SAME_FIELDS_MIN = 10;
@@ -46,7 +46,7 @@ export function commandsPage(): string {
     `All commands take these options, except ${unconnected.map(linkTo).join(', ')}.`,
     table(['option', 'meaning'], CLUSTER_OPTIONS.map(optionRow)),
     '## Shared options',
-    'A command takes those of these options that follow its usage.',
+    'The usage line of each command names the ones that it takes.',
     table(['option', 'meaning'], SHARED_OPTIONS.map(optionRow)),
     ...sections.flatMap(([title, commands]) => [
       `## ${title}`,

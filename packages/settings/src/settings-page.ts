@@ -20,7 +20,7 @@ const BROKER = `## Broker node
 
 A JSON file, or a [properties file of RocketMQ](#properties-files-of-rocketmq), named by \`-c FILE\` or the environment variable
 \`LEDGERMQ_CONFIG\`. A dot denotes a nested object: \`limits.connectionsMax\` is \`{"limits": {"connectionsMax": 10000}}\`.
-Settings that RocketMQ also has use its names. Settings without a default are required.
+Settings that RocketMQ also has use its names.
 
 Most clusters need only these:
 
@@ -34,11 +34,7 @@ Most clusters need only these:
 \`mqadmin updateBrokerConfig\` changes these settings at runtime for a whole broker group, overriding the files:
 ${changeableSettings.map((name) => `\`${name}\``).join(', ')}.
 
-| option | meaning |
-| --- | --- |
-| \`-c FILE\`, \`--config FILE\` | the configuration file |
-| \`-n HOST:PORT;...\` | name servers; overrides the file. Without a file, the node is a broker with RocketMQ's default settings |
-| \`-p\` | prints the complete configuration as JSON, which is valid as a configuration file, and exits |
+With \`-n\` and no file, a node has RocketMQ's default settings. \`-p\` prints the complete configuration as a valid JSON file, and exits.
 `;
 
 const PROPERTIES = `## Properties files of RocketMQ
@@ -67,8 +63,7 @@ describes how a master and its slaves find each other.
 const NAME_SERVER = `## Name server
 
 Command-line options, each followed by its value. Commas separate the items of a list. With \`-c FILE\` they can also be in a
-file, with the names of RocketMQ's name server or those in parentheses; options have priority. \`-p\` prints the complete configuration as
-JSON, which is valid as a configuration file, and exits.
+file, with the names of RocketMQ's name server or those in parentheses; options have priority. \`-p\` works as for a node.
 `;
 
 interface Row {
@@ -93,10 +88,17 @@ export function settingsPage(): string {
     name,
     schema,
   }));
+  const ofNodes = Object.values(brokerSettingGroups)
+    .flatMap((settings) => Object.entries<TSchema>(settings))
+    .flatMap(([name, schema]) => rowsOf(name, schema));
+  const shared = options.filter(({ setting, schema }) =>
+    ofNodes.some((row) => row.name === setting && cellsOf(row.schema) === cellsOf(schema)),
+  );
   return [
     ...[INTRODUCTION, BROKER, ...broker],
     ...[PROPERTIES, table(properties)],
-    ...[NAME_SERVER, table(options)],
+    ...[NAME_SERVER, table(options.filter((row) => !shared.includes(row)))],
+    `As for a [node](#broker-node): ${shared.map(namesOf).join(', ')}.\n`,
   ].join('\n');
 }
 
@@ -112,13 +114,18 @@ function rowsOf(name: string, schema: TSchema): Row[] {
   return [{ name, schema }, ...below];
 }
 
+function namesOf({ name, setting }: Row): string {
+  return setting === undefined ? `\`${name}\`` : `\`${name}\` (\`${setting}\`)`;
+}
+
+function cellsOf(schema: TSchema): string {
+  const { description = '', unit } = schema as { readonly description?: string; readonly unit?: string };
+  const allowed = `${allowedValues(schema)}${unit === undefined ? '' : ` (${unit})`}`;
+  return `${allowed} | ${defaultOf(schema)} | ${description}`;
+}
+
 function table(rows: readonly Row[]): string {
-  const lines = rows.map(({ name, setting, schema }) => {
-    const { description = '', unit } = schema as { readonly description?: string; readonly unit?: string };
-    const allowed = `${allowedValues(schema)}${unit === undefined ? '' : ` (${unit})`}`;
-    const names = setting === undefined ? `\`${name}\`` : `\`${name}\` (\`${setting}\`)`;
-    return `| ${names} | ${allowed} | ${defaultOf(schema)} | ${description} |`;
-  });
+  const lines = rows.map((row) => `| ${namesOf(row)} | ${cellsOf(row.schema)} |`);
   return ['| setting | allowed | default | meaning |', '| --- | --- | --- | --- |', ...lines, ''].join('\n');
 }
 

@@ -1,3 +1,4 @@
+import { groupBy } from '@ledgermq/platform/internal';
 import { BROKER_REQUESTS, type BrokerRequest } from '../../src/frame/broker-requests.ts';
 import type { Need, Needs } from '../../src/frame/request-needs.ts';
 
@@ -55,16 +56,22 @@ function needsText(needs: Needs): string {
   return typeof needs === 'string' ? SENDERS[needs] : needs.map(needText).join('; ');
 }
 
-function rowOf({ code, name, place, repeat, refusal, replicasOnly, needs }: BrokerRequest): string {
+/** The cells after the first. Requests with equal rules share a row. */
+function rulesOf({ place, repeat, refusal, replicasOnly, needs }: BrokerRequest): string {
   const from = replicasOnly === true ? ', only for other replicas' : '';
   const errors = refusal === undefined ? '' : REFUSALS[refusal];
-  return `| ${code} | \`${name}\` | ${PLACES[place]}${from}${errors} | ${REPEATS[repeat]} | ${needsText(needs)} |\n`;
+  return `${PLACES[place]}${from}${errors} | ${REPEATS[repeat]} | ${needsText(needs)}`;
 }
 
 /** The page with the table of the current descriptors in place of its own. */
 export function withRequestsTable(page: string): string {
   if (!TABLE.test(page)) throw new Error('the page has no table of requests');
-  const rows = [...BROKER_REQUESTS.values()].sort((a, b) => a.code - b.code).map(rowOf);
-  const head = '| code | request | served by | repeated | needs |\n|---|---|---|---|---|\n';
+  const requests = [...BROKER_REQUESTS.values()].sort((a, b) => a.code - b.code);
+  const rows = Array.from(
+    groupBy(requests, rulesOf),
+    ([rules, alike]) =>
+      `| ${alike.map(({ name, code }) => `\`${name}\` (${code})`).join(', ')} | ${rules} |\n`,
+  );
+  const head = '| requests | served by | repeated | needs |\n|---|---|---|---|\n';
   return page.replace(TABLE, head + rows.join(''));
 }
