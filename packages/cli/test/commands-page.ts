@@ -122,7 +122,9 @@ function blocksOf(command: Command, level: number): string[] {
 function usageOf(command: Command): string[] {
   const options = ownOptionsOf(command);
   const shared = options.filter((option) => SHARED_OPTIONS.some((one) => textOf(one) === textOf(option)));
-  const rest = options.filter((option) => !shared.includes(option));
+  // These options of the name server are generated from its settings.
+  const settings = options.filter(({ flags }) => command.name() === 'namesrv' && flags.endsWith('<value>'));
+  const rest = options.filter((option) => !shared.includes(option) && !settings.includes(option));
   const earlier = LEAVES.slice(0, LEAVES.indexOf(command));
   const alike = earlier.find(
     (one) =>
@@ -142,6 +144,14 @@ function usageOf(command: Command): string[] {
       ? []
       : [`As for ${linkTo(alike)}: ${same.map(({ long }) => `\`${long}\``).join(', ')}.`]),
     ...(rows.length === 0 ? [] : [table(['parameter', 'meaning'], rows)]),
+    ...(settings.length === 0
+      ? []
+      : [
+          table(
+            ['described in [Configuration](configuration.md#name-server)'],
+            settings.map(({ flags }) => [`\`${flags}\``]),
+          ),
+        ]),
     ...paragraphsAfterHelp(command).map(blockOf),
     ...jsonSentenceOf(command, earlier),
   ];

@@ -1,3 +1,4 @@
+import { groupBy } from '@ledgermq/platform/internal';
 import type { Outcome } from './cell.ts';
 import { damages, type DamageName } from './damages.ts';
 import { allFileKinds, fileKinds, type FileKindName } from './file-kinds.ts';
@@ -172,10 +173,11 @@ const CORRUPTIONS = 'bit flip, truncated to half, empty, last third zeroed';
 export function outcomeTable(): string {
   const lines = [`| file | ${companies.map(([, title]) => title).join(' | ')} |`];
   lines.push(`|---${'|---'.repeat(companies.length)}|`);
-  for (const kind of allFileKinds) {
-    const cells = companies.map(([company]) => cellText(kind, company));
-    lines.push(`| ${fileKinds[kind].title} | ${cells.join(' | ')} |`);
-  }
+  const rows = groupBy(allFileKinds, (kind) =>
+    companies.map(([company]) => cellText(kind, company)).join(' | '),
+  );
+  for (const [cells, kinds] of rows)
+    lines.push(`| ${kinds.map((kind) => fileKinds[kind].title).join('; ')} | ${cells} |`);
   return `${lines.join('\n')}\n`;
 }
 
