@@ -102,7 +102,10 @@ const args = new Command('bench')
       .argParser(builtCheckout)
       .implies({ only: 'overload' }),
   )
-  .option('--compare <revision>', 'instead of the parts, compare sends with those of a git revision')
+  .option(
+    '--compare <revision>',
+    'instead of the parts, compare sends with those of a git revision or a built checkout',
+  )
   .option('--json <file>', 'also write the report to this file')
   .addHelpText('after', HELP)
   .showHelpAfterError()

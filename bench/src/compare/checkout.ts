@@ -37,6 +37,17 @@ export async function buildRevision(
   return placeProgram(tree, directory, LOAD_PROGRAM);
 }
 
+/** As `buildRevision`, which a checkout that is built already does not need. */
+export async function loadProgramOf(
+  revision: string,
+  directory: string,
+  signal: AbortSignal,
+): Promise<string> {
+  return existsSync(join(revision, 'node_modules', OWN_SCOPE))
+    ? placeProgram(resolve(revision), directory, LOAD_PROGRAM)
+    : buildRevision(revision, directory, signal);
+}
+
 /** Removes the worktree that `buildRevision` created. */
 export async function forgetRevision(directory: string): Promise<void> {
   const tree = join(directory, 'tree');

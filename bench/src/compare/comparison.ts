@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { geometricMean, median, printCells, type Verdict } from '../report.ts';
 import { inTurns } from '../turns.ts';
-import { buildRevision, forgetRevision, ownLoadProgram } from './checkout.ts';
+import { forgetRevision, loadProgramOf, ownLoadProgram } from './checkout.ts';
 import type { LoadCost } from '../cost-meter.ts';
 import type { ComparedLoad } from './load-program.ts';
 import { LoadedTree } from './loaded-tree.ts';
@@ -52,7 +52,7 @@ export async function compareWithRevision(options: ComparisonOptions): Promise<C
   process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
   const directory = mkdtempSync(join(tmpdir(), 'ledgermq-compare-'));
   try {
-    const program = await buildRevision(options.revision, directory, interrupted.signal);
+    const program = await loadProgramOf(options.revision, directory, interrupted.signal);
     const rounds: (readonly [revision: LoadCost, tree: LoadCost])[][] = [];
     while (rounds.length < options.rounds) {
       const treeFirst = rounds.length % 2 === 1;
