@@ -18,3 +18,18 @@ test('the connection that was idle for the longest time gives way, and not the o
   connect(3);
   t.deepEqual([used.destroyed, idle.destroyed], [false, true]);
 });
+
+test('near the limit of connections, a refusal ends its connection in order', (t) => {
+  const places = new Places({ connections: 4, requests: 1 });
+  const headers = [1, 2, 3, 4].map((port) => {
+    const socket = Object.defineProperty(new Socket(), 'remotePort', { value: port });
+    const request = new IncomingMessage(socket);
+    const response = new ServerResponse(request);
+    places.connected(socket);
+    places.arrived(request, response);
+    if (port === 1) places.execute(request, response);
+    else t.throws(() => places.execute(request, response), { code: 'too-many-requests' });
+    return response.getHeader('connection');
+  });
+  t.deepEqual(headers, [undefined, undefined, undefined, 'close']);
+});

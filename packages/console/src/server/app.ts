@@ -75,7 +75,7 @@ export async function createApp(options: ConsoleOptions, places: Places): Promis
         await admit(route, request.headers, memory);
       },
       async handler(request, reply) {
-        places.execute(request.raw);
+        places.execute(request.raw, reply.raw);
         const admitted = admissions.get(request) as Admitted;
         const supervisor = route.isTraffic === true ? undefined : options.local;
         const local = supervisor === undefined ? null : new LocalNodes(await supervisor.table(), supervisor);

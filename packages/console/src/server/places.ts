@@ -8,6 +8,9 @@ export interface PlaceLimits {
   readonly requests: number;
 }
 
+/** Above this share of the connections, a refused request is the last one of its connection. */
+const CROWDED_SHARE = 0.75;
+
 interface Connection {
   readonly socket: Socket;
   readonly requests: Set<IncomingMessage>;
@@ -71,11 +74,15 @@ export class Places {
   }
 
   /** The request is complete, and its user is known. @throws Problem */
-  execute(request: IncomingMessage): void {
+  execute(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#arriving.get(request);
     if (connection === undefined) throw new Problem('unavailable', 'the connection is closed');
-    if (this.#executing.size >= this.#limits.requests)
+    if (this.#executing.size >= this.#limits.requests) {
+      // An overloading client's pool grows. At the limit, its connections would be closed with requests on their way.
+      if (this.#connections.size > CROWDED_SHARE * this.#limits.connections)
+        response.setHeader('connection', 'close');
       throw new Problem('too-many-requests', `${this.#executing.size} requests are in progress`);
+    }
     this.#arriving.delete(request);
     this.#executing.set(request, connection);
   }
