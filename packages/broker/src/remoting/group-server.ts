@@ -296,7 +296,7 @@ export class GroupServer {
   onClose(connection: DispatchConnection, error: Error | null = null): void {
     this.#quotas?.connectionClosed(connection);
     this.#router.clientClosed(connection, error === null);
-    this.#service.connectionClosed(connection, error === null);
+    this.#service.connectionClosed(connection, error === null && !this.#sendQueue.owesResponse(connection));
   }
 
   /** A message became readable. */

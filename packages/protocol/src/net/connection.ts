@@ -10,7 +10,7 @@ import type { Requester } from './in-flight.ts';
 import { Intake } from './intake.ts';
 import type { IntakeOwner } from './intake.ts';
 import type { MemoryBudget, MemoryHolder } from './memory-budget.ts';
-import { nodeNet } from './node-net.ts';
+import { hiddenReset, nodeNet } from './node-net.ts';
 import { plainHost } from './peer-address.ts';
 import { isPingOrPong } from './ping-frames.ts';
 import { PingResponder, type PingedConnection } from './ping-responder.ts';
@@ -127,7 +127,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
       liveness === undefined ? null : new Pinger(this, this.#intake, { ...options, ...liveness }, net);
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#onData(chunk));
-    socket.on('end', () => this.#shutdown(this.#unfinished(), 'now'));
+    socket.on('end', () => this.#shutdown(this.#unfinished() ?? hiddenReset(socket), 'now'));
     socket.on('error', (error) => this.#shutdown(error, 'now'));
     socket.on('close', () => this.#onSocketClosed());
     this.#armTimer(this.#lastActivityMs);

@@ -2,10 +2,10 @@ import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { realTime, startTimer, stopTimer } from '@ledgermq/platform/internal';
 import { randomUUID } from 'node:crypto';
 import { ADDRCONFIG, lookup } from 'node:dns';
-import { connect, createServer, type LookupFunction, type Socket } from 'node:net';
+import { connect, createServer, type LookupFunction, Socket } from 'node:net';
 import { sharedReadBuffer } from '../frame/read-buffer.ts';
 import { NameResolver } from './name-resolver.ts';
-import type { NetPorts, Network } from './ports.ts';
+import type { NetPorts, Network, SocketPort } from './ports.ts';
 import { TurnFlush } from './turn-flush.ts';
 
 export function connectTcp(host: string, port: number): Socket {
@@ -25,6 +25,14 @@ function connectWithSharedBuffer(host: string, port: number): Socket {
   };
   const socket = connect({ host, port, noDelay: true, lookup: sharedLookup, onread: { buffer, callback } });
   return socket;
+}
+
+/** To be called at `end`. libuv reports a reset that arrives together with data as a normal end. An empty write reveals it, unless TLS is used. */
+export function hiddenReset(socket: SocketPort): Error | null {
+  if (!(socket instanceof Socket) || 'encrypted' in socket || !socket.writable) return null;
+  socket.write(Buffer.alloc(0));
+  const error: NodeJS.ErrnoException | null = socket.errored;
+  return error?.code === 'ECONNRESET' ? error : null;
 }
 
 /** TCP of the operating system. */

@@ -301,3 +301,16 @@ test('frames are received completely and in order, however they are split', asyn
   socket.destroy();
   await server.listener.stop();
 });
+
+test('a reset that arrives together with a request is no normal close', async (t) => {
+  for (const close of ['resetAndDestroy', 'destroy'] as const) {
+    const { port, recorder } = await serve(t, new Recorder());
+    const socket = await dialRaw(port);
+    socket.write(encodeCommand(request('first')));
+    await recorder.until(() => recorder.requests.length === 1);
+    socket.write(encodeCommand(request('last')));
+    socket[close]();
+    await recorder.until(() => recorder.closed.length === 1);
+    t.is(recorder.closed[0]?.error === null, close === 'destroy');
+  }
+});

@@ -111,6 +111,11 @@ export class SendQueue {
     return this.#waiting.load;
   }
 
+  /** Whether a send of this client waits here, and the client for its response. */
+  owesResponse(connection: ClientConnection): boolean {
+    return this.#waiting.loadOf(connection) > (this.#onewayLoads.get(connection) ?? 0);
+  }
+
   /** Whether there is memory for a send of this size. */
   hasMemoryFor(sender: Sender, bytes: number, unreadBytes: number = 0): boolean {
     const usage = this.#ports.memoryUsage(unreadBytes);
