@@ -45,7 +45,8 @@ const TOPIC = 'FailoverDemo';
 const QUEUES_PER_BROKER = 4;
 /** Pause before each kill, so that every failover starts with a healthy cluster. */
 const SETTLE_MS = 1000;
-const RECOVER_TIMEOUT_MS = 30_000;
+/** On a busy machine, a node may need most of a minute to start, and as long to catch up. */
+const RECOVER_TIMEOUT_MS = 120_000;
 const DRAIN_TIMEOUT_MS = 60_000;
 
 /**
@@ -56,7 +57,13 @@ const DRAIN_TIMEOUT_MS = 60_000;
 export async function demoFailover(options: DemoFailoverOptions): Promise<number> {
   const dataDir = mkdtempSync(join(tmpdir(), 'ledgermq-failover-'));
   const layout = await layoutOnFreePorts({ nodes: options.nodes, groups: options.groups, dataDir });
-  const cluster = new LocalCluster({ layout, dataDir, ephemeral: true, flushDiskType: options.flush });
+  const cluster = new LocalCluster({
+    layout,
+    dataDir,
+    ephemeral: true,
+    flushDiskType: options.flush,
+    readyTimeoutMs: RECOVER_TIMEOUT_MS,
+  });
   const brokerNames = layout.groups.map((group) => group.brokerName);
   const note = options.json ? warn : print;
   note(

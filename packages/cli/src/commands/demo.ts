@@ -13,7 +13,7 @@ export function addDemo(program: Command): void {
     .command('failover')
     .description('kill masters under load and report lost messages')
     .option('--kills <n>', 'number of masters to kill', wholeNumber, 5)
-    .option('--rate <n>', 'messages per second', positiveNumber, 1500)
+    .option('--rate <n>', 'messages per second, as far as the cluster keeps up', positiveNumber, 1500)
     .option('--nodes <n>', 'nodes', positiveNumber, 3)
     .option('--groups <n>', 'broker groups', positiveNumber, 3)
     .option('--summary <file>', 'also write the result as JSON to this file')

@@ -1,6 +1,7 @@
 import { DefaultMQAdmin, DefaultMQProducer, DefaultMQPushConsumer } from '@ledgermq/client';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Ledger } from './ledger.ts';
+import { Pace } from './pace.ts';
 
 export interface WorkloadOptions {
   readonly namesrvAddr: string;
@@ -14,8 +15,6 @@ export interface WorkloadOptions {
 const BODY_BYTES = 256;
 /** Interval at which a sender sends the messages that are due. */
 const STEP_MS = 5;
-/** Maximum number of pending sends. */
-const OPEN_SENDS_MAX = 2000;
 
 /** Sends numbered messages to every broker group at a steady rate, and consumes all of them. */
 export class Workload {
@@ -80,21 +79,21 @@ export class Workload {
 
   async #sendTo(brokerName: string): Promise<void> {
     const { rate, brokerNames, queuesPerBroker } = this.#options;
-    const perStep = (rate / brokerNames.length / 1000) * STEP_MS;
-    const open = new Set<Promise<void>>();
-    let due = 0;
+    const pace = new Pace((rate / brokerNames.length / 1000) * STEP_MS);
+    /** The pending sends with their start times, oldest first. */
+    const open = new Map<Promise<void>, number>();
     let queueId = 0;
     while (!this.#stopped) {
-      due += perStep;
-      for (; due >= 1; due--) {
-        if (open.size >= OPEN_SENDS_MAX) break;
+      const now = performance.now();
+      const [oldest = now] = open.values();
+      for (let left = pace.step(open.size, now - oldest); left > 0; left--) {
         queueId = (queueId + 1) % queuesPerBroker;
         const sending = this.#sendOne(brokerName, queueId).finally(() => open.delete(sending));
-        open.add(sending);
+        open.set(sending, now);
       }
       await delay(STEP_MS);
     }
-    await Promise.all(open);
+    await Promise.all(open.keys());
   }
 
   async #sendOne(brokerName: string, queueId: number): Promise<void> {
