@@ -8,7 +8,6 @@ if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budge
 
 export default {
   files: JSON.parse(process.env.TEST_FILES),
-  require: ['./scripts/seed-properties.mjs'],
-  nodeArguments: ['--enable-source-maps'],
+  require: ['./scripts/skip-source-maps.mjs', './scripts/seed-properties.mjs'],
   timeout: '600s',
 };

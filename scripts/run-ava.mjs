@@ -1,7 +1,9 @@
 // Runs ava once and counts its tests. What tests print goes to a file, and its last lines are shown with a failure.
+// Lines that begin with NOTE are always shown.
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline';
+import { sourceStack } from '@ledgermq/platform/internal/program';
 import { failureLine } from './failure-line.mjs';
 import { SupervisedRun } from './supervised-run.mjs';
 
@@ -31,6 +33,7 @@ export async function runAva({ title, files }, env, priority, onTest) {
   const log = join(LOGS, `${title.replaceAll(/\W+/g, '-')}.log`);
   mkdirSync(LOGS, { recursive: true });
   writeFileSync(log, '');
+  let last = 'no test';
   const recent = [];
   const takeRecent = () =>
     recent.length === 0
@@ -39,17 +42,17 @@ export async function runAva({ title, files }, env, priority, onTest) {
   // Ava passes on both output streams of its workers here.
   createInterface({ input: child.stderr }).on('line', (line) => {
     appendFileSync(log, `${line}\n`);
+    if (line.startsWith('NOTE ')) console.log(`${line} (${title}, near ${last})`);
     if (recent.push(`  | ${line}`) > RECENT_LINES_MAX) recent.shift();
   });
 
   const result = { passed: 0, failed: [], skipped: [], cpuSeconds: 0 };
   child.stdio[3].on('data', (seconds) => (result.cpuSeconds = Number(seconds.toString())));
   let failure;
-  let last = 'no test';
   // A failure is printed as a whole, because several runs print at the same time.
   const endFailure = () => {
     if (failure === undefined) return;
-    console.log([...failure.lines, ...failure.output].join('\n'));
+    console.log(sourceStack([...failure.lines, ...failure.output].join('\n')));
     result.failed.push(failureLine(title, failure.lines));
     failure = undefined;
   };

@@ -54,10 +54,16 @@ export async function longestTurn(act: () => void, done: () => boolean): Promise
   return longest;
 }
 
-/** The minimum of several attempts: other load on the machine only makes iterations longer. */
+/**
+ * The minimum of several attempts: other load on the machine only makes iterations longer. But so does code that runs for the first
+ * time, which users meet too. So a first attempt above the limit is printed.
+ */
 export async function leastOf(attempt: () => Promise<number>): Promise<number> {
-  let least = Infinity;
-  for (let i = 0; i < ATTEMPTS && least > TURN_MS_MAX; i += 1) least = Math.min(least, await attempt());
+  const first = await attempt();
+  let least = first;
+  for (let i = 1; i < ATTEMPTS && least > TURN_MS_MAX; i += 1) least = Math.min(least, await attempt());
+  if (first > TURN_MS_MAX)
+    console.error(`NOTE the first attempt took ${first.toFixed(0)} ms, and the best ${least.toFixed(0)} ms`);
   return least;
 }
 

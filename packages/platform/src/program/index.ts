@@ -8,4 +8,5 @@ export { LOG_WAITING_BYTES_MAX, LogOutput, standardLog } from './log-output.ts';
 export * from './program.ts';
 export { replaceFile } from './replace-file.ts';
 export { signalSelf, signalServer } from './signals.ts';
+export { sourceStack } from './source-stack.ts';
 export { SuspendAwareClock, SuspendedTime } from './suspend-aware-clock.ts';

@@ -3,7 +3,7 @@ import { sourceStack } from '../../src/program/source-stack.ts';
 
 test('a stack names the lines of the sources', (t) => {
   const { stack = '' } = new Error('why');
-  // Tests run with Node's source map support; `sourceStack` must not depend on it.
+  // Tests may run with Node's source map support; `sourceStack` must not depend on it.
   const compiled = import.meta.url;
   const line = `    at run (${compiled}:4:20)`;
   const translated = sourceStack(`Error: why\n${line}\n    at node:internal/process:1:2`);
