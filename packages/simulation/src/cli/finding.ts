@@ -1,3 +1,4 @@
+import { sourceStack } from '@ledgermq/platform/internal/program';
 import type { SeedOutcome } from './seed-worker.ts';
 
 /** The failure of a seed. */
@@ -15,7 +16,7 @@ export function findingOf(outcome: SeedOutcome): Finding | null {
   const { seed } = outcome;
   switch (outcome.type) {
     case 'crashed':
-      return { seed, checkers: ['crash'], message: outcome.message };
+      return { seed, checkers: ['crash'], message: sourceStack(outcome.message) };
     case 'hung':
       return { seed, checkers: ['liveness'], message: outcome.message };
     case 'ran': {
@@ -24,7 +25,7 @@ export function findingOf(outcome: SeedOutcome): Finding | null {
       if (first === undefined) return null;
       const checkers = [...new Set(violations.map(({ checker }) => checker))];
       const more = violations.length > 1 ? ` (and ${violations.length - 1} more)` : '';
-      return { seed, checkers, message: `${first.message}${more}` };
+      return { seed, checkers, message: `${sourceStack(first.message)}${more}` };
     }
   }
 }
