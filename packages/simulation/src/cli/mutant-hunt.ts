@@ -15,6 +15,8 @@ export interface MutantVerdict {
   readonly foundByTest: string | false | null;
   /** Null if no seed found it. */
   readonly foundAtSeed: number | null;
+  /** Its recorded seed, if that no longer finds it. */
+  readonly staleSeed: number | null;
   /** Number of completed runs until then. */
   readonly seedsTried: number;
   /** The checks that found it, first one first; `crash`: the run threw; `liveness`: it did not end. */
@@ -35,7 +37,7 @@ export interface MutantHuntOptions extends Omit<SeedWorkerOptions, 'mutant' | 'u
   readonly first: number;
   /** Seeds that found a mutant before, by its name; they are tried first. */
   readonly recorded?: Readonly<Record<string, number>>;
-  /** By the name of a mutant. Seeds are tried only if its test does not find it. */
+  /** By the name of a mutant. If its test finds it, only its recorded seed is tried too. */
   readonly tests?: ReadonlyMap<string, DirectedTest>;
   readonly seedsMax: number;
   /** After this many minutes only tests and recorded seeds are started; default: no limit. */
@@ -91,6 +93,7 @@ class Hunt {
   readonly #uncleanSeeds: number[] = [];
   /** Null if there is none, or once it was tried. */
   #recorded: number | null;
+  #staleSeed: number | null = null;
   #test: DirectedTest | null;
   #foundByTest: MutantVerdict['foundByTest'] = null;
   /** No other process searches while a test or a recorded seed is likely to succeed. */
@@ -119,7 +122,7 @@ class Hunt {
   get open(): boolean {
     const { first, seedsMax } = this.#options;
     const maySearch = this.#next < first + seedsMax && performance.now() < this.#deadline;
-    return !isFound(this.verdict()) && !this.#isTryingKnownCase && (this.hasKnownCase || maySearch);
+    return !this.#isTryingKnownCase && (this.hasKnownCase || (maySearch && !isFound(this.verdict())));
   }
 
   /** Runs the test or the recorded seed in a separate process. Without either, searches for one turn. */
@@ -135,8 +138,10 @@ class Hunt {
     this.helpers += 1;
     try {
       if (test !== null) this.#foundByTest = (await findByTest(test, name)) ?? false;
-      else if (recorded !== null) await this.#try(worker, recorded);
-      else
+      else if (recorded !== null) {
+        await this.#try(worker, recorded);
+        if (this.#found === null) this.#staleSeed = recorded;
+      } else
         for (let count = 0; count < SEEDS_PER_TURN && this.open; count += 1)
           await this.#try(worker, this.#nextSeed());
     } finally {
@@ -159,6 +164,7 @@ class Hunt {
       mutant: this.#mutant,
       foundByTest: this.#foundByTest,
       foundAtSeed: this.#found?.seed ?? null,
+      staleSeed: this.#staleSeed,
       seedsTried: this.tried,
       checkers: this.#found?.checkers ?? [],
       message: this.#found?.message ?? '',

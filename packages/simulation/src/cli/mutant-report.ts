@@ -42,10 +42,18 @@ function verdictTable(verdicts: readonly MutantVerdict[]): string {
 }
 
 /** Additional information about a result that needs attention. */
-function remark({ mutant, foundAtSeed, foundByTest, checkers, uncleanSeeds }: MutantVerdict): string {
+function remark({
+  mutant,
+  foundAtSeed,
+  foundByTest,
+  checkers,
+  uncleanSeeds,
+  staleSeed,
+}: MutantVerdict): string {
   const expected = checkers.some((checker) => mutant.expectedCheckers.includes(checker));
   const other = foundAtSeed === null || expected ? [] : [`expected: ${mutant.expectedCheckers.join(', ')}`];
   const unclean = uncleanSeeds.length === 0 ? [] : [`also fails without the bug: ${uncleanSeeds.join(' ')}`];
   const test = foundByTest === false ? ['its test misses the bug, or fails without it'] : [];
-  return [...test, ...other, ...unclean].join('; ');
+  const stale = staleSeed === null ? [] : [`the recorded seed ${staleSeed} is stale`];
+  return [...test, ...stale, ...other, ...unclean].join('; ');
 }

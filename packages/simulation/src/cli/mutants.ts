@@ -4,12 +4,13 @@ import { mutantNamed, mutants } from '../mutants/catalogue.ts';
 import { directedTests } from '../mutants/directed-tests.ts';
 import { huntMutants, isFound, type MutantVerdict } from './mutant-hunt.ts';
 import { mutantReport, sentence } from './mutant-report.ts';
-import { atLeastOne, mutantName, positiveNumber, wholeNumber } from './option-values.ts';
+import { atLeastOne, mutantName, positiveNumber, shard, wholeNumber, type Shard } from './option-values.ts';
 import { programNamed } from './program.ts';
 import { StatusLine } from './status-line.ts';
 
 interface MutantOptions {
   readonly only: readonly string[];
+  readonly shard?: Shard;
   readonly seeds: number;
   readonly minutes: number;
   readonly first?: number;
@@ -28,7 +29,9 @@ type RecordedSeeds = Readonly<Record<string, number>>;
 const SEEDS_FILE = new URL('../../../mutant-seeds.json', import.meta.url);
 
 async function main(options: MutantOptions): Promise<void> {
-  const wanted = options.only.length === 0 ? mutants : options.only.map(mutantNamed);
+  const named = options.only.length === 0 ? mutants : options.only.map(mutantNamed);
+  const { index, count } = options.shard ?? { index: 1, count: 1 };
+  const wanted = named.filter((_, at) => at % count === index - 1);
   const recorded = JSON.parse(readFileSync(SEEDS_FILE, 'utf8')) as RecordedSeeds;
   const status = new StatusLine(process.stderr);
   let done = 0;
@@ -58,7 +61,7 @@ function save(recorded: RecordedSeeds, verdicts: readonly MutantVerdict[]): void
   const found = new Map(verdicts.map(({ mutant, foundAtSeed }) => [mutant.name, foundAtSeed]));
   const seeds = mutants.flatMap(({ name }) => {
     const seed = found.get(name) ?? recorded[name];
-    return seed === undefined || directedTests.has(name) ? [] : [[name, seed] as const];
+    return seed === undefined ? [] : [[name, seed] as const];
   });
   writeFileSync(SEEDS_FILE, `${JSON.stringify(Object.fromEntries(seeds), null, 2)}\n`);
 }
@@ -70,6 +73,7 @@ const collect = (value: string, before: readonly string[]): readonly string[] =>
 const program = programNamed('sim:mutants')
   .description('injects bugs and checks that a seed or a directed test finds each of them')
   .option('--only <name>', 'only this mutant; repeatable, or comma-separated', collect, [])
+  .option('--shard <i/n>', 'only every nth mutant, from the ith on', shard)
   .option('--seeds <n>', 'maximum number of seeds per mutant', atLeastOne, 1000)
   .option('--minutes <m>', 'after this many minutes, start only tests and recorded seeds', positiveNumber, 40)
   .option('--first <seed>', 'search from this seed on, without tests and recorded seeds', wholeNumber)

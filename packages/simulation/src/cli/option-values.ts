@@ -25,3 +25,15 @@ export function mutantName(text: string): string {
     throw new InvalidArgumentError(`there is no mutant ${text}.`);
   return text;
 }
+
+export interface Shard {
+  /** From 1 to `count`. */
+  readonly index: number;
+  readonly count: number;
+}
+
+export function shard(value: string): Shard {
+  const [index = 0, count = 0] = /^\d+\/\d+$/.test(value) ? value.split('/').map(Number) : [];
+  if (index < 1 || index > count) throw new InvalidArgumentError('expected a part such as 2/3.');
+  return { index, count };
+}

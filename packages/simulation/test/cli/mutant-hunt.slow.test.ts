@@ -25,9 +25,11 @@ test('a seed that found the mutant before is tried first', async (t) => {
   const [again] = await huntMutants({ ...options, recorded: { 'quorum-of-half': 40 } });
   t.is(again?.foundAtSeed, 40);
   t.is(again?.seedsTried, 1);
+  t.is(again?.staleSeed, null);
   const [elsewhere] = await huntMutants({ ...options, recorded: { 'quorum-of-half': 41 } });
   t.is(elsewhere?.foundAtSeed, 20);
   t.is(elsewhere?.seedsTried, 11);
+  t.regex(mutantReport([elsewhere!]), /the recorded seed 41 is stale/);
 });
 
 test('several processes share the seeds of a mutant', async (t) => {
