@@ -26,7 +26,14 @@ interface Diagnosis {
 type Run = (...args: string[]) => Promise<RunResult>;
 
 async function start(t: ExecutionContext, options: Partial<ClusterOptions>): Promise<[TestCluster, Run]> {
-  const { cluster, attempt } = await startOperated(t, { nodes: 3, groups: 1, gateway: true, ...options });
+  // A master reports a silent follower after an election timeout.
+  const { cluster, attempt } = await startOperated(t, {
+    nodes: 3,
+    groups: 1,
+    gateway: true,
+    patientFollowers: false,
+    ...options,
+  });
   await waitForCatchUp(cluster);
   return [cluster, (...args) => attempt(args)];
 }

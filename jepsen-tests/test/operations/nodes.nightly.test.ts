@@ -17,7 +17,14 @@ interface World extends Pick<OperatedCluster, 'cluster' | 'attempt'> {
 
 /** Three nodes and two broker groups behind a gateway, under load. */
 async function world(t: ExecutionContext, options: Partial<ClusterOptions> = {}): Promise<World> {
-  const operated = await startOperated(t, { nodes: 3, groups: 2, gateway: true, ...options });
+  // A node with an empty disk waits for several election timeouts.
+  const operated = await startOperated(t, {
+    nodes: 3,
+    groups: 2,
+    gateway: true,
+    patientFollowers: false,
+    ...options,
+  });
   // A fixed master takes sends before it has reached its slave, and answers them with SLAVE_NOT_AVAILABLE.
   await waitForCatchUp(operated.cluster);
   const run: World['run'] = async (command) => (await operated.run(...command.split(' '), '--json')).json;

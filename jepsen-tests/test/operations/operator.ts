@@ -31,7 +31,7 @@ export function operatorWith(t: ExecutionContext, env: Record<string, string | u
 
 /** Starts a cluster for one test, with its first user as the operator. */
 export async function startOperated(t: ExecutionContext, options: ClusterOptions): Promise<OperatedCluster> {
-  const cluster = await startCluster({ patientFollowers: false, ...options }, t);
+  const cluster = await startCluster(options, t);
   const admin = administer(cluster);
   t.teardown(() => admin.cluster.close());
   return { cluster, admin, ...operatorWith(t, environmentOf(cluster)) };

@@ -98,7 +98,13 @@ test('one node of three continues alone, the other two close their replicas when
 
 test('a survivor that was removed while it was down keeps its replica when a lost node returns', async (t) => {
   t.timeout(120_000);
-  const { cluster, ...operator } = await startOperated(t, { nodes: 3, groups: 1, preferredLeaders: false });
+  // The survivor notices the loss of its majority after an election timeout.
+  const { cluster, ...operator } = await startOperated(t, {
+    nodes: 3,
+    groups: 1,
+    patientFollowers: false,
+    preferredLeaders: false,
+  });
   const { namesrvAddr, layout } = cluster;
   const admin = layout.nodes.map(({ adminAddress }) => adminAddress).join(';');
   const run = (...args: string[]): Promise<RunResult> => operator.run(...args, '--yes', '--admin', admin);
