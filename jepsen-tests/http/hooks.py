@@ -15,12 +15,27 @@ RULES_IN_WORDS = (
     "give paused, limits or priorityFactor",
     "give queues, or another setting",
 )
+SCHEDULE_RULES = (
+    "a schedule needs either",
+    "a time zone belongs to a cron pattern",
+    "an interval has no time zone",
+    "is not a time zone such as",
+    "the cron pattern",
+    "the message of a schedule needs a body",
+    "body is not base64",
+    "the body is empty",
+    "is reserved",
+    "is empty, which the protocol does not allow",
+    "contains a separator character",
+    "a priority would reorder the messages of a sharding key",
+)
 
 
 @schemathesis.hook
 def filter_failure(ctx, failure, case, response):
     """Any other refusal of a request that matches its schema is still a failure."""
-    return not (isinstance(failure, RejectedPositiveData) and any(rule in response.text for rule in RULES_IN_WORDS))
+    rules = SCHEDULE_RULES if case.operation.definition.raw.get("operationId") == "setSchedule" else RULES_IN_WORDS
+    return not (isinstance(failure, RejectedPositiveData) and any(rule in response.text for rule in rules))
 
 
 @schemathesis.hook
