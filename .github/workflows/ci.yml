@@ -67,9 +67,9 @@ jobs:
           go-version: '1.26'
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-      # The Node for Wine comes from conda-forge.
+      # Other builds of Node come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-        if: startsWith(matrix.part, 'systems-wine')
+        if: startsWith(matrix.part, 'systems-wine') || startsWith(matrix.part, 'platforms')
         with:
           init-shell: none
       # Tests with namespaces need root, because Ubuntu 24.04 restricts user namespaces.

@@ -42,7 +42,8 @@ const TUNED = { 'flow.tuned': 'true' };
 
 const USAGE = `npm run interop:java -- [--only PART] [--versions ${JAVA_VERSIONS.join(',')}] [--save] [--compile]
   [--backlog ${BACKLOG_MIB}] [--backlog-mode raft] [--groups ${IDLE_GROUPS}] [--dashboard JAR] [--exporter JAR] [--sample]
-  [--rocketmq DIR]
+  [--rocketmq DIR] [--busy]
+--busy: leave out legacy and backlog, which need an idle machine
 --save: store the results, and write docs/reference/compatibility.md
 --compile: only compile the Java programs, of all parts or of the one that --only names
 parts, of which the last four run only with --only:
@@ -78,6 +79,7 @@ const { values } = optionsOrExit(USAGE, (args) =>
       exporter: { type: 'string' },
       rocketmq: { type: 'string' },
       sample: { type: 'boolean', default: false },
+      busy: { type: 'boolean', default: false },
       save: { type: 'boolean' },
       compile: { type: 'boolean' },
     },
@@ -274,11 +276,11 @@ async function main(): Promise<number> {
     for (const part of parts) if ((values.only ?? part) === part) await runPart(part, table, backlog);
   };
   await Promise.all(LANES.map(runLane));
-  await runLane(LAST_PARTS);
+  if (!values.busy) await runLane(LAST_PARTS);
   if (values.only !== undefined) await runLane(PARTS_ON_REQUEST);
   // One case measures the sends of the LedgerMQ client.
   const official = table.results.filter(({ client }) => !client.startsWith('LedgerMQ'));
-  if (values.save === true) saveResults(official, { complete: values.only === undefined });
+  if (values.save === true) saveResults(official, { complete: values.only === undefined && !values.busy });
   return table.print() === 0 ? 0 : 1;
 }
 
