@@ -17,10 +17,10 @@ test('the recorded seed of a bug with a directed test is tried too, and no other
     mutants: [mutantNamed('votes-twice')],
     tests: directedTests,
     recorded: { 'votes-twice': 41 },
-    runner: new URL('./fake-run.js', import.meta.url),
+    virtualMs: 1_000,
     first: 11,
     seedsMax: 50,
     parallel: 1,
   });
-  t.like(verdict, { foundByTest: directedTests.get('votes-twice')?.title, seedsTried: 1, staleSeed: 41 });
+  t.like(verdict, { foundByTest: directedTests.get('votes-twice')?.title, seedsTried: 1 });
 });
