@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { cpuUsage } from 'node:process';
+import { cpuUsage, stderr } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
@@ -63,7 +63,7 @@ export async function leastOf(attempt: () => Promise<number>): Promise<number> {
   let least = first;
   for (let i = 1; i < ATTEMPTS && least > TURN_MS_MAX; i += 1) least = Math.min(least, await attempt());
   if (first > TURN_MS_MAX)
-    console.error(`NOTE the first attempt took ${first.toFixed(0)} ms, and the best ${least.toFixed(0)} ms`);
+    stderr.write(`NOTE the first attempt took ${first.toFixed(0)} ms, and the best ${least.toFixed(0)} ms\n`);
   return least;
 }
 
