@@ -32,11 +32,11 @@ const READY_TIMEOUT_MS = 120_000;
 
 /**
  * Under a light load, a node of Node 20 lowers V8's threshold for optimising, which a short-lived one never earns back. With this
- * variable, nodes optimise later than by default, and inline less. Measurements run without it.
+ * variable, nodes keep V8's default. Measurements run without it.
  */
 const NODE_ARGUMENTS =
   process.env['TEST_SHORT_LIVED_NODES'] === '1' && process.versions.v8.startsWith('11.')
-    ? ['--interrupt-budget=200000', '--max-inlined-bytecode-size-cumulative=100']
+    ? ['--interrupt-budget=67584']
     : [];
 
 export class TestCluster extends LocalCluster implements AsyncDisposable {

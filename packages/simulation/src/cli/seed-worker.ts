@@ -32,15 +32,8 @@ interface LiveProcess {
 
 const PROGRAM = fileURLToPath(new URL('./worker.js', import.meta.url));
 const SEED_TIMEOUT_MS = 120_000;
-/**
- * A run spreads its time over thousands of functions, and optimising them would take a third of its CPU time. So V8 compiles all of them
- * quickly, and optimises later and with less inlining. Only the V8 of Node 20 has the last flag.
- */
-const NODE_FLAGS = [
-  '--always-sparkplug',
-  '--max-inlined-bytecode-size-cumulative=100',
-  ...(process.versions.v8.startsWith('11.') ? ['--interrupt-budget=200000'] : []),
-];
+/** The first seeds of a process run uncompiled code; this compiler is faster. */
+const NODE_FLAGS = ['--always-sparkplug'];
 
 /** A worker process that runs one seed at a time. Started on demand, and again after a crash. */
 export class SeedWorker {
