@@ -63,14 +63,4 @@ test('only an overloaded connection refuses a send by its headers, while 256 oth
   for (const response of await Promise.all(arriving.map(({ finish }) => finish())))
     t.is(response, 'stored 0');
   t.is(await begin().finish(), 'stored 0');
-
-  now += 5_000;
-  const crowd = Array.from({ length: 300 }, begin);
-  t.is(await begin().finish(), 'stored 0');
-  crowd.pop()?.stream.destroy();
-  let response = 'stored 0';
-  // The server reports the cancellation in a later event-loop iteration.
-  for (let left = 20; left > 0 && response === 'stored 0'; left--) response = await begin().finish();
-  t.is(response, 'busy 0', 'a send that is given up before it has arrived shows an overload too');
-  await Promise.all(crowd.map(({ finish }) => finish()));
 });

@@ -6,7 +6,7 @@ import { stopRequest } from './library-internals.ts';
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 
 const ARRIVING_MAX = 256;
-/** A connection counts as overloaded for this long after a send was refused for that reason, or expired among too many arriving ones. */
+/** A connection counts as overloaded for this long after a send was refused for that reason. */
 const OVERLOADED_MS = 5_000;
 
 /**
@@ -31,11 +31,10 @@ export class ArrivingSends {
 
   /** The call as the next interceptor should see it. */
   admit(call: ServerInterceptingCallInterface): ServerInterceptingCallInterface {
+    if (this.#clock.monotonic() >= this.#overloadedUntil) return call;
     const limited = new ServerInterceptingCall(call);
     limited.start = (listener) =>
-      this.#count < ARRIVING_MAX || this.#clock.monotonic() >= this.#overloadedUntil
-        ? this.#read(call, listener)
-        : this.#refuse(call);
+      this.#count < ARRIVING_MAX ? this.#read(call, listener) : this.#refuse(call);
     return limited;
   }
 
@@ -56,8 +55,6 @@ export class ArrivingSends {
       },
       onReceiveHalfClose: () => listener.onReceiveHalfClose(),
       onCancel: () => {
-        // If the link or this process is the bottleneck, no send gets far enough to be refused.
-        if (counted > 0 && this.#count > ARRIVING_MAX) this.overloaded();
         leave();
         listener.onCancel();
       },
