@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import process from 'node:process';
 import type { ExecutionContext } from 'ava';
 import fc from 'fast-check';
@@ -58,8 +59,9 @@ export async function holdsUnderFaults(t: ExecutionContext, property: ClusterPro
     }
     also?.(t, result);
   });
-  for (const given of runs === null ? SEEDS.map((seed) => ({ seed, numRuns: 1 })) : [{ numRuns: runs }]) {
-    await fc.assert(holds, { ...given, includeErrorInReport: true });
+  // Without a seed, fast-check would use the fixed one of all tests.
+  for (const seed of runs === null ? SEEDS : [randomInt(2 ** 31)]) {
+    await fc.assert(holds, { seed, numRuns: runs ?? 1, includeErrorInReport: true });
   }
   t.pass();
 }
