@@ -32,6 +32,7 @@ import { benchSecurity } from './security-bench.ts';
 import { runStockLoad } from './stock-client.ts';
 import { benchThreads } from './threads-bench.ts';
 import { benchTimers } from './timers/timers-bench.ts';
+import { benchWorker } from './worker-bench.ts';
 
 interface Arguments {
   readonly only?: string;
@@ -58,6 +59,7 @@ const PARTS = {
   read: 'one consumer reads stored messages',
   keys: 'order by key: a worker against a consumer that pulls, and a million messages behind one key',
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
+  worker: 'rate and latency of a worker with three broker groups, relative to one',
   jobs: 'steps against a send and an acknowledgement; turns and memory with many schedules and keys',
   latency: 'time from a send to its listener',
   idle: 'CPU time of `ledgermq up`, and of 30 broker groups, without clients; takes two minutes',
@@ -403,6 +405,10 @@ async function benchAll(): Promise<void> {
     if (wanted('read')) await benchTailRead(dir);
     if (wanted('keys')) await benchKeyed(dir);
     if (wanted('leases')) await benchLeased(dir);
+    if (wanted('worker'))
+      report.verdicts.push(
+        ...(await benchWorker({ directory: dir, rounds, durationMs, bodyBytes: BODY_BYTES })),
+      );
     if (wanted('jobs'))
       report.verdicts.push(
         ...(await benchJobs({
