@@ -76,10 +76,16 @@ export class OutageCheck {
 }
 
 export function isOutage(fault: MQError, { down, addresses }: ClusterHealth): boolean {
-  if (addresses.size === 0 || (fault.attempts.length === 0 && down.size > 0)) return true;
+  if (addresses.size === 0) return true;
+  // The error of a call that never started names the broker groups that it waited for, if any.
+  if (fault.attempts.length === 0) return [...down].some((brokerName) => mentions(fault.message, brokerName));
   return fault.attempts.some(
     ({ brokerName, address }) => down.has(brokerName) || (isUnreachable(fault) && addresses.has(address)),
   );
+}
+
+function mentions(text: string, name: string): boolean {
+  return ` ${text} `.replaceAll(/[,.:;] /g, ' ').includes(` ${name} `);
 }
 
 function isUnreachable({ code, responseCode, attempts, message }: MQError): boolean {

@@ -143,7 +143,9 @@ export class KeyPosition {
       return deadline.at(this.#clock.monotonic());
     };
     this.#stopTimer = atMovingDeadline(this.#clock, deadlineNow, () =>
-      send.reject(deadline.refusal('earlier sends with the same shardingKey are still pending')),
+      send.reject(
+        deadline.refusal(`earlier sends with the same shardingKey are still pending at ${queue.brokerName}`),
+      ),
     );
   }
 

@@ -4,6 +4,7 @@ import { MQError, type MQErrorCode } from '../../src/errors.ts';
 import { refusedOutput } from '../../src/leases/output-frames.ts';
 import { clientFaultIn, isOutage } from '../../src/leases/outside-causes.ts';
 import { excuseOfStep } from '../../src/leases/step-sender.ts';
+import { groupsDown } from '../../src/producer/route-finder.ts';
 
 /** @param at the broker group and the address of its attempt */
 function errorOf(
@@ -26,7 +27,12 @@ test('only the own cluster has outages', (t) => {
   const table: [MQError, boolean | undefined][] = [
     [errorOf('ERR_MQ_CONNECT', 'a@own:1'), true],
     [errorOf('ERR_MQ_CONNECT', 'b@gone:1'), true],
-    [errorOf('ERR_MQ_CONNECT'), true],
+    [groupsDown('results', ['b', 'c']), true],
+    [groupsDown('results', ['b2', 'other-b']), false],
+    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to b. Send fewer' }), true],
+    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to a. Send fewer' }), false],
+    [errorOf('ERR_MQ_TOO_MANY'), false],
+    [errorOf('ERR_MQ_BROKER', undefined, ResponseCode.SYSTEM_BUSY), false],
     [errorOf('ERR_MQ_CONNECT', 'a@other:1'), false],
     [errorOf('ERR_MQ_CONNECT', '@other:9876'), false],
     [errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SERVICE_NOT_AVAILABLE), true],

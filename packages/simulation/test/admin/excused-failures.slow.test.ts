@@ -1,6 +1,7 @@
 import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
 import { MQBrokerException, type WorkerHandler } from '@ledgermq/client';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
+import { sleep } from '@ledgermq/platform/internal';
 import { plainTopic, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { Instance } from '../../src/jobs/instance.ts';
@@ -23,6 +24,15 @@ const sending =
     const producer = createProducer('results', { ...options, retryDeadline: 1_000, ...change }, client);
     return () => producer.send(KEYED);
   };
+/** Its send never starts while an earlier one of its key is pending. */
+const queued: Work = ({ options, client }) => {
+  const producer = createProducer('results', { ...options, retryDeadline: 3_000 }, client);
+  return async () => {
+    producer.send(KEYED).catch(() => null);
+    await sleep(client.clock, 100);
+    await producer.send(KEYED, { timeout: 1_000 });
+  };
+};
 const closed: Work = ({ options, client }) => {
   const producer = createProducer('results', options, client);
   return () => producer.shutdown().then(() => producer.send(RESULT));
@@ -106,7 +116,7 @@ test.serial('a long outage of another broker group or of the name servers costs 
       );
       const config = plainTopic('results', 1, 6);
       await cluster.command(({ admin }) => admin.topics.put([{ brokerName: 'broker-b', config }]));
-      const works = { plain: emitting(RESULT), keyed: emitting(KEYED), sent: sending() };
+      const works = { plain: emitting(RESULT), keyed: emitting(KEYED), sent: sending(), queued };
       const startAll = (suffix: string) =>
         Object.entries(works).map(([name, work]) => startGroup(cluster, name + suffix, work, 0));
       const withRoutes = startAll('-old');
@@ -114,11 +124,14 @@ test.serial('a long outage of another broker group or of the name servers costs 
       await cluster.pass(10_000);
       world.node('n2').kill('kill');
       const groups = [...withRoutes, ...startAll('-new')];
-      const lasting = startGroup(cluster, 'misspelt', emitting({ ...RESULT, topic: 'misspelt' }), 0);
+      const lasting = [
+        startGroup(cluster, 'misspelt', emitting({ ...RESULT, topic: 'misspelt' }), 0),
+        startGroup(cluster, 'overloaded', overloaded, 0),
+      ];
       for (const group of groups) group.hasGoneOn = false;
       await sendJobs(cluster);
       await cluster.pass(100_000);
-      t.not(lasting.letters.length, 0, 'the outage excuses no other fault');
+      for (const { name, letters } of lasting) t.not(letters.length, 0, `the outage does not excuse ${name}`);
       for (const host of world.nameServers) host.kill('kill');
       await cluster.pass(70_000);
       for (const host of world.nameServers) host.start();
