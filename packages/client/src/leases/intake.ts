@@ -7,6 +7,8 @@ export interface IntakePorts {
   readonly clock: Clock;
   /** Number of further messages that the client could use now. */
   readonly room: () => number;
+  /** While the client has messages to go on with, the least number that is worth a request and its log entry. */
+  readonly batchMin?: () => number;
   /** Gets the first message of each run, or one suspect. */
   readonly deliver: (leases: readonly Lease[]) => void;
   /** Called when a request has ended. */
@@ -28,6 +30,10 @@ const RESERVED_MS = 500;
 export const GATHER_MS = 100;
 /** Of one source. With these, client, master and followers all have work while an entry is being committed. */
 const REQUESTS_MAX = 4;
+/** A slower request counts as this long, so that what is leased to cover it is within the patience of the backlog. */
+const ROUND_TRIP_MS_MAX = 100;
+/** Weight of the latest request in the average round trip. */
+const LATEST_WEIGHT = 1 / 4;
 
 /**
  * Decides which source is asked for how many messages. Sources that probably have messages take turns, share the room, and are asked
@@ -50,6 +56,7 @@ export class Intake {
   #batchAt = 0;
   /** Those that are asked once even if they are not due. */
   readonly #urged: WeakSet<LeaseSource> = new WeakSet();
+  #roundTripMs = 0;
   #scheduled = false;
   /** Since when there has been no room; null if there is some. */
   #fullSince: number | null = null;
@@ -63,6 +70,11 @@ export class Intake {
 
   get isIdle(): boolean {
     return this.#requests.size === 0;
+  }
+
+  /** How long it has lately taken to get stored messages. */
+  get roundTripMs(): number {
+    return this.#roundTripMs;
   }
 
   /** Whether each source had no further messages when it was last asked. */
@@ -164,13 +176,16 @@ export class Intake {
     return dueAt <= now;
   }
 
-  /** True if a source has to wait for room that is reserved. */
+  /** True if a source has to wait for more room. */
   #share(room: number, now: number): boolean {
     let free = room;
     for (const requests of this.#requests.values())
       for (const { reserved, sentAt } of requests) if (now - sentAt < RESERVED_MS) free -= reserved;
     const sources = [...this.#sources].filter((source) => this.#isDue(source, now));
-    const turn = Math.ceil(room / sources.filter((source) => !this.#drained.has(source)).length);
+    const stocked = sources.filter((source) => !this.#drained.has(source));
+    // It is the same for all, or a source with small requests would use up the room for which the others wait.
+    const batchMin = Math.min(this.#ports.batchMin?.() ?? 0, ...stocked.map(({ countMax }) => countMax));
+    const turn = Math.max(batchMin, Math.ceil(room / stocked.length));
     let isShort = false;
     for (const source of sources) {
       if (source.settler.isBehind) continue;
@@ -178,7 +193,7 @@ export class Intake {
         free -= this.#askAhead(source, turn, free, now);
       } else if (this.#drained.has(source)) {
         void this.#ask(source, Math.max(1, Math.floor(room / this.#sources.size)), true, now);
-      } else if (free > 0) {
+      } else if (free > 0 && free >= batchMin) {
         const count = Math.min(free, turn, source.countMax);
         free -= count;
         void this.#ask(source, count, false, now);
@@ -221,10 +236,13 @@ export class Intake {
     const received = leases.reduce((sum, { runLength }) => sum + runLength, 0);
     if (received < count && !wasCancelled && leases[0]?.isSuspect !== true) this.#drained.add(source);
     else this.#drained.delete(source);
+    const now = this.#ports.clock.monotonic();
+    if (!waits && received > 0)
+      this.#roundTripMs += (Math.min(now - sentAt, ROUND_TRIP_MS_MAX) - this.#roundTripMs) * LATEST_WEIGHT;
     const { rateWaitMs } = source;
     const isShared = this.#sources.size > 1 && this.#sources.has(source);
     const hasMore = received >= count && rateWaitMs === 1;
-    this.#hints.note(source, isShared && !hasMore ? rateWaitMs : 0, received, this.#ports.clock.monotonic());
+    this.#hints.note(source, isShared && !hasMore ? rateWaitMs : 0, received, now);
     if (isShared && rateWaitMs !== undefined) this.#rated.add(source.topic);
     if (this.#sources.delete(source)) this.#sources.add(source);
     if (leases.length > 0) this.#ports.deliver(leases);

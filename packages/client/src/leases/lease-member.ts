@@ -18,7 +18,7 @@ import { StepSender } from './step-sender.ts';
 /** What distinguishes `Worker` and `SimpleConsumer`. */
 export interface LeaseRole
   extends
-    Pick<IntakePorts, 'room' | 'deliver'>,
+    Pick<IntakePorts, 'room' | 'batchMin' | 'deliver'>,
     Pick<SourcePorts, 'createMessage' | 'runMax' | 'repeatLeaseTime'> {
   /** Whether the application is working on messages. */
   readonly isBusy: () => boolean;

@@ -1,4 +1,4 @@
-/** Long enough for a request to the broker, and much shorter than the time after which a backlog is given back. */
+/** Much shorter than the time after which a backlog is given back. */
 const WINDOW_MS = 50;
 const MESSAGES_MAX = 4_096;
 const RUN_MAX = 256;
@@ -7,7 +7,7 @@ const LATEST_WEIGHT = 1 / 8;
 
 /**
  * How many messages a worker leases beyond its free slots, so that fast handlers do not wait for the broker: as many as it has lately
- * finished within 50 ms. For handlers that take longer than that, it is none.
+ * finished within 50 ms, and those that it finishes while a request is under way. For handlers that take 50 ms or longer, it is none.
  */
 export class ReadAhead {
   #windowAt = -Infinity;
@@ -41,10 +41,16 @@ export class ReadAhead {
     if (ms < WINDOW_MS) this.#current += 1;
   }
 
-  /** @param isStarved whether the handlers have run out of messages, so that they could have finished more. */
-  count(now: number, isStarved: boolean): number {
+  /** Short calls that have lately ended within one window. */
+  recent(now: number): number {
     this.#advance(now);
-    return Math.min(MESSAGES_MAX, (isStarved ? 2 : 1) * Math.max(this.#current, this.#previous));
+    return Math.max(this.#current, this.#previous);
+  }
+
+  /** @param isStarved whether the handlers have run out of messages, so that they could have finished more. */
+  count(now: number, isStarved: boolean, roundTripMs: number): number {
+    const windows = Math.max(isStarved ? 2 : 1, 1 + roundTripMs / WINDOW_MS);
+    return Math.min(MESSAGES_MAX, Math.floor(windows * this.recent(now)));
   }
 
   #advance(now: number): void {

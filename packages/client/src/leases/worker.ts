@@ -83,6 +83,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#overruns = new Overruns(config);
     const role: LeaseRole = {
       room: () => this.#room(),
+      batchMin: () => Math.min(this.#backlog.size, Math.floor(this.#readAhead.recent(clock.monotonic()) / 2)),
       deliver: (leases) => this.#deliver(leases),
       runMax: () => this.#readAhead.runMax,
       repeatLeaseTime: () => this.#overruns.leaseTime,
@@ -206,7 +207,8 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     if (this.#suspended || this.#isolation.holdsBack || !this.#calls.hasMemory) return 0;
     const { size, messages } = this.#backlog;
     const free = this.#config.concurrency - this.#running;
-    const ahead = this.#readAhead.count(this.#member.clock.monotonic(), size === 0);
+    const { clock, intake } = this.#member;
+    const ahead = this.#readAhead.count(clock.monotonic(), size === 0, intake.roundTripMs);
     // A long run takes one slot, and must not keep other keys from the rest.
     return Math.max(free - size, free + ahead - messages - this.#following);
   }
@@ -228,11 +230,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   readonly #shedSurplus = (): void => {
     const { clock, intake } = this.#member;
     this.#surplusTimer = null;
-    if (
-      this.#backlog.size === 0 ||
-      this.#laterPumps > 0 ||
-      this.#readAhead.count(clock.monotonic(), false) > 0
-    )
+    if (this.#backlog.size === 0 || this.#laterPumps > 0 || this.#readAhead.recent(clock.monotonic()) > 0)
       return;
     intake.cancelAll();
     this.#backlog.giveBackAll();

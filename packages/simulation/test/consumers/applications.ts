@@ -2,6 +2,7 @@ import type { DefaultMQAdmin } from '@ledgermq/client';
 import { createAdmin, createProducer, type ClientPorts } from '@ledgermq/client/ports';
 import { ProgramHost, type Program } from '../../src/machines/program-host.ts';
 import { drawParameters } from '../../src/seed/parameter-drawing.ts';
+import type { RunParameters } from '../../src/seed/parameters.ts';
 import { SeededRandom } from '../../src/seed/seeded-random.ts';
 import { clientPortsOf } from '../../src/workload/client-process.ts';
 import { SimWorld } from '../../src/world/sim-world.ts';
@@ -22,7 +23,7 @@ export class Applications {
   readonly #world: SimWorld;
   #machines = 0;
 
-  private constructor(nodes: number) {
+  private constructor(nodes: number, parameters: Partial<RunParameters>) {
     this.#world = new SimWorld(1, {
       ...drawParameters(new SeededRandom(1)),
       ...{ nodes, spareNodes: 0, groups: 2, masters: 'elected', nameServers: 1, rareStory: null },
@@ -34,6 +35,7 @@ export class Applications {
         snapshotIntervalBytes: 4_194_304,
       },
       ...{ latencyMs: 1, syncMs: 1, socketBufferBytes: 262_144, uncommittedEntriesMax: 1_024 },
+      ...parameters,
     });
   }
 
@@ -42,8 +44,9 @@ export class Applications {
     queues: number,
     scenario: (applications: Applications) => Promise<void>,
     nodes = 1,
+    parameters: Partial<RunParameters> = {},
   ): Promise<void> {
-    const applications = new Applications(nodes);
+    const applications = new Applications(nodes, parameters);
     const world = applications.#world;
     try {
       world.start();
