@@ -343,7 +343,7 @@ test('the first sends of a new topic query the name server once', async (t) => {
   const results = await producer.send(Array.from({ length: 50 }, () => ({ topic: 'Young', body: 'x' })));
   t.is(results.length, 50);
   t.true(results.every(({ messageQueue }) => messageQueue.queueId < 4));
-  t.is(cluster.nameServer.asked.get('Young'), 2, 'before and after its creation');
+  t.is(cluster.nameServer.asked.get('Young'), 3, 'before and after the template, and after its creation');
   t.is(cluster.nameServer.asked.get('TBW102'), 1);
   t.is(onlyGroup(cluster).count(RequestCode.SEND_BATCH_MESSAGE), 1);
 });
