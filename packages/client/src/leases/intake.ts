@@ -72,7 +72,7 @@ export class Intake {
     return this.#requests.size === 0;
   }
 
-  /** How long it has lately taken to get stored messages. */
+  /** How long it has lately taken to get stored messages; 0 after the last of them. */
   get roundTripMs(): number {
     return this.#roundTripMs;
   }
@@ -237,7 +237,8 @@ export class Intake {
     if (received < count && !wasCancelled && leases[0]?.isSuspect !== true) this.#drained.add(source);
     else this.#drained.delete(source);
     const now = this.#ports.clock.monotonic();
-    if (!waits && received > 0)
+    if (this.isDrained) this.#roundTripMs = 0;
+    else if (!waits && received > 0)
       this.#roundTripMs += (Math.min(now - sentAt, ROUND_TRIP_MS_MAX) - this.#roundTripMs) * LATEST_WEIGHT;
     const { rateWaitMs } = source;
     const isShared = this.#sources.size > 1 && this.#sources.has(source);

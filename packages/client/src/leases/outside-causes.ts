@@ -15,6 +15,7 @@ const CAUSES_MAX = 4;
 const SILENT_MS = 1_000;
 /** RocketMQ has no response code for this. */
 const FEW_REPLICAS = 'in-sync replicas not enough';
+const PRODUCER_FULL = '(maxInFlight';
 
 interface ClusterHealth {
   /** The broker groups that have no master. */
@@ -77,6 +78,8 @@ export class OutageCheck {
 
 export function isOutage(fault: MQError, { down, addresses }: ClusterHealth): boolean {
   if (addresses.size === 0) return true;
+  // Sends that wait for any broker group may have filled the producer.
+  if (fault.code === 'ERR_MQ_TOO_MANY' && fault.message.includes(PRODUCER_FULL)) return down.size > 0;
   // The error of a call that never started names the broker groups that it waited for, if any.
   if (fault.attempts.length === 0) return [...down].some((brokerName) => mentions(fault.message, brokerName));
   return fault.attempts.some(

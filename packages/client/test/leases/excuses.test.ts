@@ -31,6 +31,7 @@ test('only the own cluster has outages', (t) => {
     [groupsDown('results', ['b2', 'other-b']), false],
     [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to b. Send fewer' }), true],
     [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to a. Send fewer' }), false],
+    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'in flight (maxInFlightBytes)' }), true],
     [errorOf('ERR_MQ_TOO_MANY'), false],
     [errorOf('ERR_MQ_BROKER', undefined, ResponseCode.SYSTEM_BUSY), false],
     [errorOf('ERR_MQ_CONNECT', 'a@other:1'), false],
