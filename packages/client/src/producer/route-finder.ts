@@ -81,7 +81,8 @@ export class RouteFinder {
     if (planned === null) return null;
     // A name server that has just started may have known no broker at the first lookup.
     const { route, absent } = await core.routes.lookUp(topic);
-    if (route === null && absent.size > 0) throw groupsDown(topic, [...absent.keys()]);
+    if (route !== null) return route;
+    if (absent.size > 0) throw groupsDown(topic, [...absent.keys()]);
     const queues = groupBy(planned.publishQueues, ({ brokerName }) => brokerName);
     const create = core.config.credentials === null ? growTopic : createOnFirstUse;
     const creating = [...queues].map(([brokerName, { length: count }]) =>

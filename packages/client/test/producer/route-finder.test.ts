@@ -1,18 +1,33 @@
 import test from 'ava';
+import type { RouteLookup, TopicRoute } from '../../src/network/route-cache.ts';
 import { RouteFinder, type RouteFinderPorts } from '../../src/producer/route-finder.ts';
 
-test('the topic of a stopped broker group is not created while a name server learns of the brokers', async (t) => {
-  const absent = new Map<string, number>();
+const queues = [{ topic: 'Orders', brokerName: 'broker-a', queueId: 0 }];
+const route: TopicRoute = {
+  topic: 'Orders',
+  publishQueues: queues,
+  subscribeQueues: queues,
+  keyQueues: queues,
+};
+
+/** The brokers register just after the first lookup. An attempt to create the topic fails, because the ports for it are missing. */
+function findAfter(registered: RouteLookup): Promise<TopicRoute> {
+  let known: RouteLookup = { route: null, absent: new Map() };
   const routes = {
     peek: () => null,
-    lookUp: () => Promise.resolve({ route: null, absent: new Map(absent) }),
+    lookUp: () => Promise.resolve(known),
     refreshForCreation: () => {
-      absent.set('broker-b', 1);
-      return Promise.resolve({ publishQueues: [{ topic: 'Orders', brokerName: 'broker-a', queueId: 0 }] });
+      known = registered;
+      return Promise.resolve({ ...route });
     },
   };
-  const core = { routes, config: { credentials: null }, search: (find: unknown) => ({ find }) };
-  const requests = { request: () => t.fail('the topic is created') };
-  const finder = new RouteFinder({ core, requests } as unknown as RouteFinderPorts);
-  await t.throwsAsync(finder.find('Orders', Infinity, null), { message: /are down: broker-b/ });
+  const core = { routes, heartbeatNew: () => null, search: (find: unknown) => ({ find }) };
+  return new RouteFinder({ core } as unknown as RouteFinderPorts).find('Orders', Infinity, null);
+}
+
+test('a topic is not created again while a name server learns of the brokers', async (t) => {
+  t.is(await findAfter({ route, absent: new Map() }), route);
+  await t.throwsAsync(findAfter({ route: null, absent: new Map([['broker-b', 1]]) }), {
+    message: /are down: broker-b/,
+  });
 });
