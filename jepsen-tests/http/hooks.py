@@ -12,16 +12,10 @@ RULES_IN_WORDS = (
     "the limits name a topic twice",
     "so oneBrokerGroup cannot be false",
     "priorityLevels replaces queues",
-    "give paused, limits or priorityFactor",
+    "give paused, limits, priorityFactor or filterWaitMs",
     "give queues, or another setting",
 )
-SCHEDULE_RULES = (
-    "a schedule needs either",
-    "a time zone belongs to a cron pattern",
-    "an interval has no time zone",
-    "is not a time zone such as",
-    "the cron pattern",
-    "the message of a schedule needs a body",
+MESSAGE_RULES = (
     "body is not base64",
     "the body is empty",
     "is reserved",
@@ -29,12 +23,27 @@ SCHEDULE_RULES = (
     "contains a separator character",
     "a priority would reorder the messages of a sharding key",
 )
+RULES_BY_OPERATION = {
+    "setSchedule": (
+        "a schedule needs either",
+        "a time zone belongs to a cron pattern",
+        "an interval has no time zone",
+        "is not a time zone such as",
+        "the cron pattern",
+        "the message of a schedule needs a body",
+        *MESSAGE_RULES,
+    ),
+    "sendMessage": ("give brokerName or", *MESSAGE_RULES),
+    "listMessages": ("give either key or tag",),
+    "scanMessages": ("the condition is not valid SQL92",),
+    "resendLetters": ("body needs the id of exactly one letter",),
+}
 
 
 @schemathesis.hook
 def filter_failure(ctx, failure, case, response):
     """Any other refusal of a request that matches its schema is still a failure."""
-    rules = SCHEDULE_RULES if case.operation.definition.raw.get("operationId") == "setSchedule" else RULES_IN_WORDS
+    rules = RULES_BY_OPERATION.get(case.operation.definition.raw.get("operationId"), RULES_IN_WORDS)
     return not (isinstance(failure, RejectedPositiveData) and any(rule in response.text for rule in rules))
 
 
