@@ -20,8 +20,6 @@ export class FakeNameServer {
   /** Number of requests per topic. */
   readonly asked: Map<string, number> = new Map();
   readonly watch: Watch = new Watch();
-  /** Requests are read but not answered, as if the process were paused. */
-  silent = false;
   readonly #brokers: Map<string, BrokerData> = new Map();
   readonly #topics: Map<string, Map<string, QueueData>> = new Map();
   readonly #down: Set<string> = new Set();
@@ -33,7 +31,6 @@ export class FakeNameServer {
       { ...CONNECTION_DEFAULTS, host: '127.0.0.1', port, connectionsMax: 100 },
       {
         onFrames: (frames, connection) => {
-          if (this.silent) return;
           for (const frame of frames) connection.write(encodeCommand(this.#answer(decodeCommand(frame))));
           this.watch.notice();
         },

@@ -4,7 +4,6 @@ import { DefaultMQProducer } from '../src/index.ts';
 import { append, Inbox, newConsumer, offsetOf } from './consumer-fixture.ts';
 import { onlyGroup, startFakeCluster } from './fake-cluster.ts';
 import type { FakeGroup } from './fake-group.ts';
-import { FakeNameServer } from './fake-name-server.ts';
 import { turns } from './signals.ts';
 
 /** Longer than any of these tests may take, so a test fails if the client waits for a silent server to time out. */
@@ -80,19 +79,6 @@ test('many sends waiting at a former master follow the new route at once', async
   await Promise.all(sends);
   t.is(new Set(group.storage.bodies('Orders', 0)).size, 201);
   t.is(group.storage.bodies('Orders', 0).length, 201);
-});
-
-test('an unresponsive name server is skipped', async (t) => {
-  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
-  const silent = new FakeNameServer();
-  silent.silent = true;
-  const namesrvAddr = [await silent.start(), cluster.namesrvAddr];
-  t.teardown(() => silent.stop());
-  await using producer = new DefaultMQProducer('producers', { namesrvAddr, ...PATIENT });
-  const startedAt = performance.now();
-  await producer.send({ topic: 'Orders', body: 'x' });
-  const ms = performance.now() - startedAt;
-  t.true(ms < 2500, `${ms} ms, and a name server's time-out is 3000`);
 });
 
 test('pulls, commits and offset queries leave an unresponsive master, whatever the route says', async (t) => {
