@@ -1,26 +1,30 @@
 import { createProducer } from '@ledgermq/client/ports';
 import test from 'ava';
 import { Applications, TOPIC } from './applications.ts';
-import { Team } from './lease-programs.ts';
+import { GROUP, Team } from './lease-programs.ts';
 
 const SLOTS = 20;
 const JOBS = 3_000;
 /** The first and the last jobs are not measured. */
 const MARGIN = 500;
 
+async function sendJobs(apps: Applications): Promise<void> {
+  await apps.start(({ options, ports }) => {
+    const producer = createProducer('shop', options, ports);
+    const send = (_: unknown, at: number): Promise<unknown> =>
+      producer.send({ topic: TOPIC, body: 'job', shardingKey: `key${at}` });
+    return {
+      start: () => Promise.all(Array.from({ length: JOBS }, send)),
+      stop: () => producer.shutdown(),
+    };
+  });
+}
+
 /** One worker with jobs of about 10 ms and a backlog in three broker groups. */
 async function drain(latencyMs: number): Promise<{ busyShare: number; jobsPerTurn: number }> {
   const result = { busyShare: 0, jobsPerTurn: 0 };
   const scenario = async (apps: Applications): Promise<void> => {
-    await apps.start(({ options, ports }) => {
-      const producer = createProducer('shop', options, ports);
-      const send = (_: unknown, at: number): Promise<unknown> =>
-        producer.send({ topic: TOPIC, body: 'job', shardingKey: `key${at}` });
-      return {
-        start: () => Promise.all(Array.from({ length: JOBS }, send)),
-        stop: () => producer.shutdown(),
-      };
-    });
+    await sendJobs(apps);
     const team = new Team(apps);
     const brokers: string[] = [];
     await team.add(({ brokerName }, { sleep }) => sleep(7 + (brokers.push(brokerName) % 5)), {
@@ -49,4 +53,29 @@ test.serial(
     t.true(busyShare > 0.95, `${busyShare}`);
     t.true(jobsPerTurn > 40, `${jobsPerTurn}`);
   },
+);
+
+test.serial(
+  'what a worker leases ahead over slow links leaves a second one its share of a concurrency limit',
+  (t) =>
+    Applications.run(
+      3,
+      async (apps) => {
+        await sendJobs(apps);
+        await apps.administer((admin) =>
+          admin.ensureGroup(GROUP, { limits: { [TOPIC]: { concurrency: 3 * SLOTS } } }),
+        );
+        const team = new Team(apps);
+        for (const calls of [MARGIN, JOBS]) {
+          await team.add((_, { sleep }) => sleep(50), { concurrency: SLOTS });
+          await team.until(calls);
+        }
+        const shared = team.calls.slice(2 * MARGIN);
+        const share = shared.filter(({ worker }) => worker === 1).length / shared.length;
+        t.log(share);
+        t.true(share > 0.3 && share < 0.7, `${share}`);
+      },
+      1,
+      { groups: 3, latencyMs: 25, latencyTail: 0, splitChance: 0 },
+    ),
 );
