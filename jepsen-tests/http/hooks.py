@@ -33,7 +33,7 @@ RULES_BY_OPERATION = {
         "the message of a schedule needs a body",
         *MESSAGE_RULES,
     ),
-    "sendMessage": ("give brokerName or", *MESSAGE_RULES),
+    "sendMessage": ("give brokerName or", "a deduplication key must", *MESSAGE_RULES),
     "listMessages": ("give either key or tag",),
     "scanMessages": ("the condition is not valid SQL92",),
     "resendLetters": ("body needs the id of exactly one letter",),
