@@ -1,5 +1,10 @@
 import { decodeSendResponseHeader, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { type AccessRefusal, decodeSendDetails, type SendDetails } from '@ledgermq/protocol/internal';
+import {
+  type AccessRefusal,
+  decodeSendDetails,
+  KEYS_SWITCHING,
+  type SendDetails,
+} from '@ledgermq/protocol/internal';
 import { refusalIn } from '../network/access-denied.ts';
 
 /**
@@ -61,6 +66,12 @@ export function readSendAnswer(response: RemotingCommand, messages: number): Sen
     default:
       return { type: 'rejected', code: response.code, remark };
   }
+}
+
+/** Whether a refusal means that no master has been reached. A working master has the same code for one topic, or for its full disk. */
+export function lacksMaster(code: number, remark: string): boolean {
+  if (code !== ResponseCode.SERVICE_NOT_AVAILABLE) return false;
+  return !remark.includes(KEYS_SWITCHING) && !remark.includes('disk is full');
 }
 
 function stored(response: RemotingCommand, status: SendStatus, messages: number): SendAnswer {

@@ -20,6 +20,8 @@ export class SendHistory {
   leaderHint: string | null = null;
   lastFailure: SendAnswer | Error | null = null;
   failures: number = 0;
+  /** The first replica to which a connection had to be opened. The deadline may pass before that fails. */
+  connecting: { readonly address: string; readonly startedAt: number } | null = null;
   /** See `Deadline.overtimeMs`. Set when an overloaded master has preferred other frames. */
   overtimeMs: number = 0;
   pauses: number = 0;

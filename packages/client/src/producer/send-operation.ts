@@ -26,7 +26,7 @@ import type { LoopStalls } from '../network/loop-stalls.ts';
 import { framesFor } from './moved-keys.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import type { PendingSend } from './pending-send.ts';
-import { readSendAnswer, type SendAnswer } from './send-answer.ts';
+import { lacksMaster, readSendAnswer, type SendAnswer } from './send-answer.ts';
 import { latestDeadline, type Deadline } from './send-deadline.ts';
 import { encodeSends, type SendSigner } from './send-frame.ts';
 import { SendHistory } from './send-history.ts';
@@ -279,6 +279,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
     this.#history.tried.add(address);
     let connection = connections.peek(address);
     if (connection === null) {
+      this.#history.connecting ??= { address, startedAt };
       const opening = connections.get(address).catch((error: unknown) => {
         // A late failure must not end the wait for the attempt at the next replica.
         if (this.#noteFailure(error, address, startedAt) === 'rejected') this.#on('rejected');
@@ -440,9 +441,9 @@ export class SendOperation implements AttemptOwner, SendFacts {
     history.answered(answer);
     const isOverloaded = history.isBusy && (now - startedAt > WORK_MS || remark.includes('[OVERLOAD]'));
     if (isOverloaded) this.#overloaded(attempt, now);
-    else if (code === ResponseCode.SERVICE_NOT_AVAILABLE) this.#doubtRoute(address);
     // The reason may concern only this topic, so the retries must not keep other frames waiting.
-    else if (answer.type === 'not-stored') this.#leaveWindow();
+    else if (answer.type === 'not-stored' && !lacksMaster(code, remark)) this.#leaveWindow();
+    if (code === ResponseCode.SERVICE_NOT_AVAILABLE) this.#doubtRoute(address);
     this.#on(answer.type === 'rejected' ? 'rejected' : 'failed');
   }
 
@@ -490,6 +491,9 @@ export class SendOperation implements AttemptOwner, SendFacts {
   #fail(isRejected: boolean): void {
     const history = this.#history;
     history.maybeStored ||= this.hasOpenAttempts;
+    const { connecting } = history;
+    if (connecting !== null && history.failures === 0 && !history.maybeStored)
+      history.note(this.#describe(connecting.address, connecting.startedAt, 'no connection in time'));
     const error = history.error(this.#queue, this.#ports.isStopped());
     if (!isRejected || this.#sends.length === 1 || error instanceof AccessDeniedException) {
       for (const send of this.#sends) send.reject(error);

@@ -1,7 +1,9 @@
 import test from 'ava';
 import type { MQError } from '@ledgermq/client';
 import { createProducer } from '@ledgermq/client/ports';
+import { sleep } from '@ledgermq/platform/internal';
 import { ResponseCode } from '@ledgermq/protocol';
+import { KEYS_SWITCHING } from '@ledgermq/protocol/internal';
 import { clientPortsOf } from '../../src/workload/client-process.ts';
 import { PORT, SmallServers } from './small-servers.ts';
 
@@ -49,6 +51,38 @@ for (const silent of ['ns0', 'ns1']) {
         createProducer('shop', options, clientPortsOf({ ...life, id: 'app', life: 1 })).send(MESSAGE),
       );
       t.true(machines.now - startedAt < 1_000, `${machines.now - startedAt} ms`);
+    }),
+  );
+}
+
+for (const remark of [
+  `${KEYS_SWITCHING}the keys are moving`,
+  'service not available now: the disk is full',
+]) {
+  test.serial(`sends that are refused with "${remark}" keep no other send from its master`, (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('ns', route);
+      await machines.serve('master', ({ body }) =>
+        body.length === MESSAGE.body.length ? STORED : { code: ResponseCode.SERVICE_NOT_AVAILABLE, remark },
+      );
+      const ms = await machines.on('app', async (life) => {
+        const options = { namesrvAddr: `ns:${PORT}`, logger: false } as const;
+        const producer = createProducer('shop', options, clientPortsOf({ ...life, id: 'app', life: 1 }));
+        await producer.send(MESSAGE);
+        // A slow response gives the window a size.
+        machines.host('master').pause();
+        life.clock.setTimer(2_000, () => machines.host('master').resume());
+        await producer.send(MESSAGE);
+        for (let key = 0; key < 300; key += 1)
+          producer
+            .send({ topic: 'refused', body: Buffer.alloc(4_000), shardingKey: `${key}` })
+            .catch(() => null);
+        await sleep(life.clock, 1_000);
+        const startedAt = machines.now;
+        await producer.send(MESSAGE);
+        return machines.now - startedAt;
+      });
+      t.true(ms < 500, `${ms} ms`);
     }),
   );
 }
