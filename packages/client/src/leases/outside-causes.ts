@@ -1,7 +1,9 @@
 import { createRequest, MASTER_ID, RequestCode, ResponseCode, SystemTopic } from '@ledgermq/protocol';
 import { decodeAbsentQueues } from '@ledgermq/protocol/internal';
 import { isError, MQError } from '../errors.ts';
+import type { BrokerConnections } from '../network/broker-connections.ts';
 import type { NameServers } from '../network/name-servers.ts';
+import { sharedCall } from '../network/shared-call.ts';
 
 /**
  * Why a failure may not be the fault of its message. An `outage` of the worker's own cluster never counts. A `transient` cause may also
@@ -11,8 +13,8 @@ export type Excuse = 'outage' | 'transient';
 
 /** Applications wrap errors. A chain of causes may be a circle. */
 const CAUSES_MAX = 4;
-/** A shorter silence may only mean that the handler's timeout is too short. */
-const SILENT_MS = 1_000;
+/** A broker that does not answer a trivial request in this time is silent. */
+const SILENT_MS = 3_000;
 /** RocketMQ has no response code for this. */
 const FEW_REPLICAS = 'in-sync replicas not enough';
 const PRODUCER_FULL = '(maxInFlight';
@@ -45,21 +47,41 @@ export function clientFaultIn(error: unknown): MQError | undefined {
     );
 }
 
-/** Tells an outage of the worker's cluster from a client with a wrong address, or one of another cluster. */
+/** Tells an outage of the worker's cluster from a client with a wrong address or too short a timeout, or one of another cluster. */
 export class OutageCheck {
   readonly #nameServers: NameServers;
+  readonly #connections: BrokerConnections;
+  readonly #probes: Map<string, Promise<boolean>> = new Map();
   #asking: Promise<ClusterHealth> | null = null;
 
-  constructor(nameServers: NameServers) {
+  constructor(nameServers: NameServers, connections: BrokerConnections) {
     this.#nameServers = nameServers;
+    this.#connections = connections;
   }
 
-  /** For a result of `clientFaultIn`. Never rejects. */
-  async excuseFor(fault: MQError): Promise<Excuse> {
+  /** For a result of `clientFaultIn`. Never rejects. @param topic one that the worker may read */
+  async excuseFor(fault: MQError, topic: string): Promise<Excuse> {
     if (fault.code === 'ERR_MQ_SHUT_DOWN') return 'transient';
     this.#asking ??= this.#ask().finally(() => (this.#asking = null));
     const health = await this.#asking.catch(() => null);
-    return health === null || isOutage(fault, health) ? 'outage' : 'transient';
+    if (health === null || isOutage(fault, health)) return 'outage';
+    if (fault.code !== 'ERR_MQ_TIMEOUT') return 'transient';
+    const probes = fault.attempts
+      .filter(({ address }) => health.addresses.has(address))
+      .map(({ address }) => sharedCall(this.#probes, address, () => this.#isSilent(address, topic)));
+    return (await Promise.all(probes)).includes(true) ? 'outage' : 'transient';
+  }
+
+  async #isSilent(address: string, topic: string): Promise<boolean> {
+    // Only a master answers this, whether or not it has the topic.
+    const request = createRequest(RequestCode.GET_MAX_OFFSET, { topic, queueId: '0' });
+    try {
+      const connection = await this.#connections.get(address);
+      const { code } = await connection.request(request, SILENT_MS);
+      return code === ResponseCode.SERVICE_NOT_AVAILABLE;
+    } catch {
+      return true;
+    }
   }
 
   async #ask(): Promise<ClusterHealth> {
@@ -91,8 +113,7 @@ function mentions(text: string, name: string): boolean {
   return ` ${text} `.replaceAll(/[,.:;] /g, ' ').includes(` ${name} `);
 }
 
-function isUnreachable({ code, responseCode, attempts, message }: MQError): boolean {
-  if (code === 'ERR_MQ_TIMEOUT') return attempts.reduce((sum, { ms }) => sum + ms, 0) >= SILENT_MS;
+function isUnreachable({ code, responseCode, message }: MQError): boolean {
   if (responseCode === ResponseCode.SYSTEM_ERROR) return message.includes(FEW_REPLICAS);
   return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }

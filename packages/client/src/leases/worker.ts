@@ -92,7 +92,8 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         new MessageExt(body, at, brokerName, topic, codecOf),
     };
     this.#member = new LeaseMember(config, role, ports);
-    this.#outages = new OutageCheck(this.#member.membership.core.nameServers);
+    const { nameServers, connections } = this.#member.membership.core;
+    this.#outages = new OutageCheck(nameServers, connections);
     this.#calls = new ListenerCalls(
       {
         ...config,
@@ -306,7 +307,9 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       const fault = failure === null || failure.final ? undefined : clientFaultIn(failure.error);
       let ending: Promise<void>;
       if (fault !== undefined && !this.#stopping) {
-        ending = this.#outages.excuseFor(fault).then((excuse) => finish(failure, false, excuse));
+        ending = this.#outages
+          .excuseFor(fault, lease.message.topic)
+          .then((excuse) => finish(failure, false, excuse));
       } else if (failure !== null || lease.outputs === null || !this.#countsSuccess(lease)) {
         finish(failure, false, fault === undefined ? null : 'transient');
         return;

@@ -68,6 +68,18 @@ async function sendJobs(cluster: AdminCluster): Promise<void> {
   });
 }
 
+/** Puts `orders` on the node n1, and `results` on n2. */
+async function createTopicsApart(cluster: AdminCluster): Promise<void> {
+  await cluster.command(createOrders('broker-a'));
+  await cluster.start('n2');
+  await cluster.pass(3_000);
+  await cluster.command(({ admin, ports }) =>
+    execute(addBrokerGroup({ admin, ports, graceMs: 1_000 }, 'broker-b', { nodes: ['n2'], topics: [] })),
+  );
+  const config = plainTopic('results', 1, 6);
+  await cluster.command(({ admin }) => admin.topics.put([{ brokerName: 'broker-b', config }]));
+}
+
 test.serial('lasting failures back off and count after a minute, whichever worker has them', (t) =>
   AdminCluster.run(
     async (cluster) => {
@@ -108,14 +120,7 @@ test.serial('a long outage of another broker group or of the name servers costs 
   AdminCluster.run(
     async (cluster) => {
       const { world } = cluster;
-      await cluster.command(createOrders('broker-a'));
-      await cluster.start('n2');
-      await cluster.pass(3_000);
-      await cluster.command(({ admin, ports }) =>
-        execute(addBrokerGroup({ admin, ports, graceMs: 1_000 }, 'broker-b', { nodes: ['n2'], topics: [] })),
-      );
-      const config = plainTopic('results', 1, 6);
-      await cluster.command(({ admin }) => admin.topics.put([{ brokerName: 'broker-b', config }]));
+      await createTopicsApart(cluster);
       const works = { plain: emitting(RESULT), keyed: emitting(KEYED), sent: sending(), queued };
       const startAll = (suffix: string) =>
         Object.entries(works).map(([name, work]) => startGroup(cluster, name + suffix, work, 0));
@@ -147,3 +152,28 @@ test.serial('a long outage of another broker group or of the name servers costs 
     { founders: 1 },
   ),
 );
+
+const SILENCES: [string, (world: AdminCluster['world']) => void, number][] = [
+  ['is cut off from the worker', (world) => world.network.separate(['sent-0'], ['n2']), 0],
+  ['is frozen', (world) => world.node('n2').pause(), 0],
+  ['always needs longer than their timeout', (world) => world.network.slow('sent-0', 'n2', 1_200), 1],
+];
+
+for (const [fault, begin, letters] of SILENCES) {
+  test.serial(`sends to a master that ${fault} ${letters === 0 ? 'never' : 'finally'} count`, (t) =>
+    AdminCluster.run(
+      async (cluster) => {
+        await createTopicsApart(cluster);
+        const group = startGroup(cluster, 'sent', sending({ retryDeadline: 1_100 }), 0);
+        await sendJobs(cluster);
+        await cluster.until('the first job is done', () => group.hasGoneOn);
+        begin(cluster.world);
+        await sendJobs(cluster);
+        await cluster.pass(150_000);
+        t.true(group.runsAt.length > 3);
+        t.is(group.letters.length, letters);
+      },
+      { founders: 1 },
+    ),
+  );
+}
