@@ -60,6 +60,17 @@
     test: the metrics of a node have the same samples with and without threads
     fails: t.deepEqual()
     reason: The test lists all metrics that have the label thread. Those of the heap are new, and the others are unchanged.
+  - &lookup
+    file: client/producer/producer
+    test: the first sends of a new topic query the name server once
+    fails: before and after its creation
+    reason: After a name server's restart, a send could create an existing topic again. The producer now looks once more before it creates one.
+  - &plural
+    file: cli/commands/up
+    test: up restarts a name server that was killed, and leaves no server behind when it is killed itself
+    fails: 1 broker groups
+    reason: The first line of up said "1 broker groups".
+  - &mode { <<: *plural, test: up follows the mode that a cluster was changed to, fails: '1 broker group,' }
 
 a34c7ca3:
   - { <<: *lock, file: client/option-ranges.io }
@@ -91,10 +102,14 @@ a34c7ca3:
     reason: >-
       The test leaves the input's topic writable, which a retirement does not. Outputs of such an input kept draining queues from ever
       being emptied. They now go to the writable ones.
+  - { <<: *lookup, file: client/producer/producer.io }
+  - { <<: *plural, file: cli/commands/up.slow }
+  - { <<: *mode, file: cli/commands/up.slow }
 
 fcb995a4:
   - *clock
-  - file: cli/commands/up.slow
-    test: up restarts a name server that was killed, and leaves no server behind when it is killed itself
-    fails: 1 broker groups
-    reason: The first line of up said "1 broker groups".
+  - { <<: *scan, file: console/messages.slow }
+  - { <<: *backup, file: jepsen-tests/features/group-threads.slow }
+  - { <<: *lookup, file: client/producer/producer.io }
+  - { <<: *plural, file: cli/commands/up.slow }
+  - { <<: *mode, file: cli/commands/up.slow }
