@@ -55,7 +55,7 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
   {
     name: 'upgrade',
     title: 'rolling upgrade',
-    args: '--from a34c7ca3 --faults rolling-upgrade,kill-master --time 2m --seed 1',
+    args: '--from fcb995a4 --faults rolling-upgrade,kill-master --time 2m --seed 1',
   },
 ];
 
