@@ -12,6 +12,8 @@ export interface Watched {
   answersNeeded(): number;
   /** False if the peer does not respond to pings, so that only its machine can be checked. */
   readonly responds: boolean;
+  /** Whether a probe costs the peer a TLS handshake. */
+  readonly hasTls: boolean;
   /** Asks the peer for a response. Returns false if none is due, so that silence means nothing. */
   ping(): boolean;
   /** Asks the peer over another connection. Returns a function after which no event follows. */
@@ -39,6 +41,10 @@ const QUIET_TICKS = 2;
 const GRACE_TICKS = 2;
 /** Time for a probe, also when it is no longer needed: a server warns of a TLS handshake that is broken off. */
 const PROBE_TICKS = 16;
+/** With TLS, a peer that has lately been late by up to this gets that time before a probe. Handshakes would make it slower still. */
+const LATE_TICKS = 4;
+/** How long a late answer counts. */
+const LATELY_TICKS = 32;
 /** Limit for silence although the machine is reachable: a proxy may accept connections for a peer that is gone. */
 const UNANSWERED_MS_MAX = 60_000;
 
@@ -65,6 +71,7 @@ export class Liveness {
   #silentTicks = 0;
   /** Ticks since the last sign of the peer itself. */
   #unansweredTicks = 0;
+  #slowUntilTick = 0;
   #stopped = false;
 
   constructor(watched: Watched, clock: LivenessClock) {
@@ -82,6 +89,7 @@ export class Liveness {
   /** Must be called when data arrives. */
   heard(): void {
     const wasPinged = this.overdue;
+    if (wasPinged && this.#isLate && this.#watched.hasTls) this.#slowUntilTick = this.#ticks + LATELY_TICKS;
     this.#silentTicks = 0;
     this.#unansweredTicks = 0;
     if (!wasPinged || this.#stopped) return;
@@ -99,6 +107,10 @@ export class Liveness {
     this.#endProbes(Infinity);
   }
 
+  get #isLate(): boolean {
+    return this.#unansweredTicks > PING_TICKS && this.#unansweredTicks <= PING_TICKS + LATE_TICKS;
+  }
+
   #arm(): TimerHandle {
     const ticks = this.#unansweredTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
     const waitMs = untilBeat(this.#beat, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
@@ -109,9 +121,10 @@ export class Liveness {
     const { timeoutMs, responds } = this.#watched;
     this.#ticks += ticks;
     this.#endProbes(this.#ticks);
-    this.#silentTicks += ticks;
     this.#unansweredTicks += ticks;
     this.#timer = this.#arm();
+    if (this.#isLate && this.#ticks < this.#slowUntilTick) return;
+    this.#silentTicks += ticks;
     if (this.#answers >= this.#watched.answersNeeded()) {
       const isEarly = this.#ticks - this.#unansweredTicks <= TICKS_PER_TIMEOUT;
       this.#lose('answers on another connection, but not on this one', isEarly);

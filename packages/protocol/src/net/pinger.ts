@@ -68,6 +68,7 @@ export class Pinger {
       // The connections of clients may be thousands, which must not all ping at once.
       phaseMs: options.ping === undefined ? Math.floor(net.clock.monotonic()) + 37 * connection.id : 0,
       responds: true,
+      hasTls: net.tlsConnector !== undefined && options.witness === undefined,
       ping: () => this.#pingIfDue(),
       probe: (events: ProbeEvents) => this.#probe(events),
       onLost: (reason: string, isEarly: boolean) => {

@@ -151,6 +151,36 @@ test.serial('a probe may have a slow TLS handshake, also if most pings are skipp
   }),
 );
 
+test.serial(
+  'a server that keeps answering late is spared further TLS handshakes, and its loss is still noticed',
+  (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => ({}));
+      let handshakes = 0;
+      const connection = await machines.on('app', ({ net }) => {
+        const tlsConnector: TlsConnector = {
+          connect(host, port) {
+            handshakes += 1;
+            return net.network.connect(host, port);
+          },
+        };
+        const options = { ...CONNECTION_DEFAULTS, liveness: { timeoutMs: TIMEOUT_MS, listens: () => true } };
+        return connect('server', PORT, options, HANDLER, 1_000, null, { ...net, tlsConnector });
+      });
+      for (let turn = 0; turn < 50; turn += 1) {
+        machines.host('server').pause();
+        await machines.pass(700);
+        machines.host('server').resume();
+        await machines.pass(1);
+      }
+      t.is(handshakes, 2);
+      t.false(connection.closed);
+      machines.network.forget(() => true);
+      const [answered, ms] = await ask(machines, connection);
+      t.true(!answered && ms <= 1.5 * TIMEOUT_MS, `${ms}`);
+    }),
+);
+
 for (const cause of ['a slow TLS record', 'the accept queue'] as const) {
   test.serial(`if ${cause} delays each new connection, one of them waits long enough`, (t) =>
     SmallServers.run(async (machines) => {

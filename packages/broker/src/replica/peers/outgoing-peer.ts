@@ -262,6 +262,7 @@ export class OutgoingPeer {
       answersNeeded: () => answersNeeded,
       timeoutMs: GROUP_LIVENESS_MS,
       responds,
+      hasTls: network !== tcp,
       ping: () => {
         const from = this.#config.nodeId;
         this.send(NO_GROUP, [{ type: 'heartbeat-request', from, to: id, term: 0, commit: 0, round: 0 }]);
