@@ -16,11 +16,14 @@ import {
 import type { LocalCluster } from '@ledgermq/cluster';
 import { holdsWithin, testIf, until } from '@ledgermq/harness';
 import { clientOptions, masterOf, PATIENT_FOLLOWERS, startCluster } from '@ledgermq/harness/cluster';
+import { ResponseCode } from '@ledgermq/protocol';
 import { readPage } from '../docs/pages.ts';
 import { CheckedLoad } from './checked-load.ts';
 import { operatorWith } from './operator.ts';
 import { hasPrometheus, Prometheus, targetsOf } from './prometheus.ts';
 import { environmentOf } from '../../src/cluster/first-user.ts';
+import { responseOf } from '../../src/cluster/node-request.ts';
+import { pullRequest } from '../../src/history/queue-requests.ts';
 
 const test = testIf(ava.serial, hasPrometheus, 'Prometheus');
 
@@ -79,14 +82,20 @@ test('Prometheus gets the right values from a cluster under load, and data for e
   await load.finish();
   const { acknowledged } = load.traffic;
   await becomes('sum(rocketmq_messages_in_total{topic="orders"})', [acknowledged.length]);
-  await becomes('sum(rocketmq_messages_out_total{topic="orders", consumer_group="billing"})', [
+  await becomes('rocketmq_consumer_lag_messages{topic="orders"}', [0, 0]);
+  // A consumer repeats its pulls when the master stalls, and both responses count.
+  await becomes(
+    'sum(rocketmq_messages_out_total{topic="orders", consumer_group="billing"})',
+    ([pulled = 0]) => pulled >= acknowledged.length,
+  );
+  await pullOnce(cluster);
+  await becomes('sum(rocketmq_messages_out_total{topic="orders", consumer_group="recorded_puller"})', [
     acknowledged.length,
   ]);
   await becomes(
-    'sum(rocketmq_throughput_in_total{topic="orders"}) - sum(rocketmq_throughput_out_total{topic="orders", consumer_group="billing"})',
+    'sum(rocketmq_throughput_in_total{topic="orders"}) - sum(rocketmq_throughput_out_total{topic="orders", consumer_group="recorded_puller"})',
     [0],
   );
-  await becomes('rocketmq_consumer_lag_messages{topic="orders"}', [0, 0]);
 
   const master = await masterOf(cluster, 'broker-a');
   const [term = NaN] = await prometheus.values('max(ledgermq_raft_term)');
@@ -110,6 +119,19 @@ test('Prometheus gets the right values from a cluster under load, and data for e
   const delays = 'ledgermq_event_loop_delay_seconds_bucket{node_type="namesrv"';
   await becomes(`sum(${delays}, le="+Inf"}) - sum(${delays}, le="0.5"})`, ([long = 0]) => long > 0);
 });
+
+/** Reads the topic of the load without repeating a request. */
+async function pullOnce(cluster: LocalCluster): Promise<void> {
+  const address = cluster.layout.groups[0]?.members[0]?.listenAddress ?? '';
+  for (const queueId of [0, 1, 2, 3]) {
+    const queue = { brokerName: 'broker-a', topic: 'orders', queueId };
+    for (let offset = 0; ;) {
+      const { code, extFields } = await responseOf(address, pullRequest(queue, offset), cluster);
+      if (code !== ResponseCode.SUCCESS) break;
+      offset = Number(extFields['nextBeginOffset']);
+    }
+  }
+}
 
 /** Leaves a stopped group, retries, a dead letter, a subscription conflict and an open transaction. Returns when the first send was made. */
 async function causeTrouble(
