@@ -392,7 +392,11 @@ export class RaftDriver implements RaftView {
   /** The connection to `peer` closed. */
   peerClosed(peer: string): void {
     if (!this.#life.running || peer === this.#options.id) return;
-    const wasLeader = this.#node.leader === peer;
+    const leaderBefore = this.#node.leader;
+    // Its last messages may still wait. Handled later, they would make it the leader again, until the election timeout.
+    if (this.#node.role !== 'leader') this.#cycle.catchUp();
+    if (!this.#life.running) return;
+    const wasLeader = (this.#node.leader ?? leaderBefore) === peer;
     this.#call(() => this.#node.campaignHint(peer));
     this.#failover.peerClosed(peer, wasLeader);
     this.#cycle.schedule();

@@ -27,6 +27,21 @@ test('after the leader has closed its connection, the other members campaign in 
   t.deepEqual(delays, [0, 25, 40, 65]);
 });
 
+test('the last messages of a closed leader do not postpone the election', (t) => {
+  for (const isSecondReport of [false, true]) {
+    const member = new DriverFixture({ id: 'n2', random: 0 });
+    member.follow();
+    if (isSecondReport) member.driver.peerClosed('n1');
+    member.driver.receive('n1', [
+      { type: 'heartbeat-request', from: 'n1', to: 'n2', term: 1, commit: 0, round: 2 },
+    ]);
+    member.driver.peerClosed('n1');
+    member.clock.turn();
+    t.is(member.driver.status().leader, null);
+    t.is(untilPreVote(member, 900), 0);
+  }
+});
+
 test('the rank counts only connected members', (t) => {
   const member = new DriverFixture({ id: 'n4', peers: ['n1', 'n2', 'n3', 'n4', 'n5'] });
   member.follow();

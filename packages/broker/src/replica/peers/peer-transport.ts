@@ -404,7 +404,7 @@ export class PeerTransport implements PeerLinks {
     previous?.socket.destroy();
   }
 
-  /** Reports the loss of a peer once, even if both connections close. */
+  /** Reports the loss of a peer once, even if both connections close, unless its last messages have arrived in between. */
   #gone(peer: string): void {
     if (this.#stopped || !this.#present.delete(peer)) return;
     this.#each((events) => events.peerClosed(peer));
@@ -421,6 +421,7 @@ export class PeerTransport implements PeerLinks {
   #deliver(peer: string, frames: readonly RawPeerFrame[]): void {
     const inbound = this.#inbound.get(peer);
     if (inbound !== undefined) this.#heard(inbound);
+    this.#present.add(peer);
     for (const frame of frames) {
       const { group, from, to, note } = frame;
       if (from !== peer || to !== this.#config.nodeId)

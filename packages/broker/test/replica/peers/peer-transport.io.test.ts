@@ -260,6 +260,23 @@ test('a peer that closes its connection is reported as lost, once', async (t) =>
   t.is(node.events.count('a closed n2'), 1);
 });
 
+test('the loss of a peer is reported again after its last messages', async (t) => {
+  const server = new RawServer(t);
+  const node = new Node('n1', [at('n2', await server.listen())]);
+  node.join('a');
+  const inbound = await dial(t, await node.start(t));
+  const say = (term: number): Buffer =>
+    Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', term)]));
+  await node.events.until('a opened n2');
+  inbound.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), say(7)]));
+  await node.events.until('a n2 7');
+  server.sockets[0]?.destroy();
+  await node.events.until('a closed n2');
+  inbound.end(say(8));
+  await node.events.until('a closed n2', 2);
+  t.deepEqual(node.events.all.slice(-2), ['a n2 8', 'a closed n2']);
+});
+
 test('a peer that reconnects is not reported as lost', async (t) => {
   const bytes = new Events();
   const server = new RawServer(t, (socket) => {
