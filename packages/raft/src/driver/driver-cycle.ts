@@ -92,11 +92,6 @@ export class DriverCycle {
     else this.turn(0);
   }
 
-  /** Runs a cycle immediately if something has happened since the last one. */
-  catchUp(): void {
-    if (this.#due) this.flush();
-  }
-
   /** Calls `before`, and then runs a cycle immediately, unless one is running. */
   flush(before?: () => void): void {
     if (this.#running || this.#flushing) {

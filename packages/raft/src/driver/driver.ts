@@ -46,6 +46,8 @@ export class RaftDriver implements RaftView {
   readonly #ticker: Ticker;
   readonly #flusher: BackgroundFlush;
   readonly #cycle: DriverCycle;
+  /** The peers whose connections have closed since the last cycle. */
+  readonly #justClosed: string[] = [];
   #wanted: Placement;
   #diskLow = false;
   #dataMissing = false;
@@ -119,6 +121,7 @@ export class RaftDriver implements RaftView {
       appliedBytesMax: config.committedBytesMax,
       onTurn: () => {
         this.#call(() => options.onTurn?.());
+        if (this.#justClosed.length > 0) this.#loseClosedLeader();
         this.#reportSurplus();
         this.#ticker.review();
       },
@@ -392,11 +395,19 @@ export class RaftDriver implements RaftView {
   /** The connection to `peer` closed. */
   peerClosed(peer: string): void {
     if (!this.#life.running || peer === this.#options.id) return;
-    const leaderBefore = this.#node.leader;
-    // Its last messages may still wait. Handled later, they would make it the leader again, until the election timeout.
-    if (this.#node.role !== 'leader') this.#cycle.catchUp();
-    if (!this.#life.running) return;
-    const wasLeader = (this.#node.leader ?? leaderBefore) === peer;
+    this.#justClosed.push(peer);
+    this.#losePeer(peer);
+  }
+
+  /** The cycle may have handled the last messages of a closed peer. They would make it the leader again, until the election timeout. */
+  #loseClosedLeader(): void {
+    for (const peer of this.#justClosed.splice(0))
+      if (this.#life.running && this.#node.leader === peer && !this.#failover.isConnected(peer))
+        this.#losePeer(peer);
+  }
+
+  #losePeer(peer: string): void {
+    const wasLeader = this.#node.leader === peer;
     this.#call(() => this.#node.campaignHint(peer));
     this.#failover.peerClosed(peer, wasLeader);
     this.#cycle.schedule();
