@@ -13,7 +13,7 @@ export type Excuse = 'outage' | 'transient';
 
 /** Applications wrap errors. A chain of causes may be a circle. */
 const CAUSES_MAX = 4;
-/** A broker that does not answer a trivial request in this time is silent. */
+/** A broker that leaves a request unanswered for this long is silent. A handler's timeout may be shorter, which proves nothing. */
 const SILENT_MS = 3_000;
 /** RocketMQ has no response code for this. */
 const FEW_REPLICAS = 'in-sync replicas not enough';
@@ -69,7 +69,7 @@ export class OutageCheck {
     const probes = fault.attempts
       .filter(({ address }) => health.addresses.has(address))
       .map(({ address }) => sharedCall(this.#probes, address, () => this.#isSilent(address, topic)));
-    return (await Promise.all(probes)).includes(true) ? 'outage' : 'transient';
+    return probes.length > 0 && (await Promise.all(probes)).every(Boolean) ? 'outage' : 'transient';
   }
 
   async #isSilent(address: string, topic: string): Promise<boolean> {
@@ -113,7 +113,8 @@ function mentions(text: string, name: string): boolean {
   return ` ${text} `.replaceAll(/[,.:;] /g, ' ').includes(` ${name} `);
 }
 
-function isUnreachable({ code, responseCode, message }: MQError): boolean {
+function isUnreachable({ code, responseCode, attempts, message }: MQError): boolean {
+  if (code === 'ERR_MQ_TIMEOUT') return attempts.some(({ ms }) => ms >= SILENT_MS);
   if (responseCode === ResponseCode.SYSTEM_ERROR) return message.includes(FEW_REPLICAS);
   return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }

@@ -40,8 +40,8 @@ test('only the own cluster has outages', (t) => {
     [errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_BUSY), false],
     [errorOf('ERR_MQ_TIMEOUT', 'b@gone:1'), true],
     [errorOf('ERR_MQ_TIMEOUT', 'a@own:1'), false],
-    // However long it has waited, only a probe of the broker shows an outage.
-    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 3_000 }), false],
+    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 1_500 }), false],
+    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 3_000 }), true],
     [errorOf('ERR_MQ_TIMEOUT', 'a@other:1', undefined, { ms: 3_000 }), false],
     [
       errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_ERROR, {

@@ -153,18 +153,19 @@ test.serial('a long outage of another broker group or of the name servers costs 
   ),
 );
 
-const SILENCES: [string, (world: AdminCluster['world']) => void, number][] = [
+const SILENCES: [string, (world: AdminCluster['world']) => void, number, number?][] = [
   ['is cut off from the worker', (world) => world.network.separate(['sent-0'], ['n2']), 0],
   ['is frozen', (world) => world.node('n2').pause(), 0],
+  ['has a hung disk', (world) => world.node('n2').setDiskStalled(true), 0, 10_000],
   ['always needs longer than their timeout', (world) => world.network.slow('sent-0', 'n2', 1_200), 1],
 ];
 
-for (const [fault, begin, letters] of SILENCES) {
+for (const [fault, begin, letters, retryDeadline = 1_100] of SILENCES) {
   test.serial(`sends to a master that ${fault} ${letters === 0 ? 'never' : 'finally'} count`, (t) =>
     AdminCluster.run(
       async (cluster) => {
         await createTopicsApart(cluster);
-        const group = startGroup(cluster, 'sent', sending({ retryDeadline: 1_100 }), 0);
+        const group = startGroup(cluster, 'sent', sending({ retryDeadline }), 0);
         await sendJobs(cluster);
         await cluster.until('the first job is done', () => group.hasGoneOn);
         begin(cluster.world);
