@@ -119,6 +119,11 @@ export class RaftNode implements LeaderView {
     return this.#raft.supported;
   }
 
+  /** Counts the pre-vote requests after which this member has left the election to their sender. */
+  get backOffs(): number {
+    return this.#raft.backOffs;
+  }
+
   get commitIndex(): number {
     return this.#log.commitIndex;
   }

@@ -83,6 +83,7 @@ export class Raft implements RaftMember {
   #votedFor: string | null;
   #leader: string | null = null;
   #supported: string | null = null;
+  #backOffs = 0;
   #behaviour: Follower | PreCandidate | Candidate | Leader;
   /** The state last passed to the driver for saving. */
   #saved: { readonly term: number; readonly votedFor: string | null; readonly memberState: MemberState };
@@ -131,6 +132,11 @@ export class Raft implements RaftMember {
   /** The member that was last promised a vote for the next term, unless this one has campaigned since. */
   get supported(): string | null {
     return this.#supported;
+  }
+
+  /** See RaftNode.backOffs. */
+  get backOffs(): number {
+    return this.#backOffs;
   }
 
   /** As of the last entry passed to the state machine. */
@@ -378,8 +384,11 @@ export class Raft implements RaftMember {
    */
   support(candidate: string): void {
     this.#supported = candidate;
-    if (this.#behaviour.role === 'pre-candidate' && candidate < this.id)
+    if (this.#behaviour.role === 'pre-candidate') {
+      if (this.id < candidate) return;
       this.becomeFollower(this.#term, null);
+    }
+    this.#backOffs++;
   }
 
   becomePreCandidate(): void {

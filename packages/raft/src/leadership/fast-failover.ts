@@ -6,6 +6,8 @@ import type { RaftView } from '../core/status.ts';
 export interface ElectionView extends Pick<RaftView, 'role' | 'term' | 'leader'> {
   /** The member that was last promised a vote for the next term, unless this one has campaigned since. */
   readonly supported: string | null;
+  /** See RaftNode.backOffs. */
+  readonly backOffs: number;
 }
 
 export interface FastFailoverOptions {
@@ -28,13 +30,15 @@ export interface FastFailoverOptions {
  */
 const OWN_ELECTION_PATIENCE = 3;
 const OTHER_ELECTION_PATIENCE = 1;
-/** The same for a member that was promised a vote and is about to start a term. */
+/** The same after each request of a member that was promised a vote. It repeats them until it starts a term, however slow the network is. */
 const SUPPORTED_PATIENCE = 2;
 /**
  * Each term that ends without a leader multiplies the wait by this factor, until the election timeout comes first. Otherwise no
  * election would ever complete if votes take longer than the initial wait, because of a slow disk or a busy machine.
  */
 const PATIENCE_GROWTH = 4;
+/** With the default intervals, these take ten seconds. */
+const CAMPAIGNS_AFTER_RETURN = 100;
 
 /**
  * Starts elections when a connection to the leader closes, without waiting for the election timeout. A killed process
@@ -42,8 +46,8 @@ const PATIENCE_GROWTH = 4;
  * fails while others hear from the leader.
  *
  * Survivors start one after the other: each waits for its rank among the connected members times `hintRankDelayMs`, plus a
- * random delay. It retries until a leader is known or the connection is restored. A drained member starts `reconnectDelayMs`
- * later, when the others have had their chance.
+ * random delay. It retries until a leader is known. A drained member starts `reconnectDelayMs` later, when the others have had
+ * their chance.
  *
  * A member that connects to a quorum and hears of no leader campaigns once, so that a group whose majority was restarted does
  * not wait for the timeout either.
@@ -53,17 +57,16 @@ export class FastFailover {
   readonly #connected = new Set<string>();
   #voters: readonly string[];
   #timer: TimerHandle | null = null;
-  /**
-   * Leader whose connection closed. Null if no retry is running, or if this is the first election of the preferred member.
-   */
+  /** The leader whose connection closed, until it connects again or the retries end. */
   #lost: string | null = null;
+  #campaignsLeft = Infinity;
   /** True until the preferred leader has been connected to a quorum for the first time. */
   #startPending: boolean;
   #seenTerm = 0;
   #patience = 0;
   /** Terms that have begun since the retries started. */
   #terms = 0;
-  #seenSupported: string | null = null;
+  #seenBackOffs = 0;
 
   constructor(options: FastFailoverOptions) {
     this.#options = options;
@@ -92,7 +95,7 @@ export class FastFailover {
   peerOpened(peer: string): void {
     const sawQuorum = this.#seesQuorum();
     this.#connected.add(peer);
-    if (peer === this.#lost) this.#cancel();
+    if (peer === this.#lost) this.#awaitReturnedLeader();
     this.#startIfQuorum();
     if (!sawQuorum && this.#timer === null) this.#campaignUnlessLed();
   }
@@ -109,6 +112,16 @@ export class FastFailover {
   leaderKnown(): void {
     this.#startPending = false;
     this.#cancel();
+  }
+
+  /**
+   * A leader that is still in office gets time for a heartbeat. One that has restarted connects long before it has recovered its
+   * log, so the retries then go on. Their number is limited, because a removed member never hears of a leader.
+   */
+  #awaitReturnedLeader(): void {
+    this.#lost = null;
+    this.#campaignsLeft = CAMPAIGNS_AFTER_RETURN;
+    this.#arm(this.#options.config.reconnectDelayMs + this.#rankDelayMs());
   }
 
   /** Grows with the rank of this member among the possible new leaders, by id. */
@@ -154,7 +167,7 @@ export class FastFailover {
     this.#seenTerm = this.#options.view.term;
     this.#patience = 0;
     this.#terms = 0;
-    this.#seenSupported = null;
+    this.#campaignsLeft = Infinity;
     this.#arm(delayMs);
   }
 
@@ -173,14 +186,16 @@ export class FastFailover {
     this.#timer = null;
     const { config, random } = this.#options;
     const now = this.#options.view;
-    if (now.leader !== null) {
+    if (now.leader !== null || this.#campaignsLeft === 0) {
       this.#cancel();
       return;
     }
     // Set the timer first, because the campaign may complete immediately and cancel it.
     const span = config.hintRetryMsMax - config.hintRetryMsMin;
     this.#arm(config.hintRetryMsMin + random.nextInt(span + 1));
-    if (this.#mayCampaign(now)) this.#options.campaign();
+    if (!this.#mayCampaign(now)) return;
+    this.#campaignsLeft--;
+    this.#options.campaign();
   }
 
   #mayCampaign(now: ElectionView): boolean {
@@ -189,9 +204,9 @@ export class FastFailover {
       const initial = now.role === 'candidate' ? OWN_ELECTION_PATIENCE : OTHER_ELECTION_PATIENCE;
       this.#patience = initial * PATIENCE_GROWTH ** this.#terms++;
     }
-    if (now.supported !== null && now.supported !== this.#seenSupported)
+    if (now.supported !== null && now.backOffs !== this.#seenBackOffs)
       this.#patience = Math.max(this.#patience, SUPPORTED_PATIENCE);
-    this.#seenSupported = now.supported;
+    this.#seenBackOffs = now.backOffs;
     if (this.#patience > 0) {
       this.#patience--;
       return false;

@@ -59,6 +59,35 @@ test('a member gives one that it would vote for time to win', (t) => {
   t.is(untilPreVote(member, 900), 40 + 2 * 50, 'two attempts later than otherwise');
 });
 
+test('two survivors with a round trip of up to 0.8 s do not split their votes', (t) => {
+  for (let delayMs = 20; delayMs <= 400; delayMs += 20) {
+    const members = ['n2', 'n3'].map(
+      (id) => new DriverFixture({ id, random: 50, config: { electionTimeoutTicks: 200 } }),
+    );
+    for (const member of members) {
+      member.follow();
+      member.driver.peerClosed('n1');
+    }
+    const candidates = new Set<string>();
+    for (let ms = 0; ms < 4_000; ms += 10) {
+      for (const member of members) {
+        member.clock.step(10);
+        for (const message of member.sent.splice(0)) {
+          if (message.type === 'vote-request') candidates.add(`${message.term} ${member.id}`);
+          const receiver = members.find(({ id }) => id === message.to);
+          receiver?.clock.setTimer(delayMs, () => receiver.driver.receive(member.id, [message]));
+        }
+      }
+    }
+    const terms = [...candidates].map((candidate) => Number.parseInt(candidate));
+    t.deepEqual(terms, [...new Set(terms)], `one candidate in each term at ${delayMs} ms`);
+    t.true(
+      members.some(({ driver }) => driver.role === 'leader'),
+      `a leader at ${delayMs} ms`,
+    );
+  }
+});
+
 test('the closed connection is reported before any election', (t) => {
   const member = new DriverFixture({ id: 'n3' });
   member.follow();
@@ -93,11 +122,25 @@ test('a failed election is soon repeated while the leader is disconnected', (t) 
   }
 });
 
+test('a restarted leader that connects before it can vote does not end the retries', (t) => {
+  const member = new DriverFixture({ id: 'n2', random: 0, config: { electionTimeoutTicks: 200 } });
+  member.follow();
+  member.driver.peerClosed('n1');
+  t.is(untilPreVote(member, 900), 0);
+  member.driver.peerOpened('n1');
+  t.is(untilPreVote(member, 900), 400 + 40, 'after the time for a heartbeat, and behind n1');
+  t.is(untilPreVote(member, 900), 50);
+  for (let ms = 0; ms < 5_000; ms += 50) member.clock.step(50);
+  t.is(untilPreVote(member, 9_000), -1, 'only the election timeout is left');
+});
+
 test('fast failover ends when the leader returns, another one is elected, or there is no quorum', (t) => {
   const back = new DriverFixture({ id: 'n3' });
   back.follow();
   back.driver.peerClosed('n1');
   back.driver.peerOpened('n1');
+  t.is(untilPreVote(back, 400), -1);
+  back.receive({ type: 'heartbeat-request', from: 'n1', to: 'n3', term: 1, commit: 0, round: 2 });
   t.is(untilPreVote(back, 900), -1);
 
   const led = new DriverFixture({ id: 'n3' });
