@@ -12,7 +12,8 @@ const SEND_PAUSE_MS = 30;
 const EQUAL_SENDS = 20;
 /** Consecutive sends of a client that may each have a new connection: one at the start of a fault, and one at its end. */
 const RECONNECTS_MAX = 2;
-const READ_PAUSE_MS = 40;
+const PULL_PAUSE_MS = 55;
+const MAX_OFFSET_PAUSE_MS = 130;
 /** Longer than a process stays paused, so that its late responses are checked and not discarded. */
 const READ_MS_MAX = 8_000;
 const HOLD_MS = 100;
@@ -51,9 +52,15 @@ export class LogWorkload implements Workload {
       if (cluster.hasOfficialClients) this.#sendEqual(queue);
       for (const node of cluster.nodes) {
         const address = cluster.clientAddress(queue.brokerName, node);
-        const reader = new RecordedClient({ recorder, node, address, queue, requestTimeoutMs: READ_MS_MAX });
-        this.#readers.push(reader);
-        this.#read(reader);
+        const options = { recorder, node, address, queue, requestTimeoutMs: READ_MS_MAX };
+        // A master that is cut off holds pulls. A single client would wait there, and never see a stale end of the queue.
+        const puller = new RecordedClient(options);
+        const asker = new RecordedClient(options);
+        this.#readers.push(puller, asker);
+        this.#pull(puller);
+        this.#loops.add(MAX_OFFSET_PAUSE_MS, async () => {
+          await asker.maxOffset();
+        });
       }
     }
   }
@@ -93,12 +100,11 @@ export class LogWorkload implements Workload {
     });
   }
 
-  #read(reader: RecordedClient): void {
+  #pull(reader: RecordedClient): void {
     const { random } = this.#ports;
     let position = 0;
-    this.#loops.add(READ_PAUSE_MS, async () => {
-      if (random.chance(0.3)) await reader.maxOffset();
-      else position = await reader.pull(position, random.chance(0.25) ? HOLD_MS : 0);
+    this.#loops.add(PULL_PAUSE_MS, async () => {
+      position = await reader.pull(position, random.chance(0.25) ? HOLD_MS : 0);
       if (random.chance(0.003)) position = 0;
     });
   }
