@@ -1,4 +1,4 @@
-import process from 'node:process';
+// Libraries load this module, so it uses the global `process`. Importing `node:process` makes the standard streams non-blocking.
 import { shellWord } from '../text/printable.ts';
 
 /** How operating systems differ, as far as LedgerMQ depends on it. */
