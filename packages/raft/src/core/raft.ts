@@ -30,6 +30,9 @@ import { TERM_MAX, TermReach, usableTerm } from './term-reach.ts';
 import { answerToEarlierTerm, fenceFor, newsOfTerm } from './term-rules.ts';
 import { Voter } from './voter.ts';
 
+/** Back-offs until the next term or leader. Without a limit, a member that asks and cannot win would hold up all others. */
+const BACK_OFFS_MAX = 15;
+
 /** Upper bound of the random number that identifies an incarnation ("life") of a blank member. */
 const LIVES = 0x7fff_ffff;
 /** Number of election timeouts after its start that the only voter waits for learners that do not answer. */
@@ -84,6 +87,7 @@ export class Raft implements RaftMember {
   #leader: string | null = null;
   #supported: string | null = null;
   #backOffs = 0;
+  #backOffsLeft = BACK_OFFS_MAX;
   #behaviour: Follower | PreCandidate | Candidate | Leader;
   /** The state last passed to the driver for saving. */
   #saved: { readonly term: number; readonly votedFor: string | null; readonly memberState: MemberState };
@@ -268,6 +272,7 @@ export class Raft implements RaftMember {
   /** Received a message from the leader of the current term. */
   leaderHeard(): void {
     this.#sinceLeader = 0;
+    this.#backOffsLeft = BACK_OFFS_MAX;
     this.#current.leaderHeard();
     this.#memberState.leaderHeard();
   }
@@ -384,11 +389,13 @@ export class Raft implements RaftMember {
    */
   support(candidate: string): void {
     this.#supported = candidate;
+    if (this.#backOffsLeft === 0) return;
     if (this.#behaviour.role === 'pre-candidate') {
       if (this.id < candidate) return;
       this.becomeFollower(this.#term, null);
     }
     this.#backOffs++;
+    this.#backOffsLeft--;
   }
 
   becomePreCandidate(): void {
@@ -554,6 +561,7 @@ export class Raft implements RaftMember {
     if (term === this.#term) return;
     this.#term = term;
     this.#votedFor = vote;
+    this.#backOffsLeft = BACK_OFFS_MAX;
     this.#supported = null;
   }
 

@@ -30,7 +30,7 @@ export interface FastFailoverOptions {
  */
 const OWN_ELECTION_PATIENCE = 3;
 const OTHER_ELECTION_PATIENCE = 1;
-/** The same after each request of a member that was promised a vote. It repeats them until it starts a term, however slow the network is. */
+/** The same after each request of a member that was promised a vote. It repeats them until it starts a term. */
 const SUPPORTED_PATIENCE = 2;
 /**
  * Each term that ends without a leader multiplies the wait by this factor, until the election timeout comes first. Otherwise no

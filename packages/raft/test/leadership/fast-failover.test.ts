@@ -88,6 +88,21 @@ test('two survivors with a round trip of up to 0.8 s do not split their votes', 
   }
 });
 
+test('a member that asks for ever and cannot win holds up another for under two seconds', (t) => {
+  const peers = ['n1', 'n2', 'n3', 'n4', 'n5'];
+  const member = new DriverFixture({ id: 'n3', peers, config: { electionTimeoutTicks: 200 } });
+  member.follow();
+  for (const peer of ['n4', 'n5']) member.driver.peerOpened(peer);
+  member.driver.peerClosed('n1');
+  for (let ms = 0; ms < 2_000; ms += 100) {
+    member.clock.step(100);
+    member.receive({ type: 'pre-vote-request', from: 'n2', to: 'n3', term: 2, lastIndex: 9, lastTerm: 1 });
+  }
+  for (const from of ['n4', 'n5'])
+    member.receive({ type: 'pre-vote-response', ...plainAnswer, from, to: 'n3', term: 2, granted: true });
+  t.is(member.driver.role, 'candidate');
+});
+
 test('the closed connection is reported before any election', (t) => {
   const member = new DriverFixture({ id: 'n3' });
   member.follow();
