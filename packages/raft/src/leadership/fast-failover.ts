@@ -37,7 +37,7 @@ const SUPPORTED_PATIENCE = 2;
  * election would ever complete if votes take longer than the initial wait, because of a slow disk or a busy machine.
  */
 const PATIENCE_GROWTH = 4;
-/** With the default intervals, these take ten seconds. */
+/** Campaigns after the lost leader has connected again: about ten seconds with the default intervals. */
 const CAMPAIGNS_AFTER_RETURN = 100;
 
 /**
