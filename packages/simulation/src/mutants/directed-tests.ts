@@ -10,6 +10,7 @@ export interface DirectedTest {
 const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'raft/raft-paper': {
     'votes-twice': '§5.2 a member votes for the first candidate in a term only',
+    'up-to-date-by-index-only': '§5.4.1 a member votes only for a log*',
     'no-check-quorum': 'thesis §6.2 a leader without a quorum steps down*',
     'follower-acknowledges-unmatched-tail': '§5.3 a follower acknowledges only*',
   },
