@@ -5,7 +5,7 @@ import type { RunOptions, RunResult } from '../run/run-result.ts';
 import type { Run } from '../run/run.ts';
 import { runScenario } from '../run/runner.ts';
 import type { Scenario, Script } from '../run/scenario.ts';
-import { drawParameters } from '../seed/parameter-drawing.ts';
+import { drawElectedParameters } from '../seed/parameter-drawing.ts';
 
 const VIRTUAL_MS = 120_000;
 /** Time after the faults during which clients continue, so that they use the recovered cluster. */
@@ -18,7 +18,7 @@ export function runSeed(seed: number, options: RunOptions = {}): Promise<RunResu
 
 export function overlappingFaults(virtualMs: number): Scenario<FaultStep> {
   return {
-    parameters: (root) => ({ ...drawParameters(root.stream('parameters')), liveness: 'new clients' }),
+    parameters: drawElectedParameters,
     schedule: (random, parameters) => drawFaultPlan(random, parameters, virtualMs),
     script: (run, schedule) => timedFaults(run, schedule, virtualMs),
   };

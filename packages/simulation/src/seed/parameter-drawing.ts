@@ -11,6 +11,8 @@ const ASYNC_FLUSH_CHANCE = 0.1;
 const SLAVE_READS_CHANCE = 0.3;
 /** Fraction of runs in which the groups do not run in the main thread. */
 const THREADS_CHANCE = 0.25;
+/** Bytes per second that no cold reads of a run reach. */
+const UNTHROTTLED = 1_073_741_824;
 
 export function drawParameters(random: SeededRandom): RunParameters {
   const nodes = Number(random.weighted({ 3: 65, 4: 15, 5: 20 }));
@@ -41,7 +43,7 @@ export function drawParameters(random: SeededRandom): RunParameters {
     tailCacheBytes: random.pick([4_096, 65_536]),
     coldCacheBytes: random.stream('cold cache').pick([8_192, 131_072]),
     coldBlockBytes: random.stream('cold blocks').pick([1_024, 4_096]),
-    coldReadBytesPerSecond: random.stream('cold pace').pick([16_384, 1_073_741_824]),
+    coldReadBytesPerSecond: random.stream('cold pace').pick([16_384, UNTHROTTLED]),
     checkpointBytes: random.pick([8_192, 65_536, 1_048_576]),
     checkpointIntervalMs: random.pick([200, 1_000, 5_000]),
     snapshotIntervalBytes: random.pick([16_384, 65_536, 1_048_576]),
@@ -67,6 +69,20 @@ export function drawParameters(random: SeededRandom): RunParameters {
     rareStory,
     liveness: null,
     ...(rareStory === null ? {} : rareStoryLimits[rareStory]),
+  };
+}
+
+/**
+ * The full load, and then the liveness phase. Its consumers can only catch up if the limit of cold reads is above the rate of
+ * writes, so a run with more writes has no such limit.
+ */
+export function drawElectedParameters(root: SeededRandom): RunParameters {
+  const drawn = drawParameters(root.stream('parameters'));
+  const writtenPerSecondMax = drawn.burstRate * drawn.burstShare * drawn.bodyBytesMax;
+  return {
+    ...drawn,
+    ...(writtenPerSecondMax > drawn.coldReadBytesPerSecond ? { coldReadBytesPerSecond: UNTHROTTLED } : {}),
+    liveness: 'new clients',
   };
 }
 
@@ -160,7 +176,7 @@ export function drawWorkerParameters(root: SeededRandom): RunParameters {
     segmentBytes: 262_144,
     snapshotIntervalBytes: 262_144,
     coldCacheBytes: 131_072,
-    coldReadBytesPerSecond: 1_073_741_824,
+    coldReadBytesPerSecond: UNTHROTTLED,
   };
 }
 
