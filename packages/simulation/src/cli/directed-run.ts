@@ -26,7 +26,12 @@ async function runTest({ module, title }: DirectedTest, flags: readonly string[]
   const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'ignore'] });
   const lines = createInterface({ input: child.stdout });
   let failure: string | null = null;
+  const totals = new Map<string, number>();
   lines.on('line', (line) => {
+    const [, outcome, count] = /^# (pass|fail) (\d+)$/.exec(line) ?? [];
+    if (outcome !== undefined) totals.set(outcome, Number(count));
+    // This is the last line, and the worker has ended. Node.js can deadlock when it exits (nodejs/node#54918).
+    if (outcome === 'fail') child.kill('SIGKILL');
     const failed = /^not ok \d+ - (.*)/.exec(line)?.[1];
     if (failure !== null || failed === undefined || !title.split('*').every((part) => failed.includes(part)))
       return;
@@ -35,5 +40,5 @@ async function runTest({ module, title }: DirectedTest, flags: readonly string[]
     child.kill('SIGINT');
   });
   await once(child, 'close');
-  return { passed: child.exitCode === 0, failure };
+  return { passed: totals.get('fail') === 0 && (totals.get('pass') ?? 0) > 0, failure };
 }
