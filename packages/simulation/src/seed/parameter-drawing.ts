@@ -74,16 +74,12 @@ export function drawParameters(random: SeededRandom): RunParameters {
 
 /**
  * The full load, and then the liveness phase. Its consumers can only catch up if the limit of cold reads is above the rate of
- * writes, so a run with more writes has no such limit.
+ * writes. A run with more writes has no such phase: it checks safety, and that the cluster converges once the load has ended.
  */
 export function drawElectedParameters(root: SeededRandom): RunParameters {
   const drawn = drawParameters(root.stream('parameters'));
   const writtenPerSecondMax = drawn.burstRate * drawn.burstShare * drawn.bodyBytesMax;
-  return {
-    ...drawn,
-    ...(writtenPerSecondMax > drawn.coldReadBytesPerSecond ? { coldReadBytesPerSecond: UNTHROTTLED } : {}),
-    liveness: 'new clients',
-  };
+  return { ...drawn, liveness: writtenPerSecondMax > drawn.coldReadBytesPerSecond ? null : 'new clients' };
 }
 
 /** Few clients beside those of the liveness phase. */
