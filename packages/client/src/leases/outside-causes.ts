@@ -65,8 +65,11 @@ export class OutageCheck {
     this.#asking ??= this.#ask().finally(() => (this.#asking = null));
     const health = await this.#asking.catch(() => null);
     if (health === null || isOutage(fault, health)) return 'outage';
-    if (fault.code !== 'ERR_MQ_TIMEOUT') return 'transient';
-    const probes = fault.attempts
+    // A send that never had its turn is judged by the failure of those ahead of it.
+    const failed = (fault.code === 'ERR_MQ_TOO_MANY' && clientFaultIn(fault.cause)) || fault;
+    if (isOutage(failed, health)) return 'outage';
+    if (failed.code !== 'ERR_MQ_TIMEOUT') return 'transient';
+    const probes = failed.attempts
       .filter(({ address }) => health.addresses.has(address))
       .map(({ address }) => sharedCall(this.#probes, address, () => this.#isSilent(address, topic)));
     return probes.length > 0 && (await Promise.all(probes)).every(Boolean) ? 'outage' : 'transient';

@@ -3,7 +3,13 @@ import { sleep } from '@ledgermq/platform/internal';
 import { abortedBeforeSend, onAbort } from './abort-signal.ts';
 import { AccessDeniedException } from './access-denied.ts';
 import type { Logger } from '../options/config.ts';
-import { asError, MQClientException, RemotingTimeoutException, shutDownError } from '../errors.ts';
+import {
+  asError,
+  MQClientException,
+  RemotingConnectException,
+  RemotingTimeoutException,
+  shutDownError,
+} from '../errors.ts';
 import { atMovingDeadline } from './deadline.ts';
 
 export interface SearchPorts {
@@ -120,5 +126,6 @@ export function loggedSearches(logger: Logger, clock: Clock, stopped: AbortSigna
 }
 
 function noAnswer(): RemotingTimeoutException {
-  return new RemotingTimeoutException('no name server responded in time', { outcome: 'unavailable' });
+  const cause = new RemotingConnectException('the route lookup got no response', { outcome: 'unavailable' });
+  return new RemotingTimeoutException('no name server responded in time', { outcome: 'unavailable', cause });
 }

@@ -25,6 +25,7 @@ export class FlightLimit {
   readonly #bytesMax: number;
   readonly #clock: Clock;
   readonly #storedAt: () => number;
+  readonly #failure: () => Error | undefined;
   readonly #waiters: LinkedQueue<Waiter> = new LinkedQueue();
   #inFlight = 0;
   #bytes = 0;
@@ -34,13 +35,16 @@ export class FlightLimit {
   /**
    * @param bytesMax no further send starts while the pending ones have this size
    * @param storedAt returns the monotonic time at which a send was last stored
+   * @param failure returns why sends have been failing, if they have
    */
   constructor(
     max: number,
     clock: Clock,
     bytesMax: number = Number.POSITIVE_INFINITY,
     storedAt: () => number = () => NEVER,
+    failure: () => Error | undefined = () => undefined,
   ) {
+    this.#failure = failure;
     this.#storedAt = storedAt;
     this.#bytesMax = bytesMax;
     this.#max = max;
@@ -98,7 +102,7 @@ export class FlightLimit {
       };
       const stopTimer = atMovingDeadline(this.#clock, deadlineNow, () => {
         leave();
-        reject(deadline.refusal(this.#reason()));
+        reject(deadline.refusal(this.#reason(), this.#failure()));
       });
       const stopListening =
         signal &&

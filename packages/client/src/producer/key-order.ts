@@ -14,6 +14,8 @@ export interface KeyOrderPorts {
   ship(queue: MessageQueue, send: PendingSend): OpenFrame | null;
   /** Whether `ship` would put the send into this frame. */
   fits(frame: OpenFrame, queue: MessageQueue, send: PendingSend): boolean;
+  /** Why sends to the broker group of this queue have been failing, if they have. */
+  failureAt(queue: MessageQueue): Error | undefined;
 }
 
 /**
@@ -47,7 +49,7 @@ export class KeyOrder {
       keyQueue = new KeyQueue(this.#ports, this.#onMoved, () => this.#keyQueues.delete(name));
       this.#keyQueues.set(name, keyQueue);
     }
-    const position = new KeyPosition(keyQueue, this.#ports.clock);
+    const position = new KeyPosition(keyQueue, this.#ports);
     keyQueue.add(position);
     return position;
   }
@@ -122,12 +124,12 @@ export class KeyPosition {
   /** Null unless the send waits. */
   link: Link<KeyPosition> | null = null;
   readonly #keyQueue: KeyQueue;
-  readonly #clock: Clock;
+  readonly #ports: KeyOrderPorts;
   #stopTimer: (() => void) | null = null;
 
-  constructor(keyQueue: KeyQueue, clock: Clock) {
+  constructor(keyQueue: KeyQueue, ports: KeyOrderPorts) {
     this.#keyQueue = keyQueue;
-    this.#clock = clock;
+    this.#ports = ports;
   }
 
   /** Starts the send when it is its turn, or rejects it at its deadline. */
@@ -140,11 +142,14 @@ export class KeyPosition {
     deadline.hasWaited = true;
     const deadlineNow = (): number => {
       deadline.restart(this.#keyQueue.movedAt);
-      return deadline.at(this.#clock.monotonic());
+      return deadline.at(this.#ports.clock.monotonic());
     };
-    this.#stopTimer = atMovingDeadline(this.#clock, deadlineNow, () =>
+    this.#stopTimer = atMovingDeadline(this.#ports.clock, deadlineNow, () =>
       send.reject(
-        deadline.refusal(`earlier sends with the same shardingKey are still pending at ${queue.brokerName}`),
+        deadline.refusal(
+          `earlier sends with the same shardingKey are still pending at ${queue.brokerName}`,
+          this.#ports.failureAt(queue),
+        ),
       ),
     );
   }

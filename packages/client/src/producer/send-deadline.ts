@@ -75,12 +75,12 @@ export class Deadline {
     return earliest === this.earliest || Math.abs(earliest - this.earliest) <= SPREAD_MS;
   }
 
-  /** The error of a send that has used up its time behind others. */
-  refusal(reason: string): RemotingTooMuchRequestException {
+  /** The error of a send that has used up its time behind others. @param cause why those have been failing, if they have */
+  refusal(reason: string, cause: Error | undefined): RemotingTooMuchRequestException {
     const { source, ms } = this.limit;
     const option = source === 'timeout' ? source : 'retryDeadline';
     const text = `the send could not start in time: ${reason}. Send fewer messages at once, or raise ${option} (${ms} ms)`;
-    return new RemotingTooMuchRequestException(text, { outcome: 'unavailable' });
+    return new RemotingTooMuchRequestException(text, { outcome: 'unavailable', cause });
   }
 }
 

@@ -495,6 +495,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
     if (connecting !== null && history.failures === 0 && !history.maybeStored)
       history.note(this.#describe(connecting.address, connecting.startedAt, 'no connection in time'));
     const error = history.error(this.#queue, this.#ports.isStopped());
+    if (!isRejected && history.failures > 0) this.#ports.windows.of(this.#queue).gaveUp(error);
     if (!isRejected || this.#sends.length === 1 || error instanceof AccessDeniedException) {
       for (const send of this.#sends) send.reject(error);
       return;

@@ -16,6 +16,8 @@ const MESSAGE_LOAD = 256;
 const JOINED_SHARE = 1 / 4;
 /** Interval at which waiting frames look for another broker group. */
 const MOVE_MS = 250;
+/** For this long the failure of a frame explains why other sends wait. */
+const FAILURE_MS = 60_000;
 
 export interface SendWindowPorts {
   readonly clock: Clock;
@@ -66,6 +68,11 @@ export class SendWindows {
     return this.#progress.storedAt;
   }
 
+  /** The `failure` of any broker group. */
+  get failure(): Error | undefined {
+    return [...this.#windows.values()].find(({ failure }) => failure !== undefined)?.failure;
+  }
+
   of({ brokerName }: MessageQueue): SendWindow {
     let window = this.#windows.get(brokerName);
     if (window === undefined) {
@@ -110,6 +117,7 @@ export class SendWindow {
   /** Runs while frames wait. */
   #moveTimer: TimerHandle | null = null;
   #isScheduled = false;
+  #failure: { readonly error: Error; readonly at: number } | null = null;
 
   constructor(ports: SendWindowPorts, progress: Progress, windows: Pick<SendWindows, 'of'>) {
     this.#windows = windows;
@@ -119,6 +127,12 @@ export class SendWindow {
 
   get storedAt(): number {
     return this.#storedAt;
+  }
+
+  /** The error of a frame that has recently given up, unless this broker group has stored another since. */
+  get failure(): Error | undefined {
+    const last = this.#failure;
+    return last !== null && this.#ports.clock.monotonic() - last.at < FAILURE_MS ? last.error : undefined;
   }
 
   get hasRoom(): boolean {
@@ -157,7 +171,7 @@ export class SendWindow {
       () => deadline.at(clock.monotonic()),
       () => {
         leave();
-        refuse(queue, frame.sends);
+        refuse(queue, frame.sends, this.failure);
       },
     );
   }
@@ -172,8 +186,13 @@ export class SendWindow {
   stored(share: WindowShare, now: number): void {
     this.#storedAt = now;
     this.#progress.storedAt = now;
+    this.#failure = null;
     this.#measuredAt = now;
     if (!share.wasRefused) this.#size.stored(share, this.#msOf(share, now), now);
+  }
+
+  gaveUp(error: Error): void {
+    this.#failure = { error, at: this.#ports.clock.monotonic() };
   }
 
   /** The master has refused the frame because it is overloaded. */
@@ -271,7 +290,7 @@ export class SendWindow {
     for (const { deadline } of sends)
       if (deadline.hasWaited && deadline.limit.source === 'default') deadline.restart(this.#storedAt);
     if (latestDeadline(sends).admits(this.#responseMs(sends), now)) return true;
-    refuse(queue, sends);
+    refuse(queue, sends, this.failure);
     return false;
   }
 
@@ -283,8 +302,11 @@ export class SendWindow {
   }
 }
 
-function refuse({ brokerName }: MessageQueue, sends: readonly PendingSend[]): void {
-  const error = latestDeadline(sends).refusal(`it waited behind earlier sends on its way to ${brokerName}`);
+function refuse({ brokerName }: MessageQueue, sends: readonly PendingSend[], cause: Error | undefined): void {
+  const error = latestDeadline(sends).refusal(
+    `it waited behind earlier sends on its way to ${brokerName}`,
+    cause,
+  );
   for (const send of sends) send.reject(error);
 }
 

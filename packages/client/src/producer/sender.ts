@@ -118,6 +118,7 @@ export class Sender {
       clock,
       this.config.maxInFlightBytes,
       () => this.#windows.storedAt,
+      () => this.#windows.failure,
     );
     this.#stalls = new LoopStalls(clock, () => this.#flight.size > 0 && !this.core.stopped.aborted);
     const source = options.retryDeadline === undefined ? 'default' : 'retryDeadline';
@@ -188,6 +189,7 @@ export class Sender {
       clock,
       ship: (queue, send) => this.#ship(queue, send, clock.monotonic()),
       fits: (frame, queue, send) => this.#batcher?.fits(frame, queue, send) === true,
+      failureAt: (queue) => this.#windows.of(queue).failure,
     });
   }
 

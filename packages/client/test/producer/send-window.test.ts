@@ -177,3 +177,19 @@ for (const state of ['idle', 'busy']) {
     t.deepEqual([other.stored.includes(free), other.stored.includes(fixed)], [true, false]);
   });
 }
+
+test('a refusal names why earlier frames gave up, for a minute or until one is stored', (t) => {
+  const { clock, group, producer } = overloaded();
+  const window = producer.windows.of(group.queue);
+  const silence = new Error('no response');
+  const causeAfter = (ms: number) => {
+    clock.advance(ms);
+    return producer.errors.at(-1)?.cause;
+  };
+  window.gaveUp(silence);
+  group.syncMs = 1_000_000;
+  t.is(causeAfter(15_000), undefined);
+  window.gaveUp(silence);
+  t.is(causeAfter(15_000), silence);
+  t.is(causeAfter(60_000), undefined);
+});

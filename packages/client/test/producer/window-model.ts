@@ -63,11 +63,11 @@ export class ModelProducer {
   source: TimeLimit['source'] = 'default';
   readonly errors: MQError[] = [];
   readonly #clock: ManualClock;
-  readonly #windows: SendWindows;
+  readonly windows: SendWindows;
 
   constructor(clock: ManualClock, groups: readonly ModelGroup[]) {
     this.#clock = clock;
-    this.#windows = new SendWindows({
+    this.windows = new SendWindows({
       clock,
       stalls,
       batch: { maxMessages: 64, maxBytes: 131_072 },
@@ -98,7 +98,7 @@ export class ModelProducer {
       then();
     };
     const send = { message: MESSAGE, queueFixed, deadline, abortable, resolve: then, reject };
-    this.#windows.submit(queue, [send], now);
+    this.windows.submit(queue, [send], now);
     return send;
   }
 

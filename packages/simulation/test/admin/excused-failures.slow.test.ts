@@ -178,3 +178,82 @@ for (const [fault, begin, letters, retryDeadline = 1_100] of SILENCES) {
     ),
   );
 }
+
+const WAITS = [
+  ['its sharding key', {}, KEYED],
+  ['a slot', { maxInFlight: 1 }, RESULT],
+] as const;
+
+for (const [awaited, limits, ahead] of WAITS) {
+  test.serial(`a send that waits for ${awaited} behind a hung disk never counts`, (t) =>
+    AdminCluster.run(
+      async (cluster) => {
+        await createTopicsApart(cluster);
+        const codes = new Set();
+        const work: Work = ({ options, client }) => {
+          const producer = createProducer('results', { ...options, ...limits, retryDeadline: 5_000 }, client);
+          return async () => {
+            producer.send(ahead).catch(() => null);
+            await sleep(client.clock, 100);
+            await producer.send(KEYED, { timeout: 1_000 }).catch((error) => {
+              codes.add(error.code);
+              throw error;
+            });
+          };
+        };
+        const group = startGroup(cluster, 'queued', work, 0);
+        await sendJobs(cluster);
+        await cluster.until('the first job is done', () => group.hasGoneOn);
+        cluster.world.node('n2').setDiskStalled(true);
+        await sendJobs(cluster);
+        await cluster.pass(150_000);
+        t.deepEqual([...codes], ['ERR_MQ_TOO_MANY']);
+        t.deepEqual(group.letters, []);
+      },
+      { founders: 1 },
+    ),
+  );
+}
+
+test.serial('a job that overfills its own producer finally counts', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await createTopicsApart(cluster);
+      const work: Work = ({ options, client }) => {
+        const producer = createProducer(
+          'results',
+          { ...options, maxInFlight: 1, retryDeadline: 4_000 },
+          client,
+        );
+        return () => Promise.all(Array.from({ length: 100 }, () => producer.send(RESULT)));
+      };
+      const group = startGroup(cluster, 'sent', work, 0);
+      cluster.world.network.slow('sent-0', 'n2', 100);
+      await sendJobs(cluster);
+      await cluster.pass(100_000);
+      t.regex(group.letters.join(), /could not start in time/);
+    },
+    { founders: 1 },
+  ),
+);
+
+test.serial('a route lookup that frozen name servers leave unanswered never counts', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await createTopicsApart(cluster);
+      const work: Work = (session) => {
+        const send = sending()(session);
+        return (message, context) => {
+          for (const server of cluster.world.nameServers) server.pause();
+          return send(message, context);
+        };
+      };
+      const group = startGroup(cluster, 'sent', work, 0);
+      await sendJobs(cluster);
+      await cluster.pass(150_000);
+      t.deepEqual(group.letters, []);
+      t.true(group.runsAt.length > 3);
+    },
+    { founders: 1 },
+  ),
+);
