@@ -23,7 +23,8 @@ expected_skips+='|: (its program (has no command|cannot choose)|the SDK has no) 
 SKIPS_WITHOUT_ROOT='as root on Linux|in another PID namespace'
 SKIPS_WITHOUT_LINUX='\(needs (/proc|/dev/full|.*Linux.*)\)$'
 SKIPS_ON_WINDOWS='\(needs (sh|bash|ulimit|file modes|non-blocking pipes|promtool|helm|docker.*|systemd-analyze|haproxy)\)$'
-unshare --net --pid --fork --mount-proc true 2>/dev/null || expected_skips+="|$SKIPS_WITHOUT_ROOT"
+# In a container even root may lack namespaces, but not on GitHub's runners.
+[ "${GITHUB_ACTIONS:-}:$UID" = true:0 ] || unshare --net --pid --fork --mount-proc true 2>/dev/null || expected_skips+="|$SKIPS_WITHOUT_ROOT"
 
 # Prints the end of a step's log every five minutes, until its own input ends. A run that is killed then shows where it was.
 report_progress() {
