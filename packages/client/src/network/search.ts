@@ -126,6 +126,6 @@ export function loggedSearches(logger: Logger, clock: Clock, stopped: AbortSigna
 }
 
 function noAnswer(): RemotingTimeoutException {
-  const cause = new RemotingConnectException('the route lookup got no response', { outcome: 'unavailable' });
+  const cause = new RemotingConnectException('the cluster did not respond', { outcome: 'unavailable' });
   return new RemotingTimeoutException('no name server responded in time', { outcome: 'unavailable', cause });
 }

@@ -26,6 +26,7 @@ function startSend(source: TimeLimit['source'] = 'default', hasProgress: boolean
   };
   const base = {
     clock,
+    windows: { of: () => ({ gaveUp: () => undefined }) },
     sendMsgTimeout: 3_000,
     hedging: new HedgePolicy(),
     random: { nextInt: () => 0 },

@@ -1,5 +1,5 @@
 import { addBrokerGroup, execute } from '@ledgermq/admin/internal';
-import { MQBrokerException, type WorkerHandler } from '@ledgermq/client';
+import { MQBrokerException, type MQError, type WorkerHandler } from '@ledgermq/client';
 import { createAdmin, createProducer, createWorker } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
 import { plainTopic, ResponseCode } from '@ledgermq/protocol';
@@ -195,7 +195,7 @@ for (const [awaited, limits, ahead] of WAITS) {
           return async () => {
             producer.send(ahead).catch(() => null);
             await sleep(client.clock, 100);
-            await producer.send(KEYED, { timeout: 1_000 }).catch((error) => {
+            await producer.send(KEYED, { timeout: 1_000 }).catch((error: MQError) => {
               codes.add(error.code);
               throw error;
             });
