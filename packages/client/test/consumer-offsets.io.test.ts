@@ -215,8 +215,13 @@ test("a consumer follows an administrator's reset and commits the new offset", a
     group.tellMembers('billing', request);
   };
   sendTo('another group', 0);
+  const commitsOfEnd = (): number =>
+    group.of(RequestCode.UPDATE_CONSUMER_OFFSET).filter(({ extFields }) => extFields['commitOffset'] === '4')
+      .length;
   sendTo('billing', 2);
   t.deepEqual(await inbox.first(6), ['m0', 'm1', 'm2', 'm3', 'm2', 'm3']);
+  // The reset has replaced the stored offset, so the same one is committed again.
+  await group.watch.until(() => commitsOfEnd() === 2);
   sendTo('billing', 0);
   append(group, 'Orders', 0, 'm4');
   t.deepEqual((await inbox.first(11)).slice(-5), ['m0', 'm1', 'm2', 'm3', 'm4']);

@@ -298,7 +298,10 @@ export class GroupMember {
       );
       for (const loop of this.rebalance.loops()) {
         const offset = offsets.get(queueKey(loop.queue));
-        if (offset !== undefined) loop.moveTo(offset);
+        if (offset === undefined) continue;
+        loop.moveTo(offset);
+        // The broker no longer has the offset that was committed last.
+        this.offsets.forget(loop.queue);
       }
     } catch (error) {
       logger.warn({ error: String(error) }, 'invalid offset reset from a broker');
