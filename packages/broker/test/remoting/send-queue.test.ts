@@ -276,3 +276,23 @@ test('a client with rare large sends gets its share beside fifty busy ones', (t)
   t.true(takenBefore({ load: MIB / 2 }) <= 50);
   t.true(takenBefore({ load: MIB / 2 }) > 1_000, 'the first has used up what was saved');
 });
+
+test('the quick commits after a late one do not open the window', (t) => {
+  const master = new Master(() => 1e9);
+  const { clock, log } = master;
+  master.send(new Client(), 600);
+  let inLogMax = 0;
+  // The disk stores 15 sends in 120 ms. The first commit is reported only just before the second.
+  for (const [ms, sends] of [
+    [480, 15],
+    [10, 46],
+    [120, 15],
+  ] as const) {
+    clock.advance(ms);
+    for (const { context } of log.slice(master.stored, (master.stored += sends)))
+      context.respond(ResponseCode.SUCCESS);
+    clock.endTurn();
+    inLogMax = Math.max(inLogMax, log.length - master.stored);
+  }
+  t.true(inLogMax < 80, `${inLogMax}`);
+});

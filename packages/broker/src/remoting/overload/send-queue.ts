@@ -93,6 +93,8 @@ export class SendQueue {
   #admittedAt = 0;
   /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
   #busySince = 0;
+  /** Monotonic time since which the present load was admitted: the admission of the last committed send, or that to an empty log. */
+  #admittingSince = 0;
   #stopping = false;
   #heldUntil = -Infinity;
   #scheduled = false;
@@ -219,8 +221,12 @@ export class SendQueue {
     const load = send.bytes + REQUEST_LOAD;
     const loadInLog = (inLog.load += load);
     const wasFirst = loadInLog === load;
-    if (wasFirst) this.#busySince = admittedAt;
+    if (wasFirst) {
+      this.#busySince = admittedAt;
+      this.#admittingSince = admittedAt;
+    }
     const from = this.#busySince;
+    const admittingMs = admittedAt - this.#admittingSince;
     let counted = load;
     let usesLog = false;
     this.#admittedAt = admittedAt;
@@ -232,7 +238,8 @@ export class SendQueue {
       if (ending !== 'executed' || !usesLog || inLog !== this.#inLog) return;
       const now = clock.monotonic();
       this.#busySince = now;
-      this.#window.stored(loadInLog, now - from, wasFirst, this.#demand(now), now);
+      this.#admittingSince = admittedAt;
+      this.#window.stored(loadInLog, now - from, wasFirst, this.#demand(now), now, admittingMs);
     });
     context.begin();
     try {

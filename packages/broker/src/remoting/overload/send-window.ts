@@ -56,8 +56,16 @@ export class SendWindow {
    * @param load what was in the log at its admission, with itself
    * @param ms the time in which that load was committed
    * @param wasFirst whether it found the log empty
+   * @param admittingMs the time in which that load was admitted
    */
-  stored(load: number, ms: number, wasFirst: boolean, demand: Demand, now: number): void {
+  stored(
+    load: number,
+    ms: number,
+    wasFirst: boolean,
+    demand: Demand,
+    now: number,
+    admittingMs: number = 0,
+  ): void {
     if (wasFirst && this.#isProbing && now - this.#probedAt < PROBE_MS_MAX + ms) {
       const bytesPerMs = Math.max(this.#load, this.#isOpening ? LOAD_MIN : 0) / this.targetMs;
       this.#latencyMs = this.#believed(ms);
@@ -74,7 +82,9 @@ export class SendWindow {
     if (ms > PROBE_FACTOR * this.#targetOf(TARGET_LATENCIES)) this.#missedTarget(load, demand, now);
     const { targetMs } = this;
     const growthMax = this.#isOpening || ms < targetMs / GROWTH_MAX ? GROWTH_MAX : STEADY_GROWTH_MAX;
-    const fitting = load * Math.min(growthMax, targetMs / ms);
+    // After a late commit the next ones look quick. As in BBR, a rate above that of the admissions is not believed.
+    const believedMs = Math.max(ms, Math.min(admittingMs, targetMs));
+    const fitting = load * Math.min(growthMax, targetMs / believedMs);
     // A quick send beside little load does not show that more would be too much.
     if (fitting < this.#load && ms <= targetMs && now - this.#measuredAt <= targetMs) return;
     this.#load = fitting;
