@@ -22,7 +22,13 @@ disk=$1
 for name in etc opt usr var; do overlay $name /$name /$name; done
 overlay clone "$2" /opt/ledgermq
 mount -t tmpfs tmpfs /run
-[ "$3" -ef /usr/bin/node ] || install "$3" /usr/bin/node
+if [ ! "$3" -ef /usr/bin/node ]; then
+  # The service user may lack access to the original. Some builds load libraries from ../lib.
+  install -D "$3" /opt/tested-node/bin/node
+  mkdir -p /opt/tested-node/lib
+  mount --bind "$(dirname "$3")/../lib" /opt/tested-node/lib || true
+  ln -sf /opt/tested-node/bin/node /usr/bin/node
+fi
 install -D "$2/jepsen-tests/test/docs/systemctl.sh" /usr/local/sbin/systemctl
 mkdir -p /etc/systemd/system /var/backups`;
 
