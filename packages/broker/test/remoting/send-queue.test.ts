@@ -47,9 +47,13 @@ class Master {
     this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage, logger: silentLogger });
   }
 
-  send(client: Client, count = 1, { oneway = false, reachesLog = true, failsIfRefused = true } = {}): void {
+  send(
+    client: Client,
+    count = 1,
+    { oneway = false, reachesLog = true, failsIfRefused = true, flag = 0 } = {},
+  ): void {
     for (let i = 0; i < count; i += 1) {
-      const identity = { ...createRequest(310, {}), flag: oneway ? CommandFlag.oneway : 0 };
+      const identity = { ...createRequest(310, {}), flag: oneway ? CommandFlag.oneway : flag };
       const context = new RequestContext(this.#group, client, identity, this.clock.monotonic());
       const send: Send = { context, outcome: null, ms: 0 };
       context.onRetry(() => (send.outcome = 'retried'));
@@ -295,4 +299,27 @@ test('the quick commits after a late one do not open the window', (t) => {
     inLogMax = Math.max(inLogMax, log.length - master.stored);
   }
   t.true(inLogMax < 80, `${inLogMax}`);
+});
+
+for (const [failsIfRefused, stored] of [
+  [true, 'all'],
+  [false, 'those of one second'],
+] as const) {
+  test(`of the repeated sends of a client that ${failsIfRefused ? 'gives up' : 'retries'}, ${stored} are stored`, (t) => {
+    const [master, client] = [new Master(SLOW_DISK), new Client()];
+    master.send(client, 1_200, { failsIfRefused, flag: CommandFlag.repeated });
+    master.run(failsIfRefused ? 5_500 : 1_800);
+    const outcomes = new Set(client.sends.map(({ outcome }) => outcome));
+    t.deepEqual([...outcomes], failsIfRefused ? ['stored'] : ['stored', 'busy']);
+    t.true(master.stored >= 256);
+  });
+}
+
+test('repeated sends that return to their client do not fail the burst of another', (t) => {
+  const [master, retrying, stock] = [new Master(SLOW_DISK), new Client(), new Client()];
+  master.send(retrying, 400, { failsIfRefused: false, flag: CommandFlag.repeated });
+  master.send(stock, 700);
+  master.run(5_000);
+  t.true(retrying.sends.some(({ outcome }) => outcome === 'busy'));
+  t.true(stock.sends.every(({ outcome }) => outcome === 'stored'));
 });

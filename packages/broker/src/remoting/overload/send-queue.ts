@@ -53,6 +53,8 @@ const DRAINING_BYTES_MAX = 32 * 1024 * 1024;
 const DRAINING_WAIT_MS_MAX = 60_000;
 /** An earlier attempt may be stored, so a refusal would leave the outcome unknown. */
 const REPEATED_WAIT_MS_MAX = 6_000;
+/** A repetition has already waited at the former master. If it outlasts the timeout of a client that retries, both attempts are written. */
+const RETRIED_REPEAT_WAIT_MS_MAX = 1_000;
 /** A send that has used up its time during an election still gets a chance. */
 const WAIT_MS_MIN = 300;
 /** A client with no more load waiting is not the cause of an overload. It may use a reserve above the memory limit. */
@@ -284,7 +286,7 @@ export class SendQueue {
       // The scan has not seen those behind a send that may wait longer.
       if (!isOverdue(waiter, this.#waitMsMax(send.failsIfRefused === true, now) + WAIT_MS_MIN, now))
         this.#admit(send, now);
-      else if (!send.context.abandoned) this.refuse(send.context);
+      else this.#expire(send);
     }
   };
 
@@ -298,11 +300,18 @@ export class SendQueue {
       REFUSED_PER_SCAN,
     )) {
       counters.sendWaits.waited(now - queuedAt, now);
-      if (!send.context.abandoned) this.refuse(send.context);
+      this.#expire(send);
     }
     this.#timer = this.count === 0 ? null : clock.setTimer(SCAN_MS, this.#scan);
     if (this.count > 0) this.#schedule();
   };
+
+  #expire(send: QueuedSend): void {
+    if (send.context.abandoned) return;
+    // So short a wait shows no overload, and must not shorten the waits of other clients.
+    if (isGatewayRepeat(send) && send.failsIfRefused !== true) answer(send.context, OVERLOADED);
+    else this.refuse(send.context);
+  }
 
   #waitMsMax(failsIfRefused: boolean, now: number): number {
     if (this.#ports.counters.sendWaits.isRefusing(now))
@@ -322,11 +331,17 @@ export class SendQueue {
   }
 }
 
-function isOverdue({ send: { context }, queuedAt }: Waiter, waitMsMax: number, now: number): boolean {
+/** A replica that forwards a send repeats it too, but gives up sooner. */
+function isGatewayRepeat({ context }: QueuedSend): boolean {
+  return context.repeated && context.forwardedFor === null;
+}
+
+function isOverdue({ send, queuedAt }: Waiter, waitMsMax: number, now: number): boolean {
+  const { context, failsIfRefused } = send;
   if (!context.clientWaits) return false;
   if (context.abandoned) return true;
-  // A replica that forwards a send gives up sooner than a gateway.
-  const limitMs = context.repeated && context.forwardedFor === null ? REPEATED_WAIT_MS_MAX : waitMsMax;
+  const repeatedMs = failsIfRefused === true ? REPEATED_WAIT_MS_MAX : RETRIED_REPEAT_WAIT_MS_MAX;
+  const limitMs = isGatewayRepeat(send) ? repeatedMs : waitMsMax;
   return now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= limitMs;
 }
 
