@@ -25,6 +25,11 @@ export interface Pause {
 export class ServiceCheck {
   /** When the newest served probe was sent. */
   readonly #newest = new Map<Service, number>();
+  readonly #services: readonly Service[];
+
+  constructor(services: readonly Service[] = SERVICES) {
+    this.#services = services;
+  }
 
   served(service: Service, sentAt: number): void {
     this.#newest.set(service, Math.max(sentAt, this.#newest.get(service) ?? 0));
@@ -32,14 +37,16 @@ export class ServiceCheck {
 
   /** Whether each service has served a probe that was sent after this time. */
   servesSince(since: number): boolean {
-    return SERVICES.every((service) => (this.#newest.get(service) ?? 0) > since);
+    return this.#services.every((service) => (this.#newest.get(service) ?? 0) > since);
   }
 
   /** The longest of the current pauses, counted from `since` at the earliest. */
   pause(since: number, now: number): Pause {
-    return SERVICES.map((service) => ({
-      service,
-      ms: now - Math.max(since, this.#newest.get(service) ?? 0) - USUAL_AGE_MS[service],
-    })).reduce((longest, one) => (one.ms > longest.ms ? one : longest));
+    return this.#services
+      .map((service) => ({
+        service,
+        ms: now - Math.max(since, this.#newest.get(service) ?? 0) - USUAL_AGE_MS[service],
+      }))
+      .reduce((longest, one) => (one.ms > longest.ms ? one : longest));
   }
 }

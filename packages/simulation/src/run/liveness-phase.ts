@@ -2,8 +2,9 @@ import { ServiceCheck } from '../checks/service-check.ts';
 import { forgetConnections, strikeForGood, type LastingFault } from '../faults/lasting-faults.ts';
 import { TAIL_FACTOR } from '../machines/link.ts';
 import type { ProgramHost } from '../machines/program-host.ts';
+import type { RunParameters } from '../seed/parameters.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
-import { probeClient } from '../workload/probe-client.ts';
+import { probeClient, SERVICES, type Service } from '../workload/probe-client.ts';
 import { currentMembers } from '../world/current-members.ts';
 import { LOOK_MS, type Run } from './run.ts';
 
@@ -62,7 +63,7 @@ export class LivenessPhase {
     const { world } = this.#run;
     for (const group of world.groups) {
       if (this.#services.has(group)) continue;
-      const check = new ServiceCheck();
+      const check = new ServiceCheck(timedServices(world.parameters));
       this.#services.set(group, check);
       const host = world.addApplication(`probe-${group}`, (ports) =>
         probeClient(ports, {
@@ -229,6 +230,13 @@ export class LivenessPhase {
     const all = this.#run.replicas(group).map((replica) => replica.status());
     return all.filter(({ role }) => role === 'leader').sort((one, other) => other.term - one.term)[0];
   }
+}
+
+/** New consumers start at old messages. They cannot catch up while more is written than the limit of cold reads lets them read. */
+function timedServices(parameters: RunParameters): readonly Service[] {
+  const { liveness, burstRate, burstShare, bodyBytesMax, coldReadBytesPerSecond } = parameters;
+  const outrunsReads = burstRate * burstShare * bodyBytesMax > coldReadBytesPerSecond;
+  return liveness === 'new clients' && outrunsReads ? ['sends'] : SERVICES;
 }
 
 function namesOf(hosts: readonly ProgramHost[]): string {

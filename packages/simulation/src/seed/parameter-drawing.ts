@@ -72,14 +72,9 @@ export function drawParameters(random: SeededRandom): RunParameters {
   };
 }
 
-/**
- * The full load, and then the liveness phase. Its consumers can only catch up if the limit of cold reads is above the rate of
- * writes. A run with more writes has no such phase: it checks safety, and that the cluster converges once the load has ended.
- */
+/** The full load, and then the liveness phase. */
 export function drawElectedParameters(root: SeededRandom): RunParameters {
-  const drawn = drawParameters(root.stream('parameters'));
-  const writtenPerSecondMax = drawn.burstRate * drawn.burstShare * drawn.bodyBytesMax;
-  return { ...drawn, liveness: writtenPerSecondMax > drawn.coldReadBytesPerSecond ? null : 'new clients' };
+  return { ...drawParameters(root.stream('parameters')), liveness: 'new clients' };
 }
 
 /** Few clients beside those of the liveness phase. */
