@@ -183,6 +183,9 @@ class JobScript implements Script {
 
   async #pauseSchedules(): Promise<void> {
     const { run, world } = this.#site;
+    // A paused schedule sends nothing, so it must first have the promised time to make up for the last outage.
+    const owedMs = (this.#episodes.outages.at(-1)?.to ?? 0) + LATE_MS - world.now;
+    if (owedMs > 0) await run.pass(owedMs);
     const from = world.now;
     new Terminal(world, 'closing').serve(async ({ options, client }) => {
       await using admin = createAdmin(options, client);
