@@ -18,6 +18,8 @@ interface Setting {
   readonly ordered?: boolean;
   readonly retries?: number;
   readonly leaseMs?: number;
+  /** One way at a time, because members that keep restarting would take the processors from each other. */
+  readonly apart?: boolean;
 }
 
 const cluster = await startCluster({
@@ -76,7 +78,7 @@ async function teamFor(
   });
 }
 
-/** One test for each way. The first of them starts the story for all. */
+/** One test for each way. The first of them starts the story for all, unless they run `apart`. */
 function scenario(
   name: string,
   promise: string,
@@ -91,8 +93,8 @@ function scenario(
   for (const [i, way] of WAYS.entries()) {
     test.serial(`${name}, ${way}: ${promise}`, async (t) => {
       t.timeout(240_000);
-      await Promise.allSettled((runs ??= WAYS.map(run)));
-      await t.notThrowsAsync(runs[i] as Promise<void>);
+      if (setting.apart !== true) await Promise.allSettled((runs ??= WAYS.map(run)));
+      await t.notThrowsAsync(runs?.[i] ?? run(way));
     });
   }
 }
@@ -153,7 +155,7 @@ async function command(...args: string[]): Promise<string> {
 scenario(
   'crash',
   'a message that ends the process buries no other',
-  { retries: 1, leaseMs: 2_000 },
+  { retries: 1, leaseMs: 2_000, apart: true },
   async (team, way) => {
     const healthy = numbered('m', 39);
     await send(team, ['poison']);
