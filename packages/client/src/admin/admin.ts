@@ -17,7 +17,7 @@ import {
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
-import { shutDownError } from '../errors.ts';
+import { RemotingConnectException, shutDownError } from '../errors.ts';
 import { checkOptionNames, requireNames, type Names } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
@@ -185,7 +185,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
       name,
       options,
     );
-    const found = await growth.run(await this.#brokers());
+    const found = await this.#declare((brokers) => growth.run(brokers));
     if (found.length > (options.queues ?? Infinity)) {
       const details = { topic: name, queues: found.length, wanted: options.queues };
       logger.warn(details, 'a topic has more queues than wanted, and keeps them');
@@ -265,22 +265,23 @@ export class DefaultMQAdmin implements AsyncDisposable {
     requireNames(options, ENSURE_GROUP_OPTIONS);
     requireNoFaults(faultsOf(options));
     const { maxReconsumeTimes: retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs } = options;
-    const brokers = await this.#brokers();
-    const limits = new Map<string, LimitsDivision | null>();
-    for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
-      const division = wanted === null ? null : await divideLimits(this.#cluster, topic, wanted);
-      if (division?.down?.length)
-        this.#config.logger.warn(
-          { group, topic, down: division.down },
-          'a group keeps its earlier limits in broker groups that are down',
-        );
-      limits.set(topic, division);
-    }
-    await this.#admin.groups.put(
-      group,
-      { retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs, limits },
-      brokers,
-    );
+    await this.#declare(async (brokers) => {
+      const limits = new Map<string, LimitsDivision | null>();
+      for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
+        const division = wanted === null ? null : await divideLimits(this.#cluster, topic, wanted);
+        if (division?.down?.length)
+          this.#config.logger.warn(
+            { group, topic, down: division.down },
+            'a group keeps its earlier limits in broker groups that are down',
+          );
+        limits.set(topic, division);
+      }
+      await this.#admin.groups.put(
+        group,
+        { retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs, limits },
+        brokers,
+      );
+    });
   }
 
   /**
@@ -356,6 +357,20 @@ export class DefaultMQAdmin implements AsyncDisposable {
   ): Promise<ScheduleDescription> {
     await this.#brokers();
     return describeSchedule(await this.#admin.schedules.put(nameOf(topic), name, change));
+  }
+
+  /** Declares once more if a broker group has left meanwhile, so that the end of a retirement fails no application's start. */
+  async #declare<T>(declare: (brokers: string[]) => Promise<T>): Promise<T> {
+    const before = await this.#brokers();
+    try {
+      return await declare(before);
+    } catch (error) {
+      if (!(error instanceof RemotingConnectException)) throw error;
+      this.#cluster.forgetInfo();
+      const remaining = await this.#cluster.brokers().catch(() => before);
+      if (before.every((name) => remaining.includes(name))) throw error;
+      return declare(remaining);
+    }
   }
 
   /** The current brokers. Waits for a cluster that is starting. */
