@@ -25,6 +25,7 @@ import { Administration } from './administration.ts';
 import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
+import { hasRetiredSince } from './topics/placement.ts';
 import type { Explanation } from './explain/explanation.ts';
 import { divideLimits, type LimitsDivision } from './groups/group-limits.ts';
 import { setAsideIn } from './groups/offsets.ts';
@@ -359,17 +360,15 @@ export class DefaultMQAdmin implements AsyncDisposable {
     return describeSchedule(await this.#admin.schedules.put(nameOf(topic), name, change));
   }
 
-  /** Declares once more if a broker group has left meanwhile, so that the end of a retirement fails no application's start. */
+  /** Declares once more if a broker group has retired meanwhile, which must not fail the start of an application. */
   async #declare<T>(declare: (brokers: string[]) => Promise<T>): Promise<T> {
     const before = await this.#brokers();
     try {
       return await declare(before);
     } catch (error) {
-      if (!(error instanceof RemotingConnectException)) throw error;
-      this.#cluster.forgetInfo();
-      const remaining = await this.#cluster.brokers().catch(() => before);
-      if (before.every((name) => remaining.includes(name))) throw error;
-      return declare(remaining);
+      if (!(error instanceof RemotingConnectException) || this.#stop.signal.aborted) throw error;
+      if (!(await hasRetiredSince(this.#cluster, before).catch(() => false))) throw error;
+      return declare(await this.#brokers());
     }
   }
 

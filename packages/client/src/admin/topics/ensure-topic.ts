@@ -98,6 +98,7 @@ export class TopicGrowth {
 
   /** Returns the queues that producers find. The share of a broker that is retiring goes to the others. */
   async run(running: Brokers): Promise<readonly MessageQueue[]> {
+    this.#retiring.clear();
     const { oneBrokerGroup, ...others } = this.#features;
     if (oneBrokerGroup !== false || Object.values(others).some((value) => value !== undefined))
       return this.#change(running);
