@@ -218,16 +218,25 @@ test.serial(
   },
 );
 
-test.serial('a registration without changes takes almost no time', async (t) => {
-  const served = await Served.start(t);
-  const broker = await served.dial();
+test.serial('a registration without changes costs little more than receiving it', async (t) => {
+  const broker = await (await Served.start(t)).dial();
   const request = registration();
-  const first = await leastOf(() => turnFor(broker, request, ResponseCode.SUCCESS));
-  const from = process.cpuUsage();
-  for (let i = 0; i < 20; i += 1) await broker.request(request, LONG_MS);
-  const { user, system } = process.cpuUsage(from);
-  const each = (user + system) / 20_000;
-  t.log(`${first.toFixed(1)} ms, then ${each.toFixed(1)} ms each`);
-  // Most of the time is spent on the socket: the body is 4 MB.
-  t.true(each < 30);
+  // This one is refused as soon as its 4 MB have passed the socket and the checksum.
+  const damaged = createRequest(request.code, { ...request.extFields, bodyCrc32: '1' }, request.body);
+  const cpuMsOf = async (command: RemotingCommand, code: number): Promise<number> => {
+    const from = process.cpuUsage();
+    const response = await broker.request(command, LONG_MS);
+    const { user, system } = process.cpuUsage(from);
+    t.is(response.code, code);
+    return (user + system) / 1_000;
+  };
+  await cpuMsOf(request, ResponseCode.SUCCESS);
+  const ratios: number[] = [];
+  for (let i = 0; i < 21; i += 1) {
+    const receiving = await cpuMsOf(damaged, ResponseCode.SYSTEM_ERROR);
+    ratios.push((await cpuMsOf(request, ResponseCode.SUCCESS)) / receiving);
+  }
+  const median = ratios.toSorted((a, b) => a - b)[10] ?? NaN;
+  t.log(`${median.toFixed(2)} times the CPU time`);
+  t.true(median < 1.6);
 });
