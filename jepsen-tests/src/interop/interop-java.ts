@@ -150,10 +150,7 @@ async function runCommands(table: CaseTable, cluster: LocalCluster): Promise<voi
 async function countMessages(table: CaseTable): Promise<void> {
   await withSteadyCluster(async (cluster, steady) => {
     const offsets = Promise.all(
-      VERSIONS.flatMap((version) => [
-        runOffsetCases(table, cluster, javaProgram('Offsets', version)),
-        runResetCase(table, cluster, javaProgram('Flow', version, TUNED)),
-      ]),
+      VERSIONS.map((version) => runOffsetCases(table, cluster, javaProgram('Offsets', version))),
     );
     const worlds = VERSIONS.map((version) => ({
       table,
@@ -171,6 +168,10 @@ async function countMessages(table: CaseTable): Promise<void> {
         RETURNED_MESSAGES,
       ]);
     }
+    // These send one message after the other, which takes minutes while all other programs start.
+    await Promise.all(
+      VERSIONS.map((version) => runResetCase(table, cluster, javaProgram('Flow', version, TUNED))),
+    );
     // No other test may be running when the master is killed.
     await offsets;
     for (const world of worlds) await runRetries(world);
