@@ -1,6 +1,7 @@
 // The tests share one cluster and one page, and run in this order.
 import { Worker } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
+import { TRAFFIC_STEP_MS } from '@ledgermq/protocol/internal';
 import test, { type ExecutionContext } from 'ava';
 import { readFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -405,8 +406,10 @@ inBrowser('a killed master is replaced, while sent and received stay equal', asy
   await button('Start traffic').click();
   await sendsMore();
 
-  const isBusy = async () => (await steps()).find(({ stored }) => (stored ?? 0) > 0);
-  busyAt = (await until(isBusy, 'the nodes remember traffic', WAIT_MS)).time;
+  // Each replica takes its sample at another moment, so they agree only about a step whose samples all follow a send.
+  busyAt = Math.ceil(Date.now() / TRAFFIC_STEP_MS) * TRAFFIC_STEP_MS;
+  const isOver = async () => (await steps()).some(({ time }) => time > busyAt);
+  await until(isOver, 'the nodes remember a step with traffic', WAIT_MS);
   const killed = await masters.textContent();
   await button(`Kill ${killed}`).click();
   await confirm('Kill the node');
@@ -427,7 +430,7 @@ inBrowser('a killed master is replaced, while sent and received stay equal', asy
 
 inBrowser('a page that is opened after the failover shows the time before it', async (t) => {
   const known = await steps();
-  t.true((known.find(({ time }) => time === busyAt)?.stored ?? 0) > 0);
+  t.true((known.find(({ time }) => time === busyAt)?.stored ?? 0) > 0, JSON.stringify({ busyAt, known }));
   const late = await newPage();
   await signIn(late, up.superUser);
   await shown('Consumed', late.locator('.chart .legend'));
