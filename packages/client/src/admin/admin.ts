@@ -17,7 +17,7 @@ import {
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
-import { RemotingConnectException, shutDownError } from '../errors.ts';
+import { MQBrokerException, RemotingConnectException, shutDownError } from '../errors.ts';
 import { checkOptionNames, requireNames, type Names } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
@@ -130,6 +130,8 @@ const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   limits: true,
 };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
+/** Attempts at one declaration. */
+const DECLARATIONS_MAX = 4;
 
 /** Creates topics and consumer groups, and reports the progress of groups. */
 export class DefaultMQAdmin implements AsyncDisposable {
@@ -360,15 +362,22 @@ export class DefaultMQAdmin implements AsyncDisposable {
     return describeSchedule(await this.#admin.schedules.put(nameOf(topic), name, change));
   }
 
-  /** Declares once more if a broker group has retired meanwhile, which must not fail the start of an application. */
+  /**
+   * The end of a retirement must not fail the start of an application. The replicas stop one by one: the master leaves the outcome of
+   * its last requests unknown, and the broker group is gone only when all have stopped.
+   */
   async #declare<T>(declare: (brokers: string[]) => Promise<T>): Promise<T> {
-    const before = await this.#brokers();
-    try {
-      return await declare(before);
-    } catch (error) {
-      if (!(error instanceof RemotingConnectException) || this.#stop.signal.aborted) throw error;
-      if (!(await hasRetiredSince(this.#cluster, before).catch(() => false))) throw error;
-      return declare(await this.#brokers());
+    let brokers = await this.#brokers();
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await declare(brokers);
+      } catch (error) {
+        if (attempt === DECLARATIONS_MAX || this.#stop.signal.aborted) throw error;
+        const isInDoubt = error instanceof MQBrokerException && error.outcome === 'unknown';
+        if (!isInDoubt && !(error instanceof RemotingConnectException)) throw error;
+        if (await hasRetiredSince(this.#cluster, brokers).catch(() => false)) brokers = await this.#brokers();
+        else if (!isInDoubt) throw error;
+      }
     }
   }
 

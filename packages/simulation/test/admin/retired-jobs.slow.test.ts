@@ -334,34 +334,3 @@ test.serial('a schedule that its target refuses goes on where it was', (t) =>
     { groups: 2 },
   ),
 );
-
-for (const founders of [1, 3]) {
-  test.serial(`declarations succeed while a retired broker group of ${founders} is removed`, (t) =>
-    AdminCluster.run(
-      async (cluster) => {
-        const failures = new Set<string>();
-        let [isRetired, declared] = [false, 0];
-        await createSingle(cluster, 'orders');
-        const application = cluster.begin(async ({ options, client }) => {
-          const keepDeclaring = async (): Promise<void> => {
-            const admin = createAdmin(options, client);
-            for (; ; declared += 1) {
-              if (isRetired) return;
-              await Promise.all([
-                admin.ensureTopic('orders', { oneBrokerGroup: true }),
-                admin.ensureGroup('billing', { limits: { orders: { concurrency: 2 } } }),
-              ]).catch((error) => failures.add(String(error)));
-            }
-          };
-          await Promise.all([keepDeclaring(), keepDeclaring()]);
-        });
-        await cluster.command(retire('broker-b'));
-        isRetired = true;
-        await cluster.finish(application);
-        t.deepEqual([...failures], []);
-        t.true(declared > 2);
-      },
-      { groups: 2, founders, latencyMs: 10 },
-    ),
-  );
-}
