@@ -11,7 +11,11 @@ const INSTANCES = 6;
 const SLOW_DISKS = { groups: 2, latencyMs: 10, syncMs: 40 };
 
 /** The errors of applications that start again and again during an event. */
-async function failuresDuring(cluster: AdminCluster, event: () => Promise<unknown>): Promise<string[]> {
+async function failuresDuring(
+  cluster: AdminCluster,
+  event: () => Promise<unknown>,
+  more?: (admin: ReturnType<typeof createAdmin>, newName: string) => Promise<unknown>,
+): Promise<string[]> {
   const config = { ...plainTopic('orders', 3, 6), attributes: { placement: 'single' } };
   await cluster.command(({ admin }) => admin.topics.put([{ brokerName: 'broker-b', config }], ['placement']));
   const failures = new Set<string>();
@@ -25,6 +29,7 @@ async function failuresDuring(cluster: AdminCluster, event: () => Promise<unknow
         await Promise.all([
           admin.ensureTopic('orders', { oneBrokerGroup: true }),
           admin.ensureGroup('billing', { limits: { orders: { concurrency: 2 } } }),
+          more?.(admin, `new-${instance}-${declared}`),
         ]).catch((error) => failures.add(String(error)));
       }
     };
@@ -62,7 +67,10 @@ for (const way of ['stopped', 'killed']) {
           await cluster.pass(2_000);
         }
       };
-      t.deepEqual(await failuresDuring(cluster, restartAll), []);
+      const failures = await failuresDuring(cluster, restartAll, async (admin, name) =>
+        t.is((await admin.ensureTopic(name)).queues.length, 8),
+      );
+      t.deepEqual(failures, []);
     }, SLOW_DISKS),
   );
 }
