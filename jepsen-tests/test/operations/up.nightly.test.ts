@@ -65,6 +65,12 @@ test('up starts the groups and nodes that a cluster has now, and status and doct
   await run('send orders hello');
   t.regex(await run('status'), /n4 does not respond/);
   await startN4({});
+  // While a master moves back to n4, doctor warns of the members that do not follow it yet.
+  await until(async () => {
+    const lines = (await run('nodes list --json')).trim().split('\n');
+    const nodes = lines.map((line) => JSON.parse(line) as Record<'masterOf' | 'preferredBy', string[]>);
+    return nodes.every(({ masterOf, preferredBy }) => preferredBy.every((name) => masterOf.includes(name)));
+  }, 'each master is on its preferred node');
   await until(async () => !/warning/.test(await run('status')), 'n4 is back');
   t.notRegex(await run('status'), /broker-b|n3/);
   t.notRegex(await run('doctor'), /^warning|broker-b|n3/m);
