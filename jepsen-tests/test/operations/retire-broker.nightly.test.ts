@@ -8,7 +8,8 @@ import { startOperated } from './operator.ts';
 
 /** More than one batch. */
 const TIMERS = 300;
-const DELAY_MS = 35_000;
+/** The retirement must be called off within this time, also on a busy machine. */
+const DELAY_MS = 90_000;
 
 test('a broker group retires under load, after it was interrupted and called off', async (t) => {
   const { cluster, admin, run, attempt } = await startOperated(t, { nodes: 3, groups: 3 });
@@ -111,7 +112,7 @@ test('a broker group retires under load, after it was interrupted and called off
   await until(
     async () => (await admin.brokers.retirement('broker-a')).timers === 0,
     'all are delivered',
-    60_000,
+    Math.max(0, dueAt - Date.now()) + 60_000,
   );
   t.is((await admin.topics.stats('reminders')).messages, TIMERS - unmoved);
   await until(() => new Set(received.map(({ msgId }) => msgId)).size === TIMERS + 2, 'all are consumed');
