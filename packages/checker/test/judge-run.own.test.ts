@@ -182,6 +182,27 @@ test('sends go on while one disk is full, at least the second time', async (t) =
   t.regex((await full(1)).case('progress'), /^valid/);
 });
 
+test('a fault is not blamed for the time in which a fixed master was dead', async (t) => {
+  const progress = async (beforeMs: number, afterMs: number, roles = 'classic'): Promise<string> => {
+    const write = (run: RunScript): void => {
+      const killMaster = (): RunScript =>
+        run
+          .wait(beforeMs)
+          .fault('kill-master', 'n1', () => run.wait(4000))
+          .wait(afterMs);
+      for (let i = 0; i < 2; i++) run.send(1000).fault('namesrv-kill', 'namesrv-1', killMaster);
+      run.send(1000);
+    };
+    const expected = { acknowledgedPerSecond: 1, faultsPerKind: 1, recoveryMs: 10_000 };
+    return (await judged(write, { cluster: { ...CLUSTER, roles }, expected })).case('progress');
+  };
+  t.regex(await progress(400, 800), /^valid/);
+  const stopped = /^invalid: sends stopped during namesrv-kill \(2 of 2\)/;
+  t.regex(await progress(3000, 0), stopped);
+  t.regex(await progress(0, 3000), stopped);
+  t.regex(await progress(400, 800, CLUSTER.roles), stopped);
+});
+
 test('clients that have stopped sending are no pause, and sends without a response are one', async (t) => {
   t.regex((await judged((run) => run.send(1000).wait(9000))).case('progress'), /^valid/);
   const unanswered = await judged((run) => {

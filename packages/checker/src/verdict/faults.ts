@@ -97,6 +97,18 @@ export function disruptiveFaults(faults: readonly Fault[], cluster: Pick<RunCond
   return faults.filter(({ kind, quorum }) => !(quorum ?? requiresProgress(kind, cluster)));
 }
 
+/** How long `fault` lasted while none of `others` did, in nanoseconds. `others` are in the order of their starts. */
+export function timeOutside(fault: Fault, others: readonly Fault[]): number {
+  let total = 0;
+  let from = fault.startedAt;
+  for (const { startedAt, endedAt } of others) {
+    if (startedAt >= fault.endedAt) break;
+    total += Math.max(0, startedAt - from);
+    from = Math.max(from, endedAt);
+  }
+  return total + Math.max(0, fault.endedAt - from);
+}
+
 /** From the start of each fault until the replicas have caught up, in milliseconds. */
 export function outagesOf({ faults }: FaultHistory): Period[] {
   return faults.map(({ startedAt, endedAt, convergence }) => ({

@@ -6,7 +6,7 @@ import { STRICT, type RunConditions } from '../rules/conditions.ts';
 import { FAULT_TABLE } from '../rules/fault-table.ts';
 import { coverageGaps, hasHit } from './coverage.ts';
 import { electionFaults, masterLostFiles } from './elections.ts';
-import { disruptiveFaults, type Fault, type FaultHistory } from './faults.ts';
+import { disruptiveFaults, type Fault, type FaultHistory, timeOutside } from './faults.ts';
 import { acknowledgementsOf, unexplainedPauses, writesOf, writeStreamsOf } from './progress.ts';
 import type { RunDescription } from './run-description.ts';
 import { NS_PER_MS, NS_PER_S } from '../history/time-units.ts';
@@ -212,9 +212,7 @@ function progressCase(history: History, { faults }: FaultHistory, run: RunDescri
     .flatMap((stream) => unexplainedPauses(stream, until, disruptive, stream.isGroup ? recoveryMs : otherMs))
     .sort((a, b) => a.from - b.from);
   // Other clients keep sending to a silent master until they refresh their routes, which can take longer than a fault lasts.
-  const stopping = hasOtherClients(run)
-    ? []
-    : stoppingFaults(faults.filter((fault) => !disruptive.includes(fault)));
+  const stopping = hasOtherClients(run) ? [] : stoppingFaults(faults, disruptive);
   if (first === undefined && stopping.length > 0)
     return caseOf('progress', 'invalid', `sends stopped during ${stopping.join(', ')}`);
   if (first === undefined) {
@@ -240,8 +238,8 @@ function progressCase(history: History, { faults }: FaultHistory, run: RunDescri
  * Kinds of faults during which a group acknowledged nothing, although it had a majority, for example `disk-full (2 of 5)`. A
  * busy machine can delay one election until a fault is over, so a single one does not count.
  */
-function stoppingFaults(faults: readonly Fault[]): string[] {
-  const long = faults.filter(({ startedAt, endedAt }) => endedAt - startedAt >= STOP_MS_MIN * NS_PER_MS);
+function stoppingFaults(faults: readonly Fault[], disruptive: readonly Fault[]): string[] {
+  const long = faults.filter((fault) => timeOutside(fault, disruptive) >= STOP_MS_MIN * NS_PER_MS);
   const stopped = long.filter(
     ({ startedAt, endedAt, pause }) => pause !== null && pause >= STOP_SHARE * (endedAt - startedAt),
   );
