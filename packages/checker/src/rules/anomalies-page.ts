@@ -14,7 +14,7 @@ A run is *invalid* if:
 - it shows an anomaly that its conditions do not allow;
 - final logs differ, or a replica had not caught up 10 s after a fault;
 - a broker group that had to make progress acknowledged nothing for longer than the run's \`recoveryMs\`, or, with LedgerMQ's client,
-  nearly throughout two faults of one kind that lasted 3 s or more;
+  nearly throughout two faults of one kind that required progress for 3 s or more;
 - a term had two masters, or the term of an undamaged replica decreased;
 - a process ended by itself or logged a fatal error, unless a [fault](#faults) allows that.
 
