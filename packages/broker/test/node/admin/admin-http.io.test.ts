@@ -1,4 +1,5 @@
 import { rmSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
@@ -279,7 +280,14 @@ test('an invalid request is rejected as a whole', async (t) => {
 });
 
 test('the number of connections is limited, and idle ones are closed', async (t) => {
-  const admin = await startAdmin(t);
+  let server!: Server;
+  const listen = (created: Server, port: number): Promise<void> =>
+    new Promise((resolve) => (server = created.listen(port, '127.0.0.1', resolve)));
+  const admin = await startAdmin(t, {}, { host: { listen, heapUsedBytes: 0 } });
+  t.teardown(() => server.close());
+  // On a slow machine, the first connections would time out before the refused ones are counted.
+  const { headersTimeout, requestTimeout } = server;
+  Object.assign(server, { headersTimeout: 0, requestTimeout: 0 });
   const sockets = Array.from({ length: 300 }, () => connect(admin.port, '127.0.0.1'));
   let closed = 0;
   const ended = sockets.map(
@@ -292,6 +300,7 @@ test('the number of connections is limited, and idle ones are closed', async (t)
   await Promise.race(ended);
   await until(() => closed >= 300 - 256, 'the connections above the limit are closed');
   t.is(closed, 300 - 256);
+  Object.assign(server, { headersTimeout, requestTimeout });
   await Promise.all(ended);
   t.is((await ask(admin.port, '/livez')).code, 200);
 });
