@@ -21,7 +21,7 @@ const REQUIRED_CASES = [
 ];
 
 /** Runs all workloads side by side in one broker group, and kills its master in each round. At the end all nodes are killed. */
-export async function runUnderKills(t: ExecutionContext, size: Size, retryDeadline?: number): Promise<void> {
+export async function runUnderKills(t: ExecutionContext, size: Size): Promise<void> {
   const cluster = await startCluster(
     { nodes: 3, groups: 2, preferredLeaders: false, broker: PATIENT_FOLLOWERS },
     t,
@@ -29,7 +29,7 @@ export async function runUnderKills(t: ExecutionContext, size: Size, retryDeadli
   await waitForRoutes(cluster);
   const options = { namesrvAddr: cluster.namesrvAddr, logger: false } as const;
   await using admin = new Admin(options);
-  await using producer = new Producer('shop', { ...options, retryDeadline });
+  await using producer = new Producer('shop', options);
   const { topic, queues } = await admin.ensureTopic('home', { oneBrokerGroup: true });
   const jobs = new RecordedJobs();
   const scene = { t, jobs, size, cluster, options, admin, producer, colocateWith: topic };
