@@ -10,7 +10,7 @@ export interface ReportResults {
 
 const HEAD = `# Chaos results
 
-\`npm run chaos:report\` repeats these [runs with faults](testing.md#faults-on-real-processes) in about two hours, and writes this page.
+\`npm run chaos:report\` repeats these [runs with faults](testing.md#faults-on-real-processes) in over two hours, and writes this page.
 \`jepsen-tests/results/chaos\` has the details and the tested commit of each. Runs may share their machine, so the times are upper bounds.
 `;
 
