@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
 import { encodeHostAddress, recordSize, RequestCode, ResponseCode, writeRecord } from '@ledgermq/protocol';
@@ -443,3 +444,27 @@ test.serial(
     t.is(await producer.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
   },
 );
+
+test.serial('a client that waits while the gateway loads its gRPC code has not stalled', async (t) => {
+  const clock = new TestClock();
+  const { sdk } = await world(t, {}, clock.net);
+  const accepted = clock.timerOf(10_000);
+  const client = sdk();
+  await accepted;
+  clock.advance(60_000);
+  t.is(await client.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
+});
+
+test.serial('a connection without a call is closed after 10 s, be it the first or a later one', async (t) => {
+  const clock = new TestClock();
+  const { sdk } = await world(t, {}, clock.net);
+  for (let i = 0; i < 2; i += 1) {
+    const { session } = sdk();
+    const closed = new Promise((resolve) => session.once('close', resolve));
+    await once(session, 'remoteSettings');
+    clock.advance(9_999);
+    await t.notThrowsAsync(promisify(session.ping.bind(session))());
+    clock.advance(1);
+    await closed;
+  }
+});

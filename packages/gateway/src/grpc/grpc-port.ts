@@ -38,7 +38,7 @@ export interface GrpcPorts {
 }
 
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
-/** From the connection to the first call, with the PROXY header and the TLS handshake. */
+/** From the connection to the first call, with the PROXY header and the TLS handshake. It starts again after a wait for `#load`. */
 const OPENING_MS_MAX = 10_000;
 const LISTEN_RETRY_MS = 1_000;
 const NO_BYTES = Buffer.alloc(0);
@@ -57,6 +57,7 @@ export class GrpcPort {
   #listening: Promise<void> = Promise.resolve();
   #retry: TimerHandle | null = null;
   #endpoint: Promise<GrpcEndpoint> | null = null;
+  #loaded = false;
   #stopped = false;
 
   constructor(options: GrpcOptions, ports: GrpcPorts) {
@@ -146,13 +147,25 @@ export class GrpcPort {
         net.clock.clearTimer(timer);
         return this.#sockets.has(tcp) && take(ends.remoteHost, 'settle');
       };
-      this.#serve(tcp, start, ends, onFirstCall, refuse).catch((error: unknown) => {
-        this.#ports.logger.error('cannot serve a gRPC client', { error: inspect(error) });
-        tcp.destroy();
-      });
+      awaitEndpoint()
+        .then((endpoint) => this.#serve(endpoint, tcp, start, ends, onFirstCall, refuse))
+        .catch((error: unknown) => {
+          this.#ports.logger.error('cannot serve a gRPC client', { error: inspect(error) });
+          tcp.destroy();
+        });
     };
+    /** A client that waits for the gateway has not stalled. Its place still goes to a newcomer if no other is free. */
+    const awaitEndpoint = async (): Promise<GrpcEndpoint> => {
+      this.#endpoint ??= this.#load();
+      if (this.#loaded) return this.#endpoint;
+      net.clock.clearTimer(timer);
+      const endpoint = await this.#endpoint;
+      if (this.#sockets.has(tcp)) timer = setDeadline();
+      return endpoint;
+    };
+    const setDeadline = (): TimerHandle => net.clock.setTimer(OPENING_MS_MAX, () => refuse('stalled'));
     let place = { address: plainHost(tcp.remoteAddress ?? ''), giveWay: () => refuse('silent') };
-    const timer = net.clock.setTimer(OPENING_MS_MAX, () => refuse('stalled'));
+    let timer = setDeadline();
     this.#sockets.add(tcp);
     tcp.on('error', () => undefined);
     tcp.on('close', leave);
@@ -167,14 +180,14 @@ export class GrpcPort {
   }
 
   /** @param start what was read from the paused socket */
-  async #serve(
+  #serve(
+    endpoint: GrpcEndpoint,
     tcp: SocketPort,
     start: Buffer,
     ends: ClientEnds,
     onFirstCall: () => boolean,
     refuse: (why: Refusal, reason?: string) => void,
-  ): Promise<void> {
-    const endpoint = await (this.#endpoint ??= this.#load());
+  ): void {
     if (this.#stopped || !this.#sockets.has(tcp)) return;
     const onRejected = (why: Rejection, reason: string): void =>
       this.#log.rejected(why, ends.remoteHost, reason);
@@ -192,6 +205,7 @@ export class GrpcPort {
     const { GrpcEndpoint } = await import('./endpoint.ts');
     const { tls, bodyBytesMax = BODY_BYTES_MAX } = this.#options;
     const acceptor = tls ?? (await (await import('./own-certificate.ts')).ownTls(this.#ports.net.clock));
+    this.#loaded = true;
     return new GrpcEndpoint(acceptor, {
       ...this.#ports,
       clock: this.#ports.net.clock,
