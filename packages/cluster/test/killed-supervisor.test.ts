@@ -18,13 +18,14 @@ for (const [moment, word] of [
     t.teardown(() => {
       for (const pid of processesOf(dataDir)) process.kill(Number(pid), 'SIGKILL');
     });
+    // On Windows a new process is suspended until `spawn` returns. If its parent is killed before that, it never runs any code.
     const program = `
+      import { subscribe } from 'node:diagnostics_channel';
       import { layoutOnFreePorts, LocalCluster } from ${JSON.stringify(CLUSTER)};
       const dataDir = process.env.TEST_DATA;
       const layout = await layoutOnFreePorts({ nodes: 1, groups: 1, dataDir });
-      const started = new LocalCluster({ layout, dataDir }).start();
-      process.stdout.write('starting');
-      await started;
+      subscribe('child_process', (child) => child.process.once('spawn', () => process.stdout.write('starting')));
+      await new LocalCluster({ layout, dataDir }).start();
       process.stdout.write('ready');
       setInterval(() => {}, 1000);`;
     const options = { env: { TEST_DATA: dataDir } };
