@@ -451,8 +451,23 @@ test.serial('a client that waits while the gateway loads its gRPC code has not s
   const accepted = clock.timerOf(10_000);
   const client = sdk();
   await accepted;
-  clock.advance(60_000);
+  clock.advance(59_999);
   t.is(await client.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
+  clock.advance(1);
+  t.is(await client.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
+});
+
+test.serial('a client waits no longer than 60 s for that code', async (t) => {
+  const clock = new TestClock();
+  const { sdk } = await world(t, {}, clock.net);
+  const accepted = clock.timerOf(10_000);
+  const { session } = sdk();
+  const outcome = new Promise((resolve) =>
+    session.once('remoteSettings', () => resolve('served')).once('close', () => resolve('closed')),
+  );
+  await accepted;
+  clock.advance(60_000);
+  t.is(await outcome, 'closed');
 });
 
 test.serial('a connection without a call is closed after 10 s, be it the first or a later one', async (t) => {

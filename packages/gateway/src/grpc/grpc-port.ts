@@ -40,6 +40,8 @@ export interface GrpcPorts {
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** From the connection to the first call, with the PROXY header and the TLS handshake. It starts again after a wait for `#load`. */
 const OPENING_MS_MAX = 10_000;
+/** Limits that wait, because a load from a hung disk never ends. */
+const LOADING_MS_MAX = 60_000;
 const LISTEN_RETRY_MS = 1_000;
 const NO_BYTES = Buffer.alloc(0);
 
@@ -154,12 +156,16 @@ export class GrpcPort {
           tcp.destroy();
         });
     };
-    /** A client that waits for the gateway has not stalled. Its place still goes to a newcomer if no other is free. */
+    /** A client that waits for the gateway has not stalled. */
     const awaitEndpoint = async (): Promise<GrpcEndpoint> => {
       this.#endpoint ??= this.#load();
       if (this.#loaded) return this.#endpoint;
       net.clock.clearTimer(timer);
+      timer = net.clock.setTimer(LOADING_MS_MAX, () =>
+        refuse('stalled', 'the gateway is still loading its gRPC code'),
+      );
       const endpoint = await this.#endpoint;
+      net.clock.clearTimer(timer);
       if (this.#sockets.has(tcp)) timer = setDeadline();
       return endpoint;
     };
