@@ -19,12 +19,18 @@ for (const [moment, word] of [
       for (const pid of processesOf(dataDir)) process.kill(Number(pid), 'SIGKILL');
     });
     // On Windows a new process is suspended until `spawn` returns. If its parent is killed before that, it never runs any code.
+    // So the supervisor that is killed while starting blocks after its first spawn.
     const program = `
       import { subscribe } from 'node:diagnostics_channel';
+      import { writeSync } from 'node:fs';
       import { layoutOnFreePorts, LocalCluster } from ${JSON.stringify(CLUSTER)};
       const dataDir = process.env.TEST_DATA;
       const layout = await layoutOnFreePorts({ nodes: 1, groups: 1, dataDir });
-      subscribe('child_process', (child) => child.process.once('spawn', () => process.stdout.write('starting')));
+      const block = () => {
+        writeSync(1, 'starting');
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      };
+      if (${word === 'starting'}) subscribe('child_process', (child) => child.process.once('spawn', block));
       await new LocalCluster({ layout, dataDir }).start();
       process.stdout.write('ready');
       setInterval(() => {}, 1000);`;
