@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { scratchFolder } from '@ledgermq/harness';
 import {
   createRequest,
@@ -175,6 +177,9 @@ test.serial(
     }
     const route = createRequest(RequestCode.GET_ROUTEINFO_BY_TOPIC, { topic: 'broker-9-of-some-length-0' });
     let gone = false;
+    // This has only one attempt. Collecting the garbage of the test's earlier requests must not count as the server's work.
+    setFlagsFromString('--expose-gc');
+    (runInNewContext('gc') as () => void)();
     const ms = await longestTurn(
       () => {
         for (const broker of brokers) broker.close();
