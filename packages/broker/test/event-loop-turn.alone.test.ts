@@ -82,9 +82,13 @@ class Served {
     });
     server = served.server;
     server.onLeadership();
-    // As in a real group, an entry is applied in a later iteration than the one that proposed it.
+    // As in a real group, sockets are read between the proposal of an entry and its apply. The first timer after it runs before that.
     served.group.holdProposals = true;
-    const commits = setInterval(() => served.group.held.splice(0).forEach((apply) => apply()), 1);
+    let committed: (() => void)[] = [];
+    const commits = setInterval(() => {
+      for (const apply of committed) apply();
+      committed = served.group.held.splice(0);
+    }, 1);
     t.teardown(async () => {
       clearInterval(commits);
       server?.stop();
