@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import { createRequest, readRecords } from '@ledgermq/protocol';
+import { createRequest, readRecords, type RemotingCommand } from '@ledgermq/protocol';
 import { pullFields } from './server-fixture.ts';
 import { sendRequest, SocketCluster } from './socket-cluster.ts';
 
@@ -13,15 +13,17 @@ test('a message larger than the default frame limit is forwarded, stored and rea
   const cluster = await SocketCluster.start(t, { maxMessageSize: BODY_BYTES });
   const sender = await cluster.connectTo('n2');
   const body = Buffer.alloc(BODY_BYTES, 'a large message ');
-  const request = { ...sendRequest('', 'large'), body };
-  let answer = await sender.request(request, ASK_MS);
-  // On a slow machine, forwarding can time out. The retry is deduplicated.
-  while (answer.code === 14 || answer.remark?.startsWith('[UNKNOWN_OUTCOME]') === true) {
-    answer = await sender.request(request, ASK_MS);
-  }
+  // On a slow machine, forwarding can time out, or find no master. The retry is deduplicated.
+  const askMaster = async (request: RemotingCommand): Promise<RemotingCommand> => {
+    for (;;) {
+      const response = await sender.request(request, ASK_MS);
+      if (response.code !== 14 && response.remark?.startsWith('[UNKNOWN_OUTCOME]') !== true) return response;
+    }
+  };
+  const answer = await askMaster({ ...sendRequest('', 'large'), body });
   t.is(answer.code, 0, answer.remark ?? '');
   const beyond = { ...sendRequest('', 'too large'), body: Buffer.alloc(BODY_BYTES + 1) };
-  t.is((await sender.request(beyond, ASK_MS)).code, 13);
+  t.is((await askMaster(beyond)).code, 13);
   const beyondFrames = { ...sendRequest('', 'far too large'), body: Buffer.alloc(BODY_BYTES + 2 * MIB) };
   t.is((await sender.request(beyondFrames, ASK_MS)).code, 13);
   const reader = await cluster.connectTo('n3', { frameBytesMax: 32 * MIB });
