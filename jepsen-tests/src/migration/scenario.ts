@@ -39,7 +39,7 @@ const START_MS = 120_000;
 /** How long the applications keep sending after the cluster that is no longer needed has stopped. */
 const AFTERWARDS_MS = 5_000;
 
-/** Replaces a RocketMQ cluster under load, with one interruption. @throws Error if a command does not do what it should. */
+/** Replaces a RocketMQ cluster under load, with two interruptions. @throws Error if a command does not do what it should. */
 export async function runScenario(
   scenario: Scenario,
   folder: string,
@@ -72,14 +72,17 @@ export async function runScenario(
       plan.topics.filter(({ ordered }) => ordered).map(({ topic }) => topic),
       ['ordered'],
     );
-    await migrate(['start', '--yes', ...from], { killAt: /open ordered/ });
-    const { topics, remainders } = await migrate(['status']);
-    assert.equal(topics.find(({ topic }) => topic === 'ordered')?.phase, 'held');
+    // The producers still send to RocketMQ, so it has messages of each kind however long `status` takes.
+    await migrate(['start', '--yes', ...from], { killAt: /wait until the consumers are connected/ });
+    const { remainders } = await migrate(['status']);
     for (const kind of ['timers', 'open-transactions', 'dead-letters'])
       assert.ok(
         remainders.some((one) => one.kind === kind),
         `status counts no ${kind}`,
       );
+    await migrate(['start', '--yes'], { killAt: /open ordered/ });
+    const { topics } = await migrate(['status']);
+    assert.equal(topics.find(({ topic }) => topic === 'ordered')?.phase, 'held');
     await migrate(['finish', '--yes'], { exitCode: 1 });
 
     using ours = new Cluster(ledgermq.layout.namesrvAddresses, undefined, ledgermq.credentials ?? null);
