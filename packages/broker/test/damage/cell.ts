@@ -10,6 +10,7 @@ import { fileKinds, findFiles, pathsBelow, unknownPaths, type FileKindName } fro
 import type { GroupImage } from './group-images.ts';
 import { PromiseWatch } from './promise-watch.ts';
 import { realGroup, type LogLine, type RealGroup, type RealMember } from './real-group.ts';
+import { referencedTails } from './referenced-tails.ts';
 
 export interface Cell {
   readonly kind: FileKindName;
@@ -56,13 +57,15 @@ export async function runCell(
   runs += 1;
   const root = join(scratch, `cell-${runs}`);
   const kind = fileKinds[cell.kind];
+  const filesOf = async (member: string): Promise<readonly string[]> =>
+    cell.kind === 'queue-tails' ? [await referencedTails(member, scratch)] : findFiles(member, kind);
   cpSync(image.root, root, { recursive: true, preserveTimestamps: true });
   try {
     const folder = join(root, cell.victim);
-    const names = findFiles(folder, kind);
+    const names = await filesOf(folder);
     const [name] = names;
     if (name === undefined) return null;
-    const foreignNames = findFiles(foreign, kind);
+    const foreignNames = await filesOf(foreign);
     names.forEach((struck, at) => {
       const foreignName = foreignNames[at];
       damages[cell.damage].strike({

@@ -9,8 +9,6 @@ export interface FileKind {
   readonly pattern: RegExp;
   /** Which one of several matching files, ordered by name; negative counts from the end. */
   readonly choice: number;
-  /** Order by modification time instead. */
-  readonly byTime?: boolean;
   /** Range of bytes in which a flipped bit has an effect; default: the whole file. */
   readonly used?: readonly [number, number];
   /** A directory, which can be missing or foreign as a whole. */
@@ -88,7 +86,6 @@ export const fileKinds: Readonly<Record<FileKindName, FileKind>> = {
     title: 'queue tails (`queue-tails-*.dat`)',
     pattern: /^derived\/\d+\/queue-tails-\d\.dat$/,
     choice: -1,
-    byTime: true,
     used: [0, 16],
   },
   'id-ring': {
@@ -203,10 +200,6 @@ export function pathsBelow(root: string, inner = ''): string[] {
 /** Relative paths of the files of a kind that are damaged in the directory of a member; empty if there are none. */
 export function findFiles(member: string, kind: FileKind): readonly string[] {
   const found = pathsBelow(member).filter((path) => kind.pattern.test(path));
-  if (kind.byTime === true) {
-    const writtenAt = (path: string): number => lstatSync(join(member, path)).mtimeMs;
-    found.sort((a, b) => writtenAt(a) - writtenAt(b));
-  }
   const chosen = found.at(kind.choice);
   if (kind.all === true) return found;
   return chosen === undefined ? [] : [chosen];
