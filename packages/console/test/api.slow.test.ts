@@ -279,6 +279,29 @@ test.serial('bad requests get problem details', async (t) => {
   t.regex((await form.ask('POST /topics', { topic: 'a' })).json.detail, /content-type: application\/json/);
 });
 
+test.serial('sends and schedules take the longest topic name that their description allows', async (t) => {
+  type Operation = { parameters: { name: string; schema: { maxLength: number } }[] };
+  const { json } = await api.raw<{ paths: Record<string, Record<string, Operation>> }>(
+    'GET',
+    '/api/openapi.json',
+  );
+  for (const [method, path, body] of [
+    ['post', '/topics/{topic}/messages', { body: 'x' }],
+    ['put', '/topics/{topic}/schedules/{name}', { message: { body: 'x' }, cron: '0 3 29 2 *' }],
+  ] as const) {
+    const topic = json.paths[`/v1${path}`]?.[method]?.parameters.find(({ name }) => name === 'topic');
+    const maxLength = topic?.schema.maxLength ?? 0;
+    const outcomeWith = (length: number) =>
+      api.outcome(
+        `${method.toUpperCase()} ${path.replace('{topic}', 'a'.repeat(length)).replace('{name}', 'rare')}`,
+        body,
+      );
+    t.is(await outcomeWith(maxLength), 'ok', path);
+    t.is(await outcomeWith(maxLength + 1), 'invalid-request', path);
+  }
+  await api.ok(`DELETE /topics/${'a'.repeat(127)}`);
+});
+
 test.serial('a send that creates its topic says so', async (t) => {
   const send = (): Promise<Api.SentMessage> => api.ok('POST /topics/ordrs/messages', { body: 'x' });
   t.like(await send(), {

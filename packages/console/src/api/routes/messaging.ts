@@ -23,8 +23,7 @@ import { MEMORY_WAIT_MS, noMemory } from '../request-memory.ts';
 import { route, type Call, type Result, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
 import { NewMessage, Receive, ReceivedMessages, SentMessage, Settle, Settled } from '../schemas/messaging.ts';
-import { SubscriptionPath, type ReceivedMessage as MessageJson } from '../schemas/messaging.ts';
-import { TopicPath } from '../schemas/topics.ts';
+import { SendPath, SubscriptionPath, type ReceivedMessage as MessageJson } from '../schemas/messaging.ts';
 
 type ReceiveCall = Call<Static<typeof SubscriptionPath>, unknown, Receive>;
 
@@ -58,7 +57,7 @@ export const messagingRoutes: readonly Route[] = [
     path: '/topics/:topic/messages',
     id: 'sendMessage',
     summary: 'Send a message; the response comes when a majority has it on disk',
-    params: TopicPath,
+    params: SendPath,
     ...TRAFFIC,
     body: NewMessage,
     bodyBytesMax: SEND_BYTES_MAX,

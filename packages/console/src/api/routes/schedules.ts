@@ -20,7 +20,13 @@ import { matching, narrowed, pageOf } from '../paging.ts';
 import { perform } from '../perform.ts';
 import { route, type Call, type Route } from '../route.ts';
 import { ChangeQuery } from '../schemas/common.ts';
-import { NewSchedule, Schedule, ScheduleChange, SchedulePath } from '../schemas/schedules.ts';
+import {
+  NewSchedule,
+  NewSchedulePath,
+  Schedule,
+  ScheduleChange,
+  SchedulePath,
+} from '../schemas/schedules.ts';
 import { Schedules, SchedulesQuery, ScheduleUpdate } from '../schemas/schedules.ts';
 
 const ONE = { path: '/topics/:topic/schedules/:name', params: SchedulePath } as const;
@@ -77,6 +83,7 @@ export const scheduleRoutes: readonly Route[] = [
   route({
     method: 'PUT',
     ...CHANGING,
+    params: NewSchedulePath,
     id: 'setSchedule',
     summary: 'Create a schedule, or replace all its settings; a pause stays',
     body: NewSchedule,

@@ -1,3 +1,4 @@
+import { TOPIC_LENGTH_MAX } from '@ledgermq/protocol';
 import Type, { type Static, type TObject, type TProperties, type TSchema } from 'typebox';
 import { PROBLEMS, type ProblemCode } from '../../errors.ts';
 
@@ -20,6 +21,8 @@ const NAME = {
   pattern: '^[%|a-zA-Z0-9_-]+$',
 };
 export const TopicName = Type.String({ ...NAME, maxLength: 255, examples: ['orders'] });
+/** The name of a topic that a request creates or sends to. The limit of the protocol applies to it. */
+export const TargetTopicName = Type.String({ ...TopicName, maxLength: TOPIC_LENGTH_MAX });
 export const GroupName = Type.String({ ...NAME, maxLength: 255, examples: ['billing'] });
 export const BrokerName = Type.String({ minLength: 1, maxLength: 255, examples: ['broker-a'] });
 export const NodeId = Type.String({ minLength: 1, maxLength: 255, examples: ['n1'] });

@@ -8,6 +8,7 @@ import {
   GroupName,
   input,
   nullable,
+  TargetTopicName,
   text,
   time,
   TopicName,
@@ -41,6 +42,8 @@ export const CONTENT = {
     }),
   ),
 };
+
+export const SendPath = input({ topic: TargetTopicName });
 
 export const NewMessage = input({
   ...CONTENT,

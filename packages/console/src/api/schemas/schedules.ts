@@ -1,7 +1,7 @@
 import { SCHEDULE_CATCH_UP_MS, SCHEDULE_EVERY_MS } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
-import { text, time, TopicName } from './common.ts';
+import { TargetTopicName, text, time, TopicName } from './common.ts';
 import { Body } from './messages.ts';
 import { CONTENT } from './messaging.ts';
 
@@ -16,6 +16,7 @@ const AfterOutage = Type.Enum(['one', 'none'], {
 });
 
 export const SchedulePath = input({ topic: TopicName, name: ScheduleName });
+export const NewSchedulePath = input({ topic: TargetTopicName, name: ScheduleName });
 
 export const SchedulesQuery = input({
   ...PAGING,

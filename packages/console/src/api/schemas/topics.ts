@@ -1,7 +1,7 @@
 import { TOPIC_FEATURES } from '@ledgermq/client/internal';
 import Type, { type Static } from 'typebox';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
-import { text, time, TopicName } from './common.ts';
+import { TargetTopicName, text, time, TopicName } from './common.ts';
 
 export const TopicPath = input({ topic: TopicName });
 
@@ -135,7 +135,7 @@ const SETTINGS = {
 };
 
 export const NewTopic = input({
-  topic: Type.String({ ...TopicName, maxLength: 127 }),
+  topic: TargetTopicName,
   ...SETTINGS,
 });
 export type NewTopic = Static<typeof NewTopic>;
