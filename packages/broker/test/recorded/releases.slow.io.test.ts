@@ -101,7 +101,7 @@ async function checkJobs(t: ExecutionContext, replica: GroupReplica): Promise<vo
   }
 }
 
-const VERSIONS = { c484ee7: 2, e2a4339b: 2, '383c0dd2': 3, a34c7ca3: 4, fcb995a4: 5 };
+const VERSIONS = { c484ee7: 2, e2a4339b: 2, '383c0dd2': 3, a34c7ca3: 4, fcb995a4: 5, '08230166': 6 };
 
 for (const [commit, version] of Object.entries(VERSIONS)) {
   const check = async (t: ExecutionContext, group: RealGroup, { queues }: RecordedRelease): Promise<void> => {
@@ -168,6 +168,8 @@ const LEASE_CASES = [
   ['a34c7ca3', ClusterVersion.V4, 'by a restore'],
   ['fcb995a4', ClusterVersion.V5, 'never'],
   ['fcb995a4', ClusterVersion.V5, 'by a restore'],
+  ['08230166', ClusterVersion.V6, 'never'],
+  ['08230166', ClusterVersion.V6, 'by a restore'],
 ] as const;
 
 for (const [commit, version, raised] of LEASE_CASES) {
