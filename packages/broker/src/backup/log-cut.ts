@@ -24,6 +24,7 @@ const HOUSEKEEPING: ReadonlySet<CommandType> = new Set([
   'resizeDedupWindow',
   'raiseClusterVersion',
   'copyLeases',
+  'moveBacklogs',
   'expireMessages',
 ]);
 

@@ -13,8 +13,9 @@ export const ClusterVersion = {
   V4: 4,
   V5: 5,
   V6: 6,
+  V7: 7,
   /** The highest version that this release can apply. */
-  CURRENT: 6,
+  CURRENT: 7,
 } as const;
 
 /**

@@ -50,7 +50,15 @@ export const machineLimits = {
   leasesMax: 2_000_000,
   groupLeasesMax: 500_000,
   queueLeasesMax: 100_000,
-  /** Queues with such messages, counted per group. */
+  /**
+   * For one consumer group in one queue: backlogs of filters, their ranges, the characters of their expressions, and the readers of each.
+   * Beyond these limits, messages may be delivered again; see `FilterBacklogs`.
+   */
+  queueBacklogsMax: 128,
+  backlogRangesMax: 2_048,
+  backlogCharactersMax: 262_144,
+  backlogReadersMax: 64,
+  /** Queues with unacknowledged messages, counted per group. */
   leasedQueuesMax: 100_000,
   /** Clients that hold messages, counted per group. */
   leaseOwnersMax: 50_000,

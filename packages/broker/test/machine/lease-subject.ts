@@ -5,7 +5,15 @@ import type { CommandReply } from '../../src/machine/table.ts';
 
 export const ENTRY = { term: 1, incarnation: 0 };
 const EXISTING = { incarnationOf: () => 0 };
-export const NO_CURSORS = { order: 0, runs: false, sizes: [], resumed: [], deferred: [] } as const;
+export const NO_CURSORS = {
+  order: 0,
+  runs: false,
+  sizes: [],
+  resumed: [],
+  deferred: [],
+  kept: [],
+  backlogRevision: 0,
+} as const;
 export const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, i) => from + i);
 

@@ -108,6 +108,7 @@ export class ModelMachine {
       case 'releaseOwners':
       case 'deadLetterLease':
       case 'copyLeases':
+      case 'moveBacklogs':
       case 'putSubscription':
       // The reference model covers the epochs of keys.
       case 'guardKeys':

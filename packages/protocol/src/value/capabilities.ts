@@ -61,6 +61,8 @@ export const Since = {
   sendStamps: 6,
   /** The next master knows which sends were retried, and which copies have answered a retry. */
   loggedRetries: 6,
+  /** The messages of a filter that is set aside wait in a backlog, without rows. A run can pass the rows of its key. */
+  filterBacklogs: 7,
 } as const;
 
 export type Capability = keyof typeof Since;

@@ -1,3 +1,4 @@
+import type { Buffer } from 'node:buffer';
 import { runAtOnce } from '@ledgermq/platform/internal';
 import { ExpressionType, MessageProperty, TopicPerm } from '@ledgermq/protocol';
 import {
@@ -9,7 +10,7 @@ import {
 } from '@ledgermq/protocol/internal';
 import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
-import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
+import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { TimerOperations } from '../delay/timer-operations.ts';
 import type { FilterExpression, MessageFilters } from '../filter/message-filters.ts';
@@ -20,6 +21,7 @@ import type { FoundCopy } from './find-copies.ts';
 import { higherPriorities } from './higher-priorities.ts';
 
 export interface ReadingParts extends QueueHolderParts {
+  readonly leases: QueueHolderParts['leases'] & { isInBacklog(queue: GroupQueue, record: Buffer): boolean };
   readonly filters: MessageFilters;
   readonly keyHolds: KeyHolds;
   readonly timers: TimerOperations;
@@ -43,7 +45,8 @@ export function queueReading(parts: ReadingParts, group: string, copy: FoundCopy
     (copy.place === 'retry' &&
       parts.leases.isActive(group, copy.properties.get(MessageProperty.RETRY_TOPIC) ?? ''));
   const isPulled = !takes && held.holder !== null;
-  const awaited = leased === undefined ? null : awaitedBy(leased, copy);
+  const isInBacklog = parts.leases.isInBacklog({ group, topic, queueId }, copy.record);
+  const awaited = leased === undefined ? null : isInBacklog ? queueOffset : awaitedBy(leased, copy);
   const aheadOffset = awaited ?? held.nextOffset;
   const [ahead] = aheadOffset < queueOffset ? replica.queues.entries(topic, queueId, aheadOffset, 1) : [];
   // A leased message outlasts its place in the queue. No message has the address 0.

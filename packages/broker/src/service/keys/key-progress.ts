@@ -62,13 +62,17 @@ function unreadRanges(
   return ranges;
 }
 
-/** Visits the rows and cursors before `end` that are not set aside, for as long as `visit` returns true. */
+/**
+ * Visits the rows and cursors before `end` that are not set aside, for as long as `visit` returns true. Returns false too if a member has
+ * yet to read a backlog there, whose keys are not known.
+ */
 function everyUnacknowledged(
   leased: LeasedQueue,
   end: number,
   visit: (key: number, offset: number) => boolean,
 ): boolean {
   const { rows } = leased;
+  if (leased.firstAwaitedInBacklogs < end) return false;
   for (let slot = rows.start, last = rows.seek(end); slot < last; slot += 1)
     if (leased.isAwaited(slot) && !visit(rows.key(slot), rows.offset(slot))) return false;
   for (const { key, kind, first } of leased.awaitedCursors())

@@ -50,7 +50,8 @@ export class CursorOffer {
 
   deal(plan: TakePlan, part: PlannedQueue): void {
     const queue = this.#queue;
-    const free = this.#listFor(plan);
+    const orderedEnd = queue.orderedEndFor(plan);
+    const free = this.#listFor(plan, orderedEnd);
     while (free.length > 0 && plan.hasRoomIn(part) && !queue.round.spent && queue.room() > 0) {
       const cursor = free.pop() as KeyCursor;
       if (this.#moved.has(cursor)) continue;
@@ -64,7 +65,7 @@ export class CursorOffer {
         offsets: [],
         sizes: [],
       };
-      const end = Math.min(cursor.last + 1, queue.heldFrom(cursor.key));
+      const end = Math.min(cursor.last + 1, queue.heldFrom(cursor.key), orderedEnd);
       const count = Math.min(share, part.countMax, queue.room());
       const isWarm =
         cursor.kind === CursorKind.KEY
@@ -107,12 +108,12 @@ export class CursorOffer {
     }
   }
 
-  #listFor(plan: TakePlan): KeyCursor[] {
+  #listFor(plan: TakePlan, orderedEnd: number): KeyCursor[] {
     const known = this.#lists.get(plan.rules.filter);
     if (known !== undefined) return known;
     const list: KeyCursor[] = [];
     for (const cursor of this.#free()) {
-      if (cursor.first >= this.#queue.heldFrom(cursor.key)) continue;
+      if (cursor.first >= Math.min(this.#queue.heldFrom(cursor.key), orderedEnd)) continue;
       if (this.#goesSingly(cursor) && this.#leased.firstAwaited < cursor.first) continue;
       if (!this.#isLeft(plan, cursor) && list.push(cursor) === LISTED_MAX) break;
     }
@@ -190,10 +191,12 @@ export class CursorOffer {
     const queue = this.#queue;
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       resumed.to = recordQueueOffset(bytes, at);
-      const recipient = this.#belongsTo(resumed, bytes, at) ? queue.recipientOf(plan, bytes, at) : 'nobody';
+      const isOwn = this.#belongsTo(resumed, bytes, at) && !queue.isInBacklog(bytes, at);
+      const recipient = isOwn ? queue.recipientOf(plan, bytes, at) : 'nobody';
       queue.round.spend(1, 0);
       if (recipient === 'nobody') continue;
-      if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
+      if (recipient === 'set-aside' && queue.mover !== null) queue.mover.sweepSoon(resumed.to);
+      else if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
       if (
         recipient !== 'this-take' ||
         this.#passed.length > 0 ||
@@ -205,7 +208,7 @@ export class CursorOffer {
     return true;
   }
 
-  /** The set-aside message at `resumed.to` leaves its cursor only if another one waits behind it. Returns whether it does. */
+  /** Below cluster version 7, the set-aside message at `resumed.to` leaves its cursor only if another one waits behind it. Returns whether it does. */
   #passOver(resumed: ResumedKey): boolean {
     const queue = this.#queue;
     const { marks } = queue.setAside as SetAside;

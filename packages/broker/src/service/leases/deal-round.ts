@@ -8,6 +8,7 @@ import type { Topic } from '../../machine/tables/topics.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, MessageFilter } from '../../replica/group-port.ts';
 import { HOLD_CHECK_MS, type KeyHold } from '../keys/key-holds.ts';
+import type { HasRoom, PlannedMove } from './backlog-mover.ts';
 import type { Allowance } from './delivery-limits.ts';
 import type { Demand } from './demand.ts';
 import type { KeyCache } from '../keys/key-cache.ts';
@@ -69,6 +70,7 @@ export class DealRound implements Round {
   crowded = false;
   skipped = false;
   readonly passedOver: PlannedQueue[] = [];
+  readonly moves: PlannedMove[] = [];
   cold = false;
   readonly allowance: Allowance | null;
   /** Messages that the allowance still has room for. */
@@ -89,6 +91,7 @@ export class DealRound implements Round {
   readonly trials: Map<string, boolean> = new Map();
   /** Those that may have messages left. */
   #open: QueueOffer[];
+  readonly #firstTurn: number;
   #turn: number;
   #messages = 0;
   #bytes = 0;
@@ -134,7 +137,7 @@ export class DealRound implements Round {
     this.#group = group;
     this.#byteRoom = byteRoom;
     this.#checkBytes();
-    this.#turn = turn;
+    this.#firstTurn = this.#turn = turn;
     this.#hasLevels = hasPriorities(replica.topics.get(topic)?.attributes ?? {});
     for (const name of new Set([topic, retryTopicOf(group)])) {
       const stored = replica.topics.topic(name);
@@ -210,11 +213,16 @@ export class DealRound implements Round {
     this.#open = this.#open.filter(({ closed }) => !closed);
   }
 
-  /** Uses the rest of the round to find set-aside messages. A round that may have freed a key is spent, so that another one follows. */
-  catchUp(): void {
-    if (this.demand.wanted === null) return;
+  /**
+   * Uses the rest of the round to find set-aside messages, and to move them into and out of backlogs. A round that may have freed a key or
+   * a message is spent, so that another one follows.
+   */
+  catchUp(hasRoom: HasRoom): void {
+    const all = this.#all;
+    const first = this.#hasLevels ? 0 : this.#firstTurn;
     let hasGotOn = false;
-    for (const offer of this.#all) if (!(hasGotOn && this.spent) && offer.catchUp()) hasGotOn = true;
+    for (let i = 0; i < all.length && !(hasGotOn && this.spent); i += 1)
+      if ((all[(first + i) % all.length] as QueueOffer).catchUp(hasRoom)) hasGotOn = true;
     if (hasGotOn || this.passedOver.length > 0) this.spend(MESSAGES_MAX, 0);
   }
 
@@ -234,11 +242,13 @@ export class DealRound implements Round {
     for (const search of searches) search();
   }
 
-  /** While a level waits for the disk, the lower ones wait too. */
+  /** While a level waits for the disk or for its backlog, the lower ones wait too. */
   #dealByLevel(plan: TakePlan, request: WatchRequest): void {
     for (const offer of this.#open) {
       if (plan.full || this.spent || this.cold) return;
-      if (offer.serves(request)) offer.deal(plan)?.();
+      if (!offer.serves(request)) continue;
+      offer.deal(plan)?.();
+      if (offer.awaitsBacklog(plan)) return;
     }
   }
 

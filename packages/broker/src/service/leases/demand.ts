@@ -1,9 +1,12 @@
 import type { Buffer } from 'node:buffer';
 import { ExpressionType, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import type { FilterBacklog } from '../../machine/tables/leases/filter-backlogs.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { SetAsideMarks } from '../../machine/tables/leases/set-aside-marks.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
+import { BacklogProgress } from './backlog-progress.ts';
 import { hasMembers, type GroupFilter } from './group-filter.ts';
+import { nameOf, type Selections } from './selections.ts';
 
 /** For whom a message is, seen from one take. */
 export type Recipient = 'this-take' | 'another-member' | 'set-aside' | 'nobody';
@@ -11,14 +14,26 @@ export type Recipient = 'this-take' | 'another-member' | 'set-aside' | 'nobody';
 /** Offsets that are remembered as left to another member. At the limit all are forgotten, and their messages are read again. */
 const LEFT_MAX = 250_000;
 
+/** What the master has found out about set-aside messages. It lasts until a filter begins, ends, returns or is set aside. */
+export interface SetAsideState {
+  /** Null below cluster version 7, where such messages have rows, and for a subscription without filters. */
+  readonly selections: Selections | null;
+  /** By the number of the queue. */
+  readonly marks: Map<number, SetAsideMarks>;
+  readonly progress: Map<number, BacklogProgress>;
+}
+
+export function newSetAsideState(selections: Selections | null): SetAsideState {
+  return { selections, marks: new Map(), progress: new Map() };
+}
+
 /** What a group wants from a topic, also for members that are absent. It is replaced when that changes. */
 export class Demand {
   /** Accepts what any filter of the group accepts. */
   readonly filter: MessageFilter | null;
   /** The same without those that are set aside; null unless that may leave out a message. */
   readonly wanted: MessageFilter | null;
-  /** By the number of the queue. */
-  readonly marks: Map<number, SetAsideMarks>;
+  readonly setAside: SetAsideState;
   /** The strictest `Order` of any member. */
   readonly order: number;
   /** Whether the members have different filters. */
@@ -33,12 +48,12 @@ export class Demand {
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
   #leftCount = 0;
 
-  constructor(filters: readonly GroupFilter[], marks: Map<number, SetAsideMarks> = new Map()) {
+  constructor(filters: readonly GroupFilter[], setAside: SetAsideState = newSetAsideState(null)) {
     const present = filters.filter(hasMembers);
     const awaited = filters.filter(({ isSetAside }) => !isSetAside);
     this.filter = unionOf(filters);
     this.wanted = awaited.length < filters.length ? unionOf(awaited) : null;
-    this.marks = marks;
+    this.setAside = setAside;
     this.order = Math.max(Order.NONE, ...present.map(({ order }) => order));
     this.isMixed = filters.some(({ filter }) => filter !== filters[0]?.filter);
     this.isByTags = filters.every(({ expressionType }) => expressionType === ExpressionType.tag);
@@ -82,6 +97,22 @@ export class Demand {
   isSetAside(queue: number, records: Buffer, at: number): boolean {
     const isWanted = this.wanted?.matches(records, at, recordTotalSize(records, at)) !== false;
     return !isWanted && this.#waitsForAbsent(queue, records, at);
+  }
+
+  progressIn(queue: number): BacklogProgress {
+    const { progress } = this.setAside;
+    if (!progress.has(queue)) progress.set(queue, new BacklogProgress());
+    return progress.get(queue) as BacklogProgress;
+  }
+
+  /** Notes for `awaitedIn` the backlogs of a queue, which another master may have made. */
+  noteBacklogs(queue: number, backlogs: readonly FilterBacklog[]): void {
+    for (const one of this.#filters) {
+      if (hasMembers(one) || one.awaitedIn.has(queue)) continue;
+      const name = nameOf(one);
+      const isServed = this.#filters.some((other) => hasMembers(other) && nameOf(other) === name);
+      if (!isServed && backlogs.some(({ filter }) => filter === name)) one.awaitedIn.add(queue);
+    }
   }
 
   /** The expressions without a member for which messages wait in this queue. */

@@ -32,6 +32,9 @@ export const UNKNOWN_FILTERS: FilterName = {
   order: Order.UNSTATED,
 };
 
+/** Stands for the filters without members that a full subscription has ended. */
+export const FORGOTTEN_FILTERS: FilterName = { ...UNKNOWN_FILTERS, order: Order.NONE };
+
 const NOT_WAITING = { absentSince: 0, isMissed: false, waitsAgain: false };
 
 export function isUnknown({ order }: FilterName): boolean {

@@ -1,3 +1,4 @@
+import type { Buffer } from 'node:buffer';
 import { RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { KeyQuestion, ToldFilter } from '@ledgermq/protocol/internal';
 import { Since, supports } from '../../machine/cluster-version.ts';
@@ -194,6 +195,13 @@ export class LeaseService implements LeaseOperations {
     const number = topics.topic(topic)?.queues.get(queueId)?.number;
     if (number === undefined || tables.leases.of(group, topic, queueId) === undefined) return [];
     return this.#parts.subscriptions.demandOf(group, topic).awaitedIn(number);
+  }
+
+  /** Whether a message of this queue waits in the backlog of a filter. */
+  isInBacklog({ group, topic, queueId }: GroupQueue, record: Buffer): boolean {
+    const { selections } = this.#parts.subscriptions.demandOf(group, topic).setAside;
+    const backlogs = this.#context.replica.tables.leases.of(group, topic, queueId)?.backlogs.all ?? [];
+    return backlogs.some((backlog) => selections?.isIn(backlog, record, 0) === true);
   }
 
   /** Whether the group takes leases of the topic in order. */

@@ -3,11 +3,13 @@ import { shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
 import type { Command } from '../../machine/command.ts';
 import { LeaseEnding } from '../../machine/tables/leases/lease-table.ts';
+import type { MessageFilter } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { perform } from '../common/operation.ts';
 import { NOT_MASTER, notDone, refusalOf, refused, settling } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
+import type { PlannedMove } from './backlog-mover.ts';
 import type { DealRound } from './deal-round.ts';
 import type { Taken } from './lease-requests.ts';
 import { discardCommand, reportLoss } from './lost-leases.ts';
@@ -78,7 +80,7 @@ export class Line {
   /** Monotonic times. */
   #timerAt = Infinity;
   #usedAt = 0;
-  /** Commands under way that remove unwanted rows or release expired ones. A round would find those again. */
+  /** Commands under way that remove unwanted rows, release expired ones or move backlogs. A round would find those again. */
   #discards = 0;
   #hasTakes = false;
   #toldOfCrowd = false;
@@ -225,7 +227,7 @@ export class Line {
         if (plan.queues.length > 0) plans.set(waiter, plan);
       } else if (this.#planner.wouldGet(round, waiter)) this.#answer(waiter, AVAILABLE);
     }
-    round.catchUp();
+    round.catchUp((filter) => this.#hasRoomFor(filter, plans));
     this.#limit = round.limit;
     this.#tidy(round);
     for (const waiter of this.#fresh) {
@@ -236,8 +238,30 @@ export class Line {
       else if (!round.cold && !round.spent) this.#end(waiter);
     }
     this.#propose(plans, round.hasKeyCursors);
+    for (const move of round.moves) this.#proposeMove(move);
     if (round.spent && plans.size === 0) this.#wakeIn(1);
     this.#wakeIn(Math.max(1, round.nextVisibleAt - round.now));
+  }
+
+  /** A watch has no filter, so it may be for any. */
+  #hasRoomFor(filter: MessageFilter | null, plans: ReadonlyMap<Waiter, TakePlan>): boolean {
+    for (const waiter of this.#waiters)
+      if (waiter.watches || (waiter.filter === filter && plans.get(waiter)?.full !== true)) return true;
+    return false;
+  }
+
+  #proposeMove({ command, loss, accepted }: PlannedMove): void {
+    const { replica, logger } = this.#context;
+    const { group, topic, queueId } = command;
+    this.#discards += 1;
+    replica.proposer.propose(command, (outcome) => {
+      const isAccepted = outcome.type === 'applied' && outcome.changed;
+      this.#discards -= 1;
+      if (isAccepted) accepted();
+      if (isAccepted && loss !== null)
+        reportLoss(logger, this.#parts.counters, { group, topic, queueId, ...loss });
+      this.#wakeIn(isAccepted ? 0 : PAUSE_MS);
+    });
   }
 
   /** Acts on what a round has found besides messages. */

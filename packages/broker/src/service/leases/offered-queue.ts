@@ -2,16 +2,19 @@ import type { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { readRecord, recordQueueOffset, retryTopicOf, SystemTopic } from '@ledgermq/protocol';
 import { supports } from '../../machine/cluster-version.ts';
+import { endOf, isSameSelection, type Selection } from '../../machine/tables/leases/filter-backlogs.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort, ReadLimits } from '../../replica/group-port.ts';
 import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
 import type { KeyHold } from '../keys/key-holds.ts';
+import { BacklogMover, type PlannedMove } from './backlog-mover.ts';
 import type { Demand, Recipient } from './demand.ts';
 import { hashOf, type KeyCache } from '../keys/key-cache.ts';
 import type { LapsedLeases } from './lapsed-leases.ts';
 import type { LineReader, Records } from './line-reader.ts';
+import type { Selections } from './selections.ts';
 import { SetAside } from './set-aside.ts';
 import { PlannedQueue, type TakePlan } from './take-plan.ts';
 
@@ -20,7 +23,7 @@ import { PlannedQueue, type TakePlan } from './take-plan.ts';
  * round goes through all of those.
  */
 export const WAITING_ROWS_MAX = 10_000;
-/** Set-aside messages leave this much room to the others. Near it, they get only this many rows of a queue. */
+/** Below cluster version 7, set-aside messages leave this much room to the others. Near it, they get only this many rows of a queue. */
 const RESERVE = { room: 100_000, rows: 512 };
 const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
 /** From this number of rows on, the messages for other members wait at the cursors of their tags if they can. */
@@ -54,10 +57,12 @@ export interface Round {
   limit: string | null;
   /** Whether `WAITING_ROWS_MAX` has held back messages. That passes by itself, so no take is refused. */
   crowded: boolean;
-  /** Whether that limit has cost a message that was set aside. */
+  /** Whether that limit has cost a message that was set aside, which it can only below cluster version 7. */
   skipped: boolean;
   /** Set-aside messages that have to leave their cursors; see `passOverCommands`. */
   readonly passedOver: PlannedQueue[];
+  /** At most one for each queue. They are proposed after the takes. */
+  readonly moves: PlannedMove[];
   /** Whether some messages have to be read from disk first. */
   cold: boolean;
   /** Whether the round has read enough for one event-loop iteration. */
@@ -92,6 +97,10 @@ export class OfferedQueue {
   readonly topicKey: number | null;
   /** Null unless a filter of the group is set aside. */
   readonly setAside: SetAside | null;
+  /** Null if set-aside messages do not go to backlogs. */
+  readonly selections: Selections | null;
+  /** Null unless the queue has backlogs, or may have messages that belong in one. */
+  readonly mover: BacklogMover | null = null;
   /** Rows and cursors, with those that this round adds. */
   #size: number;
   #messages: LeasedMessages | null = null;
@@ -112,6 +121,16 @@ export class OfferedQueue {
     this.topicKey = topic === round.topic ? null : hashOf(round.topic);
     const { wanted } = round.demand;
     this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this, wanted);
+    this.selections = this.holdsRetries ? null : round.demand.setAside.selections;
+    if (
+      this.selections !== null &&
+      leased !== undefined &&
+      (wanted !== null || leased.backlogs.all.length > 0)
+    ) {
+      this.mover = new BacklogMover(this, leased, this.selections, round.demand.progressIn(number));
+      leased.awaitedFrom = this.selections.awaitedFrom;
+      round.demand.noteBacklogs(number, leased.backlogs.all);
+    }
     // Below version 4 a row cannot say that it has only inherited its order, which would then never end.
     const inFlight =
       round.hasKeyCursors && !this.holdsRetries ? leased && orderOfRows(leased, round.order) : undefined;
@@ -121,8 +140,51 @@ export class OfferedQueue {
 
   /** See `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
-    const isScarce = this.setAside !== null && this.round.room < RESERVE.room;
-    return this.#size >= (isScarce ? RESERVE.rows : WAITING_ROWS_MAX);
+    const isScarce = this.setAside !== null && this.selections === null && this.round.room < RESERVE.room;
+    return this.waitingSize >= (isScarce ? RESERVE.rows : WAITING_ROWS_MAX);
+  }
+
+  /** The rows and cursors that count towards `WAITING_ROWS_MAX`. Set-aside retries do so only below cluster version 7. */
+  get waitingSize(): number {
+    return this.#size - (this.selections === null ? 0 : (this.setAside?.marks.offsets.size ?? 0));
+  }
+
+  /** Messages from this offset on would overtake those that backlogs have for the take. Infinity without an order. */
+  orderedEndFor({ rules }: TakePlan): number {
+    return this.mover === null || this.order === Order.NONE ? Infinity : this.mover.positionOf(rules.filter);
+  }
+
+  isInBacklog(records: Buffer, at: number): boolean {
+    const { selections, leased } = this;
+    if (selections === null || leased === undefined || leased.backlogs.all.length === 0) return false;
+    const workBefore = selections.work;
+    const isIn = leased.backlogs.all.some((backlog) => selections.isIn(backlog, records, at));
+    this.round.spend((selections.work - workBefore) / MESSAGE_NS, 0);
+    return isIn;
+  }
+
+  /** Adds a new message to a backlog if it is set aside. Returns whether it does. */
+  keepsInBacklog(part: PlannedQueue, records: Buffer, at: number): boolean {
+    const { selections, round } = this;
+    if (selections === null || !this.isSetAside(records, at)) return false;
+    const workBefore = selections.work;
+    const selection = selections.of(records, at) as Selection;
+    const offset = recordQueueOffset(records, at);
+    round.spend((selections.work - workBefore) / MESSAGE_NS, 0);
+    part.kept.add(selection, part.kept.endOf(selection) ?? this.#beginKeeping(selection, offset), offset);
+    return true;
+  }
+
+  /** Returns where the range of a take's first such message begins: at the end of its backlog, if no message between them was delivered. */
+  #beginKeeping(selection: Selection, offset: number): number {
+    const progress = this.round.demand.progressIn(this.number);
+    const known = this.leased?.backlogs.all.findLast((one) => isSameSelection(one, selection));
+    const end = known === undefined ? -1 : endOf(known);
+    progress.keptSince = Math.min(progress.keptSince, offset);
+    // The command repeats the expressions.
+    this.round.spend(0, selection.filter.length + selection.served.join().length);
+    if (known === undefined) this.useRoom(0);
+    return end >= progress.keptSince ? end : offset;
   }
 
   /** Only for a queue with rows. */
@@ -142,10 +204,13 @@ export class OfferedQueue {
     return this.#rowsByKey.get(key);
   }
 
-  /** The table acknowledges a run from the first row of its key, so there is none behind a row that is set aside. */
+  /** Below cluster version 7 the table acknowledges a run from the first row of its key, so there is none behind a row that is set aside. */
   mayBeginRun(key: number): boolean {
     return (
-      this.setAside === null || this.order !== Order.KEY || this.leased?.rows.offsetsOf(key) === undefined
+      this.setAside === null ||
+      this.selections !== null ||
+      this.order !== Order.KEY ||
+      this.leased?.rows.offsetsOf(key) === undefined
     );
   }
 
@@ -212,6 +277,7 @@ export class OfferedQueue {
       queueId,
       retry,
       from,
+      backlogRevision: this.leased?.backlogs.revision ?? 0,
       askedOrder: retry ? Order.NONE : order,
       isOrdered: this.order !== Order.NONE,
       countMax: isSingle ? 1 : Infinity,

@@ -4,6 +4,7 @@ import { MessageProperty, recordQueueOffset, recordTotalSize } from '@ledgermq/p
 import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
+import type { HasRoom } from './backlog-mover.ts';
 import { CursorOffer } from './cursor-offer.ts';
 import { keyOf, SHARDING_KEY, tagCursorOf } from '../keys/key-cache.ts';
 import type { WatchRequest } from './lease-requests.ts';
@@ -53,8 +54,14 @@ export class QueueOffer {
     this.#keyName = queue.topicKey === null ? (keepsKeys ? SHARDING_KEY : null) : RETRY_TOPIC;
     this.#next = leased?.next ?? offsets.get(group, topic, queueId) ?? 0;
     this.#end = onlyOld ? 0 : queue.endFrom(this.#next);
+    const hasBacklog = queue.mover !== null && queue.mover.positionOf() < Infinity;
     this.#closed =
-      !(this.#rows?.hasVisible === true || this.#cursors?.hasFree === true || this.#next < this.#end) ||
+      !(
+        this.#rows?.hasVisible === true ||
+        this.#cursors?.hasFree === true ||
+        this.#next < this.#end ||
+        hasBacklog
+      ) ||
       (order === Order.QUEUE && this.#rows?.hasInvisible() === true) ||
       // A member that pulls in order has it.
       queueLocks.holderOf(group, topic, queueId) !== undefined;
@@ -95,13 +102,14 @@ export class QueueOffer {
     const rowsAreDealt = this.#rows?.deal(plan, part) ?? true;
     // A key that waits for the disk does not hold up the others.
     if (rowsAreDealt) this.#cursors?.deal(plan, part);
-    const mayAdd = rowsAreDealt && (order !== Order.QUEUE || this.#cursors?.hasAwaited !== true);
+    const isBehind = this.#queue.orderedEndFor(plan) < Infinity;
+    const mayAdd = rowsAreDealt && !isBehind && (order !== Order.QUEUE || this.#cursors?.hasAwaited !== true);
     const hasMore = mayAdd && this.#dealNew(plan, part, false);
     const end = (): void => {
       this.#close(plan, part);
       if (plan.full || round.spent) return;
       this.#drained.add(plan.rules.filter);
-      this.#closed ||= plan.rules.filter === round.demand.filter;
+      this.#closed ||= !isBehind && plan.rules.filter === round.demand.filter && !this.awaitsBacklog(plan);
     };
     if (!hasMore) end();
     return hasMore
@@ -112,9 +120,16 @@ export class QueueOffer {
       : null;
   }
 
-  /** See `SetAside.catchUp`. */
-  catchUp(): boolean {
-    return this.#queue.setAside?.catchUp() === true;
+  /** See `BacklogMover.mayHaveMore`. */
+  awaitsBacklog({ rules }: TakePlan): boolean {
+    return this.#queue.mover?.mayHaveMore(rules.filter) === true;
+  }
+
+  /** See `SetAside.catchUp` and `BacklogMover.step`. A sweep needs the marks of the rows. */
+  catchUp(hasRoom: HasRoom): boolean {
+    const { setAside, mover } = this.#queue;
+    if (setAside?.catchUp() === true) return true;
+    return (setAside?.marks.unread ?? null) === null && mover?.step(hasRoom) === true;
   }
 
   /** See `RowOffer.dealAgain`. */
@@ -182,7 +197,7 @@ export class QueueOffer {
       if (hasCursors) round.keys.note(queue.number, offset, key);
       round.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
-      if (this.#joinsTag(part, bytes, at)) continue;
+      if (queue.keepsInBacklog(part, bytes, at) || this.#joinsTag(part, bytes, at)) continue;
       if (
         this.#isFree(part, key, offset) &&
         (isFiltered || queue.recipientOf(plan, bytes, at) === 'this-take')
@@ -190,7 +205,7 @@ export class QueueOffer {
         if (!plan.add(part, offset, key, queue.earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
         queue.useRoom(recordTotalSize(bytes, at));
       } else {
-        const isSetAside = queue.setAside?.noteWaiting(bytes, at) === true;
+        const isSetAside = queue.selections === null && queue.setAside?.noteWaiting(bytes, at) === true;
         if (queue.order === Order.QUEUE && !isSetAside) return offset;
         const hasRoom =
           key !== 0 && hasCursors
@@ -248,7 +263,7 @@ export class QueueOffer {
     const exists =
       this.#deferredTags.has(id) || (cursors?.get(id) !== undefined && !part.finishedKeys.has(id));
     if (exists) this.#deferToTag(part, name, recordQueueOffset(bytes, at));
-    if (exists) this.#queue.setAside?.noteWaiting(bytes, at);
+    if (exists && this.#queue.selections === null) this.#queue.setAside?.noteWaiting(bytes, at);
     return exists;
   }
 

@@ -41,9 +41,11 @@ export class RowOffer {
     const { round, order } = this.#queue;
     if (rows.suspectCount === 0 || !this.hasVisible) return;
     const end = order === Order.QUEUE ? Math.min(rows.end, this.#leased.firstAwaitedSlot + 1) : rows.end;
+    const orderedEnd = plan === null ? Infinity : this.#queue.orderedEndFor(plan);
     for (let slot = rows.start; slot < end; slot += 1) {
       if (!this.#leased.isAwaited(slot) || !rows.mayBeSuspect(slot) || this.#dealt.has(slot)) continue;
       if (plan !== null && this.#queue.isLeft(plan, rows.offset(slot))) continue;
+      if (this.#overtakes(slot, orderedEnd)) continue;
       const verdict = verdictOn(rows, slot, plan?.rules ?? null, round.now);
       if (verdict === 'wait') round.lookAgainAt(dueAt(rows, slot));
       else if (verdict === 'deliver-alone' && this.#isNext(slot)) visit(slot, dueAt(rows, slot));
@@ -60,6 +62,7 @@ export class RowOffer {
     const rows = this.#rows;
     const { round, order } = this.#queue;
     if (!this.hasVisible) return true;
+    const orderedEnd = this.#queue.orderedEndFor(plan);
     let slot = this.#positions.get(plan.rules.filter) ?? rows.start;
     for (; slot < rows.end && plan.hasRoomIn(part) && !round.spent; slot += 1) {
       if (!this.#leased.isAwaited(slot) || !this.#isVisible(slot) || this.#dealt.has(slot)) continue;
@@ -68,6 +71,7 @@ export class RowOffer {
         this.#discard(slot);
         continue;
       }
+      if (this.#overtakes(slot, orderedEnd)) continue;
       if (!this.#isNext(slot) && !this.#continuesRun(part, slot)) continue;
       let outcome: Outcome = 'waits';
       if (verdict === 'deliver') outcome = this.#dealRow(plan, part, slot);
@@ -148,13 +152,21 @@ export class RowOffer {
     return offsets[0] === rows.offset(slot) && !offsets.some((offset) => isInFlight(rows.find(offset)));
   }
 
+  /** See `OfferedQueue.orderedEndFor`. */
+  #overtakes(slot: number, orderedEnd: number): boolean {
+    const rows = this.#rows;
+    return rows.offset(slot) >= orderedEnd && (rows.key(slot) !== 0 || this.#queue.order === Order.QUEUE);
+  }
+
   #continuesRun(part: PlannedQueue, slot: number): boolean {
     const rows = this.#rows;
+    const queue = this.#queue;
     const key = rows.key(slot);
     return (
       part.mayContinue(key) &&
       rows.attempts(slot) === 0 &&
-      rows.offsetsOf(key)?.[part.runLength(key)] === rows.offset(slot)
+      (queue.selections === null ? rows.offsetsOf(key) : queue.rowsOf(key))?.[part.runLength(key)] ===
+        rows.offset(slot)
     );
   }
 

@@ -33,7 +33,7 @@ interface MarkedQueue {
   isSetAside(records: Buffer, at: number): boolean;
 }
 
-/** Keeps the `SetAsideMarks` of one queue up to date during a round. */
+/** Keeps the `SetAsideMarks` of one queue up to date during a round. From cluster version 7 on, it only marks rows; see `BacklogMover`. */
 export class SetAside {
   readonly marks: SetAsideMarks;
   readonly #queue: MarkedQueue;
@@ -45,8 +45,8 @@ export class SetAside {
     const { demand, replica } = round;
     this.#queue = queue;
     this.#wanted = wanted;
-    this.marks = demand.marks.get(number) ?? newMarks(replica, leased, demand.isByTags);
-    demand.marks.set(number, this.marks);
+    this.marks = demand.setAside.marks.get(number) ?? newMarks(replica, leased, demand);
+    demand.setAside.marks.set(number, this.marks);
     if (leased === undefined) return;
     leased.setAside = this.marks;
     this.#prune(leased);
@@ -123,12 +123,12 @@ export class SetAside {
 }
 
 /** Takes read the first message of each cursor anyway, and tag filters treat all messages of a tag alike. */
-function newMarks({ timers }: GroupPort, leased: LeasedQueue | undefined, isByTags: boolean): SetAsideMarks {
+function newMarks({ timers }: GroupPort, leased: LeasedQueue | undefined, demand: Demand): SetAsideMarks {
   const marks = new SetAsideMarks(() => timers.now());
   if (leased === undefined) return marks;
   let [cursor, cursorsEnd] = [Infinity, 0];
-  for (const { kind, first, last } of leased.cursors.all())
-    if (last > first && (kind === CursorKind.KEY || !isByTags))
+  for (const { kind, first, last } of demand.setAside.selections === null ? leased.cursors.all() : [])
+    if (last > first && (kind === CursorKind.KEY || !demand.isByTags))
       [cursor, cursorsEnd] = [Math.min(cursor, first), Math.max(cursorsEnd, last + 1)];
   marks.unread = { row: 0, rowsEnd: leased.next, cursor, cursorsEnd };
   return marks;
@@ -136,7 +136,7 @@ function newMarks({ timers }: GroupPort, leased: LeasedQueue | undefined, isByTa
 
 /**
  * Moves the resumed messages of a part from their cursors to rows. They are taken with the lease id 0 and given back, which leaves the
- * rows of messages that were never handed out.
+ * rows of messages that were never handed out. Only below cluster version 7.
  */
 export function passOverCommands({ groups }: GroupPort, group: string, part: PlannedQueue): Command[] {
   const { topic, queueId } = part;

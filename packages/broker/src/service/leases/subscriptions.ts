@@ -1,6 +1,7 @@
 import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
 import { filterWaitMsOf, reserveTimeMs, type ToldFilter } from '@ledgermq/protocol/internal';
 import { supports } from '../../machine/cluster-version.ts';
+import { firstOf } from '../../machine/tables/leases/filter-backlogs.ts';
 import {
   sizeOfSubscription,
   type StoredSubscription,
@@ -14,11 +15,19 @@ import type { ServiceContext } from '../common/service-context.ts';
 import type { FilterFound } from '../filter/message-filters.ts';
 import { writableQueues } from '../keys/key-answer.ts';
 import { askAll, type Answers } from '../keys/other-groups.ts';
-import { Demand } from './demand.ts';
-import { hasMembers, isSameFilter, isUnknown, reviewAbsence, UNKNOWN_FILTERS } from './group-filter.ts';
+import { Demand, newSetAsideState } from './demand.ts';
+import {
+  FORGOTTEN_FILTERS,
+  hasMembers,
+  isSameFilter,
+  isUnknown,
+  reviewAbsence,
+  UNKNOWN_FILTERS,
+} from './group-filter.ts';
 import type { FilterName, GroupFilter } from './group-filter.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { ORDERS, type TakeRequest } from './lease-requests.ts';
+import { Selections } from './selections.ts';
 
 /** How long a member counts after it was last seen: two heartbeats, or the time for a restart, ms. */
 export const MEMBER_KEPT_MS = 60_000;
@@ -103,17 +112,13 @@ export class Subscriptions implements Duty {
     const isFull = this.#size >= machineLimits.subscriptionCharactersMax;
     let own = subscription.filters.find((one) => isSameFilter(one, wanted));
     if (own === undefined) {
-      const oldest = subscription.filters.find((one) => !hasMembers(one));
-      if (oldest !== undefined && (isFull || subscription.filters.length >= INTERESTS_MAX)) {
-        this.#end(subscription, oldest, 'the subscription is full');
-        this.#changed(subscription);
-      }
+      if (isFull || this.#counted(subscription).length >= INTERESTS_MAX) this.#makeRoom(subscription);
       if (isFull)
         return refused(
           'limit',
           '[LIMIT]this broker group has too many subscriptions (subscriptionCharactersMax)',
         );
-      if (subscription.filters.length >= INTERESTS_MAX) {
+      if (this.#counted(subscription).length >= INTERESTS_MAX) {
         const subject = `group [${request.group}] receives [${request.topic}]`;
         return refused(
           'limit',
@@ -121,7 +126,7 @@ export class Subscriptions implements Duty {
         );
       }
       if (subscription.filters.length === 0) this.#begin(subscription);
-      own = this.#add(subscription, wanted);
+      own = subscription.filters.find((one) => isSameFilter(one, wanted)) ?? this.#add(subscription, wanted);
     }
     const { members } = own;
     const isNamed = member !== null && (members.has(member) || (!isFull && members.size < MEMBERS_MAX));
@@ -244,6 +249,30 @@ export class Subscriptions implements Duty {
     return subscription;
   }
 
+  /** The filters that count towards `INTERESTS_MAX`: all but the one that `#makeRoom` adds. */
+  #counted({ filters }: Subscription): readonly GroupFilter[] {
+    if (!supports(this.#context.replica, 'filterBacklogs')) return filters;
+    return filters.filter((one) => hasMembers(one) || !isSameFilter(one, FORGOTTEN_FILTERS));
+  }
+
+  /** Ends a filter without members. From cluster version 7 on, a filter for all messages is set aside in its place, so none is skipped. */
+  #makeRoom(subscription: Subscription): void {
+    const { replica } = this.#context;
+    const absent = this.#counted(subscription).filter((one) => !hasMembers(one));
+    const keepsMessages = supports(replica, 'filterBacklogs');
+    const oldest = (keepsMessages ? absent.find(({ isSetAside }) => isSetAside) : undefined) ?? absent[0];
+    if (oldest === undefined) return;
+    this.#end(subscription, oldest, 'the subscription is full');
+    if (keepsMessages) {
+      const known = subscription.filters.find((one) => isSameFilter(one, FORGOTTEN_FILTERS));
+      const successor = known ?? this.#add(subscription, FORGOTTEN_FILTERS);
+      const absentSince = this.#ago(filterWaitMsOf(replica.groups.get(subscription.group)?.attributes ?? {}));
+      if (known === undefined || known.isSetAside) Object.assign(successor, { absentSince, isMissed: true });
+      successor.isWithdrawn = false;
+    }
+    this.#changed(subscription);
+  }
+
   /** The members that another master has known count as just seen. */
   #add({ group, topic, filters }: Subscription, known: FilterName & Partial<StoredFilter>): GroupFilter {
     const { expressionType, expression, order, members = [], anonymousMs = MEMBER_KEPT_MS } = known;
@@ -319,7 +348,11 @@ export class Subscriptions implements Duty {
       silent.length === 0 &&
       all.every((one) => one.filters !== undefined || one.consumers?.includes(group) !== true);
     for (const { missedMs, ...told } of all.flatMap((one) => one.filters ?? [])) {
-      if (filters.length > INTERESTS_MAX || filters.some((one) => isSameFilter(one, told))) continue;
+      if (
+        this.#counted(subscription).length > INTERESTS_MAX ||
+        filters.some((one) => isSameFilter(one, told))
+      )
+        continue;
       const members = told.members.filter(
         (name) => name === ANONYMOUS || !filters.some((one) => one.members.has(name)),
       );
@@ -381,12 +414,16 @@ export class Subscriptions implements Duty {
     const kept = filters.filter((one) => hasMembers(one) || (keepsAbsent && !one.isWithdrawn));
     subscription.filters = kept;
     subscription.isStored &&= kept.length === filters.length;
+    const hasBacklogs = kept.length > 0 && supports(replica, 'filterBacklogs');
+    const { setAside } = subscription.demand;
     const keepsMarks =
+      hasBacklogs === (setAside.selections !== null) &&
       kept.length === reviewed.length &&
       reviewed.every(({ one, isSetAside }, at) => one === kept[at] && one.isSetAside === isSetAside);
     if (keepsMarks && reviewed.every(({ one, isPresent }) => hasMembers(one) === isPresent)) return;
     if (!keepsMarks) this.#forgetMarks(subscription);
-    subscription.demand = new Demand([...kept], keepsMarks ? subscription.demand.marks : undefined);
+    const selections = hasBacklogs && !keepsMarks ? new Selections([...kept], this.#parts.filters) : null;
+    subscription.demand = new Demand([...kept], keepsMarks ? setAside : newSetAsideState(selections));
     subscription.reviewed = kept.map((one) => ({
       one,
       isPresent: hasMembers(one),
@@ -395,7 +432,10 @@ export class Subscriptions implements Duty {
   }
 
   #forgetMarks({ group, topic }: Subscription): void {
-    for (const queue of this.#context.replica.tables.leases.queuesIn(group, topic)) queue.setAside = null;
+    for (const queue of this.#context.replica.tables.leases.queuesIn(group, topic)) {
+      queue.setAside = null;
+      queue.awaitedFrom = firstOf;
+    }
   }
 
   /** `#review` removes it. */

@@ -4,6 +4,7 @@ import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/le
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { TakenQueue } from '../../machine/tables/leases/taken-queue.ts';
 import type { MessageFilter } from '../../replica/group-port.ts';
+import { KeptMessages } from './backlog-progress.ts';
 import type { Allowance } from './delivery-limits.ts';
 import type { LeasedMessage, LeaseOrder } from './lease-requests.ts';
 import type { AttemptPolicy } from './verdict.ts';
@@ -24,7 +25,10 @@ export interface ResumedKey extends CursorName {
   readonly sizes: number[];
 }
 
-interface PartRules extends Pick<TakenQueue, 'topic' | 'topicIncarnation' | 'queueId' | 'from'> {
+interface PartRules extends Pick<
+  TakenQueue,
+  'topic' | 'topicIncarnation' | 'queueId' | 'from' | 'backlogRevision'
+> {
   readonly retry: boolean;
   /** See `TakenQueue.order`. */
   readonly askedOrder: number;
@@ -55,6 +59,8 @@ export class PlannedQueue {
   readonly messages: PlannedMessage[] = [];
   /** Those that get a row without being handed out, and that retention must keep. */
   readonly passedOver: LeasedMessage[] = [];
+  #kept: KeptMessages | null = null;
+  readonly #backlogRevision: number;
   readonly #from: number;
   readonly #askedOrder: number;
   readonly #attempts: number[] = [];
@@ -74,6 +80,12 @@ export class PlannedQueue {
     this.runMax = rules.runMax;
     this.#from = this.to = rules.from;
     this.#askedOrder = rules.askedOrder;
+    this.#backlogRevision = rules.backlogRevision;
+  }
+
+  /** The new messages that go to backlogs. */
+  get kept(): KeptMessages {
+    return (this.#kept ??= new KeptMessages());
   }
 
   get isEmpty(): boolean {
@@ -146,6 +158,8 @@ export class PlannedQueue {
       keys,
       resumed,
       deferred,
+      kept: this.#kept?.toBacklogs() ?? [],
+      backlogRevision: this.#backlogRevision,
     };
     return hasKeyCursors
       ? { ...common, sizes: this.#sizes, order: this.#askedOrder, runs: this.hasRuns }

@@ -1,3 +1,4 @@
+import { messagesIn } from '../../machine/tables/leases/filter-backlogs.ts';
 import { messagesFrom } from '../../machine/tables/leases/key-cursors.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -41,7 +42,9 @@ export function leaseCounts(
   // Leased messages outlast the log, and those after them may not.
   const minOffset = replica.queues.bounds(topic, queueId)?.minOffset ?? 0;
   const passed = Math.max(queue.next, minOffset) - queue.floor;
-  const acknowledgedAhead = Math.max(0, passed - queue.count - queue.cursors.countFrom(minOffset));
+  const acknowledgedAhead = Math.max(0, passed - queue.count - queue.waitingFrom(minOffset));
+  for (const backlog of queue.backlogs.all)
+    if (queue.awaitedFrom(backlog) === Infinity) setAside += messagesIn(backlog, minOffset);
   if (queue.setAside !== null) {
     for (const cursor of queue.cursors.all())
       if (queue.setAside.hasCursor(cursor)) setAside += messagesFrom(cursor, minOffset);
@@ -57,5 +60,6 @@ export function lagStart(
   offset: number,
 ): number {
   const queue = tables.leases.of(group, topic, queueId);
-  return queue?.setAside ? Math.max(offset, queue.firstAwaited) : offset;
+  const keepsSome = queue !== undefined && (queue.setAside !== null || queue.backlogs.all.length > 0);
+  return keepsSome ? Math.max(offset, queue.firstAwaited) : offset;
 }

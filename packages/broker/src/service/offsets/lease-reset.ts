@@ -1,6 +1,7 @@
 import type { LeaseReset } from '@ledgermq/protocol/internal';
 import { supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
+import { endOf, firstOf } from '../../machine/tables/leases/filter-backlogs.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 
 /** What a reset to this offset would do. Null if the group has no lease in the queue: the two offsets then say it all. */
@@ -10,13 +11,14 @@ export function leaseReset(
 ): LeaseReset | null {
   const queue = replica.tables.leases.of(group, topic, queueId);
   if (queue === undefined) return null;
-  const { cursors, next } = queue;
+  const { cursors, backlogs, next } = queue;
   const effect = queue.resetEffect(offset);
   const kept = supports(replica, 'resetKeepsRetries') ? effect.kept : 0;
   // What retention has removed is lost with or without the reset.
   const start = Math.min(offset, replica.queues.bounds(topic, queueId)?.minOffset ?? 0);
-  const removed = queue.waitingCount - cursors.countFrom(start) + Math.max(0, start - next);
-  const estimated = [...cursors.all()].some(
+  const removed = queue.waitingCount - queue.waitingFrom(start) + Math.max(0, start - next);
+  const spans = backlogs.all.map((one) => ({ first: firstOf(one), last: endOf(one) - 1, count: one.count }));
+  const estimated = [...cursors.all(), ...spans].some(
     ({ first, last, count }) =>
       count <= last - first && [start, offset].some((cut) => first < cut && cut <= last),
   );

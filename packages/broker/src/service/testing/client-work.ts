@@ -39,6 +39,8 @@ function* leasedWork(replica: GroupPort, { group, topic, queueId }: GroupQueue):
   // Messages behind the cursor of a key may be free, or wait for a retry.
   if (queue.awaitedCursors().next().done !== true)
     yield { id: `${name} keys ${queue.floor} ${queue.size}`, kind: 'unreported' };
+  if (queue.firstAwaitedInBacklogs < Infinity)
+    yield { id: `${name} backlog ${queue.firstAwaitedInBacklogs}`, kind: 'unreported' };
   const now = replica.timers.now();
   for (let slot = rows.start; slot < rows.end; slot += 1) {
     if (!queue.isAwaited(slot)) continue;

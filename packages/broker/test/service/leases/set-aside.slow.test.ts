@@ -1,44 +1,13 @@
 import { deepStrictEqual } from 'node:assert';
 import { runAtOnce } from '@ledgermq/platform/internal';
-import type { HeldQueue } from '@ledgermq/protocol/internal';
 import test from 'ava';
 import fc from 'fast-check';
 import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';
 import { GONE } from '../../../src/service/keys/other-groups.ts';
-import type { LeaseOrder, TakeRequest } from '../../../src/service/leases/lease-requests.ts';
 import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
-import { queueHolders } from '../../../src/service/sessions/queue-holders.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { ACK, bodiesOf, LeaseCluster, numbered, release, TAKE } from './lease-cluster.ts';
-
-type Member = Partial<TakeRequest>;
-
-function member(tag: string, order: LeaseOrder = 'key', type = 'TAG'): Member {
-  const text = type === 'TAG' ? tag : `TAGS = '${tag}'`;
-  return { clientId: tag, expression: { type, text }, order, countMax: 1_000, runMax: 256, holdMs: 500 };
-}
-
-async function leave(leases: LeaseCluster, { clientId }: Member): Promise<void> {
-  (await leases.master()).leases.ownerLeft('g', clientId ?? '');
-}
-
-async function visit(leases: LeaseCluster, one: Member): Promise<void> {
-  await leases.take(one);
-  await leave(leases, one);
-}
-
-async function work(leases: LeaseCluster, one: Member, ms: number): Promise<string[]> {
-  const { clock } = leases.cluster;
-  const bodies: string[] = [];
-  for (const end = clock.monotonic() + ms; clock.monotonic() < end;)
-    bodies.push(...(await leases.drain({ ...one, holdMs: 2_000 })));
-  return bodies;
-}
-
-async function shown(leases: LeaseCluster): Promise<HeldQueue | undefined> {
-  const queue = { topic: 'T', queueId: 0, brokerName: '' };
-  return runAtOnce(queueHolders(await leases.master(), 'g', [queue])).queues[0];
-}
+import { leave, member, shown, visit, work } from './members.ts';
 
 /** Sends `KEY:TAG0`, `KEY:TAG1` and so on. */
 async function sendTags(leases: LeaseCluster, ...all: string[]): Promise<void> {
@@ -49,6 +18,9 @@ const byKey = (bodies: readonly string[]): string[] =>
   bodies.toSorted((a, b) => a.charCodeAt(0) - b.charCodeAt(0));
 
 for (const [type, order, version] of [
+  ['TAG', 'key', 7],
+  ['SQL92', 'key', 7],
+  ['TAG', 'queue', 7],
   ['TAG', 'key', 6],
   ['SQL92', 'key', 6],
   ['TAG', 'queue', 6],
@@ -170,8 +142,8 @@ test('a filter ends with the retention of its topic, or when its member subscrib
 });
 
 for (const order of ['key', 'queue'] as const) {
-  test(`beyond the limit, only set-aside messages that are in the way are skipped (order ${order})`, async (t) => {
-    const leases = await LeaseCluster.start();
+  test(`beyond the limit, only set-aside messages that are in the way are skipped (order ${order}, version 6)`, async (t) => {
+    const leases = await LeaseCluster.atVersion(6);
     const [stays, returns] = [member('a', order), member('b', order)];
     const backlog = numbered(WAITING_ROWS_MAX + 100, 'k:');
     await visit(leases, returns);
@@ -188,20 +160,22 @@ for (const order of ['key', 'queue'] as const) {
   });
 }
 
-test('set-aside messages leave room for the others, and nothing when they expire', async (t) => {
-  const leases = await LeaseCluster.start();
-  leases.otherLeases = 4_000_000 - 1_000;
-  await visit(leases, member('b'));
-  await leases.send(['first:b'], { tags: 'b' });
-  await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
-  await sendTags(leases, 'a');
-  t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
-  await leases.send(['other:b'], { tags: 'b' });
-  await leases.drain(member('a'));
-  await leases.expireAll();
-  await work(leases, member('a'), 6_000);
-  t.is(await leases.queue(), undefined);
-});
+for (const version of [6, 7]) {
+  test(`set-aside messages leave room for the others, and nothing when they expire (version ${version})`, async (t) => {
+    const leases = await LeaseCluster.atVersion(version);
+    leases.otherLeases = 4_000_000 - 1_000;
+    await visit(leases, member('b'));
+    await leases.send(['first:b'], { tags: 'b' });
+    await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
+    await sendTags(leases, 'a');
+    t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
+    await leases.send(['other:b'], { tags: 'b' });
+    await leases.drain(member('a'));
+    await leases.expireAll();
+    await work(leases, member('a'), 6_000);
+    t.is(await leases.queue(), undefined);
+  });
+}
 
 test('a watch reports a message behind a set-aside one at once, and that one when its time is over', async (t) => {
   const leases = await LeaseCluster.start();
@@ -264,8 +238,9 @@ test('whichever members come and go, each gets all its messages once and in orde
     orders,
     fc.constantFrom('TAG', 'SQL92'),
     phases,
-    async (order, type, drawn) => {
-      const leases = await LeaseCluster.start();
+    fc.constantFrom(7, 6),
+    async (order, type, drawn, version) => {
+      const leases = await LeaseCluster.atVersion(version);
       const members = TAGS.map((tag) => ({
         tag,
         take: member(tag, order, type),

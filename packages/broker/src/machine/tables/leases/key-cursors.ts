@@ -104,6 +104,13 @@ export class KeyCursors {
     if (this.#first !== null) this.#first = Math.min(this.#first, first);
   }
 
+  /** Changes the count of an existing cursor, and lengthens it to `last` if it ends earlier. */
+  resize(id: number, change: number, last: number): void {
+    const known = this.get(id) as KeyCursor;
+    const count = Math.max(1, known.count + change);
+    this.#byKey?.set(id, { ...known, last: Math.max(known.last, last), count });
+  }
+
   /** Moves an existing cursor past `taken` messages, and removes it at its end. */
   advance(id: number, to: number, taken: number): void {
     const { key, kind, first, last, count } = this.get(id) as KeyCursor;

@@ -20,6 +20,7 @@ const EXCUSED = 8;
 const PER_EXCUSED = 16;
 const SUCCEEDED = 2 ** 29;
 const UNREPORTED = 2 ** 30;
+const OVERTAKEN = 2 ** 31;
 
 /** A stricter order has a greater number. The numbers are stored in the log. */
 export const Order = { UNSTATED: 0, NONE: 1, KEY: 2, QUEUE: 3 } as const;
@@ -145,7 +146,7 @@ export class LeaseRows {
     return this.#word(slot, SIZE);
   }
 
-  /** The stored form of `order`, `follows`, `isExcused`, `failures`, `hasSucceeded` and `isUnreported`. 0 in rows of cluster version 3. */
+  /** The stored form of `order`, `follows`, `isExcused`, `failures`, `hasSucceeded`, `isUnreported` and `isOvertaken`. 0 in rows of cluster version 3. */
   marks(slot: number): number {
     return this.#word(slot, MARKS);
   }
@@ -192,8 +193,23 @@ export class LeaseRows {
 
   /** Whether it follows a message of its run that has since gone to another take. */
   hasLostItsRun(slot: number): boolean {
-    const first = this.follows(slot) ? this.offsetsOf(this.key(slot))?.[0] : undefined;
-    return first !== undefined && this.lease(this.find(first)) !== this.lease(slot);
+    if (!this.follows(slot)) return false;
+    for (const offset of this.offsetsOf(this.key(slot)) ?? []) {
+      const first = this.find(offset);
+      if (this.lease(first) === this.lease(slot)) return false;
+      if (!this.isOvertaken(first)) return true;
+    }
+    return false;
+  }
+
+  /** Whether later messages of its key have gone ahead while it was set aside. It is not part of their runs. */
+  isOvertaken(slot: number): boolean {
+    return this.marks(slot) >= OVERTAKEN;
+  }
+
+  /** The mark lasts until the message is handed out. */
+  setOvertaken(slot: number): void {
+    this.#words[slot * WORDS + MARKS] = this.marks(slot) | OVERTAKEN;
   }
 
   /** The ascending offsets of the rows with this key; undefined if there is none. */
@@ -387,13 +403,15 @@ export class LeaseRows {
     (this.#orderCounts[this.order(slot)] as number) += change;
   }
 
-  /** Rows of one key are added in the order of their offsets, because none is added while the key has a cursor before it. */
+  /** Rows of one key are added in the order of their offsets, except for messages from a backlog. */
   #index(slot: number): void {
     const key = this.key(slot);
     if (this.#byKey === null || key === 0) return;
     const offsets = this.#byKey.get(key);
-    if (offsets === undefined) this.#byKey.set(key, [this.offset(slot)]);
-    else offsets.push(this.offset(slot));
+    const offset = this.offset(slot);
+    if (offsets === undefined) this.#byKey.set(key, [offset]);
+    else if ((offsets.at(-1) as number) < offset) offsets.push(offset);
+    else offsets.splice(offsets.findLastIndex((other) => other < offset) + 1, 0, offset);
   }
 
   #rebuild(rows: number): void {

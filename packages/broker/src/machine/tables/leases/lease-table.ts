@@ -17,14 +17,16 @@ import {
   type StateChanges,
 } from '../../table.ts';
 import { DroppedQueues } from './dropped-queues.ts';
+import { isWellFormedBacklog } from './filter-backlogs.ts';
 import { exceedsLimit } from './held-rows.ts';
 import { LeaseOwners, type LeaseOwner } from './lease-owners.ts';
-import { cursorIdOf } from './key-cursors.ts';
+import { cursorIdOf, tagCursorName } from './key-cursors.ts';
 import { Order, SUSPECT_AFTER } from './lease-rows.ts';
 import { blockOf, blockOfKey, HEAD, isInBlock, LeasedQueue, parseRowKey, rowKey } from './leased-queue.ts';
 import { backOffMs } from './suspect-back-off.ts';
 import {
   addRows,
+  ascends,
   growthOf,
   handedOutIn,
   isPossible,
@@ -35,6 +37,7 @@ import {
 
 type Row = ledgermq.machine.LeaseRow;
 type Take = CommandOf<'takeLeases'>;
+type Move = CommandOf<'moveBacklogs'>;
 export type SettledQueue = CommandOf<'settleLeases'>['queues'][number];
 
 /** What `SettleLeases` does with a message. The numbers are stored in the log. */
@@ -89,7 +92,7 @@ export class LeaseTable extends RowTable<Row> {
   #announced: { readonly queue: LeasedQueue; readonly block: number } | null = null;
 
   readonly commands: Commands<
-    'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease' | 'copyLeases',
+    'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease' | 'copyLeases' | 'moveBacklogs',
     Needs
   > = {
     takeLeases: { since: Since.leases, apply: (command, tables) => this.#take(command, tables) },
@@ -110,6 +113,11 @@ export class LeaseTable extends RowTable<Row> {
       since: Since.leases,
       apply: (command, { topics }) =>
         changedIf(topics.incarnationOf(command.topic) === command.topicIncarnation && this.#copy(command)),
+    },
+    moveBacklogs: {
+      since: Since.filterBacklogs,
+      apply: (move, { topics, offsets }) =>
+        topics.incarnationOf(move.topic) === move.topicIncarnation ? this.#move(move, offsets) : 'unchanged',
     },
   };
 
@@ -301,11 +309,93 @@ export class LeaseTable extends RowTable<Row> {
     for (const resumed of part.resumed)
       cursors.advance(cursorIdOf(resumed), resumed.to, resumed.offsets.length);
     for (const deferred of part.deferred) cursors.append(deferred);
+    for (const kept of part.kept) queue.backlogs.add(kept);
+    if (part.runs && this.#supports('filterBacklogs')) this.#markOvertaken(queue, part, lease);
     this.#storeFloor(queue, offsets);
     return 'changed';
   }
 
-  #hasRoom({ group, owner }: Take, queue: LeasedQueue | undefined, added: number): boolean {
+  /** The master lets a run pass only rows that are set aside. */
+  #markOvertaken(queue: LeasedQueue, { keys, resumed }: TakenQueue, lease: number): void {
+    const { rows } = queue;
+    for (const key of new Set([...keys, ...resumed.map((one) => one.key)])) {
+      const slots = (rows.offsetsOf(key) ?? []).map((offset) => rows.find(offset));
+      for (let at = slots.findLastIndex((slot) => rows.lease(slot) === lease) - 1; at >= 0; at -= 1) {
+        const slot = slots[at] as number;
+        if (rows.lease(slot) === lease || rows.isOvertaken(slot)) continue;
+        this.#willChange(queue, rows.offset(slot));
+        rows.setOvertaken(slot);
+      }
+    }
+  }
+
+  #move(move: Move, offsets: Needs['offsets']): CommandReply {
+    const queue = this.of(move.group, move.topic, move.queueId);
+    if (queue?.backlogs.revision !== move.backlogRevision) return 'unchanged';
+    const { rows, cursors, backlogs, next } = queue;
+    const isPossibleMove =
+      move.advanced.every(({ index }) => index < backlogs.all.length) &&
+      move.kept.every((one) => isWellFormedBacklog(one, next)) &&
+      ascends(move.offsets, 0, next) &&
+      ascends(move.removedRows, 0, next) &&
+      move.removedRows
+        .map((offset) => rows.find(offset))
+        .every((slot) => slot >= 0 && rows.attempts(slot) === 0);
+    if (!isPossibleMove) return 'unchanged';
+    if (
+      move.offsets.length > 0 &&
+      !this.#hasRoom({ group: move.group, owner: '' }, queue, move.offsets.length)
+    )
+      return 'limit-exceeded';
+
+    this.willChange(rowKey(queue, HEAD));
+    backlogs.advance(move.advanced);
+    for (const kept of move.kept) backlogs.add(kept);
+    for (const offset of move.removedRows) {
+      this.#willChange(queue, offset);
+      this.#remove(queue, rows.find(offset));
+    }
+    for (const relieved of move.relieved) {
+      if (cursors.get(cursorIdOf(relieved)) === undefined) continue;
+      this.#willChangeCursor(queue, cursorIdOf(relieved));
+      cursors.resize(cursorIdOf(relieved), -relieved.count, 0);
+    }
+    this.#bringBack(queue, move);
+    this.#storeFloor(queue, offsets);
+    return 'changed';
+  }
+
+  /** A cursor waits for all rows of its key, so a message behind its start must not get one. */
+  #bringBack(queue: LeasedQueue, { offsets, keys, tags, order }: Move): void {
+    const { rows, cursors } = queue;
+    const added: { offset: number; key: number }[] = [];
+    offsets.forEach((offset, i) => {
+      if (rows.find(offset) >= 0) return;
+      const key = keys[i] ?? 0;
+      const ofTag = tagCursorName(tags[i] ?? 0, key !== 0);
+      const id = cursors.spans(ofTag, offset) ? cursorIdOf(ofTag) : key;
+      if ((cursors.get(id)?.first ?? Infinity) <= offset) {
+        this.#willChangeCursor(queue, id);
+        cursors.resize(id, 1, offset);
+      } else {
+        this.#willChange(queue, offset);
+        added.push({ offset, key });
+      }
+    });
+    const slots = rows.openEach(added.map(({ offset }) => offset));
+    added.forEach(({ offset, key }, i) => {
+      const slot = slots[i] as number;
+      rows.put(slot, offset, key, Math.min(order, Order.QUEUE), 0);
+      rows.schedule(slot, 0);
+      rows.setOvertaken(slot);
+    });
+  }
+
+  #hasRoom(
+    { group, owner }: Pick<Take, 'group' | 'owner'>,
+    queue: LeasedQueue | undefined,
+    added: number,
+  ): boolean {
     return (
       this.#count + added <= machineLimits.leasesMax &&
       this.countOf(group) + added <= machineLimits.groupLeasesMax &&
@@ -320,10 +410,13 @@ export class LeaseTable extends RowTable<Row> {
     const queue = this.of(group, part.topic, part.queueId);
     if (queue === undefined) return false;
     const { rows } = queue;
+    const overtaken = new Map<number, number>();
     let changed = false;
     part.offsets.forEach((offset, i) => {
       const slot = rows.find(offset);
       const ending = part.endings[i];
+      // Its row may be removed.
+      if (slot >= 0 && rows.isOvertaken(slot)) overtaken.clear();
       if (slot >= 0 && ending === LeaseEnding.SUCCEED) {
         changed = this.#succeed(queue, slot, part.leases[i], now) || changed;
         return;
@@ -334,7 +427,11 @@ export class LeaseTable extends RowTable<Row> {
       const isExtension = ending === LeaseEnding.EXTEND || ending === LeaseEnding.START;
       if (isExtension && !rows.isHeld(slot)) return;
       if (ending === LeaseEnding.EXPIRE && (!rows.isHeld(slot) || rows.visibleAt(slot) > now)) return;
-      if (ending === LeaseEnding.ACKNOWLEDGE && rows.follows(slot) && !this.#endRunBefore(queue, slot))
+      if (
+        ending === LeaseEnding.ACKNOWLEDGE &&
+        rows.follows(slot) &&
+        !this.#endRunBefore(queue, slot, overtaken)
+      )
         return;
       changed = true;
       this.#willChange(queue, offset);
@@ -366,15 +463,22 @@ export class LeaseTable extends RowTable<Row> {
   /**
    * Acknowledges the predecessors of a message in its run, whose own acknowledgements may be late or lost. Returns false if one of them has
    * been handed out again: the message must then follow it once more.
+   *
+   * @param overtaken by key, how many of its first rows this command has found to be overtaken, which saves visiting them again
    */
-  #endRunBefore(queue: LeasedQueue, slot: number): boolean {
+  #endRunBefore(queue: LeasedQueue, slot: number, overtaken: Map<number, number>): boolean {
     const { rows } = queue;
+    const key = rows.key(slot);
     for (;;) {
-      const first = rows.offsetsOf(rows.key(slot))?.[0];
-      if (first === undefined || first === rows.offset(slot)) return true;
-      if (rows.lease(rows.find(first)) !== rows.lease(slot)) return false;
-      this.#willChange(queue, first);
-      this.#remove(queue, rows.find(first));
+      const at = overtaken.get(key) ?? 0;
+      const first = rows.offsetsOf(key)?.[at];
+      if (first === undefined || first >= rows.offset(slot)) return true;
+      const firstSlot = rows.find(first);
+      if (rows.lease(firstSlot) === rows.lease(slot)) {
+        this.#willChange(queue, first);
+        this.#remove(queue, firstSlot);
+      } else if (rows.isOvertaken(firstSlot)) overtaken.set(key, at + 1);
+      else return false;
     }
   }
 
@@ -442,7 +546,9 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   #removeBefore(queue: LeasedQueue, offset: number): void {
-    const { rows, cursors } = queue;
+    const { rows, cursors, backlogs } = queue;
+    if (backlogs.first < offset) this.willChange(rowKey(queue, HEAD));
+    backlogs.removeBefore(offset);
     while (rows.count > 0 && rows.offset(rows.start) < offset) {
       this.#willChange(queue, rows.offset(rows.start));
       this.#remove(queue, rows.start);
@@ -459,6 +565,8 @@ export class LeaseTable extends RowTable<Row> {
     const kept = queue.withRows(this.#supports('resetKeepsRetries') ? queue.slotsKeptBy(offset) : [], offset);
     this.#drop(queue);
     if (kept.count === 0) return;
+    // A move that the master has planned before must fail.
+    if (this.#supports('filterBacklogs')) kept.backlogs.revision = queue.backlogs.revision + 1;
     this.willChange(rowKey(kept, HEAD));
     for (const block of kept.blocks()) this.#willChange(kept, block);
     this.#tally(this.#addQueue(kept));
@@ -521,7 +629,7 @@ export class LeaseTable extends RowTable<Row> {
     return queue;
   }
 
-  /** Removes a queue that has no rows or cursors left. */
+  /** Removes a queue that has no rows, cursors or backlogs left. */
   #tidy(queue: LeasedQueue): void {
     if (queue.size > 0) {
       queue.rows.tidy();

@@ -3,6 +3,7 @@ import type { ledgermq } from '#generated/command.js';
 import type { LeaseReset } from '@ledgermq/protocol/internal';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { pairKey, splitPairKey } from '../../table.ts';
+import { FilterBacklogs, firstOf, type FilterBacklog } from './filter-backlogs.ts';
 import { cursorIdOf, KeyCursors, type KeyCursor } from './key-cursors.ts';
 import type { LeaseOwners } from './lease-owners.ts';
 import { LeaseRows, Order } from './lease-rows.ts';
@@ -68,14 +69,20 @@ export class LeasedQueue implements GroupQueue {
   readonly queueId: number;
   readonly rows: LeaseRows;
   readonly cursors: KeyCursors = new KeyCursors();
+  readonly backlogs: FilterBacklogs = new FilterBacklogs();
   /** What the totals of the table include of this queue. */
   readonly tallied = { count: 0, bytes: 0 };
-  /** The next offset to look at. Earlier messages are acknowledged, unless they have a row or their key has a cursor. */
+  /** The next offset to look at. Earlier messages are acknowledged, unless they have a row, or are at a cursor or in a backlog. */
   next: number;
   /** By offset, for messages that retention would have deleted; see `CopyLeases`. Null until there is one. */
   copies: Map<number, number> | null = null;
   /** Not replicated. The master sets it while a filter of the group is set aside. */
   setAside: SetAsideMarks | null = null;
+  /**
+   * The offset from which a backlog may have messages for a filter that is not set aside; Infinity if it has none. Not replicated: the
+   * master replaces it, and until then the whole backlog counts.
+   */
+  awaitedFrom: (backlog: FilterBacklog) => number = firstOf;
   readonly #owners: LeaseOwners;
   /** The names of its owners once it is abandoned or preserved, because their numbers are then used again. */
   #formerOwners: Map<number, string | null> | null = null;
@@ -98,9 +105,9 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.count;
   }
 
-  /** Rows and cursors, which share the limits. */
+  /** Rows, cursors and backlogs, which share the limits. */
   get size(): number {
-    return this.rows.count + this.cursors.size;
+    return this.rows.count + this.cursors.size + this.backlogs.all.length;
   }
 
   /** See `LeaseRows.bytes`. */
@@ -108,9 +115,14 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.bytes;
   }
 
-  /** Messages at the cursors of keys. */
+  /** Messages at cursors and in backlogs. */
   get waitingCount(): number {
-    return this.cursors.countFrom(0);
+    return this.waitingFrom(0);
+  }
+
+  /** Messages at cursors and in backlogs from this offset on, by estimate if one of these spans it. */
+  waitingFrom(offset: number): number {
+    return this.cursors.countFrom(offset) + this.backlogs.countFrom(offset);
   }
 
   /** Those that were handed out and not released. The others wait for a retry or for their turn. */
@@ -121,20 +133,29 @@ export class LeasedQueue implements GroupQueue {
   /** All earlier messages are acknowledged. */
   get floor(): number {
     const { rows } = this;
-    return Math.min(this.cursors.first, rows.count === 0 ? this.next : rows.offset(rows.start));
+    return Math.min(
+      this.cursors.first,
+      this.backlogs.first,
+      rows.count === 0 ? this.next : rows.offset(rows.start),
+    );
   }
 
   /** Like `floor`, but behind the messages that are set aside. */
   get firstAwaited(): number {
     const { rows, setAside } = this;
-    if (setAside === null) return this.floor;
+    if (setAside === null && this.backlogs.all.length === 0) return this.floor;
     const slot = this.firstAwaitedSlot;
     let first = slot < rows.end ? rows.offset(slot) : this.nextAwaited;
     for (const cursor of this.awaitedCursors()) first = Math.min(first, cursor.first);
-    return first;
+    return Math.min(first, this.firstAwaitedInBacklogs);
   }
 
-  /** Like `next`, in the same way. */
+  /** The lowest `awaitedFrom` of any backlog. */
+  get firstAwaitedInBacklogs(): number {
+    return Math.min(...this.backlogs.all.map((backlog) => this.awaitedFrom(backlog)));
+  }
+
+  /** The next offset to read, skipping messages that are kept for an absent filter. */
   get nextAwaited(): number {
     return this.setAside?.tail.from === this.next ? this.setAside.tail.to : this.next;
   }
@@ -181,7 +202,7 @@ export class LeasedQueue implements GroupQueue {
   resetEffect(offset: number): ResetEffect {
     const { rows, next } = this;
     const kept = this.slotsKeptBy(offset).length;
-    let after = this.cursors.countFrom(offset);
+    let after = this.waitingFrom(offset);
     for (let slot = rows.seek(offset); slot < rows.end; slot += 1) if (rows.isUsed(slot)) after += 1;
     const skipped = this.count + this.waitingCount - after - kept + Math.max(0, offset - next);
     return { skipped, repeated: Math.max(0, next - offset - after), kept };
@@ -260,7 +281,10 @@ export class LeasedQueue implements GroupQueue {
   /** Undefined for a block without messages. */
   toRow(block: number): Encodable<Row> | undefined {
     const { group, topic, queueId, rows } = this;
-    if (block === HEAD) return { group, topic, queueId, next: this.next };
+    if (block === HEAD) {
+      const { all: backlogs, revision: backlogRevision } = this.backlogs;
+      return { group, topic, queueId, next: this.next, backlogs, backlogRevision };
+    }
     if (block < HEAD) {
       const cursor = this.cursors.get(HEAD - block);
       return cursor && { group, topic, queueId, cursor };
@@ -294,8 +318,11 @@ export class LeasedQueue implements GroupQueue {
   addRow(row: Plain<Row>): void {
     const { rows } = this;
     if (row.places.length === 0) {
-      if (row.cursor === undefined) this.next = row.next;
-      else this.cursors.append(row.cursor);
+      if (row.cursor === undefined) {
+        this.next = row.next;
+        this.backlogs.all = row.backlogs;
+        this.backlogs.revision = row.backlogRevision;
+      } else this.cursors.append(row.cursor);
       return;
     }
     const first = rows.open(row.start, row.places.length);

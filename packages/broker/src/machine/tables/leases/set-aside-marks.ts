@@ -3,7 +3,8 @@ import type { LeaseRows } from './lease-rows.ts';
 
 /**
  * The waiting messages of one queue that only set-aside filters accept, as far as the master has read them. This is not replicated, so no
- * command may depend on it. A message without a mark is treated like any other.
+ * command may depend on it. A message without a mark is treated like any other. From cluster version 7 on, only rows have marks, and a
+ * marked row soon moves to a backlog unless its message has been attempted.
  */
 export class SetAsideMarks {
   /** Those that have a row. */

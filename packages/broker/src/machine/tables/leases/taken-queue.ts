@@ -1,4 +1,5 @@
 import type { CommandOf } from '../../command.ts';
+import { isWellFormedBacklog } from './filter-backlogs.ts';
 import { CursorKind, cursorIdOf } from './key-cursors.ts';
 import type { Holder, LeaseRows } from './lease-rows.ts';
 import type { LeasedQueue } from './leased-queue.ts';
@@ -7,13 +8,14 @@ import type { LeasedQueue } from './leased-queue.ts';
 export type TakenQueue = CommandOf<'takeLeases'>['queues'][number];
 
 /** Anything else would break the order of the rows. */
-export function isWellFormed({ from, to, offsets, attempts, resumed, deferred }: TakenQueue): boolean {
+export function isWellFormed({ from, to, offsets, attempts, resumed, deferred, kept }: TakenQueue): boolean {
   return (
     to >= from &&
     attempts.length === offsets.length &&
     ascends(offsets, 0, to === from ? Infinity : to) &&
     resumed.every((one) => one.to > one.from && ascends(one.offsets, one.from, one.to)) &&
     (resumed.length < 2 || new Set(resumed.map(cursorIdOf)).size === resumed.length) &&
+    kept.every((one) => to > from && isWellFormedBacklog(one, to)) &&
     deferred.every(
       ({ key, kind, first, last }) => key + kind !== 0 && from <= first && first <= last && last < to,
     )
@@ -36,6 +38,7 @@ export function isPossible(
   const known = part.offsets.slice(0, knownCount(part));
   if (queue === undefined) return part.to > part.from && known.length + part.resumed.length === 0;
   const { rows, cursors } = queue;
+  if (part.resumed.length > 0 && part.backlogRevision !== queue.backlogs.revision) return false;
   const mayTakeAgain = (offset: number): boolean => {
     const slot = rows.find(offset);
     return (
@@ -105,7 +108,8 @@ function itemOf(list: readonly number[], at: number): number {
   return at < list.length ? (list[at] as number) : 0;
 }
 
-function ascends(offsets: readonly number[], from: number, to: number): boolean {
+/** Whether the offsets ascend, from `from` on and below `to`. */
+export function ascends(offsets: readonly number[], from: number, to: number): boolean {
   return offsets.every(
     (offset, i) => (i === 0 ? offset >= from : offset > (offsets[i - 1] as number)) && offset < to,
   );

@@ -1,0 +1,71 @@
+import test from 'ava';
+import { ACK, bodiesOf, LeaseCluster, numbered } from './lease-cluster.ts';
+import { member, shown, visit, work, type Member } from './members.ts';
+
+const BACKLOG = numbered(1_000, 'k0:paid');
+
+interface Cost {
+  readonly bodies: string[];
+  takes: number;
+  /** Reads of the queue at the master. */
+  reads: number;
+  /** Rows of the queue, all of which a round may visit. */
+  rowsMax: number;
+}
+
+/** What it takes to drain a backlog of one key. */
+async function drainHotKey(leases: LeaseCluster, worker: Member): Promise<Cost> {
+  const { queues } = (await leases.cluster.leader()).live;
+  const read = queues.read.bind(queues);
+  const cost: Cost = { bodies: [], takes: 0, reads: 0, rowsMax: 0 };
+  await leases.send(BACKLOG, { tags: 'paid' });
+  queues.read = (...parameters) => ((cost.reads += 1), read(...parameters));
+  for (; cost.bodies.length < BACKLOG.length && cost.takes < 20; cost.takes += 1) {
+    const taken = await leases.take(worker);
+    cost.bodies.push(...bodiesOf(taken));
+    cost.rowsMax = Math.max(cost.rowsMax, (await leases.queue())?.count ?? 0);
+    await leases.settle(taken, ACK);
+  }
+  queues.read = read;
+  return cost;
+}
+
+test('after a deploy has narrowed the filter, the backlog of a key takes no more work than before', async (t) => {
+  const leases = await LeaseCluster.start();
+  const [wide, narrow] = [member('paid || viewed'), member('paid')];
+  const before = await drainHotKey(leases, wide);
+  await visit(leases, wide);
+  await leases.take(narrow);
+  const viewed = Array.from({ length: 10_000 }, (_, at) => `k${at % 10}:viewed${at}`);
+  await leases.send(viewed.slice(0, 5_000), { tags: 'viewed' });
+  await work(leases, narrow, 66_000);
+  await leases.send(viewed.slice(5_000), { tags: 'viewed' });
+  await leases.send(
+    numbered(10, 'k').map((key) => `${key}:paid`),
+    { tags: 'paid' },
+  );
+  t.is((await leases.drain(narrow)).length, 10);
+  const after = await drainHotKey(leases, narrow);
+  for (const { takes, rowsMax } of [before, after])
+    t.deepEqual({ takes, rowsMax }, { takes: 4, rowsMax: 256 });
+  t.deepEqual(after.bodies, BACKLOG);
+  // Where the backlog begins in the queue makes a difference of one read.
+  t.true(after.reads <= before.reads + 1, `${after.reads} reads after ${before.reads}`);
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 10_000 } });
+});
+
+test('a worker that was away finds its jobs, however many wait for one that was removed', async (t) => {
+  const leases = await LeaseCluster.start();
+  const [stays, removed, away] = [member('mail', 'key'), member('fax', 'key'), member('pdf', 'key')];
+  await visit(leases, removed);
+  await leases.take(away);
+  await leases.send(numbered(10_000, 'k:fax'), { tags: 'fax' });
+  await leases.send(['k:first'], { tags: 'mail' });
+  await visit(leases, away);
+  const jobs = numbered(50, 'k:pdf');
+  await leases.send(jobs, { tags: 'pdf' });
+  await leases.send(['k:second'], { tags: 'mail' });
+  t.deepEqual(await work(leases, stays, 70_000), ['k:first', 'k:second']);
+  t.deepEqual(await leases.drain(away), jobs);
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 10_000, absentFilters: ['fax'] } });
+});

@@ -1,0 +1,343 @@
+import { deepStrictEqual, ok } from 'node:assert';
+import test from 'ava';
+import fc from 'fast-check';
+import { machineLimits } from '../../../src/machine/machine-limits.ts';
+import type { LeasedMessage, LeaseOrder } from '../../../src/service/leases/lease-requests.ts';
+import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
+import { INTERESTS_MAX } from '../../../src/service/leases/subscriptions.ts';
+import { leaseReset } from '../../../src/service/offsets/lease-reset.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
+import { dropFilter, leave, member, shown, visit, work, type Member } from './members.ts';
+
+const ASIDE_MS = 66_000;
+
+/** A cluster in which these members are set aside, while one for the tag `stays` has gone on. */
+async function without(...absent: Member[]): Promise<LeaseCluster> {
+  const leases = await LeaseCluster.start();
+  for (const one of absent) await visit(leases, one);
+  await work(leases, member('stays', absent[0]?.order), ASIDE_MS);
+  return leases;
+}
+
+for (const [order, type] of [
+  ['key', 'TAG'],
+  ['queue', 'TAG'],
+  ['none', 'SQL92'],
+] as const) {
+  test(`more messages than a queue may have rows wait in one backlog (order ${order}, ${type})`, async (t) => {
+    const leases = await LeaseCluster.start();
+    const [stays, returns] = [member('a', order, type), member('b', order, type)];
+    const backlog = numbered(WAITING_ROWS_MAX + 1_500, 'k:');
+    await visit(leases, returns);
+    await leases.send(backlog.slice(0, -500), { tags: 'b' });
+    await leases.send(['k:a'], { tags: 'a' });
+    t.deepEqual(await work(leases, stays, ASIDE_MS), ['k:a']);
+    await leases.restartAll();
+    await leases.send(backlog.slice(-500), { tags: 'b' });
+    await leases.drain(stays);
+    t.like(await shown(leases), { lag: 0, leases: { setAside: backlog.length, skipsSetAside: undefined } });
+    t.like(await leases.queue(), { size: 1, floor: 0 });
+    t.deepEqual(await leases.drain(returns), backlog);
+    t.is(await leases.queue(), undefined);
+  });
+}
+
+test('a member that returns gets no new message of a key before its old ones, and holds up nobody', async (t) => {
+  const [wide, narrow] = [member('stays || b'), member('stays')];
+  const leases = await without(wide);
+  const old = numbered(3_000, 'k:');
+  await leases.send(old, { tags: 'b' });
+  await leases.drain(narrow);
+  await leases.send(['k:new'], { tags: 'stays' });
+  await leases.send(['k:last'], { tags: 'b' });
+  const first = await leases.take({ ...wide, countMax: 1 });
+  await leases.send(['other:new'], { tags: 'stays' });
+  t.deepEqual(await leases.drain(narrow), ['other:new']);
+  await leases.settle(first, ACK);
+  t.deepEqual([...bodiesOf(first), ...(await leases.drain(wide))], [...old, 'k:new', 'k:last']);
+});
+
+test('a failing key of a member that catches up holds up neither its other keys nor another such member', async (t) => {
+  const [b, c] = [member('b'), member('c')];
+  const leases = await without(b, c);
+  await leases.send(numbered(5_000, 'stuck:'), { tags: 'b' });
+  await leases.send(['free:b'], { tags: 'b' });
+  await leases.send(numbered(5_000, 'stuck:more'), { tags: 'b' });
+  await leases.send(numbered(1_000, 'free:c'), { tags: 'c' });
+  await leases.drain(member('stays'));
+  await leases.settle(await leases.take({ ...b, countMax: 1 }), release(20_000));
+  t.deepEqual(await leases.drain(b), ['free:b']);
+  t.deepEqual(await leases.drain(c), numbered(1_000, 'free:c'));
+  t.is((await work(leases, b, 21_000)).length, 10_000);
+});
+
+test('runs pass a retry that is set aside, which keeps its attempts', async (t) => {
+  const leases = await LeaseCluster.start();
+  const [stays, returns] = [member('a'), member('b')];
+  await leases.send(['k:retry'], { tags: 'b' });
+  await leases.settle(await leases.take(returns), release(0));
+  await leave(leases, returns);
+  await work(leases, stays, ASIDE_MS);
+  await leases.send(numbered(10, 'k:'), { tags: 'a' });
+  const run = await leases.take(stays);
+  await leases.restartAll();
+  t.deepEqual([run.length, await leases.settle(run.slice(-1), ACK)], [10, ['done']]);
+  t.like(await leases.queue(), { count: 1 });
+  t.like(await leases.take(returns), [{ offset: 0, attempt: 2 }]);
+});
+
+test('a run in flight is acknowledged although older messages of its key have come back', async (t) => {
+  const [stays, returns] = [member('stays'), member('b')];
+  const leases = await without(returns);
+  await leases.send(['k:old'], { tags: 'b' });
+  await leases.send(numbered(3, 'k:'), { tags: 'stays' });
+  const run = await leases.take(stays);
+  t.deepEqual(await leases.take(returns), []);
+  t.deepEqual(await leases.settle(run.slice(-1), ACK), ['done']);
+  t.deepEqual([await leases.drain(returns), await leases.drain(stays)], [['k:old'], []]);
+});
+
+for (const gaps of [machineLimits.backlogRangesMax - 1, machineLimits.backlogRangesMax + 99]) {
+  test(`acknowledged messages come again only beyond the limit of ranges (${gaps} between the kept ones)`, async (t) => {
+    const leases = await LeaseCluster.start();
+    const returns = member('b');
+    const sent = Array.from({ length: 2 * gaps + 1 }, (_, at) => `${at % 2 === 0 ? 'slow' : 'fast'}:${at}`);
+    await leases.send(sent, { tags: 'b' });
+    await leases.settle(await leases.take({ ...returns, countMax: 1 }), release(30_000, false));
+    t.is((await leases.drain(returns)).length, gaps);
+    await leave(leases, returns);
+    await work(leases, member('a'), ASIDE_MS);
+    const got = await leases.drain(returns);
+    const isSlow = (body: string): boolean => body.startsWith('slow');
+    t.deepEqual(got.filter(isSlow), sent.filter(isSlow));
+    t.is(got.length - gaps - 1, Math.max(0, gaps + 1 - machineLimits.backlogRangesMax));
+  });
+}
+
+test('a full subscription keeps the messages of the filter that it ends', async (t) => {
+  const first = member('first');
+  const leases = await without(first);
+  await leases.send(['k:before'], { tags: 'first' });
+  await leases.drain(member('stays'));
+  for (const tag of numbered(INTERESTS_MAX + 2, 'tag')) await visit(leases, member(tag));
+  await leases.send(['k:after'], { tags: 'first' });
+  await leases.send(['k:wanted'], { tags: 'stays' });
+  t.deepEqual(await leases.drain(member('stays')), ['k:wanted']);
+  const [stored] = (await leases.cluster.leader()).live.tables.subscriptions.all();
+  t.is(stored?.interests.length, INTERESTS_MAX + 1);
+  t.false(stored?.interests.some(({ expression }) => expression === 'first'));
+  t.deepEqual(await leases.drain(first), ['k:before', 'k:after']);
+});
+
+test('a dropped filter leaves to another absent one what both accept, and nothing else', async (t) => {
+  const [dropped, kept] = [member('b || c'), member('c || d')];
+  const leases = await without(dropped, kept);
+  for (const tags of ['b', 'c', 'd', 'nobody', 'c']) await leases.send([`k:${tags}`], { tags });
+  await leases.drain(member('stays'));
+  t.like(await shown(leases), { leases: { setAside: 4 } });
+  t.is(await dropFilter(leases, dropped), 'done');
+  await leases.drain(member('stays'));
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 3, absentFilters: ['c || d'] } });
+  t.deepEqual([await leases.drain(member('*')), await leases.floor()], [['k:c', 'k:d', 'k:c'], 5]);
+});
+
+test('a new filter with other tags does not read the backlog', async (t) => {
+  const leases = await without(member('stays || b'));
+  await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
+  await leases.drain(member('stays'));
+  (await leases.cluster.leader()).live.queues.read = () => t.fail('it is read');
+  t.deepEqual(await leases.take(member('stays || c')), []);
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 2_000 } });
+});
+
+test('retention shortens a backlog, and a member gets the rest', async (t) => {
+  const leases = await without(member('b'));
+  await leases.send(numbered(100, 'k:old'), { tags: 'b' });
+  await leases.drain(member('stays'));
+  await leases.expireAll();
+  await leases.send(numbered(50, 'k:new'), { tags: 'b' });
+  await leases.drain(member('stays'));
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 50 } });
+  t.is(await leases.floor(), 100);
+  t.regex(leases.warnings.join(), /deleted before their consumer group acknowledged them/);
+  t.deepEqual(await leases.drain(member('b')), numbered(50, 'k:new'));
+});
+
+test('a reset skips the backlog before its offset, as its preview says', async (t) => {
+  const leases = await without(member('b'));
+  await leases.send(numbered(100, 'k:'), { tags: 'b' });
+  await leases.drain(member('stays'));
+  const place = { group: 'g', topic: 'T', queueId: 0, offset: 60 };
+  t.like(leaseReset((await leases.cluster.leader()).live, place), { skipped: 60, repeated: 0 });
+  await leases.reset(60);
+  await leases.drain(member('stays'));
+  t.deepEqual(await leases.drain(member('b')), numbered(100, 'k:').slice(60));
+});
+
+const FILTERS = ['a', 'b', 'a || b', 'b || c', 'c', '*'];
+const someone = fc.nat(FILTERS.length - 1);
+const step = fc.oneof(
+  {
+    weight: 6,
+    arbitrary: fc.record({
+      send: fc.constantFrom('a', 'b', 'c', 'd'),
+      keys: fc.constantFrom(0, 1, 3),
+      count: fc.constantFrom(1, 2, 7, 300, 700),
+    }),
+  },
+  {
+    weight: 6,
+    arbitrary: fc.record({
+      take: someone,
+      count: fc.constantFrom(1, 5, 1_000),
+      end: fc.constantFrom('ack', 'ack', 'retry', 'release', 'hold'),
+    }),
+  },
+  { weight: 2, arbitrary: fc.record({ drain: someone }) },
+  { weight: 4, arbitrary: fc.record({ setAside: fc.subarray(FILTERS.map((_, at) => at)) }) },
+  { weight: 1, arbitrary: fc.record({ leave: someone }) },
+  { weight: 1, arbitrary: fc.record({ drop: someone }) },
+  { weight: 1, arbitrary: fc.record({ fault: fc.constantFrom('killMaster', 'restartAll') }) },
+);
+
+/** What a group owes its members, and a check of each delivery. Offsets are positions in `#sent`. */
+class Ledger {
+  readonly known = new Set<number>();
+  readonly #order: LeaseOrder;
+  readonly #sent: { tag: string; key: string | null; isOwed: boolean; isDone: boolean }[] = [];
+
+  constructor(order: LeaseOrder) {
+    this.#order = order;
+  }
+
+  get owed(): number[] {
+    return this.#sent.flatMap(({ isOwed, isDone }, offset) => (isOwed && !isDone ? offset : []));
+  }
+
+  get doneCount(): number {
+    return this.#sent.filter(({ isDone }) => isDone).length;
+  }
+
+  get count(): number {
+    return this.#sent.length;
+  }
+
+  /** Returns its body. */
+  add(tag: string, key: string | null): string {
+    this.#sent.push({ tag, key, isOwed: this.#isWanted(tag), isDone: false });
+    return key === null ? tag : `${key}:${tag}`;
+  }
+
+  drop(who: number): void {
+    this.known.delete(who);
+    for (const one of this.#sent) one.isOwed &&= this.#isWanted(one.tag);
+  }
+
+  check(who: number, taken: readonly LeasedMessage[]): void {
+    const lineOf = (key: string | null): string | null =>
+      this.#order === 'queue' ? '' : this.#order === 'key' ? key : null;
+    const offsets = new Set(taken.map(({ offset }) => offset));
+    const waiting = new Map<string | null, number>();
+    for (const [offset, { tag, key, isOwed, isDone }] of this.#sent.entries()) {
+      const line = lineOf(key);
+      if (offsets.has(offset)) {
+        ok(accepts(who, tag) && !isDone, `${FILTERS[who]} gets ${offset}, which is done or not for it`);
+        ok(
+          line === null || !waiting.has(line),
+          `${offset} overtakes ${waiting.get(line)} at ${FILTERS[who]}`,
+        );
+      } else if (isOwed && !isDone && accepts(who, tag)) waiting.set(line, offset);
+    }
+  }
+
+  acknowledged(taken: readonly LeasedMessage[]): void {
+    for (const { offset } of taken) Object.assign(this.#sent[offset] ?? {}, { isDone: true });
+  }
+
+  #isWanted(tag: string): boolean {
+    return [...this.known].some((who) => accepts(who, tag));
+  }
+}
+
+function accepts(who: number, tag: string): boolean {
+  return FILTERS[who] === '*' || FILTERS[who]?.includes(tag) === true;
+}
+
+test('members with overlapping filters come and go, and each message is delivered once and in order', async (t) => {
+  const property = fc.asyncProperty(
+    fc.constantFrom('none', 'key', 'key', 'key', 'queue'),
+    fc.constantFrom('TAG', 'SQL92'),
+    fc.constantFrom(7, 7, 6),
+    fc.array(step, { minLength: 20, maxLength: 40 }),
+    async (order, type, version, steps) => {
+      const leases = await LeaseCluster.atVersion(version);
+      const ledger = new Ledger(order);
+      const members = FILTERS.map((tags) => ({ ...member(tags, order, type), holdMs: 100 }));
+      const bystander = member('nothing', order, type);
+      let held: readonly LeasedMessage[] = [];
+      const acknowledge = async (taken: readonly LeasedMessage[]): Promise<void> => {
+        if (taken.length === 0) return;
+        deepStrictEqual(new Set(await leases.settle(taken, ACK)), new Set(['done']));
+        ledger.acknowledged(taken);
+      };
+      const take = async (who: number, countMax: number): Promise<readonly LeasedMessage[]> => {
+        const taken = await leases.take({
+          ...members[who],
+          countMax,
+          invisibleMs: 3_600_000,
+          attemptsMax: 100,
+        });
+        ledger.known.add(who);
+        ledger.check(who, taken);
+        return taken;
+      };
+      const drain = async (who: number): Promise<void> => {
+        for (let taken = await take(who, 1_000); taken.length > 0; taken = await take(who, 1_000))
+          await acknowledge(taken);
+      };
+      await leases.take(bystander);
+      for (const [at, next] of steps.entries()) {
+        if (at === 12 && version === 6) await leases.cluster.raiseTo(7);
+        if ('send' in next) {
+          const nextKey = (): string | null => (next.keys === 0 ? null : `k${ledger.count % next.keys}`);
+          const bodies = Array.from({ length: next.count }, () => ledger.add(next.send, nextKey()));
+          await leases.send(bodies, { tags: next.send });
+        } else if ('take' in next) {
+          const taken = await take(next.take, next.count);
+          if (next.end === 'ack') await acknowledge(taken);
+          else if (next.end === 'hold') {
+            await acknowledge(held);
+            held = taken;
+          } else if (taken.length > 0) await leases.settle(taken, release(500, next.end === 'retry'));
+        } else if ('drain' in next) await drain(next.drain);
+        else if ('setAside' in next) {
+          const staying = [...ledger.known].filter((who) => !next.setAside.includes(who));
+          for (const who of next.setAside) await leave(leases, members[who] as Member);
+          for (let half = 0; half < 2; half += 1) {
+            for (const who of staying) await leases.take({ ...members[who], countMax: 0 });
+            await leases.take(bystander);
+            await leases.cluster.pass(ASIDE_MS / 2);
+          }
+          await leases.take(bystander);
+        } else if ('leave' in next) await leave(leases, members[next.leave] as Member);
+        else if ('drop' in next) {
+          await leave(leases, members[next.drop] as Member);
+          if ((await dropFilter(leases, members[next.drop] as Member)) === 'done') ledger.drop(next.drop);
+        } else await leases[next.fault]();
+      }
+      await acknowledge(held);
+      await leases.cluster.pass(1_000);
+      for (let before = -1; before < ledger.doneCount;) {
+        before = ledger.doneCount;
+        for (const who of [...ledger.known]) await drain(who);
+      }
+      deepStrictEqual(ledger.owed, []);
+      // Messages that nobody is owed may wait for a filter that has begun since they were sent.
+      await drain(FILTERS.indexOf('*'));
+      deepStrictEqual([await leases.queue(), await leases.floor()], [undefined, ledger.count]);
+    },
+  );
+  await t.notThrowsAsync(
+    fc.assert(property, { numRuns: Number(process.env['FILTER_RUNS'] ?? 3), endOnFailure: true }),
+  );
+});
