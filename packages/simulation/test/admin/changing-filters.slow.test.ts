@@ -45,8 +45,13 @@ test.serial('a worker for all tags returns to its jobs after a later one has ask
     const first = await start(shop, '*');
     await start(shop, 'urgent');
     await first.worker.shutdown();
-    await shop.send('jobs', 200, () => ({ tags: 'usual' }));
+    await shop.send('jobs', 199, () => ({ tags: 'usual' }));
+    const { msgId } = await shop.producer.send({ topic: 'jobs', body: 'last', tags: 'usual' });
     await shop.sleep(80_000);
+    t.regex(
+      (await shop.admin.explain(msgId, 'g', { topic: 'jobs' })).answer,
+      /waits for one whose filter accepts it: \*$/,
+    );
     t.like(await shop.admin.lag('g'), { lag: 0, setAside: 200 });
     t.regex((await doctor(shop)).join(), /^info: .*filter "\*".*200 messages of this topic$/);
     const { bodies } = await start(shop, '*');
@@ -76,6 +81,25 @@ test.serial(
       t.like(await shop.admin.lag('g'), { lag: 0, setAside: undefined });
       t.deepEqual(await doctor(shop), []);
     }),
+);
+
+test.serial('a worker returns to its backlog from before and after its keys have moved', (t) =>
+  Shop.run(async (shop) => {
+    const send = (): Promise<void> =>
+      shop.send('jobs', 100, (at) => ({ tags: at % 2 === 0 ? 'old' : 'new', shardingKey: `k${at % 5}` }));
+    await shop.admin.ensureTopic('jobs', { queues: 3 });
+    await (await start(shop, 'old', { order: 'key' })).worker.shutdown();
+    const stays = await start(shop, 'new', { order: 'key' });
+    await send();
+    await shop.sleep(70_000);
+    await shop.admin.ensureTopic('jobs', { queues: 9 });
+    await send();
+    const { bodies } = await start(shop, 'old', { order: 'key' });
+    await send();
+    await shop.sleep(10_000);
+    t.deepEqual([bodies.length, stays.bodies.length], [150, 150]);
+    t.like(await shop.admin.lag('g'), { lag: 0, setAside: undefined });
+  }),
 );
 
 for (const state of ['busy', 'restarting'] as const) {

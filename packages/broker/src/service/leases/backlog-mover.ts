@@ -12,11 +12,14 @@ import {
   type Selection,
 } from '../../machine/tables/leases/filter-backlogs.ts';
 import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
-import type { LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
-import type { MessageFilter } from '../../replica/group-port.ts';
+import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
+import type { SetAsideMarks } from '../../machine/tables/leases/set-aside-marks.ts';
+import type { GroupPort, MessageFilter, ReadLimits } from '../../replica/group-port.ts';
+import type { KeyHold } from '../keys/key-holds.ts';
 import { keyOf, SHARDING_KEY, tagCursorOf } from '../keys/key-cache.ts';
 import { KeptMessages, type BacklogProgress, type Sweep } from './backlog-progress.ts';
-import type { OfferedQueue } from './offered-queue.ts';
+import type { Demand } from './demand.ts';
+import type { Records } from './line-reader.ts';
 import type { NamedFilter, Selections } from './selections.ts';
 
 type Move = CommandOf<'moveBacklogs'>;
@@ -32,6 +35,30 @@ export interface PlannedMove {
 
 /** Whether a take with this filter had room left in the round. */
 export type HasRoom = (filter: MessageFilter | null) => boolean;
+
+/** The part of `OfferedQueue` that a mover uses. */
+interface MovedQueue {
+  readonly place: GroupQueue;
+  readonly minOffset: number;
+  readonly waitingSize: number;
+  readonly setAside: { readonly marks: SetAsideMarks } | null;
+  readonly round: {
+    readonly replica: GroupPort;
+    readonly demand: Demand;
+    readonly order: number;
+    readonly hold: KeyHold | null;
+    readonly now: number;
+    readonly moves: PlannedMove[];
+    spend(messages: number, bytes: number): void;
+  };
+  room(): number;
+  useRoom(bytes: number): void;
+  heldFrom(key: number): number;
+  endFrom(offset: number): number;
+  read(offset: number, limits: ReadLimits): Records | null;
+  isSetAside(records: Buffer, at: number): boolean;
+  isInBacklog(records: Buffer, at: number): boolean;
+}
 
 const READ = { countMax: 256, bytesMax: 1_048_576 };
 /** The work of one step, in the units of `Round.spend`. A step has it even in a spent round, so that busy takes cannot stall it. */
@@ -59,7 +86,7 @@ const NO_CHANGE = { advanced: [], kept: [], removedRows: [], relieved: [], offse
  * from 4 to 6 and from 9 to 10. When a member for `viewed` returns, the three messages get rows again.
  */
 export class BacklogMover {
-  readonly #queue: OfferedQueue;
+  readonly #queue: MovedQueue;
   readonly #leased: LeasedQueue;
   readonly #selections: Selections;
   readonly #progress: BacklogProgress;
@@ -67,7 +94,7 @@ export class BacklogMover {
   #messages = 0;
   #bytes = 0;
 
-  constructor(queue: OfferedQueue, leased: LeasedQueue, selections: Selections, progress: BacklogProgress) {
+  constructor(queue: MovedQueue, leased: LeasedQueue, selections: Selections, progress: BacklogProgress) {
     this.#queue = queue;
     this.#leased = leased;
     this.#selections = selections;

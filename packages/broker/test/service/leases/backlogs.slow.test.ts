@@ -6,7 +6,8 @@ import type { LeasedMessage, LeaseOrder } from '../../../src/service/leases/leas
 import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
 import { INTERESTS_MAX } from '../../../src/service/leases/subscriptions.ts';
 import { leaseReset } from '../../../src/service/offsets/lease-reset.ts';
-import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
+import { topicConfig } from '../../machine/machine-world.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release, TAKE } from './lease-cluster.ts';
 import { dropFilter, leave, member, shown, visit, work, type Member } from './members.ts';
 
 const ASIDE_MS = 66_000;
@@ -163,6 +164,53 @@ test('retention shortens a backlog, and a member gets the rest', async (t) => {
   t.deepEqual(await leases.drain(member('b')), numbered(50, 'k:new'));
 });
 
+test('a member that returns gets its backlog of a higher priority before new messages of a lower one', async (t) => {
+  const leases = await LeaseCluster.start();
+  const topic = { ...topicConfig('T', 4), attributes: { 'message.type': 'PRIORITY' } };
+  await leases.change({ type: 'putTopic', topic, autoCreate: false });
+  await visit(leases, member('b', 'none'));
+  await work(leases, member('stays', 'none'), ASIDE_MS);
+  await leases.send(numbered(1_500, 'high'), { tags: 'b', queueId: 3 });
+  await leases.drain(member('stays', 'none'));
+  await leases.send(['low'], { tags: 'b' });
+  t.deepEqual(await leases.drain(member('b', 'none')), [...numbered(1_500, 'high'), 'low']);
+});
+
+test('a watch learns of the backlog of a member that has returned', async (t) => {
+  const leases = await without(member('b'));
+  await leases.send(['k:old'], { tags: 'b' });
+  await leases.drain(member('stays'));
+  await leases.killMaster();
+  await leases.take({ ...member('b'), countMax: 0 });
+  const results: unknown[] = [];
+  const { clock } = leases.cluster;
+  const end = clock.monotonic() + 5_000;
+  (await leases.master()).leases.watch({ ...TAKE, holdMs: 5_000 }, leases.caller(), (one) =>
+    results.push(one),
+  );
+  t.like([await leases.result(results), clock.monotonic() < end], [{ available: true }, true]);
+  t.deepEqual(await leases.bodies({ ...member('b'), holdMs: 0 }), ['k:old']);
+});
+
+test('backlogs stay few and exact while the filters beside them keep changing', async (t) => {
+  const [absent, stays] = [member('b || c', 'key', 'SQL92'), member('stays')];
+  const leases = await without(absent);
+  const [kept, got]: [string[], string[]] = [[], []];
+  for (let deploy = 0; deploy < machineLimits.queueBacklogsMax / 2 + 8; deploy += 1) {
+    const beside = member(`c || tag${deploy}`, 'key', 'SQL92');
+    await leases.take({ ...beside, countMax: 0 });
+    kept.push(`k:b${deploy}`);
+    await leases.send(kept.slice(-1), { tags: 'b' });
+    await leases.send([`k:c${deploy}`], { tags: 'c' });
+    got.push(...(await leases.drain({ ...beside, holdMs: 50 })));
+    await leases.take({ ...stays, countMax: 0 });
+    await leave(leases, beside);
+    await dropFilter(leases, beside);
+  }
+  t.true(((await leases.queue())?.size ?? 0) <= machineLimits.queueBacklogsMax / 2);
+  t.deepEqual([got, await leases.drain(absent)], [numbered(kept.length, 'k:c'), kept]);
+});
+
 test('a reset skips the backlog before its offset, as its preview says', async (t) => {
   const leases = await without(member('b'));
   await leases.send(numbered(100, 'k:'), { tags: 'b' });
@@ -174,8 +222,10 @@ test('a reset skips the backlog before its offset, as its preview says', async (
   t.deepEqual(await leases.drain(member('b')), numbered(100, 'k:').slice(60));
 });
 
-const FILTERS = ['a', 'b', 'a || b', 'b || c', 'c', '*'];
-const someone = fc.nat(FILTERS.length - 1);
+const FILTERS = ['a', 'b', 'a || b', 'b || c', 'c', '*', 'none'];
+/** This member never leaves, and no message is for it. */
+const BYSTANDER = FILTERS.length - 1;
+const someone = fc.nat(BYSTANDER - 1);
 const step = fc.oneof(
   {
     weight: 6,
@@ -194,7 +244,10 @@ const step = fc.oneof(
     }),
   },
   { weight: 2, arbitrary: fc.record({ drain: someone }) },
-  { weight: 4, arbitrary: fc.record({ setAside: fc.subarray(FILTERS.map((_, at) => at)) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ setAside: fc.subarray(FILTERS.slice(0, BYSTANDER).map((_, at) => at)) }),
+  },
   { weight: 1, arbitrary: fc.record({ leave: someone }) },
   { weight: 1, arbitrary: fc.record({ drop: someone }) },
   { weight: 1, arbitrary: fc.record({ fault: fc.constantFrom('killMaster', 'restartAll') }) },
@@ -236,12 +289,14 @@ class Ledger {
   check(who: number, taken: readonly LeasedMessage[]): void {
     const lineOf = (key: string | null): string | null =>
       this.#order === 'queue' ? '' : this.#order === 'key' ? key : null;
-    const offsets = new Set(taken.map(({ offset }) => offset));
+    const attempts = new Map(taken.map(({ offset, attempt }) => [offset, attempt]));
     const waiting = new Map<string | null, number>();
     for (const [offset, { tag, key, isOwed, isDone }] of this.#sent.entries()) {
       const line = lineOf(key);
-      if (offsets.has(offset)) {
-        ok(accepts(who, tag) && !isDone, `${FILTERS[who]} gets ${offset}, which is done or not for it`);
+      if (attempts.has(offset)) {
+        // A retry whose filter has ended goes to any member.
+        const isFor = accepts(who, tag) || (attempts.get(offset) !== 1 && !this.#isWanted(tag));
+        ok(isFor && !isDone, `${FILTERS[who]} gets ${offset}, which is done or not for it`);
         ok(
           line === null || !waiting.has(line),
           `${offset} overtakes ${waiting.get(line)} at ${FILTERS[who]}`,
@@ -273,7 +328,6 @@ test('members with overlapping filters come and go, and each message is delivere
       const leases = await LeaseCluster.atVersion(version);
       const ledger = new Ledger(order);
       const members = FILTERS.map((tags) => ({ ...member(tags, order, type), holdMs: 100 }));
-      const bystander = member('nothing', order, type);
       let held: readonly LeasedMessage[] = [];
       const acknowledge = async (taken: readonly LeasedMessage[]): Promise<void> => {
         if (taken.length === 0) return;
@@ -295,7 +349,7 @@ test('members with overlapping filters come and go, and each message is delivere
         for (let taken = await take(who, 1_000); taken.length > 0; taken = await take(who, 1_000))
           await acknowledge(taken);
       };
-      await leases.take(bystander);
+      await drain(BYSTANDER);
       for (const [at, next] of steps.entries()) {
         if (at === 12 && version === 6) await leases.cluster.raiseTo(7);
         if ('send' in next) {
@@ -315,10 +369,10 @@ test('members with overlapping filters come and go, and each message is delivere
           for (const who of next.setAside) await leave(leases, members[who] as Member);
           for (let half = 0; half < 2; half += 1) {
             for (const who of staying) await leases.take({ ...members[who], countMax: 0 });
-            await leases.take(bystander);
+            await drain(BYSTANDER);
             await leases.cluster.pass(ASIDE_MS / 2);
           }
-          await leases.take(bystander);
+          await drain(BYSTANDER);
         } else if ('leave' in next) await leave(leases, members[next.leave] as Member);
         else if ('drop' in next) {
           await leave(leases, members[next.drop] as Member);
@@ -338,6 +392,10 @@ test('members with overlapping filters come and go, and each message is delivere
     },
   );
   await t.notThrowsAsync(
-    fc.assert(property, { numRuns: Number(process.env['FILTER_RUNS'] ?? 3), endOnFailure: true }),
+    fc.assert(property, {
+      numRuns: Number(process.env['FILTER_RUNS'] ?? 3),
+      endOnFailure: true,
+      includeErrorInReport: true,
+    }),
   );
 });

@@ -160,7 +160,7 @@ export class LeasedQueue implements GroupQueue {
     return this.setAside?.tail.from === this.next ? this.setAside.tail.to : this.next;
   }
 
-  /** Like `LeaseRows.start`, in the same way. */
+  /** The slot of the first row that is not set aside. */
   get firstAwaitedSlot(): number {
     let slot = this.rows.start;
     while (slot < this.rows.end && !this.isAwaited(slot)) slot += 1;
