@@ -2,12 +2,14 @@
  * Runs the broker of a built checkout of another commit, fills it as clients would, and records its directory in
  * testdata/releases for releases.slow.io.test.ts:
  *
- *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs]
+ *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside]
  *
  * --plain is for commits that have no delayed messages, transactions, stored locks or administration of groups,
- * --no-leases for those that have no leases or backups, and --no-jobs for those below cluster version 4.
+ * --no-leases for those that have no leases or backups, and --no-jobs for those below cluster version 4. --set-aside adds
+ * messages for a filter that is set aside, takes over a minute, and names the recording COMMIT-set-aside.
  */
 import { execFileSync, fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
@@ -18,6 +20,7 @@ import {
   createRequest,
   encodeLockQueues,
   encodeSendHeaderV2,
+  RequestCode,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import {
@@ -37,9 +40,10 @@ const [checkout, commit, ...flags] = process.argv.slice(2);
 const plain = flags.includes('--plain');
 const withLeases = !plain && !flags.includes('--no-leases');
 const withJobs = withLeases && !flags.includes('--no-jobs');
+const withSetAside = flags.includes('--set-aside');
 if (checkout === undefined || commit === undefined)
   throw new Error(
-    'usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs]',
+    'usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside]',
   );
 
 class Client {
@@ -96,6 +100,53 @@ class Client {
     );
     if (withLeases) await this.#leaveLeases(name, queueId);
     if (withJobs) await this.#leaveJobs(name, queueId);
+  }
+
+  /**
+   * In the topic F, taken by key. The member for `paid || viewed` has acknowledged offset 1, failed offset 0 and left. The one for `paid` has
+   * finished its messages. Of the 700 `viewed` ones from offset 2 on, those of the key `a` and those without a key have rows, and the rest wait at cursors.
+   */
+  async leaveSetAside(): Promise<void> {
+    const subject = { consumerGroup: 'narrowed', topic: 'F' };
+    const send = (tag: string, key: string | null, number: number): Promise<RemotingCommand> =>
+      this.send(
+        `${key ?? ''}:${tag}${number}`,
+        { TAGS: tag, ...(key !== null && { __SHARDINGKEY: key }) },
+        0,
+        0,
+        'F',
+      );
+    const receive = async (owner: string, expression: string, waitMs: number): Promise<boolean> => {
+      const wanted = {
+        queueId: 0,
+        expressionType: 'TAG',
+        expression,
+        count: 32,
+        maxBytes: null,
+        invisibleMs: 600_000,
+      };
+      const header = encodeReceiveHeader({
+        ...{ ...subject, ...wanted, owner, waitMs },
+        ...{ order: 'key', attemptId: randomUUID(), start: 'first', maxReconsumeTimes: null },
+      });
+      const messages = decodeReceivedMessages(await this.ask(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header));
+      const settlements = messages.map((one) =>
+        one.queueOffset === 0
+          ? ({ ...one, action: 'retry', ms: 1 } as const)
+          : ({ ...one, action: 'acknowledge' } as const),
+      );
+      if (messages.length > 0)
+        await this.ask(RequestCode.LEDGERMQ_SETTLE_LEASES, subject, encodeSettlements(settlements));
+      return messages.length > 0;
+    };
+    await send('viewed', 'a', 0);
+    await send('viewed', 'b', 1);
+    await receive('wide', 'paid || viewed', 1_000);
+    for (let number = 2; number < 702; number += 1)
+      await send('viewed', ['a', 'b', 'c', null][number % 4] ?? null, number);
+    await send('paid', 'a', 702);
+    for (const end = performance.now() + 75_000; performance.now() < end;)
+      await receive('narrow', 'paid', 2_000);
   }
 
   /** In the topic J: a message with a priority and a deduplication key, a schedule, and a consumer group with limits. */
@@ -190,6 +241,10 @@ async function fill(client: Client): Promise<void> {
   await client.sendOrdinary(110);
   await client.ask(15, { consumerGroup: 'g', topic: 'T', queueId: '1', commitOffset: '40' });
   if (!plain) await client.leaveWaiting('late', 1);
+  if (withSetAside) {
+    await client.ask(RequestCode.UPDATE_AND_CREATE_TOPIC, { topic: 'F', ...settings });
+    await client.leaveSetAside();
+  }
 }
 
 const root = mkdtempSync(join(tmpdir(), 'ledgermq-'));
@@ -232,7 +287,7 @@ try {
   broker.kill('SIGTERM');
   await once(broker, 'exit');
   const files = filesIn(join(config.dataDir, 'broker-a'));
-  writeRelease(commit, {
+  writeRelease(withSetAside ? `${commit}-set-aside` : commit, {
     recordedAt: Date.now(),
     queues: client.queues,
     files,

@@ -12,11 +12,13 @@ import { electedMaster } from '../../src/replica/membership/membership-policy.ts
 import { keyIndexerDefaults } from '../../src/replica/read/key-indexer.ts';
 import type { GroupReplica } from '../../src/replica/replica.ts';
 import { perform } from '../../src/service/common/operation.ts';
+import { leaseCounts } from '../../src/service/offsets/lease-counts.ts';
 import { must } from '../backup/backup-world.ts';
 import { realGroup, realGroupConfig, type RealGroup } from '../damage/real-group.ts';
 import { readQueue } from '../read-queue.ts';
 import type { ReplicaCluster } from '../replica-cluster.ts';
 import { ACK, bodiesOf as takenBodies, LeaseCluster } from '../service/leases/lease-cluster.ts';
+import { member } from '../service/leases/members.ts';
 import { findingsIn, unpackRelease, type RecordedLease, type RecordedRelease } from './release-directory.ts';
 
 /** As in the recorded nodes. */
@@ -214,6 +216,55 @@ for (const [commit, version, raised] of LEASE_CASES) {
       [8, 8, 0, 0],
     );
     t.is(clusterVersion, raised === 'never' ? version : ClusterVersion.CURRENT);
+    service.stop();
+    await group.stop('n1');
+    t.deepEqual(await findingsIn(release.directory), []);
+  });
+}
+
+for (const raised of ['at once', 'after a take', 'never', 'by a restore'] as const) {
+  test(`the set-aside rows of 08230166 reach a member that returns, with the version raised ${raised}`, async (t) => {
+    const release = unpackRelease(t, '08230166-set-aside', () => raised !== 'by a restore');
+    if (raised === 'by a restore') await restore(release);
+    const group = await opened(release.root, release);
+    const leases = LeaseCluster.serve(group as unknown as ReplicaCluster);
+    const service = await leases.master();
+    const { tables, offsets } = group.member('n1').live;
+    const subject = { group: 'narrowed', topic: 'F' };
+    const queue = () => tables.leases.of('narrowed', 'F', 0);
+    const drain = async (tags: string): Promise<string[]> => {
+      const bodies: string[] = [];
+      const take = () => leases.take({ ...member(tags), ...subject });
+      for (let taken = await take(); taken.length > 0; taken = await take()) {
+        const results: unknown[] = [];
+        const settlements = taken.map((one) => ({ ...one, topic: 'F', action: ACK }));
+        perform<unknown>(service.leases.settle('narrowed', settlements, leases.caller()), (one) =>
+          results.push(one),
+        );
+        await leases.result(results);
+        bodies.push(...takenBodies(taken));
+      }
+      return bodies;
+    };
+
+    t.like(queue(), { count: 351, waitingCount: 350 });
+    if (raised === 'after a take') t.deepEqual(await drain('paid'), []);
+    if (raised === 'at once' || raised === 'after a take') await group.finalizeUpgrade();
+    await group.pass(6_000);
+    t.deepEqual(await drain('paid'), []);
+    t.like(leaseCounts(group.member('n1').live, 'narrowed', 'F', 0), { setAside: 701 });
+    // The retry keeps its row, and all others share a backlog.
+    t.like(queue(), raised === 'never' ? { count: 351 } : { count: 1, size: 2 });
+    const got = await drain('paid || viewed');
+    const numbers = Array.from({ length: 700 }, (_, at) => at + 2);
+    for (const [at, key] of ['a', 'b', 'c', ''].entries()) {
+      const own = [...(key === 'a' ? [0] : []), ...numbers.filter((number) => number % 4 === at)];
+      t.deepEqual(
+        got.filter((body) => body.startsWith(`${key}:`)),
+        own.map((number) => `${key}:viewed${number}`),
+      );
+    }
+    t.deepEqual([queue(), offsets.get('narrowed', 'F', 0)], [undefined, 703]);
     service.stop();
     await group.stop('n1');
     t.deepEqual(await findingsIn(release.directory), []);
