@@ -24,3 +24,9 @@ test('no message, key or member harms the others, from an upgrade with leases in
   ])
     t.true((coverage[mark] ?? 0) > 0, mark);
 });
+
+test('a filter that is set aside holds up nobody, and its member returns to all its jobs', async (t) => {
+  const { violations, coverage } = await runWorkers(8, { schedule: episodeSteps(['narrowed filter']) });
+  t.deepEqual(violations, []);
+  t.true((coverage['backlog at a return'] ?? 0) > 0);
+});

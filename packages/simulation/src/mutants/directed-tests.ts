@@ -46,6 +46,14 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'claim-forgotten-with-its-master': 'open-connection: *has answered a retry*',
   },
   'broker/conformance/held-up-sends': { 'retry-forgotten-with-its-master': '*next master*' },
+  'broker/service/leases/backlogs.slow': {
+    'backlog-is-not-kept': 'more messages than a queue may have rows * (order key, TAG)',
+    'backlog-is-not-restored': 'more messages than a queue may have rows * (order key, TAG)',
+    'new-messages-pass-the-backlog': 'a member that returns gets no new message of a key*',
+    'backlog-spans-acknowledged-messages': 'acknowledged messages come again only * (2047 *',
+    'backlog-ends-with-its-filter': 'a dropped filter leaves to another absent one*',
+    'run-acknowledges-what-it-has-passed': 'runs pass a retry that is set aside*',
+  },
   'broker/service/leases/set-aside.slow': {
     'set-aside-messages-are-skipped': 'a canary * (TAG, order key, version 6)',
     'new-queues-know-no-filters': 'nothing is skipped while another broker group is silent',

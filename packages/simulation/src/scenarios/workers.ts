@@ -10,6 +10,7 @@ import { drawWorkerParameters } from '../seed/parameter-drawing.ts';
 import type { SeededRandom } from '../seed/seeded-random.ts';
 import { LEASE_MS, RELEASE_MS, WorkerTeam, type TeamOptions } from '../world/worker-team.ts';
 import { absentWorker, blockedLoop, failingHandlers, killedDeploy } from './everyday-work.ts';
+import { narrowedFilter } from './narrowed-filter.ts';
 
 const EPISODES = ['poison', 'hot key', 'deploy', 'reset', 'pauses'] as const;
 /** Each run has one of these. */
@@ -18,7 +19,11 @@ const OUTAGES = ['master killed', 'master paused', 'all killed', 'gateway paused
 const EPISODES_PER_RUN = 3;
 /** `flooded key` is a hot key with more messages than a queue may have leases in order. */
 export type WorkerStep = EpisodeStep<
-  (typeof EPISODES | typeof EVERYDAY)[number] | 'flooded key' | 'misspelt topic' | 'upgrade'
+  | (typeof EPISODES | typeof EVERYDAY)[number]
+  | 'flooded key'
+  | 'misspelt topic'
+  | 'narrowed filter'
+  | 'upgrade'
 >;
 
 /** Far below the lease time, and below the time for which a key is blocked. */
@@ -28,6 +33,7 @@ const FINISH_MS = 2 * LEASE_MS;
 const COMMIT_MS = 250;
 const FLOOD_CHANCE = 0.1;
 const MISSPELT_CHANCE = 0.25;
+const NARROWED_CHANCE = 0.3;
 const FLOOD_JOBS = 10_500;
 
 const TEAMS = {
@@ -35,6 +41,15 @@ const TEAMS = {
   retrying: { name: 'retrying', retries: 2, workers: 1, hasKeys: false, subscription: {} },
   keyed: { name: 'keyed', retries: 1, workers: 2, hasKeys: true, subscription: { order: 'key' } },
   deployed: { name: 'deployed', retries: 1, workers: 2, hasKeys: true, subscription: { selector: 'a' } },
+  /** Only in runs with the episode `narrowed filter`. */
+  narrowed: {
+    name: 'narrowed',
+    retries: 1,
+    workers: 2,
+    hasKeys: true,
+    subscription: { selector: 'a' },
+    isOrderedByTag: true,
+  },
 } as const satisfies Record<string, TeamOptions>;
 
 const workers: Scenario<WorkerStep> = {
@@ -48,6 +63,7 @@ const workers: Scenario<WorkerStep> = {
         .map((name) => (name === 'hot key' && random.chance(FLOOD_CHANCE) ? 'flooded key' : name)),
       random.pick(EVERYDAY),
       ...(random.chance(MISSPELT_CHANCE) ? (['misspelt topic'] as const) : []),
+      ...(random.chance(NARROWED_CHANCE) ? (['narrowed filter'] as const) : []),
     ]),
   script: (run, schedule) => new WorkerScript(run, schedule),
 };
@@ -72,7 +88,10 @@ class WorkerScript implements Script {
   constructor(run: Run, schedule: readonly WorkerStep[]) {
     this.#run = run;
     this.#schedule = schedule;
-    this.#teams = Object.values(TEAMS).map((options) => new WorkerTeam(run.world, options));
+    const narrows = schedule.some(({ episode }) => episode === 'narrowed filter');
+    this.#teams = Object.values(TEAMS)
+      .filter((options) => narrows || options !== TEAMS.narrowed)
+      .map((options) => new WorkerTeam(run.world, options));
     run.world.onStep(({ id, state }) => state === 'up' && this.#readDeadLetters(id));
   }
 
@@ -149,6 +168,10 @@ class WorkerScript implements Script {
         return failingHandlers(this.#run, this.#team('once'), random);
       case 'absent worker':
         return absentWorker(this.#run, this.#team('deployed'), random, () => this.#outage(random));
+      case 'narrowed filter':
+        // The episode takes minutes, in which the steady jobs of the other teams would only cost time.
+        for (const team of this.#teams) team.traffic = { ...team.traffic, tags: [] };
+        return narrowedFilter(this.#run, this.#team('narrowed'), random, () => this.#outage(random));
     }
   }
 

@@ -35,6 +35,8 @@ export interface SentJob extends Job {
   readonly id: string;
   /** Whether an order was in force when it was sent. */
   readonly ordered: boolean;
+  /** Whether it waits only for jobs with its own tag, because the filter for the others is set aside at times. */
+  readonly isOrderedByTag: boolean;
   /** Null until the send is acknowledged. */
   stored: { readonly queueId: number; readonly queueOffset: number; readonly at: number } | null;
   readonly calls: OpenCall[];
@@ -108,10 +110,10 @@ export class JobLedger {
   }
 }
 
-function fateOf({ id, key, stored, calls, deadAt }: SentJob): MessageFate {
+function fateOf({ id, key, tag, isOrderedByTag, stored, calls, deadAt }: SentJob): MessageFate {
   return {
     id,
-    series: key === null ? null : `${stored?.queueId} ${key}`,
+    series: key === null ? null : `${stored?.queueId} ${key} ${isOrderedByTag ? tag : ''}`,
     dueAt: stored?.at ?? Infinity,
     calls,
     deadAt,

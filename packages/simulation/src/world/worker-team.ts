@@ -16,6 +16,8 @@ export interface TeamOptions {
   /** Whether most jobs have a sharding key. */
   readonly hasKeys: boolean;
   readonly subscription: SubscribeOptions;
+  /** See `SentJob.isOrderedByTag`. */
+  readonly isOrderedByTag?: boolean;
 }
 
 export const LEASE_MS = 30_000;
@@ -52,7 +54,7 @@ export class WorkerTeam {
   readonly application: ProgramHost;
   /** From each crash of a worker until its messages are released. */
   readonly crashes: Period[] = [];
-  /** When the event loop of a worker stood still. Its waiting request may have leased jobs meanwhile. */
+  /** When the event loop of a worker stood still, whose request may have leased jobs meanwhile, or jobs had to wait for another filter. */
   readonly blocks: Period[] = [];
   /** Whether every handler fails, because the cluster for its results is down. */
   isCutOff = false;
@@ -79,10 +81,11 @@ export class WorkerTeam {
 
   send(job: Partial<Job>, count = 1): void {
     const { jobs } = this.ledger;
-    const topic = this.options.name;
+    const { name: topic, isOrderedByTag = false } = this.options;
+    const rules = { ordered: this.traffic.ordered, isOrderedByTag };
     const added = Array.from({ length: count }, (_, at): SentJob => {
       const id = `${topic}-job-${jobs.size + at}`;
-      return { ...HEALTHY, ...job, id, ordered: this.traffic.ordered, stored: null, calls: [], deadAt: null };
+      return { ...HEALTHY, ...job, ...rules, id, stored: null, calls: [], deadAt: null };
     });
     for (const one of added) jobs.set(one.id, one);
     this.#inApplication((_, producer) =>
