@@ -62,7 +62,7 @@ interface MovedQueue {
 
 const READ = { countMax: 256, bytesMax: 1_048_576 };
 /** The work of one step, in the units of `Round.spend`. A step has it even in a spent round, so that busy takes cannot stall it. */
-const STEP = { messages: 2_048, bytes: 2_097_152, messageNs: 1_000, scannedPerMessage: 8 };
+const STEP = { messages: 1_024, bytes: 2_097_152, messageNs: 1_000, scannedPerMessage: 8 };
 /** Messages that one step brings back, and that wait in rows before takes ask for them. */
 const BATCH = 512;
 /** Rows up to which more are brought back for takes that find only busy keys. Below `WAITING_ROWS_MAX`, so that runs go on. */
