@@ -33,7 +33,8 @@ const FINISH_MS = 2 * LEASE_MS;
 const COMMIT_MS = 250;
 const FLOOD_CHANCE = 0.1;
 const MISSPELT_CHANCE = 0.25;
-const NARROWED_CHANCE = 0.3;
+/** One run in this many ends with the long episode `narrowed filter`. */
+const NARROWED_ONE_IN = 4;
 const FLOOD_JOBS = 10_500;
 
 const TEAMS = {
@@ -63,7 +64,7 @@ const workers: Scenario<WorkerStep> = {
         .map((name) => (name === 'hot key' && random.chance(FLOOD_CHANCE) ? 'flooded key' : name)),
       random.pick(EVERYDAY),
       ...(random.chance(MISSPELT_CHANCE) ? (['misspelt topic'] as const) : []),
-      ...(random.chance(NARROWED_CHANCE) ? (['narrowed filter'] as const) : []),
+      ...(random.nextInt(NARROWED_ONE_IN) === NARROWED_ONE_IN - 1 ? (['narrowed filter'] as const) : []),
     ]),
   script: (run, schedule) => new WorkerScript(run, schedule),
 };
