@@ -54,14 +54,23 @@ for (const [how, slowSyncMs, ms] of [
 }
 
 test('leadership is transferred to a fast peer, not to a slow one', async (t) => {
-  for (const quick of ['n2', 'n3']) {
-    const cluster = await startFaultyCluster(t, { raft: { ...LIMITS, preferredLeader: 'n1' } });
+  for (const alsoSlow of ['n2', 'n5']) {
+    const ids = ['n1', 'n2', 'n3', 'n4', 'n5'];
+    const cluster = await startFaultyCluster(t, { ids, raft: { ...LIMITS, preferredLeader: 'n1' } });
     await cluster.createTopic('T');
     t.is((await cluster.leader()).id, 'n1');
-    for (const member of cluster.members) if (member.id !== quick) slow(member, SLOW_MS);
-    const leaders = await sendFor(cluster, 20_000, 'a');
-    t.deepEqual(leaders, ['n1', quick]);
+    for (const id of ['n1', alsoSlow]) slow(cluster.member(id), SLOW_MS);
+    const leaders = await sendFor(cluster, 10_000, 'a');
+    t.is(leaders.length, 2);
+    t.false(leaders.includes(alsoSlow));
   }
+});
+
+test('a slow master stays if every commit would still need a slow disk', async (t) => {
+  const cluster = await startFaultyCluster(t, { raft: { ...LIMITS, preferredLeader: 'n1' } });
+  await cluster.createTopic('T');
+  for (const id of ['n1', 'n3']) slow(cluster.member(id), SLOW_MS);
+  t.deepEqual(await sendFor(cluster, 20_000, 'a'), ['n1']);
 });
 
 test('if all disks are slow, leadership does not change', async (t) => {

@@ -36,6 +36,8 @@ export interface DiskMood {
   full: boolean;
   /** Duration of a sync; null means 1 to 20 ms. */
   syncMs: number | null;
+  /** The time that saving a vote takes; by default none. */
+  saveMs?: number;
 }
 
 /** The log as one process sees it: syncs take time, and operations have no effect after the process ends. */
@@ -45,6 +47,7 @@ class LogLife implements LogStorage {
   readonly #clock: ManualClock;
   readonly #random: Random;
   #ended = false;
+  #lastSync: Promise<void> = Promise.resolve();
 
   constructor(log: MemoryLogStorage, mood: DiskMood, clock: ManualClock, random: Random) {
     this.#log = log;
@@ -98,11 +101,19 @@ class LogLife implements LogStorage {
   }
 
   sync(): Promise<void> {
-    return this.#afterAWhile(() => this.#log.sync());
+    return (this.#lastSync = this.#afterAWhile(() => this.#log.sync()));
   }
 
   reset(position: LogPosition): Promise<void> {
     return this.#afterAWhile(() => this.#log.reset(position));
+  }
+
+  /** Saves a vote on the same disk, behind a slow sync that is running. */
+  async saving(save: () => void): Promise<void> {
+    const { saveMs, syncMs } = this.#mood;
+    if (saveMs !== undefined) await new Promise<void>((resolve) => this.#clock.setTimer(saveMs, resolve));
+    else if (syncMs !== null) await this.#lastSync;
+    if (!this.#ended) save();
   }
 
   #afterAWhile(work: () => Promise<void>): Promise<void> {
@@ -276,7 +287,11 @@ export class Cluster {
       snapshots,
       config: this.#config,
       log: life,
-      hardState: member.hardState,
+      hardState: {
+        load: () => member.hardState.load(),
+        save: (state) => member.hardState.save(state),
+        saveInBackground: (state) => life.saving(() => member.hardState.save(state)),
+      },
       appliedIndex: machine.appliedIndex,
       machine,
       transport: { send: (to, messages) => this.#send(id, to, messages) },

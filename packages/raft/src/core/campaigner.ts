@@ -16,8 +16,13 @@ export abstract class Campaigner {
   /** Gets every message that is not from a leader, and ignores all but the responses to its own requests. */
   protected abstract count(message: Message): void;
 
+  /** The multiple of the election timeout after which this role starts over. */
+  protected get timeoutFactor(): number {
+    return 1;
+  }
+
   tick(): void {
-    if (this.#timer.tick(this.raft.campaignsLast)) this.raft.startElection();
+    if (this.#timer.tick(this.raft.campaignsLast, this.timeoutFactor)) this.raft.startElection();
   }
 
   step(message: Message): void {

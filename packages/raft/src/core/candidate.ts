@@ -1,6 +1,6 @@
 import type { Election } from './election.ts';
 import { Campaigner } from './campaigner.ts';
-import type { Message } from '../wire/message.ts';
+import type { Message, VoteResponse } from '../wire/message.ts';
 import type { VoteResult } from '../membership/quorum.ts';
 import type { RaftMember } from './raft-member.ts';
 import type { RoleBehaviour } from './role-behaviour.ts';
@@ -31,15 +31,21 @@ export class Candidate extends Campaigner implements RoleBehaviour {
     this.raft.sendAfterSync({ type: 'vote-response', from, to: from, term, granted: true });
   }
 
-  protected count(message: Message): void {
-    if (message.type === 'vote-response') this.#record(message.from, message.granted);
+  protected override get timeoutFactor(): number {
+    return this.raft.electionBackoff.factor;
   }
 
-  #record(voter: string, granted: boolean): void {
-    const raft = this.raft;
+  /** Counts a vote of this term, and returns the result so far. */
+  tally({ from, granted }: VoteResponse): VoteResult {
     // The first response counts: a voter never changes its vote within a term.
-    if (!this.#votes.has(voter)) this.#votes.set(voter, granted);
-    switch (this.#result()) {
+    if (!this.#votes.has(from)) this.#votes.set(from, granted);
+    return this.#result();
+  }
+
+  protected count(message: Message): void {
+    if (message.type !== 'vote-response') return;
+    const raft = this.raft;
+    switch (this.tally(message)) {
       case 'pending':
         return;
       case 'won':

@@ -32,10 +32,11 @@ export class ElectionTimer {
    * Returns true, and restarts, when the limit is reached.
    *
    * @param last whether to wait until the limits of all other members have been reached
+   * @param factor lengthens the wait; see `ElectionBackoff`
    */
-  tick(last = false): boolean {
+  tick(last = false, factor = 1): boolean {
     this.#elapsed++;
-    if (this.#elapsed < this.#limit + (last ? this.#timeoutTicks : 0)) return false;
+    if (this.#elapsed < factor * (this.#limit + (last ? this.#timeoutTicks : 0))) return false;
     this.reset();
     return true;
   }

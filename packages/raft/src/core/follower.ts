@@ -31,7 +31,8 @@ export class Follower implements RoleBehaviour {
   }
 
   tick(): void {
-    if (this.#timer.tick(this.#raft.campaignsLast)) this.#raft.startElection();
+    const { campaignsLast, electionBackoff } = this.#raft;
+    if (this.#timer.tick(campaignsLast, electionBackoff.factor)) this.#raft.startElection();
   }
 
   /** Restarts the full timeout, because this member has voted for another. */
@@ -268,7 +269,9 @@ export class Follower implements RoleBehaviour {
     const { from: to, round } = message;
     const repairing = memberState !== 'full';
     const declines = this.#raft.acceptsLeadership ? {} : { declinesLeadership: true };
-    this.#raft.send({ type: 'heartbeat-response', from: id, to, term, round, repairing, ...declines });
+    const { disconnectedVoters } = this.#raft;
+    const more = disconnectedVoters.length === 0 ? declines : { ...declines, disconnectedVoters };
+    this.#raft.send({ type: 'heartbeat-response', from: id, to, term, round, repairing, ...more });
   }
 }
 

@@ -79,6 +79,11 @@ export class Leader implements RoleBehaviour {
     return (this.#replication.tracker.follower(member)?.ackedRound ?? 0) > this.#staleRound;
   }
 
+  /** See RaftNode.reaches. */
+  reaches(follower: string, voter: string): boolean {
+    return this.#replication.tracker.follower(follower)?.disconnectedVoters.includes(voter) === false;
+  }
+
   progressOf(member: string): ProgressStatus | null {
     const { id, log, configuration } = this.#raft;
     const learner = configuration.isLearner(member);

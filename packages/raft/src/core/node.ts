@@ -176,6 +176,16 @@ export class RaftNode implements LeaderView {
     return this.#raft.leading?.heardRecently(member) ?? false;
   }
 
+  /** On the leader: whether `follower` has a connection to `voter`, according to its last response to a heartbeat. */
+  reaches(follower: string, voter: string): boolean {
+    return this.#raft.leading?.reaches(follower, voter) ?? false;
+  }
+
+  /** The voters to which this member has no connection. Its leader learns from them whether a voter that it does not hear is down. */
+  set disconnectedVoters(voters: readonly string[]) {
+    this.#raft.disconnectedVoters = voters;
+  }
+
   /**
    * Whether this member would accept leadership from another one. The member reports this to its leader, which otherwise
    * does not offer it.
@@ -340,10 +350,10 @@ export class RaftNode implements LeaderView {
 
   /**
    * Starts a pre-vote without waiting for the timeout. Does nothing, and returns false, on a leader, on a member with an
-   * active leader, and on a member that must not lead.
+   * active leader, on a member that must not lead, and while elections are known to be slow (see `ElectionBackoff`).
    */
   campaign(): boolean {
-    if (this.#raft.behaviour.leaderInOffice) return false;
+    if (this.#raft.behaviour.leaderInOffice || this.#raft.electionBackoff.factor > 1) return false;
     this.#raft.startElection();
     return this.#raft.behaviour.role !== 'follower';
   }
@@ -356,6 +366,26 @@ export class RaftNode implements LeaderView {
   /** Whether the next Ready has a hard state to save. */
   get hardStateChanged(): boolean {
     return this.#raft.hardStateChanged;
+  }
+
+  /** Whether a hard state is being saved; see `beginSave`. */
+  get saving(): boolean {
+    return this.#raft.saving;
+  }
+
+  /**
+   * Takes the hard state out of the next Ready, to be saved in the background; null if it has not changed. No Ready may be taken until
+   * `endSave`. The election timer stands still meanwhile, because the others cannot answer what this member has not sent yet.
+   */
+  beginSave(): HardState | null {
+    const state = this.#raft.takeHardState();
+    if (state !== null) this.#raft.saving = true;
+    return state;
+  }
+
+  /** The state from `beginSave` is durable. */
+  endSave(): void {
+    this.#raft.saving = false;
   }
 
   hasReady(): boolean {

@@ -1,6 +1,8 @@
 import { Campaigner } from './campaigner.ts';
+import type { Candidate } from './candidate.ts';
 import type { Message, PreVoteResponse } from '../wire/message.ts';
 import { promotedBetween } from './promotion.ts';
+import type { RaftMember } from './raft-member.ts';
 import type { RoleBehaviour } from './role-behaviour.ts';
 
 type Answer = Pick<PreVoteResponse, 'granted' | 'blank' | 'empty' | 'life' | 'commit' | 'commitTerm'>;
@@ -14,10 +16,20 @@ type Answer = Pick<PreVoteResponse, 'granted' | 'blank' | 'empty' | 'life' | 'co
  *
  * The only voter of a group also asks its learners: one of them may have been promoted while this member was away.
  * It leads when all have answered, or have had time to.
+ *
+ * A candidate that has timed out is still in its term, and goes on counting that term's votes here. A voter with a slow disk answers
+ * the pre-vote only after it has saved its vote, so the vote usually comes first, however long the saving takes.
  */
 export class PreCandidate extends Campaigner implements RoleBehaviour {
   readonly role = 'pre-candidate';
+  /** This member's undecided candidacy in the current term; null if there is none. */
+  readonly candidacy: Candidate | null;
   readonly #answers = new Map<string, Answer>();
+
+  constructor(raft: RaftMember, candidacy: Candidate | null) {
+    super(raft);
+    this.candidacy = candidacy;
+  }
 
   /** Sends the requests. If this member is the only voter, it may become candidate and leader immediately. */
   start(): void {
@@ -32,6 +44,8 @@ export class PreCandidate extends Campaigner implements RoleBehaviour {
   }
 
   protected count(message: Message): void {
+    if (message.type === 'vote-response' && this.candidacy?.tally(message) === 'won')
+      this.raft.becomeLeader();
     if (message.type !== 'pre-vote-response') return;
     const { term } = this.raft;
     if (message.term === (message.granted ? term + 1 : term)) this.#record(message.from, message);

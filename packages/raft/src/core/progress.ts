@@ -28,6 +28,8 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
  * Invariant: 0 <= match < next. Messages are in flight only in state `replicate`.
  */
 export class Progress {
+  /** The voters to which the follower has no connection, according to its last response to a heartbeat. */
+  disconnectedVoters: readonly string[] = [];
   readonly #inflights: Inflights;
   #state: ProgressState = 'probe';
   #match = 0;

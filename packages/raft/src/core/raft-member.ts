@@ -24,6 +24,8 @@ export interface RaftMember {
   readonly voter: { readonly memory: VoterMemory; readonly mayCampaign: boolean };
   readonly acceptsLeadership: boolean;
   readonly campaignsLast: boolean;
+  readonly disconnectedVoters: readonly string[];
+  readonly electionBackoff: { readonly factor: number };
   readonly term: number;
   readonly votedFor: string | null;
   readonly leader: string | null;

@@ -1,5 +1,6 @@
 import { Candidate } from './candidate.ts';
 import { CurrentConfiguration } from './current-configuration.ts';
+import { ElectionBackoff } from './election-backoff.ts';
 import type { Election } from './election.ts';
 import type { RaftConfig } from '../ports/config.ts';
 import type { Configuration } from '../membership/configuration.ts';
@@ -70,6 +71,11 @@ export class Raft implements RaftMember {
   acceptsLeadership = true;
   /** See RaftNode.campaignsLast. */
   campaignsLast = false;
+  /** See RaftNode.disconnectedVoters. */
+  disconnectedVoters: readonly string[] = [];
+  /** See RaftNode.beginSave. */
+  saving = false;
+  readonly electionBackoff: ElectionBackoff;
   readonly #outbox: Outbox;
   readonly #memberState: MemberStateTracker;
   readonly #reach: TermReach;
@@ -100,6 +106,7 @@ export class Raft implements RaftMember {
     this.random = parts.random;
     this.logger = parts.logger;
     this.reads = new ReadIndex(config.pendingReadsMax);
+    this.electionBackoff = new ElectionBackoff(config.electionTimeoutTicks);
     this.#outbox = parts.outbox;
     this.#current = new CurrentConfiguration({ ...parts, onChange: () => this.#behaviour.configured() });
     this.#term = usableTerm(hardState.term, log.lastTerm);
@@ -212,7 +219,8 @@ export class Raft implements RaftMember {
     this.#reach.tick(this.#term);
     this.#memberState.tick();
     this.#tryRepaired();
-    this.#behaviour.tick();
+    this.electionBackoff.tick(() => this.log.term(this.log.commitIndex) === this.#term);
+    if (!this.saving || this.leading !== null) this.#behaviour.tick();
   }
 
   /**
@@ -272,6 +280,7 @@ export class Raft implements RaftMember {
   /** Received a message from the leader of the current term. */
   leaderHeard(): void {
     this.#sinceLeader = 0;
+    this.electionBackoff.leaderKnown();
     this.#backOffsLeft = BACK_OFFS_MAX;
     this.#current.leaderHeard();
     this.#memberState.leaderHeard();
@@ -401,7 +410,7 @@ export class Raft implements RaftMember {
   becomePreCandidate(): void {
     this.#leader = null;
     this.#supported = null;
-    const candidate = new PreCandidate(this);
+    const candidate = new PreCandidate(this, this.#candidacy);
     this.#behaviour = candidate;
     this.#logRole();
     candidate.start();
@@ -425,8 +434,9 @@ export class Raft implements RaftMember {
   }
 
   becomeLeader(): void {
-    invariant(this.#behaviour.role === 'candidate', 'only a candidate may become the leader');
+    invariant(this.#candidacy !== null, 'only a candidate of this term may become the leader');
     this.#leader = this.id;
+    this.electionBackoff.leaderKnown();
     const leader = new Leader(this);
     this.#behaviour = leader;
     this.#logRole();
@@ -469,6 +479,13 @@ export class Raft implements RaftMember {
     invariant(!leads || this.#votedFor === this.id, 'a leader did not vote for itself');
     this.log.checkInvariants();
     this.#behaviour.checkInvariants();
+  }
+
+  /** The election that this member has started in the current term, while it can still be won. */
+  get #candidacy(): Candidate | null {
+    const behaviour = this.#behaviour;
+    if (behaviour.role === 'candidate') return behaviour;
+    return behaviour.role === 'pre-candidate' ? behaviour.candidacy : null;
   }
 
   /** Makes this member the only voter, with these learners, unless there is a reason against it. */
@@ -563,6 +580,7 @@ export class Raft implements RaftMember {
     this.#votedFor = vote;
     this.#backOffsLeft = BACK_OFFS_MAX;
     this.#supported = null;
+    this.electionBackoff.termBegan();
   }
 
   #logRole(): void {

@@ -7,7 +7,7 @@ import type { RoleChange } from './status.ts';
 /**
  * One batch of work for the driver. Each batch is returned once and then belongs to the driver.
  *
- * Order: (1) save `hardState`, synchronously; (2) append `entries` to the page cache; (3) send `messages`; (4) sync; (5)
+ * Order: (1) save `hardState`, synchronously, unless `RaftNode.beginSave` has taken it; (2) append `entries` to the page cache; (3) send `messages`; (4) sync; (5)
  * after the sync, call `persisted(index, term)` for the last entry it covers, and send `afterSync`; (6) apply `committed`.
  * The driver may process further Readies between (3) and (5). A Ready without entries needs no sync: its `afterSync` may be
  * sent right after (1), without waiting for the sync of an earlier Ready.

@@ -135,6 +135,7 @@ export class Replication {
     const remembered = progress.remembers;
     progress.setRemembers(!repairing);
     progress.setAcceptsLeadership(!declinesLeadership);
+    progress.disconnectedVoters = message.disconnectedVoters ?? [];
     if (round <= this.#round) progress.heartbeatAnswered(round, this.#raft.log.lastIndex);
     return progress.remembers && !remembered;
   }

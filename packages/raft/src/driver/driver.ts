@@ -148,6 +148,7 @@ export class RaftDriver implements RaftView {
       isConnected: (peer) => this.#failover.isConnected(peer),
       transfer: (to) => this.transferLeadership(to).type === 'started',
       heardRecently: (member) => this.heardRecently(member),
+      reaches: (follower, voter) => this.#node.reaches(follower, voter),
       skipLastEntry: () => this.appendLastEntry(null),
       stepDown: () => {
         this.#call(() => this.#node.stepDown('the disk hangs'));
@@ -171,7 +172,7 @@ export class RaftDriver implements RaftView {
     return this.#life.running ? this.#node.role : 'follower';
   }
 
-  /** A term that waits for a hung disk is not shown, because a restart would forget it. */
+  /** A term that is not saved yet is not shown, because a restart would forget it. */
   get term(): number {
     return this.#executor.suspended ? this.#options.hardState.load().term : this.#node.term;
   }
@@ -197,9 +198,9 @@ export class RaftDriver implements RaftView {
     return this.#node.durableIndex;
   }
 
-  /** For how long the running sync of the log has lasted; 0 if there is none. */
+  /** For how long the running sync of the log or of a vote has lasted; 0 if there is none. */
   get syncRunningMs(): number {
-    return this.#watch.runningMs;
+    return Math.max(this.#watch.runningMs, this.#executor.saveRunningMs);
   }
 
   get leaseValid(): boolean {
@@ -248,6 +249,7 @@ export class RaftDriver implements RaftView {
   async stop(): Promise<void> {
     this.#life.end();
     await this.#exchange.idle();
+    await this.#executor.saved;
     await this.#executor.writer.idle();
     // With asyncFlush, acknowledged entries may not be durable yet, and a graceful shutdown must not lose them.
     if (!this.#life.failed) await this.#executor.writer.finish();
@@ -508,6 +510,9 @@ export class RaftDriver implements RaftView {
     // A drained or lagging member still obeys a leader that transfers to it, because that one has found no other.
     this.#node.acceptsLeadership = this.#mayLead && writes && !drained && !this.#declinesForBacklog;
     this.#node.campaignsLast = drained || this.#watch.unfit;
+    this.#node.disconnectedVoters = this.#node.configuration.voters.filter(
+      (voter) => voter !== this.#options.id && !this.#failover.isConnected(voter),
+    );
     this.#cycle.turn(this.#grace.lasts(this.#node) ? 0 : ticks);
     if (!this.#life.running) return;
     // Without space in the log nothing more is applied here, so the last entry of a transfer would never come.
@@ -532,7 +537,7 @@ export class RaftDriver implements RaftView {
 
   #campaign(): void {
     // The member could not store its own vote or its first entry.
-    if (this.#executor.writer.diskFull || this.#watch.hanging) return;
+    if (this.#executor.writer.diskFull || this.#watch.hanging || this.#node.saving) return;
     this.#call(() => this.#node.campaign());
     this.#cycle.schedule();
   }

@@ -54,6 +54,8 @@ export class ReadyExecutor {
   #snapshotsInstalled = 0;
   /** What `waitsForDisk` has last announced; null if no Ready waits. */
   #unsavedRole: string | null = null;
+  #saved: Promise<void> = Promise.resolve();
+  #saveBeganAt = 0;
 
   constructor(parts: ReadyExecutorParts) {
     const { options, watch } = parts;
@@ -92,6 +94,17 @@ export class ReadyExecutor {
     return this.#unsavedRole !== null;
   }
 
+  /** For how long the running save of term and vote has lasted; 0 if there is none. */
+  get saveRunningMs(): number {
+    const { node, options } = this.#parts;
+    return node.saving ? options.clock.monotonic() - this.#saveBeganAt : 0;
+  }
+
+  /** Resolves when no save of term and vote is running. Never rejects. */
+  get saved(): Promise<void> {
+    return this.#saved;
+  }
+
   /** While its own disk is slow, a leader serves with the disks of the others. That also lets it complete a transfer. */
   bypassSlowDisk(): void {
     const { options, node, watch } = this.#parts;
@@ -100,12 +113,13 @@ export class ReadyExecutor {
   }
 
   /**
-   * Whether the next Ready must wait for the end of a slow sync. Saving a term blocks the event loop, and would do so for as long
-   * as the disk hangs. Until then this member neither votes nor acknowledges, but it announces who leads, so that requests are forwarded.
+   * Whether the next Ready must wait until term and vote are saved. They are saved in the background, because a slow disk would otherwise
+   * block the heartbeats of all other groups in this thread. Until then this member sends nothing, but it announces who leads, so that
+   * requests are forwarded.
    */
   waitsForDisk(): boolean {
-    const { options, node, watch } = this.#parts;
-    if (!node.hardStateChanged || watch.runningMs <= options.config.slowSyncMs) return false;
+    const { node } = this.#parts;
+    if (!node.saving && !this.#beginSave()) return false;
     const role = `${node.role} ${node.term} ${node.leader}`;
     if (role !== this.#unsavedRole) {
       this.#unsavedRole = role;
@@ -124,8 +138,10 @@ export class ReadyExecutor {
     }, 'STORAGE_FAILED');
     if (!saved) return;
     if (ready.roleChange !== null) this.#parts.onRole();
+    // A vote that may leave now goes first. A later pre-vote for the same candidate would otherwise end the term that it can win.
+    if (entries.length === 0) this.#writer.release(undefined, ready.afterSync);
     this.deliver(ready.messages);
-    this.#writer.release(entries.at(-1), ready.afterSync);
+    if (entries.length > 0) this.#writer.release(entries.at(-1), ready.afterSync);
     if (ready.configuration !== null) this.#parts.onConfiguration(ready.configuration);
     this.#apply(ready.committed);
     if (ready.reads.length > 0 || ready.readsLost.length > 0) this.#settleReads(ready);
@@ -170,7 +186,7 @@ export class ReadyExecutor {
     await this.#writer.pause();
     if (!life.running) return false;
     // The log must not reach a term that is not saved.
-    const verdict = this.suspended ? 'stale' : node.installSnapshot(meta, from, term);
+    const verdict = node.saving || node.hardStateChanged ? 'stale' : node.installSnapshot(meta, from, term);
     if (verdict !== 'install') {
       life.attempt(() => this.#writer.resume(), 'STORAGE_FAILED');
       return verdict === 'known';
@@ -186,6 +202,24 @@ export class ReadyExecutor {
     this.#snapshotsInstalled++;
     this.machineAdvanced();
     this.#parts.schedule();
+    return true;
+  }
+
+  /** Returns false if there is nothing to save, or if the storage has only the blocking `save`. */
+  #beginSave(): boolean {
+    const { options, node, life } = this.#parts;
+    if (options.hardState.saveInBackground === undefined) return false;
+    const state = node.beginSave();
+    if (state === null) return false;
+    this.#saveBeganAt = options.clock.monotonic();
+    this.#saved = options.hardState.saveInBackground(state).then(
+      () => {
+        node.endSave();
+        if (!node.hasReady()) this.#unsavedRole = null;
+        this.#parts.onSynced();
+      },
+      (error: unknown) => life.fail(error, 'STORAGE_FAILED'),
+    );
     return true;
   }
 

@@ -8,6 +8,8 @@ export interface ElectionView extends Pick<RaftView, 'role' | 'term' | 'leader'>
   readonly supported: string | null;
   /** See RaftNode.backOffs. */
   readonly backOffs: number;
+  /** See RaftNode.saving. Omitted means false. */
+  readonly saving?: boolean;
 }
 
 export interface FastFailoverOptions {
@@ -193,7 +195,8 @@ export class FastFailover {
     // Set the timer first, because the campaign may complete immediately and cancel it.
     const span = config.hintRetryMsMax - config.hintRetryMsMin;
     this.#arm(config.hintRetryMsMin + random.nextInt(span + 1));
-    if (!this.#mayCampaign(now)) return;
+    // The wait for the others begins when this member's own vote has left.
+    if (now.saving === true || !this.#mayCampaign(now)) return;
     this.#campaignsLeft--;
     this.#options.campaign();
   }

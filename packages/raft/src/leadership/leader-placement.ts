@@ -20,6 +20,8 @@ export interface LeaderPlacementParts extends TransferPorts {
   skipLastEntry(): void;
   /** See RaftNode.heardRecently. */
   heardRecently(member: string): boolean;
+  /** See RaftNode.reaches. */
+  reaches(follower: string, voter: string): boolean;
 }
 
 /** The last entry of a transfer follows when all others are applied. A leader with a fault may never get there, and waits only this long. */
@@ -89,7 +91,9 @@ export class LeaderPlacement {
   #leave(view: LeaderView, reason: TransferReason): boolean {
     const candidates = this.#candidates(view, reason);
     const isStuck = reason === 'hanging-sync' || reason === 'no-commits';
-    if (isStuck ? !this.#othersMayServe(view, candidates) : candidates.length === 0) return false;
+    if (!isStuck && candidates.length === 0) return false;
+    // If commits need a slow disk under any leader, an election only adds the time in which that disk saves its vote.
+    if ((isStuck || reason === 'slow-syncs') && !this.#othersMayServe(view, candidates)) return false;
     const started = this.#diskFaultTransfer.consider(view, reason, candidates);
     if (!started && reason === 'hanging-sync') this.#parts.stepDown();
     return true;
@@ -118,9 +122,11 @@ export class LeaderPlacement {
     // A drained member declines whatever its disk does.
     const unknown = heard.filter((voter) => drained.includes(voter) && !healthy.includes(voter));
     // A successor may reach more voters, which is worth a try while nothing is committed anyway.
-    const unheard =
-      this.#delays.commitWaitMs > this.#parts.config.slowSyncMs ? others.length - heard.length : 0;
-    return healthy.length > 0 && (healthy.length + unknown.length + unheard) * 2 > voters.length;
+    const waits = this.#delays.commitWaitMs > this.#parts.config.slowSyncMs;
+    const reachable = others.filter(
+      (voter) => waits && !heard.includes(voter) && healthy.some((one) => this.#parts.reaches(one, voter)),
+    );
+    return healthy.length > 0 && (healthy.length + unknown.length + reachable.length) * 2 > voters.length;
   }
 
   #reason({ id, configuration }: LeaderView): TransferReason | null {

@@ -120,4 +120,10 @@ export interface HardStateStorage {
 
   /** Durable when it returns. Throws `STORAGE_FAILED`, which is final. */
   save(state: HardState): void;
+
+  /**
+   * Saves without blocking the event loop; a driver prefers this to `save`. The state is durable, and `load` returns it, when the
+   * promise resolves. Only one call may run at a time. Rejects with `STORAGE_FAILED`, which is final.
+   */
+  saveInBackground?(state: HardState): Promise<void>;
 }

@@ -94,7 +94,9 @@ function fieldsOf(message: Message): Proto {
     }
     case 'heartbeat-response': {
       const { round, repairing = false, declinesLeadership = false } = message;
-      return { type: PeerMessageType.HEARTBEAT_RESPONSE, term, round, repairing, declinesLeadership };
+      const disconnectedVoters = [...(message.disconnectedVoters ?? [])];
+      const type = PeerMessageType.HEARTBEAT_RESPONSE;
+      return { type, term, round, repairing, declinesLeadership, disconnectedVoters };
     }
     case 'timeout-now':
       return { type: PeerMessageType.TIMEOUT_NOW, term };
@@ -203,6 +205,9 @@ function messageWithoutNote(
         round: safeInteger(proto.round),
         repairing: proto.repairing ?? false,
         ...(proto.declinesLeadership === true ? { declinesLeadership: true } : {}),
+        ...(proto.disconnectedVoters?.[0] === undefined
+          ? {}
+          : { disconnectedVoters: proto.disconnectedVoters }),
       };
     case PeerMessageType.TIMEOUT_NOW:
       return { type: 'timeout-now', from, to, term };

@@ -131,6 +131,8 @@ export interface HeartbeatResponse extends Envelope {
   readonly repairing?: boolean;
   /** True if the sender does not want leadership, for example because its disk is full or slow. Omitted means false. */
   readonly declinesLeadership?: boolean;
+  /** The voters to which the sender has no connection. Omitted means none, or that the sender's release does not report them. */
+  readonly disconnectedVoters?: readonly string[];
 }
 
 /** Tells the receiver, whose log is complete, to campaign: the sender transfers its leadership (thesis §3.10). */

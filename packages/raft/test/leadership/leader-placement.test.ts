@@ -35,6 +35,7 @@ class Fixture {
       transfer: (to) => this.transfers.push(to) > 0,
       stepDown: () => this.transfers.push('nobody'),
       skipLastEntry: () => undefined,
+      reaches: (_follower, peer) => this.connected.has(peer),
       heardRecently: (peer) => this.connected.has(peer),
     });
   }

@@ -8,17 +8,16 @@ export const raftMutants: readonly Mutant[] = [
     name: 'vote-not-persisted',
     breaks: 'only the term is saved, not the vote',
     module: raft('driver/ready-executor'),
-    find: 'options.hardState.save(ready.hardState);',
-    replace: 'options.hardState.save({ ...ready.hardState, votedFor: null });',
+    find: 'const state = node.beginSave();',
+    replace: 'const taken = node.beginSave(); const state = taken && { ...taken, votedFor: null };',
     expectedCheckers: ['vote-durable', 'one-vote'],
   },
   {
     name: 'vote-answered-before-persisted',
-    breaks: 'term and vote are saved 30 ms after the responses that depend on them were sent',
+    breaks: 'the responses that depend on term and vote are sent while these are being saved',
     module: raft('driver/ready-executor'),
-    find: 'options.hardState.save(ready.hardState);',
-    replace:
-      'options.clock.setTimer(30, () => life.attempt(() => options.hardState.save(ready.hardState), "STORAGE_FAILED"));',
+    find: 'if (!node.saving && !this.#beginSave())',
+    replace: 'if (node.saving ? !node.hardStateChanged : (this.#beginSave(), true))',
     expectedCheckers: ['vote-durable', 'term-monotone'],
   },
   {

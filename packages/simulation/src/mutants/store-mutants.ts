@@ -8,7 +8,7 @@ export const storeMutants: readonly Mutant[] = [
     name: 'hard-state-not-synced',
     breaks: 'term and vote are written without a sync',
     module: store('votes/hard-state-file'),
-    find: 'this.#slots.syncNow();',
+    find: 'this.#slots.sync(), this.#mirroring',
     replace: '',
     expectedCheckers: ['vote-durable', 'one-vote'],
   },

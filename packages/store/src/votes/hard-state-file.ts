@@ -23,7 +23,7 @@ export interface LogBeside {
 }
 
 /**
- * Term, vote and member state on disk, in two slots that are written alternately and synced before `save` returns. If a
+ * Term, vote and member state on disk, in two slots that are written alternately and synced before a save ends. If a
  * crash tears a save, the previous vote remains, and no response contradicts it. The same state is then written to the
  * other slot in the background, so that damage to one slot does not restore an older vote.
  *
@@ -87,24 +87,26 @@ export class HardStateFile implements HardStateStorage {
   }
 
   save(state: HardState): void {
-    if (this.#failed) throw this.#failure(undefined);
-    // A member may move from a term above the limit back to a usable one; see `usableTerm` in @ledgermq/raft.
-    if (state.term < this.#state.term && this.#state.term < TERM_MAX) {
-      throw new StoreError('STATE_INVALID', `term ${state.term} is older than ${this.#state.term}`);
-    }
-    const payload = encodeState(state, this.#owner);
+    this.#write(state);
     try {
-      this.#slots.write(payload);
       this.#slots.syncNow();
     } catch (error) {
-      this.#failed = true;
-      throw this.#failure(error);
+      throw this.#fail(error);
     }
-    const before = this.#state;
-    this.#state = { ...state };
-    const { term, votedFor, memberState } = state;
-    if (term !== before.term || votedFor !== before.votedFor || memberState !== before.memberState)
-      this.#mirror();
+    this.#adopt(state);
+  }
+
+  async saveInBackground(state: HardState): Promise<void> {
+    this.#write(state);
+    // The system reports a failed write to only one of two concurrent syncs of a file.
+    const synced = Promise.all([this.#slots.sync(), this.#mirroring]);
+    try {
+      await synced;
+    } catch (error) {
+      throw this.#fail(error);
+    }
+    if (this.#failed) throw this.#fail(undefined);
+    this.#adopt(state);
   }
 
   /** Resolves when both slots contain the last vote. */
@@ -119,6 +121,29 @@ export class HardStateFile implements HardStateStorage {
     this.#slots.close();
   }
 
+  #write(state: HardState): void {
+    if (this.#failed) throw this.#fail(undefined);
+    // A member may move from a term above the limit back to a usable one; see `usableTerm` in @ledgermq/raft.
+    if (state.term < this.#state.term && this.#state.term < TERM_MAX) {
+      throw new StoreError('STATE_INVALID', `term ${state.term} is older than ${this.#state.term}`);
+    }
+    const payload = encodeState(state, this.#owner);
+    try {
+      this.#slots.write(payload);
+    } catch (error) {
+      throw this.#fail(error);
+    }
+  }
+
+  /** Makes a durable state the current one. */
+  #adopt(state: HardState): void {
+    const before = this.#state;
+    this.#state = { ...state };
+    const { term, votedFor, memberState } = state;
+    if (term !== before.term || votedFor !== before.votedFor || memberState !== before.memberState)
+      this.#mirror();
+  }
+
   /** A failure is reported by the next save; until then the synced slot is intact. */
   #mirror(): void {
     try {
@@ -131,7 +156,8 @@ export class HardStateFile implements HardStateStorage {
     }
   }
 
-  #failure(cause: unknown): StoreError {
+  #fail(cause: unknown): StoreError {
+    this.#failed = true;
     return new StoreError('STORAGE_FAILED', `saving ${this.#path} failed`, { file: this.#path, cause });
   }
 }

@@ -110,6 +110,24 @@ test('data left in the page cache by a failed sync is made durable before it is 
   t.is(HardStateFile.open(disk, path).load().term, 2);
 });
 
+test('a save in the background is loaded only when it is durable, and its failure is final', async (t) => {
+  const disk = newDisk();
+  const file = HardStateFile.open(disk, path);
+  const vote = { term: 2, votedFor: 'n1', commit: 0, memberState: 'full' } as const;
+  const saving = file.saveInBackground(vote);
+  t.is(file.load().term, 0);
+  await saving;
+  t.deepEqual(file.load(), vote);
+  disk.crash('lose', seededRandom(1));
+  const opened = HardStateFile.open(disk, path);
+  t.deepEqual(opened.load(), vote);
+  await opened.settled();
+  disk.addFault({ operation: 'sync', code: 'DISK_FAILED' });
+  for (const term of [3, 4])
+    await t.throwsAsync(opened.saveInBackground({ ...vote, term }), { code: 'STORAGE_FAILED' });
+  t.deepEqual(opened.load(), vote);
+});
+
 test('two damaged slots, a decreasing term and a vote that is too long cause typed errors', (t) => {
   const disk = newDisk();
   const file = HardStateFile.open(disk, path);
