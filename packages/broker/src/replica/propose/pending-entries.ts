@@ -22,12 +22,22 @@ interface PendingEntry {
 export class PendingEntries {
   readonly #byIndex = new Map<number, PendingEntry>();
   readonly #onWaited: (deadline: number, waiters: EntryWaiters) => void;
+  readonly #onCommitted: (deadline: number) => void;
+  /** The oldest entry that has timed out and may still be applied. */
+  #overdue: Pick<PendingEntry, 'index' | 'term' | 'deadline'> | null = null;
   #count = 0;
   #bytes = 0;
 
-  /** @param onWaited called for each entry that was applied or has timed out */
-  constructor(onWaited: (deadline: number, waiters: EntryWaiters) => void = () => undefined) {
+  /**
+   * @param onWaited called for each entry that was applied or has timed out
+   * @param onCommitted called for each entry that was applied in time, and for some of those that were applied after their timeout
+   */
+  constructor(
+    onWaited: (deadline: number, waiters: EntryWaiters) => void = () => undefined,
+    onCommitted: (deadline: number) => void = () => undefined,
+  ) {
     this.#onWaited = onWaited;
+    this.#onCommitted = onCommitted;
   }
 
   /** Number of records and commands. */
@@ -56,11 +66,16 @@ export class PendingEntries {
     replies: readonly CommandReply[],
     leader: () => string | null,
   ): void {
+    if (this.#overdue !== null && index >= this.#overdue.index) {
+      if (term === this.#overdue.term) this.#onCommitted(this.#overdue.deadline);
+      this.#overdue = null;
+    }
     if (this.#byIndex.size === 0) return;
     let entry = this.#take(index);
     while (entry !== null) {
       if (entry.term === term) {
         this.#onWaited(entry.deadline, entry.waiters);
+        this.#onCommitted(entry.deadline);
         entry.waiters.settleApplied(outcomes, replies);
       } else {
         entry.waiters.settleRefused('not-leader', leader());
@@ -82,6 +97,7 @@ export class PendingEntries {
     for (const entry of this.#byIndex.values()) {
       if (entry.deadline > now) return entry.deadline;
       this.#onWaited(entry.deadline, entry.waiters);
+      this.#overdue ??= { index: entry.index, term: entry.term, deadline: entry.deadline };
       this.#settleUnknown(entry.index, 'not confirmed in time');
     }
     return null;

@@ -31,7 +31,7 @@ export interface ProposerConfig {
    */
   readonly pendingBytesMax: number;
   readonly pendingCountMax: number;
-  /** After this time the outcome of a proposal is reported as unknown. */
+  /** After this time the outcome of a proposal is reported as unknown; later if commits are slow, see `SLOW_COMMIT_FACTOR`. */
   readonly proposalTimeoutMs: number;
 }
 
@@ -65,6 +65,14 @@ const FRAME_ROUNDING = 512;
 /** Room for the commands that follow the records of a full entry. */
 const COMMANDS_ROOM_BYTES = 4096;
 
+/**
+ * A proposal may take this many times as long as the last commit. A retry needs an entry of its own, so with a fixed timeout a group
+ * whose commits take longer would store every send and acknowledge none.
+ */
+const SLOW_COMMIT_FACTOR = 3;
+/** The limit of that time, as a multiple of `proposalTimeoutMs`. */
+const TIMEOUT_FACTOR_MAX = 6;
+
 const RAFT_REFUSALS: Record<Extract<ProposeResult, { type: 'refused' }>['reason'], RefusalReason> = {
   'not-leader': 'not-leader',
   transferring: 'not-leader',
@@ -86,16 +94,23 @@ const ignore = (): void => undefined;
  * has been applied or replaced, or has timed out.
  */
 export class Proposer extends DeprecatedProposer implements GroupProposer {
-  readonly pending: PendingEntries = new PendingEntries((deadline, { count, recordCount }) => {
-    const proposedAt = deadline - this.#config.proposalTimeoutMs;
-    this.latency.add(proposedAt, recordCount);
-    this.#pacing.committed(this.#ports.clock.monotonic() - proposedAt, count + this.pendingCount);
-  });
+  readonly pending: PendingEntries = new PendingEntries(
+    (deadline, { count, recordCount }) => {
+      const proposedAt = deadline - this.#config.proposalTimeoutMs;
+      this.latency.add(proposedAt, recordCount);
+      this.#pacing.committed(this.#ports.clock.monotonic() - proposedAt, count + this.pendingCount);
+    },
+    (deadline) => {
+      this.#lastCommitMs = this.#ports.clock.monotonic() - deadline + this.#config.proposalTimeoutMs;
+    },
+  );
   readonly latency: PutLatency;
   readonly #config: ProposerConfig;
   readonly #ports: ProposerPorts;
   #batch: EntryBatch | null = null;
   #averageBytes = 0;
+  /** How long the entry that was last seen to commit has taken. */
+  #lastCommitMs = 0;
   #scheduled = false;
   #timer: TimerHandle | null = null;
   readonly #pacing = new EntryPacing();
@@ -446,9 +461,14 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
     if (this.#timer !== null || this.#stopped) return;
     this.#timer = this.#ports.clock.setTimer(delayMs, () => {
       this.#timer = null;
-      const now = this.#ports.clock.monotonic();
-      const next = this.pending.expire(now);
-      if (next !== null) this.#armTimer(Math.max(1, next - now));
+      const { proposalTimeoutMs } = this.#config;
+      const slowMs = Math.min(
+        SLOW_COMMIT_FACTOR * this.#lastCommitMs,
+        TIMEOUT_FACTOR_MAX * proposalTimeoutMs,
+      );
+      const dueAt = this.#ports.clock.monotonic() - Math.max(0, slowMs - proposalTimeoutMs);
+      const next = this.pending.expire(dueAt);
+      if (next !== null) this.#armTimer(Math.min(Math.max(1, next - dueAt), proposalTimeoutMs));
     });
   }
 }

@@ -286,6 +286,20 @@ test('after the timeout the outcome is unknown, once', async (t) => {
   t.is(fixture.proposer.pendingCount, 0);
 });
 
+test('the timeout follows commits that take longer, up to six times its length, and returns with a quick one', async (t) => {
+  const fixture = new Fixture({ proposalTimeoutMs: 100 });
+  const outcomeAfter = async (ms: number): Promise<string | undefined> => {
+    const from = fixture.log.entries.length;
+    const told = fixture.command();
+    for (let passed = 0; passed < ms; passed += 10) fixture.clock.advance(10);
+    await fixture.apply(from);
+    return told[0]?.type;
+  };
+  const outcomes = [];
+  for (const ms of [150, 400, 700, 500, 10, 150]) outcomes.push(await outcomeAfter(ms));
+  t.deepEqual(outcomes, ['unknown', 'applied', 'unknown', 'applied', 'applied', 'unknown']);
+});
+
 test('an entry replaced by one of another term is rejected, so that it can be sent to the new master', async (t) => {
   const fixture = new Fixture();
   const lost = fixture.send({ topic: 'T' });
