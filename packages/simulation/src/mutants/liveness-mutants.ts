@@ -15,6 +15,31 @@ export const livenessMutants: readonly Mutant[] = [
     expectedCheckers: ['sick-master', 'service-resumes'],
   },
   {
+    name: 'slow-votes-come-too-late',
+    breaks: 'an election ends after the usual timeout, however long its votes take to save',
+    module: 'packages/raft/dist/src/core/election-backoff.js',
+    find: 'return this.#hasLeader ? 1 : this.#factor;',
+    replace: 'return 1;',
+    also: [
+      {
+        module: 'packages/raft/dist/src/core/raft.js',
+        find: 'new PreCandidate(this, this.#candidacy)',
+        replace: 'new PreCandidate(this, null)',
+      },
+    ],
+    masters: 'lasting',
+    expectedCheckers: ['slow-disks-serve'],
+  },
+  {
+    name: 'slow-commits-are-never-confirmed',
+    breaks: 'a proposal times out after 10 s, however long commits take',
+    module: 'packages/broker/dist/src/replica/propose/proposer.js',
+    find: 'const SLOW_COMMIT_FACTOR = 3;',
+    replace: 'const SLOW_COMMIT_FACTOR = 0;',
+    masters: 'lasting',
+    expectedCheckers: ['slow-disks-serve'],
+  },
+  {
     name: 'new-connection-vouches-for-a-dead-one',
     breaks: 'a silent connection is kept as long as its peer answers on new ones',
     module: 'packages/protocol/dist/src/net/liveness.js',

@@ -7,6 +7,7 @@ import type { SeededRandom } from '../seed/seeded-random.ts';
 import { probeClient, SERVICES, type Service } from '../workload/probe-client.ts';
 import { currentMembers } from '../world/current-members.ts';
 import { LOOK_MS, type Run } from './run.ts';
+import { SlowDiskRound } from './slow-disk-round.ts';
 
 /** The longest pause of a service after faults strike a healthy cluster. */
 const RESUME_MS = 10_000;
@@ -47,6 +48,8 @@ interface Round {
  * - send-failed: no send fails because of faults that strike a healthy cluster.
  * - sick-master: a master whose disk hangs or is slow is replaced, and does not return.
  * - leadership-settles: after the bound a master changes at most once, for a preferred master or a fault that shows late.
+ *
+ * `SlowDiskRound` follows, in which the core is slow too.
  */
 export class LivenessPhase {
   readonly #run: Run;
@@ -92,6 +95,7 @@ export class LivenessPhase {
     await this.#healAll();
     this.#isOver = true;
     await this.#run.pass(SHUTDOWN_MS);
+    await new SlowDiskRound(this.#run, world.random('liveness: slow disks')).play();
   }
 
   /** The first round: the servers outside the core keep their faults, and some get another. */
