@@ -1,6 +1,8 @@
 import type { MessageQueue } from '@ledgermq/protocol';
+import { allocateQueuesAveragely } from '@ledgermq/protocol/internal';
 import { createHash } from 'node:crypto';
 import { queueKey } from '../network/message-queue.ts';
+import type { TopicRoute } from '../network/route-cache.ts';
 
 export { allocateQueuesAveragely, allocateQueuesByCircle } from '@ledgermq/protocol/internal';
 
@@ -34,4 +36,25 @@ export function allocateQueuesByHash(
     }
     return owner === member;
   });
+}
+
+/**
+ * Applies `allocateQueuesAveragely` twice: to the queues that get messages, and to the old ones, in broker groups that take no more sends.
+ * Old queues stay for days after a topic has moved, and a member that had only those would be idle. They go to the last members first,
+ * because the first ones get more of the other queues.
+ */
+export function allocateOldQueuesSeparately(
+  { subscribeQueues, publishQueues }: TopicRoute,
+  members: readonly string[],
+  member: string,
+): MessageQueue[] {
+  const open = new Set(publishQueues.map(({ brokerName }) => brokerName));
+  const live = subscribeQueues.filter(({ brokerName }) => open.size === 0 || open.has(brokerName));
+  const old = subscribeQueues.filter(({ brokerName }) => open.size > 0 && !open.has(brokerName));
+  const sorted = [...new Set(members)].sort();
+  const opposite = sorted.at(-1 - sorted.indexOf(member)) ?? member;
+  return [
+    ...allocateQueuesAveragely(live, sorted, member),
+    ...allocateQueuesAveragely(old, sorted, opposite),
+  ];
 }

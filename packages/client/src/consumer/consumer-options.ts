@@ -33,7 +33,8 @@ export interface ConsumerOptions extends ClientOptions {
   readonly consumeFromWhere?: ConsumeFromWhere | undefined;
   /**
    * Assigns queues to the members of the group, which must all use the same strategy: `allocateQueuesAveragely`,
-   * `allocateQueuesByCircle`, `allocateQueuesByHash` or a function of your own. Default `allocateQueuesAveragely`.
+   * `allocateQueuesByCircle`, `allocateQueuesByHash` or a function of your own. Default `allocateQueuesAveragely`. If all members
+   * have that default, they divide the queues of broker groups that take no more sends separately from the others.
    */
   readonly allocateMessageQueueStrategy?: AllocateMessageQueueStrategy | undefined;
   /** For CONSUME_FROM_TIMESTAMP: `yyyyMMddHHmmss` in local time. Default: half an hour ago. */

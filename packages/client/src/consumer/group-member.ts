@@ -9,6 +9,7 @@ import {
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import { SEPARATES_OLD_QUEUES } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';
@@ -27,6 +28,7 @@ import { Rebalance, type QueueOwnership, type RebalancePorts } from './rebalance
 import { checkSelectors } from './selector-check.ts';
 import { findGroupStart, findMinOffset, findOffsetAt, findStartOffset } from './start-offset.ts';
 import { Subscriptions } from './subscriptions.ts';
+import { allocateQueuesAveragely } from './allocate-queues.ts';
 
 /** Number of ticks between unconditional rebalances (RocketMQ: 20 s). */
 const TICKS_PER_REBALANCE = 20;
@@ -94,6 +96,10 @@ export class GroupMember {
           .all()
           .flatMap(({ topic, data }) => (role.assignedQueues(topic) === null ? data : [])),
       }),
+      heartbeatFields:
+        config.allocateMessageQueueStrategy === allocateQueuesAveragely
+          ? { [SEPARATES_OLD_QUEUES]: 'true' }
+          : {},
       onTick: (ticks) => void this.#tick(ticks),
       waitsAt: () => this.rebalance.loops().flatMap((loop) => loop.waitsAt ?? []),
       onServerRequest: (frame, connection) => this.#onServerRequest(frame, connection),

@@ -20,6 +20,8 @@ type MembershipConfig = ClientConfig &
 export interface MembershipRole extends CoreEvents {
   /** How the member consumes, as its heartbeats tell the brokers. */
   readonly heartbeat: () => Pick<ConsumerData, 'consumeType' | 'subscriptionDataSet'>;
+  /** Further fields for the header of its heartbeats. */
+  readonly heartbeatFields?: Readonly<Record<string, string>>;
   /** Called every `TICK_MS`, with the number of the call. */
   readonly onTick: (ticks: number) => void;
   /** The addresses of the brokers that hold requests of the member. */
@@ -44,7 +46,11 @@ export class Membership {
     const member = { groupName, messageModel, consumeFromWhere, unitMode: false };
     this.core = new ClientCore(
       config,
-      () => ({ producerDataSet: [], consumerDataSet: [{ ...member, ...role.heartbeat() }] }),
+      () => ({
+        producerDataSet: [],
+        consumerDataSet: [{ ...member, ...role.heartbeat() }],
+        extFields: role.heartbeatFields,
+      }),
       role,
       ports,
     );

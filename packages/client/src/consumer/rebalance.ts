@@ -8,7 +8,9 @@ import {
   ResponseCode,
   type MessageQueue,
 } from '@ledgermq/protocol';
+import { SEPARATES_OLD_QUEUES } from '@ledgermq/protocol/internal';
 import type { BrokerRequests } from '../network/broker-requests.ts';
+import { allocateOldQueuesSeparately } from './allocate-queues.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { LaterQueues } from './later-queues.ts';
@@ -57,8 +59,14 @@ const MEMBERS_TIMEOUT_MS = 3000;
 /** A new topic is created on one broker group after the other; this many route refreshes find all its queues. */
 const LOOKS_AT_GROWING_TOPIC = 10;
 
+interface Members {
+  readonly ids: readonly string[];
+  /** See `SEPARATES_OLD_QUEUES`. */
+  readonly separateOldQueues: boolean;
+}
+
 /** The members of the group by broker name, cached for one round. */
-type MembersByBroker = Map<string, Promise<readonly string[]>>;
+type MembersByBroker = Map<string, Promise<Members>>;
 
 /**
  * Determines the queues of this member: its share of every subscribed topic, or all queues when broadcasting. Only one
@@ -231,12 +239,14 @@ export class Rebalance {
     const chosen = assignedQueues(topic);
     let wanted: readonly MessageQueue[] = chosen ?? route.subscribeQueues;
     if (chosen === null && config.messageModel === 'CLUSTERING') {
-      const group = await this.#membersFor(route, members);
+      const { ids: group, separateOldQueues } = await this.#membersFor(route, members);
       if (!group.includes(config.clientId)) return false;
       this.#ports.onMembers(group);
-      wanted = config.callbacks.run(() =>
-        config.allocateMessageQueueStrategy(route.subscribeQueues, group, config.clientId),
-      );
+      wanted = separateOldQueues
+        ? allocateOldQueuesSeparately(route, group, config.clientId)
+        : config.callbacks.run(() =>
+            config.allocateMessageQueueStrategy(route.subscribeQueues, group, config.clientId),
+          );
     }
     if (this.#stopped) return true;
     await this.#revokeOthers(topic, new Set(wanted.map(queueKey)));
@@ -249,7 +259,7 @@ export class Rebalance {
   }
 
   /** All members query the same broker group, the first by name, so that they get the same list. */
-  #membersFor(route: TopicRoute, members: MembersByBroker): Promise<readonly string[]> {
+  #membersFor(route: TopicRoute, members: MembersByBroker): Promise<Members> {
     const brokerName = route.subscribeQueues[0]?.brokerName ?? '';
     let asked = members.get(brokerName);
     if (asked === undefined) {
@@ -259,7 +269,7 @@ export class Rebalance {
     return asked;
   }
 
-  async #askMembers(brokerName: string): Promise<readonly string[]> {
+  async #askMembers(brokerName: string): Promise<Members> {
     const { requests, config } = this.#ports;
     const header = encodeConsumerGroupHeader({ consumerGroup: config.consumerGroup });
     const command = createRequest(RequestCode.GET_CONSUMER_LIST_BY_GROUP, header);
@@ -267,7 +277,8 @@ export class Rebalance {
       timeoutMs: MEMBERS_TIMEOUT_MS,
     });
     // An error means that the group has no member there, because this member's heartbeat has not arrived yet.
-    return response.code === ResponseCode.SUCCESS ? decodeConsumerList(response.body) : [];
+    const ids = response.code === ResponseCode.SUCCESS ? decodeConsumerList(response.body) : [];
+    return { ids, separateOldQueues: response.extFields[SEPARATES_OLD_QUEUES] !== undefined };
   }
 
   async #revokeOthers(topic: string, wanted: ReadonlySet<string>): Promise<void> {
@@ -400,7 +411,7 @@ export class Rebalance {
   }
 }
 
-/** A string that is equal for the same queues in the same order. */
+/** A string that is equal for the same queues in the same order, of which the same ones take sends. */
 function keysOf(route: TopicRoute | null): string {
-  return route === null ? '' : route.subscribeQueues.map(queueKey).join();
+  return route === null ? '' : [...route.subscribeQueues, ...route.publishQueues].map(queueKey).join();
 }

@@ -32,7 +32,10 @@ const UNREGISTER_TIMEOUT_MS = 1000;
 const HEARTBEAT_WAIT_MS = 1000;
 
 /** The groups that a client names in its heartbeats. */
-export type ClientGroups = Pick<HeartbeatData, 'producerDataSet' | 'consumerDataSet'>;
+export interface ClientGroups extends Pick<HeartbeatData, 'producerDataSet' | 'consumerDataSet'> {
+  /** Further fields for the heartbeat's header. */
+  readonly extFields?: Readonly<Record<string, string>> | undefined;
+}
 
 export interface CoreEvents {
   /** A request sent by a server (for example "the members of your group have changed"). */
@@ -187,13 +190,18 @@ export class ClientCore {
   }
 
   #heartbeatRequest(): RemotingCommand {
+    const { extFields, ...groups } = this.#groups();
     const data = {
       clientID: this.config.clientId,
-      ...this.#groups(),
+      ...groups,
       heartbeatFingerprint: 0,
       withoutSub: false,
     };
-    return createRequest(RequestCode.HEART_BEAT, { [CLIENT_LANGUAGE]: 'NODE_JS' }, encodeHeartbeat(data));
+    return createRequest(
+      RequestCode.HEART_BEAT,
+      { [CLIENT_LANGUAGE]: 'NODE_JS', ...extFields },
+      encodeHeartbeat(data),
+    );
   }
 
   async #greet(address: string, command: RemotingCommand): Promise<void> {

@@ -1,9 +1,9 @@
 import { execute, updateTopic } from '@ledgermq/admin/internal';
-import type { DefaultMQAdmin, EnsureTopicOptions } from '@ledgermq/client';
+import { allocateQueuesAveragely, type DefaultMQAdmin, type EnsureTopicOptions } from '@ledgermq/client';
 import { Administration, brokerGroupFor, brokersOf, Cluster } from '@ledgermq/client/internal';
 import { createAdmin, createPushConsumer } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
-import { RequestCode } from '@ledgermq/protocol';
+import { RequestCode, type MessageQueue } from '@ledgermq/protocol';
 import { reserveTimeMs, SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_MOVING } from '@ledgermq/protocol/internal';
 import test, { type ExecutionContext } from 'ava';
 import { ADMINISTRATOR } from '../../src/workload/user-client.ts';
@@ -54,6 +54,53 @@ healthy(
     const bodies = await shop.consume('orders', 'audit');
     await shop.sleep(45_000);
     t.deepEqual([bodies.length, await shop.holders('orders')], [120, [HOME]]);
+  },
+);
+
+/** Starts eight members that pull. The result has the bodies that each gets. */
+async function pullWithEight(
+  { session: { options, client } }: Shop,
+  group: string,
+  first: object = {},
+): Promise<string[][]> {
+  const members = Array.from({ length: 8 }, (): string[] => []);
+  const usual = { ...options, consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' } as const;
+  for (const [at, bodies] of members.entries())
+    await createPushConsumer(
+      group,
+      { ...usual, instanceName: `${group}-${at}`, ...(at === 0 ? first : {}) },
+      client,
+    )
+      .subscribe('orders', ({ body }) => void bodies.push(body.toString()))
+      .start();
+  return members;
+}
+
+healthy(
+  'all members that pull have work after a move and its undo, and a later group gets the history',
+  async (t, shop) => {
+    await shop.send('orders', 24);
+    const members = await pullWithEight(shop, 'billing');
+    // This member divides the queues as those of RocketMQ and of release 0.4.0 do, so all others must too.
+    const mixed = await pullWithEight(shop, 'mixed', {
+      allocateMessageQueueStrategy: (...parts: Parameters<typeof allocateQueuesAveragely<MessageQueue>>) =>
+        allocateQueuesAveragely(...parts),
+    });
+    for (const change of [ONE, UNDO, ONE]) {
+      await shop.admin.ensureTopic('orders', change);
+      await shop.sleep(31_000);
+      for (const bodies of [...members, ...mixed]) bodies.length = 0;
+      await shop.send('orders', 48, (at) => ({ body: `new ${at}` }));
+      await shop.sleep(1_000);
+      t.deepEqual([members.flat().length, mixed.flat().length], [48, 48]);
+      t.deepEqual(
+        members.filter(({ length }) => length === 0),
+        [],
+      );
+    }
+    const later = await pullWithEight(shop, 'audit');
+    await shop.sleep(5_000);
+    t.is(later.flat().length, await shop.stored('orders'));
   },
 );
 

@@ -25,6 +25,7 @@ import {
   CLIENT_LANGUAGE,
   CLIENT_PROTOCOL,
   MAY_LACK_CHECKER,
+  SEPARATES_OLD_QUEUES,
   SHARES_ID,
   decodeAssignmentQuery,
   encodeAssignments,
@@ -75,6 +76,7 @@ export function clientProcessors({ service, group: { groups }, clock }: Processo
         protocol: protocolOf(extFields[CLIENT_PROTOCOL]),
         mayLackChecker: extFields[MAY_LACK_CHECKER] !== undefined,
         sharesId: extFields[SHARES_ID] !== undefined,
+        separatesOldQueues: extFields[SEPARATES_OLD_QUEUES] !== undefined,
         access: context.admission ?? undefined,
       };
       return sessions.heartbeat(decodeHeartbeat(body), sender, context);
@@ -94,7 +96,9 @@ export function clientProcessors({ service, group: { groups }, clock }: Processo
       const { consumerGroup } = decodeConsumerGroupHeader(extFields);
       const ids = sessions.membersOf(consumerGroup);
       if (ids.length === 0) return refused('failed', `no consumer for this group, ${consumerGroup}`);
-      return { body: encodeConsumerList(ids) };
+      const members = [...(clients.consumerGroup(consumerGroup)?.clients.values() ?? [])];
+      const agree = members.every(({ separatesOldQueues }) => separatesOldQueues === true);
+      return { extFields: agree ? { [SEPARATES_OLD_QUEUES]: 'true' } : {}, body: encodeConsumerList(ids) };
     },
     QUERY_ASSIGNMENT({ body }) {
       const query = decodeAssignmentQuery(body);

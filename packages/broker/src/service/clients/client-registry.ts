@@ -13,6 +13,8 @@ export interface HeartbeatSender {
   readonly mayLackChecker?: boolean;
   /** See `SHARES_ID`. */
   readonly sharesId?: boolean;
+  /** See `SEPARATES_OLD_QUEUES`. */
+  readonly separatesOldQueues?: boolean;
   /** Missing while access control is off. */
   readonly access?: ClientAccess | undefined;
 }

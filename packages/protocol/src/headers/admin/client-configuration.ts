@@ -21,6 +21,12 @@ export const MAY_LACK_CHECKER = 'mayLackChecker';
 /** Field of a heartbeat: the gateway has several Telemetry streams with this client id. */
 export const SHARES_ID = 'sharesId';
 
+/**
+ * Field of a heartbeat: this consumer can divide the queues that take no more sends separately from the others. In a response to
+ * GET_CONSUMER_LIST_BY_GROUP it says that all members can, so that they all do. Members that disagreed would leave queues without an owner.
+ */
+export const SEPARATES_OLD_QUEUES = 'separatesOldQueues';
+
 const TOPIC_STATES = ['stored', 'creatable', 'missing'] as const;
 
 /** The response to LEDGERMQ_GET_TOPIC_QUEUES (32180): the share of one broker group in the route of a topic. */
