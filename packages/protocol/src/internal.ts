@@ -143,3 +143,4 @@ export * from './headers/extensions/schedules.ts';
 export { RateHints, RateHintsByName } from './headers/extensions/rate-hints.ts';
 export * from './topic/group-limits.ts';
 export * from './headers/extensions/test-control.ts';
+export * from './headers/extensions/write-probe.ts';

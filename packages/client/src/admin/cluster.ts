@@ -21,6 +21,7 @@ import { BrokerRequests, type RequestLimits } from '../network/broker-requests.t
 import { isFromRocketMQ4, notInRocketMQ4, VERSION_REQUEST } from '../network/broker-version.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { MQBrokerException, MQClientException, RemotingConnectException } from '../errors.ts';
+import { reasonOf, withReason } from '../network/failure-reason.ts';
 import { NameServers } from '../network/name-servers.ts';
 import { nodeClientPorts } from '../options/node-ports.ts';
 import { isRepeatable, longestOf, NO_RETRY, throughOutage, throughStartup } from '../network/retry-policy.ts';
@@ -162,13 +163,13 @@ export class Cluster implements Disposable {
       const failure = last === undefined ? 'it has no registered replica' : `${last.address}: ${last.error}`;
       if (error.outcome === 'unknown' && !isRepeatable(code)) {
         const text = `${brokerName} may or may not have executed the request (${failure})`;
-        throw new RemotingConnectException(text, error);
+        throw withReason(new RemotingConnectException(text, error), reasonOf(error));
       }
       const text =
         error.cause instanceof MQBrokerException
           ? `${brokerName}: ${error.cause.message}`
           : `${brokerName} does not respond (${failure})`;
-      throw new NoResponseError(text, error);
+      throw withReason(new NoResponseError(text, error), reasonOf(error) ?? reasonOf(error.cause));
     }
   }
 

@@ -7,6 +7,7 @@ import {
   MQClientException,
   RemotingConnectException,
 } from '../errors.ts';
+import { reasonInRemark, withReason } from '../network/failure-reason.ts';
 
 export type MissingKind =
   | 'broker'
@@ -48,7 +49,7 @@ export class NoResponseError extends RemotingConnectException {
 export function refusalBy(brokerName: string, { code, remark }: RemotingCommand): MQBrokerException {
   const outcome = remark?.startsWith('[UNKNOWN_OUTCOME]') === true ? 'unknown' : 'rejected';
   const text = `${brokerName}: ${remark ?? `response code ${code}`}`;
-  return new MQBrokerException(text, { outcome, responseCode: code });
+  return withReason(new MQBrokerException(text, { outcome, responseCode: code }), reasonInRemark(remark));
 }
 
 /** The state of the cluster does not allow an operation. */

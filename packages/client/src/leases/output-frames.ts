@@ -7,6 +7,7 @@ import {
   type MessageQueue,
 } from '@ledgermq/protocol';
 import { asError, MQBrokerException } from '../errors.ts';
+import { reasonInRemark, withReason } from '../network/failure-reason.ts';
 import type { RequestLimits } from '../network/broker-requests.ts';
 import { throughOutage } from '../network/retry-policy.ts';
 import { queueKey } from '../network/message-queue.ts';
@@ -24,7 +25,6 @@ const RETRY_MS = 2_000;
 const LIMITS: RequestLimits = { ...PERSISTENT, retry: throughOutage(RETRY_MS, RETRY_MS), repeatable: true };
 
 /** Precedes the remark of a broker in an error. */
-export const REFUSED = 'an output was refused: ';
 
 /** Outputs of one step that fit into a frame. */
 interface Part {
@@ -118,7 +118,8 @@ export function refusedOutput(
   mayBeStored: boolean = false,
 ): MQBrokerException {
   const outcome = mayBeStored ? 'unknown' : 'rejected';
-  return new MQBrokerException(REFUSED + remark, { outcome, responseCode: code });
+  const error = new MQBrokerException(`an output was refused: ${remark}`, { outcome, responseCode: code });
+  return withReason(error, reasonInRemark(remark));
 }
 
 /** Divides items into frames, in their order. The messages of a frame share their flags, and a delayed one travels alone. */

@@ -1,13 +1,8 @@
 import { groupBy, sleep } from '@ledgermq/platform/internal';
 import { queueOfShardingKey, ResponseCode, SysFlag, type MessageQueue } from '@ledgermq/protocol';
-import {
-  layoutInRemark,
-  placeOfKey,
-  RETIRING,
-  type AbsentQueues,
-  type KeyLayout,
-} from '@ledgermq/protocol/internal';
+import { placeOfKey, type AbsentQueues, type KeyLayout } from '@ledgermq/protocol/internal';
 import { MQClientException, MQError, RemotingConnectException } from '../errors.ts';
+import { reasonOf, withReason } from '../network/failure-reason.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { pauseMs } from '../network/retry-policy.ts';
 import type { RouteCache, TopicRoute } from '../network/route-cache.ts';
@@ -15,7 +10,7 @@ import { atMost } from '../network/silence.ts';
 import { keyIn } from '../producer/moved-keys.ts';
 import type { OutgoingMessage } from '../producer/outgoing-message.ts';
 import type { Lease } from './lease.ts';
-import { REFUSED, type OutputFrames, type Unsent } from './output-frames.ts';
+import type { OutputFrames, Unsent } from './output-frames.ts';
 import { OutputIds, type Output } from './output-ids.ts';
 import type { SettlerPorts } from './settler.ts';
 
@@ -153,8 +148,12 @@ export class OutputPlacement {
 export function missingOutputTopic(topic: string, absent: AbsentQueues): MQError {
   const text = `no running broker group takes sends to ${topic}`;
   const details = { outcome: 'unavailable' } as const;
+  const brokerNames = [...absent.keys()];
   return absent.size > 0
-    ? new RemotingConnectException(`${text}; down: ${[...absent.keys()].join(', ')}`, details)
+    ? withReason(new RemotingConnectException(`${text}; down: ${brokerNames.join(', ')}`, details), {
+        type: 'waited',
+        brokerNames,
+      })
     : new MQClientException(
         'ERR_MQ_NO_ROUTE',
         `${text}, so it may not exist. Check its name, or use ensureTopic: an output creates no topic`,
@@ -195,7 +194,7 @@ export function isTransient(error: Error): boolean {
   return (
     error instanceof RemotingConnectException ||
     (error instanceof MQError &&
-      (TRANSIENT.includes(error.responseCode ?? -1) || error.message.includes(RETIRING)))
+      (TRANSIENT.includes(error.responseCode ?? -1) || reasonOf(error)?.type === 'retiring'))
   );
 }
 
@@ -207,8 +206,8 @@ function learn(failures: Failures, unsent: readonly Unsent[]): void {
   failures.wasRejected ||= rejection !== undefined;
   layouts.clear();
   for (const { queue, error } of unsent.filter((one) => isTransient(one.error))) {
-    const layout = layoutInRemark(error.message.replace(REFUSED, ''));
-    if (layout !== null) layouts.set(queue.topic, layout);
+    const reason = reasonOf(error);
+    if (reason?.type === 'keys-moved') layouts.set(queue.topic, reason.layout);
     const isUnknown = error instanceof MQError && error.outcome === 'unknown';
     isInDoubt.set(queue.brokerName, isUnknown || isInDoubt.get(queue.brokerName) === true);
   }

@@ -1,6 +1,7 @@
 import { createRequest, MASTER_ID, RequestCode, ResponseCode, SystemTopic } from '@ledgermq/protocol';
-import { decodeAbsentQueues } from '@ledgermq/protocol/internal';
+import { decodeAbsentQueues, WRITE_PROBE, WRITES_HEALTHY } from '@ledgermq/protocol/internal';
 import { isError, MQError } from '../errors.ts';
+import { reasonOf } from '../network/failure-reason.ts';
 import type { BrokerConnections } from '../network/broker-connections.ts';
 import type { NameServers } from '../network/name-servers.ts';
 import { sharedCall } from '../network/shared-call.ts';
@@ -15,9 +16,11 @@ export type Excuse = 'outage' | 'transient';
 const CAUSES_MAX = 4;
 /** A broker that leaves a request unanswered for this long is silent. A handler's timeout may be shorter, which proves nothing. */
 const SILENT_MS = 3_000;
-/** RocketMQ has no response code for this. */
-const FEW_REPLICAS = 'in-sync replicas not enough';
-const PRODUCER_FULL = '(maxInFlight';
+/** The time for a probe. The master may first have to store the send that has timed out. */
+const PROBE_MS = 10_000;
+
+/** What a probe has shown of a master. One of an earlier release is `responsive`, because it does not say whether it can write. */
+type MasterState = 'healthy' | 'responsive' | 'slow' | 'silent';
 
 interface ClusterHealth {
   /** The broker groups that have no master. */
@@ -51,7 +54,7 @@ export function clientFaultIn(error: unknown): MQError | undefined {
 export class OutageCheck {
   readonly #nameServers: NameServers;
   readonly #connections: BrokerConnections;
-  readonly #probes: Map<string, Promise<boolean>> = new Map();
+  readonly #probes: Map<string, Promise<MasterState>> = new Map();
   #asking: Promise<ClusterHealth> | null = null;
 
   constructor(nameServers: NameServers, connections: BrokerConnections) {
@@ -69,21 +72,31 @@ export class OutageCheck {
     const failed = (fault.code === 'ERR_MQ_TOO_MANY' && clientFaultIn(fault.cause)) || fault;
     if (isOutage(failed, health)) return 'outage';
     if (failed.code !== 'ERR_MQ_TIMEOUT') return 'transient';
-    const probes = failed.attempts
-      .filter(({ address }) => health.addresses.has(address))
-      .map(({ address }) => sharedCall(this.#probes, address, () => this.#isSilent(address, topic)));
-    return probes.length > 0 && (await Promise.all(probes)).every(Boolean) ? 'outage' : 'transient';
+    const own = failed.attempts.filter(({ address }) => health.addresses.has(address));
+    const states = await Promise.all(
+      own.map(({ address }) => sharedCall(this.#probes, address, () => this.#probeTwice(address, topic))),
+    );
+    if (own.length === 0 || states.includes('healthy')) return 'transient';
+    return states.includes('responsive') && !isUnreachable(failed) ? 'transient' : 'outage';
   }
 
-  async #isSilent(address: string, topic: string): Promise<boolean> {
+  /** The first probe may have waited behind the handler's own send, such as a message that is too large for its timeout. */
+  async #probeTwice(address: string, topic: string): Promise<MasterState> {
+    const state = await this.#probe(address, topic);
+    return state === 'slow' ? this.#probe(address, topic) : state;
+  }
+
+  async #probe(address: string, topic: string): Promise<MasterState> {
     // Only a master answers this, whether or not it has the topic.
-    const request = createRequest(RequestCode.GET_MAX_OFFSET, { topic, queueId: '0' });
+    const request = createRequest(RequestCode.GET_MAX_OFFSET, { topic, queueId: '0', [WRITE_PROBE]: 'true' });
     try {
       const connection = await this.#connections.get(address);
-      const { code } = await connection.request(request, SILENT_MS);
-      return code === ResponseCode.SERVICE_NOT_AVAILABLE;
+      const { code, extFields } = await connection.request(request, PROBE_MS);
+      if (code === ResponseCode.SERVICE_NOT_AVAILABLE) return 'silent';
+      const writes = extFields[WRITE_PROBE];
+      return writes === undefined ? 'responsive' : writes === WRITES_HEALTHY ? 'healthy' : 'slow';
     } catch {
-      return true;
+      return 'silent';
     }
   }
 
@@ -101,24 +114,22 @@ export class OutageCheck {
   }
 }
 
+/** Whether the error alone shows an outage. A timeout does not: a send may need longer than its timeout in a healthy cluster too. */
 export function isOutage(fault: MQError, { down, addresses }: ClusterHealth): boolean {
   if (addresses.size === 0) return true;
-  // Sends that wait for any broker group may have filled the producer.
-  if (fault.code === 'ERR_MQ_TOO_MANY' && fault.message.includes(PRODUCER_FULL)) return down.size > 0;
-  // The error of a call that never started names the broker groups that it waited for, if any.
-  if (fault.attempts.length === 0) return [...down].some((brokerName) => mentions(fault.message, brokerName));
+  const reason = reasonOf(fault);
+  if (reason?.type === 'producer-full') return down.size > 0;
+  if (reason?.type === 'waited') return reason.brokerNames.some((brokerName) => down.has(brokerName));
+  const isRefused = fault.code !== 'ERR_MQ_TIMEOUT' && isUnreachable(fault);
   return fault.attempts.some(
-    ({ brokerName, address }) => down.has(brokerName) || (isUnreachable(fault) && addresses.has(address)),
+    ({ brokerName, address }) => down.has(brokerName) || (isRefused && addresses.has(address)),
   );
 }
 
-function mentions(text: string, name: string): boolean {
-  return ` ${text} `.replaceAll(/[,.:;] /g, ' ').includes(` ${name} `);
-}
-
-function isUnreachable({ code, responseCode, attempts, message }: MQError): boolean {
+function isUnreachable(fault: MQError): boolean {
+  const { code, responseCode, attempts } = fault;
   if (code === 'ERR_MQ_TIMEOUT') return attempts.some(({ ms }) => ms >= SILENT_MS);
-  if (responseCode === ResponseCode.SYSTEM_ERROR) return message.includes(FEW_REPLICAS);
+  if (responseCode === ResponseCode.SYSTEM_ERROR) return reasonOf(fault)?.type === 'few-replicas';
   return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }
 

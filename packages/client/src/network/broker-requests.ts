@@ -22,6 +22,7 @@ import {
   TlsException,
   type SendAttempt,
 } from '../errors.ts';
+import { reasonInRemark, withReason } from './failure-reason.ts';
 import { firstAnswer, type Candidates } from './first-answer.ts';
 import { HedgePolicy } from './hedge-policy.ts';
 import { LoopStalls } from './loop-stalls.ts';
@@ -193,11 +194,9 @@ export class BrokerRequests {
         refusal === undefined
           ? `no replica of ${brokerName} responded to request ${command.code}`
           : `${brokerName} cannot serve request ${command.code}: ${refusal.message}`;
-      throw new RemotingConnectException(text, {
-        outcome: call.inDoubt > 0 ? 'unknown' : 'unavailable',
-        attempts,
-        cause: refusal ?? cause,
-      });
+      const outcome = call.inDoubt > 0 ? 'unknown' : 'unavailable';
+      const error = new RemotingConnectException(text, { outcome, attempts, cause: refusal ?? cause });
+      throw withReason(error, attempts.length === 0 ? { type: 'waited', brokerNames: [brokerName] } : null);
     } finally {
       moveOn(null);
     }
@@ -241,10 +240,10 @@ export class BrokerRequests {
 export function unexpectedAnswer(response: RemotingCommand): MQError {
   const refusal = refusalIn(response);
   if (refusal !== null) return accessDenied(refusal);
-  return new MQBrokerException(response.remark ?? `the broker responded with code ${response.code}`, {
-    outcome: 'rejected',
-    responseCode: response.code,
-  });
+  const { code, remark } = response;
+  const details = { outcome: 'rejected', responseCode: code } as const;
+  const error = new MQBrokerException(remark ?? `the broker responded with code ${code}`, details);
+  return withReason(error, reasonInRemark(remark));
 }
 
 /** @throws MQBrokerException unless the response is a success. */

@@ -6,7 +6,7 @@ import {
   ResponseCode,
   TopicPerm,
 } from '@ledgermq/protocol';
-import { RETIRING } from '@ledgermq/protocol/internal';
+import { reasonOf } from './failure-reason.ts';
 import { requireSuccess, type BrokerRequests } from './broker-requests.ts';
 
 const TIMEOUT_MS = 5000;
@@ -82,5 +82,5 @@ export async function unlessRetiring(
 }
 
 export function isRetiring(error: unknown): boolean {
-  return error instanceof Error && error.message.includes(RETIRING);
+  return reasonOf(error)?.type === 'retiring';
 }

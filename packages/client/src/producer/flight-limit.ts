@@ -102,7 +102,7 @@ export class FlightLimit {
       };
       const stopTimer = atMovingDeadline(this.#clock, deadlineNow, () => {
         leave();
-        reject(deadline.refusal(this.#reason(), this.#failure()));
+        reject(deadline.refusal(this.#reason(), { type: 'producer-full' }, this.#failure()));
       });
       const stopListening =
         signal &&

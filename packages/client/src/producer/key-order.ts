@@ -148,6 +148,7 @@ export class KeyPosition {
       send.reject(
         deadline.refusal(
           `earlier sends with the same shardingKey are still pending at ${queue.brokerName}`,
+          { type: 'waited', brokerNames: [queue.brokerName] },
           this.#ports.failureAt(queue),
         ),
       ),

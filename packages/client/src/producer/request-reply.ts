@@ -31,6 +31,7 @@ import {
   shutDownError,
   type SendOutcome,
 } from '../errors.ts';
+import { withReason } from '../network/failure-reason.ts';
 import { readProperties } from './message-input.ts';
 import { badMessage, type MessageInit } from './outgoing-message.ts';
 import type { SendOptions } from './producer-options.ts';
@@ -76,7 +77,9 @@ export class RequestReply {
     if (signal?.aborted === true) throw abortedBeforeSend(signal);
     if (this.#waiting.size >= config.maxInFlight) {
       const text = `${config.maxInFlight} requests are already waiting for their replies (maxInFlight)`;
-      throw new RemotingTooMuchRequestException(text, { outcome: 'unavailable' });
+      throw withReason(new RemotingTooMuchRequestException(text, { outcome: 'unavailable' }), {
+        type: 'producer-full',
+      });
     }
     const correlationId = this.#sender.newId();
     let outcome: SendOutcome = 'unavailable';

@@ -3,6 +3,7 @@ import { groupBy } from '@ledgermq/platform/internal';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';
 import { MQClientException, RemotingConnectException } from '../errors.ts';
+import { withReason } from '../network/failure-reason.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import type { Search } from '../network/search.ts';
 import { atMost } from '../network/silence.ts';
@@ -105,5 +106,6 @@ export function groupsDown(topic: string, brokerNames: readonly string[]): MQCli
   const cause = new RemotingConnectException(`no master of ${brokerNames.join(', ')} is registered`, {
     outcome: 'unavailable',
   });
+  withReason(cause, { type: 'waited', brokerNames });
   return new MQClientException('ERR_MQ_NO_ROUTE', text, { outcome: 'unavailable', cause });
 }

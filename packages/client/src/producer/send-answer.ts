@@ -1,10 +1,6 @@
 import { decodeSendResponseHeader, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import {
-  type AccessRefusal,
-  decodeSendDetails,
-  KEYS_SWITCHING,
-  type SendDetails,
-} from '@ledgermq/protocol/internal';
+import { type AccessRefusal, decodeSendDetails, type SendDetails } from '@ledgermq/protocol/internal';
+import { reasonInRemark, type RemarkReason } from '../network/failure-reason.ts';
 import { refusalIn } from '../network/access-denied.ts';
 
 /**
@@ -30,6 +26,7 @@ export type SendAnswer =
       readonly type: 'not-stored';
       readonly code: number;
       readonly remark: string;
+      readonly reason: RemarkReason | null;
       /** "host:port" of the master, if the broker knows it. */
       readonly leaderAddress: string | null;
     }
@@ -38,14 +35,21 @@ export type SendAnswer =
       readonly type: 'rejected';
       readonly code: number;
       readonly remark: string;
+      readonly reason: RemarkReason | null;
       readonly refusal?: AccessRefusal;
     }
-  | { readonly type: 'unknown'; readonly code: number; readonly remark: string };
+  | {
+      readonly type: 'unknown';
+      readonly code: number;
+      readonly remark: string;
+      readonly reason: RemarkReason | null;
+    };
+
+type Failure = Pick<Exclude<SendAnswer, { type: 'stored' }>, 'code' | 'remark' | 'reason'>;
 
 export function readSendAnswer(response: RemotingCommand, messages: number): SendAnswer {
-  const remark = response.remark ?? `response code ${response.code}`;
   const refusal = refusalIn(response);
-  if (refusal !== null) return { type: 'rejected', code: response.code, remark, refusal };
+  if (refusal !== null) return { type: 'rejected', ...failureIn(response), refusal };
   switch (response.code) {
     case ResponseCode.SUCCESS:
       return stored(response, 'SEND_OK', messages);
@@ -59,19 +63,23 @@ export function readSendAnswer(response: RemotingCommand, messages: number): Sen
     case ResponseCode.SYSTEM_BUSY:
     case ResponseCode.NO_PERMISSION:
     case ResponseCode.TOPIC_NOT_EXIST:
-      return { type: 'not-stored', code: response.code, remark, leaderAddress: leaderAddressOf(response) };
+      return { type: 'not-stored', ...failureIn(response), leaderAddress: leaderAddressOf(response) };
     case ResponseCode.SYSTEM_ERROR:
       // The generic error: some brokers return it although they have stored the message.
-      return { type: 'unknown', code: response.code, remark };
+      return { type: 'unknown', ...failureIn(response) };
     default:
-      return { type: 'rejected', code: response.code, remark };
+      return { type: 'rejected', ...failureIn(response) };
   }
 }
 
 /** Whether a refusal means that no master has been reached. A working master has the same code for one topic, or for its full disk. */
-export function lacksMaster(code: number, remark: string): boolean {
+export function lacksMaster({ code, reason }: Failure): boolean {
   if (code !== ResponseCode.SERVICE_NOT_AVAILABLE) return false;
-  return !remark.includes(KEYS_SWITCHING) && !remark.includes('disk is full');
+  return reason?.type !== 'keys-switching' && reason?.type !== 'disk-full';
+}
+
+function failureIn({ code, remark }: RemotingCommand): Failure {
+  return { code, remark: remark ?? `response code ${code}`, reason: reasonInRemark(remark) };
 }
 
 function stored(response: RemotingCommand, status: SendStatus, messages: number): SendAnswer {

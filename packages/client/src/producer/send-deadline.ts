@@ -1,4 +1,5 @@
 import { RemotingTooMuchRequestException } from '../errors.ts';
+import { withReason, type FailureReason } from '../network/failure-reason.ts';
 import type { LoopStalls } from '../network/loop-stalls.ts';
 
 /** A monotonic time before all others. Finite, so that adding an infinite timeout gives a number. */
@@ -76,11 +77,11 @@ export class Deadline {
   }
 
   /** The error of a send that has used up its time behind others. @param cause why those have been failing, if they have */
-  refusal(reason: string, cause: Error | undefined): RemotingTooMuchRequestException {
+  refusal(why: string, reason: FailureReason, cause: Error | undefined): RemotingTooMuchRequestException {
     const { source, ms } = this.limit;
     const option = source === 'timeout' ? source : 'retryDeadline';
-    const text = `the send could not start in time: ${reason}. Send fewer messages at once, or raise ${option} (${ms} ms)`;
-    return new RemotingTooMuchRequestException(text, { outcome: 'unavailable', cause });
+    const text = `the send could not start in time: ${why}. Send fewer messages at once, or raise ${option} (${ms} ms)`;
+    return withReason(new RemotingTooMuchRequestException(text, { outcome: 'unavailable', cause }), reason);
   }
 }
 

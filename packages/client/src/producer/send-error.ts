@@ -10,6 +10,7 @@ import {
   type SendAttempt,
   type SendOutcome,
 } from '../errors.ts';
+import { withReason } from '../network/failure-reason.ts';
 import { isTlsFailure, tlsException } from '../options/tls-option.ts';
 import type { SendAnswer } from './send-answer.ts';
 
@@ -40,7 +41,10 @@ export function sendError(
     if (failure.type === 'rejected' && failure.refusal !== undefined)
       return accessDenied(failure.refusal, { outcome, attempts });
     const message = `send to ${where} failed after ${tries}: ${failure.remark}`;
-    return new MQBrokerException(message, { outcome, attempts, responseCode: failure.code });
+    return withReason(
+      new MQBrokerException(message, { outcome, attempts, responseCode: failure.code }),
+      failure.reason,
+    );
   }
   if (isTlsFailure(failure) && outcome !== 'unknown')
     return tlsException(failure, attempts.at(-1)?.address ?? brokerName, attempts);

@@ -315,7 +315,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
     if (isOld === true) {
       const remark = notInRocketMQ4(this.#queue.brokerName, feature);
       history.note(this.#describe(address, startedAt, remark));
-      history.answered({ type: 'rejected', code: ResponseCode.VERSION_NOT_SUPPORTED, remark });
+      history.answered({ type: 'rejected', code: ResponseCode.VERSION_NOT_SUPPORTED, remark, reason: null });
       this.#on('rejected');
     }
     return isOld === false;
@@ -439,10 +439,11 @@ export class SendOperation implements AttemptOwner, SendFacts {
       return;
     }
     history.answered(answer);
-    const isOverloaded = history.isBusy && (now - startedAt > WORK_MS || remark.includes('[OVERLOAD]'));
+    const isOverloaded =
+      history.isBusy && (now - startedAt > WORK_MS || answer.reason?.type === 'overloaded');
     if (isOverloaded) this.#overloaded(attempt, now);
     // The reason may concern only this topic, so the retries must not keep other frames waiting.
-    else if (answer.type === 'not-stored' && !lacksMaster(code, remark)) this.#leaveWindow();
+    else if (answer.type === 'not-stored' && !lacksMaster(answer)) this.#leaveWindow();
     if (code === ResponseCode.SERVICE_NOT_AVAILABLE) this.#doubtRoute(address);
     this.#on(answer.type === 'rejected' ? 'rejected' : 'failed');
   }

@@ -305,6 +305,7 @@ export class SendWindow {
 function refuse({ brokerName }: MessageQueue, sends: readonly PendingSend[], cause: Error | undefined): void {
   const error = latestDeadline(sends).refusal(
     `it waited behind earlier sends on its way to ${brokerName}`,
+    { type: 'waited', brokerNames: [brokerName] },
     cause,
   );
   for (const send of sends) send.reject(error);

@@ -1,10 +1,12 @@
 import { ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { MQError, type MQErrorCode } from '../../src/errors.ts';
+import { reasonInRemark, withReason, type FailureReason } from '../../src/network/failure-reason.ts';
 import { refusedOutput } from '../../src/leases/output-frames.ts';
 import { clientFaultIn, isOutage } from '../../src/leases/outside-causes.ts';
 import { excuseOfStep } from '../../src/leases/step-sender.ts';
 import { groupsDown } from '../../src/producer/route-finder.ts';
+import { Deadline } from '../../src/producer/send-deadline.ts';
 
 /** @param at the broker group and the address of its attempt */
 function errorOf(
@@ -15,11 +17,14 @@ function errorOf(
 ): MQError {
   const [brokerName = '', address = ''] = at?.split('@') ?? [];
   const attempts = at === undefined ? [] : [{ brokerName, address, ms, error: '' }];
-  return new MQError(code, `${code} ${at} ${responseCode} ${remark}`, {
-    outcome: 'unavailable',
-    attempts,
-    responseCode,
-  });
+  const details = { outcome: 'unavailable', attempts, responseCode } as const;
+  return withReason(new MQError(code, `${code} ${at} ${responseCode}`, details), reasonInRemark(remark));
+}
+
+/** The error of a send that never started. Its text names another broker group, which must not matter. */
+function neverStarted(reason: FailureReason): MQError {
+  const limit = { source: 'default', ms: 1, stalls: { between: () => 0 } } as const;
+  return new Deadline(limit, 0).refusal('it waited at a, b (maxInFlight)', reason, undefined);
 }
 
 test('only the own cluster has outages', (t) => {
@@ -29,9 +34,9 @@ test('only the own cluster has outages', (t) => {
     [errorOf('ERR_MQ_CONNECT', 'b@gone:1'), true],
     [groupsDown('results', ['b', 'c']), true],
     [groupsDown('results', ['b2', 'other-b']), false],
-    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to b. Send fewer' }), true],
-    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'on its way to a. Send fewer' }), false],
-    [errorOf('ERR_MQ_TOO_MANY', undefined, undefined, { remark: 'in flight (maxInFlightBytes)' }), true],
+    [neverStarted({ type: 'waited', brokerNames: ['b'] }), true],
+    [neverStarted({ type: 'waited', brokerNames: ['a'] }), false],
+    [neverStarted({ type: 'producer-full' }), true],
     [errorOf('ERR_MQ_TOO_MANY'), false],
     [errorOf('ERR_MQ_BROKER', undefined, ResponseCode.SYSTEM_BUSY), false],
     [errorOf('ERR_MQ_CONNECT', 'a@other:1'), false],
@@ -41,7 +46,8 @@ test('only the own cluster has outages', (t) => {
     [errorOf('ERR_MQ_TIMEOUT', 'b@gone:1'), true],
     [errorOf('ERR_MQ_TIMEOUT', 'a@own:1'), false],
     [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 1_500 }), false],
-    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 3_000 }), true],
+    // A probe of the master decides this one.
+    [errorOf('ERR_MQ_TIMEOUT', 'a@own:1', undefined, { ms: 3_000 }), false],
     [errorOf('ERR_MQ_TIMEOUT', 'a@other:1', undefined, { ms: 3_000 }), false],
     [
       errorOf('ERR_MQ_BROKER', 'a@own:1', ResponseCode.SYSTEM_ERROR, {

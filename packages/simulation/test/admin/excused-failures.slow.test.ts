@@ -5,6 +5,7 @@ import { sleep } from '@ledgermq/platform/internal';
 import { plainTopic, ResponseCode } from '@ledgermq/protocol';
 import test from 'ava';
 import { Instance } from '../../src/jobs/instance.ts';
+import { DiskRate } from '../../src/machines/disk-rate.ts';
 import type { Session } from '../../src/world/terminal.ts';
 import { AdminCluster } from './admin-cluster.ts';
 import { createOrders } from './scaling.ts';
@@ -158,6 +159,9 @@ const SILENCES: [string, (world: AdminCluster['world']) => void, number, number?
   ['is frozen', (world) => world.node('n2').pause(), 0],
   ['has a hung disk', (world) => world.node('n2').setDiskStalled(true), 0, 10_000],
   ['always needs longer than their timeout', (world) => world.network.slow('sent-0', 'n2', 1_200), 1],
+  ['has a hung disk and a short timeout', (world) => world.node('n2').setDiskStalled(true), 0],
+  ['has syncs of 4 s', (world) => world.node('n2').setSyncDelay(4_000), 0, 3_500],
+  ['has syncs of 1.5 s', (world) => world.node('n2').setSyncDelay(1_500), 0],
 ];
 
 for (const [fault, begin, letters, retryDeadline = 1_100] of SILENCES) {
@@ -176,6 +180,32 @@ for (const [fault, begin, letters, retryDeadline = 1_100] of SILENCES) {
       },
       { founders: 1 },
     ),
+  );
+}
+
+for (const retryDeadline of [1_000, 3_500]) {
+  test.serial(
+    `a message that the disk cannot write within its timeout of ${retryDeadline} ms finally counts`,
+    (t) =>
+      AdminCluster.run(
+        async (cluster) => {
+          await createTopicsApart(cluster);
+          const work: Work = ({ options, client }) => {
+            const producer = createProducer(
+              'results',
+              { ...options, retryDeadline, compressMsgBodyOverHowmuch: 1_000_000 },
+              client,
+            );
+            return () => producer.send({ ...KEYED, body: Buffer.alloc(60_000) });
+          };
+          const group = startGroup(cluster, 'sent', work, 0);
+          cluster.world.node('n2').disk.setSyncCost(new DiskRate(15_000, () => cluster.world.now));
+          await sendJobs(cluster);
+          await cluster.pass(120_000);
+          t.deepEqual([group.letters.length, group.hasGoneOn], [1, true]);
+        },
+        { founders: 1 },
+      ),
   );
 }
 

@@ -12,11 +12,17 @@ import {
   readOffset,
   ResponseCode,
 } from '@ledgermq/protocol';
-import { decodeDeleteLettersHeader } from '@ledgermq/protocol/internal';
+import {
+  decodeDeleteLettersHeader,
+  WRITE_PROBE,
+  WRITES_HEALTHY,
+  WRITES_SLOW,
+} from '@ledgermq/protocol/internal';
 import type { KeyLookupResult } from '../../replica/group-port.ts';
 import { refused } from '../../service/common/refusal.ts';
 import { TagFilter } from '../../service/filter/tag-filter.ts';
 import type { RecordFound } from '../../service/pull/cold-records.ts';
+import { WriteProbe } from '../../service/send/write-probe.ts';
 import { deleteLetters, isDeletedLetter } from '../../service/topics/deleted-letters.ts';
 import { answer, answering, type Reply } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
@@ -45,12 +51,20 @@ const QUERY_BYTES_MAX = 8 * 1024 * 1024;
  * Positions in queues, and stored messages. As in RocketMQ, a queue that has never received a message is treated as empty,
  * because consumers ask before the first message.
  */
-export function queueProcessors({ service, group }: ProcessorParts): Processors<Name> {
+export function queueProcessors({ service, group, clock }: ProcessorParts): Processors<Name> {
   const { queues } = group;
+  const writes = new WriteProbe(group, service.counters, clock);
   return {
     GET_MAX_OFFSET({ extFields }) {
       const { topic, queueId } = decodeMaxOffsetHeader(extFields);
-      return offsetReply(queues.bounds(topic, queueId)?.maxOffset ?? 0);
+      const offset = queues.bounds(topic, queueId)?.maxOffset ?? 0;
+      if (extFields[WRITE_PROBE] === undefined) return offsetReply(offset);
+      return writes.check().then((isHealthy) => ({
+        extFields: {
+          ...encodeOffsetHeader({ offset }),
+          [WRITE_PROBE]: isHealthy ? WRITES_HEALTHY : WRITES_SLOW,
+        },
+      }));
     },
     GET_MIN_OFFSET({ extFields }) {
       const { topic, queueId } = decodeQueueHeader(extFields);
