@@ -12,7 +12,7 @@ export interface ReplicaInspection {
   readonly hardState: () => HardState;
   readonly status: () => RaftStatus;
   /** Like `status`, but cheaper for frequent calls. */
-  readonly consensus: RaftView;
+  readonly consensus: RaftView & { readonly hasUnsavedTerm?: boolean };
   /** Index of the last applied entry. */
   readonly machineIndex: () => number;
   /** Whether this replica, as master, determined the time from wall clocks; see `GroupClock`. */

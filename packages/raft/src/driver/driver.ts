@@ -177,6 +177,11 @@ export class RaftDriver implements RaftView {
     return this.#executor.suspended ? this.#options.hardState.load().term : this.#node.term;
   }
 
+  /** Whether this member has entered a later term than `term`. Its log in memory may then differ from its files. */
+  get hasUnsavedTerm(): boolean {
+    return this.#node.term !== this.term;
+  }
+
   get leader(): string | null {
     return this.#life.running ? this.#node.leader : null;
   }

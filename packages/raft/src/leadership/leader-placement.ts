@@ -20,8 +20,6 @@ export interface LeaderPlacementParts extends TransferPorts {
   skipLastEntry(): void;
   /** See RaftNode.heardRecently. */
   heardRecently(member: string): boolean;
-  /** See RaftNode.reaches. */
-  reaches(follower: string, voter: string): boolean;
 }
 
 /** The last entry of a transfer follows when all others are applied. A leader with a fault may never get there, and waits only this long. */

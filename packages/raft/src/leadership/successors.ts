@@ -10,6 +10,8 @@ export interface TransferPorts {
   readonly logger: Logger;
   placement(): Placement;
   isConnected(peer: string): boolean;
+  /** See RaftNode.reaches. */
+  reaches(follower: string, voter: string): boolean;
   /** Returns whether the transfer started. */
   transfer(to: string): boolean;
 }
@@ -18,8 +20,18 @@ export interface TransferPorts {
 export function successors(view: LeaderView, ports: TransferPorts): string[] {
   const { drained } = ports.placement();
   return upToDateVoters(view, ports).filter(
-    (voter) => !drained.includes(voter) && view.progressOf(voter)?.acceptsLeadership === true,
+    (voter) =>
+      !drained.includes(voter) &&
+      view.progressOf(voter)?.acceptsLeadership === true &&
+      reachesMajority(view, voter, ports),
   );
+}
+
+/** Whether `member` has connections to enough voters to win an election. */
+function reachesMajority({ id, configuration }: LeaderView, member: string, ports: TransferPorts): boolean {
+  const { voters } = configuration;
+  const reached = voters.filter((voter) => voter === id || voter === member || ports.reaches(member, voter));
+  return reached.length * 2 > voters.length;
 }
 
 /** The other voters that are connected and have all of this leader's log, except for entries that may be in flight. */

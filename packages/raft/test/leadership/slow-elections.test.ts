@@ -80,6 +80,20 @@ test('members that vote quickly learn to wait for a slow vote, and the next fail
   );
 });
 
+test('leadership does not return to a preferred member that reaches no majority', async (t) => {
+  const cluster = await ledByN1({ ...QUICK, preferredReturnMs: 100 }, FIVE);
+  cluster.kill('n1');
+  const { id } = await cluster.awaitLeader(1_000);
+  const term = termOf(cluster);
+  cluster.start('n1');
+  const others = FIVE.filter((one) => one !== 'n1' && one !== id);
+  for (const other of others) cluster.driver('n1').peerClosed(other);
+  await cluster.run(500);
+  t.is(termOf(cluster), term);
+  cluster.driver('n1').peerOpened(others[0] ?? '');
+  await cluster.until('n1 leads again', () => cluster.leader() === 'n1', 500);
+});
+
 test('the timeout follows the length of failed terms, by a factor of at most four, until a term commits', (t) => {
   const backoff = new ElectionBackoff(20);
   const factorAfter = (ticks: number, hasCommitted = false): number => {

@@ -341,8 +341,9 @@ export class GroupChecks {
   #requireKept(memory: MemberMemory, now: Observation): void {
     const { acknowledged, acknowledgedTerm, life } = memory;
     if (acknowledged === null || now.life !== life) return;
-    // Its log may have lost the entry before its files do.
-    if (now.lastIndex >= acknowledged.index && this.#holds(memory, acknowledged)) return;
+    // Its log may have lost the entry before its files do. In a later term it may, but the files must keep it until that term is saved.
+    const isInLog = now.lastIndex >= acknowledged.index || now.hasUnsavedTerm === true;
+    if (isInLog && this.#holds(memory, acknowledged)) return;
     memory.acknowledged = null;
     // A leader of a later term may replace it.
     if (now.term !== acknowledgedTerm || this.#ports.damaged(now.id)) return;

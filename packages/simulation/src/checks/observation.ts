@@ -22,6 +22,8 @@ export interface Observation {
   readonly machineIndex: number;
   /** As of `applied`. */
   readonly configuration: ConfigurationState;
+  /** It has entered a later term than `term`, and is saving that. */
+  readonly hasUnsavedTerm?: boolean;
   readonly savedTerm: number;
   readonly savedVote: string | null;
   readonly log: LogView;
@@ -44,6 +46,7 @@ export function observe(id: string, life: number, inspection: ReplicaInspection)
     applied: appliedIndex,
     configuration,
     machineIndex: inspection.machineIndex(),
+    hasUnsavedTerm: inspection.consensus.hasUnsavedTerm === true,
     savedTerm: hardState.term,
     savedVote: hardState.votedFor,
     log,

@@ -214,8 +214,8 @@ export const brokerMutants: readonly Mutant[] = [
     name: 'reads-beyond-the-queue',
     breaks: 'the reported end of a queue is too high by one',
     module: broker('remoting/processors/queues'),
-    find: 'return offsetReply(queues.bounds(topic, queueId)?.maxOffset ?? 0);',
-    replace: 'return offsetReply((queues.bounds(topic, queueId)?.maxOffset ?? -1) + 1);',
+    find: 'const offset = queues.bounds(topic, queueId)?.maxOffset ?? 0;',
+    replace: 'const offset = (queues.bounds(topic, queueId)?.maxOffset ?? -1) + 1;',
     expectedCheckers: ['watermark-regression', 'future-watermark'],
   },
   {
