@@ -38,6 +38,9 @@ export interface LogWriterParts {
  * entries only after they were reported as durable. For the core it looks like a very slow disk. The amount of held data is
  * limited, because the driver accepts no appends and no proposals while the disk is full.
  *
+ * Entries are held in the same way at the end of a segment, until a sync has made that segment durable. The log would otherwise sync it
+ * on the event loop, and a slow disk would stop this member's heartbeats.
+ *
  * Invariant: while entries are held, they are written before any others, oldest first.
  */
 export class LogWriter {
@@ -61,6 +64,7 @@ export class LogWriter {
         if (!parts.config.asyncFlush && !this.#halted) this.#groupCommit.start();
         parts.listener.onDurable(index, term);
         parts.listener.deliver(waiting);
+        if (this.#held.length > 0) this.#continueAfterSync();
         parts.listener.onSynced();
       },
       onFailure: (error) => parts.listener.onFailure(error),
@@ -135,7 +139,7 @@ export class LogWriter {
   resume(): void {
     this.#paused = false;
     // If the disk is full, the retry timer takes care of it.
-    if (!this.#full) this.#writeHeld();
+    if (this.#retryTimer === null) this.#writeHeld();
   }
 
   /**
@@ -169,21 +173,49 @@ export class LogWriter {
     return this.#groupCommit.finish();
   }
 
+  /** Appends as many entries as need no blocking sync and have space, and holds the others. */
   #write(entries: readonly Entry[]): void {
+    const { log, config, listener } = this.#parts;
+    let written: Entry | undefined;
+    let rest = entries;
+    while (rest.length > 0) {
+      const count = Math.max(log.appendableCount?.(rest) ?? rest.length, this.#groupCommit.clean ? 1 : 0);
+      if (count === 0 || !this.#tryAppend(count === rest.length ? rest : rest.slice(0, count))) break;
+      if (count === rest.length) return;
+      written = rest[count - 1];
+      rest = rest.slice(count);
+    }
+    this.#hold(rest);
+    if (config.asyncFlush && written !== undefined) listener.onWritten(written.index, written.term);
+    this.#groupCommit.start();
+  }
+
+  /** A sync has ended while entries are held. */
+  #continueAfterSync(): void {
+    if (this.#paused || this.#halted || this.#retryTimer !== null) return;
+    try {
+      this.#writeHeld();
+    } catch (error) {
+      this.#parts.listener.onFailure(error);
+    }
+  }
+
+  /** Returns false if the disk is full. */
+  #tryAppend(entries: readonly Entry[]): boolean {
     try {
       this.#parts.log.append(entries);
     } catch (error) {
       if (errorCode(error) !== 'DISK_FULL') throw error;
       // The append has already truncated the entries that it was meant to replace.
       this.#groupCommit.cut((entries[0] as Entry).index);
-      this.#hold(entries);
       this.#becameFull();
       if (this.#retryTimer === null) this.#armRetry();
-      return;
+      return false;
     }
     if (this.#full) this.#becameFree();
     this.#entriesAppended += entries.length;
     this.#groupCommit.appended(entries as readonly [Entry, ...Entry[]]);
+    return true;
   }
 
   /** The core never replaces entries before it knows whether they are durable, so these follow the held ones. */

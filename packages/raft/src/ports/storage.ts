@@ -51,6 +51,12 @@ export interface LogStorage {
   append(entries: readonly Entry[]): void;
 
   /**
+   * How many of these entries, from the first on, `append` can write without closing a file. Closing one blocks the event loop unless
+   * the log is synced, so a driver waits for that before it appends more. Without this method, a driver appends all entries at once.
+   */
+  appendableCount?(entries: readonly Entry[]): number;
+
+  /**
    * Resolves when all appends and truncations before this call are durable. Only one call may run at a time. Rejects with
    * `STORAGE_FAILED`.
    */

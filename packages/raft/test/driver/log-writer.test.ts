@@ -197,3 +197,44 @@ test('new entries are not written before delayed ones', (t) => {
   const again = entriesAfter({ index: 0, term: 0, address: 0, hash: 0 }, [{ term: 2, bytes: 1 }]);
   t.throws(() => one.writer.append(again), { code: 'INVARIANT_VIOLATED' });
 });
+
+/** Gives the log segments of three entries. */
+function withSegments(one: Fixture): Fixture {
+  const appendableCount = ({ length }: readonly Entry[]): number =>
+    Math.min(length, (3 - (one.log.lastPosition().index % 3)) % 3);
+  Object.assign(one.log, { appendableCount });
+  return one;
+}
+
+for (const asyncFlush of [false, true]) {
+  test(`the next segment begins only when the last one is synced, with asyncFlush ${asyncFlush}`, async (t) => {
+    const one = withSegments(new Fixture(asyncFlush));
+    one.take(5, 1);
+    one.take(2, 2);
+    for (const end of [3, 6]) {
+      t.is(one.log.lastPosition().index, end);
+      t.deepEqual([one.delivered, one.written.at(-1)], [[], asyncFlush ? end : undefined]);
+      await one.endSync();
+    }
+    t.is(one.log.lastPosition().index, 7);
+    if (!asyncFlush) await one.endSync();
+    t.deepEqual(one.delivered, [1, 2]);
+  });
+}
+
+test('entries that wait for the end of a segment outlast a full disk and a pause', async (t) => {
+  const one = withSegments(new Fixture());
+  one.take(8, 1);
+  one.log.failAppend = full;
+  await one.endSync();
+  t.true(one.writer.diskFull);
+  one.log.failAppend = null;
+  one.clock.step(raftConfigDefaults.diskFullRetryMs);
+  const paused = one.writer.pause();
+  await one.endSync();
+  await paused;
+  t.is(one.log.lastPosition().index, 6);
+  one.writer.resume();
+  await one.endSync();
+  t.deepEqual([one.durable, one.delivered, one.failures], [[3, 6, 8], [1], []]);
+});

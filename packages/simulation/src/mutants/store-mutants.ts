@@ -34,6 +34,13 @@ export const storeMutants: readonly Mutant[] = [
     module: store('log/log-tail'),
     find: 'if (last.isDirty)\n            last.syncNow();\n        last.seal();',
     replace: 'last.seal();',
+    also: [
+      {
+        module: store('log/segment-log'),
+        find: 'this.#parts.tail.appendableCount(entries)',
+        replace: 'entries.length',
+      },
+    ],
     expectedCheckers: ['acknowledged-durable', 'committed-durable'],
   },
   {

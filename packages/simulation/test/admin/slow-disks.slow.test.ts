@@ -4,7 +4,8 @@ import test from 'ava';
 import { AdminCluster } from './admin-cluster.ts';
 import { createOrders } from './scaling.ts';
 
-const DEFAULT_TIMES = { tickMs: 50, heartbeatTicks: 2, electionTimeoutTicks: 20, segmentBytes: 8_388_608 };
+/** The segments are small, so that some of them end during each test. */
+const DEFAULT_TIMES = { tickMs: 50, heartbeatTicks: 2, electionTimeoutTicks: 20, segmentBytes: 16_384 };
 const REPLICATION = { appendEntriesMax: 1_024, inflightMessagesMax: 256, checkpointBytes: 16_777_216 };
 
 /** Begins 100 sends with a timeout of 20 s, two a second. Resolves to the number that have failed. */

@@ -60,6 +60,15 @@ export class LogTail {
     if (refusal !== null) throw refusal;
   }
 
+  /** The number of leading entries that fit into the last segment; 0 if they replace entries, which ends that segment too. */
+  appendableCount(entries: readonly Entry[]): number {
+    const [first] = entries;
+    const last = this.#parts.segments.last();
+    if (first === undefined || first.index <= this.#last.index) return 0;
+    if (last?.isActive !== true) return 1;
+    return this.#isFull(last, first) ? 0 : this.#runEnd(last, entries, 0);
+  }
+
   /** A snapshot at `position` replaced all entries: removes them and quarantines their files. */
   restart(position: LogPosition): void {
     const { segments, cache, durability, reader } = this.#parts;
@@ -141,10 +150,15 @@ export class LogTail {
 
   #endSegmentIfFull(entry: Entry | undefined): void {
     const last = this.#parts.segments.last();
-    if (last === undefined || !last.isActive || last.lastIndex === last.start.index) return;
-    if (last.fileBytes + (entry?.frame.length ?? 0) <= this.#parts.config.segmentBytes) return;
+    if (last === undefined || !last.isActive || !this.#isFull(last, entry)) return;
     if (last.isDirty) last.syncNow();
     last.seal();
+  }
+
+  /** An empty segment takes an entry of any size. */
+  #isFull(segment: Segment, entry: Entry | undefined): boolean {
+    if (segment.lastIndex === segment.start.index) return false;
+    return segment.fileBytes + (entry?.frame.length ?? 0) > this.#parts.config.segmentBytes;
   }
 
   #writableSegment(): Segment {

@@ -214,6 +214,11 @@ export class SegmentLog implements LogStorage {
     metrics.appendedBytes.add(bytesOf(entries));
   }
 
+  /** See `LogStorage.appendableCount`. */
+  appendableCount(entries: readonly Entry[]): number {
+    return this.#parts.tail.appendableCount(entries);
+  }
+
   /** While set, appends of data fail with DISK_FULL: the remaining space is reserved for elections and other files. */
   refuseAppends(refused: boolean): void {
     this.#parts.tail.refused = refused;
