@@ -11,7 +11,7 @@ const FACTOR_MAX = 1_024;
  * the length of that term. For example, if a vote takes 10 s and the timeout is 1 s, the second term waits 4 s and the third 11 s.
  *
  * Invariants: the longer timeout applies only until a term has a leader, so the loss of a leader is noticed as quickly as ever. It returns
- * to normal when a term commits an entry. A term that fails within the usual timeout, as after a split vote, does not lengthen it.
+ * to normal when a term commits an entry. A term that fails within the usual timeout, as a split vote does after a leader was killed, does not lengthen it.
  */
 export class ElectionBackoff {
   readonly #timeoutTicks: number;

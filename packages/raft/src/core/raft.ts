@@ -220,6 +220,7 @@ export class Raft implements RaftMember {
     this.#memberState.tick();
     this.#tryRepaired();
     this.electionBackoff.tick(() => this.log.term(this.log.commitIndex) === this.#term);
+    this.#candidacy?.ageVotes();
     if (!this.saving || this.leading !== null) this.#behaviour.tick();
   }
 

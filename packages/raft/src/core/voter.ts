@@ -92,12 +92,14 @@ export class Voter {
       to: message.from,
       term: raft.term,
       granted,
+      ...(message.round === undefined ? {} : { round: message.round }),
     } as const;
     if (!granted) {
       raft.send(response);
       return;
     }
-    raft.castVote(message.from);
+    // A candidate that cannot win must not keep its voters from campaigning by repeating its request.
+    if (message.round === undefined || raft.votedFor !== message.from) raft.castVote(message.from);
     raft.sendAfterSync(response);
   }
 

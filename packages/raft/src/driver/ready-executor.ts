@@ -114,7 +114,7 @@ export class ReadyExecutor {
 
   /**
    * Whether the next Ready must wait until term and vote are saved. They are saved in the background, because a slow disk would otherwise
-   * block the heartbeats of all other groups in this thread. Until then this member sends nothing, but it announces who leads, so that
+   * block the heartbeats of all other groups in this thread. Until then this member neither votes nor acknowledges, but it announces who leads, so that
    * requests are forwarded.
    */
   waitsForDisk(): boolean {
@@ -131,13 +131,15 @@ export class ReadyExecutor {
   handle(ready: Ready): void {
     const { options, life } = this.#parts;
     const { entries } = ready;
+    // The role may have changed back since it was announced.
+    const wasAnnounced = this.#unsavedRole !== null;
     this.#unsavedRole = null;
     const saved = life.attempt(() => {
       if (ready.hardState !== null) options.hardState.save(ready.hardState);
       this.#writer.append(entries);
     }, 'STORAGE_FAILED');
     if (!saved) return;
-    if (ready.roleChange !== null) this.#parts.onRole();
+    if (ready.roleChange !== null || wasAnnounced) this.#parts.onRole();
     // A vote that may leave now goes first. A later pre-vote for the same candidate would otherwise end the term that it can win.
     if (entries.length === 0) this.#writer.release(undefined, ready.afterSync);
     this.deliver(ready.messages);
@@ -205,6 +207,12 @@ export class ReadyExecutor {
     return true;
   }
 
+  /** No Ready follows the save, so nothing else would correct what `waitsForDisk` has announced. */
+  #endWait(): void {
+    this.#unsavedRole = null;
+    this.#parts.onRole();
+  }
+
   /** Returns false if there is nothing to save, or if the storage has only the blocking `save`. */
   #beginSave(): boolean {
     const { options, node, life } = this.#parts;
@@ -215,7 +223,7 @@ export class ReadyExecutor {
     this.#saved = options.hardState.saveInBackground(state).then(
       () => {
         node.endSave();
-        if (!node.hasReady()) this.#unsavedRole = null;
+        if (!node.hasReady() && life.running) life.attempt(() => this.#endWait(), 'INVARIANT_VIOLATED');
         this.#parts.onSynced();
       },
       (error: unknown) => life.fail(error, 'STORAGE_FAILED'),

@@ -70,11 +70,25 @@ function fieldsOf(message: Message): Proto {
       return { type, term, granted, blank, empty, life, commit, commitTerm };
     }
     case 'vote-request': {
-      const { lastIndex, lastTerm, transfer, bootstrap, life } = message;
-      return { type: PeerMessageType.VOTE_REQUEST, term, lastIndex, lastTerm, transfer, bootstrap, life };
+      const { lastIndex, lastTerm, transfer, bootstrap, life, round = 0 } = message;
+      return {
+        type: PeerMessageType.VOTE_REQUEST,
+        term,
+        lastIndex,
+        lastTerm,
+        transfer,
+        bootstrap,
+        life,
+        round,
+      };
     }
     case 'vote-response':
-      return { type: PeerMessageType.VOTE_RESPONSE, term, granted: message.granted };
+      return {
+        type: PeerMessageType.VOTE_RESPONSE,
+        term,
+        granted: message.granted,
+        round: message.round ?? 0,
+      };
     case 'append-request': {
       const { prevIndex, prevTerm, prevHash = 0, commit, entries } = message;
       const type = PeerMessageType.APPEND_REQUEST;
@@ -168,10 +182,26 @@ function messageWithoutNote(
     }
     case PeerMessageType.VOTE_REQUEST: {
       const flags = { transfer: proto.transfer ?? false, bootstrap: proto.bootstrap ?? false };
-      return { type: 'vote-request', from, to, term, ...lastOf(proto), ...flags, life: proto.life ?? 0 };
+      return {
+        type: 'vote-request',
+        from,
+        to,
+        term,
+        ...lastOf(proto),
+        ...flags,
+        life: proto.life ?? 0,
+        ...voteRoundOf(proto),
+      };
     }
     case PeerMessageType.VOTE_RESPONSE:
-      return { type: 'vote-response', from, to, term, granted: proto.granted ?? false };
+      return {
+        type: 'vote-response',
+        from,
+        to,
+        term,
+        granted: proto.granted ?? false,
+        ...voteRoundOf(proto),
+      };
     case PeerMessageType.APPEND_REQUEST:
       return appendRequest(proto, { from, to, term }, entries, limits);
     case PeerMessageType.APPEND_ACCEPTED:
@@ -332,4 +362,9 @@ function safeInteger(value: number | { toNumber(): number } | null | undefined):
   const number = typeof value === 'number' ? value : value.toNumber();
   if (Number.isSafeInteger(number) && number >= 0) return number;
   throw new RaftError('PEER_FRAME_INVALID', `the number ${number} is out of range`);
+}
+
+function voteRoundOf(proto: Proto): { readonly round?: number } {
+  const round = safeInteger(proto.round);
+  return round === 0 ? {} : { round };
 }

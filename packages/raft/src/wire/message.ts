@@ -64,11 +64,15 @@ export interface VoteRequest extends Envelope {
   readonly transfer: boolean;
   readonly bootstrap: boolean;
   readonly life: number;
+  /** How often the candidate has repeated this request. Omitted means 0. */
+  readonly round?: number;
 }
 
 export interface VoteResponse extends Envelope {
   readonly type: 'vote-response';
   readonly granted: boolean;
+  /** The round of the request. Omitted means 0, which releases before 0.5.0 answer to all rounds. */
+  readonly round?: number;
 }
 
 /**

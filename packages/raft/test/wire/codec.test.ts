@@ -111,6 +111,12 @@ const plainMessage: fc.Arbitrary<Message> = fc.oneof(
     life: u32,
   }),
   fc.record({ type: fc.constant('vote-response' as const), ...base, granted: fc.boolean() }),
+  fc.record({
+    type: fc.constant('vote-response' as const),
+    ...base,
+    granted: fc.boolean(),
+    round: fc.integer({ min: 1 }),
+  }),
   fc.record({ type: fc.constant('append-accepted' as const), ...base, index: n, repairing: fc.boolean() }),
   fc.record({
     type: fc.constant('append-rejected' as const),

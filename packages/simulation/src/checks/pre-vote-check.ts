@@ -31,7 +31,8 @@ export class PreVoteCheck {
         this.#granted.set(message.to, { term: message.term, by: new Set([message.from]) });
       return;
     }
-    if (message.type !== 'vote-request' || message.transfer) return;
+    // A later round repeats the request of a term that has begun.
+    if (message.type !== 'vote-request' || message.transfer || message.round !== undefined) return;
     const granted = this.#granted.get(message.from);
     const agreed: ReadonlySet<string> = granted?.term === message.term ? granted.by : new Set();
     if (this.#isQuorum(message.from, (voter) => voter === message.from || agreed.has(voter))) return;

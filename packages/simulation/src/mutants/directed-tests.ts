@@ -14,6 +14,7 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'no-check-quorum': 'thesis §6.2 a leader without a quorum steps down*',
     'follower-acknowledges-unmatched-tail': '§5.3 a follower acknowledges only*',
   },
+  'raft/forgotten-votes': { 'forgotten-vote-counts': 'a vote does not count after*' },
   'raft/core/raft-log': { 'old-append-truncates': 'an append that repeats existing entries*' },
   'raft/interaction': {
     'follower-commits-one-more': 'transfer.txt',

@@ -21,6 +21,14 @@ export const raftMutants: readonly Mutant[] = [
     expectedCheckers: ['vote-durable', 'term-monotone'],
   },
   {
+    name: 'forgotten-vote-counts',
+    breaks: 'a candidate counts a vote for so long that its voter may have lost its files and been repaired',
+    module: raft('core/candidate'),
+    find: 'const VOTE_ROUNDS = 1;',
+    replace: 'const VOTE_ROUNDS = Infinity;',
+    expectedCheckers: ['leader-completeness'],
+  },
+  {
     name: 'votes-twice',
     breaks: 'a member can vote more than once per term',
     module: raft('core/voter'),
