@@ -45,6 +45,11 @@ export class NoResponseError extends RemotingConnectException {
   override readonly name: string = 'RemotingConnectException';
 }
 
+/** The error for a call that needs broker groups that are down. */
+export function groupsAreDown(text: string, brokerNames: readonly string[]): NoResponseError {
+  return withReason(new NoResponseError(text, { outcome: 'unavailable' }), { type: 'waited', brokerNames });
+}
+
 /** The error for a response that is no success. */
 export function refusalBy(brokerName: string, { code, remark }: RemotingCommand): MQBrokerException {
   const outcome = remark?.startsWith('[UNKNOWN_OUTCOME]') === true ? 'unknown' : 'rejected';

@@ -2,7 +2,6 @@ import type { MessageQueue } from '@ledgermq/protocol';
 import { allocateQueuesAveragely } from '@ledgermq/protocol/internal';
 import { createHash } from 'node:crypto';
 import { queueKey } from '../network/message-queue.ts';
-import type { TopicRoute } from '../network/route-cache.ts';
 
 export { allocateQueuesAveragely, allocateQueuesByCircle } from '@ledgermq/protocol/internal';
 
@@ -39,18 +38,18 @@ export function allocateQueuesByHash(
 }
 
 /**
- * Applies `allocateQueuesAveragely` twice: to the queues that get messages, and to the old ones, in broker groups that take no more sends.
+ * Applies `allocateQueuesAveragely` twice: to the queues in `home`, the broker group to which a topic moves, and to its old ones.
  * Old queues stay for days after a topic has moved, and a member that had only those would be idle. They go to the last members first,
  * because the first ones get more of the other queues.
  */
 export function allocateOldQueuesSeparately(
-  { subscribeQueues, publishQueues }: TopicRoute,
+  queues: readonly MessageQueue[],
+  home: string,
   members: readonly string[],
   member: string,
 ): MessageQueue[] {
-  const open = new Set(publishQueues.map(({ brokerName }) => brokerName));
-  const live = subscribeQueues.filter(({ brokerName }) => open.size === 0 || open.has(brokerName));
-  const old = subscribeQueues.filter(({ brokerName }) => open.size > 0 && !open.has(brokerName));
+  const live = queues.filter(({ brokerName }) => brokerName === home);
+  const old = queues.filter(({ brokerName }) => brokerName !== home);
   const sorted = [...new Set(members)].sort();
   const opposite = sorted.at(-1 - sorted.indexOf(member)) ?? member;
   return [

@@ -34,7 +34,7 @@ export interface ConsumerOptions extends ClientOptions {
   /**
    * Assigns queues to the members of the group, which must all use the same strategy: `allocateQueuesAveragely`,
    * `allocateQueuesByCircle`, `allocateQueuesByHash` or a function of your own. Default `allocateQueuesAveragely`. If all members
-   * have that default, they divide the queues of broker groups that take no more sends separately from the others.
+   * have that default, they divide the old queues of a moved topic separately from the new ones.
    */
   readonly allocateMessageQueueStrategy?: AllocateMessageQueueStrategy | undefined;
   /** For CONSUME_FROM_TIMESTAMP: `yyyyMMddHHmmss` in local time. Default: half an hour ago. */

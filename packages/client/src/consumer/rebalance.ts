@@ -8,7 +8,7 @@ import {
   ResponseCode,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { SEPARATES_OLD_QUEUES } from '@ledgermq/protocol/internal';
+import { MOVING_TOPICS } from '@ledgermq/protocol/internal';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import { allocateOldQueuesSeparately } from './allocate-queues.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
@@ -61,8 +61,8 @@ const LOOKS_AT_GROWING_TOPIC = 10;
 
 interface Members {
   readonly ids: readonly string[];
-  /** See `SEPARATES_OLD_QUEUES`. */
-  readonly separateOldQueues: boolean;
+  /** By topic, the broker group to which it moves; see `MOVING_TOPICS`. */
+  readonly homes: ReadonlyMap<string, string | undefined>;
 }
 
 /** The members of the group by broker name, cached for one round. */
@@ -239,14 +239,16 @@ export class Rebalance {
     const chosen = assignedQueues(topic);
     let wanted: readonly MessageQueue[] = chosen ?? route.subscribeQueues;
     if (chosen === null && config.messageModel === 'CLUSTERING') {
-      const { ids: group, separateOldQueues } = await this.#membersFor(route, members);
+      const { ids: group, homes } = await this.#membersFor(route, members);
       if (!group.includes(config.clientId)) return false;
       this.#ports.onMembers(group);
-      wanted = separateOldQueues
-        ? allocateOldQueuesSeparately(route, group, config.clientId)
-        : config.callbacks.run(() =>
-            config.allocateMessageQueueStrategy(route.subscribeQueues, group, config.clientId),
-          );
+      const home = homes.get(topic);
+      wanted =
+        home !== undefined
+          ? allocateOldQueuesSeparately(route.subscribeQueues, home, group, config.clientId)
+          : config.callbacks.run(() =>
+              config.allocateMessageQueueStrategy(route.subscribeQueues, group, config.clientId),
+            );
     }
     if (this.#stopped) return true;
     await this.#revokeOthers(topic, new Set(wanted.map(queueKey)));
@@ -278,7 +280,8 @@ export class Rebalance {
     });
     // An error means that the group has no member there, because this member's heartbeat has not arrived yet.
     const ids = response.code === ResponseCode.SUCCESS ? decodeConsumerList(response.body) : [];
-    return { ids, separateOldQueues: response.extFields[SEPARATES_OLD_QUEUES] !== undefined };
+    const moves = response.extFields[MOVING_TOPICS]?.split(',').map((move) => move.split('=')) ?? [];
+    return { ids, homes: new Map(moves.map(([topic = '', home]) => [topic, home])) };
   }
 
   async #revokeOthers(topic: string, wanted: ReadonlySet<string>): Promise<void> {
@@ -411,7 +414,7 @@ export class Rebalance {
   }
 }
 
-/** A string that is equal for the same queues in the same order, of which the same ones take sends. */
+/** A string that is equal for the same queues in the same order, of which the same ones take sends. The undo of a move changes only that. */
 function keysOf(route: TopicRoute | null): string {
   return route === null ? '' : [...route.subscribeQueues, ...route.publishQueues].map(queueKey).join();
 }

@@ -24,8 +24,6 @@ const FRAME_BYTES_MAX = 131_072;
 const RETRY_MS = 2_000;
 const LIMITS: RequestLimits = { ...PERSISTENT, retry: throughOutage(RETRY_MS, RETRY_MS), repeatable: true };
 
-/** Precedes the remark of a broker in an error. */
-
 /** Outputs of one step that fit into a frame. */
 interface Part {
   readonly queue: MessageQueue;

@@ -73,11 +73,13 @@ export class OutageCheck {
     if (isOutage(failed, health)) return 'outage';
     if (failed.code !== 'ERR_MQ_TIMEOUT') return 'transient';
     const own = failed.attempts.filter(({ address }) => health.addresses.has(address));
-    const states = await Promise.all(
-      own.map(({ address }) => sharedCall(this.#probes, address, () => this.#probeTwice(address, topic))),
-    );
-    if (own.length === 0 || states.includes('healthy')) return 'transient';
-    return states.includes('responsive') && !isUnreachable(failed) ? 'transient' : 'outage';
+    const excuses = own.map(async ({ address }): Promise<Excuse> => {
+      const state = await sharedCall(this.#probes, address, () => this.#probeTwice(address, topic));
+      if (state === 'healthy' || (state === 'responsive' && !isUnreachable(failed))) return 'transient';
+      throw failed;
+    });
+    // One master that serves decides, without waiting for the silent addresses.
+    return own.length === 0 ? 'transient' : Promise.any(excuses).catch((): Excuse => 'outage');
   }
 
   /** The first probe may have waited behind the handler's own send, such as a message that is too large for its timeout. */

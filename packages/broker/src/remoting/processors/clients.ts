@@ -25,6 +25,8 @@ import {
   CLIENT_LANGUAGE,
   CLIENT_PROTOCOL,
   MAY_LACK_CHECKER,
+  MOVING_TO,
+  MOVING_TOPICS,
   SEPARATES_OLD_QUEUES,
   SHARES_ID,
   decodeAssignmentQuery,
@@ -35,7 +37,11 @@ import {
   requestModeOf,
 } from '@ledgermq/protocol/internal';
 import { callableMember, callConsumer, memberOffsets } from '../../service/clients/consumer-calls.ts';
-import type { ClientEntry, ClientRegistry } from '../../service/clients/client-registry.ts';
+import type {
+  ClientEntry,
+  ClientRegistry,
+  ConsumerGroupView,
+} from '../../service/clients/client-registry.ts';
 import { DONE, refused } from '../../service/common/refusal.ts';
 import type { QueuesLocked } from '../../service/locks/queue-lock-operations.ts';
 import { TASK_LOCK_GROUP } from '../../machine/tables/queue-lock-table.ts';
@@ -65,7 +71,11 @@ const PRODUCERS_PER_TURN = 2_000;
 const PROTOCOL_LENGTH_MAX = 64;
 
 /** The sessions and queue locks of clients, and what administrators ask about clients. */
-export function clientProcessors({ service, group: { groups }, clock }: ProcessorParts): Processors<Name> {
+export function clientProcessors({
+  service,
+  group: { groups, topics },
+  clock,
+}: ProcessorParts): Processors<Name> {
   const { clients, sessions, filters, locks, records } = service;
   return {
     HEART_BEAT({ language, version, extFields, body }, context) {
@@ -96,9 +106,8 @@ export function clientProcessors({ service, group: { groups }, clock }: Processo
       const { consumerGroup } = decodeConsumerGroupHeader(extFields);
       const ids = sessions.membersOf(consumerGroup);
       if (ids.length === 0) return refused('failed', `no consumer for this group, ${consumerGroup}`);
-      const members = [...(clients.consumerGroup(consumerGroup)?.clients.values() ?? [])];
-      const agree = members.every(({ separatesOldQueues }) => separatesOldQueues === true);
-      return { extFields: agree ? { [SEPARATES_OLD_QUEUES]: 'true' } : {}, body: encodeConsumerList(ids) };
+      const moving = movingTopicsOf(clients.consumerGroup(consumerGroup), topics);
+      return { extFields: moving === '' ? {} : { [MOVING_TOPICS]: moving }, body: encodeConsumerList(ids) };
     },
     QUERY_ASSIGNMENT({ body }) {
       const query = decodeAssignmentQuery(body);
@@ -204,4 +213,19 @@ function connectionOf({ clientId, connection, language, version }: ClientEntry):
 function consumerLocksIn(body: Buffer): ReturnType<typeof decodeLockQueues> {
   const locks = decodeLockQueues(body);
   return locks.consumerGroup === TASK_LOCK_GROUP ? { ...locks, mqSet: [] } : locks;
+}
+
+/** The value of `MOVING_TOPICS`; empty if there is none. */
+function movingTopicsOf(
+  group: ConsumerGroupView | undefined,
+  topics: ProcessorParts['group']['topics'],
+): string {
+  if (group === undefined) return '';
+  const moves = [...group.subscriptions.keys()].flatMap((topic) => {
+    const home = topics.get(topic)?.attributes[MOVING_TO];
+    return home === undefined || home === '' ? [] : `${topic}=${home}`;
+  });
+  const agree =
+    moves.length > 0 && [...group.clients.values()].every((one) => one.separatesOldQueues === true);
+  return agree ? moves.join() : '';
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
-import { NoResponseError, NotFoundError, notPossible } from '../errors.ts';
+import { groupsAreDown, type NoResponseError, NotFoundError, notPossible } from '../errors.ts';
 import type { Topics } from './topics.ts';
 
 /**
@@ -46,9 +46,7 @@ export async function homesOf(
 }
 
 export function mayBeDown(topic: string, down: Brokers): NoResponseError {
-  return new NoResponseError(`${topic} may be in a broker group that is down: ${down.join(', ')}`, {
-    outcome: 'unavailable',
-  });
+  return groupsAreDown(`${topic} may be in a broker group that is down: ${down.join(', ')}`, down);
 }
 
 /** Whether some of these broker groups have left, and no other takes them for active. One that has crashed may return with what it was told. */

@@ -14,7 +14,7 @@ import {
 import { badOptions, MQClientException, MQBrokerException } from '../../errors.ts';
 import { isRetiring } from '../../network/topic-growth.ts';
 import { brokersOf, ELECTION_MS, type Brokers, type Cluster } from '../cluster.ts';
-import { NoResponseError, NotFoundError, notPossible, refusalBy } from '../errors.ts';
+import { groupsAreDown, NoResponseError, NotFoundError, notPossible, refusalBy } from '../errors.ts';
 import { brokerGroupFor } from './placement.ts';
 
 export interface ScheduleOnBroker extends StoredSchedule {
@@ -219,7 +219,5 @@ export class Schedules {
 
 function requireAllRunning(topic: string, { down }: Holders): void {
   if (down.length > 0)
-    throw new NoResponseError(`${down.join(', ')} is down, and may have this schedule of ${topic}`, {
-      outcome: 'unavailable',
-    });
+    throw groupsAreDown(`${down.join(', ')} is down, and may have this schedule of ${topic}`, down);
 }

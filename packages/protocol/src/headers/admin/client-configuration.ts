@@ -21,11 +21,15 @@ export const MAY_LACK_CHECKER = 'mayLackChecker';
 /** Field of a heartbeat: the gateway has several Telemetry streams with this client id. */
 export const SHARES_ID = 'sharesId';
 
-/**
- * Field of a heartbeat: this consumer can divide the queues that take no more sends separately from the others. In a response to
- * GET_CONSUMER_LIST_BY_GROUP it says that all members can, so that they all do. Members that disagreed would leave queues without an owner.
- */
+/** Field of a heartbeat: this consumer divides the old queues of a topic separately if the broker names it in `MOVING_TOPICS`. */
 export const SEPARATES_OLD_QUEUES = 'separatesOldQueues';
+
+/**
+ * Field of a response to GET_CONSUMER_LIST_BY_GROUP, if all members have `SEPARATES_OLD_QUEUES`: the group's topics that are moving, as
+ * `topic=brokerName,…` with the broker group that stays. All members learn this from one broker, because members that disagreed would leave
+ * queues without an owner.
+ */
+export const MOVING_TOPICS = 'movingTopics';
 
 const TOPIC_STATES = ['stored', 'creatable', 'missing'] as const;
 
