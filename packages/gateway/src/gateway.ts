@@ -257,6 +257,7 @@ class Entrance implements GroupFigures {
       backlog,
       onOverload: () => (this.refusedSends += 1),
       target: () => this.#finder.target,
+      sendWaitMs: () => this.#finder.sendWaitMs,
       isUp: (target) => this.#finder.isUp(target),
       isFollower: (target) => this.#finder.isFollower(target),
       watchOf: (target) => this.#finder.connectionTo(target),
@@ -282,10 +283,12 @@ class Entrance implements GroupFigures {
       {
         onOpen: (client) =>
           client.rejectLargeSends((head, unreadBytes) => {
+            const session = this.#sessions.get(client);
             const isLight =
-              this.#sessions.get(client)?.hasPendingSends !== true &&
-              frameBytes(head).readInt32BE(0) <= LIGHT_BYTES_MAX;
-            return backlog.isFull(net.clock.monotonic(), unreadBytes) && !isLight;
+              session?.hasPendingSends !== true && frameBytes(head).readInt32BE(0) <= LIGHT_BYTES_MAX;
+            const rejects = backlog.isFull(net.clock.monotonic(), unreadBytes) && !isLight;
+            if (rejects) session?.holdBack();
+            return rejects;
           }),
         onFrames: (frames, client) => this.#sessionOf(client).onFrames(frames),
         onRefused: (why, address, reason) => rejections.refused(why, address, reason),

@@ -3,17 +3,23 @@ import { RelayBacklog } from '../src/relay/relay-backlog.ts';
 import { SendLimit } from '../src/relay/send-limit.ts';
 
 /** A master stores sends in their order. Both functions return sends per 10 ms. */
-function relay(offered: (now: number) => number, capacity: (now: number) => number, latencyMs = 0) {
-  const limit = new SendLimit();
+function relay(
+  offered: (now: number, pending: number) => number,
+  capacity: (now: number) => number,
+  latencyMs = 0,
+  waitMs = 0,
+) {
+  const limit = new SendLimit(() => waitMs);
   const pending: number[] = [];
-  const result = { stored: 0, refused: 0, lateSlowestMs: 0, refusedAt: 0, limit };
+  const result = { stored: 0, refused: 0, lateSlowestMs: 0, refusedAt: 0, told: 0, limit };
   for (let now = 0; now < 30_000; now += 10) {
-    for (let i = 0; i < offered(now); i += 1) {
-      if (limit.isReached) {
+    for (let left = offered(now, pending.length); left > 0; left -= 1) {
+      if (limit.isReached(0, now)) {
         limit.refused(now);
         result.refused += 1;
         result.refusedAt = now;
       } else {
+        if (limit.tellsMaster(now)) result.told += 1;
         limit.add(now);
         pending.push(now);
       }
@@ -21,7 +27,7 @@ function relay(offered: (now: number) => number, capacity: (now: number) => numb
     const due = pending.slice(0, capacity(now)).filter((arrivedAt) => now - arrivedAt >= latencyMs);
     for (const arrivedAt of pending.splice(0, due.length)) {
       limit.stored(arrivedAt, now);
-      limit.remove();
+      limit.remove(arrivedAt, now);
       result.stored += 1;
       if (now > 10_000) result.lateSlowestMs = Math.max(result.lateSlowestMs, now - arrivedAt);
     }
@@ -36,6 +42,34 @@ test('at twice the capacity, the master stays busy and the sends that pass are a
   );
   t.is(stored, 30_000);
   t.true(lateSlowestMs < 1_500, `${lateSlowestMs}`);
+});
+
+test('a client that keeps four seconds of work in flight is not refused', (t) => {
+  const { stored, refused, told } = relay(
+    (_, pending) => 4_000 - pending,
+    () => 10,
+  );
+  t.deepEqual([stored, refused, told], [30_000, 0, 0]);
+});
+
+test('the master is told twice a second that sends are held back', (t) => {
+  const { told } = relay(
+    () => 20,
+    () => 10,
+  );
+  t.true(told > 45 && told <= 60, `${told}`);
+});
+
+test('waitTimeMillsInSendQueue raises the limit, and never lowers it', (t) => {
+  const slowestWith = (waitMs: number): number =>
+    relay(
+      () => 20,
+      () => 10,
+      0,
+      waitMs,
+    ).lateSlowestMs;
+  t.is(slowestWith(200), slowestWith(0));
+  t.true(slowestWith(8_000) > 8_000 && slowestWith(8_000) < 9_000, `${slowestWith(8_000)}`);
 });
 
 test('waves of retries do not lift the limit', (t) => {

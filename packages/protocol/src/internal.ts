@@ -103,6 +103,8 @@ export { NAMESRV_REQUESTS, type NamesrvRequest, type NamesrvRequestCode } from '
 export type { Need, NeededAction, Needs } from './frame/request-needs.ts';
 export { HANDOVER_GROUP_SUFFIX } from './headers/consume/lock-queues.ts';
 export { busyResponseTo, isOnewaySend, isSendCode, LARGE_SEND_BYTES } from './net/shed-sends.ts';
+export * from './net/send-deadlines.ts';
+export * from './net/send-pace.ts';
 export * from './net/http-origin.ts';
 export * from './headers/admin/cluster-view.ts';
 export * from './headers/admin/copy-rule.ts';

@@ -177,6 +177,13 @@ test('numbers that RocketMQ accepts get the nearest allowed value', (t) => {
   t.is(read('fileReservedTime=-1').settings, null);
 });
 
+test('any waitTimeMillsInSendQueue of RocketMQ is accepted', (t) => {
+  const values = ['-1', '200', '5000', '3600000'].map(
+    (ms) => read(`waitTimeMillsInSendQueue=${ms}`).settings?.waitTimeMillsInSendQueue,
+  );
+  t.deepEqual(values, [0, 200, 5_000, 120_000]);
+});
+
 test('lists have the forms and lengths of RocketMQ', (t) => {
   const levels = '1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h 1d';
   t.is(read(`messageDelayLevel=${levels}`).settings?.messageDelayLevel, levels);

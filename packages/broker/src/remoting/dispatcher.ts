@@ -22,6 +22,9 @@ import {
   brokerRequest,
   canGoStale,
   RELAY_NOTE_FLAG,
+  hasFixedTimeout,
+  PAST_DEADLINE,
+  SendDeadlines,
   STALE_EPOCH,
   type BrokerRequest,
   AFTER_LOST_OFFSET_QUERY,
@@ -142,6 +145,7 @@ export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #options: DispatcherOptions;
   readonly #commitPath: CommitPath;
+  readonly #deadlines: SendDeadlines<RequestContext>;
   readonly #offsetQueries = new WeakMap<ClientConnection, OffsetQueries>();
   /** Requests that could not be read since the last log line about them. */
   #unreadable = 0;
@@ -151,6 +155,14 @@ export class Dispatcher {
     this.#ports = ports;
     this.#options = options;
     this.#commitPath = new CommitPath(ports.group);
+    this.#deadlines = new SendDeadlines(ports.clock, {
+      isPending: (context) => !context.answered && !context.abandoned,
+      expire: (context) => context.giveUp(PAST_DEADLINE),
+    });
+  }
+
+  stop(): void {
+    this.#deadlines.stop();
   }
 
   /** Processes the requests received in one chunk, in order. Those that have to wait are delivered again. */
@@ -434,6 +446,8 @@ export class Dispatcher {
       return;
     }
     context.traceSend();
+    if (hasFixedTimeout(context.identity) && context.clientWaits && context.forwardedFor === null)
+      this.#deadlines.add(context);
     const request = new SendRequest(this.#ports, header, source, bytes, context, answerMs);
     if (context.quota === null) router.submit(request);
     else this.#submitWithinQuota(request, header, source);

@@ -158,7 +158,12 @@ export class GroupServer {
       otherGroups: new GroupRequests({ brokerName, masterClient, addresses, clusterView, clock }),
       replicas: new ReplicaRequests(masterClient, memberAddresses, group.memberId),
     });
-    const masterWatches = new MasterWatches(leadership, clock, addressList(config.proxyProtocolFrom));
+    const masterWatches = new MasterWatches(
+      leadership,
+      clock,
+      addressList(config.proxyProtocolFrom),
+      config.waitTimeMillsInSendQueue,
+    );
     const router = new MasterRouter(leadership, masterClient, clock, {
       ...limits,
       retryMs: FORWARD_RETRY_MS,
@@ -173,6 +178,8 @@ export class GroupServer {
     this.#sendQueue = new SendQueue({
       pendingBytes: () => group.proposer.pendingBytes,
       memoryUsage: (unreadBytes) => backlog.usage(this.backlogBytes, unreadBytes),
+      waitMs: config.waitTimeMillsInSendQueue,
+      hasSilentGateway: () => masterWatches.hasSilentGateway,
       counters: service.counters,
       clock,
       logger,
@@ -269,6 +276,7 @@ export class GroupServer {
   stop(): void {
     if (this.#scanTimer !== null) this.#ports.clock.clearTimer(this.#scanTimer);
     this.#scanTimer = null;
+    this.#dispatcher.stop();
     this.#access?.stop();
     this.#quotas?.stop();
     this.#masterWatches.stop();

@@ -1,5 +1,6 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { ResponseCode, type ClusterProofs, type ExtFields } from '@ledgermq/protocol';
+import { SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
 import type { Leadership, LeadershipPort } from '../replica/group-port.ts';
 import type { RequestContext } from './request/request-context.ts';
 
@@ -10,6 +11,8 @@ const WATCHES_MAX = 1_000;
 
 interface Watch {
   readonly context: RequestContext;
+  /** The requester is a gateway that does not set `HELD_BACK_FLAG`. */
+  readonly isSilent: boolean;
   /** The state that the requester knows, in the form of `textOf`. */
   readonly known: string;
   /** A fresh challenge for a gateway that has the cluster secret, otherwise null. */
@@ -25,30 +28,48 @@ export class MasterWatches {
   readonly #leadership: Pick<LeadershipPort, 'current'>;
   readonly #clock: Pick<Clock, 'setTimer' | 'clearTimer'>;
   readonly #isProxy: (host: string) => boolean;
+  readonly #sendWaitMs: number;
   readonly #watches = new Set<Watch>();
   #stopped = false;
 
-  /** @param isProxy whether the PROXY protocol is accepted from a host; the responses report this. */
+  /**
+   * @param isProxy whether the PROXY protocol is accepted from a host; the responses report this.
+   * @param sendWaitMs the setting `waitTimeMillsInSendQueue`, which gateways learn from the responses
+   */
   constructor(
     leadership: Pick<LeadershipPort, 'current'>,
     clock: Pick<Clock, 'setTimer' | 'clearTimer'>,
     isProxy: (host: string) => boolean,
+    sendWaitMs: number,
   ) {
     this.#leadership = leadership;
     this.#clock = clock;
     this.#isProxy = isProxy;
+    this.#sendWaitMs = sendWaitMs;
+  }
+
+  /** Whether a gateway of an earlier release is connected, which holds back sends without saying so. */
+  get hasSilentGateway(): boolean {
+    for (const { isSilent, context } of this.#watches) if (isSilent && !context.abandoned) return true;
+    return false;
   }
 
   watch(
     context: RequestContext,
-    { term = '', leading = '', greeting = '' }: ExtFields,
+    { term = '', leading = '', greeting = '', [SEND_WAIT_FIELD]: sendWait }: ExtFields,
     gateways?: ClusterProofs['gateways'],
   ): void {
     const known = `${term} ${leading}`;
     const timer = this.#clock.setTimer(WAIT_MS_MAX, () => this.#answer(watch));
     const newChallenge = (): string | null =>
       greeting === '' ? null : (gateways?.challengeFor(greeting) ?? null);
-    const watch: Watch = { context, known, newChallenge, timer };
+    const watch: Watch = {
+      context,
+      known,
+      newChallenge,
+      timer,
+      isSilent: term !== '' && sendWait === undefined,
+    };
     this.#watches.add(watch);
     if (known !== textOf(this.#current()) || this.#stopped) this.#answer(watch);
     const [oldest] = this.#watches;
@@ -84,6 +105,7 @@ export class MasterWatches {
         term: String(term),
         leading: String(leading),
         proxyProtocol,
+        [SEND_WAIT_FIELD]: String(this.#sendWaitMs),
         ...(challenge === null ? {} : { challenge }),
       },
     });

@@ -3,6 +3,7 @@ import test from 'ava';
 import { ManualClock } from '@ledgermq/harness';
 import { silentLogger } from '@ledgermq/platform';
 import { CommandFlag, createRequest, ResponseCode } from '@ledgermq/protocol';
+import { HELD_BACK_FLAG } from '@ledgermq/protocol/internal';
 import { MessageCounters } from '../../src/metrics/message-counters.ts';
 import { FairQueue } from '../../src/remoting/overload/fair-queue.ts';
 import { SendQueue } from '../../src/remoting/overload/send-queue.ts';
@@ -26,6 +27,7 @@ interface Send {
   readonly context: RequestContext;
   outcome: 'stored' | 'busy' | 'retried' | null;
   ms: number;
+  remark?: string | null;
 }
 
 /** The queue in front of a log that syncs everything that has gathered, one sync at a time. */
@@ -37,27 +39,36 @@ class Master {
   syncMs: (bytes: number) => number;
   memoryBytes = 128 * MIB;
   stored = 0;
+  hasSilentGateway = false;
   readonly #group = { faults: new MemoryGroup().faults, proposalCount: 0, appliedEnd: 0 };
   #syncing = false;
 
-  constructor(syncMs: (bytes: number) => number) {
+  constructor(syncMs: (bytes: number) => number, waitMs = 2_000) {
     this.syncMs = syncMs;
     const pendingBytes = (): number => (this.log.length - this.stored) * SIZE;
     const memoryUsage = (): number => (this.queue.bytes + pendingBytes()) / this.memoryBytes;
-    this.queue = new SendQueue({ ...this, pendingBytes, memoryUsage, logger: silentLogger });
+    this.queue = new SendQueue({
+      ...this,
+      pendingBytes,
+      memoryUsage,
+      waitMs,
+      hasSilentGateway: () => this.hasSilentGateway,
+      logger: silentLogger,
+    });
   }
 
   send(
     client: Client,
     count = 1,
-    { oneway = false, reachesLog = true, failsIfRefused = true, flag = 0 } = {},
+    { oneway = false, reachesLog = true, failsIfRefused = true, flag = 0, language = 'JAVA' } = {},
   ): void {
     for (let i = 0; i < count; i += 1) {
-      const identity = { ...createRequest(310, {}), flag: oneway ? CommandFlag.oneway : flag };
+      const identity = { ...createRequest(310, {}), language, flag: oneway ? CommandFlag.oneway : flag };
       const context = new RequestContext(this.#group, client, identity, this.clock.monotonic());
       const send: Send = { context, outcome: null, ms: 0 };
       context.onRetry(() => (send.outcome = 'retried'));
-      context.onResponse((code) => {
+      context.onResponse((code, remark) => {
+        send.remark = remark;
         send.outcome = code === ResponseCode.SYSTEM_BUSY ? 'busy' : 'stored';
         send.ms = this.clock.monotonic() - context.arrivedAt;
       });
@@ -179,6 +190,110 @@ test('the rest of such a burst is refused when the log stops', (t) => {
   master.run(3_000);
   t.is(count(client, 'busy'), 2_048 - master.log.length);
 });
+
+/** Tops the pending sends of a client up to `inFlight`, by at most `perTick`, until it has sent `total`. */
+function topUp(
+  master: Master,
+  client: Client,
+  inFlight: number,
+  total: number,
+  { perTick = Infinity, ...options }: { perTick?: number; flag?: number; language?: string } = {},
+): void {
+  master.send(
+    client,
+    Math.min(perTick, inFlight - count(client, null), total - client.sends.length),
+    options,
+  );
+}
+
+for (const [clients, inFlight, perTick] of [
+  [1, 1_000, Infinity],
+  [1, 2_000, Infinity],
+  [1, 1_000, 8],
+  [20, 50, Infinity],
+] as const) {
+  test(`an import is stored whole: ${clients} × ${inFlight} sends in flight, up to ${perTick} new ones in 10 ms`, (t) => {
+    const master = new Master(SLOW_DISK);
+    const importers = Array.from({ length: clients }, () => new Client());
+    master.run(12_500, () => {
+      for (const client of importers) topUp(master, client, inFlight, 3_000 / clients, { perTick });
+    });
+    t.is(master.stored, 3_000);
+  });
+}
+
+test('an import is stored beside a client that sends too much, which is refused in time', (t) => {
+  const [master, importer, heavy] = [new Master(SLOW_DISK), new Client(), new Client()];
+  master.run(13_000, () => {
+    topUp(master, importer, 1_000, 1_500);
+    master.send(heavy, 5);
+  });
+  t.is(count(importer, 'stored'), 1_500);
+  t.true(slowest(heavy) < 3_000, `${slowest(heavy)}`);
+});
+
+test('an import survives a pause of its own, and one of the disk', (t) => {
+  const [master, client] = [new Master(SLOW_DISK), new Client()];
+  master.run(6_000, () => topUp(master, client, 1_000, 4_000));
+  master.run(1_000);
+  master.run(2_000, () => topUp(master, client, 1_000, 4_000, { perTick: 5 }));
+  master.syncMs = () => ((master.syncMs = SLOW_DISK), 3_000);
+  master.run(11_000, () => topUp(master, client, 1_000, 4_000));
+  t.is(count(client, 'stored'), 4_000);
+});
+
+for (const [cause, options, prepare] of [
+  ['a gateway holds back more', { flag: HELD_BACK_FLAG }, () => undefined],
+  ['a gateway of an earlier release may do so', {}, (master: Master) => (master.hasSilentGateway = true)],
+  ['they are those of a Go client', { language: 'GO' }, () => undefined],
+] as const) {
+  test(`a constant number of pending sends is refused in time if ${cause}`, (t) => {
+    const [master, client] = [new Master(SLOW_DISK), new Client()];
+    prepare(master);
+    master.run(8_000, () => topUp(master, client, 1_000, Infinity, options));
+    t.true(slowest(client) < 3_000, `${slowest(client)}`);
+  });
+}
+
+test('load that only the memory limit keeps constant is refused in time', (t) => {
+  const [master, client] = [new Master(SLOW_DISK), new Client()];
+  master.memoryBytes = 16 * MIB;
+  master.run(8_000, () => master.send(client, 25));
+  t.true(slowest(client) < 3_000, `${slowest(client)}`);
+});
+
+test('a client that replaces sends after a timeout of 3 s is refused in time from then on', (t) => {
+  const [master, client] = [new Master(SLOW_DISK), new Client()];
+  const isAwaited = ({ outcome, context }: Send): boolean =>
+    outcome === null && master.clock.monotonic() - context.arrivedAt < 3_000;
+  master.run(10_000, () => master.send(client, 1_000 - client.sends.filter(isAwaited).length));
+  const lastLate = client.sends.findLast(({ ms }) => ms >= 3_000)?.context.arrivedAt ?? Infinity;
+  const first = client.sends[0]?.context.arrivedAt ?? 0;
+  t.true(lastLate - first < 1_000, `${lastLate - first}`);
+});
+
+test('a client that closes its connection at a timeout is refused in time on the next', (t) => {
+  const [master, first, second] = [new Master(SLOW_DISK), new Client(), new Client()];
+  master.run(3_000, () => topUp(master, first, 1_000, Infinity));
+  first.close();
+  master.run(8_000, () => topUp(master, second, 1_000, Infinity));
+  t.true(slowest(second) < 3_000, `${slowest(second)}`);
+});
+
+for (const [waitMs, language, fromMs, toMs] of [
+  [200, 'JAVA', 2_000, 3_000],
+  [5_000, 'JAVA', 5_000, 6_000],
+  [5_000, 'GO', 2_000, 3_000],
+] as const) {
+  test(`with waitTimeMillsInSendQueue=${waitMs}, sends of ${language} wait for ${fromMs} ms under overload`, (t) => {
+    const [master, client] = [new Master(SLOW_DISK, waitMs), new Client()];
+    master.run(9_000, () => master.send(client, 10, { language }));
+    const refused = client.sends.filter(({ outcome }) => outcome === 'busy');
+    t.true(refused.every(({ ms }) => ms >= fromMs) && slowest(client) < toMs, `${slowest(client)}`);
+    t.regex(refused[0]?.remark ?? '', /^\[OVERLOAD\]system busy, too many requests are waiting to be stored/);
+    t.is(refused[0]?.remark?.includes('waitTimeMillsInSendQueue'), language !== 'GO');
+  });
+}
 
 test('the rest of a much longer burst is refused after two seconds', (t) => {
   const master = new Master(SLOW_DISK);

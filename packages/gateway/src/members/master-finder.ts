@@ -46,6 +46,11 @@ export class MasterFinder {
     return this.#target;
   }
 
+  /** The `waitTimeMillsInSendQueue` of the target; 0 if it is not known. */
+  get sendWaitMs(): number {
+    return this.#target === null ? 0 : (this.#members.get(this.#target)?.role?.sendWaitMs ?? 0);
+  }
+
   /** Whether there is a connection to this member. */
   isUp(member: HostPort): boolean {
     return (this.#members.get(member)?.role ?? null) !== null;

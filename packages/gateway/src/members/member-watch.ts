@@ -1,6 +1,6 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { createRequest, RequestCode, ResponseCode, type ClusterSecret } from '@ledgermq/protocol';
-import { gatewayGreeting, GROUP_LIVENESS_MS } from '@ledgermq/protocol/internal';
+import { gatewayGreeting, GROUP_LIVENESS_MS, SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
 import {
   connect,
   CONNECTION_DEFAULTS,
@@ -15,6 +15,8 @@ import { headerWriterFor, type HeaderWriter } from './client-address.ts';
 export interface MemberRole {
   readonly leading: boolean;
   readonly term: number;
+  /** Its `waitTimeMillsInSendQueue`; 0 for an earlier release. */
+  readonly sendWaitMs: number;
   /** Null if it accepts no PROXY header from this gateway. */
   readonly writeHeader: HeaderWriter | null;
 }
@@ -118,8 +120,9 @@ export class MemberWatch {
       if (code !== ResponseCode.SUCCESS) return disconnect();
       const { term = '0', leading = 'false' } = extFields;
       const writeHeader = headerWriterFor(extFields, this.#secret);
-      this.#learn({ term: Number(term), leading: leading === 'true', writeHeader });
-      this.#ask(connection, { term, leading });
+      const sendWaitMs = Number(extFields[SEND_WAIT_FIELD] ?? 0);
+      this.#learn({ term: Number(term), leading: leading === 'true', sendWaitMs, writeHeader });
+      this.#ask(connection, { term, leading, [SEND_WAIT_FIELD]: String(sendWaitMs) });
     }, disconnect);
   }
 

@@ -27,6 +27,10 @@ import {
   isOffsetAnswer,
   OFFSET_QUERY_HOLD_MS,
   OffsetQueries,
+  hasFixedTimeout,
+  PAST_DEADLINE,
+  SEND_WAIT_ADVICE,
+  SendDeadlines,
 } from '@ledgermq/protocol/internal';
 import type { Connection, MemoryBudget, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
@@ -52,6 +56,8 @@ export interface SessionPorts extends NodeLinkPorts {
   readonly onOverload?: () => void;
   /** Where the master is; null while there is none. */
   readonly target: () => HostPort | null;
+  /** The `waitTimeMillsInSendQueue` of the master. */
+  readonly sendWaitMs?: () => number;
   /** Whether this node is known to be running. */
   readonly isUp: (target: HostPort) => boolean;
   /** Whether this node is known to be a running follower, so that it forwards what it received before. */
@@ -81,6 +87,8 @@ const PULL_WAIT_MS_MAX = 20_000;
 const LATE_MS = 300;
 /** Longer than the Go client waits for the requests whose errors it does not get. */
 const SUCCESS_ONLY_HOLD_MS = 5_000;
+/** The default timeout of sends. A gRPC client tells its own. */
+const SHORT_TIMEOUT_MS = 3_000;
 /** Maximum number of unanswered requests from nodes to one client. */
 const ASKED_MAX = 1_000;
 /** A request that is not copied keeps at most this many times its size in memory. */
@@ -95,7 +103,9 @@ export class ClientSession {
   readonly #client: SessionClient;
   readonly #ports: SessionPorts;
   readonly #requests = new HeldRequests();
-  readonly #sendLimit = new SendLimit();
+  readonly #sendLimit = new SendLimit(() => (this.#deadlines ? 0 : (this.#ports.sendWaitMs?.() ?? 0)));
+  /** Null unless the client has a fixed timeout; undefined before its first send. */
+  #deadlines: SendDeadlines<HeldRequest> | null | undefined;
   readonly #offsetQueries = new OffsetQueries();
   /** The next master cannot know of these, and would take their retries for new sends. */
   readonly #failedSends = new FailedRequests();
@@ -129,9 +139,16 @@ export class ClientSession {
 
   /** Whether a send with this timeout is refused for overload. */
   refusesLateSend(timeoutMs: number): boolean {
-    const isLate = this.#sendLimit.isTooLate(timeoutMs, this.#ports.net.clock.monotonic());
+    const now = this.#ports.net.clock.monotonic();
+    if (timeoutMs <= SHORT_TIMEOUT_MS) this.#sendLimit.holdBack(now);
+    const isLate = this.#sendLimit.isTooLate(timeoutMs, now);
     if (isLate) this.#ports.onOverload?.();
     return isLate;
+  }
+
+  /** A send of the client was refused before it arrived here. */
+  holdBack(): void {
+    this.#sendLimit.holdBack(this.#ports.net.clock.monotonic());
   }
 
   /** Requests of the client, and its responses to those of a node. Frames above the limit are delivered again later. */
@@ -148,7 +165,8 @@ export class ClientSession {
       }
       const oneway = isOneway(head);
       const isSend = !oneway && isSendCode(code);
-      const busy = isSend && this.#sendLimit.isReached ? busyResponseTo(frame) : null;
+      if (isSend && this.#deadlines === undefined) this.#deadlines = this.#deadlinesFor(frame);
+      const busy = isSend ? this.#refusalOf(frame, arrivedAt) : null;
       if (busy !== null) {
         this.#sendLimit.refused(arrivedAt);
         this.#ports.onOverload?.();
@@ -165,6 +183,7 @@ export class ClientSession {
         this.#link?.congested === true ||
         !this.#ports.memory.take(received.length)
       ) {
+        this.#sendLimit.holdBack(arrivedAt);
         this.#client.postponeFor(FULL_MS, frames.slice(i));
         return;
       }
@@ -178,6 +197,7 @@ export class ClientSession {
         opaque,
         oneway,
         isSend,
+        heldBack: isSend && this.#sendLimit.tellsMaster(arrivedAt),
         mayRetry: isSend && !this.#failedSends.isEmpty ? this.#failedSends.at(arrivedAt) : undefined,
         bytes,
         arrivedAt,
@@ -196,12 +216,33 @@ export class ClientSession {
       if (!oneway) this.#ports.backlog.add(bytes.length);
       if (isSend) this.#sendLimit.add(arrivedAt);
       this.#forget(this.#requests.add(request));
+      if (isSend) this.#deadlines?.add(request);
       if (request.successOnly === true) this.#forgetAfter(SUCCESS_ONLY_HOLD_MS, request);
       if (fields === undefined || oneway) this.#send(request);
       else if (isQuery) this.#sendOffsetQuery(request, fields);
       else if (!this.#offsetQueries.takeLost(fields, arrivedAt)) this.#send(request);
       else this.#refuse(request, ResponseCode.SYSTEM_ERROR, AFTER_LOST_OFFSET_QUERY);
     }
+  }
+
+  #deadlinesFor(firstSend: Frame): SendDeadlines<HeldRequest> | null {
+    if (!hasFixedTimeout(commandOf(firstSend) ?? { language: '' })) return null;
+    return new SendDeadlines(this.#ports.net.clock, {
+      isPending: (send) => this.#requests.get(send.opaque) === send,
+      expire: (send) => {
+        const { link } = send;
+        if (send.repeated !== true) this.#noteFailure(send);
+        this.#refuse(send, ResponseCode.SYSTEM_ERROR, unknownOutcomeRemark(PAST_DEADLINE));
+        if (link !== null) this.#leaveWhenDone(link);
+      },
+    });
+  }
+
+  /** The response to a send above the client's limit; null for a send that may pass. */
+  #refusalOf(send: Frame, now: number): Buffer | null {
+    const mayWaitLong = this.#deadlines === null;
+    if (!this.#sendLimit.isReached(mayWaitLong ? this.#requests.bytes : Infinity, now)) return null;
+    return busyResponseTo(send, mayWaitLong ? SEND_WAIT_ADVICE : undefined);
   }
 
   /** The query is answered with an offset or not at all, here as on the nodes; see `isOffsetAnswer`. */
@@ -220,6 +261,7 @@ export class ClientSession {
   /** The client's connection was closed. @param error null if the client closed it normally. */
   end(error: Error | null): void {
     this.#ended = true;
+    this.#deadlines?.stop();
     for (const timer of this.#timers) this.#ports.net.clock.clearTimer(timer);
     for (const link of [this.#link, ...this.#formerLinks]) if (link !== null) this.#abandon(link, error);
     this.#ports.memory.give(this.#requests.bytes + this.#introduction.bytes);
@@ -361,15 +403,15 @@ export class ClientSession {
     const request = this.#requests.get(opaque);
     // The response to a repeated heartbeat, or to a request that is being repeated.
     if (request === null || request.link !== link) return;
-    if (code === ResponseCode.SERVICE_NOT_AVAILABLE && this.#mayWait(request, frame)) {
-      request.link = null;
+    if (!isExecuted(code) && this.#mayWait(request, code, frame)) {
+      this.#detach(request);
       this.#scan();
       this.#after(RETRY_MS, () => this.#sendWaiting());
     } else if (request.repeated === true && !isExecuted(code)) {
       this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
       if (request.isSend === true && isExecuted(code)) this.#noteStored(request, now);
-      this.#forget(this.#requests.take(opaque));
+      this.#forget(this.#requests.take(opaque), now);
       if (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(commandOf(frame)?.remark))
         this.#noteFailure(request);
       if (this.#isPassedOn(request, code)) this.#passOn(frame);
@@ -384,10 +426,23 @@ export class ClientSession {
     return true;
   }
 
-  /** Whether a replica refused the request only because it is not master. */
-  #mayWait({ code, arrivedAt, offsetQuery }: HeldRequest, frame: Frame): boolean {
+  /**
+   * Whether a replica refused the request only because it is not master. That includes an overload that it reports for a send that it has
+   * forwarded, because a forwarded send never waits long.
+   */
+  #mayWait(request: HeldRequest, code: number, frame: Frame): boolean {
+    const now = this.#ports.net.clock.monotonic();
+    if (code === ResponseCode.SYSTEM_BUSY)
+      return request.link !== this.#link && this.#isPatient(request, now);
+    if (code !== ResponseCode.SERVICE_NOT_AVAILABLE) return false;
     if (decodeCommand(frame).extFields[NOT_LEADER] === undefined) return false;
-    return offsetQuery !== undefined || this.#ports.net.clock.monotonic() - arrivedAt < waitMsMax(code);
+    return (
+      mayWaitForMaster(request, now) || (request.waitsSince === undefined && this.#isPatient(request, now))
+    );
+  }
+
+  #isPatient({ isSend }: HeldRequest, now: number): boolean {
+    return isSend === true && this.#deadlines === null && this.#sendLimit.isPatient(now);
   }
 
   #onLost(link: NodeLink): void {
@@ -419,13 +474,20 @@ export class ClientSession {
   #repeat(link: NodeLink, which: (code: number) => boolean = () => true): void {
     for (const request of this.#requests.of(link)) {
       if (!which(request.code)) continue;
-      request.link = null;
+      this.#detach(request);
       // Codes that this version does not know are not repeated.
       const { repeat = 'never', place } = BROKER_REQUESTS.get(request.code) ?? {};
       request.repeated = repeat !== 'never' && place === 'proposals';
       if (repeat !== 'never') this.#sendDelayed(request);
       else this.#refuse(request, ResponseCode.SYSTEM_ERROR, UNKNOWN_OUTCOME);
     }
+  }
+
+  /** The send of a patient client may have waited at its master for long, and still gets the whole time to find the next one. */
+  #detach(request: HeldRequest): void {
+    const now = this.#ports.net.clock.monotonic();
+    request.link = null;
+    if (this.#isPatient(request, now)) request.waitsSince ??= now;
   }
 
   #leaveWhenDone(link: NodeLink): void {
@@ -443,7 +505,7 @@ export class ClientSession {
       const now = this.#ports.net.clock.monotonic();
       const waiting = this.#requests.of(null);
       for (const request of waiting) {
-        if (request.offsetQuery !== undefined || now - request.arrivedAt < waitMsMax(request.code)) continue;
+        if (mayWaitForMaster(request, now)) continue;
         this.#refuse(request, ResponseCode.SERVICE_NOT_AVAILABLE, 'no master in time');
       }
       for (const { bytes } of this.#requests.takeOneway(now - ONEWAY_WAIT_MS_MAX)) {
@@ -479,11 +541,12 @@ export class ClientSession {
     this.#client.write(encodeCommand(response));
   }
 
-  #forget(request: HeldRequest | null): void {
+  #forget(request: HeldRequest | null, now?: number): void {
     if (request === null) return;
     this.#ports.memory.give(request.bytes.length);
     this.#ports.backlog.remove(request.bytes.length);
-    if (request.isSend === true) this.#sendLimit.remove();
+    if (request.isSend === true)
+      this.#sendLimit.remove(request.arrivedAt, now ?? this.#ports.net.clock.monotonic());
     if (request.expiry === undefined) return;
     this.#ports.net.clock.clearTimer(request.expiry);
     this.#timers.delete(request.expiry);
@@ -514,8 +577,11 @@ function isPull(code: number): boolean {
   return BROKER_REQUESTS.get(code)?.longPoll === true;
 }
 
-function waitMsMax(code: number): number {
-  return isPull(code) ? PULL_WAIT_MS_MAX : WAIT_MS_MAX;
+function mayWaitForMaster(
+  { code, offsetQuery, arrivedAt, waitsSince = arrivedAt }: HeldRequest,
+  now: number,
+): boolean {
+  return offsetQuery !== undefined || now - waitsSince < (isPull(code) ? PULL_WAIT_MS_MAX : WAIT_MS_MAX);
 }
 
 /** Undefined for an invalid header, which the node rejects. */

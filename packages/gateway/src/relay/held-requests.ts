@@ -1,7 +1,7 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { CommandFlag, decodeCommand, encodeCommand, FRAME_PREFIX_BYTES } from '@ledgermq/protocol';
 import type { SerializeType } from '@ledgermq/protocol';
-import { RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
+import { HELD_BACK_FLAG, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
 import type { NodeLink } from './node-link.ts';
 import { PendingTable } from './pending-table.ts';
 
@@ -15,10 +15,14 @@ export interface HeldRequest {
   readonly oneway: boolean;
   /** A send that expects a response. */
   readonly isSend?: boolean;
+  /** See `HELD_BACK_FLAG`. */
+  readonly heldBack?: boolean;
   /** The whole frame, as the client sent it. */
   readonly bytes: Buffer;
   /** Monotonic milliseconds. */
   readonly arrivedAt: number;
+  /** The start of its wait for a master, if its wait at the former master does not count. */
+  waitsSince?: number;
   /** The header fields of an offset query (14); absent for other requests. */
   readonly offsetQuery?: Readonly<Record<string, string>> | undefined;
   /** Its client would take an error for success; see `takesAnyResponseForSuccess`. */
@@ -111,12 +115,14 @@ const HEADER_LENGTH_BYTES = 3;
 
 /** The frame to send to a node. @param port see `RelayNote` */
 export function frameOf(
-  { bytes, serializeType, repeated, late, mayRetry }: HeldRequest,
+  { bytes, serializeType, repeated, late, mayRetry, heldBack }: HeldRequest,
   port: number | null,
 ): Buffer {
   const hasNote = mayRetry !== undefined || port !== null;
   const flags =
-    (repeated === true || late === true ? CommandFlag.repeated : 0) | (hasNote ? RELAY_NOTE_FLAG : 0);
+    (repeated === true || late === true ? CommandFlag.repeated : 0) |
+    (hasNote ? RELAY_NOTE_FLAG : 0) |
+    (heldBack === true ? HELD_BACK_FLAG : 0);
   if (flags === 0) return bytes;
   const bodyAt =
     FRAME_PREFIX_BYTES + bytes.readUIntBE(FRAME_PREFIX_BYTES - HEADER_LENGTH_BYTES, HEADER_LENGTH_BYTES);

@@ -34,10 +34,13 @@ export function isOnewaySend(frame: Frame): boolean {
 /**
  * The response for a send that a server drops unread. Null for other frames, and for one-way sends, whose
  * clients learn of a loss only if the connection closes.
+ *
+ * @param advice a further sentence of the remark
  */
-export function busyResponseTo(frame: Frame): Buffer | null {
+export function busyResponseTo(frame: Frame, advice?: string): Buffer | null {
   const head = peekRequest(frame);
   if (head === null || !SENDS.has(head.code) || isOneway(head) || isResponse(head)) return null;
   const request = { opaque: head.opaque, serializeType: frame.serializeType };
-  return encodeCommand(createResponse(request, ResponseCode.SYSTEM_BUSY, { remark: REMARK }));
+  const remark = advice === undefined ? REMARK : `${REMARK}. ${advice}`;
+  return encodeCommand(createResponse(request, ResponseCode.SYSTEM_BUSY, { remark }));
 }

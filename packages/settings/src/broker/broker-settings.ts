@@ -302,6 +302,14 @@ const messages = {
     default: 'SYNC_FLUSH',
     description: 'Whether a replica acknowledges messages after they are synced to disk, or before.',
   }),
+  waitTimeMillsInSendQueue: integer({
+    default: 2_000,
+    minimum: 0,
+    maximum: 120_000,
+    unit: 'ms',
+    description:
+      "Time for which a send of RocketMQ's clients may [wait for an overloaded master](limits.md#overload) before it is refused. Keep it a second below their timeout. A value below the default has no effect, and Go clients never wait longer. Gateways learn it from the master.",
+  }),
   brokerPermission: integer({
     default: 6,
     minimum: 0,

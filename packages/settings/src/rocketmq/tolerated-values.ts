@@ -2,6 +2,8 @@ import type { TSchema } from 'typebox';
 
 /** RocketMQ uses the nearest bound for a ratio outside its range. */
 const RATIO = /Ratio$/;
+/** RocketMQ accepts any number, and a negative one means no wait. */
+const SEND_WAIT = 'waitTimeMillsInSendQueue';
 /** Limits for which RocketMQ accepts larger values than LedgerMQ can apply. */
 const CAPPED: ReadonlySet<string> = new Set([
   ...['maxMessageSize', 'timerMaxDelaySec', 'defaultTopicQueueNums', 'slaveTimeout'],
@@ -21,12 +23,13 @@ export function tolerated(
     if (HOSTS.has(path)) return value.replace(/^\[(.*:.*)\]$/, '$1');
     return path === 'store.retention.deleteWhen' ? value.replace(/;$/, '') : value;
   }
-  if (typeof value !== 'number' || !(RATIO.test(path) || CAPPED.has(path))) return value;
+  const hasMinimum = RATIO.test(path) || path === SEND_WAIT;
+  if (typeof value !== 'number' || !(hasMinimum || CAPPED.has(path))) return value;
   const { minimum = value, maximum = value } = schema as {
     readonly minimum?: number;
     readonly maximum?: number;
   };
-  const bounded = Math.min(maximum, RATIO.test(path) ? Math.max(minimum, value) : value);
+  const bounded = Math.min(maximum, hasMinimum ? Math.max(minimum, value) : value);
   if (bounded !== value)
     remark(`is ${bounded}, its ${bounded < value ? 'maximum' : 'minimum'}, instead of ${value}`);
   return bounded;

@@ -15,7 +15,7 @@ const UNUSED: readonly (readonly [string, string])[] = [
     pullThreadPoolQueueCapacity ackThreadPoolQueueCapacity replyThreadPoolQueueCapacity queryThreadPoolQueueCapacity
     clientManagerThreadPoolQueueCapacity consumerManagerThreadPoolQueueCapacity heartbeatThreadPoolQueueCapacity
     endTransactionPoolQueueCapacity adminBrokerThreadPoolQueueCapacity loadBalanceThreadPoolQueueCapacity
-    litePullThreadPoolQueueCapacity waitTimeMillsInSendQueue waitTimeMillsInPullQueue waitTimeMillsInLitePullQueue
+    litePullThreadPoolQueueCapacity waitTimeMillsInPullQueue waitTimeMillsInLitePullQueue
     waitTimeMillsInHeartbeatQueue waitTimeMillsInTransactionQueue waitTimeMillsInAckQueue waitTimeMillsInAdminBrokerQueue
     brokerFastFailureEnable osPageCacheBusyTimeOutMills asyncSendEnable maxAsyncPutMessageRequests serverWorkerThreads
     serverSelectorThreads serverOnewaySemaphoreValue serverCallbackExecutorThreads serverAsyncSemaphoreValue

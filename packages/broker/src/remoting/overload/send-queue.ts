@@ -1,11 +1,13 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
+import { hasFixedTimeout, HELD_BACK_FLAG, SEND_WAIT_ADVICE, SEND_WAIT_MS } from '@ledgermq/protocol/internal';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { ClientConnection } from '../../service/common/caller.ts';
-import { finalRefusal } from '../../service/common/refusal.ts';
+import { finalRefusal, refused, type Refusal } from '../../service/common/refusal.ts';
 import { answer, answerThrown } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { FairQueue } from './fair-queue.ts';
 import { SendWindow, type Demand } from './send-window.ts';
+import { SteadySenders, type SenderRecord } from './steady-senders.ts';
 
 /** A request that adds messages to the log: a send or a step. */
 export interface QueuedSend {
@@ -24,6 +26,10 @@ export interface SendQueuePorts {
   readonly pendingBytes: () => number;
   /** See `SendBacklog.usage`. */
   readonly memoryUsage: (unreadBytes: number) => number;
+  /** The setting `waitTimeMillsInSendQueue`. */
+  readonly waitMs: number;
+  /** See `Circumstances`. */
+  readonly hasSilentGateway: () => boolean;
   readonly counters: Pick<MessageCounters, 'sendFailed' | 'sendWaits'>;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info'>;
@@ -33,24 +39,16 @@ interface Waiter {
   readonly send: QueuedSend;
   readonly load: number;
   readonly queuedAt: number;
+  /** Null for a one-way send. */
+  readonly record: SenderRecord | null;
 }
 
 /** The load of a request is its size and this, which stands for its objects and its CPU time. */
 export const REQUEST_LOAD = 1_024;
-const WAIT_MS_MAX = 2_000;
 /** Under overload, wait and commit together stay below this time, and so below the clients' timeout of 3 s. */
 const RESPONSE_MS_MAX = 2_500;
-/** A queue that has shrunk to this share holds the rest of a burst. */
-const BURST_REST_SHARE = 0.6;
-/** That rest may wait longer. The Java client gives an asynchronous send 4 s or more. */
-const BURST_WAIT_MS_MAX = 4_000;
-/** A queue that grew for longer may shrink only because a gateway refuses the new load. */
-const BURST_ARRIVAL_MS_MAX = 1_700;
-/** A burst is over if the queue has shrunk by this share of what it has passed on: little new load arrives. */
-const DRAINING_SHARE = 0.75;
-/** Then a timeout of a client cannot keep the disk busy, so this much may wait for clients with a long timeout. */
-const DRAINING_BYTES_MAX = 32 * 1024 * 1024;
-const DRAINING_WAIT_MS_MAX = 60_000;
+/** The wait of a sender that `SteadySenders` trusts. */
+const LONG_WAIT_MS_MAX = 60_000;
 /** An earlier attempt may be stored, so a refusal would leave the outcome unknown. */
 const REPEATED_WAIT_MS_MAX = 6_000;
 /** A repetition has already waited at the former master. If it outlasts the timeout of a client that retries, both attempts are written. */
@@ -71,26 +69,25 @@ const ADMITTING_MS_MAX = 10;
 const REFUSED_PER_SCAN = 2_000;
 
 const OVERLOADED = finalRefusal('overloaded');
+const WAITED_TOO_LONG = refused('overloaded', `${OVERLOADED.remark}. ${SEND_WAIT_ADVICE}`);
 
 /**
  * Lets sends wait before the log of a master, where they can still be refused, and where they delay no command. They enter the log as
  * `SendWindow` allows, and their clients take turns. See docs/decisions/0092-sends-wait-before-the-log.md.
+ *
+ * A refused send is never stored, and the sends of one client enter the log in their order. A send is refused in time for a timeout of
+ * 3 s, unless its sender is steady or the operator has set a longer wait. On a disk for 250 sends a second, a client that offers 500 has
+ * half of them refused after 2 s. One that keeps 1,000 in flight has all stored, each after 4 s.
  */
 export class SendQueue {
   readonly #ports: SendQueuePorts;
   readonly #window = new SendWindow();
   readonly #waiting = new FairQueue<Sender, Waiter>();
+  readonly #senders = new SteadySenders<Sender>();
   /** The load of the one-way sends that wait. */
   readonly #onewayLoads = new WeakMap<ClientConnection, number>();
   /** The load of the admitted sends without a response. `#forgetStuck` replaces the object. */
   #inLog = { load: 0 };
-  /** The most that has waited since the queue was empty, or a send was refused. */
-  #peakLoad = 0;
-  /** Monotonic times of the first wait since the queue was empty, and of that peak. */
-  #formedAt = 0;
-  #peakAt = 0;
-  /** The load that has left the queue since that peak. */
-  #passedLoad = 0;
   /** Monotonic time of the last admission. */
   #admittedAt = 0;
   /** Monotonic time since which the log has worked on its present load: the last commit, or the admission to an empty log. */
@@ -120,13 +117,14 @@ export class SendQueue {
     return this.#waiting.loadOf(connection) > (this.#onewayLoads.get(connection) ?? 0);
   }
 
-  /** Whether there is memory for a send of this size. */
+  /** Whether there is memory for a send of this size. If not, the caller must refuse it or leave it unread. */
   hasMemoryFor(sender: Sender, bytes: number, unreadBytes: number = 0): boolean {
     const usage = this.#ports.memoryUsage(unreadBytes);
     if (usage < 1) return true;
-    return (
-      this.count > 0 && usage < USAGE_WITH_RESERVE && this.#waiting.loadOf(sender) + bytes <= LIGHT_LOAD_MAX
-    );
+    if (this.count === 0) return false;
+    if (usage < USAGE_WITH_RESERVE && this.#waiting.loadOf(sender) + bytes <= LIGHT_LOAD_MAX) return true;
+    this.#senders.heldBack(sender, this.#ports.clock.monotonic());
+    return false;
   }
 
   /** Whether this client's next one-way send should stay unread, because a refusal would not reach the client. */
@@ -147,7 +145,7 @@ export class SendQueue {
   /** Executes the send in its turn, or refuses it. One-way sends wait without a time limit. */
   push(send: QueuedSend): void {
     const { context, bytes } = send;
-    const sender = context.forwardedFor ?? context.connection;
+    const sender = senderOf(context);
     const now = this.#ports.clock.monotonic();
     if (context.clientWaits && !this.hasMemoryFor(sender, bytes)) {
       this.refuse(context);
@@ -159,32 +157,29 @@ export class SendQueue {
       this.#admit(send, now);
     } else {
       const load = bytes + REQUEST_LOAD;
-      this.#waiting.push(sender, { send, load, queuedAt: now });
-      if (this.count === 1) this.#formedAt = now;
-      if (this.count === 1 || this.#waiting.load > this.#peakLoad) {
-        this.#peakLoad = this.#waiting.load;
-        this.#passedLoad = 0;
-        this.#peakAt = now;
-      }
+      const record = context.clientWaits ? this.#senders.sent(sender, now) : null;
+      if (record !== null) record.waitingBytes += bytes;
+      if ((context.identity.flag & HELD_BACK_FLAG) !== 0) this.#senders.heldBack(sender, now);
+      this.#waiting.push(sender, { send, load, queuedAt: now, record });
       this.#addOneway(context, load);
       this.#timer ??= this.#ports.clock.setTimer(SCAN_MS, this.#scan);
     }
   }
 
-  refuse(context: RequestContext): void {
+  refuse(context: RequestContext, refusal: Refusal = OVERLOADED): void {
     const { counters, clock, logger } = this.#ports;
     if (!counters.sendWaits.isRefusing(clock.monotonic()))
       logger.info('overloaded: sends are refused', { waiting: this.count });
     counters.sendFailed(OVERLOADED.reason);
     counters.sendWaits.refused();
-    this.#peakLoad = 0;
-    answer(context, OVERLOADED);
+    answer(context, refusal);
   }
 
   /** This replica is no longer master, or stops. The waiting sends return to the router, in the order of each client. */
   handBack(): void {
     if (this.#timer !== null) this.#ports.clock.clearTimer(this.#timer);
     this.#timer = null;
+    this.#senders.clear();
     for (const { send, load } of this.#waiting.takeWhile(() => true)) {
       this.#addOneway(send.context, -load);
       send.context.retry();
@@ -194,6 +189,7 @@ export class SendQueue {
   /** The node is about to stop. One-way sends enter the log at once from now on, because nobody would repeat them. */
   flush(): void {
     this.#stopping = true;
+    this.#senders.clear();
     for (const { send, load } of this.#waiting.takeWhile(() => true)) {
       this.#addOneway(send.context, -load);
       if (send.context.clientWaits) send.context.retry();
@@ -216,7 +212,7 @@ export class SendQueue {
   }
 
   /** A send counts from here, because a large batch reaches the log only in a later event-loop iteration. */
-  #admit(send: QueuedSend, admittedAt: number): void {
+  #admit(send: QueuedSend, admittedAt: number, record: SenderRecord | null = null): void {
     const { context } = send;
     const { clock } = this.#ports;
     const inLog = this.#inLog;
@@ -235,6 +231,8 @@ export class SendQueue {
     context.onEnd((ending) => {
       inLog.load -= counted;
       counted = 0;
+      if (record !== null) record.ended(context.arrivedAt, clock.monotonic());
+      else if (this.count > 0 && context.clientWaits) this.#senders.uncountedEnded(senderOf(context));
       if (ending === 'retried' && this.count > 0) this.#heldUntil = clock.monotonic() + HANDOVER_MS;
       if (this.count > 0) this.#schedule();
       if (ending !== 'executed' || !usesLog || inLog !== this.#inLog) return;
@@ -279,70 +277,86 @@ export class SendQueue {
       }
       const waiter = this.#waiting.take(overtakesNothing);
       if (waiter === null) return;
-      const { send, load, queuedAt } = waiter;
+      const { send, load, queuedAt, record } = waiter;
       this.#addOneway(send.context, -load);
-      this.#passedLoad += load;
+      if (record !== null) record.waitingBytes -= send.bytes;
       counters.sendWaits.waited(now - queuedAt, now);
       // The scan has not seen those behind a send that may wait longer.
-      if (!isOverdue(waiter, this.#waitMsMax(send.failsIfRefused === true, now) + WAIT_MS_MIN, now))
-        this.#admit(send, now);
-      else this.#expire(send);
+      if (this.#isOverdue(waiter, this.#shortWaitMs(now) + WAIT_MS_MIN, now)) this.#expire(waiter, now);
+      else this.#admit(send, now, record);
     }
   };
 
   readonly #scan = (): void => {
-    const { clock, counters } = this.#ports;
+    const { clock, counters, hasSilentGateway } = this.#ports;
     const now = clock.monotonic();
-    // Removing overdue sends shrinks the queue too, so the limits are fixed before.
-    const [shortMs, longMs] = [this.#waitMsMax(false, now), this.#waitMsMax(true, now)];
-    for (const { send, queuedAt } of this.#waiting.takeWhile(
-      (one) => isOverdue(one, one.send.failsIfRefused === true ? longMs : shortMs, now),
-      REFUSED_PER_SCAN,
-    )) {
-      counters.sendWaits.waited(now - queuedAt, now);
-      this.#expire(send);
+    const isStalled = now - this.#admittedAt >= SEND_WAIT_MS;
+    this.#senders.judge(now, { isStalled, hasSilentGateway: hasSilentGateway() });
+    const shortMs = this.#shortWaitMs(now);
+    const overdue = this.#waiting.takeWhile((one) => this.#isOverdue(one, shortMs, now), REFUSED_PER_SCAN);
+    for (const waiter of overdue) {
+      if (waiter.record !== null) waiter.record.waitingBytes -= waiter.send.bytes;
+      counters.sendWaits.waited(now - waiter.queuedAt, now);
+      this.#expire(waiter, now);
     }
-    this.#timer = this.count === 0 ? null : clock.setTimer(SCAN_MS, this.#scan);
+    this.#timer = this.count === 0 && this.#senders.isEmpty ? null : clock.setTimer(SCAN_MS, this.#scan);
     if (this.count > 0) this.#schedule();
   };
 
-  #expire(send: QueuedSend): void {
-    if (send.context.abandoned) return;
-    // So short a wait shows no overload, and must not shorten the waits of other clients.
-    if (isGatewayRepeat(send) && send.failsIfRefused !== true) answer(send.context, OVERLOADED);
-    else this.refuse(send.context);
+  #expire({ send, record }: Waiter, now: number): void {
+    const { context } = send;
+    record?.ended(context.arrivedAt, now);
+    if (context.abandoned) {
+      const waitedLong = record?.mayWaitLong === true && now - context.arrivedAt > SEND_WAIT_MS;
+      if (waitedLong && mayHaveLongTimeout(send)) this.#senders.abandoned(now);
+    } else if (isGatewayRepeat(send) && send.failsIfRefused !== true) {
+      // So short a wait shows no overload, and must not shorten the waits of other clients.
+      answer(context, OVERLOADED);
+    } else {
+      record?.refused();
+      this.refuse(context, mayHaveLongTimeout(send) ? WAITED_TOO_LONG : OVERLOADED);
+    }
   }
 
-  #waitMsMax(failsIfRefused: boolean, now: number): number {
-    if (this.#ports.counters.sendWaits.isRefusing(now))
-      return Math.max(WAIT_MS_MAX / 2, RESPONSE_MS_MAX - this.#window.targetMs);
-    if (failsIfRefused && this.#isDraining(now)) return DRAINING_WAIT_MS_MAX;
-    return this.#waiting.load < BURST_REST_SHARE * this.#peakLoad ? BURST_WAIT_MS_MAX : WAIT_MS_MAX;
+  /** The wait that leaves time for a response within 3 s. */
+  #shortWaitMs(now: number): number {
+    if (!this.#ports.counters.sendWaits.isRefusing(now)) return SEND_WAIT_MS;
+    return Math.max(SEND_WAIT_MS / 2, RESPONSE_MS_MAX - this.#window.targetMs);
   }
 
-  #isDraining(now: number): boolean {
-    const { load, count } = this.#waiting;
+  #isOverdue(waiter: Waiter, shortMs: number, now: number): boolean {
+    const { context } = waiter.send;
+    if (!context.clientWaits) return false;
+    if (context.abandoned) return true;
     return (
-      this.#peakAt - this.#formedAt < BURST_ARRIVAL_MS_MAX &&
-      this.#peakLoad - load > DRAINING_SHARE * this.#passedLoad &&
-      load - count * REQUEST_LOAD <= DRAINING_BYTES_MAX &&
-      now - this.#admittedAt < WAIT_MS_MAX
+      now - waiter.queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= this.#waitMsMax(waiter, shortMs)
     );
   }
+
+  #waitMsMax({ send, record }: Waiter, shortMs: number): number {
+    const isRepeat = isGatewayRepeat(send);
+    if (send.failsIfRefused !== true) return isRepeat ? RETRIED_REPEAT_WAIT_MS_MAX : shortMs;
+    if (!mayHaveLongTimeout(send)) return shortMs;
+    const { waitMs } = this.#ports;
+    return Math.max(
+      isRepeat ? REPEATED_WAIT_MS_MAX : shortMs,
+      record?.mayWaitLong === true ? LONG_WAIT_MS_MAX : 0,
+      waitMs > SEND_WAIT_MS ? waitMs : 0,
+    );
+  }
+}
+
+function senderOf({ forwardedFor, connection }: RequestContext): Sender {
+  return forwardedFor ?? connection;
+}
+
+function mayHaveLongTimeout({ failsIfRefused, context }: QueuedSend): boolean {
+  return failsIfRefused === true && !hasFixedTimeout(context.identity);
 }
 
 /** A replica that forwards a send repeats it too, but gives up sooner. */
 function isGatewayRepeat({ context }: QueuedSend): boolean {
   return context.repeated && context.forwardedFor === null;
-}
-
-function isOverdue({ send, queuedAt }: Waiter, waitMsMax: number, now: number): boolean {
-  const { context, failsIfRefused } = send;
-  if (!context.clientWaits) return false;
-  if (context.abandoned) return true;
-  const repeatedMs = failsIfRefused === true ? REPEATED_WAIT_MS_MAX : RETRIED_REPEAT_WAIT_MS_MAX;
-  const limitMs = isGatewayRepeat(send) ? repeatedMs : waitMsMax;
-  return now - queuedAt >= WAIT_MS_MIN && now - context.arrivedAt >= limitMs;
 }
 
 /** The task of a connection may be the rest of an earlier batch. */

@@ -136,6 +136,7 @@ export function configurationTable(
     ['msgTraceTopicName', config.msgTraceTopicName],
     ['defaultTopicQueueNums', String(config.defaultTopicQueueNums)],
     ['maxMessageSize', String(config.maxMessageSize)],
+    ['waitTimeMillsInSendQueue', String(config.waitTimeMillsInSendQueue)],
     ['messageDelayLevel', config.messageDelayLevel],
     ['timerMaxDelaySec', String(config.timerMaxDelaySec)],
     ['transactionTimeOut', String(config.transactionTimeOut)],

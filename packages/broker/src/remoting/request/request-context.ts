@@ -102,6 +102,7 @@ export class RequestContext implements Caller {
   #forwardedFrom: number | null;
   #attemptLost = false;
   #revoked = false;
+  #gaveUp = false;
   #gate: ResponseGate | null = null;
   #retry: (() => void) | null = null;
   #observer: ((code: number, remark: string | null) => void) | null = null;
@@ -147,12 +148,25 @@ export class RequestContext implements Caller {
    * executed anyway.
    */
   get abandoned(): boolean {
-    return this.#revoked || (this.connection.closed && !this.oneway);
+    return this.#revoked || this.#gaveUp || (this.connection.closed && !this.oneway);
   }
 
   /** Access control has refused the request while it waited. It counts as abandoned. */
   revoke(): void {
     this.#revoked = true;
+  }
+
+  /**
+   * Tells the client now that the outcome is unknown. An execution that has begun goes on, and its response is dropped. Otherwise the
+   * request counts as abandoned.
+   */
+  giveUp(why: string): void {
+    this.#noteFailure();
+    this.#gaveUp = true;
+    const remark = unknownOutcomeRemark(why);
+    this.connection.write(
+      encodeCommand(createResponse(this.identity, ResponseCode.SYSTEM_ERROR, { remark })),
+    );
   }
 
   /** The execution on this replica begins, after the request has waited. */
@@ -212,7 +226,7 @@ export class RequestContext implements Caller {
   }
 
   #noteFailure(): void {
-    if (this.#answered || this.forwardedFor !== null) return;
+    if (this.#answered || this.#gaveUp || this.forwardedFor !== null) return;
     traceOf(this.connection).failed.add(this.identity.opaque, this.arrivedAt);
   }
 
@@ -334,7 +348,7 @@ export class RequestContext implements Caller {
       return;
     }
     this.#end('executed');
-    const frame = this.oneway || this.connection.closed ? null : build();
+    const frame = this.oneway || this.#gaveUp || this.connection.closed ? null : build();
     this.#answered = true;
     if (frame !== null) {
       this.connection.write(frame);
