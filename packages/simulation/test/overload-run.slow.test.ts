@@ -10,6 +10,12 @@ for (const [title, episodes, parameters, seed = 2] of [
     { masters: 'elected', gateway: true },
     3,
   ],
+  [
+    'whose master is killed under stock clients',
+    ['stock-clients', 'kill-master'],
+    { masters: 'elected', gateway: true },
+    518_202_927,
+  ],
   ['with a SYNC_MASTER', [], { masters: 'sync', gateway: false }],
   ['with stock clients', ['stock-clients'], { masters: 'elected', gateway: true }],
 ] as const) {

@@ -6,10 +6,16 @@ export class DiskRate implements SyncCost {
   readonly #now: () => number;
   readonly #unsynced: Map<string, number> = new Map();
   readonly #busyUntil: Map<string, number> = new Map();
+  #stalledUntil = 0;
 
   constructor(bytesPerSecond: number, now: () => number) {
     this.#bytesPerSecond = bytesPerSecond;
     this.#now = now;
+  }
+
+  /** No sync that begins in this time makes progress before its end. */
+  stall(ms: number): void {
+    this.#stalledUntil = this.#now() + ms;
   }
 
   wrote(path: string, bytes: number): void {
@@ -18,7 +24,7 @@ export class DiskRate implements SyncCost {
 
   beginSync(path: string): number {
     const now = this.#now();
-    const start = Math.max(now, this.#busyUntil.get(path) ?? 0);
+    const start = Math.max(now, this.#stalledUntil, this.#busyUntil.get(path) ?? 0);
     const end = start + (1_000 * (this.#unsynced.get(path) ?? 0)) / this.#bytesPerSecond;
     this.#unsynced.delete(path);
     this.#busyUntil.set(path, end);

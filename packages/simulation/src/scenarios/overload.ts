@@ -17,9 +17,10 @@ import {
 import { idOfText } from '../workload/message-text.ts';
 import type { QueuePlace } from '../workload/topology.ts';
 import { GATEWAY } from '../world/layout.ts';
+import { drawImport, LoadScript } from './send-loads.ts';
 
-/** Variations of the one burst of a run. */
-type Step = EpisodeStep<'stock-clients' | 'kill-master'>;
+/** Variations of the one burst of a run. With `import`, senders that wait for their responses take its place. */
+type Step = EpisodeStep<'stock-clients' | 'kill-master' | 'import' | 'slow-follower'>;
 
 /** On a slower disk, the smallest window of a master would take longer than its target of 500 ms. */
 const DISK_BYTES_PER_SECOND = 2 * 1024 * 1024;
@@ -37,6 +38,13 @@ const RECOVERY_MS_MAX = BURST_MS / (1 - LOAD_SHARE) + 10_000;
 const RECOVERED_MS = 2_000;
 const RECOVERED_SEND_MS_MAX = 1_000;
 const UNKNOWN_SHARE_MAX = 0.01;
+/**
+ * The pending sends of RocketMQ's clients may time out when their master is killed in a burst. The next master works them off, or refuses
+ * them, within this time.
+ */
+const DRAINING_MS_MAX = 6_000;
+/** The load goes on for this long after that, so that one percent of it is several sends. */
+const DRAINED_LOAD_MS = 4_000;
 const JOB_BYTES = 64;
 const JOB_MS_MAX = 5_000;
 
@@ -55,15 +63,28 @@ const overload: Scenario<Step> = {
     const isStock = random.chance(0.3);
     // Only a gateway repeats the asynchronous sends that a killed master leaves unanswered.
     const kills = masters === 'elected' && (gateway === true || !isStock) && random.chance(0.4);
+    if (!isStock && random.chance(0.4)) {
+      if (kills && gateway === true) return episodeSteps(['import', 'kill-master']);
+      // A SYNC_MASTER is as slow as its slave.
+      return episodeSteps(
+        masters === 'elected' && random.chance(0.3) ? ['import', 'slow-follower'] : ['import'],
+      );
+    }
     return episodeSteps([
       ...(isStock ? ['stock-clients' as const] : []),
       ...(kills ? ['kill-master' as const] : []),
     ]);
   },
-  script: (run, schedule) => new OverloadScript(run, schedule),
+  script(run, schedule) {
+    const episodes = schedule.map(({ episode }) => episode);
+    if (!episodes.includes('import')) return new OverloadScript(run, schedule);
+    const fault =
+      episodes.find((episode) => episode === 'kill-master' || episode === 'slow-follower') ?? null;
+    return new LoadScript(run, drawImport(run.world.random('import'), fault));
+  },
 };
 
-/** Runs one seed in which many producers send a burst to slow disks, and then go on below their capacity. */
+/** Runs one seed in which many producers send a burst to slow disks, and then go on below their capacity, or in which importers do. */
 export function runSeed(seed: number, options: RunOptions<Step> = {}): Promise<RunResult<Step>> {
   return runScenario(overload, seed, options);
 }
@@ -80,6 +101,8 @@ class OverloadScript implements Script {
   /** The start times of the others, by id. */
   readonly #pending: Map<string, number> = new Map();
   readonly #handled: Set<string | null> = new Set();
+  /** The time from which the share of unknown outcomes counts. */
+  #countsFrom = 0;
 
   constructor(run: Run, schedule: readonly Step[]) {
     this.#run = run;
@@ -97,16 +120,21 @@ class OverloadScript implements Script {
     for (const { disk } of world.nodes)
       disk.setSyncCost(new DiskRate(DISK_BYTES_PER_SECOND, () => world.now));
 
+    const recoveredBy = world.now + RECOVERY_MS_MAX;
     const random = world.random('load');
     for (let sent = 0; sent < (CAPACITY * BURST_MS) / 1_000; sent += 1) random.pick(producers)();
     this.#repeat(1_000 / (LOAD_SHARE * CAPACITY), () => random.pick(producers)());
     this.#repeat(1_000, bystander);
     if (this.#kill !== undefined) {
       const master = world.node((await run.awaitMaster()).memberId);
-      world.after(run.begin(this.#kill).nextInt(BURST_MS), () => master.kill('kill'));
+      world.after(run.begin(this.#kill).nextInt(BURST_MS), () => {
+        if (this.#isStock) this.#countsFrom = world.now + DRAINING_MS_MAX;
+        master.kill('kill');
+      });
     }
     await run.pass(BURST_MS);
-    if (!(await run.eventually(() => this.#hasRecovered(), RECOVERY_MS_MAX - BURST_MS, LOOK_MS)))
+    if (this.#countsFrom > 0) await run.pass(this.#countsFrom + DRAINED_LOAD_MS - world.now);
+    if (!(await run.eventually(() => this.#hasRecovered(), recoveredBy - world.now, LOOK_MS)))
       world.report('overload-lasts', `sends still fail or are slow, and ${this.#pending.size} are pending`);
 
     if (this.#kill === undefined && this.#term() !== term)
@@ -118,9 +146,10 @@ class OverloadScript implements Script {
 
   check(): void {
     const { world } = this.#run;
-    const unknown = this.#load.filter(({ outcome }) => outcome === 'unknown').length;
-    if (unknown >= UNKNOWN_SHARE_MAX * this.#load.length)
-      world.report('overload-unknown', `${unknown} of ${this.#load.length} sends have an unknown outcome`);
+    const counted = this.#load.filter(({ at }) => at >= this.#countsFrom);
+    const unknown = counted.filter(({ outcome }) => outcome === 'unknown').length;
+    if (unknown >= UNKNOWN_SHARE_MAX * counted.length)
+      world.report('overload-unknown', `${unknown} of ${counted.length} sends have an unknown outcome`);
     const failed = this.#jobs.filter(({ outcome }) => outcome !== 'stored').length;
     if (failed > 0) world.report('overload-bystander', `${failed} of its sends have failed`);
   }

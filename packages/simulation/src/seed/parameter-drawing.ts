@@ -231,6 +231,7 @@ export function drawOverloadParameters(root: SeededRandom): RunParameters {
     checkpointIntervalMs: 5_000,
     snapshotIntervalBytes: 33_554_432,
     socketBufferBytes: 1_048_576,
+    requestsInFlightMax: 65_536,
     splitChance: 0,
   };
 }

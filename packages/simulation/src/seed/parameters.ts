@@ -30,6 +30,10 @@ export interface RunParameters {
   readonly gateway?: boolean;
   /** Nodes serve their admin ports, and spare nodes are off until an operator needs them; default: false. */
   readonly administered?: boolean;
+  /** The setting of the nodes; default: as in a broker. */
+  readonly waitTimeMillsInSendQueue?: number;
+  /** Requests that one connection may have pending at a node; default: 1,024. */
+  readonly requestsInFlightMax?: number;
   /** Threads that run the groups of each node; default: 1. */
   readonly groupThreads?: number;
   readonly nameServers: number;

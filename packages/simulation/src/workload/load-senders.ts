@@ -45,8 +45,24 @@ export function productionSender(ports: ClientPorts, queue: QueuePlace, keys: nu
   };
 }
 
-/** Asynchronous sends of a RocketMQ client: any number in flight, with one attempt each. Those of one connection keep their order. */
-export function stockSender(ports: ClientPorts, queue: QueuePlace, route: () => string): LoadSender {
+/** How a RocketMQ client differs from Java's asynchronous sends with default settings. */
+export interface StockHabits {
+  readonly timeoutMs?: number;
+  readonly language?: 'GO';
+  /** A timeout closes the connection, as after a synchronous send of Java. */
+  readonly closesAtTimeout?: boolean;
+  /** Its pending sends may be stored in any order, as when a former master forwards some of them. */
+  readonly isUnordered?: boolean;
+}
+
+/** Sends of a RocketMQ client: any number in flight, with one attempt each. Those of one connection keep their order. */
+export function stockSender(
+  ports: ClientPorts,
+  queue: QueuePlace,
+  route: () => string,
+  { timeoutMs = STOCK_TIMEOUT_MS, language, closesAtTimeout = false, isUnordered = false }: StockHabits = {},
+): LoadSender {
+  let closes = 0;
   const connections = new RawConnections(ports.net);
   let seq = 0;
   return (id, bytes) => {
@@ -59,14 +75,21 @@ export function stockSender(ports: ClientPorts, queue: QueuePlace, route: () => 
       bornTimestamp: ports.clock.now(),
       properties,
     };
-    const request = sendRequest(header, Buffer.from(messageText(id, bytes)));
-    return recorded(ports, queue, id, { key: `${ports.id} to ${address}`, seq }, async () => {
+    const plain = sendRequest(header, Buffer.from(messageText(id, bytes)));
+    const request = language === undefined ? plain : { ...plain, language };
+    const closesBefore = closes;
+    const sequence = isUnordered ? null : { key: `${ports.id} to ${address} ${closes}`, seq };
+    return recorded(ports, queue, id, sequence, async () => {
       try {
-        const { code, extFields } = await connections.request(address, request, STOCK_TIMEOUT_MS);
+        const { code, extFields } = await connections.request(address, request, timeoutMs);
         if (code === ResponseCode.SUCCESS) return decodeSendResponseHeader(extFields).queueOffset;
         return REFUSALS.has(code) ? 'refused' : 'unknown';
       } catch (error) {
         if (!(error instanceof ConnectionError)) throw error;
+        if (closesAtTimeout && closes === closesBefore) {
+          closes += 1;
+          connections.close(address);
+        }
         return error.written ? 'unknown' : 'refused';
       }
     });

@@ -166,6 +166,9 @@ export class Layout {
       ...(p.gateway === true ? { proxyProtocolFrom: [this.addressOf(GATEWAY)] } : {}),
       ...this.accessControl,
       ...(p.secured === true ? { initAuthenticationUser: FIRST_USER } : {}),
+      ...(p.waitTimeMillsInSendQueue === undefined
+        ? {}
+        : { waitTimeMillsInSendQueue: p.waitTimeMillsInSendQueue }),
       groupThreads: p.groupThreads ?? 1,
       flushDiskType: p.flushDiskType,
       slaveReadEnable: p.slaveReadEnable,
@@ -189,7 +192,7 @@ export class Layout {
   get serverLimits(): Partial<ServerLimits> {
     return {
       writeBufferBytesMax: 1_048_576,
-      requestsInFlightMax: 1_024,
+      requestsInFlightMax: this.#parameters.requestsInFlightMax ?? 1_024,
       parkedRequestsMax: 256,
       coldReadBytesPerSecond: this.#parameters.coldReadBytesPerSecond,
       coldReadYieldsAt: 1,
