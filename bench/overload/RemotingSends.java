@@ -1,3 +1,4 @@
+import java.util.concurrent.Semaphore;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendCallback;
@@ -16,19 +17,30 @@ public final class RemotingSends {
         byte[] body = Sends.body(args[2]);
         Sends sends = new Sends(error -> error instanceof RemotingTooMuchRequestException
             || error instanceof MQBrokerException && !error.getMessage().contains("[UNKNOWN_OUTCOME]"));
+        Semaphore room = new Semaphore(Integer.getInteger("inFlight", Integer.MAX_VALUE));
         SendCallback callback = new SendCallback() {
             @Override
             public void onSuccess(SendResult result) {
                 sends.ended(null);
+                room.release();
             }
 
             @Override
             public void onException(Throwable error) {
                 sends.ended(error);
+                room.release();
             }
         };
         // The first send loads classes and connects.
         producer.send(new Message(args[1], body), 30_000);
-        sends.serve(() -> producer.send(new Message(args[1], body), callback));
+        sends.serve(() -> {
+            room.acquire();
+            try {
+                producer.send(new Message(args[1], body), callback);
+            } catch (Exception error) {
+                room.release();
+                throw error;
+            }
+        });
     }
 }

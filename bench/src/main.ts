@@ -53,7 +53,7 @@ const PARTS = {
   send: 'sends without a gateway, alternating with a baseline that only replicates and syncs',
   cost: 'CPU time of a send relative to the baseline, for a fixed workload; takes 15 seconds',
   threads: 'three groups in one thread and in three, and the CPU time of each thread; needs Linux',
-  overload: 'bursts and lasting overload of slowed nodes, with each kind of client; takes eleven minutes',
+  overload: 'bursts and lasting overload of slowed nodes, with each kind of client; takes twelve minutes',
   modes: 'sends to elected and to fixed masters',
   security: 'sends without access control, signed, and signed with TLS',
   read: 'one consumer reads stored messages',

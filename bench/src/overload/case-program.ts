@@ -49,7 +49,7 @@ async function runCase(order: CaseOrder): Promise<CaseResult> {
   const { client, dataDir, groups = 1, mode = 'raft' } = order;
   const throttle = new URL('throttle.js', import.meta.url);
   for (const [name, value] of Object.entries(order.throttle)) throttle.searchParams.set(name, String(value));
-  const shape = { nodes: 3, groups, mode, gateway: true, grpc: client === 'grpc' };
+  const shape = { nodes: 3, groups, mode, gateway: order.isDirect !== true, grpc: client === 'grpc' };
   await using cluster = await startCluster({
     ...shape,
     dataDir,

@@ -11,7 +11,7 @@ export interface Throttle {
   readonly coreShare?: number;
 }
 
-export type Client = 'producer' | 'one-way' | 'steps' | 'http' | 'java' | 'grpc' | 'go';
+export type Client = 'producer' | 'one-way' | 'steps' | 'http' | 'java' | 'grpc' | 'go' | 'go-released';
 
 export interface OverloadCase {
   readonly throttle: Throttle;
@@ -23,6 +23,12 @@ export interface OverloadCase {
   readonly burst?: number;
   /** The send timeout of the Java client. Default: its own. */
   readonly timeoutMs?: number;
+  /** The most sends that the Java client keeps in flight. Default: any number. */
+  readonly inFlightMax?: number;
+  /** Sends of the burst may be refused, but each must get a response that says so. */
+  readonly mayBeRefused?: true;
+  /** Clients reach the master without a gateway. */
+  readonly isDirect?: true;
   /** Without it, the case ends with its burst, all of which must succeed. */
   readonly lasting?: LastingLoad;
   readonly groups?: number;
@@ -53,6 +59,8 @@ const RECORD_BYTES = 190;
 const DISK_CAPACITY = Math.round(DISK.throttle.bytesPerSecond / (DISK.bodyBytes + RECORD_BYTES));
 const TWICE = { capacity: DISK_CAPACITY, factor: 2, goal: 0.9 } as const;
 const TWICE_MEASURED = { factor: 2, goal: 0.8 } as const;
+const JAVA_IMPORT = { ...DISK, client: 'java', burst: 3_000, inFlightMax: 1_000, timeoutMs: 30_000 } as const;
+const GO_BURST = { ...DISK, client: 'go-released', burst: 1_500, mayBeRefused: true } as const;
 
 export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   import: { throttle: {}, client: 'producer', instances: 1, bodyBytes: 100, burst: 200_000, groups: 3 },
@@ -84,4 +92,8 @@ export const OVERLOAD_CASES: Readonly<Record<string, OverloadCase>> = {
   burst: { ...DISK, instances: 1, burst: 2_000 },
   'burst-java': { ...DISK, client: 'java', burst: 500 },
   'long-burst-java': { ...DISK, client: 'java', burst: 2_000, timeoutMs: 30_000 },
+  'import-java': JAVA_IMPORT,
+  'import-java-direct': { ...JAVA_IMPORT, isDirect: true },
+  'burst-go': GO_BURST,
+  'burst-go-direct': { ...GO_BURST, isDirect: true },
 };

@@ -14,6 +14,7 @@ const TOOLS: Partial<Record<Client, readonly string[]>> = {
   java: ['javac', 'mvn'],
   grpc: ['javac', 'mvn'],
   go: ['go'],
+  'go-released': ['go'],
 };
 
 /** A program that this client needs and that is not installed. */
@@ -25,9 +26,11 @@ export function missingTool(client: Client): string | undefined {
 export function buildGenerator(client: Client, directory: string): string[] | null {
   if (client === 'java') return buildJava('RemotingSends', 'lib', directory);
   if (client === 'grpc') return buildJava('GrpcSends', 'sdk', directory);
-  if (client !== 'go') return null;
-  execFileSync('go', ['build', '-o', 'target/overload', './overload'], { cwd: GO_PROJECT });
-  return [join(GO_PROJECT, 'target', 'overload')];
+  if (client !== 'go' && client !== 'go-released') return null;
+  const name = client === 'go' ? 'overload' : 'released';
+  const program = join(GO_PROJECT, 'target', name);
+  execFileSync('go', ['build', '-o', program, '.'], { cwd: join(GO_PROJECT, name) });
+  return [program];
 }
 
 function buildJava(main: string, libraries: 'lib' | 'sdk', directory: string): string[] {

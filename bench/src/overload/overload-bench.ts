@@ -38,6 +38,7 @@ export async function benchOverload({
     if (missing !== undefined) throw new Error(`${missing} is not installed`);
     const command = buildGenerator(chosen.client, directory);
     if (chosen.timeoutMs !== undefined) command?.splice(1, 0, `-Dtimeout=${chosen.timeoutMs}`);
+    if (chosen.inFlightMax !== undefined) command?.splice(1, 0, `-DinFlight=${chosen.inFlightMax}`);
     const order: CaseOrder = {
       ...chosen,
       command,
@@ -60,8 +61,9 @@ function notMeasured({ message }: Error): Judgement {
   return { asked: 'a measurement', reached: message, met: false };
 }
 
-function judge({ lasting }: OverloadCase, result: CaseResult): Judgement {
-  const { asked, reached, met } = lasting === undefined ? judgeBurst(result) : judgeLasting(lasting, result);
+function judge({ lasting, mayBeRefused }: OverloadCase, result: CaseResult): Judgement {
+  const { asked, reached, met } =
+    lasting === undefined ? judgeBurst(result, mayBeRefused === true) : judgeLasting(lasting, result);
   const { sent, failed, slowestMs } = result.bystander;
   const mayElect = lasting?.killsMaster === true;
   return {
@@ -71,13 +73,13 @@ function judge({ lasting }: OverloadCase, result: CaseResult): Judgement {
   };
 }
 
-function judgeBurst({ from, to }: CaseResult): Judgement {
+function judgeBurst({ from, to }: CaseResult, mayBeRefused: boolean): Judgement {
   const offered = to.offered - from.offered;
   const failed = offered - (to.acknowledged - from.acknowledged);
   return {
-    asked: 'none failed',
+    asked: mayBeRefused ? 'none unknown' : 'none failed',
     reached: `${failed} of ${offered} failed, ${to.unknown - from.unknown} unknown, in ${seconds(to.atMs - from.atMs)}`,
-    met: failed === 0,
+    met: failed === (mayBeRefused ? to.notStored - from.notStored : 0),
   };
 }
 

@@ -11,6 +11,7 @@ import { CheckingProgram } from './checking-program.ts';
 import { runClient, type ClientProgram } from './client-program.ts';
 import { SECURED } from './compatibility-page.ts';
 import { Containers } from './container.ts';
+import { runDeadlineCases } from './deadline-cases.ts';
 import { runDelayCase } from './delay-cases.ts';
 import { buildGo, isGoInstalled } from './go-program.ts';
 import { runOrderCase } from './order-cases.ts';
@@ -107,8 +108,9 @@ function runSecurity(table: CaseTable, program: ClientProgram, sample: boolean):
 /** The client mostly waits for its timers, so the parts run side by side, each with its own cluster. */
 const PARTS = { sends: runSends, failovers: runFailovers };
 
-const USAGE = `npm run interop:go -- [--only ${Object.keys(PARTS).join('|')}|security] [--sample] [--save]
+const USAGE = `npm run interop:go -- [--only ${Object.keys(PARTS).join('|')}|security|released] [--sample] [--save]
 security: with keys and TLS; runs only with --only, and with --sample kills no master
+released: the fixed timeout of the client 2.1.2; runs only with --only
 --save: store the results, and write docs/reference/compatibility.md
 Succeeds with a message if Go is not installed.`;
 
@@ -124,18 +126,19 @@ async function main(): Promise<number> {
     }),
   );
   const parts = Object.entries(PARTS).filter(([name]) => name === (values.only ?? name));
-  if (parts.length === 0 && values.only !== 'security')
-    throw new Error(`--only is one of ${Object.keys(PARTS).join(', ')}, security`);
+  if (parts.length === 0 && values.only !== 'security' && values.only !== 'released')
+    throw new Error(`--only is one of ${Object.keys(PARTS).join(', ')}, security, released`);
   if (!isGoInstalled()) {
     console.log('SKIPPED interop:go: Go is not installed\n0 passed, 0 failed');
     return 0;
   }
-  const program = buildGo();
+  const program = buildGo(values.only === 'released' ? 'released' : '');
   const table = new CaseTable();
   await Promise.all(
     parts.map(([, run]) => withSteadyCluster((cluster, steady) => run({ table, cluster, steady, program }))),
   );
   if (values.only === 'security') await runSecurity(table, program, values.sample);
+  if (values.only === 'released') await runDeadlineCases(table, program);
   if (values.save === true) saveResults(table.results, { complete: values.only === undefined });
   return table.print() === 0 ? 0 : 1;
 }
