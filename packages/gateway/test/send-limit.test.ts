@@ -52,6 +52,16 @@ test('a client that keeps four seconds of work in flight is not refused', (t) =>
   t.deepEqual([stored, refused, told], [30_000, 0, 0]);
 });
 
+test('a client that the gateway stops reading is no longer steady if that goes on for a second', (t) => {
+  const isPatientAfter = (pausesMs: number): boolean => {
+    const limit = new SendLimit();
+    limit.add(0);
+    for (let now = 0; now <= pausesMs; now += 20) limit.paused(now);
+    return limit.isPatient(2_000);
+  };
+  t.deepEqual([300, 1_500].map(isPatientAfter), [true, false]);
+});
+
 test('the master is told twice a second that sends are held back', (t) => {
   const { told } = relay(
     () => 20,

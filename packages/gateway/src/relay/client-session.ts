@@ -183,7 +183,7 @@ export class ClientSession {
         this.#link?.congested === true ||
         !this.#ports.memory.take(received.length)
       ) {
-        this.#sendLimit.holdBack(arrivedAt);
+        this.#sendLimit.paused(arrivedAt);
         this.#client.postponeFor(FULL_MS, frames.slice(i));
         return;
       }

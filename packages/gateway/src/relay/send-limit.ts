@@ -31,6 +31,9 @@ export class SendLimit {
   /** Whether sends were held back since the master was last told, and the monotonic time of that, ms. */
   #isHeldBack = false;
   #toldAt = -Infinity;
+  /** Monotonic times of the first and the last of a series of pauses, ms. */
+  #pausingSince = -Infinity;
+  #pausedAt = -Infinity;
   #limit = Infinity;
   /** Monotonic start of the current measurement, ms; null while the master is quick. */
   #since: number | null = null;
@@ -76,6 +79,13 @@ export class SendLimit {
   refused(now: number): void {
     this.#refusedAt = now;
     this.holdBack(now);
+  }
+
+  /** The client's requests stay unread for a moment. Any large burst causes that, so only pauses that go on hold sends back. */
+  paused(now: number): void {
+    if (now - this.#pausedAt >= SLOW_MS) this.#pausingSince = now;
+    this.#pausedAt = now;
+    if (now - this.#pausingSince >= SLOW_MS) this.holdBack(now);
   }
 
   /** A send of the client was refused or left unread, or cannot wait long. */
