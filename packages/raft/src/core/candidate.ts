@@ -21,7 +21,8 @@ export class Candidate extends Campaigner implements RoleBehaviour {
   /** By voter: false if it has refused, and otherwise the latest round in which it has granted its vote. */
   readonly #votes = new Map<string, number | false>();
   #round = 0;
-  #roundTicks = 0;
+  /** Null until the first requests have left, which is after this member has saved its own vote. */
+  #roundTicks: number | null = null;
 
   constructor(raft: RaftMember, election: Election) {
     super(raft);
@@ -35,9 +36,14 @@ export class Candidate extends Campaigner implements RoleBehaviour {
     this.raft.sendAfterSync({ type: 'vote-response', from, to: from, term, granted: true });
   }
 
+  /** The driver has taken the messages of this member. */
+  messagesTaken(): void {
+    this.#roundTicks ??= 0;
+  }
+
   /** Must be called with every tick for as long as votes are counted, also while the election timer stands still. */
   ageVotes(): void {
-    if (++this.#roundTicks < this.raft.config.electionTimeoutTicks) return;
+    if (this.#roundTicks === null || ++this.#roundTicks < this.raft.config.electionTimeoutTicks) return;
     this.#roundTicks = 0;
     this.#round++;
     this.#request();

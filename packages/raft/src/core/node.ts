@@ -410,6 +410,7 @@ export class RaftNode implements LeaderView {
     const roleChange = this.#roleChanged ? this.#raft.roleState : null;
     if (roleChange !== null) this.#announced = roleChange;
     const { messages, afterSync } = this.#outbox.take();
+    this.#raft.messagesTaken();
     const { reads, readsLost } = this.#raft.reads.take();
     return {
       hardState: this.#raft.takeHardState(),

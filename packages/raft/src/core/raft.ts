@@ -371,6 +371,11 @@ export class Raft implements RaftMember {
     this.#outbox.addAfterSync(message);
   }
 
+  /** The driver has taken the outbox. */
+  messagesTaken(): void {
+    this.#candidacy?.messagesTaken();
+  }
+
   /** Votes for `candidate` in this term. */
   castVote(candidate: string): void {
     this.#votedFor = candidate;

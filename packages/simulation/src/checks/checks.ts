@@ -396,5 +396,6 @@ function hardStateIsDurable(member: Member, hardState: HardState): boolean {
   const durable = member.disk.platterOf(path);
   const saved = durable === null ? null : readHardState(durable);
   const { term, votedFor } = hardState;
-  return saved !== null && saved.term === term && saved.votedFor === votedFor;
+  // A later term that has just become durable also rules out another vote in this one.
+  return saved !== null && (saved.term > term || (saved.term === term && saved.votedFor === votedFor));
 }
