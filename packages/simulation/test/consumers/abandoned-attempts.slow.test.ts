@@ -62,7 +62,8 @@ for (const fault of ['killed', 'frozen']) {
       await apps.until('it has stopped', () => first.state === 'down');
       const handled: string[] = [];
       await apps.start(ordered(async (body) => void handled.push(body)));
-      await apps.send(16);
+      // Only the sends of one key are acknowledged in the order of their queue.
+      await apps.send(16, 1);
       await apps.pass(3_000);
       t.deepEqual(handled, apps.sent);
     }),

@@ -177,8 +177,8 @@ export class Applications {
     });
   }
 
-  async send(count: number): Promise<void> {
-    const host = this.produce(count);
+  async send(count: number, keys = 0): Promise<void> {
+    const host = this.produce(count, keys);
     await this.until('all messages are sent', () => host.state !== 'starting');
     await this.stop(host);
   }
