@@ -12,7 +12,7 @@ import {
   ResponseCode,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { freeClientPorts, reclaimPort } from '@ledgermq/protocol/internal';
+import { freeClientPorts, NOT_LEADER, reclaimPort } from '@ledgermq/protocol/internal';
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
 import { metricsPage } from '../src/metrics-page.ts';
@@ -298,6 +298,32 @@ test('without any node a request is refused before its client gives up', async (
   const { code, remark } = await clock.advanceUntil(send(client, 'in vain'));
   t.is(code, ResponseCode.SERVICE_NOT_AVAILABLE);
   t.is(remark, 'no master in time');
+});
+
+test('a send that a follower has held in vain is refused before its client gives up', async (t) => {
+  const { clock, nodes, client } = await world(t);
+  const notLeader = { extFields: { [NOT_LEADER]: 'true' }, remark: 'no master in time' };
+  nodes[0].onRequest = (received) =>
+    void clock.setTimer(2_500, () => answer(received, ResponseCode.SERVICE_NOT_AVAILABLE, notLeader));
+  const { code } = await clock.advanceUntil(send(client, 'in vain'));
+  t.deepEqual([code, nodes[0].of(RequestCode.SEND_MESSAGE).length], [ResponseCode.SERVICE_NOT_AVAILABLE, 1]);
+});
+
+test('the sends of a Go client are refused if its master has stopped reading', async (t) => {
+  const { clock, nodes, client } = await world(t);
+  const request = (bytes: number): Promise<RemotingCommand> =>
+    client.request(
+      { ...createRequest(RequestCode.SEND_MESSAGE, { topic: 'T' }, Buffer.alloc(bytes)), language: 'GO' },
+      30_000,
+    );
+  nodes[0].onRequest = (received) => answer(received);
+  await request(1);
+  nodes[0].onRequest = ({ connection }) => connection.postponeFor(60_000, []);
+  const paused = clock.timerOf(20);
+  const sends = Array.from({ length: 40 }, () => request(1_000_000));
+  await paused;
+  const answers = await clock.advanceUntil(Promise.all(sends));
+  t.is(answers.at(-1)?.code, ResponseCode.SYSTEM_BUSY);
 });
 
 test('a new master first learns who the client is: its last heartbeat, and the groups it has left since', async (t) => {

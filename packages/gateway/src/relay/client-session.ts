@@ -80,6 +80,8 @@ const SCAN_MS = 100;
 const ONEWAY_WAIT_MS_MAX = 20_000;
 /** A client whose requests hit the limit is paused for this time. */
 const FULL_MS = 20;
+/** After such pauses for this long, the sends of a client with a fixed timeout are refused, because unread ones have no deadline. */
+const FIXED_TIMEOUT_PAUSE_MS_MAX = 1_000;
 /** Time for which a request waits for a master. Less than the timeout of sends, 3 s by default, and of pulls, 30 s. */
 const WAIT_MS_MAX = 2_500;
 const PULL_WAIT_MS_MAX = 20_000;
@@ -119,6 +121,8 @@ export class ClientSession {
   readonly #asked = new Set<number>();
   readonly #timers = new Set<TimerHandle>();
   #scanning = false;
+  /** Monotonic time since which no request of the client could be taken; null if the last one was. */
+  #pausedSince: number | null = null;
   /** The node has just closed the connection; the reason is not known yet. */
   #recovering = false;
   #ended = false;
@@ -184,9 +188,19 @@ export class ClientSession {
         !this.#ports.memory.take(received.length)
       ) {
         this.#sendLimit.paused(arrivedAt);
+        this.#pausedSince ??= arrivedAt;
+        const isLate =
+          isSend && this.#deadlines !== null && arrivedAt - this.#pausedSince >= FIXED_TIMEOUT_PAUSE_MS_MAX;
+        const response = isLate ? busyResponseTo(frame) : null;
+        if (response !== null) {
+          this.#ports.onOverload?.();
+          this.#client.write(response);
+          continue;
+        }
         this.#client.postponeFor(FULL_MS, frames.slice(i));
         return;
       }
+      this.#pausedSince = null;
       const bytes =
         rules?.place === 'proposals' && mayStayInChunk(received) ? received : Buffer.from(received);
       this.#remember(code, bytes);

@@ -62,9 +62,9 @@ export class SendLimit {
     return !this.#pace.isSteady(now) && (this.#responseMs >= SEND_WAIT_MS || this.#isRefusing(now));
   }
 
-  /** Whether the client may be expected to wait for longer than the default timeout. */
+  /** Whether the client may be expected to wait for longer than the default timeout. A lone send looks steady, but proves no patience. */
   isPatient(now: number): boolean {
-    return this.#pace.isSteady(now) || this.#waitMs() > SEND_WAIT_MS;
+    return (this.#responseMs >= SEND_WAIT_MS && this.#pace.isSteady(now)) || this.#waitMs() > SEND_WAIT_MS;
   }
 
   /** Whether a send whose client waits for this long would take the place of one that can be answered in time. */
