@@ -12,6 +12,7 @@ import {
   type Selection,
 } from '../../machine/tables/leases/filter-backlogs.ts';
 import { CursorKind, cursorIdOf, type CursorName } from '../../machine/tables/leases/key-cursors.ts';
+import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { SetAsideMarks } from '../../machine/tables/leases/set-aside-marks.ts';
 import type { GroupPort, MessageFilter, ReadLimits } from '../../replica/group-port.ts';
@@ -39,6 +40,7 @@ export type HasRoom = (filter: MessageFilter | null) => boolean;
 /** The part of `OfferedQueue` that a mover uses. */
 interface MovedQueue {
   readonly place: GroupQueue;
+  readonly order: number;
   readonly minOffset: number;
   readonly waitingSize: number;
   readonly setAside: { readonly marks: SetAsideMarks } | null;
@@ -65,6 +67,8 @@ const READ = { countMax: 256, bytesMax: 1_048_576 };
 const STEP = { messages: 1_024, bytes: 2_097_152, messageNs: 1_000, scannedPerMessage: 8 };
 /** Messages that one step brings back, and that wait in rows before takes ask for them. */
 const BATCH = 512;
+/** At a limit on leases, messages are brought back until this many rows lie before the position of their reader. */
+const ROWS_AT_LIMIT = 64;
 /** Rows up to which more are brought back for takes that find only busy keys. Below `WAITING_ROWS_MAX`, so that runs go on. */
 const SEARCHED_ROWS_MAX = 8_000;
 /** From this number of backlogs in a queue on, those with an outdated selection are merged into the present ones. */
@@ -184,11 +188,11 @@ export class BacklogMover {
     const backlogs = sources.map(({ backlog }) => backlog);
     const seek = (offset: number): number =>
       Math.min(...sources.map(({ backlog, from }) => seekIn(backlog, Math.max(from, offset))));
-    const countMax = Math.min(BATCH, queue.room());
     const found = { offsets: [] as number[], keys: [] as number[], tags: [] as number[] };
     const from = seek(0);
     const end = Math.min(Math.max(...backlogs.map(endOf)), queue.endFrom(from));
-    if (countMax <= 0) return false;
+    // Even without room, the reader gets past the messages that are not for it.
+    const countMax = Math.max(0, Math.min(BATCH, queue.room()), this.#reserveAt(from));
     const to = this.#read(from, end, selections.finderFor(reader, backlogs), seek, (records, at, offset) => {
       if (!selections.accepts(reader, records, at)) return true;
       const having = sources.filter(({ backlog }) => selections.isIn(backlog, records, at));
@@ -213,6 +217,24 @@ export class BacklogMover {
       this.#progress.broughtBack.set(reader.name, [...waiting, ...found.offsets].slice(-BATCH)),
     );
     return true;
+  }
+
+  /**
+   * How many messages a reader at this position may bring back whatever the limits say. In order, the retries behind the position wait
+   * for the backlog, so they never make room for it. The rows before the position can be delivered, which frees the reserve again.
+   */
+  #reserveAt(position: number): number {
+    const { order, round } = this.#queue;
+    const leased = this.#leased;
+    const { rows } = leased;
+    if (order === Order.NONE) return 0;
+    let left = ROWS_AT_LIMIT;
+    for (let slot = rows.start; slot < rows.end && left > 0; slot += 1) {
+      if (!leased.isAwaited(slot)) continue;
+      if (rows.offset(slot) >= position) break;
+      left -= 1;
+    }
+    return Math.min(left, round.replica.tables.leases.reserveFor(leased));
   }
 
   /** Sweeps the set-aside messages out of cursors and rows. */

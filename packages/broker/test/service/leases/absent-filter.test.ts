@@ -1,6 +1,8 @@
 import test from 'ava';
-import { ACK, bodiesOf, LeaseCluster, numbered } from './lease-cluster.ts';
-import { member, shown, visit, work, type Member } from './members.ts';
+import { machineLimits } from '../../../src/machine/machine-limits.ts';
+import { serverLimits } from '../../../src/remoting/server-limits.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
+import { leave, member, shown, visit, work, type Member } from './members.ts';
 
 const BACKLOG = numbered(1_000, 'k0:paid');
 
@@ -68,4 +70,44 @@ test('a worker that was away finds its jobs, however many wait for one that was 
   t.deepEqual(await work(leases, stays, 70_000), ['k:first', 'k:second']);
   t.deepEqual(await leases.drain(away), jobs);
   t.like(await shown(leases), { lag: 0, leases: { setAside: 10_000, absentFilters: ['fax'] } });
+});
+
+/** A cluster in which `absent` is set aside, while a member for the tag `a` has gone on. */
+async function without(absent: Member): Promise<LeaseCluster> {
+  const leases = await LeaseCluster.start();
+  await visit(leases, absent);
+  await work(leases, member('a', absent.order), 66_000);
+  return leases;
+}
+
+const ownKeys = (count: number, prefix: string): string[] => numbered(count, prefix).map((key) => `${key}:`);
+
+/** A worker is narrowed to `a` and fails 500 messages. They lie behind the backlog that it gets when it is widened again. */
+async function failBehind(backlog: readonly string[]): Promise<LeaseCluster> {
+  const leases = await without(member('a || b'));
+  await leases.send(backlog, { tags: 'b' });
+  await leases.send(ownKeys(500, 'failed'), { tags: 'a' });
+  await leases.settle(await leases.take(member('a')), release(1_000));
+  await leave(leases, member('a'));
+  await leases.cluster.pass(2_000);
+  return leases;
+}
+
+test('a backlog is read, a few rows at a time, although the retries behind it fill the limit of the node', async (t) => {
+  const leases = await failBehind(ownKeys(200, 'old'));
+  const wide = member('a || b');
+  leases.otherLeases = serverLimits.nodeLeasesMax;
+  const first = await leases.take(wide);
+  await t.throwsAsync(leases.take(wide), { message: /nodeLeasesMax/ });
+  t.deepEqual([first.length, (await leases.queue())?.count], [64, 564]);
+  await leases.settle(first, ACK);
+  t.is((await leases.drain(wide)).length, 700 - 64);
+});
+
+test.serial('a backlog is read although the retries behind it fill the limit of the queue', async (t) => {
+  const leases = await failBehind(ownKeys(200, 'old'));
+  const { queueLeasesMax } = machineLimits;
+  t.teardown(() => void Object.assign(machineLimits, { queueLeasesMax }));
+  Object.assign(machineLimits, { queueLeasesMax: (await leases.queue())?.size });
+  t.is((await leases.drain(member('a || b'))).length, 700);
 });

@@ -70,6 +70,8 @@ class GroupLeases extends Map<string, Map<number, LeasedQueue>> {
 const BLOCKS_PER_TURN = 32;
 /** Blocks that one `ReleaseOwners` changes, each of which a running checkpoint may have to copy first. A rule of the log. */
 const RELEASED_BLOCKS_MAX = 64;
+/** Rows by which messages from backlogs may exceed the limits on leases; see `reserveFor`. A rule of the log. */
+const BACKLOG_RESERVE = 1_024;
 
 /**
  * The messages that consumer groups have taken and not acknowledged. The master chooses the messages, and the table accepts its
@@ -133,6 +135,14 @@ export class LeaseTable extends RowTable<Row> {
 
   countOf(group: string): number {
     return this.#groups.get(group)?.count ?? 0;
+  }
+
+  /**
+   * How many messages may come back from the backlogs of a queue. They may exceed the limits a little: in order, the retries that fill
+   * a limit may have to wait for them.
+   */
+  reserveFor(queue: LeasedQueue): number {
+    return this.#roomIn(queue.group, queue) + BACKLOG_RESERVE;
   }
 
   /** See `LeaseRows.bytes`. */
@@ -342,11 +352,7 @@ export class LeaseTable extends RowTable<Row> {
         .map((offset) => rows.find(offset))
         .every((slot) => slot >= 0 && rows.attempts(slot) === 0);
     if (!isPossibleMove) return 'unchanged';
-    if (
-      move.offsets.length > 0 &&
-      !this.#hasRoom({ group: move.group, owner: '' }, queue, move.offsets.length)
-    )
-      return 'limit-exceeded';
+    if (move.offsets.length > Math.max(0, this.reserveFor(queue))) return 'limit-exceeded';
 
     this.willChange(rowKey(queue, HEAD));
     backlogs.advance(move.advanced);
@@ -396,12 +402,21 @@ export class LeaseTable extends RowTable<Row> {
     queue: LeasedQueue | undefined,
     added: number,
   ): boolean {
+    // Backlogs can take the table beyond a limit, and only deliveries bring it back.
+    const isExempt = added === 0 && this.#supports('filterBacklogs');
     return (
-      this.#count + added <= machineLimits.leasesMax &&
-      this.countOf(group) + added <= machineLimits.groupLeasesMax &&
-      (queue?.size ?? 0) + added <= machineLimits.queueLeasesMax &&
+      (isExempt || added <= this.#roomIn(group, queue)) &&
       (queue !== undefined || this.#queueCount < machineLimits.leasedQueuesMax) &&
       (this.#owners.size < machineLimits.leaseOwnersMax || owner === '' || this.isOwner(group, owner))
+    );
+  }
+
+  /** Negative beyond a limit. */
+  #roomIn(group: string, queue: LeasedQueue | undefined): number {
+    return Math.min(
+      machineLimits.leasesMax - this.#count,
+      machineLimits.groupLeasesMax - this.countOf(group),
+      machineLimits.queueLeasesMax - (queue?.size ?? 0),
     );
   }
 
