@@ -111,3 +111,29 @@ test.serial('a backlog is read although the retries behind it fill the limit of 
   Object.assign(machineLimits, { queueLeasesMax: (await leases.queue())?.size });
   t.is((await leases.drain(member('a || b'))).length, 700);
 });
+
+test('messages that come back behind the end of the cursor of their tag are delivered once', async (t) => {
+  const leases = await LeaseCluster.start();
+  const [stays, returns] = [member('a', 'none'), member('b', 'none')];
+  const passOver = async (bodies: string[]): Promise<void> => {
+    await leases.send(bodies, { tags: 'b' });
+    await leases.send(['a'], { tags: 'a' });
+    await leases.settle(await leases.take(stays), ACK);
+  };
+  await leases.take(returns);
+  await leases.send(numbered(20_000, 'at the cursor'), { tags: 'b' });
+  await leave(leases, returns);
+  await work(leases, stays, 50_000);
+  await leases.cluster.pass(16_000);
+  await passOver(numbered(100, 'in the backlog'));
+  t.like(await leases.queue(), { cursors: { tagCount: 1 }, backlogs: { first: 20_000 } });
+  const got: string[] = [];
+  while ((await leases.queue())?.backlogs.first === 20_000) {
+    const taken = await leases.take(returns);
+    got.push(...bodiesOf(taken));
+    await leases.settle(taken, ACK);
+  }
+  await passOver(['late']);
+  got.push(...(await leases.drain(returns)));
+  t.deepEqual([got.length, new Set(got).size], [20_101, 20_101]);
+});

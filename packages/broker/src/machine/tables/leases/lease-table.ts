@@ -371,16 +371,19 @@ export class LeaseTable extends RowTable<Row> {
     return 'changed';
   }
 
-  /** A cursor waits for all rows of its key, so a message behind its start must not get one. */
+  /**
+   * A message behind the start of a cursor must not get a row. The cursor of a key would wait for that row. The cursor of a tag would
+   * deliver the message again as soon as it grows past it.
+   */
   #bringBack(queue: LeasedQueue, { offsets, keys, tags, order }: Move): void {
     const { rows, cursors } = queue;
     const added: { offset: number; key: number }[] = [];
     offsets.forEach((offset, i) => {
       if (rows.find(offset) >= 0) return;
       const key = keys[i] ?? 0;
-      const ofTag = tagCursorName(tags[i] ?? 0, key !== 0);
-      const id = cursors.spans(ofTag, offset) ? cursorIdOf(ofTag) : key;
-      if ((cursors.get(id)?.first ?? Infinity) <= offset) {
+      const ofTag = cursorIdOf(tagCursorName(tags[i] ?? 0, key !== 0));
+      const id = [ofTag, key].find((one) => (cursors.get(one)?.first ?? Infinity) <= offset);
+      if (id !== undefined) {
         this.#willChangeCursor(queue, id);
         cursors.resize(id, 1, offset);
       } else {
