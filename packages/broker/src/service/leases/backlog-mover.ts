@@ -118,7 +118,15 @@ export class BacklogMover {
   mayHaveMore(filter: MessageFilter | null): boolean {
     const queue = this.#queue;
     const isBehind = this.positionOf(filter) < Infinity;
-    return isBehind && queue.round.hold === null && queue.waitingSize < SEARCHED_ROWS_MAX && queue.room() > 0;
+    if (!isBehind || queue.round.hold !== null || queue.waitingSize >= SEARCHED_ROWS_MAX || queue.room() <= 0)
+      return false;
+    // In order by queue, a whole batch may wait behind a message for another member.
+    return (
+      queue.order !== Order.QUEUE ||
+      [...this.#selections.present()].some(
+        ([reader, own]) => own === filter && this.#waitingFor(reader).length < BATCH,
+      )
+    );
   }
 
   /** A cursor has stopped at a message that has to be swept first. */
@@ -163,20 +171,26 @@ export class BacklogMover {
 
   /** The filters take turns. */
   #bringBack(hasRoom: HasRoom): boolean {
-    const { rows } = this.#leased;
-    const { broughtBack } = this.#progress;
+    const { order, waitingSize } = this.#queue;
+    // Only in order by key can a take use a later message while earlier ones wait.
+    const maySearch = order === Order.KEY && waitingSize < SEARCHED_ROWS_MAX;
     const behind = [...this.#selections.present()].filter(([reader]) => this.#positionOf(reader) < Infinity);
-    const isWaiting = (offset: number): boolean => {
-      const slot = rows.find(offset);
-      return slot >= 0 && rows.lease(slot) === 0;
-    };
     for (let left = behind.length; left > 0; left -= 1) {
       const [reader, filter] = behind[(this.#progress.turns += 1) % behind.length] as (typeof behind)[number];
-      const waiting = broughtBack.get(reader.name)?.filter(isWaiting) ?? [];
-      const searches = this.#queue.waitingSize < SEARCHED_ROWS_MAX && hasRoom(filter);
+      const waiting = this.#waitingFor(reader);
+      const searches = maySearch && hasRoom(filter);
       if ((waiting.length < BATCH || searches) && this.#bringBackFor(reader, waiting)) return true;
     }
     return false;
+  }
+
+  /** The offsets of the rows that were brought back for a reader and have not been delivered. */
+  #waitingFor({ name }: NamedFilter): readonly number[] {
+    const { rows } = this.#leased;
+    return (this.#progress.broughtBack.get(name) ?? []).filter((offset) => {
+      const slot = rows.find(offset);
+      return slot >= 0 && rows.lease(slot) === 0;
+    });
   }
 
   #bringBackFor(reader: NamedFilter, waiting: readonly number[]): boolean {
@@ -214,7 +228,7 @@ export class BacklogMover {
         reader: backlog.filter === reader.name ? '' : reader.name,
       }));
     this.#plan({ advanced, ...found }, () =>
-      this.#progress.broughtBack.set(reader.name, [...waiting, ...found.offsets].slice(-BATCH)),
+      this.#progress.broughtBack.set(reader.name, [...waiting, ...found.offsets]),
     );
     return true;
   }

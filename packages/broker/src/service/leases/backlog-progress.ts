@@ -18,7 +18,7 @@ export class BacklogProgress {
   /** The sweeps of rows or cursors, and of an outdated backlog. */
   sweep: Sweep | null = null;
   outdated: Sweep | null = null;
-  /** By filter: the latest offsets that were brought back. */
+  /** By filter: the offsets that were brought back and may still wait for their first delivery. */
   readonly broughtBack: Map<string, readonly number[]> = new Map();
   /** Counters by which kinds of steps, and filters, take turns. */
   steps = 0;

@@ -220,9 +220,11 @@ export class DealRound implements Round {
   catchUp(hasRoom: HasRoom): void {
     const all = this.#all;
     const first = this.#hasLevels ? 0 : this.#firstTurn;
+    // A take that a limit on deliveries holds back has no use for further messages.
+    const wantsMore: HasRoom = (filter) => this.allowed > 0 && hasRoom(filter);
     let hasGotOn = false;
     for (let i = 0; i < all.length && !(hasGotOn && this.spent); i += 1)
-      if ((all[(first + i) % all.length] as QueueOffer).catchUp(hasRoom)) hasGotOn = true;
+      if ((all[(first + i) % all.length] as QueueOffer).catchUp(wantsMore)) hasGotOn = true;
     if (hasGotOn || this.passedOver.length > 0) this.spend(MESSAGES_MAX, 0);
   }
 

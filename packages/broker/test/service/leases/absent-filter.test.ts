@@ -137,3 +137,33 @@ test('messages that come back behind the end of the cursor of their tag are deli
   got.push(...(await leases.drain(returns)));
   t.deepEqual([got.length, new Set(got).size], [20_101, 20_101]);
 });
+
+test('a failing key among others does not turn its whole backlog into rows', async (t) => {
+  const returns = member('b');
+  const leases = await without(returns);
+  const backlog = Array.from({ length: 12_000 }, (_, at) => (at % 100 === 99 ? `cold${at}:` : `hot:${at}`));
+  await leases.send(backlog, { tags: 'b' });
+  await leases.drain(member('a'));
+  await leases.settle(await leases.take({ ...returns, countMax: 1 }), release(20_000));
+  const cold = await leases.drain(returns);
+  const rows = (await leases.queue())?.count ?? 0;
+  t.true(cold.length >= 80 && rows < 9_000, `${cold.length} delivered, ${rows} rows`);
+  t.is(cold.length + (await work(leases, returns, 21_000)).length, backlog.length);
+});
+
+for (const [reason, order, attributes] of [
+  ['the order of the queue', 'queue', {}],
+  ['a rate', 'key', { 'limits.T': 'rate:1/60000' }],
+] as const) {
+  test(`a take that waits for ${reason} does not search its backlog`, async (t) => {
+    const returns = member('b', order);
+    const leases = await without(returns);
+    await leases.send(ownKeys(3_000, 'old'), { tags: 'b' });
+    await leases.drain(member('a', order));
+    await leases.putGroup({ attributes });
+    await leases.take({ ...returns, countMax: 1 });
+    t.deepEqual(await leases.take(returns), []);
+    const rows = (await leases.queue())?.count ?? 0;
+    t.true(rows > 0 && rows <= 1_024, `${rows} rows`);
+  });
+}
