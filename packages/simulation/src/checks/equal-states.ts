@@ -141,10 +141,11 @@ function* describeLeases({ leases, subscriptions }: BrokerMachine): IterableIter
   for (const { group, topic, interests } of subscriptions.all())
     yield `subscription of ${group} to ${topic}: ${interests.map(stableJson).join()}`;
   for (const queue of leases.all()) {
-    const { group, topic, queueId, next, heldCount, rows, cursors, copies } = queue;
+    const { group, topic, queueId, next, heldCount, rows, cursors, backlogs, copies } = queue;
     const place = `${group} in ${topic}/${queueId}`;
     yield `leased queue of ${place}: next ${next}, ${heldCount} held, ${rows.suspectCount} suspects, order ${rows.strictestOrder}`;
     for (const cursor of cursors.all()) yield `cursor of ${place}: ${stableJson(cursor)}`;
+    yield `backlogs of ${place}: revision ${backlogs.revision}, ${stableJson(backlogs.all)}`;
     for (const lease of queue.list(0, Infinity)) {
       const slot = rows.find(lease.offset);
       const more = `key ${rows.key(slot)} marks ${rows.marks(slot)} size ${rows.size(slot)} copy ${copies?.get(lease.offset)}`;

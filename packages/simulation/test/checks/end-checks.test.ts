@@ -143,3 +143,28 @@ test('equal-state and index-intact: one additional offset, topic or unit is a di
   await one.close();
   await other.close();
 });
+
+test('equal-state: the backlogs of a queue and their revision are compared', async (t) => {
+  const state = await rebuildState({ firstIndex: () => 1, entries: () => [] }, 0);
+  const { leases, offsets } = state.machine;
+  const existing = { incarnationOf: () => 0 };
+  const kept = [{ filter: 'TAG:b', served: [], ranges: [0, 5], count: 5, readers: [] }];
+  const rows = { offsets: [], keys: [], attempts: [], sizes: [], resumed: [], deferred: [] };
+  const place = { topic: 't', topicIncarnation: 0, queueId: 0, from: 0, to: 5 };
+  const queues = [{ ...place, ...rows, order: 0, runs: false, kept, backlogRevision: 0 }];
+  const holder = { group: 'g', groupIncarnation: 0, lease: 1, owner: '', attemptKey: '' };
+  leases.commands.takeLeases.apply(
+    { type: 'takeLeases', ...holder, time: 0, visibleAt: 0, queues },
+    { topics: existing, groups: existing, offsets, queueLocks: { holderOf: () => undefined } },
+    { term: 1, incarnation: 0 },
+  );
+  const seen = new Set([describeMachine(state.machine).join()]);
+  for (const { backlogs } of leases.all()) {
+    backlogs.revision += 1;
+    seen.add(describeMachine(state.machine).join());
+    backlogs.all = backlogs.all.map((backlog) => Object.assign({}, backlog, { ranges: [0, 4] }));
+    seen.add(describeMachine(state.machine).join());
+  }
+  t.is(seen.size, 3);
+  await state.close();
+});
