@@ -12,6 +12,8 @@ export interface NamedFilter {
   readonly filter: MessageFilter | null;
   /** Null unless it accepts exactly these tags. */
   readonly tags: ReadonlySet<string> | null;
+  /** Whether this release refuses its expression. */
+  readonly isRefused: boolean;
 }
 
 interface ParsedSelection {
@@ -94,11 +96,12 @@ export class Selections {
     const offset = recordQueueOffset(records, at);
     if (seekIn(backlog, offset) !== offset) return false;
     const { own, served } = this.#parseSelection(backlog);
-    const accepts = (one: NamedFilter): boolean => this.accepts(one, records, at);
+    // Nobody can tell which messages a refused expression has got, so they all stay.
+    const hasGot = (one: NamedFilter): boolean => !one.isRefused && this.accepts(one, records, at);
     return (
-      accepts(own) &&
-      !served.some(accepts) &&
-      !backlog.readers.some((reader) => reader.offset > offset && accepts(this.#parse(reader.filter)))
+      this.accepts(own, records, at) &&
+      !served.some(hasGot) &&
+      !backlog.readers.some((reader) => reader.offset > offset && hasGot(this.#parse(reader.filter)))
     );
   }
 
@@ -165,7 +168,7 @@ export class Selections {
     return parsed;
   }
 
-  /** An expression that this release refuses accepts everything, as it does in a subscription. */
+  /** An expression that this release refuses accepts everything, as it does in a subscription. `isIn` makes an exception. */
   #parse(name: string): NamedFilter {
     const known = this.#parsed.get(name);
     if (known !== undefined) return known;
@@ -173,7 +176,7 @@ export class Selections {
     const found = this.#parser.ofExpression({ type, text });
     const filter = found.type === 'filter' ? found.filter : null;
     const tags = filter !== null && type === ExpressionType.tag ? new Set(tagsOfText(text).tagsSet) : null;
-    const parsed = { name, filter, tags };
+    const parsed = { name, filter, tags, isRefused: found.type !== 'filter' };
     if (this.#parsed.size >= PARSED_MAX) this.#parsed.clear();
     this.#parsed.set(name, parsed);
     return parsed;

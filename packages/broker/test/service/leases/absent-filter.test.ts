@@ -1,5 +1,6 @@
 import test from 'ava';
 import { machineLimits } from '../../../src/machine/machine-limits.ts';
+import type { LeasedQueue } from '../../../src/machine/tables/leases/leased-queue.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
 import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
 import { leave, member, shown, visit, work, type Member } from './members.ts';
@@ -165,5 +166,18 @@ for (const [reason, order, attributes] of [
     t.deepEqual(await leases.take(returns), []);
     const rows = (await leases.queue())?.count ?? 0;
     t.true(rows > 0 && rows <= 1_024, `${rows} rows`);
+  });
+}
+
+for (const role of ['served filter', 'reader'] as const) {
+  test(`a ${role} whose expression is refused takes no message out of a backlog`, async (t) => {
+    const leases = await without(member('b'));
+    await leases.send(['k:old'], { tags: 'b' });
+    await leases.drain(member('a'));
+    const filter = 'SQL92:syntax of another release';
+    const change = role === 'reader' ? { readers: [{ filter, offset: 1 }] } : { served: [filter] };
+    const { backlogs } = (await leases.queue()) as LeasedQueue;
+    backlogs.all = backlogs.all.map((backlog) => Object.assign({}, backlog, change));
+    t.deepEqual(await leases.drain(member('b')), ['k:old']);
   });
 }
