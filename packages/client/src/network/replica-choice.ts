@@ -36,7 +36,7 @@ export class ReplicaChoice {
   next(): string | null {
     const addresses = this.#routes.addressesOf(this.#brokerName);
     // The cache creates a new map with every refresh.
-    if (addresses !== this.#known) this.forgive();
+    if (addresses !== this.#known) this.#forgiveAfterRefresh([...addresses.values()]);
     this.#known = addresses;
     const replicas = replicasInOrder(this.#routes, this.#connections, this.#brokerName);
     return replicas.find((address) => !this.#failed.has(address)) ?? null;
@@ -44,10 +44,22 @@ export class ReplicaChoice {
 
   failed(address: string): void {
     this.#failed.add(address);
+    this.#routes.doubt(this.#brokerName, address);
   }
 
   /** Allows all replicas again. */
   forgive(): void {
     this.#failed.clear();
+  }
+
+  /**
+   * A replica without a connection stays excluded while another has one. An outdated name server keeps naming a master that is cut off, and
+   * each refresh would otherwise cost the timeout of a connection. Heartbeats connect to that replica when it returns.
+   */
+  #forgiveAfterRefresh(addresses: readonly string[]): void {
+    const isConnected = (address: string): boolean => this.#connections.peek(address) !== null;
+    if (!addresses.some(isConnected)) this.forgive();
+    for (const address of this.#failed)
+      if (isConnected(address) || !addresses.includes(address)) this.#failed.delete(address);
   }
 }

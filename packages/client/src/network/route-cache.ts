@@ -70,6 +70,11 @@ export class RouteCache {
     return this.addressesOf(brokerName).get(MASTER_ID) ?? null;
   }
 
+  /** The replica at this address does not respond. If the routes name it as master, their name server may be out of date. */
+  doubt(brokerName: string, address: string): void {
+    if (this.masterOf(brokerName) === address) this.#nameServers.doubtMaster(brokerName, address);
+  }
+
   brokerNames(): string[] {
     return [...this.#brokers.keys()];
   }
