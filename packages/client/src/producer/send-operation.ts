@@ -471,6 +471,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
     if (this.#state === 'settled') return 'failed';
     const failure = asError(error);
     const attempt = this.#describe(address, startedAt, failure.message);
+    this.#ports.routes.doubt(this.#queue.brokerName, address);
     return this.#history.unanswered(failure, attempt, this.#leftMs() <= 0);
   }
 
