@@ -57,6 +57,7 @@ test('a client that the gateway stops reading is no longer steady if that goes o
     const limit = new SendLimit();
     limit.add(0);
     for (let now = 0; now <= pausesMs; now += 20) limit.paused(now);
+    limit.stored(0, 2_000);
     return limit.isPatient(2_000);
   };
   t.deepEqual([300, 1_500].map(isPatientAfter), [true, false]);
