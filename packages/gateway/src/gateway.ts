@@ -20,6 +20,7 @@ import { ClientSession, type SessionClient, type SessionPorts } from './relay/cl
 import { GrpcPort, type GrpcOptions } from './grpc/grpc-port.ts';
 import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './relay/local-client.ts';
 import { MasterFinder } from './members/master-finder.ts';
+import { IdleMoves } from './relay/idle-moves.ts';
 import { RELAYED_FRAME_BYTES_MAX } from './relay/node-link.ts';
 import { RelayBacklog } from './relay/relay-backlog.ts';
 
@@ -240,11 +241,8 @@ class Entrance implements GroupFigures {
         });
       }
       const sessions = [...this.#sessions.values()];
-      for (const waits of [true, false]) {
-        for (const session of sessions) {
-          if (session.waits === waits) tasks.add(() => session.followMaster());
-        }
-      }
+      for (const session of sessions) if (session.hasPendingSends) session.followMaster();
+      for (const session of sessions) if (!session.hasPendingSends) session.followMaster();
     };
     this.#finder = new MasterFinder(brokerName, net, secret, onMaster, (member) => {
       logger.warn('connection to a node lost', { group: brokerName, node: joinHostPort(member) });
@@ -267,6 +265,7 @@ class Entrance implements GroupFigures {
       watchOf: (target) => this.#finder.connectionTo(target),
       headerWriter: (target) => this.#finder.headerWriter(target),
       whenThereIsTime: (task) => tasks.add(task),
+      idleMoves: new IdleMoves(net.clock, (task) => tasks.add(task)),
     };
     const rejections = new RejectionLog(logger, net.clock, connectionsMax, (why) => {
       this.rejections.set(why, (this.rejections.get(why) ?? 0) + 1);

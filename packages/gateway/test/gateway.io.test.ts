@@ -16,6 +16,7 @@ import { freeClientPorts, NOT_LEADER, reclaimPort } from '@ledgermq/protocol/int
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
 import { metricsPage } from '../src/metrics-page.ts';
+import { MOVE_MS_MAX, MOVES_AT_ONCE } from '../src/relay/idle-moves.ts';
 import { answer, FakeNode, type Received } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 
@@ -352,6 +353,52 @@ test('a new master first learns who the client is: its last heartbeat, and the g
       [RequestCode.SEND_MESSAGE, 'later'],
     ],
   );
+});
+
+/** More clients than move at once. Each has sent a heartbeat, and waits in a long poll. */
+async function addIdleConsumers(t: ExecutionContext, { nodes: [master], port }: World): Promise<number> {
+  const count = MOVES_AT_ONCE + 10;
+  const handler = { onFrames: () => undefined, onClose: () => undefined };
+  master.onRequest = (received) =>
+    received.command.code === RequestCode.PULL_MESSAGE ? undefined : answer(received);
+  for (let i = 0; i < count; i += 1) {
+    const consumer = await connect('127.0.0.1', port, CONNECTION_DEFAULTS, handler, 10_000);
+    t.teardown(() => consumer.close());
+    await consumer.request(createRequest(RequestCode.HEART_BEAT, {}, Buffer.from('{}')), 10_000);
+    consumer.request(createRequest(RequestCode.PULL_MESSAGE, {}), 60_000).catch(() => undefined);
+  }
+  await master.until(() => master.of(RequestCode.PULL_MESSAGE).length === count);
+  return count;
+}
+
+test('idle consumers move to a new master as it serves them, and a sender does not wait for them', async (t) => {
+  const setting = await world(t);
+  const { nodes, client } = setting;
+  const [first, second] = nodes;
+  const count = await addIdleConsumers(t, setting);
+  const heartbeats = (): Received[] => second.of(RequestCode.HEART_BEAT);
+  second.onRequest = (received) =>
+    received.command.code === RequestCode.SEND_MESSAGE ? answer(received) : undefined;
+  await first.kill();
+  second.lead(2);
+  await second.until(() => heartbeats().length >= MOVES_AT_ONCE);
+  t.is((await send(client, 'at once')).code, ResponseCode.SUCCESS);
+  t.is(second.clients, MOVES_AT_ONCE + 1);
+
+  for (const heartbeat of heartbeats()) answer(heartbeat);
+  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
+});
+
+test('clients that get no response from a new master do not keep the others from it', async (t) => {
+  const setting = await world(t);
+  const [first, second] = setting.nodes;
+  const count = await addIdleConsumers(t, setting);
+  await first.kill();
+  second.lead(2);
+  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === MOVES_AT_ONCE);
+  setting.clock.advance(MOVE_MS_MAX);
+  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
+  t.is(second.clients, count);
 });
 
 test('a master that an operator has replaced gets no client, not even while its successor is down', async (t) => {

@@ -34,6 +34,7 @@ class Client {
       isFollower: () => false,
       headerWriter: () => null,
       whenThereIsTime: (task) => task(),
+      idleMoves: { add: (move) => void move(() => undefined), remove: () => undefined },
     });
     t.teardown(() => this.session.end(null));
   }

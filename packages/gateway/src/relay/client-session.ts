@@ -35,6 +35,7 @@ import {
 import type { Connection, MemoryBudget, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import type { HeaderWriter } from '../members/client-address.ts';
+import type { IdleMoves, Move } from './idle-moves.ts';
 import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
 import { NodeLink, type NodeLinkPorts } from './node-link.ts';
@@ -68,6 +69,7 @@ export interface SessionPorts extends NodeLinkPorts {
   readonly headerWriter: (target: HostPort) => HeaderWriter | null;
   /** Spreads out the work for thousands of clients when a machine fails. */
   readonly whenThereIsTime: (task: () => void) => void;
+  readonly idleMoves: Pick<IdleMoves, 'add' | 'remove'>;
 }
 
 /** Time for a former master to respond to what it received before, unless it is known to forward that. */
@@ -127,6 +129,8 @@ export class ClientSession {
   #pausedSince: number | null = null;
   /** The node that has just closed the connection, until the reason is known. No request opens another one to it. */
   #closedBy: HostPort | null = null;
+  /** Ends the client's turn in `IdleMoves`. */
+  #onServed: (() => void) | null = null;
   #ended = false;
 
   constructor(client: SessionClient, ports: SessionPorts) {
@@ -278,6 +282,8 @@ export class ClientSession {
   end(error: Error | null): void {
     this.#ended = true;
     this.#deadlines?.stop();
+    this.#ports.idleMoves.remove(this.#move);
+    this.#onServed?.();
     for (const timer of this.#timers) this.#ports.net.clock.clearTimer(timer);
     for (const link of [this.#link, ...this.#formerLinks]) if (link !== null) this.#abandon(link, error);
     this.#ports.memory.give(this.#requests.bytes + this.#introduction.bytes);
@@ -293,10 +299,23 @@ export class ClientSession {
     else this.#ports.whenThereIsTime(close);
   }
 
-  /** Connects to the current master to send the client's requests. If there is no master, a running node holds them. */
+  /**
+   * Connects to the current master to send the client's requests. If there is no master, a running node holds them. A client that waits
+   * for nothing but long polls takes its turn among the idle ones.
+   */
   followMaster(): void {
-    this.#follow(this.waits || this.#introduction.bytes > 0);
+    const isUrgent = this.#requests.waitingOneway > 0 || this.#requests.some(({ code }) => !isPull(code));
+    if (isUrgent) this.#ports.whenThereIsTime(() => this.#move(() => undefined));
+    else this.#ports.idleMoves.add(this.#move);
   }
+
+  readonly #move: Move = (onServed) => {
+    const before = this.#link;
+    this.#follow(this.waits || this.#introduction.bytes > 0);
+    if (this.#link === null || this.#link === before) return false;
+    this.#onServed = onServed;
+    return true;
+  };
 
   /** Treats the connections to a node that has gone silently as if it had closed them. */
   cutLinksTo(node: HostPort): void {
@@ -391,6 +410,10 @@ export class ClientSession {
 
   #onNodeFrames(frames: readonly Frame[], link: NodeLink): void {
     const now = this.#ports.net.clock.monotonic();
+    if (this.#onServed !== null && link === this.#link) {
+      this.#onServed();
+      this.#onServed = null;
+    }
     for (const frame of frames) {
       if (this.#ended) return;
       const head = peekRequest(frame) ?? decodeCommand(frame);
@@ -475,7 +498,7 @@ export class ClientSession {
       if (this.#ended || this.#link !== null) return;
       // A master that still serves others has closed the connection because of this client.
       if (nodeAnswers && link.target === this.#ports.target()) this.#client.close();
-      else this.#ports.whenThereIsTime(() => this.followMaster());
+      else this.followMaster();
     };
     this.#after(link.opened ? FAILURE_NOTICE_MS : RETRY_MS, () => {
       const mayBeBlamed = link.used && !link.wentSilent && this.#link === null;
