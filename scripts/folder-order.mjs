@@ -45,6 +45,7 @@ const ORDER = {
     'clients',
     'common',
   ],
+  'broker/service/leases': ['receive', 'subscriptions', 'settle', 'limits'],
   'broker/replica': [
     'duties',
     'leadership',

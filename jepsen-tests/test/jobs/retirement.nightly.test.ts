@@ -61,9 +61,9 @@ test('an application with all features starts, sends and works while its broker 
   await send();
   t.deepEqual([...failures], []);
 
-  const [heir] = await homesOf('jobs');
-  t.not(heir, home);
-  for (const topic of ['jobs', 'results', 'ticks']) t.deepEqual(await homesOf(topic), [heir], topic);
+  const [successor] = await homesOf('jobs');
+  t.not(successor, home);
+  for (const topic of ['jobs', 'results', 'ticks']) t.deepEqual(await homesOf(topic), [successor], topic);
   t.deepEqual((await admin.groups()).find(({ group }) => group === 'runners')?.limits, LIMITS);
   const retiredAt = Date.now();
   await until(() => lastPlannedAt > retiredAt, 'the schedule goes on');

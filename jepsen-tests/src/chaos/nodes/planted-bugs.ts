@@ -60,7 +60,7 @@ const timersFireTwice: Mutant = {
 const keysIgnored: Mutant = {
   name: 'leases-pass-their-key',
   breaks: 'a message is leased while an earlier one of its key waits for its retry',
-  module: 'packages/broker/dist/src/service/leases/queue-offer.js',
+  module: 'packages/broker/dist/src/service/leases/receive/queue-dispatcher.js',
   find: 'if (this.#queue.rowsOf(key) !== undefined)',
   replace: 'if (false)',
   expectedCheckers: [],

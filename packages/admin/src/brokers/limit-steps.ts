@@ -120,7 +120,7 @@ function isAsIntended({ old, next }: LimitPart): boolean {
   return isDeepStrictEqual(old, next);
 }
 
-/** The heir of a retiring broker group may wait for its share. */
+/** The successor of a retiring broker group may wait for its share. */
 function isPossible({ parts }: Division, { retiring }: Intended): boolean {
   const staying = parts.filter(({ brokerName }) => brokerName !== retiring);
   return staying.every(({ next }) => lowestOf(next) >= staying.length);

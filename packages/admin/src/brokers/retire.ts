@@ -109,13 +109,13 @@ async function retireTask(
   }
   const group = requireGroup(state, name);
   const topics = await servedTopics(scaling, name);
-  const heir = heirOf(state, name, earlierHeir(topics, name, to) ?? to);
+  const successor = successorOf(state, name, earlierSuccessor(topics, name, to) ?? to);
   // Of two that are retiring, each must be able to empty itself.
   if (group.state === 'active') await requireNoOtherMove(scaling, name);
   const status = await admin.brokers.retirement(name);
   const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
   const losses = new AcceptedLosses(admin, name, backlog);
-  const spreading = await spreadSteps(scaling, heir, orphansOf(topics, name, heir), name);
+  const spreading = await spreadSteps(scaling, successor, orphansOf(topics, name, successor), name);
   const order = await keepKeyOrderOf(admin, name, otherGroups(state, name));
   const steps = [...spreading.steps];
   const moving: Step = {
@@ -129,7 +129,7 @@ async function retireTask(
   if (status.closed) steps.push(moving);
   else
     steps.push(
-      ...order.around([withdrawalStep(scaling, name, heir), moving]),
+      ...order.around([withdrawalStep(scaling, name, successor), moving]),
       unlocked(topicsLock, lending(graceStep(scaling, 'producers'))),
     );
   steps.push(
@@ -238,7 +238,7 @@ function drained({ brokerName, config }: TopicOnBroker): TopicOnBroker {
   return { brokerName, config: { ...config, attributes: { ...config.attributes, [DRAINING]: 'true' } } };
 }
 
-/** The heir keeps its queues, so that its messages are consumed and their steps can store outputs. */
+/** The successor keeps its queues, so that its messages are consumed and their steps can store outputs. */
 function returnStep({ admin }: Scaling, schedules: ScheduleMoves, rival: TopicOnBroker, home: string): Step {
   const {
     brokerName,
@@ -259,7 +259,7 @@ function servedTopics({ admin, state }: Scaling, name: string): Promise<Topics> 
 }
 
 /** Topics with `placement=single` stay together, so the rest of them must follow those that an interrupted run has opened. */
-function earlierHeir(topics: Topics, name: string, wanted?: string): string | undefined {
+function earlierSuccessor(topics: Topics, name: string, wanted?: string): string | undefined {
   const isLeft = topics.some(([, places]) => isSingle(places) && dependsOn(places, name));
   const [rival] = isLeft ? topics.flatMap(([, places]) => rivalsOf(places, name)) : [];
   if (rival === undefined || (wanted ?? rival.brokerName) === rival.brokerName) return rival?.brokerName;
@@ -268,7 +268,7 @@ function earlierHeir(topics: Topics, name: string, wanted?: string): string | un
   );
 }
 
-function heirOf(state: ClusterView, name: string, wanted?: string): string {
+function successorOf(state: ClusterView, name: string, wanted?: string): string {
   const active = otherGroups(state, name, 'active');
   const [first] = active;
   if (first === undefined)
@@ -280,29 +280,30 @@ function heirOf(state: ClusterView, name: string, wanted?: string): string {
 }
 
 /**
- * The topics of a group that no active one could serve in its place. If it has topics with `placement=single`, the heir also gets all
+ * The topics of a group that no active one could serve in its place. If it has topics with `placement=single`, the successor also gets all
  * others that it lacks, because steps may store their outputs there.
  */
-function orphansOf(topics: Topics, name: string, heir: string): Spread[] {
+function orphansOf(topics: Topics, name: string, successor: string): Spread[] {
   const isIn = (places: readonly TopicOnBroker[], wanted: string): boolean =>
     places.some(({ brokerName, config }) => brokerName === wanted && usablePerm(config) !== 0);
   const hasSingles = topics.some(([, all]) => isSingle(all) && isIn(all, name));
   return topics.flatMap(([, all]) => {
-    const places = all.filter(({ brokerName }) => brokerName === name || brokerName === heir);
-    const follows = hasSingles && !isSingle(all) && isIn(all, name) && !isIn(all, heir);
-    const config = follows || dependsOn(all, name) ? topicToCopy(places, heir) : null;
+    const places = all.filter(({ brokerName }) => brokerName === name || brokerName === successor);
+    const follows = hasSingles && !isSingle(all) && isIn(all, name) && !isIn(all, successor);
+    const config = follows || dependsOn(all, name) ? topicToCopy(places, successor) : null;
     return config === null ? [] : { config, places };
   });
 }
 
-function withdrawalStep(scaling: Scaling, name: string, heir: string): Step {
+function withdrawalStep(scaling: Scaling, name: string, successor: string): Step {
   return {
     description: `make the routes to ${name} read-only, and refuse new topics there`,
     async run(progress) {
       await setState(scaling, name, 'retiring');
       // A send may have created a topic since the task was planned.
-      const orphans = orphansOf(await servedTopics(scaling, name), name, heir);
-      for (const step of (await spreadSteps(scaling, heir, orphans, name)).steps) await step.run(progress);
+      const orphans = orphansOf(await servedTopics(scaling, name), name, successor);
+      for (const step of (await spreadSteps(scaling, successor, orphans, name)).steps)
+        await step.run(progress);
     },
   };
 }
@@ -388,7 +389,7 @@ function removalStep(scaling: Scaling, name: string, losses: AcceptedLosses): St
         );
       // RocketMQ's tools and the commands of earlier releases take no locks.
       const now = await readScaling(scaling);
-      heirOf(now.state, name);
+      successorOf(now.state, name);
       await requireNoOtherMove(now, name);
       const [obstacle] = await unlessDispensable(now, name);
       if (obstacle !== undefined)

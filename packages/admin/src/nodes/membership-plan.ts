@@ -151,7 +151,7 @@ function withDeparture(
   overview: Overview,
   ids: readonly string[],
   members: NodePlan,
-  heir: string | null,
+  successor: string | null,
 ): NodePlan {
   const known = overview.nodes.map(({ id }) => id).filter((id) => ids.includes(id));
   // A master that hands over first leaves no send with an unknown outcome. All are marked before any is waited for.
@@ -164,7 +164,7 @@ function withDeparture(
       ...draining.filter(({ type }) => type === 'mark'),
       ...draining.filter(({ type }) => type !== 'mark'),
       ...members.actions,
-      ...newPreferences(overview, ids, heir),
+      ...newPreferences(overview, ids, successor),
       ...known.map((node) => ({ type: 'forget', node }) as const),
     ],
     warnings: [
@@ -175,15 +175,19 @@ function withDeparture(
   };
 }
 
-/** Without an heir, each broker that prefers a node that leaves gets the voter that the fewest brokers prefer. */
-function newPreferences({ groups }: Overview, leaving: readonly string[], heir: string | null): NodeAction[] {
+/** Without a successor, each broker that prefers a node that leaves gets the voter that the fewest brokers prefer. */
+function newPreferences(
+  { groups }: Overview,
+  leaving: readonly string[],
+  successor: string | null,
+): NodeAction[] {
   const preferred = groups.map(({ preferredLeader }) => preferredLeader);
   const load = (id: string): number => preferred.filter((one) => one === id).length;
   return groups.flatMap(({ brokerName, preferredLeader, voters }) => {
     if (preferredLeader === null || !leaving.includes(preferredLeader)) return [];
     const [least] = without(voters, leaving).sort((a, b) => load(a) - load(b));
-    const inherits = heir !== null && (voters.includes(preferredLeader) || voters.includes(heir));
-    const node = inherits ? heir : least;
+    const inherits = successor !== null && (voters.includes(preferredLeader) || voters.includes(successor));
+    const node = inherits ? successor : least;
     if (node === undefined) return [];
     preferred.push(node);
     return [{ type: 'prefer', brokerName, node }];

@@ -3,7 +3,7 @@ import { BrokerError } from '../errors.ts';
 import type { PeerLinks, PeerRefusal, Verdict } from '../replica/peers/peer-directory.ts';
 
 export interface JoiningPorts {
-  readonly links: Pick<PeerLinks, 'askWay'>;
+  readonly links: Pick<PeerLinks, 'contactSeed'>;
   /** A node of the cluster has answered with its id and address. */
   readonly onWay: (verdict: Verdict) => void;
   readonly clock: Pick<Clock, 'setTimer' | 'clearTimer'>;
@@ -71,7 +71,7 @@ export class Joining {
   /** Resolves with why this address does not lead into the cluster, or with null. */
   async #ask(address: string): Promise<string | null> {
     if (this.#ended) return null;
-    const answer = await this.#ports.links.askWay(address);
+    const answer = await this.#ports.links.contactSeed(address);
     if (this.#ended) return null;
     if (typeof answer === 'string') return `${address} ${answer}`;
     const { refusal } = answer;

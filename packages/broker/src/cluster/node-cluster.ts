@@ -44,7 +44,7 @@ const NO_LINKS: PeerLinks = {
   attach: () => undefined,
   follow: () => undefined,
   tell: () => undefined,
-  askWay: () => Promise.resolve('cannot be reached'),
+  contactSeed: () => Promise.resolve('cannot be reached'),
   versionOf: () => null,
 };
 

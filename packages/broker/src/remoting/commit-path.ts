@@ -26,7 +26,7 @@ export class CommitPath {
 
   /** Whether the request may be executed. If not, it has been answered. */
   admits(request: BrokerRequest, command: RemotingCommand, context: RequestContext): boolean {
-    if (request.place === 'leases') return this.#admitsTake(context);
+    if (request.place === 'leases') return this.#admitsReceive(context);
     const changes = request.place === 'proposals' || request.place === 'exclusive';
     // A one-way request is promised nothing, so it is better executed than dropped.
     if (!changes || !context.clientWaits) return true;
@@ -53,10 +53,10 @@ export class CommitPath {
   }
 
   /**
-   * A take that returns messages has committed an entry, and one without promises nothing. So only slaves have to be waited for.
+   * A receive that returns messages has committed an entry, and one without promises nothing. So only slaves have to be waited for.
    * While they are missing nothing is handed out, because it could not be acknowledged and would use up its attempts.
    */
-  #admitsTake(context: RequestContext): boolean {
+  #admitsReceive(context: RequestContext): boolean {
     const { replication } = this.#group;
     if (!replication.enoughInSync) {
       answer(context, SLAVES_MISSING);

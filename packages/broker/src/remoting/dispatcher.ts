@@ -308,7 +308,7 @@ export class Dispatcher {
         case 'POP_MESSAGE':
         case 'NOTIFICATION':
         case 'LEDGERMQ_RECEIVE_MESSAGES':
-          this.#take(request, this.#ports.processors[request.name], source, bytes, context);
+          this.#receive(request, this.#ports.processors[request.name], source, bytes, context);
           return;
         default:
           this.#process(request, this.#ports.processors[request.name], commandOf(source), bytes, context);
@@ -367,7 +367,7 @@ export class Dispatcher {
   }
 
   /** A long poll for leases. It keeps a copy of the request, and not all data that was received with it. */
-  #take(
+  #receive(
     request: BrokerRequest,
     processor: Processor,
     source: RequestSource,

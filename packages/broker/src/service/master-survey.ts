@@ -13,7 +13,7 @@ import { WorstRows } from '../metrics/worst-rows.ts';
 import type { ClientEntry, ClientRegistry } from './clients/client-registry.ts';
 import { keyCapacity } from './common/key-capacity.ts';
 import type { ServiceContext } from './common/service-context.ts';
-import { limitsInForce } from './leases/limits-in-force.ts';
+import { limitsInForce } from './leases/limits/limits-in-force.ts';
 import { consumedTopics, countsLag } from './offsets/counted-topics.ts';
 import { lagStart, leaseCounts } from './offsets/lease-counts.ts';
 import { deletedLettersIn } from './topics/deleted-letters.ts';

@@ -19,11 +19,11 @@ for (const version of [ClusterVersion.V3, ClusterVersion.CURRENT]) {
       return time;
     };
     await leases.send(numbered(6));
-    const taken = await leases.take();
+    const received = await leases.receive();
     await world.backUp();
-    await leases.settle(taken.slice(0, 2), ACK);
+    await leases.settle(received.slice(0, 2), ACK);
     const first = await moment();
-    await leases.settle(taken.slice(2), ACK);
+    await leases.settle(received.slice(2), ACK);
     const second = await moment();
     await leases.change({
       type: 'putSettings',
@@ -59,7 +59,7 @@ test('a restore to a time has the dead letters that were deleted later', async (
   const { cluster } = leases;
   const world = new BackupWorld(cluster);
   await leases.send(numbered(3));
-  await leases.settle(await leases.take(), REJECT);
+  await leases.settle(await leases.receive(), REJECT);
   await world.backUp();
   await cluster.pass(200);
   const before = cluster.clock.now();

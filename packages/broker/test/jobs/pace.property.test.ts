@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { Pace, type RateShare } from '../../src/service/leases/pace.ts';
+import { Pace, type RateShare } from '../../src/service/leases/limits/pace.ts';
 
 const period = fc.constantFrom(1_000, 1_500, 2_000, 10_000, 29_999, 30_000, 60_000);
 

@@ -133,8 +133,8 @@ test('a declaration keeps a pause, and a resumed schedule catches nothing up', a
   t.deepEqual((await pageOf(group, putSchedule({ paused: true }))).schedules, []);
 });
 
-test('a moved schedule goes on at its heir with the next planned time, and each step may be repeated', async (t) => {
-  const [source, heir] = [await JobGroup.start(), await JobGroup.start()];
+test('a moved schedule goes on at its successor with the next planned time, and each step may be repeated', async (t) => {
+  const [source, successor] = [await JobGroup.start(), await JobGroup.start()];
   const { nextAt } = await scheduleOf(source, declare());
   await source.done(close(true));
   await source.pass(nextAt + 1_500 - source.now);
@@ -145,21 +145,21 @@ test('a moved schedule goes on at its heir with the next planned time, and each 
   const accept = moveSchedule({ action: 'accept', schedule });
   for (const change of [declare({ flag: 1 }), deleteSchedule(), accept])
     t.regex(await source.refusal(change), /^\[SCHEDULE_MOVING\]/);
-  await heir.pass(source.now - heir.now);
+  await successor.pass(source.now - successor.now);
   for (let i = 0; i < 2; i += 1) {
-    await heir.done(accept);
-    await heir.pass(200);
+    await successor.done(accept);
+    await successor.pass(200);
     await source.done(moveSchedule({ action: 'release' }));
   }
   t.deepEqual(
-    [await runsOf(source, nextAt), await runsOf(heir, nextAt)],
+    [await runsOf(source, nextAt), await runsOf(successor, nextAt)],
     [
       [0, 1],
       [2, 3],
     ],
   );
   t.is((await source.tables()).schedules.size, 0);
-  t.not(await scheduleOf(heir, moveSchedule({ action: 'release' })), undefined);
+  t.not(await scheduleOf(successor, moveSchedule({ action: 'release' })), undefined);
   for (const damage of [{ everyMs: 0 }, { catchUpMs: 2 ** 40 }, { lastAt: schedule.nextAt }, { body: '' }]) {
     const move = moveSchedule({ action: 'accept', schedule: { ...schedule, ...damage } });
     t.regex(await source.refusal(move), /interval|catch-up|planned time|needs a body/);

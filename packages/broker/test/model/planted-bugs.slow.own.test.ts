@@ -2,8 +2,8 @@ import test, { type ExecutionContext } from 'ava';
 import { DeduplicationKeyTable } from '../../src/machine/tables/deduplication/key-table.ts';
 import { ScheduleTable } from '../../src/machine/tables/schedules.ts';
 import { EntryBatch } from '../../src/replica/propose/entry-batch.ts';
-import { DealRound } from '../../src/service/leases/deal-round.ts';
-import { DeliveryLimits } from '../../src/service/leases/delivery-limits.ts';
+import { DispatchRound } from '../../src/service/leases/receive/dispatch-round.ts';
+import { DeliveryLimits } from '../../src/service/leases/limits/delivery-limits.ts';
 import { LeaseTable } from '../../src/machine/tables/leases/lease-table.ts';
 import { ScheduleOperations } from '../../src/service/schedules/schedule-operations.ts';
 import { ScheduleRuns } from '../../src/service/schedules/schedule-runs.ts';
@@ -90,7 +90,9 @@ const BUGS: readonly PlantedBug[] = [
     rule: 'a lower level goes first',
     steps: [PRIORITIES, ...[0, 1, 3].map((priority) => send({ priority })), take(1, 10_000), take(1, 10_000)],
     plant: (t) =>
-      replace(t, DealRound, 'deal', (deal, plan, request, maySuspect) => deal(plan, request, maySuspect, 1)),
+      replace(t, DispatchRound, 'dispatch', (dispatch, plan, request, maySuspect) =>
+        dispatch(plan, request, maySuspect, 1),
+      ),
   },
   {
     name: 'a restart forgets keys',

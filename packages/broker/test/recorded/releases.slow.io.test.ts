@@ -17,7 +17,7 @@ import { must } from '../backup/backup-world.ts';
 import { realGroup, realGroupConfig, type RealGroup } from '../damage/real-group.ts';
 import { readQueue } from '../read-queue.ts';
 import type { ReplicaCluster } from '../replica-cluster.ts';
-import { ACK, bodiesOf as takenBodies, LeaseCluster } from '../service/leases/lease-cluster.ts';
+import { ACK, bodiesOf as receivedBodies, LeaseCluster } from '../service/leases/lease-cluster.ts';
 import { member } from '../service/leases/members.ts';
 import { findingsIn, unpackRelease, type RecordedLease, type RecordedRelease } from './release-directory.ts';
 
@@ -192,11 +192,11 @@ for (const [commit, version, raised] of LEASE_CASES) {
     };
     /** Both queues offer this message and no other. */
     const next = async (body: string, attempt = 1): Promise<readonly RecordedLease[]> => {
-      const take = (queueId: number) => leases.take({ topic: 'L', order: 'key', queueId });
-      const taken = [...(await take(0)), ...(await take(1))];
-      t.deepEqual(takenBodies(taken), [body, body]);
-      t.like(taken, [{ attempt }, { attempt }]);
-      return taken;
+      const receive = (queueId: number) => leases.receive({ topic: 'L', order: 'key', queueId });
+      const received = [...(await receive(0)), ...(await receive(1))];
+      t.deepEqual(receivedBodies(received), [body, body]);
+      t.like(received, [{ attempt }, { attempt }]);
+      return received;
     };
 
     await step('at once');
@@ -234,15 +234,15 @@ for (const raised of ['at once', 'after a take', 'never', 'by a restore'] as con
     const queue = () => tables.leases.of('narrowed', 'F', 0);
     const drain = async (tags: string): Promise<string[]> => {
       const bodies: string[] = [];
-      const take = () => leases.take({ ...member(tags), ...subject });
-      for (let taken = await take(); taken.length > 0; taken = await take()) {
+      const receive = () => leases.receive({ ...member(tags), ...subject });
+      for (let received = await receive(); received.length > 0; received = await receive()) {
         const results: unknown[] = [];
-        const settlements = taken.map((one) => ({ ...one, topic: 'F', action: ACK }));
+        const settlements = received.map((one) => ({ ...one, topic: 'F', action: ACK }));
         perform<unknown>(service.leases.settle('narrowed', settlements, leases.caller()), (one) =>
           results.push(one),
         );
         await leases.result(results);
-        bodies.push(...takenBodies(taken));
+        bodies.push(...receivedBodies(received));
       }
       return bodies;
     };

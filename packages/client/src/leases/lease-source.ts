@@ -51,7 +51,7 @@ export interface StandbyState {
 }
 
 /** A call of `LeaseSource.receive`. */
-interface Take {
+interface PendingReceive {
   readonly standby: StandbyState;
   /** Aborting it ends the pending attempt, or the pause before the next one. */
   step: AbortController | null;
@@ -102,7 +102,7 @@ export class LeaseSource {
   readonly #ports: SourcePorts;
   readonly #replicas: ServingReplicas;
   readonly #codecOf: CodecFinder;
-  readonly #takes: Set<Take> = new Set();
+  readonly #pending: Set<PendingReceive> = new Set();
   /** Those that ended with a refusal. An earlier request of each may have leased messages, so the next takes continue them. */
   readonly #unresolved: Attempt[] = [];
   readonly #watch: RequestWatch;
@@ -126,7 +126,7 @@ export class LeaseSource {
 
   /** Addresses of the replicas that have pending requests. */
   get waitsAt(): string[] {
-    return [...this.#takes].flatMap(({ address }) => address ?? []);
+    return [...this.#pending].flatMap(({ address }) => address ?? []);
   }
 
   /**
@@ -167,7 +167,7 @@ export class LeaseSource {
   /** Must be called every second. An application that asks for no messages must still learn when a fault has ended. */
   tick(): void {
     this.#watch.tick();
-    if (this.#watch.isFailing && this.#takes.size === 0 && this.#ports.clock.monotonic() >= this.#checkAt)
+    if (this.#watch.isFailing && this.#pending.size === 0 && this.#ports.clock.monotonic() >= this.#checkAt)
       void this.#checkAgain();
   }
 
@@ -176,12 +176,18 @@ export class LeaseSource {
    * were already leased for it. Never rejects.
    */
   async receive(count: number, waits: boolean, standby: StandbyState): Promise<Received> {
-    const take: Take = { standby, step: null, address: null, cancelled: false, available: false };
-    this.#takes.add(take);
+    const pending: PendingReceive = {
+      standby,
+      step: null,
+      address: null,
+      cancelled: false,
+      available: false,
+    };
+    this.#pending.add(pending);
     this.rateWaitMs = undefined;
-    const leases = await this.#receive(take, count, waits);
-    this.#takes.delete(take);
-    return { leases, wasCutShort: take.cancelled || take.available };
+    const leases = await this.#receive(pending, count, waits);
+    this.#pending.delete(pending);
+    return { leases, wasCutShort: pending.cancelled || pending.available };
   }
 
   /** Applies to all topics in this broker group; see `ReceiveHeader.standby`. False unless the broker has confirmed it. Never rejects. */
@@ -197,10 +203,10 @@ export class LeaseSource {
 
   /** Ends each `receive` soon, with the messages that the broker has leased for it already. */
   cancel(): void {
-    for (const take of this.#takes) {
-      if (take.cancelled) continue;
-      take.cancelled = true;
-      take.step?.abort();
+    for (const pending of this.#pending) {
+      if (pending.cancelled) continue;
+      pending.cancelled = true;
+      pending.step?.abort();
     }
   }
 
@@ -209,12 +215,12 @@ export class LeaseSource {
     const { connections, routes } = this.#ports.core;
     const master = routes.masterOf(this.brokerName);
     if (master === null || connections.isSilent(master)) return;
-    for (const { address, step } of this.#takes) if (address !== null && address !== master) step?.abort();
+    for (const { address, step } of this.#pending) if (address !== null && address !== master) step?.abort();
   }
 
   /** The request is repeated at another replica, which forwards it to the master as soon as there is one. */
   brokerSilent(address: string): void {
-    const held = [...this.#takes].filter((take) => take.address === address);
+    const held = [...this.#pending].filter((pending) => pending.address === address);
     for (const { step } of held) step?.abort();
     if (held.length > 0) void this.#refreshRoute();
   }
@@ -231,36 +237,40 @@ export class LeaseSource {
     if (this.#checkAt === Infinity) this.#checkAt = 0;
   }
 
-  async #receive(take: Take, count: number, waits: boolean): Promise<Lease[]> {
+  async #receive(pending: PendingReceive, count: number, waits: boolean): Promise<Lease[]> {
     const { core, config, clock, newAttemptId, startOf } = this.#ports;
     const start = await startOf(this.topic);
     if (start === null) {
-      if (!take.cancelled) await this.#pause(take, PAUSE_MS_MAX);
+      if (!pending.cancelled) await this.#pause(pending, PAUSE_MS_MAX);
       return [];
     }
     const attempt = this.#unresolved.shift() ?? { attemptId: newAttemptId(), repetition: 0 };
     /** Whatever the request has leased is visible again by then. */
     let usefulUntil = 0;
     for (let tries = 0; !core.stopped.aborted; tries += 1) {
-      if (!take.cancelled) usefulUntil = clock.monotonic() + WAIT_MS + config.leaseTime;
+      if (!pending.cancelled) usefulUntil = clock.monotonic() + WAIT_MS + config.leaseTime;
       else if (tries === 0 || clock.monotonic() > usefulUntil) break;
       // A repetition replaces the request that waits, and gets all its messages whatever the count.
-      const wanted = take.cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
-      const standby = wanted.waitMs > 0 && take.standby.covers(this) ? true : undefined;
+      const wanted = pending.cancelled ? { count: 1, waitMs: 0 } : { count, waitMs: waits ? WAIT_MS : 0 };
+      const standby = wanted.waitMs > 0 && pending.standby.covers(this) ? true : undefined;
       const sentAt = clock.monotonic();
-      const response = await this.#ask(take, this.#command({ ...wanted, ...attempt, start, standby }), tries);
+      const response = await this.#ask(
+        pending,
+        this.#command({ ...wanted, ...attempt, start, standby }),
+        tries,
+      );
       attempt.repetition += 1;
       if (response === null) continue;
       // The broker is at one of its limits for leases, which a request that waits will outlast or report.
       if (response.code === ResponseCode.SYSTEM_BUSY && !waits) break;
       try {
         if (response.code !== ResponseCode.SUCCESS) throw refusalOf(this.brokerName, response);
-        const leases = this.#leasesIn(response, sentAt, take);
+        const leases = this.#leasesIn(response, sentAt, pending);
         this.#watch.succeeded();
         return this.#valid(leases);
       } catch (error) {
         await this.#refused(
-          take,
+          pending,
           error,
           response.code === ResponseCode.SYSTEM_BUSY ? PAUSE_MS_MAX : REFUSED_PAUSE_MS,
         );
@@ -316,22 +326,30 @@ export class LeaseSource {
   }
 
   /** Null if the request is to be repeated. */
-  async #ask(take: Take, command: RemotingCommand, tries: number): Promise<RemotingCommand | null> {
+  async #ask(
+    pending: PendingReceive,
+    command: RemotingCommand,
+    tries: number,
+  ): Promise<RemotingCommand | null> {
     const address = this.#replicas.next();
-    const response = address === null ? null : await this.#askAt(take, address, command);
+    const response = address === null ? null : await this.#askAt(pending, address, command);
     if (address !== null && (response === null || !mustRepeat(response))) return response;
     if (response !== null) this.#watch.failed(refusalOf(this.brokerName, response));
     this.#replicas.forgive();
     await this.#refreshRoute();
-    await this.#pause(take, spreadPauseMs(tries, this.#ports.random));
+    await this.#pause(pending, spreadPauseMs(tries, this.#ports.random));
     return null;
   }
 
   /** Null if there was no response; another replica is then tried immediately. */
-  async #askAt(take: Take, address: string, command: RemotingCommand): Promise<RemotingCommand | null> {
+  async #askAt(
+    pending: PendingReceive,
+    address: string,
+    command: RemotingCommand,
+  ): Promise<RemotingCommand | null> {
     const { core, config } = this.#ports;
-    const { signal } = (take.step = new AbortController());
-    take.address = address;
+    const { signal } = (pending.step = new AbortController());
+    pending.address = address;
     try {
       const connection = core.connections.peek(address) ?? (await core.connections.get(address));
       this.#watch.polled();
@@ -346,12 +364,12 @@ export class LeaseSource {
       if (this.#replicas.next() !== null) void this.#refreshRoute();
       return null;
     } finally {
-      take.address = null;
+      pending.address = null;
     }
   }
 
   /** The first lease of each run. @throws ProtocolError */
-  #leasesIn(response: RemotingCommand, sentAt: number, take: Take): Lease[] {
+  #leasesIn(response: RemotingCommand, sentAt: number, pending: PendingReceive): Lease[] {
     const { config, clock, createMessage } = this.#ports;
     const { topic, brokerName, settler } = this;
     const ownTopic = topic.startsWith(DLQ_TOPIC_PREFIX) ? null : topic;
@@ -362,7 +380,7 @@ export class LeaseSource {
       response.extFields,
     );
     this.rateWaitMs = rateWaitMs;
-    take.available = available === true;
+    pending.available = available === true;
     const expiresAt = Math.min(now, sentAt + waitedMs) + config.leaseTime;
     const isOrdered = ordered || this.#subscription.order !== 'none';
     const leases: Lease[] = [];
@@ -379,13 +397,13 @@ export class LeaseSource {
     return follows.length === 0 ? leases : linkRuns(leases, follows);
   }
 
-  async #refused(take: Take, error: unknown, ms: number): Promise<void> {
+  async #refused(pending: PendingReceive, error: unknown, ms: number): Promise<void> {
     const { topic, brokerName } = this;
     this.#ports.config.logger.debug({ topic, brokerName, error: String(error) }, 'cannot receive messages');
     this.#watch.failed(error);
     if (isLimit(error)) this.#checkAt = this.#ports.clock.monotonic() + LIMIT_CHECK_MS;
     await this.#refreshRoute();
-    if (!take.cancelled) await this.#pause(take, ms);
+    if (!pending.cancelled) await this.#pause(pending, ms);
   }
 
   /** Never rejects: the cached route may still work. */
@@ -393,10 +411,10 @@ export class LeaseSource {
     await this.#ports.core.routes.refresh(this.topic).catch(() => null);
   }
 
-  #pause(take: Take, ms: number): Promise<void> {
+  #pause(pending: PendingReceive, ms: number): Promise<void> {
     const { clock, core } = this.#ports;
     if (core.stopped.aborted) return Promise.resolve();
-    const { signal } = (take.step = new AbortController());
+    const { signal } = (pending.step = new AbortController());
     return new Promise((resolve) => {
       const end = (): void => {
         for (const cancel of endings) cancel();

@@ -54,7 +54,7 @@ export class OutputPlacement {
   }
 
   /** False if the output goes with its step. One without a key does so until a route says otherwise. */
-  mayGoAhead(lease: Lease, output: OutgoingMessage): boolean {
+  mayBeNonAtomic(lease: Lease, output: OutgoingMessage): boolean {
     if (isKeyed(output)) return true;
     const { routes } = this.#ports.core;
     const route = routes.peek(output.topic);
@@ -74,16 +74,16 @@ export class OutputPlacement {
     if (unknown.length > 0) await Promise.all(topicsOf(unknown).map((topic) => core.routes.refresh(topic)));
     const ids = new OutputIds(config.consumerGroup, lease);
     const failures: Failures = { layouts: new Map(), isInDoubt: new Map(), wasRejected: false };
-    const own: Output[] = [];
+    const atomic: Output[] = [];
     for (let pauses = 0, left = outputs; ; pauses += 1) {
-      const ahead: Output[] = [];
+      const nonAtomic: Output[] = [];
       for (const output of left) {
-        if (this.#goesAhead(lease, output)) ahead.push(ids.lasting(output));
-        // A retirement moves a failed input to the retry topic of the heir, which may have got this output already.
-        else own.push(isKeyed(output) && lease.isFromRetryTopic ? ids.lasting(output) : output);
+        if (this.#isNonAtomic(lease, output)) nonAtomic.push(ids.lasting(output));
+        // A retirement moves a failed input to the retry topic of the successor, which may have got this output already.
+        else atomic.push(isKeyed(output) && lease.isFromRetryTopic ? ids.lasting(output) : output);
       }
-      const unsent = ahead.length === 0 ? [] : await this.#send(lease, ahead, failures);
-      if (unsent[0] === undefined) return own;
+      const unsent = nonAtomic.length === 0 ? [] : await this.#send(lease, nonAtomic, failures);
+      if (unsent[0] === undefined) return atomic;
       learn(failures, unsent);
       if (clock.monotonic() >= deadline || core.stopped.aborted) throw unsent[0].error;
       left = unsent.flatMap((one) => one.outputs);
@@ -99,7 +99,7 @@ export class OutputPlacement {
     await atMost(clock, ROUTE_WAIT_MS, Promise.allSettled(lookups));
   }
 
-  #goesAhead(lease: Lease, output: Output): boolean {
+  #isNonAtomic(lease: Lease, output: Output): boolean {
     const { routes } = this.#ports.core;
     const route = routes.peek(output.topic);
     return route === null ? isKeyed(output) : !isStoredWith(routes, lease, route, output);

@@ -10,7 +10,7 @@ import { sharedCall } from '../network/shared-call.ts';
  * Why a failure may not be the fault of its message. An `outage` of the worker's own cluster never counts. A `transient` cause may also
  * last for ever, so the broker counts it after a minute. See docs/decisions/0096-excuses-end.md.
  */
-export type Excuse = 'outage' | 'transient';
+export type FailureCause = 'outage' | 'transient';
 
 /** Applications wrap errors. A chain of causes may be a circle. */
 const CAUSES_MAX = 4;
@@ -30,14 +30,14 @@ interface ClusterHealth {
 
 /** Whether a handler has failed because it followed an aborted signal. */
 export function isInterruption(error: unknown): boolean {
-  return causesOf(error).some((one) =>
+  return errorChainOf(error).some((one) =>
     one instanceof MQError ? one.code === 'ERR_MQ_ABORTED' : one.name === 'AbortError',
   );
 }
 
 /** The error of a handler's own client that was shut down, or whose cluster was unreachable, silent or overloaded. */
 export function clientFaultIn(error: unknown): MQError | undefined {
-  return causesOf(error)
+  return errorChainOf(error)
     .filter((one) => one instanceof MQError)
     .find(
       (one) =>
@@ -63,7 +63,7 @@ export class OutageCheck {
   }
 
   /** For a result of `clientFaultIn`. Never rejects. @param topic one that the worker may read */
-  async excuseFor(fault: MQError, topic: string): Promise<Excuse> {
+  async causeOf(fault: MQError, topic: string): Promise<FailureCause> {
     if (fault.code === 'ERR_MQ_SHUT_DOWN') return 'transient';
     this.#asking ??= this.#ask().finally(() => (this.#asking = null));
     const health = await this.#asking.catch(() => null);
@@ -73,13 +73,13 @@ export class OutageCheck {
     if (isOutage(failed, health)) return 'outage';
     if (failed.code !== 'ERR_MQ_TIMEOUT') return 'transient';
     const own = failed.attempts.filter(({ address }) => health.addresses.has(address));
-    const excuses = own.map(async ({ address }): Promise<Excuse> => {
+    const causes = own.map(async ({ address }): Promise<FailureCause> => {
       const state = await sharedCall(this.#probes, address, () => this.#probeTwice(address, topic));
       if (state === 'healthy' || (state === 'responsive' && !isUnreachable(failed))) return 'transient';
       throw failed;
     });
     // One master that serves decides, without waiting for the silent addresses.
-    return own.length === 0 ? 'transient' : Promise.any(excuses).catch((): Excuse => 'outage');
+    return own.length === 0 ? 'transient' : Promise.any(causes).catch((): FailureCause => 'outage');
   }
 
   /** The first probe may have waited behind the handler's own send, such as a message that is too large for its timeout. */
@@ -135,7 +135,7 @@ function isUnreachable(fault: MQError): boolean {
   return code === 'ERR_MQ_CONNECT' || responseCode === ResponseCode.SERVICE_NOT_AVAILABLE;
 }
 
-function causesOf(error: unknown): Error[] {
+function errorChainOf(error: unknown): Error[] {
   const causes: Error[] = [];
   for (let one = error; isError(one) && causes.length < CAUSES_MAX; one = one.cause) causes.push(one);
   return causes;

@@ -23,7 +23,7 @@ import {
 import { OutputFrames, refusedOutput } from './output-frames.ts';
 import type { Output } from './output-ids.ts';
 import { isTransient, missingOutputTopic, OutputPlacement, topicsOf } from './output-placement.ts';
-import type { Excuse } from './outside-causes.ts';
+import type { FailureCause } from './outside-causes.ts';
 import type { Lease } from './lease.ts';
 import { pauseMs } from '../network/retry-policy.ts';
 import { PERSISTENCE_MS, PERSISTENT } from './lease-answers.ts';
@@ -93,7 +93,7 @@ export class StepSender {
     const { core, clock } = this.#ports;
     const deadline = clock.monotonic() + PERSISTENCE_MS;
     for (let pauses = 0, outputs = emitted; ; pauses += 1) {
-      if (outputs.some((output) => this.#placement.mayGoAhead(lease, output)))
+      if (outputs.some((output) => this.#placement.mayBeNonAtomic(lease, output)))
         outputs = await this.#placement.place(lease, outputs, deadline);
       if (outputs.length === 0) return 'unacknowledged';
       const result = await this.#enqueue(lease, outputs);
@@ -166,7 +166,7 @@ export class StepSender {
 }
 
 /** Null if a step has failed because of its message. */
-export function excuseOfStep(error: Error): Excuse | null {
+export function causeOfStep(error: Error): FailureCause | null {
   if (!(error instanceof MQError)) return null;
   const code = error.responseCode ?? -1;
   if (error.code === 'ERR_MQ_NO_ROUTE' || code === ResponseCode.TOPIC_NOT_EXIST || TOO_OLD.includes(code))

@@ -28,17 +28,17 @@ import {
 } from './lease-options.ts';
 import { LeaseRenewal } from './lease-renewal.ts';
 import { type Lease, leaseLost } from './lease.ts';
-import { clientFaultIn, type Excuse, isInterruption, OutageCheck } from './outside-causes.ts';
+import { clientFaultIn, type FailureCause, isInterruption, OutageCheck } from './outside-causes.ts';
 import { Overruns } from './overruns.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { Settled } from './settler.ts';
-import { excuseOfStep } from './step-sender.ts';
+import { causeOfStep } from './step-sender.ts';
 import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
-/** Time after which a message is delivered again if its failure has an `Excuse`. */
-const EXCUSED_PAUSE_MS = 5_000;
+/** Time after which a message is delivered again if its failure has an `FailureCause`. */
+const UNCOUNTED_PAUSE_MS = 5_000;
 /** A call that lasts this long may have blocked the event loop, and so may the next one. */
 const LONG_CALL_MS = 50;
 
@@ -326,7 +326,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     const isFollowed = this.#forecast.begun(startedAt);
     this.#following += lease.runLength - 1;
     if (!lease.isSuspect) this.#isolation.begun(startedAt);
-    const finish = (failure: Failure | null, isSettled: boolean, excuse: Excuse | null = null): void => {
+    const finish = (failure: Failure | null, isSettled: boolean, cause: FailureCause | null = null): void => {
       const now = clock.monotonic();
       const hasSucceeded = failure === null && this.#countsSuccess(lease);
       hasEnded = true;
@@ -343,7 +343,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       if (failure !== null || lease.isLost || this.#suspended || this.#stopping) follower?.giveBack();
       else if (follower !== null) this.#backlog.continueRun(follower);
       if (hasSucceeded && !isSettled) lease.settle('acknowledge', this.#acknowledged);
-      else if (failure !== null && !lease.isLost) this.#failed(lease, failure, excuse);
+      else if (failure !== null && !lease.isLost) this.#failed(lease, failure, cause);
       this.#hurry(startedAt, now);
     };
     const ended = (failure: Failure | null): void => {
@@ -351,8 +351,8 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
       let ending: Promise<void>;
       if (fault !== undefined && !this.#stopping) {
         ending = this.#outages
-          .excuseFor(fault, lease.message.topic)
-          .then((excuse) => finish(failure, false, excuse));
+          .causeOf(fault, lease.message.topic)
+          .then((cause) => finish(failure, false, cause));
       } else if (failure !== null || lease.outputs === null || !this.#countsSuccess(lease)) {
         finish(failure, false, fault === undefined ? null : 'transient');
         return;
@@ -379,7 +379,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   async #step(
     lease: Lease,
     outputs: readonly OutgoingMessage[],
-    finish: (failure: Failure | null, isSettled: boolean, excuse?: Excuse | null) => void,
+    finish: (failure: Failure | null, isSettled: boolean, cause?: FailureCause | null) => void,
   ): Promise<void> {
     const { logger } = this.#config;
     const result = await this.#member.steps.complete(lease, outputs).catch(asError);
@@ -388,7 +388,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
         { ...messageDetails(lease.message), error: String(result) },
         'the outputs of a handler were not stored',
       );
-      finish(failureOfError(result), false, excuseOfStep(result));
+      finish(failureOfError(result), false, causeOfStep(result));
       return;
     }
     if (result === 'stale') {
@@ -407,16 +407,16 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#config.logger.warn(messageDetails(message), text);
   };
 
-  #failed(lease: Lease, failure: Failure, excuse: Excuse | null): void {
+  #failed(lease: Lease, failure: Failure, cause: FailureCause | null): void {
     const { error, timedOut = false } = failure;
     const isUndecided = !failure.final && failure.retryAfterMs === null;
     const retryAfterMs = (timedOut ? this.#timeToEnd(lease) : null) ?? failure.retryAfterMs;
     const settled: Settled = (result) => {
       if (result === 'dead-letter') reportDeadLetter(this, this.#config, lease.message, failure);
     };
-    if (this.#stopping && (excuse !== null || (isUndecided && isInterruption(error)))) lease.giveBack();
-    else if (excuse === 'outage') lease.giveBack(EXCUSED_PAUSE_MS);
-    else if (excuse === 'transient') lease.failWithGrace(failure, EXCUSED_PAUSE_MS, settled);
+    if (this.#stopping && (cause !== null || (isUndecided && isInterruption(error)))) lease.giveBack();
+    else if (cause === 'outage') lease.giveBack(UNCOUNTED_PAUSE_MS);
+    else if (cause === 'transient') lease.failWithGrace(failure, UNCOUNTED_PAUSE_MS, settled);
     else lease.fail({ ...failure, retryAfterMs }, settled);
   }
 

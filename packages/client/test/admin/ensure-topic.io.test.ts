@@ -159,20 +159,20 @@ test('a new topic avoids a broker group that is retiring', async (t) => {
 
 test('an application can declare its topics at each stage of a retirement', async (t) => {
   const { admin, groups, store, stored } = await world(t);
-  const [source, heir] = groups as [FakeGroup, FakeGroup];
+  const [source, successor] = groups as [FakeGroup, FakeGroup];
   const declare = async (): Promise<void> => {
     await admin.ensureTopic('jobs', { oneBrokerGroup: true, queues: 2 });
     await admin.ensureTopic('results', { colocateWith: 'jobs', queues: 2 });
   };
   for (const topic of ['jobs', 'results']) store(source, topic, 2, SINGLE);
   for (const topic of ['jobs', 'results']) {
-    store(heir, topic, 2, SINGLE);
+    store(successor, topic, 2, SINGLE);
     await declare();
   }
   await admin.ensureTopic('jobs');
   retire(source);
   await admin.ensureTopic('later', { colocateWith: 'jobs' });
-  t.deepEqual(Object.keys(stored('later')), [heir.brokerName]);
+  t.deepEqual(Object.keys(stored('later')), [successor.brokerName]);
   for (const topic of ['jobs', 'results']) {
     store(source, topic, 2, SINGLE, 4);
     await declare();

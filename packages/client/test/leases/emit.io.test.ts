@@ -71,7 +71,7 @@ const stepsIn = ({ body, extFields }: RemotingCommand): Step[] =>
 async function world(t: ExecutionContext, setup: Setup = {}) {
   const { count = 1, isRun = false, hasOneId = false, groupCount = 2, answer = () => 'done' } = setup;
   const { groups, nameServer, namesrvAddr } = await startFakeCluster(t, { groups: groupCount });
-  const [group, heir] = groups as [FakeGroup, FakeGroup];
+  const [group, successor] = groups as [FakeGroup, FakeGroup];
   for (const name of ['jobs', 'results']) nameServer.setTopic(name, group.brokerName, 1);
   const leases = Buffer.alloc(count * RECEIVED_LEASE_BYTES);
   for (let at = 0; at < count; at += 1) {
@@ -121,7 +121,7 @@ async function world(t: ExecutionContext, setup: Setup = {}) {
       .flatMap(({ body }) => decodeSettlements(body))
       .map(({ action, queueOffset }) => `${action} ${queueOffset}`);
   return {
-    ...{ groups, group, heir, nameServer, logger, settlements },
+    ...{ groups, group, successor, nameServer, logger, settlements },
     steps: (): Step[] => group.of(STEP).flatMap(stepsIn),
     /** Each worker gets all inputs. */
     start: (handler: WorkerHandler, options: WorkerOptions = {}): Promise<Worker> => {
@@ -305,19 +305,22 @@ test('a handler that outlasts the shutdown stores nothing', async (t) => {
 });
 
 test('a keyed output for a spread topic goes ahead, and the log names the remedy', async (t) => {
-  const { start, settled, steps, nameServer, group, heir, logger } = await world(t);
-  nameServer.setTopic('results', heir.brokerName, 1);
+  const { start, settled, steps, nameServer, group, successor, logger } = await world(t);
+  nameServer.setTopic('results', successor.brokerName, 1);
   await start((_, { emit }) => emit(keyed));
   t.deepEqual(await settled(1), ['acknowledge 0']);
-  t.deepEqual([steps(), [group, heir].flatMap(({ storage }) => storage.bodies('results', 0))], [[], ['out']]);
+  t.deepEqual(
+    [steps(), [group, successor].flatMap(({ storage }) => storage.bodies('results', 0))],
+    [[], ['out']],
+  );
   t.regex(logger.lines.join(), /ensureTopic\('jobs', { colocateWith: 'results' }\)/);
   t.is(group.count(RequestCode.GET_TOPIC_CONFIG), 0, 'which a user with Pub may not send');
 });
 
-test('in a retiring broker group, keyed outputs go ahead to the heir with the same ids at each delivery', async (t) => {
-  const { start, stepped, steps, nameServer, group, heir } = await world(t);
+test('in a retiring broker group, keyed outputs go ahead to the successor with the same ids at each delivery', async (t) => {
+  const { start, stepped, steps, nameServer, group, successor } = await world(t);
   for (const name of ['jobs', 'results']) nameServer.setTopic(name, group.brokerName, 1, 4);
-  nameServer.setTopic('results', heir.brokerName, 1);
+  nameServer.setTopic('results', successor.brokerName, 1);
   for (const delivery of [1, 2]) {
     await start((_, { emit }) => {
       emit({ ...keyed, body: 'by sharding key' });
@@ -325,9 +328,9 @@ test('in a retiring broker group, keyed outputs go ahead to the heir with the sa
       emit({ ...output, body: 'by deduplication key', deduplicationKey: 'k' });
     });
     await stepped(delivery);
-    t.is(heir.count(SEND), 2 * delivery);
+    t.is(successor.count(SEND), 2 * delivery);
   }
-  t.deepEqual(heir.storage.bodies('results', 0), ['by sharding key', 'by deduplication key']);
+  t.deepEqual(successor.storage.bodies('results', 0), ['by sharding key', 'by deduplication key']);
   t.deepEqual(
     steps()[0]?.outputs.map(({ body }) => body.toString()),
     ['without key'],
@@ -337,10 +340,10 @@ test('in a retiring broker group, keyed outputs go ahead to the heir with the sa
 /** `results` is only in the second broker group, so all keyed outputs go ahead. */
 async function apart(t: ExecutionContext, setup: Setup = {}) {
   const parts = await world(t, setup);
-  const { nameServer, group, heir } = parts;
+  const { nameServer, group, successor } = parts;
   nameServer.setTopic('results', group.brokerName, 1, 0);
-  nameServer.setTopic('results', heir.brokerName, 1);
-  return { ...parts, stored: (): string[] => heir.storage.bodies('results', 0) };
+  nameServer.setTopic('results', successor.brokerName, 1);
+  return { ...parts, stored: (): string[] => successor.storage.bodies('results', 0) };
 }
 
 test('an output that goes ahead is known by its content and the count of equal ones', async (t) => {
@@ -379,13 +382,13 @@ test('all fields of an output are its content, but not the trace context or the 
 });
 
 test('inputs with one id each get their outputs, in shared frames', async (t) => {
-  const { start, settled, stored, heir } = await apart(t, { count: 3, hasOneId: true });
+  const { start, settled, stored, successor } = await apart(t, { count: 3, hasOneId: true });
   await start((_, { emit }) => {
     for (let left = 10; left > 0; left -= 1) emit(keyed);
   });
   await settled(3);
   t.is(stored().length, 30);
-  t.true(heir.count(SEND) === 0 && heir.count(BATCH) <= 3);
+  t.true(successor.count(SEND) === 0 && successor.count(BATCH) <= 3);
 });
 
 test('outputs go ahead while no name server responds', async (t) => {
@@ -398,8 +401,8 @@ test('outputs go ahead while no name server responds', async (t) => {
 });
 
 test('a rejected output fails only its own input, and no later output overtakes it', async (t) => {
-  const { start, settled, stored, heir } = await apart(t, { count: 2 });
-  heir.intervene = ({ body }) =>
+  const { start, settled, stored, successor } = await apart(t, { count: 2 });
+  successor.intervene = ({ body }) =>
     body.includes('second of 0') ? { type: 'answer', code: ResponseCode.MESSAGE_ILLEGAL } : null;
   await start(({ queueOffset }, { emit }) => {
     for (const word of ['first', 'second', 'third']) emit({ ...keyed, body: `${word} of ${queueOffset}` });
@@ -409,9 +412,9 @@ test('a rejected output fails only its own input, and no later output overtakes 
 });
 
 test('outputs follow their keys to where a broker says they are', async (t) => {
-  const { start, settled, group, heir } = await apart(t);
+  const { start, settled, group, successor } = await apart(t);
   const remark = keyMovedRemark([{ brokerName: group.brokerName, writeQueues: 1 }]);
-  heir.intervene = ({ code }) =>
+  successor.intervene = ({ code }) =>
     code === SEND ? { type: 'answer', code: ResponseCode.TOPIC_NOT_EXIST, remark } : null;
   await start((_, { emit }) => emit(keyed));
   t.deepEqual([await settled(1), group.storage.bodies('results', 0)], [['acknowledge 0'], ['out']]);

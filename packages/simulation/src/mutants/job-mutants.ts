@@ -8,7 +8,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'levels-take-turns',
     breaks: 'a take begins at any level of a topic with priorities',
-    module: service('leases/take-planner'),
+    module: service('leases/receive/receive-planner'),
     find: 'byLevel ? null : othersSoFar',
     replace: 'this.#served',
     expectedCheckers: ['priority-passed'],
@@ -61,7 +61,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     replace: '? null : null',
     also: [
       {
-        module: service('leases/steps'),
+        module: service('leases/settle/steps'),
         find: '!replica.tables.leases.has({ group, topic, queueId, offset, lease })',
         replace: 'false',
       },
@@ -127,7 +127,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'rate-for-each-take',
     breaks: 'each take of a round gets the whole allowance',
-    module: service('leases/take-planner'),
+    module: service('leases/receive/receive-planner'),
     find: 'round.allowed -= plan.count;',
     replace: ';',
     expectedCheckers: ['limit-rate'],
@@ -135,7 +135,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'expired-leases-keep-their-places',
     breaks: 'the leases of a worker that has vanished count for the concurrency after their time',
-    module: service('leases/line'),
+    module: service('leases/receive/receive-queue'),
     find: 'allowance.expired.length > 0',
     replace: 'false',
     expectedCheckers: ['limit-stalled', 'job-unfinished'],

@@ -2,10 +2,10 @@ import type { Mutant } from './mutant.ts';
 
 const broker = (file: string): string => `packages/broker/dist/src/${file}.js`;
 const table = broker('machine/tables/leases/lease-table');
-const offer = broker('service/leases/queue-offer');
-const rowOffer = broker('service/leases/row-offer');
-const owners = broker('service/leases/owner-watch');
-const settle = broker('service/leases/settle-leases');
+const offer = broker('service/leases/receive/queue-dispatcher');
+const rowOffer = broker('service/leases/receive/row-dispatcher');
+const owners = broker('service/leases/settle/owner-watch');
+const settle = broker('service/leases/settle/settle-leases');
 
 const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
@@ -99,7 +99,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'leases-by-the-wall-clock',
     breaks: 'a master whose wall clock is ahead hands out invisible messages',
-    module: broker('service/leases/take-planner'),
+    module: broker('service/leases/receive/receive-planner'),
     find: 'const { replica } = this.#context;',
     replace:
       'const replica = new Proxy(this.#context.replica, { get: (replica, name) => name === "timers" ? { now: () => this.#context.clock.now() } : replica[name] });',

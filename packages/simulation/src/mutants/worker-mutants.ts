@@ -19,7 +19,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'lapses-count',
     breaks: 'a delivery that ends with the crash of its consumer counts, although it did not run alone',
-    module: service('line'),
+    module: service('receive/receive-queue'),
     find: 'excused: confirms || !plan.suspect',
     replace: 'excused: false',
     expectedCheckers: ['unearned-dead-letter'],
@@ -36,7 +36,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'excuses-never-end',
     breaks: 'a job that emits to a misspelt topic repeats for ever, and blocks its key',
-    module: service('grace-periods'),
+    module: service('settle/grace-periods'),
     find: 'failingMs >= GRACE_MS',
     replace: 'false',
     expectedCheckers: ['miscounted-delivery', 'lease-forgotten'],
@@ -64,14 +64,14 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     find: 'repetition !== undefined && repetition < latest',
     replace: 'false',
     also: [
-      { module: service('lease-service'), find: "purpose === 'take' && mayBeOvertaken", replace: 'false' },
+      { module: service('lease-service'), find: "purpose === 'receive' && mayBeOvertaken", replace: 'false' },
     ],
     expectedCheckers: ['late-delivery'],
   },
   {
     name: 'busy-key-blocks-its-queue',
     breaks: 'messages wait behind those of another key',
-    module: service('queue-offer'),
+    module: service('receive/queue-dispatcher'),
     find: 'this.#defer(part, key, offset)',
     replace: 'false',
     expectedCheckers: ['late-delivery'],
@@ -87,7 +87,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'cursor-ignores-its-key',
     breaks: 'the messages at a cursor are handed out while their key is busy',
-    module: service('cursor-offer'),
+    module: service('receive/cursor-dispatcher'),
     find: '#free() {',
     replace: '#free() { return this.#leased.cursors.all();',
     expectedCheckers: ['key-overtaken'],
@@ -95,7 +95,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'new-messages-pass-the-cursor',
     breaks: 'a new message overtakes those that wait behind its key',
-    module: service('queue-offer'),
+    module: service('receive/queue-dispatcher'),
     find: '!part.finishedKeys.has(key)',
     replace: 'false',
     expectedCheckers: ['key-overtaken'],
@@ -119,7 +119,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'first-filter-wins',
     breaks: 'messages that only the newer member wants are skipped',
-    module: service('demand'),
+    module: service('subscriptions/group-subscription'),
     find: 'distinct.length > 1 ?',
     replace: 'false ?',
     expectedCheckers: ['late-delivery'],
@@ -127,7 +127,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'order-binds-no-other-member',
     breaks: 'the order that a newer member asks for does not apply',
-    module: service('demand'),
+    module: service('subscriptions/group-subscription'),
     find: 'Math.max(Order.NONE, ...present.map(({ order }) => order))',
     replace: '(present[0]?.order ?? Order.NONE)',
     expectedCheckers: ['key-overtaken'],
@@ -135,7 +135,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'subscription-ends-with-its-master',
     breaks: 'a new master skips the messages of a member that has not asked it yet',
-    module: service('subscriptions'),
+    module: service('subscriptions/subscriptions'),
     find: 'of stored.interests)',
     replace: 'of [])',
     expectedCheckers: ['late-delivery'],
@@ -143,7 +143,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'late-success-is-stale',
     breaks: 'a job that has outlasted its lease runs again after its success',
-    module: service('lapsed-leases'),
+    module: service('settle/lapsed-leases'),
     find: "supports(this.#replica, 'lateSuccess')",
     replace: 'false',
     expectedCheckers: ['acknowledged-redelivered', 'lease-forgotten'],
@@ -159,7 +159,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'filter-ends-with-its-member',
     breaks: 'the jobs of a worker that restarts are skipped',
-    module: service('subscriptions'),
+    module: service('subscriptions/subscriptions'),
     find: "supports(replica, 'absentFilters')",
     replace: 'false',
     expectedCheckers: ['late-delivery', 'lease-forgotten'],
@@ -167,7 +167,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'set-aside-messages-are-skipped',
     breaks: 'a member that returns after a minute lacks the messages that were in the way of a key',
-    module: service('cursor-offer'),
+    module: service('receive/cursor-dispatcher'),
     find: 'if (queue.isCrowded)',
     replace: 'if (true)',
     expectedCheckers: ['lease-forgotten'],
@@ -191,7 +191,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'new-messages-pass-the-backlog',
     breaks: 'a member that returns gets a new message of a key before its old ones',
-    module: service('offered-queue'),
+    module: service('receive/queue-view'),
     find: 'this.mover.positionOf(rules.filter)',
     replace: 'Infinity',
     expectedCheckers: ['key-overtaken'],
@@ -199,7 +199,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'backlog-spans-acknowledged-messages',
     breaks: 'a member that returns gets messages again that it had acknowledged before it left',
-    module: service('backlog-mover'),
+    module: service('receive/backlog-mover'),
     find: 'openEnds.delete(selection);',
     replace: ';',
     expectedCheckers: ['acknowledged-redelivered'],
@@ -207,7 +207,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'backlog-ends-with-its-filter',
     breaks: 'dropping a filter skips messages that another absent one accepts too',
-    module: service('backlog-mover'),
+    module: service('receive/backlog-mover'),
     find: '!this.#selections.isWanted(backlog)',
     replace: 'this.#selections.named(backlog.filter) === null',
     expectedCheckers: ['lease-forgotten'],
@@ -223,7 +223,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
   {
     name: 'new-queues-know-no-filters',
     breaks: 'a broker group that gets a topic skips the messages of a member that has not asked it yet',
-    module: service('subscriptions'),
+    module: service('subscriptions/subscriptions'),
     find: 'this.#add(subscription, UNKNOWN_FILTERS);',
     replace: '',
     expectedCheckers: ['lease-forgotten'],

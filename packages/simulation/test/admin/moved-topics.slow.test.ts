@@ -183,15 +183,15 @@ healthy('a limit from before a move still adds up after the undo, and after grow
   t.deepEqual([queues.length, brokersOf(queues).length], [30, 2]);
 });
 
-for (const heir of [LEAVER, 'broker-d'])
+for (const successor of [LEAVER, 'broker-d'])
   test.serial(
-    `a concurrency of 1 holds while the home of a topic with old queues retires into ${heir}`,
+    `a concurrency of 1 holds while the home of a topic with old queues retires into ${successor}`,
     (t) =>
       Shop.run(async (shop) => {
         await shop.send('orders', 12);
         await shop.admin.ensureTopic('orders', ONE);
         await limit(shop, 1);
-        if (!ALL.includes(heir)) await add(heir, [])(shop.session);
+        if (!ALL.includes(successor)) await add(successor, [])(shop.session);
         let [running, most, done] = [0, 0, 0];
         const worker = shop.worker('billing').subscribe('orders', async () => {
           most = Math.max(most, (running += 1));
@@ -199,7 +199,7 @@ for (const heir of [LEAVER, 'broker-d'])
           [running, done] = [running - 1, done + 1];
         });
         await worker.start();
-        const retirement = retire(HOME, { to: heir })(shop.session);
+        const retirement = retire(HOME, { to: successor })(shop.session);
         for (let left = 20; left > 0; left -= 1) {
           await shop.send('orders', 5, (at) => ({ shardingKey: `k${at}` }));
           await shop.sleep(1_000);
@@ -207,7 +207,7 @@ for (const heir of [LEAVER, 'broker-d'])
         await retirement;
         await shop.until('all have come', () => done === 112);
         await shop.moved('orders');
-        t.deepEqual([most, await shop.holders('orders')], [1, [heir]]);
+        t.deepEqual([most, await shop.holders('orders')], [1, [successor]]);
       }),
   );
 

@@ -116,7 +116,7 @@ for (const ending of ['rerun', 'cancel'] as const) {
 }
 
 test.serial(
-  'topics that stay in one broker group follow each other to the heir, with their attributes',
+  'topics that stay in one broker group follow each other to the successor, with their attributes',
   (t) =>
     AdminCluster.run(
       async (cluster) => {
@@ -203,7 +203,7 @@ for (const concurrency of [1, 4]) {
           });
           await cluster.until('all places are taken', () => seen.running === concurrency);
           const first = cluster.begin(retire('broker-b'));
-          await cluster.until('the heir is open', () => {
+          await cluster.until('the successor is open', () => {
             seen.shares = Math.max(
               seen.shares,
               shares(cluster).reduce((a, b) => a + b),

@@ -24,7 +24,7 @@ test.serial('two retirements at once keep the topic that only their groups have'
 
 for (const step of ['open orders', 'make the routes', 'refuse sends', 'remove broker-b']) {
   test.serial(
-    `a topic outlasts the retirement of its heir, after the first one was killed at "${step}"`,
+    `a topic outlasts the retirement of its successor, after the first one was killed at "${step}"`,
     (t) =>
       AdminCluster.run(
         async (cluster) => {

@@ -21,10 +21,10 @@ import {
 import { perform } from '../../service/common/operation.ts';
 import { refused } from '../../service/common/refusal.ts';
 import type { LeaseAction, Settled, LeaseHandle } from '../../service/leases/lease-requests.ts';
-import type { Stepped } from '../../service/leases/steps.ts';
+import type { Stepped } from '../../service/leases/settle/steps.ts';
 import { answer, answering, responseCodeOf } from '../request/reply.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
-import { piecesOf, take } from './take-messages.ts';
+import { piecesOf, receive } from './receive-messages.ts';
 
 type Name =
   | 'LEDGERMQ_RECEIVE_MESSAGES'
@@ -68,14 +68,14 @@ export function leaseProcessors({ service }: ProcessorParts): Processors<Name> {
         standby: header.standby,
         attemptsMax: attemptsOf(header.maxReconsumeTimes),
       };
-      return take(service, request, extFields, context, (taken) => {
-        const { messages } = taken;
+      return receive(service, request, extFields, context, (received) => {
+        const { messages } = received;
         const leases = Buffer.allocUnsafe(messages.length * RECEIVED_LEASE_BYTES);
         let at = 0;
         for (const { lease, retry, attempt } of messages)
           at = writeReceivedLease(leases, at, retry ? lease + IN_RETRY_TOPIC : lease, attempt);
         const rateWaitMs = service.leases.rateWaitMs(request.group, request.topic);
-        const result = rateWaitMs === undefined ? taken : { ...taken, rateWaitMs };
+        const result = rateWaitMs === undefined ? received : { ...received, rateWaitMs };
         context.respondPieces({ extFields: encodeReceiveResult(messages.length, result) }, [
           leases,
           ...piecesOf(messages),

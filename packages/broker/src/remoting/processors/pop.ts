@@ -21,7 +21,7 @@ import { poppedReconsumeTimes } from '../../service/leases/older-clients.ts';
 import { answering } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ProcessorParts, Processors } from './processor.ts';
-import { take, waitOf, piecesOf } from './take-messages.ts';
+import { receive, waitOf, piecesOf } from './receive-messages.ts';
 
 type Name =
   | 'POP_MESSAGE'
@@ -95,10 +95,14 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
         attemptId: header.attemptId,
         attemptsMax: null,
       };
-      take(service, request, extFields, context, ({ messages }) => {
+      receive(service, request, extFields, context, ({ messages }) => {
         const times = { popTime: Math.floor(clock.now()), invisibleTime };
-        const taken = messages.map(({ queueId, offset, lease }) => ({ queueId, queueOffset: offset, lease }));
-        const fields = encodePopResponseHeader(times, taken, restOf(header, messages));
+        const received = messages.map(({ queueId, offset, lease }) => ({
+          queueId,
+          queueOffset: offset,
+          lease,
+        }));
+        const fields = encodePopResponseHeader(times, received, restOf(header, messages));
         if (messages.length === 0) {
           const code = header.pollTime > 0 ? ResponseCode.POLLING_TIMEOUT : ResponseCode.PULL_NOT_FOUND;
           context.respond(code, { extFields: fields, remark: 'NO_MESSAGE_IN_QUEUE' });

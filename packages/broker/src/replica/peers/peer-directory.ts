@@ -59,7 +59,7 @@ export interface PeerDirectory {
 }
 
 /** The verdict of the node at an address, or the end of a sentence that says why there is no answer. */
-export type Way = Verdict | string;
+export type SeedAnswer = Verdict | string;
 
 /** The connections of a node, as its `PeerDirectory` uses them. */
 export interface PeerLinks {
@@ -72,7 +72,7 @@ export interface PeerLinks {
   ): void;
   /** Notes arrive in order unless the connection closes. Nodes of e2a4339b ignore them. */
   tell(peer: string, note: Uint8Array): void;
-  askWay(address: string): Promise<Way>;
+  contactSeed(address: string): Promise<SeedAnswer>;
   /** The highest cluster version that a node named when it last connected; null if it never has. */
   versionOf(nodeId: string): number | null;
 }

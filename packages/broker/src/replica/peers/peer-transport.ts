@@ -3,8 +3,8 @@ import { listenOnce, withPort } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import type { ServerPort, SocketPort } from '@ledgermq/protocol/net';
 import { PeerFrameDecoder, type Message, type RawPeerFrame, type Transport } from '@ledgermq/raft';
-import { askWay } from './ask-way.ts';
-import type { NodeIntroduction, PeerDirectory, PeerLinks, Verdict, Way } from './peer-directory.ts';
+import { contactSeed } from './contact-seed.ts';
+import type { NodeIntroduction, PeerDirectory, PeerLinks, Verdict, SeedAnswer } from './peer-directory.ts';
 import { OutgoingPeer, type OutgoingPeerConfig, type PeerAddress, type PeerPorts } from './outgoing-peer.ts';
 import type { NodeListener } from './node-announcement.ts';
 import { CalledHandshake } from './peer-handshake.ts';
@@ -204,14 +204,14 @@ export class PeerTransport implements PeerLinks {
     this.#outgoing.get(peer)?.tell(note);
   }
 
-  async askWay(address: string): Promise<Way> {
+  async contactSeed(address: string): Promise<SeedAnswer> {
     const target = parseHostPort(address);
     if (target === null || this.#directory === null || this.#stopped) return 'cannot be reached';
     const socket = this.#ports.network.connect(target.host, target.port);
     this.#sockets.add(socket);
-    const way = await askWay(socket, this.#directory.self(), this.#config, this.#ports);
+    const answer = await contactSeed(socket, this.#directory.self(), this.#config, this.#ports);
     this.#sockets.delete(socket);
-    return way;
+    return answer;
   }
 
   versionOf(nodeId: string): number | null {

@@ -13,7 +13,7 @@ import type { Caller } from '../common/caller.ts';
 import type { Operation } from '../common/operation.ts';
 import type { Refusal } from '../common/refusal.ts';
 import { firstAddressOf } from '../delay/delivered-record.ts';
-import { limitsInForce } from '../leases/limits-in-force.ts';
+import { limitsInForce } from '../leases/limits/limits-in-force.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { isDeletedLetter } from '../topics/deleted-letters.ts';
 import { isPurged } from '../topics/purged-messages.ts';

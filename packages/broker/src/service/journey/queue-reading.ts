@@ -117,7 +117,7 @@ function leaseOf(
     attempts,
     owner,
     state,
-    unsettled: rows.mayBeSuspect(slot) || rows.isUnreported(slot) || rows.isExcused(slot),
+    unsettled: rows.mayBeSuspect(slot) || rows.isUnreported(slot) || rows.isUncounted(slot),
     visibleAt: timers.wallTimeOf(visibleAt),
   };
 }

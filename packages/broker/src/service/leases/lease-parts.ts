@@ -11,8 +11,8 @@ import type { ColdRecords } from '../pull/cold-records.ts';
 import type { PullLimits, PullParts } from '../pull/pull-operation.ts';
 import type { ConditionalSends } from '../send/conditional-sends.ts';
 import type { TopicParts } from '../topics/topic-auto-creation.ts';
-import type { PresentLimits } from './delivery-limits.ts';
 import type { LeaseHandle } from './lease-requests.ts';
+import type { PresentLimits } from './limits/delivery-limits.ts';
 
 export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'excludesPull'>, TopicParts {
   readonly otherGroups: OtherGroups;

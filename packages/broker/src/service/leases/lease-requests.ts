@@ -10,9 +10,9 @@ import type { LetterFailure } from '../properties/retry-properties.ts';
 /** Limits of one request. Times in ms. */
 export const leaseRequestLimits = {
   /** Messages of a take; a larger count is lowered. */
-  takenMax: 1_024,
+  receivedMax: 1_024,
   /** Size of its messages; a larger `bytesMax` is lowered. */
-  takenBytesMax: 4_194_304,
+  receivedBytesMax: 4_194_304,
   /** Messages of one key in a take; a larger `runMax` is lowered. */
   runMax: 256,
   settlementsMax: 4_096,
@@ -63,7 +63,7 @@ export interface WatchRequest {
   readonly bytes: number;
 }
 
-export interface TakeRequest extends WatchRequest {
+export interface ReceiveRequest extends WatchRequest {
   /** Null accepts all messages. What it rejects is left to other members, or skipped if none wants it. */
   readonly expression: FilterExpression | null;
   /** 0 takes nothing. It ends a waiting take with the same attempt id, and stores where the group starts. */
@@ -110,8 +110,8 @@ export interface LeasedMessage extends LeaseHandle {
   readonly size: number;
 }
 
-export interface Taken extends ReceiveResult {
-  readonly type: 'taken';
+export interface Received extends ReceiveResult {
+  readonly type: 'received';
   /** By queue, and by ascending offset in each. Empty if there was nothing in time. */
   readonly messages: readonly LeasedMessage[];
 }
@@ -174,7 +174,7 @@ export interface Settled {
 
 /** Consumption by leases, on the master. Every result rests on committed entries, and every request may be repeated. */
 export interface LeaseOperations {
-  take(request: TakeRequest, caller: Caller, settle: Settle<Taken | NotDone>): void;
+  receive(request: ReceiveRequest, caller: Caller, settle: Settle<Received | NotDone>): void;
   /** Waits like a take, but takes nothing. */
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void;
   /** After a failure, some of the settlements may have taken effect. */

@@ -2,9 +2,9 @@ import type { Buffer } from 'node:buffer';
 import { isRetryTopic, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { KeyQuestion, ToldFilter } from '@ledgermq/protocol/internal';
 import { Since, supports } from '../../machine/cluster-version.ts';
+import { pairKey } from '../../machine/table.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
-import { pairKey } from '../../machine/table.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { Caller, CallerConnection } from '../common/caller.ts';
 import { perform, proposed, resultOf, type Operation } from '../common/operation.ts';
@@ -12,44 +12,44 @@ import { quotaOwnerOf } from '../common/quota-owner.ts';
 import { needsUpgrade, NOT_MASTER, refused, settling } from '../common/refusal.ts';
 import type { Done, NotDone, Refusal, Settle } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
+import { KeyCache } from '../keys/key-cache.ts';
 import { isUnattended } from '../offsets/counted-topics.ts';
 import { noPlace } from '../pull/pull-results.ts';
-import { LeasedLetters } from './dead-letters.ts';
-import { DeliveryLimits } from './delivery-limits.ts';
-import { DepartingRetries } from './departing-retries.ts';
-import { KeyCache } from '../keys/key-cache.ts';
-import { GracePeriods } from './grace-periods.ts';
-import { LapsedLeases } from './lapsed-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { LEASE_ID_MIN, leaseRequestLimits } from './lease-requests.ts';
 import type {
   LeaseOperations,
   Settled,
   Settlement,
-  Taken,
-  TakeRequest,
+  Received,
+  ReceiveRequest,
   Watched,
   WatchRequest,
 } from './lease-requests.ts';
-import { Line, type LineParts } from './line.ts';
-import { LostLeases } from './lost-leases.ts';
-import { OwnerWatch } from './owner-watch.ts';
-import { PendingSteps } from './pending-steps.ts';
-import { RecentAttempts } from './recent-attempts.ts';
-import { settleLeases, settlementFault } from './settle-leases.ts';
-import { performSteps, type Stepped, type StepRequest } from './steps.ts';
-import { Subscriptions } from './subscriptions.ts';
-import { SuspectTurns } from './suspect-turns.ts';
-import { TakeDoubts } from './take-doubts.ts';
-import { declaredOrder, accessFault, takeFault } from './take-rules.ts';
-import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
+import { DeliveryLimits } from './limits/delivery-limits.ts';
+import { FailoverGuard } from './receive/failover-guard.ts';
+import { ReceiveQueue, type ReceiveQueueParts } from './receive/receive-queue.ts';
+import { declaredOrder, accessFault, receiveFault } from './receive/receive-rules.ts';
+import { RecentAttempts } from './receive/recent-attempts.ts';
+import { SuspectTurns } from './receive/suspect-turns.ts';
+import { AVAILABLE, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './receive/waiter.ts';
+import { LeasedLetters } from './settle/dead-letters.ts';
+import { DepartingRetries } from './settle/departing-retries.ts';
+import { GracePeriods } from './settle/grace-periods.ts';
+import { LapsedLeases } from './settle/lapsed-leases.ts';
+import { LostLeases } from './settle/lost-leases.ts';
+import { OwnerWatch } from './settle/owner-watch.ts';
+import { PendingSteps } from './settle/pending-steps.ts';
+import { settleLeases, settlementFault } from './settle/settle-leases.ts';
+import { performSteps, type Stepped, type StepRequest } from './settle/steps.ts';
+import { Subscriptions } from './subscriptions/subscriptions.ts';
 
 const LEASE_IDS = 2 ** 31 - LEASE_ID_MIN;
 /** Time for rounds in one event-loop iteration, ms. */
 const TURN_MS_MAX = 5;
 /** Retries that one refused pull moves to the retry topic. */
 const HANDED_OVER_MAX = 256;
-const NO_TAKE = {
+const WATCH_FIELDS = {
   expression: null,
   countMax: 1,
   bytesMax: null,
@@ -60,21 +60,21 @@ const NO_TAKE = {
 const GIVE_BACK = { type: 'release', delayMs: 0, counted: false, attemptsMax: null, error: null } as const;
 
 /** A take of no messages waits like a watch, but its filter and order count. */
-type Purpose = 'take' | 'subscribe' | 'watch';
+type Purpose = 'receive' | 'subscribe' | 'watch';
 
-/** Consumption by leases: checks the requests, and puts each take into the `Line` of its group and topic. */
+/** Consumption by leases: checks the requests, and puts each take into the `ReceiveQueue` of its group and topic. */
 export class LeaseService implements LeaseOperations {
   readonly duties: readonly Duty[];
   readonly departing: DepartingRetries;
   readonly lost: LostLeases;
   readonly #context: ServiceContext;
-  readonly #parts: LineParts & { readonly pendingSteps: PendingSteps; readonly grace: GracePeriods };
+  readonly #parts: ReceiveQueueParts & { readonly pendingSteps: PendingSteps; readonly grace: GracePeriods };
   /** By topic and group, and the other way round. */
-  readonly #byTopic = new Map<string, Map<string, Line>>();
-  readonly #byGroup = new Map<string, Map<string, Line>>();
-  readonly #due = new Set<Line>();
+  readonly #byTopic = new Map<string, Map<string, ReceiveQueue>>();
+  readonly #byGroup = new Map<string, Map<string, ReceiveQueue>>();
+  readonly #due = new Set<ReceiveQueue>();
   readonly #attempts = new RecentAttempts();
-  readonly #doubts: TakeDoubts;
+  readonly #failover: FailoverGuard;
   #scheduled = false;
   /** The settlements that wait for `resume`; null unless paused. */
   #paused: (() => void)[] | null = null;
@@ -85,7 +85,7 @@ export class LeaseService implements LeaseOperations {
     const wakeGroup = (group: string): void => this.#wakeGroup(group);
     const owners = new OwnerWatch(context, parts, wakeGroup);
     this.#context = context;
-    this.#doubts = new TakeDoubts(context);
+    this.#failover = new FailoverGuard(context);
     this.#parts = {
       ...parts,
       owners,
@@ -97,12 +97,12 @@ export class LeaseService implements LeaseOperations {
       deliveryLimits: new DeliveryLimits(context, parts.movingLimits),
       keys: () => this.#keyCache(),
       served: (served, member) => {
-        for (const line of this.#byGroup.get(served.group)?.values() ?? [])
-          if (line !== served) line.demote(member);
+        for (const receiveQueue of this.#byGroup.get(served.group)?.values() ?? [])
+          if (receiveQueue !== served) receiveQueue.demote(member);
       },
       letters: new LeasedLetters(context, parts),
       nextLeaseId: () => this.#nextLeaseId(),
-      due: (line) => this.#serveSoon(line),
+      due: (receiveQueue) => this.#serveSoon(receiveQueue),
       ended: ({ group, topic }) => {
         this.#parts.deliveryLimits.idle(group, topic);
         removeFrom(this.#byTopic, topic, group);
@@ -114,12 +114,12 @@ export class LeaseService implements LeaseOperations {
     this.duties = [owners, this.#parts.subscriptions, this.lost];
   }
 
-  take(request: TakeRequest, caller: Caller, settle: Settle<Taken | NotDone>): void {
+  receive(request: ReceiveRequest, caller: Caller, settle: Settle<Received | NotDone>): void {
     settling(settle, () => {
       if (request.countMax === 0) this.#begin({ ...request, holdMs: 0 }, 'subscribe', caller, settle);
       else
-        this.#begin(request, 'take', caller, (result) =>
-          this.#doubts.answer(request, caller, result, settle),
+        this.#begin(request, 'receive', caller, (result) =>
+          this.#failover.answer(request, caller, result, settle),
         );
     });
   }
@@ -127,15 +127,20 @@ export class LeaseService implements LeaseOperations {
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void {
     // A watch has no filter. Only a take shows whether its client is the member for which messages are set aside.
     const mayReturn = (): boolean =>
-      this.#parts.subscriptions.demandOf(request.group, request.topic).keepsSetAside;
-    const watched: Settle<Taken | NotDone> = (result) =>
+      this.#parts.subscriptions.subscriptionOf(request.group, request.topic).keepsSetAside;
+    const watched: Settle<Received | NotDone> = (result) =>
       settle(
-        result.type === 'taken'
+        result.type === 'received'
           ? { type: 'watched', available: result === AVAILABLE || mayReturn() }
           : result,
       );
     settling(settle, () =>
-      this.#begin({ ...request, ...NO_TAKE, attemptId: request.attemptId ?? null }, 'watch', caller, watched),
+      this.#begin(
+        { ...request, ...WATCH_FIELDS, attemptId: request.attemptId ?? null },
+        'watch',
+        caller,
+        watched,
+      ),
     );
   }
 
@@ -156,7 +161,8 @@ export class LeaseService implements LeaseOperations {
     );
     const result = yield* settleLeases(replica, this.#parts, config, effective, caller);
     let woken: string | null = null;
-    for (const { topic } of settlements) if (topic !== woken) this.#lineOf(group, (woken = topic))?.wake();
+    for (const { topic } of settlements)
+      if (topic !== woken) this.#receiveQueueOf(group, (woken = topic))?.wake();
     return result;
   }
 
@@ -170,7 +176,7 @@ export class LeaseService implements LeaseOperations {
     this.#heard(group, caller.clientId, caller);
     this.#parts.clients.acknowledged(group, caller);
     const result = yield* performSteps(replica, this.#parts, request, caller);
-    this.#lineOf(group, topic)?.wake();
+    this.#receiveQueueOf(group, topic)?.wake();
     return result;
   }
 
@@ -222,7 +228,7 @@ export class LeaseService implements LeaseOperations {
 
   /** Whether only filters that are set aside accept a message. */
   isSetAside({ group, topic }: GroupQueue, record: Buffer): boolean {
-    const { wanted, filter } = this.#parts.subscriptions.demandOf(group, topic);
+    const { wanted, filter } = this.#parts.subscriptions.subscriptionOf(group, topic);
     return (
       wanted?.matches(record, 0, record.length) === false &&
       filter?.matches(record, 0, record.length) !== false
@@ -244,12 +250,12 @@ export class LeaseService implements LeaseOperations {
     const { topics, tables } = this.#context.replica;
     const identity = topics.topic(topic)?.queues.get(queueId)?.identity;
     if (identity === undefined || tables.leases.of(group, topic, queueId) === undefined) return [];
-    return this.#parts.subscriptions.demandOf(group, topic).awaitedIn(identity);
+    return this.#parts.subscriptions.subscriptionOf(group, topic).awaitedIn(identity);
   }
 
   /** Whether a message of this queue waits in the backlog of a filter. */
   isInBacklog({ group, topic, queueId }: GroupQueue, record: Buffer): boolean {
-    const { selections } = this.#parts.subscriptions.demandOf(group, topic).setAside;
+    const { selections } = this.#parts.subscriptions.subscriptionOf(group, topic).setAside;
     const backlogs = this.#context.replica.tables.leases.of(group, topic, queueId)?.backlogs.all ?? [];
     return backlogs.some((backlog) => selections?.isIn(backlog, record, 0) === true);
   }
@@ -257,30 +263,31 @@ export class LeaseService implements LeaseOperations {
   /** Whether the group takes leases of the topic in order. */
   isOrdered(group: string, topic: string): boolean {
     if (!this.isActive(group, topic)) return false;
-    const { order } = this.#parts.subscriptions.demandOf(group, topic);
+    const { order } = this.#parts.subscriptions.subscriptionOf(group, topic);
     return Math.max(order, declaredOrder(this.#context, group, topic)) > 0;
   }
 
   waiting(group: string, topic: string): number {
-    return this.#lineOf(group, topic)?.waiting ?? 0;
+    return this.#receiveQueueOf(group, topic)?.waiting ?? 0;
   }
 
   hasWaited(group: string, topic: string, member: string, ms: number): boolean {
-    return this.#lineOf(group, topic)?.hasWaited(member, ms) === true;
+    return this.#receiveQueueOf(group, topic)?.hasWaited(member, ms) === true;
   }
 
   setStandby(group: string, clientId: string, isOn: boolean): void {
     const member = clientId.slice(0, leaseRequestLimits.idLengthMax);
-    for (const line of this.#byGroup.get(group)?.values() ?? []) line.setStandby(member, isOn);
+    for (const receiveQueue of this.#byGroup.get(group)?.values() ?? [])
+      receiveQueue.setStandby(member, isOn);
   }
 
   ownerLeft(group: string, owner: string): void {
     const { replica } = this.#context;
-    const lines = this.#byGroup.get(group);
-    for (const line of lines?.values() ?? []) line.cancelOwner(owner);
+    const receiveQueues = this.#byGroup.get(group);
+    for (const receiveQueue of receiveQueues?.values() ?? []) receiveQueue.cancelOwner(owner);
     this.#parts.subscriptions.leave(group, owner);
     // The entry of its last take may be under way.
-    const mayHold = lines !== undefined || replica.tables.leases.isOwner(group, owner);
+    const mayHold = receiveQueues !== undefined || replica.tables.leases.isOwner(group, owner);
     if (mayHold && this.#fault() === null) this.#parts.owners.release(group, [owner]);
   }
 
@@ -291,7 +298,7 @@ export class LeaseService implements LeaseOperations {
   isActive(group: string, topic: string): boolean {
     const { replica, leadership } = this.#context;
     if (replica.tables.leases.hasAny(group, topic) && leadership.masterAway()) return true;
-    return this.#byTopic.size > 0 && this.#lineOf(group, topic)?.hasTakes === true;
+    return this.#byTopic.size > 0 && this.#receiveQueueOf(group, topic)?.hasReceives === true;
   }
 
   /**
@@ -329,7 +336,7 @@ export class LeaseService implements LeaseOperations {
   }
 
   becameMaster(): void {
-    this.#doubts.becameMaster();
+    this.#failover.becameMaster();
     this.#parts.deliveryLimits.becameMaster();
   }
 
@@ -349,7 +356,7 @@ export class LeaseService implements LeaseOperations {
   arrived(topic: string): void {
     if (this.#byTopic.size === 0) return;
     if (topic.startsWith(RETRY_TOPIC_PREFIX)) this.#wakeGroup(topic.slice(RETRY_TOPIC_PREFIX.length));
-    for (const line of this.#byTopic.get(topic)?.values() ?? []) line.wake();
+    for (const receiveQueue of this.#byTopic.get(topic)?.values() ?? []) receiveQueue.wake();
   }
 
   /** See `OwnerWatch.forwardedClosed`. */
@@ -359,7 +366,8 @@ export class LeaseService implements LeaseOperations {
 
   /** Drops all waiting takes without a response. */
   stop(): void {
-    for (const lines of this.#byTopic.values()) for (const line of lines.values()) line.stop();
+    for (const receiveQueues of this.#byTopic.values())
+      for (const receiveQueue of receiveQueues.values()) receiveQueue.stop();
     this.#byTopic.clear();
     this.#byGroup.clear();
   }
@@ -370,10 +378,15 @@ export class LeaseService implements LeaseOperations {
     return !supports(replica, 'leases') ? needsUpgrade('consuming by leases', Since.leases, replica) : null;
   }
 
-  #begin(request: TakeRequest, purpose: Purpose, caller: Caller, settle: Settle<Taken | NotDone>): void {
+  #begin(
+    request: ReceiveRequest,
+    purpose: Purpose,
+    caller: Caller,
+    settle: Settle<Received | NotDone>,
+  ): void {
     const { replica, config } = this.#context;
     const { group } = request;
-    const fault = this.#fault() ?? takeFault(request);
+    const fault = this.#fault() ?? receiveFault(request);
     const createsGroup = replica.groups.get(group) === undefined && config.autoCreateSubscriptionGroup;
     if (fault !== null) settle(fault);
     else if (!createsGroup) this.#enter(request, purpose, caller, settle);
@@ -385,7 +398,12 @@ export class LeaseService implements LeaseOperations {
     }
   }
 
-  #enter(request: TakeRequest, purpose: Purpose, caller: Caller, settle: Settle<Taken | NotDone>): void {
+  #enter(
+    request: ReceiveRequest,
+    purpose: Purpose,
+    caller: Caller,
+    settle: Settle<Received | NotDone>,
+  ): void {
     const { group, topic, expression, attemptId, repetition } = request;
     const { filters, idleGroups, longPolls, subscriptions } = this.#parts;
     const attemptKey = attemptId === null ? '' : pairKey(pairKey(group, topic), attemptId);
@@ -396,7 +414,8 @@ export class LeaseService implements LeaseOperations {
       settle(NOTHING);
       return;
     }
-    if (attemptId !== null && purpose !== 'watch') this.#lineOf(group, topic)?.cancelAttempt(attemptId);
+    if (attemptId !== null && purpose !== 'watch')
+      this.#receiveQueueOf(group, topic)?.cancelAttempt(attemptId);
     const member = request.owner ?? (request.clientId?.slice(0, leaseRequestLimits.idLengthMax) || null);
     const refusal = accessFault(this.#context, this.#parts, request) ?? this.#queueFault(request);
     const wanted = { group, topic, expression: expression ?? { type: '', text: '*' }, subVersion: 0 };
@@ -416,20 +435,20 @@ export class LeaseService implements LeaseOperations {
     const { filter } = found;
     // A gateway's repetition may have overtaken this copy, or the client's may have been answered by an earlier master.
     const mayBeOvertaken =
-      this.#doubts.predatesMaster(request, caller) ||
+      this.#failover.predatesMaster(request, caller) ||
       (latest >= (repetition ?? 0) && (repetition !== undefined || caller.forwardedFor !== null)) ||
       (repetition !== undefined &&
         this.#context.replica.tables.leases.leaseOfAttempt(attemptKey) !== undefined);
     const waiter: Waiter = {
       request,
       attemptKey,
-      watches: purpose !== 'take',
+      watches: purpose !== 'receive',
       filter,
       member,
       caller,
       settle,
       until,
-      ended: purpose === 'take' && mayBeOvertaken,
+      ended: purpose === 'receive' && mayBeOvertaken,
       yields: false,
       standby: request.standby === true,
       orphaned: false,
@@ -446,7 +465,7 @@ export class LeaseService implements LeaseOperations {
         deadline: Math.max(until, now + FIRST_ROUND_MS_MAX),
         filter,
         bytes: request.bytes,
-        resume: () => this.#lineOf(group, topic)?.expire(waiter),
+        resume: () => this.#receiveQueueOf(group, topic)?.expire(waiter),
       },
     };
     if (!longPolls.hold(waiter.poll)) {
@@ -454,9 +473,9 @@ export class LeaseService implements LeaseOperations {
       return;
     }
     idleGroups.used(group);
-    this.departing.noteTake(request);
+    this.departing.noteReceive(request);
     this.#heard(group, request.owner, caller);
-    (this.#lineOf(group, topic) ?? this.#addLine(group, topic)).add(waiter);
+    (this.#receiveQueueOf(group, topic) ?? this.#addReceiveQueue(group, topic)).add(waiter);
   }
 
   #queueFault({ topic, queueId }: WatchRequest): Refusal | null {
@@ -490,23 +509,29 @@ export class LeaseService implements LeaseOperations {
     return this.#keys.cache;
   }
 
-  #lineOf(group: string, topic: string): Line | undefined {
+  #receiveQueueOf(group: string, topic: string): ReceiveQueue | undefined {
     return this.#byTopic.get(topic)?.get(group);
   }
 
-  #addLine(group: string, topic: string): Line {
-    const line = new Line(this.#context, this.#parts, group, topic);
-    this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Map<string, Line>()).set(group, line));
-    this.#byGroup.set(group, (this.#byGroup.get(group) ?? new Map<string, Line>()).set(topic, line));
-    return line;
+  #addReceiveQueue(group: string, topic: string): ReceiveQueue {
+    const receiveQueue = new ReceiveQueue(this.#context, this.#parts, group, topic);
+    this.#byTopic.set(
+      topic,
+      (this.#byTopic.get(topic) ?? new Map<string, ReceiveQueue>()).set(group, receiveQueue),
+    );
+    this.#byGroup.set(
+      group,
+      (this.#byGroup.get(group) ?? new Map<string, ReceiveQueue>()).set(topic, receiveQueue),
+    );
+    return receiveQueue;
   }
 
   #wakeGroup(group: string): void {
-    for (const line of this.#byGroup.get(group)?.values() ?? []) line.wake();
+    for (const receiveQueue of this.#byGroup.get(group)?.values() ?? []) receiveQueue.wake();
   }
 
-  #serveSoon(line: Line): void {
-    this.#due.add(line);
+  #serveSoon(receiveQueue: ReceiveQueue): void {
+    this.#due.add(receiveQueue);
     if (this.#scheduled) return;
     this.#scheduled = true;
     this.#context.clock.immediate(() => this.#serve());
@@ -517,9 +542,9 @@ export class LeaseService implements LeaseOperations {
     const until = clock.monotonic() + TURN_MS_MAX;
     if (this.#paused !== null) this.#due.clear();
     // A line that is due again waits for the next iteration, behind the others.
-    for (const line of [...this.#due]) {
-      this.#due.delete(line);
-      line.serve();
+    for (const receiveQueue of [...this.#due]) {
+      this.#due.delete(receiveQueue);
+      receiveQueue.serve();
       if (clock.monotonic() >= until) break;
     }
     this.#scheduled = this.#due.size > 0;
@@ -531,7 +556,7 @@ function acknowledges({ action }: Settlement): boolean {
   return action.type === 'acknowledge';
 }
 
-function removeFrom(index: Map<string, Map<string, Line>>, key: string, innerKey: string): void {
-  const lines = index.get(key);
-  if (lines?.delete(innerKey) === true && lines.size === 0) index.delete(key);
+function removeFrom(index: Map<string, Map<string, ReceiveQueue>>, key: string, innerKey: string): void {
+  const receiveQueues = index.get(key);
+  if (receiveQueues?.delete(innerKey) === true && receiveQueues.size === 0) index.delete(key);
 }

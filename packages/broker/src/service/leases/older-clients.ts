@@ -9,12 +9,12 @@ export const ANONYMOUS_SPREAD_MS = 600_000;
 
 /** Whether the time of an attempt that was counted in advance has run out. */
 export function hasFailedBySilence(rows: LeaseRows, slot: number, now: number): boolean {
-  return rows.visibleAt(slot) <= now && !rows.isExcused(slot);
+  return rows.visibleAt(slot) <= now && !rows.isUncounted(slot);
 }
 
 /** Apache's proxy, whose leases have no owner, keeps a message by releasing it until a later time. That is no failure. */
 export function isRenewal(rows: LeaseRows, slot: number, until: number): boolean {
-  return until > rows.visibleAt(slot) && rows.isExcused(slot) && rows.owner(slot) === 0;
+  return until > rows.visibleAt(slot) && rows.isUncounted(slot) && rows.owner(slot) === 0;
 }
 
 /** POP clients give a message up when this reaches the retries of the group. So uncounted attempts raise it that far only for a suspect. */

@@ -39,7 +39,7 @@ export function dueAt(rows: LeaseRows, slot: number): number {
 
 /** Failures before the last delivery. */
 export function earlierFailures(rows: LeaseRows, slot: number): number {
-  return rows.failures(slot) - Number(!rows.isExcused(slot));
+  return rows.failures(slot) - Number(!rows.isUncounted(slot));
 }
 
 /** Whether the last delivery had to run alone. */

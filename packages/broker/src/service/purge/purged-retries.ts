@@ -6,7 +6,7 @@ import type { CommandOutcome } from '../../replica/outcome.ts';
 import { LeasedMessages } from '../../replica/retention/leased-messages.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { WaitingMessages } from '../delay/waiting-messages.ts';
-import type { LostLeases } from '../leases/lost-leases.ts';
+import type { LostLeases } from '../leases/settle/lost-leases.ts';
 import { firstNeeded, letterDeletion } from '../topics/deleted-letters.ts';
 import { isPurgedRecord } from './purged-timers.ts';
 

@@ -29,7 +29,7 @@ import { movedRecord } from '../delay/delivered-record.ts';
 import { dropsMessage } from '../delay/destinations.ts';
 import { writerOf } from '../delay/rewrite.ts';
 import { HELD } from '../delay/timer-operations.ts';
-import type { DepartingRetries } from '../leases/departing-retries.ts';
+import type { DepartingRetries } from '../leases/settle/departing-retries.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { announcedChange } from '../topics/announced-change.ts';
 import type { TopicAnnouncer } from '../topics/topic-auto-creation.ts';

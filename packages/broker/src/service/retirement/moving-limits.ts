@@ -139,7 +139,7 @@ export class MovingLimits implements Duty {
     this.#moves.clear();
   }
 
-  /** The heir of a home that is retiring has the same attribute, and borrows like the others. */
+  /** The successor of a home that is retiring has the same attribute, and borrows like the others. */
   #homeOf(topic: string): string | null {
     return this.#context.replica.topics.get(topic)?.attributes[MOVING_TO] || null;
   }

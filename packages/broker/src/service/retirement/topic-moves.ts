@@ -136,7 +136,7 @@ export class TopicMoves implements Duty {
     yield* this.#moveSchedules(run, topic, move);
     if (!home) return;
     if (home !== replica.brokerName && !others.names().includes(home))
-      yield* this.#followHeir(run, topic, home, move);
+      yield* this.#followSuccessor(run, topic, home, move);
     if (!this.#isCurrent(move)) return;
     if (leavesFor(attributes) === null) yield* this.#arrive(run, topic, move);
     else yield* this.#leave(run, topic, home, move);
@@ -160,14 +160,14 @@ export class TopicMoves implements Duty {
   }
 
   /** If the home has been retired, the broker group that takes the sends now becomes the home. */
-  *#followHeir(run: DutyRun, topic: string, home: string, move: Move): Steps {
+  *#followSuccessor(run: DutyRun, topic: string, home: string, move: Move): Steps {
     if ((yield* this.#askOne(run, topic, home)) !== GONE) return;
     const { config } = move;
-    let heir: string | undefined = this.#context.replica.brokerName;
+    let successor: string | undefined = this.#context.replica.brokerName;
     if (leavesFor(config.attributes) !== null)
-      heir = [...(yield* this.#ask(run, topic)).answers].find(([, { share }]) => share > 0)?.[0];
-    if (heir === undefined || !this.#isCurrent(move)) return;
-    const attributes = { ...config.attributes, [MOVING_TO]: heir };
+      successor = [...(yield* this.#ask(run, topic)).answers].find(([, { share }]) => share > 0)?.[0];
+    if (successor === undefined || !this.#isCurrent(move)) return;
+    const attributes = { ...config.attributes, [MOVING_TO]: successor };
     yield* this.#change(run, { type: 'putTopic', topic: { ...config, attributes }, autoCreate: false });
   }
 

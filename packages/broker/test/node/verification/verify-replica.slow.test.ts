@@ -109,10 +109,15 @@ test('a valid replica is reported as valid and not changed', async (t) => {
 test('the leases of a replica are compared with those of its log', async (t) => {
   const leases = await LeaseCluster.start(32_768);
   await leases.send(['k:1', 'k:2', 'retried', 'done']);
-  const taken = await leases.take({ order: 'key', owner: 'c1', attemptId: 'x', invisibleMs: 3_600_000 });
+  const received = await leases.receive({
+    order: 'key',
+    owner: 'c1',
+    attemptId: 'x',
+    invisibleMs: 3_600_000,
+  });
   await leases.outgrow(60_000);
-  await leases.settle(taken.slice(1, 2), release(60_000));
-  await leases.settle(taken.slice(2), ACK);
+  await leases.settle(received.slice(1, 2), release(60_000));
+  await leases.settle(received.slice(2), ACK);
   await leases.cluster.pass(1_000);
   const member = leases.cluster.member('n1');
   const queue = member.live.tables.leases.of('g', 'T', 0);

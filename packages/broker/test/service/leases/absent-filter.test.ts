@@ -24,10 +24,10 @@ async function drainHotKey(leases: LeaseCluster, worker: Member): Promise<Cost> 
   await leases.send(BACKLOG, { tags: 'paid' });
   queues.read = (...parameters) => ((cost.reads += 1), read(...parameters));
   for (; cost.bodies.length < BACKLOG.length && cost.takes < 20; cost.takes += 1) {
-    const taken = await leases.take(worker);
-    cost.bodies.push(...bodiesOf(taken));
+    const received = await leases.receive(worker);
+    cost.bodies.push(...bodiesOf(received));
     cost.rowsMax = Math.max(cost.rowsMax, (await leases.queue())?.count ?? 0);
-    await leases.settle(taken, ACK);
+    await leases.settle(received, ACK);
   }
   queues.read = read;
   return cost;
@@ -38,7 +38,7 @@ test('after a deploy has narrowed the filter, the backlog of a key takes no more
   const [wide, narrow] = [member('paid || viewed'), member('paid')];
   const before = await drainHotKey(leases, wide);
   await visit(leases, wide);
-  await leases.take(narrow);
+  await leases.receive(narrow);
   const viewed = Array.from({ length: 10_000 }, (_, at) => `k${at % 10}:viewed${at}`);
   await leases.send(viewed.slice(0, 5_000), { tags: 'viewed' });
   await work(leases, narrow, 66_000);
@@ -61,7 +61,7 @@ test('a worker that was away finds its jobs, however many wait for one that was 
   const leases = await LeaseCluster.start();
   const [stays, removed, away] = [member('mail', 'key'), member('fax', 'key'), member('pdf', 'key')];
   await visit(leases, removed);
-  await leases.take(away);
+  await leases.receive(away);
   await leases.send(numbered(10_000, 'k:fax'), { tags: 'fax' });
   await leases.send(['k:first'], { tags: 'mail' });
   await visit(leases, away);
@@ -88,7 +88,7 @@ async function failBehind(backlog: readonly string[]): Promise<LeaseCluster> {
   const leases = await without(member('a || b'));
   await leases.send(backlog, { tags: 'b' });
   await leases.send(ownKeys(500, 'failed'), { tags: 'a' });
-  await leases.settle(await leases.take(member('a')), release(1_000));
+  await leases.settle(await leases.receive(member('a')), release(1_000));
   await leave(leases, member('a'));
   await leases.cluster.pass(2_000);
   return leases;
@@ -98,8 +98,8 @@ test('a backlog is read, a few rows at a time, although the retries behind it fi
   const leases = await failBehind(ownKeys(200, 'old'));
   const wide = member('a || b');
   leases.otherLeases = serverLimits.nodeLeasesMax;
-  const first = await leases.take(wide);
-  await t.throwsAsync(leases.take(wide), { message: /nodeLeasesMax/ });
+  const first = await leases.receive(wide);
+  await t.throwsAsync(leases.receive(wide), { message: /nodeLeasesMax/ });
   t.deepEqual([first.length, (await leases.queue())?.count], [64, 564]);
   await leases.settle(first, ACK);
   t.is((await leases.drain(wide)).length, 700 - 64);
@@ -119,9 +119,9 @@ test('messages that come back behind the end of the cursor of their tag are deli
   const passOver = async (bodies: string[]): Promise<void> => {
     await leases.send(bodies, { tags: 'b' });
     await leases.send(['a'], { tags: 'a' });
-    await leases.settle(await leases.take(stays), ACK);
+    await leases.settle(await leases.receive(stays), ACK);
   };
-  await leases.take(returns);
+  await leases.receive(returns);
   await leases.send(numbered(20_000, 'at the cursor'), { tags: 'b' });
   await leave(leases, returns);
   await work(leases, stays, 50_000);
@@ -130,9 +130,9 @@ test('messages that come back behind the end of the cursor of their tag are deli
   t.like(await leases.queue(), { cursors: { tagCount: 1 }, backlogs: { first: 20_000 } });
   const got: string[] = [];
   while ((await leases.queue())?.backlogs.first === 20_000) {
-    const taken = await leases.take(returns);
-    got.push(...bodiesOf(taken));
-    await leases.settle(taken, ACK);
+    const received = await leases.receive(returns);
+    got.push(...bodiesOf(received));
+    await leases.settle(received, ACK);
   }
   await passOver(['late']);
   got.push(...(await leases.drain(returns)));
@@ -145,7 +145,7 @@ test('a failing key among others does not turn its whole backlog into rows', asy
   const backlog = Array.from({ length: 12_000 }, (_, at) => (at % 100 === 99 ? `cold${at}:` : `hot:${at}`));
   await leases.send(backlog, { tags: 'b' });
   await leases.drain(member('a'));
-  await leases.settle(await leases.take({ ...returns, countMax: 1 }), release(20_000));
+  await leases.settle(await leases.receive({ ...returns, countMax: 1 }), release(20_000));
   const cold = await leases.drain(returns);
   const rows = (await leases.queue())?.count ?? 0;
   t.true(cold.length >= 80 && rows < 9_000, `${cold.length} delivered, ${rows} rows`);
@@ -156,14 +156,14 @@ for (const [reason, order, attributes] of [
   ['the order of the queue', 'queue', {}],
   ['a rate', 'key', { 'limits.T': 'rate:1/60000' }],
 ] as const) {
-  test(`a take that waits for ${reason} does not search its backlog`, async (t) => {
+  test(`a receive that waits for ${reason} does not search its backlog`, async (t) => {
     const returns = member('b', order);
     const leases = await without(returns);
     await leases.send(ownKeys(3_000, 'old'), { tags: 'b' });
     await leases.drain(member('a', order));
     await leases.putGroup({ attributes });
-    await leases.take({ ...returns, countMax: 1 });
-    t.deepEqual(await leases.take(returns), []);
+    await leases.receive({ ...returns, countMax: 1 });
+    t.deepEqual(await leases.receive(returns), []);
     const rows = (await leases.queue())?.count ?? 0;
     t.true(rows > 0 && rows <= 1_024, `${rows} rows`);
   });

@@ -3,11 +3,11 @@ import test from 'ava';
 import fc from 'fast-check';
 import { machineLimits } from '../../../src/machine/machine-limits.ts';
 import type { LeasedMessage, LeaseOrder } from '../../../src/service/leases/lease-requests.ts';
-import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
-import { INTERESTS_MAX } from '../../../src/service/leases/subscriptions.ts';
+import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
+import { INTERESTS_MAX } from '../../../src/service/leases/subscriptions/subscriptions.ts';
 import { leaseReset } from '../../../src/service/offsets/lease-reset.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
-import { ACK, bodiesOf, LeaseCluster, numbered, release, TAKE } from './lease-cluster.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release, RECEIVE } from './lease-cluster.ts';
 import { dropFilter, leave, member, shown, visit, work, type Member } from './members.ts';
 
 const ASIDE_MS = 66_000;
@@ -51,7 +51,7 @@ test('a member that returns gets no new message of a key before its old ones, an
   await leases.drain(narrow);
   await leases.send(['k:new'], { tags: 'stays' });
   await leases.send(['k:last'], { tags: 'b' });
-  const first = await leases.take({ ...wide, countMax: 1 });
+  const first = await leases.receive({ ...wide, countMax: 1 });
   await leases.send(['other:new'], { tags: 'stays' });
   t.deepEqual(await leases.drain(narrow), ['other:new']);
   await leases.settle(first, ACK);
@@ -66,7 +66,7 @@ test('a failing key of a member that catches up holds up neither its other keys 
   await leases.send(numbered(5_000, 'stuck:more'), { tags: 'b' });
   await leases.send(numbered(1_000, 'free:c'), { tags: 'c' });
   await leases.drain(member('stays'));
-  await leases.settle(await leases.take({ ...b, countMax: 1 }), release(20_000));
+  await leases.settle(await leases.receive({ ...b, countMax: 1 }), release(20_000));
   t.deepEqual(await leases.drain(b), ['free:b']);
   t.deepEqual(await leases.drain(c), numbered(1_000, 'free:c'));
   t.is((await work(leases, b, 21_000)).length, 10_000);
@@ -76,15 +76,15 @@ test('runs pass a retry that is set aside, which keeps its attempts', async (t) 
   const leases = await LeaseCluster.start();
   const [stays, returns] = [member('a'), member('b')];
   await leases.send(['k:retry'], { tags: 'b' });
-  await leases.settle(await leases.take(returns), release(0));
+  await leases.settle(await leases.receive(returns), release(0));
   await leave(leases, returns);
   await work(leases, stays, ASIDE_MS);
   await leases.send(numbered(10, 'k:'), { tags: 'a' });
-  const run = await leases.take(stays);
+  const run = await leases.receive(stays);
   await leases.restartAll();
   t.deepEqual([run.length, await leases.settle(run.slice(-1), ACK)], [10, ['done']]);
   t.like(await leases.queue(), { count: 1 });
-  t.like(await leases.take(returns), [{ offset: 0, attempt: 2 }]);
+  t.like(await leases.receive(returns), [{ offset: 0, attempt: 2 }]);
 });
 
 test('a run in flight is acknowledged although older messages of its key have come back', async (t) => {
@@ -92,8 +92,8 @@ test('a run in flight is acknowledged although older messages of its key have co
   const leases = await without(returns);
   await leases.send(['k:old'], { tags: 'b' });
   await leases.send(numbered(3, 'k:'), { tags: 'stays' });
-  const run = await leases.take(stays);
-  t.deepEqual(await leases.take(returns), []);
+  const run = await leases.receive(stays);
+  t.deepEqual(await leases.receive(returns), []);
   t.deepEqual(await leases.settle(run.slice(-1), ACK), ['done']);
   t.deepEqual([await leases.drain(returns), await leases.drain(stays)], [['k:old'], []]);
 });
@@ -104,7 +104,7 @@ for (const gaps of [machineLimits.backlogRangesMax - 1, machineLimits.backlogRan
     const returns = member('b');
     const sent = Array.from({ length: 2 * gaps + 1 }, (_, at) => `${at % 2 === 0 ? 'slow' : 'fast'}:${at}`);
     await leases.send(sent, { tags: 'b' });
-    await leases.settle(await leases.take({ ...returns, countMax: 1 }), release(30_000, false));
+    await leases.settle(await leases.receive({ ...returns, countMax: 1 }), release(30_000, false));
     t.is((await leases.drain(returns)).length, gaps);
     await leave(leases, returns);
     await work(leases, member('a'), ASIDE_MS);
@@ -147,7 +147,7 @@ test('a new filter with other tags does not read the backlog', async (t) => {
   await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
   await leases.drain(member('stays'));
   (await leases.cluster.leader()).live.queues.read = () => t.fail('it is read');
-  t.deepEqual(await leases.take(member('stays || c')), []);
+  t.deepEqual(await leases.receive(member('stays || c')), []);
   t.like(await shown(leases), { lag: 0, leases: { setAside: 2_000 } });
 });
 
@@ -181,11 +181,11 @@ test('a watch learns of the backlog of a member that has returned', async (t) =>
   await leases.send(['k:old'], { tags: 'b' });
   await leases.drain(member('stays'));
   await leases.killMaster();
-  await leases.take({ ...member('b'), countMax: 0 });
+  await leases.receive({ ...member('b'), countMax: 0 });
   const results: unknown[] = [];
   const { clock } = leases.cluster;
   const end = clock.monotonic() + 5_000;
-  (await leases.master()).leases.watch({ ...TAKE, holdMs: 5_000 }, leases.caller(), (one) =>
+  (await leases.master()).leases.watch({ ...RECEIVE, holdMs: 5_000 }, leases.caller(), (one) =>
     results.push(one),
   );
   t.like([await leases.result(results), clock.monotonic() < end], [{ available: true }, true]);
@@ -198,12 +198,12 @@ test('backlogs stay few and exact while the filters beside them keep changing', 
   const [kept, got]: [string[], string[]] = [[], []];
   for (let deploy = 0; deploy < machineLimits.queueBacklogsMax / 2 + 8; deploy += 1) {
     const beside = member(`c || tag${deploy}`, 'key', 'SQL92');
-    await leases.take({ ...beside, countMax: 0 });
+    await leases.receive({ ...beside, countMax: 0 });
     kept.push(`k:b${deploy}`);
     await leases.send(kept.slice(-1), { tags: 'b' });
     await leases.send([`k:c${deploy}`], { tags: 'c' });
     got.push(...(await leases.drain({ ...beside, holdMs: 50 })));
-    await leases.take({ ...stays, countMax: 0 });
+    await leases.receive({ ...stays, countMax: 0 });
     await leave(leases, beside);
     await dropFilter(leases, beside);
   }
@@ -238,7 +238,7 @@ const step = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
-      take: someone,
+      receive: someone,
       count: fc.constantFrom(1, 5, 1_000),
       end: fc.constantFrom('ack', 'ack', 'retry', 'release', 'hold'),
     }),
@@ -286,10 +286,10 @@ class Ledger {
     for (const one of this.#sent) one.isOwed &&= this.#isWanted(one.tag);
   }
 
-  check(who: number, taken: readonly LeasedMessage[]): void {
+  check(who: number, received: readonly LeasedMessage[]): void {
     const lineOf = (key: string | null): string | null =>
       this.#order === 'queue' ? '' : this.#order === 'key' ? key : null;
-    const attempts = new Map(taken.map(({ offset, attempt }) => [offset, attempt]));
+    const attempts = new Map(received.map(({ offset, attempt }) => [offset, attempt]));
     const waiting = new Map<string | null, number>();
     for (const [offset, { tag, key, isOwed, isDone }] of this.#sent.entries()) {
       const line = lineOf(key);
@@ -305,8 +305,8 @@ class Ledger {
     }
   }
 
-  acknowledged(taken: readonly LeasedMessage[]): void {
-    for (const { offset } of taken) Object.assign(this.#sent[offset] ?? {}, { isDone: true });
+  acknowledged(received: readonly LeasedMessage[]): void {
+    for (const { offset } of received) Object.assign(this.#sent[offset] ?? {}, { isDone: true });
   }
 
   #isWanted(tag: string): boolean {
@@ -329,25 +329,29 @@ test('members with overlapping filters come and go, and each message is delivere
       const ledger = new Ledger(order);
       const members = FILTERS.map((tags) => ({ ...member(tags, order, type), holdMs: 100 }));
       let held: readonly LeasedMessage[] = [];
-      const acknowledge = async (taken: readonly LeasedMessage[]): Promise<void> => {
-        if (taken.length === 0) return;
-        deepStrictEqual(new Set(await leases.settle(taken, ACK)), new Set(['done']));
-        ledger.acknowledged(taken);
+      const acknowledge = async (received: readonly LeasedMessage[]): Promise<void> => {
+        if (received.length === 0) return;
+        deepStrictEqual(new Set(await leases.settle(received, ACK)), new Set(['done']));
+        ledger.acknowledged(received);
       };
-      const take = async (who: number, countMax: number): Promise<readonly LeasedMessage[]> => {
-        const taken = await leases.take({
+      const receive = async (who: number, countMax: number): Promise<readonly LeasedMessage[]> => {
+        const received = await leases.receive({
           ...members[who],
           countMax,
           invisibleMs: 3_600_000,
           attemptsMax: 100,
         });
         ledger.known.add(who);
-        ledger.check(who, taken);
-        return taken;
+        ledger.check(who, received);
+        return received;
       };
       const drain = async (who: number): Promise<void> => {
-        for (let taken = await take(who, 1_000); taken.length > 0; taken = await take(who, 1_000))
-          await acknowledge(taken);
+        for (
+          let received = await receive(who, 1_000);
+          received.length > 0;
+          received = await receive(who, 1_000)
+        )
+          await acknowledge(received);
       };
       await drain(BYSTANDER);
       for (const [at, next] of steps.entries()) {
@@ -356,19 +360,19 @@ test('members with overlapping filters come and go, and each message is delivere
           const nextKey = (): string | null => (next.keys === 0 ? null : `k${ledger.count % next.keys}`);
           const bodies = Array.from({ length: next.count }, () => ledger.add(next.send, nextKey()));
           await leases.send(bodies, { tags: next.send });
-        } else if ('take' in next) {
-          const taken = await take(next.take, next.count);
-          if (next.end === 'ack') await acknowledge(taken);
+        } else if ('receive' in next) {
+          const received = await receive(next.receive, next.count);
+          if (next.end === 'ack') await acknowledge(received);
           else if (next.end === 'hold') {
             await acknowledge(held);
-            held = taken;
-          } else if (taken.length > 0) await leases.settle(taken, release(500, next.end === 'retry'));
+            held = received;
+          } else if (received.length > 0) await leases.settle(received, release(500, next.end === 'retry'));
         } else if ('drain' in next) await drain(next.drain);
         else if ('setAside' in next) {
           const staying = [...ledger.known].filter((who) => !next.setAside.includes(who));
           for (const who of next.setAside) await leave(leases, members[who] as Member);
           for (let half = 0; half < 2; half += 1) {
-            for (const who of staying) await leases.take({ ...members[who], countMax: 0 });
+            for (const who of staying) await leases.receive({ ...members[who], countMax: 0 });
             await drain(BYSTANDER);
             await leases.cluster.pass(ASIDE_MS / 2);
           }

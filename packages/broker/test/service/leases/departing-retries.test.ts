@@ -1,11 +1,16 @@
 import test from 'ava';
 import { perform } from '../../../src/service/common/operation.ts';
-import type { LeaseAction, TakeRequest } from '../../../src/service/leases/lease-requests.ts';
+import type { LeaseAction, ReceiveRequest } from '../../../src/service/leases/lease-requests.ts';
 import { extend, LeaseCluster, release } from './lease-cluster.ts';
 
 const HOUR = 3_600_000;
 const RENEWAL = { ...release(HOUR), mayRenew: true };
-const CASES: readonly [what: string, take: Partial<TakeRequest>, action: LeaseAction, departs: boolean][] = [
+const CASES: readonly [
+  what: string,
+  receive: Partial<ReceiveRequest>,
+  action: LeaseAction,
+  departs: boolean,
+][] = [
   ['a retry', {}, release(HOUR), true],
   ['a message that was put off without a failure', {}, release(HOUR, false), true],
   ['a retry that is due soon', {}, release(1_000), false],
@@ -16,11 +21,11 @@ const CASES: readonly [what: string, take: Partial<TakeRequest>, action: LeaseAc
   ['a retry of a group that never reads its retry topic', { withRetryTopic: false }, release(HOUR), false],
 ];
 
-for (const [what, take, action, departs] of CASES) {
+for (const [what, receive, action, departs] of CASES) {
   test(`${what} ${departs ? 'becomes one delayed message' : 'keeps its row'} in a retirement`, async (t) => {
     const cluster = await LeaseCluster.start();
     await cluster.send(['one']);
-    await cluster.settle(await cluster.take(take), action);
+    await cluster.settle(await cluster.receive(receive), action);
     const { leases, context } = await cluster.master();
     const { timers, tables } = context.replica;
     const ended: boolean[] = [];

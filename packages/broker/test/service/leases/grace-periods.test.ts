@@ -1,7 +1,7 @@
 import test from 'ava';
 import { LeaseOwners } from '../../../src/machine/tables/leases/lease-owners.ts';
 import { LeasedQueue } from '../../../src/machine/tables/leases/leased-queue.ts';
-import { GracePeriods } from '../../../src/service/leases/grace-periods.ts';
+import { GracePeriods } from '../../../src/service/leases/settle/grace-periods.ts';
 
 const OUTAGE = { type: 'release', delayMs: 5_000, counted: false, attemptsMax: 1, error: null } as const;
 

@@ -2,7 +2,7 @@ import test from 'ava';
 import { Since } from '../../../src/machine/cluster-version.ts';
 import { perform } from '../../../src/service/common/operation.ts';
 import type { Done, NotDone } from '../../../src/service/common/refusal.ts';
-import { AWAITED_TOPICS_MAX } from '../../../src/service/leases/awaited-topics.ts';
+import { AWAITED_TOPICS_MAX } from '../../../src/service/leases/subscriptions/awaited-topics.ts';
 import { LeaseCluster, numbered } from './lease-cluster.ts';
 import { member } from './members.ts';
 
@@ -22,7 +22,7 @@ async function subscribed(leases: LeaseCluster): Promise<string[]> {
 test('a topic is dropped only when nobody reads it, and stays dropped after a restart', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(numbered(5, 'm'));
-  t.is((await leases.take({ invisibleMs: 1_000 })).length, 5);
+  t.is((await leases.receive({ invisibleMs: 1_000 })).length, 5);
   t.like(await drop(leases, 'T'), { type: 'refused', reason: 'failed' });
   t.like(await drop(leases, '%RETRY%g'), { type: 'refused', reason: 'parameter-illegal' });
   await leases.cluster.pass(70_000);
@@ -36,7 +36,7 @@ test('a topic is dropped only when nobody reads it, and stays dropped after a re
 
 test('only so many subscriptions wait for their topics', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   for (const topic of numbered(AWAITED_TOPICS_MAX + 5, 'missing')) await leases.begin({ topic, countMax: 0 });
   await leases.cluster.pass(1_000);
   t.is((await subscribed(leases)).length, 1 + AWAITED_TOPICS_MAX);
@@ -44,7 +44,7 @@ test('only so many subscriptions wait for their topics', async (t) => {
 
 test('below their cluster version, no topic is awaited or dropped', async (t) => {
   const leases = await LeaseCluster.atVersion(Since.groupTopics - 1);
-  await leases.take();
+  await leases.receive();
   t.like(await leases.result(await leases.begin({ topic: 'missing', countMax: 0 })), {
     reason: 'topic-missing',
   });
@@ -55,7 +55,7 @@ test('below their cluster version, no topic is awaited or dropped', async (t) =>
 
 test('a new filter does not make the master parse the other filters of its group again', async (t) => {
   const leases = await LeaseCluster.start();
-  for (const tag of ['a', 'b', 'c']) await leases.take(member(tag));
+  for (const tag of ['a', 'b', 'c']) await leases.receive(member(tag));
   const { filters } = await leases.master();
   const parse = filters.ofExpression.bind(filters);
   const parsed = new Set<string>();
@@ -63,6 +63,6 @@ test('a new filter does not make the master parse the other filters of its group
     parsed.add(expression.text);
     return parse(expression);
   };
-  await leases.take(member('d'));
+  await leases.receive(member('d'));
   t.deepEqual([...parsed], ['d']);
 });

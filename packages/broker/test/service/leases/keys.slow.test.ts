@@ -1,6 +1,6 @@
 import test from 'ava';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
-import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
+import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
 import { leaseCounts } from '../../../src/service/offsets/lease-counts.ts';
 import { ACK, bodiesOf, extend, LeaseCluster, numbered, release } from './lease-cluster.ts';
 
@@ -11,7 +11,7 @@ test('the messages behind a failing key take one cursor, delay no others, and fo
   const leases = await LeaseCluster.start();
   const hot = numbered(WAITING_ROWS_MAX + 500, 'a:');
   await leases.send([...hot, 'b:0', 'free']);
-  const failing = await leases.take({ ...KEYED, countMax: 1 });
+  const failing = await leases.receive({ ...KEYED, countMax: 1 });
   await leases.settle(failing, release(3_600_000));
   t.deepEqual(await leases.drain(KEYED), ['b:0', 'free']);
   await leases.restartAll();
@@ -27,10 +27,10 @@ test('the messages behind a failing key take one cursor, delay no others, and fo
 test('the messages behind a failing key do not keep the log', async (t) => {
   const leases = await LeaseCluster.start(32_768);
   await leases.send(['a:first']);
-  await leases.settle(await leases.take(KEYED), release(3_600_000));
+  await leases.settle(await leases.receive(KEYED), release(3_600_000));
   for (let i = 0; i < 40; i += 1) {
     await leases.send(numbered(4, 'a:', 1_000));
-    await leases.take(KEYED);
+    await leases.receive(KEYED);
   }
   await leases.outgrow(0);
   const { start, end } = (await leases.cluster.leader()).live.logRange();
@@ -41,9 +41,9 @@ test('below version 4 a blocked key stops others at a limit, and the upgrade fre
   const leases = await LeaseCluster.atVersion(ClusterVersion.V3);
   const hot = numbered(WAITING_ROWS_MAX + 10, 'a:');
   await leases.send([...hot, 'b:0']);
-  const first = await leases.take(RUNS);
+  const first = await leases.receive(RUNS);
   t.deepEqual(bodiesOf(first), ['a:0']);
-  t.deepEqual(await leases.take(RUNS), []);
+  t.deepEqual(await leases.receive(RUNS), []);
   t.regex(leases.warnings.join(), /passed over/);
   await leases.cluster.finalizeUpgrade();
   t.deepEqual(await leases.drain(RUNS), ['b:0']);
@@ -51,14 +51,14 @@ test('below version 4 a blocked key stops others at a limit, and the upgrade fre
   t.deepEqual(await leases.drain(RUNS), hot.slice(1));
 });
 
-test('a run names its predecessors, also when its take is repeated, and one acknowledgement covers them', async (t) => {
+test('a run names its predecessors, also when its receive is repeated, and one acknowledgement covers them', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a:1', 'b:1', 'free', 'free', 'a:2', 'a:3', 'a:4']);
   const request = { ...KEYED, runMax: 3, attemptId: 'x' };
-  const { messages, follows } = await leases.taken(request);
+  const { messages, follows } = await leases.received(request);
   t.deepEqual(follows, [0, 0, 0, 0, 4, 1]);
   await leases.killMaster();
-  t.deepEqual((await leases.taken(request)).follows, follows);
+  t.deepEqual((await leases.received(request)).follows, follows);
   await leases.settle(messages.slice(-1), ACK);
   t.deepEqual(
     (await leases.queue())?.list(0, 9).map(({ offset }) => offset),
@@ -70,10 +70,10 @@ test('a run names its predecessors, also when its take is repeated, and one ackn
 test('a run comes again in order, whatever its late acknowledgements say', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a:1', 'a:2', 'a:3']);
-  const run = await leases.take({ ...RUNS, invisibleMs: 500 });
+  const run = await leases.receive({ ...RUNS, invisibleMs: 500 });
   await leases.settle(run.slice(1, 2), extend(3_000));
-  t.deepEqual(await leases.take({ ...RUNS, holdMs: 2_000 }), [], 'its consumer is still at work');
-  const again = await leases.take({ ...RUNS, holdMs: 2_000 });
+  t.deepEqual(await leases.receive({ ...RUNS, holdMs: 2_000 }), [], 'its consumer is still at work');
+  const again = await leases.receive({ ...RUNS, holdMs: 2_000 });
   t.deepEqual(bodiesOf(again), ['a:1']);
   t.deepEqual(await leases.settle(run, ACK), ['done', 'stale', 'stale']);
   await leases.settle(again, ACK);
@@ -83,7 +83,7 @@ test('a run comes again in order, whatever its late acknowledgements say', async
 test('a cursor passes over what no member wants, and waits for the member that wants a message', async (t) => {
   const leases = await LeaseCluster.start();
   const wanting = (text: string) => ({ ...RUNS, owner: text, expression: { type: 'TAG', text } });
-  await leases.take(wanting('y'));
+  await leases.receive(wanting('y'));
   for (const [at, tags] of ['x', 'y', 'z', 'x', 'z', 'x'].entries()) await leases.send([`a:${at}`], { tags });
   t.deepEqual(await leases.drain(wanting('x')), ['a:0']);
   t.deepEqual(await leases.drain(wanting('y')), ['a:1']);
@@ -94,7 +94,7 @@ test('a cursor passes over what no member wants, and waits for the member that w
 test('a new message waits behind the cursor of its key, although nothing of the key is leased', async (t) => {
   const leases = await LeaseCluster.start();
   const wanting = (text: string) => ({ ...KEYED, owner: text, expression: { type: 'TAG', text } });
-  await leases.take(wanting('y'));
+  await leases.receive(wanting('y'));
   await leases.send(['a:0'], { tags: 'x' });
   await leases.send(['a:1'], { tags: 'y' });
   t.deepEqual(await leases.drain(wanting('x')), ['a:0']);
@@ -109,7 +109,7 @@ test('the keys of a deleted queue are not taken for those of the next queue with
   const numbers = new Set<number | undefined>();
   for (const [hot, other] of ['ab', 'ba']) {
     await leases.send([`${hot}:first`]);
-    const failing = await leases.take(KEYED);
+    const failing = await leases.receive(KEYED);
     await leases.settle(failing, release(3_600_000));
     const behind = numbered(300, `${hot}:`);
     await leases.send([...behind, `${other}:last`]);

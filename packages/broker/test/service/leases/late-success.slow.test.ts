@@ -5,7 +5,7 @@ const BY_KEY = { order: 'key', invisibleMs: 1_000, holdMs: 2_000 } as const;
 
 async function deliveredTwice(leases: LeaseCluster) {
   await leases.send(['k:1', 'k:2']);
-  return [await leases.take(BY_KEY), await leases.take({ ...BY_KEY, invisibleMs: 20_000 })] as const;
+  return [await leases.receive(BY_KEY), await leases.receive({ ...BY_KEY, invisibleMs: 20_000 })] as const;
 }
 
 for (const [name, ending] of Object.entries({
@@ -20,7 +20,7 @@ for (const [name, ending] of Object.entries({
     t.deepEqual(await leases.settle(first, extend(1_000)), ['stale']);
     t.deepEqual(await leases.settle(first, ACK), ['done']);
     await leases.restartAll();
-    t.deepEqual(await leases.take(BY_KEY), []);
+    t.deepEqual(await leases.receive(BY_KEY), []);
     await leases.settle(second, ending);
     t.deepEqual(await leases.drain(BY_KEY), ['k:2']);
     t.deepEqual([await leases.floor(), await leases.letters()], [2, []]);
@@ -39,7 +39,7 @@ test('a success from before a reset does not end the repetition', async (t) => {
   const leases = await LeaseCluster.start();
   const [first] = await deliveredTwice(leases);
   await leases.reset(0);
-  await leases.take(BY_KEY);
+  await leases.receive(BY_KEY);
   t.deepEqual(await leases.settle(first, ACK), ['stale']);
   t.deepEqual(await leases.drain(BY_KEY), ['k:1', 'k:2']);
 });

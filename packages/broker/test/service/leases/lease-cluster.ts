@@ -16,8 +16,8 @@ import type {
   LeasedMessage,
   Settled,
   SettlementResult,
-  Taken,
-  TakeRequest,
+  Received,
+  ReceiveRequest,
 } from '../../../src/service/leases/lease-requests.ts';
 import { NO_OTHER_GROUPS, type OtherGroups } from '../../../src/service/keys/other-groups.ts';
 import { ColdReadThrottle } from '../../../src/service/pull/cold-read-throttle.ts';
@@ -28,7 +28,7 @@ import type { TestMessage } from '../../machine/entry-chain.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
 import { ReplicaCluster, type ClusterShape, type Member } from '../../replica-cluster.ts';
 
-export const TAKE: TakeRequest = {
+export const RECEIVE: ReceiveRequest = {
   group: 'g',
   topic: 'T',
   queueId: null,
@@ -128,10 +128,10 @@ export class LeaseCluster {
   }
 
   /** The result is added to the list. */
-  async begin(change: Partial<TakeRequest> = {}, caller?: Caller): Promise<(Taken | NotDone)[]> {
-    const results: (Taken | NotDone)[] = [];
+  async begin(change: Partial<ReceiveRequest> = {}, caller?: Caller): Promise<(Received | NotDone)[]> {
+    const results: (Received | NotDone)[] = [];
     const { leases } = await this.master();
-    leases.take({ ...TAKE, ...change }, caller ?? this.caller(), (result) => results.push(result));
+    leases.receive({ ...RECEIVE, ...change }, caller ?? this.caller(), (result) => results.push(result));
     return results;
   }
 
@@ -140,22 +140,26 @@ export class LeaseCluster {
     return results[0] as Result;
   }
 
-  async taken(change: Partial<TakeRequest> = {}, caller?: Caller): Promise<Taken> {
+  async received(change: Partial<ReceiveRequest> = {}, caller?: Caller): Promise<Received> {
     const result = await this.result(await this.begin(change, caller));
-    if (result.type !== 'taken') throw new Error(result.type === 'refused' ? result.remark : result.type);
+    if (result.type !== 'received') throw new Error(result.type === 'refused' ? result.remark : result.type);
     return result;
   }
 
-  async take(change: Partial<TakeRequest> = {}, caller?: Caller): Promise<readonly LeasedMessage[]> {
-    return (await this.taken(change, caller)).messages;
+  async receive(change: Partial<ReceiveRequest> = {}, caller?: Caller): Promise<readonly LeasedMessage[]> {
+    return (await this.received(change, caller)).messages;
   }
 
   /** Takes and acknowledges until nothing is left. */
-  async drain(change: Partial<TakeRequest> = {}): Promise<string[]> {
+  async drain(change: Partial<ReceiveRequest> = {}): Promise<string[]> {
     const bodies: string[] = [];
-    for (let taken = await this.take(change); taken.length > 0; taken = await this.take(change)) {
-      bodies.push(...bodiesOf(taken));
-      await this.settle(taken, ACK);
+    for (
+      let received = await this.receive(change);
+      received.length > 0;
+      received = await this.receive(change)
+    ) {
+      bodies.push(...bodiesOf(received));
+      await this.settle(received, ACK);
     }
     return bodies;
   }
@@ -181,8 +185,8 @@ export class LeaseCluster {
     });
   }
 
-  async bodies(change: Partial<TakeRequest> = {}): Promise<string[]> {
-    return bodiesOf(await this.take(change));
+  async bodies(change: Partial<ReceiveRequest> = {}): Promise<string[]> {
+    return bodiesOf(await this.receive(change));
   }
 
   async settle(

@@ -5,23 +5,23 @@ import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
 import { NOT_MASTER, type NotDone } from '../../../src/service/common/refusal.ts';
 import type { LeasedMessage, Watched } from '../../../src/service/leases/lease-requests.ts';
-import { NOTHING } from '../../../src/service/leases/waiter.ts';
+import { NOTHING } from '../../../src/service/leases/receive/waiter.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
-import { ACK, bodiesOf, extend, LeaseCluster, numbered, REJECT, release, TAKE } from './lease-cluster.ts';
+import { ACK, bodiesOf, extend, LeaseCluster, numbered, REJECT, release, RECEIVE } from './lease-cluster.ts';
 
 test('the consumer offset is the first unacknowledged message, and the others do not come back', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b', 'c']);
-  const taken = await leases.take({ invisibleMs: 1_000 });
-  t.deepEqual(bodiesOf(taken), ['a', 'b', 'c']);
-  t.deepEqual(await leases.settle([...taken.slice(0, 1), ...taken.slice(2)], ACK), ['done', 'done']);
+  const received = await leases.receive({ invisibleMs: 1_000 });
+  t.deepEqual(bodiesOf(received), ['a', 'b', 'c']);
+  t.deepEqual(await leases.settle([...received.slice(0, 1), ...received.slice(2)], ACK), ['done', 'done']);
   t.is(await leases.floor(), 1);
-  t.deepEqual(await leases.take(), []);
-  const again = await leases.take({ holdMs: 5_000 });
+  t.deepEqual(await leases.receive(), []);
+  const again = await leases.receive({ holdMs: 5_000 });
   t.like(again, [{ offset: 1, attempt: 2 }]);
-  t.deepEqual(await leases.settle(taken, release(0)), ['done', 'stale', 'done']);
-  t.deepEqual(await leases.settle(taken, extend(1)), ['stale', 'stale', 'stale']);
+  t.deepEqual(await leases.settle(received, release(0)), ['done', 'stale', 'done']);
+  t.deepEqual(await leases.settle(received, extend(1)), ['stale', 'stale', 'stale']);
   await leases.settle(again, ACK);
   t.is(await leases.floor(), 3);
   t.is((await leases.cluster.leader()).live.tables.leases.count, 0);
@@ -33,16 +33,16 @@ for (const fault of ['killMaster', 'restartAll'] as const) {
     await leases.send(['a', 'b', 'c']);
     const request = { invisibleMs: 12_000, owner: 'c1', attemptId: 'x' };
     const connection = new RecordingConnection();
-    const taken = await leases.take(request, leases.caller(connection));
-    await leases.settle(taken.slice(0, 1), ACK);
+    const received = await leases.receive(request, leases.caller(connection));
+    await leases.settle(received.slice(0, 1), ACK);
     await leases.cluster.pass(1_000);
     await leases[fault]();
     connection.close();
     await leases.master();
     await leases.cluster.pass(2_000);
-    t.deepEqual(await leases.take(), []);
+    t.deepEqual(await leases.receive(), []);
     const repeatedAt = leases.cluster.clock.monotonic();
-    const [again, first] = [await leases.take(request), taken.slice(1)].map((messages) =>
+    const [again, first] = [await leases.receive(request), received.slice(1)].map((messages) =>
       messages.map(({ retry, queueId, offset, lease, attempt, record }) => [
         retry,
         queueId,
@@ -53,15 +53,15 @@ for (const fault of ['killMaster', 'restartAll'] as const) {
       ]),
     );
     t.deepEqual(again, first);
-    t.deepEqual(await leases.settle(taken.slice(1, 2), ACK), ['done']);
+    t.deepEqual(await leases.settle(received.slice(1, 2), ACK), ['done']);
     t.deepEqual(await leases.bodies({ holdMs: 20_000 }), ['c']);
     t.true(leases.cluster.clock.monotonic() - repeatedAt >= 12_000);
   });
 }
 
-test('a take that is repeated while its entry is under way gets the same messages', async (t) => {
+test('a receive that is repeated while its entry is under way gets the same messages', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   await leases.send(['a', 'b']);
   const { live } = await leases.cluster.leader();
   const before = live.proposalCount;
@@ -72,41 +72,41 @@ test('a take that is repeated while its entry is under way gets the same message
   t.deepEqual(await leases.bodies(), ['b']);
 });
 
-test('a cancellation right behind a repeated take leaves it its messages, and gives it no others', async (t) => {
+test('a cancellation right behind a repeated receive leaves it its messages, and gives it no others', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b']);
-  const taken = await leases.take({ attemptId: 'x', countMax: 1 });
+  const received = await leases.receive({ attemptId: 'x', countMax: 1 });
   const { leases: service } = await leases.master();
   for (const [attemptId, messages] of [
-    ['x', taken],
+    ['x', received],
     ['y', []],
   ] as const) {
     const results: unknown[] = [];
-    service.take({ ...TAKE, attemptId, holdMs: 20_000 }, leases.caller(), (one) => results.push(one));
-    service.take({ ...TAKE, attemptId, countMax: 0 }, leases.caller(), () => undefined);
+    service.receive({ ...RECEIVE, attemptId, holdMs: 20_000 }, leases.caller(), (one) => results.push(one));
+    service.receive({ ...RECEIVE, attemptId, countMax: 0 }, leases.caller(), () => undefined);
     t.deepEqual(await leases.result(results), { ...NOTHING, messages });
   }
   t.deepEqual(await leases.bodies(), ['b']);
 });
 
-test('a forwarded take that its repetition has overtaken hides no message', async (t) => {
+test('a forwarded receive that its repetition has overtaken hides no message', async (t) => {
   const leases = await LeaseCluster.start();
   const overtaken = (attemptId: string): Promise<readonly LeasedMessage[]> =>
-    leases.take({ attemptId, holdMs: 20_000 }, leases.caller(undefined, '10.0.0.9:5000'));
+    leases.receive({ attemptId, holdMs: 20_000 }, leases.caller(undefined, '10.0.0.9:5000'));
   t.deepEqual(await leases.bodies({ attemptId: 'empty' }), []);
   await leases.send(['a', 'b']);
   t.deepEqual(await overtaken('empty'), []);
-  const taken = await leases.take({ attemptId: 'served', countMax: 1 });
-  t.deepEqual(await overtaken('served'), taken);
-  await leases.settle(taken, ACK);
+  const received = await leases.receive({ attemptId: 'served', countMax: 1 });
+  t.deepEqual(await overtaken('served'), received);
+  await leases.settle(received, ACK);
   t.deepEqual(await overtaken('served'), []);
   t.deepEqual(bodiesOf(await overtaken('first to arrive')), ['b']);
 });
 
-test('a repeated take that has messages is not answered as empty when its master is deposed', async (t) => {
+test('a repeated receive that has messages is not answered as empty when its master is deposed', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a']);
-  await leases.take({ attemptId: 'x' });
+  await leases.receive({ attemptId: 'x' });
   const { id, live } = await leases.cluster.leader();
   live.queues.read = () => ({ type: 'cold', bytes: 1, addresses: [0] });
   live.queues.fetch = () => undefined;
@@ -116,33 +116,33 @@ test('a repeated take that has messages is not answered as empty when its master
   t.is(await leases.result(results), NOT_MASTER);
 });
 
-test('a repeated take whose messages cannot be read in time is not answered as if it had none', async (t) => {
+test('a repeated receive whose messages cannot be read in time is not answered as if it had none', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a']);
-  await leases.take({ attemptId: 'x' });
+  await leases.receive({ attemptId: 'x' });
   const { queues } = (await leases.cluster.leader()).live;
   queues.read = () => ({ type: 'cold', bytes: 1, addresses: [0] });
   queues.fetch = () => undefined;
   t.like(await leases.result(await leases.begin({ attemptId: 'x' })), { type: 'unknown' });
 });
 
-test('a take is not answered before a majority has its entry', async (t) => {
+test('a receive is not answered before a majority has its entry', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   await leases.send(['a']);
   const { id } = await leases.cluster.leader();
   const results = await leases.begin();
   leases.cluster.cut(id);
-  t.not((await leases.result(results)).type, 'taken');
-  t.like(await leases.take(), [{ offset: 0, attempt: 1 }]);
+  t.not((await leases.result(results)).type, 'received');
+  t.like(await leases.receive(), [{ offset: 0, attempt: 1 }]);
 });
 
-test('an extension that is applied before the take of an expired message wins', async (t) => {
+test('an extension that is applied before the receive of an expired message wins', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a']);
-  const taken = await leases.take({ invisibleMs: 0 });
-  const extended = leases.settle(taken, extend(10_000));
-  t.deepEqual(await leases.take(), []);
+  const received = await leases.receive({ invisibleMs: 0 });
+  const extended = leases.settle(received, extend(10_000));
+  t.deepEqual(await leases.receive(), []);
   t.deepEqual(await extended, ['done']);
 });
 
@@ -151,22 +151,22 @@ test('retries follow the policy of the group, copy nothing, and end in a dead le
   const { clock } = leases.cluster;
   await leases.putGroup({ retryMaxTimes: 2, retryPolicy: { type: 'CUSTOMIZED', next: [500, 1_500] } });
   await leases.send(['a']);
-  let taken = await leases.take();
-  for (let repeated = 0; repeated < 2; repeated += 1) await leases.settle(taken, release(0, false));
-  t.deepEqual(await leases.settle(taken, extend(5_000)), ['stale']);
-  taken = await leases.take();
+  let received = await leases.receive();
+  for (let repeated = 0; repeated < 2; repeated += 1) await leases.settle(received, release(0, false));
+  t.deepEqual(await leases.settle(received, extend(5_000)), ['stale']);
+  received = await leases.receive();
   for (const [attempt, delayMs] of [
     [1, 500],
     [2, 1_500],
   ] as const) {
-    t.like(taken, [{ offset: 0, attempt }]);
+    t.like(received, [{ offset: 0, attempt }]);
     const from = clock.monotonic();
-    await leases.settle(taken, release(null));
-    taken = await leases.take({ holdMs: 5_000 });
+    await leases.settle(received, release(null));
+    received = await leases.receive({ holdMs: 5_000 });
     t.true(clock.monotonic() - from >= delayMs && clock.monotonic() - from < delayMs + 200);
   }
-  t.deepEqual(await leases.settle(taken, release(null)), ['dead-letter']);
-  t.deepEqual(await leases.settle(taken, release(null)), ['done']);
+  t.deepEqual(await leases.settle(received, release(null)), ['dead-letter']);
+  t.deepEqual(await leases.settle(received, release(null)), ['done']);
   const letters = await leases.letters();
   t.is(letters.length, 1);
   t.is(letters[0]?.reconsumeTimes, 3);
@@ -198,11 +198,11 @@ test('a backlog on disk is handed out whole, and can be rejected in one request'
   await leases.send(bodies);
   await leases.cluster.pass(1_000);
   await leases.restartAll();
-  const taken = [];
-  while (taken.length < bodies.length) taken.push(...(await leases.take({ countMax: 100 })));
-  t.deepEqual(bodiesOf(taken), numbered(300));
+  const received = [];
+  while (received.length < bodies.length) received.push(...(await leases.receive({ countMax: 100 })));
+  t.deepEqual(bodiesOf(received), numbered(300));
   await leases.restartAll();
-  const results = await leases.settle(taken, {
+  const results = await leases.settle(received, {
     type: 'dead-letter',
     failure: { reason: 'rejected', error: null },
   });
@@ -213,7 +213,7 @@ test('a backlog on disk is handed out whole, and can be rejected in one request'
 test('a key waits for its message in flight and for its retry, and other keys go on', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a:1', 'a:2', 'b:1', 'free', 'free', 'b:2', 'a:3']);
-  const first = await leases.take({ order: 'key' });
+  const first = await leases.receive({ order: 'key' });
   t.deepEqual(bodiesOf(first), ['a:1', 'b:1', 'free', 'free']);
   await leases.settle(first.slice(0, 1), release(8_000));
   await leases.settle(first.slice(1), ACK);
@@ -221,14 +221,14 @@ test('a key waits for its message in flight and for its retry, and other keys go
   await leases.send(['a:4', 'c:1']);
   t.deepEqual(await leases.bodies({ order: 'key' }), ['b:2', 'c:1']);
   const watched: (Watched | NotDone)[] = [];
-  (await leases.master()).leases.watch({ ...TAKE, order: 'key' }, leases.caller(), (one) =>
+  (await leases.master()).leases.watch({ ...RECEIVE, order: 'key' }, leases.caller(), (one) =>
     watched.push(one),
   );
   t.deepEqual(await leases.result(watched), { type: 'watched', available: false });
   for (const body of ['a:1', 'a:2', 'a:3', 'a:4']) {
-    const taken = await leases.take({ order: 'key', holdMs: 10_000 });
-    t.deepEqual(bodiesOf(taken), [body]);
-    await leases.settle(taken, ACK);
+    const received = await leases.receive({ order: 'key', holdMs: 10_000 });
+    t.deepEqual(bodiesOf(received), [body]);
+    await leases.settle(received, ACK);
   }
 });
 
@@ -236,17 +236,17 @@ test('with order by queue, nothing follows a batch until all of it is acknowledg
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b', 'c', 'd']);
   const request = { order: 'queue', countMax: 2 } as const;
-  const [taken, other] = await Promise.all([leases.take(request), leases.take(request)]);
-  t.deepEqual([bodiesOf(taken), other], [['a', 'b'], []]);
-  await leases.settle(taken.slice(0, 1), release(0));
-  t.deepEqual(await leases.take(request), []);
-  await leases.settle(taken.slice(1), ACK);
+  const [received, other] = await Promise.all([leases.receive(request), leases.receive(request)]);
+  t.deepEqual([bodiesOf(received), other], [['a', 'b'], []]);
+  await leases.settle(received.slice(0, 1), release(0));
+  t.deepEqual(await leases.receive(request), []);
+  await leases.settle(received.slice(1), ACK);
   t.deepEqual(await leases.bodies(request), ['a', 'c']);
 });
 
 test('200 consumers of one queue get work in the order in which they asked, and share an entry', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   const waiting = [];
   for (let i = 0; i < 200; i += 1) waiting.push(await leases.begin({ countMax: 1, holdMs: 20_000 }));
   await leases.send(['first']);
@@ -257,7 +257,7 @@ test('200 consumers of one queue get work in the order in which they asked, and 
   await leases.send(numbered(199));
   await leases.result(waiting[199] ?? []);
   t.deepEqual(
-    waiting.slice(1).flatMap(([one]) => (one?.type === 'taken' ? bodiesOf(one.messages) : [])),
+    waiting.slice(1).flatMap(([one]) => (one?.type === 'received' ? bodiesOf(one.messages) : [])),
     numbered(199),
   );
   t.true(live.status().lastIndex - before <= 3);
@@ -273,7 +273,7 @@ test('the messages of a client return within a second after its last connection 
     new RecordingConnection(),
   ];
   const takeOne = (owner: string | null, connection: RecordingConnection, address: string | null = null) =>
-    leases.take({ countMax: 1, owner }, leases.caller(connection, address));
+    leases.receive({ countMax: 1, owner }, leases.caller(connection, address));
   await takeOne('c1', direct);
   await takeOne('c2', link, '10.0.0.2:1');
   await takeOne('c3', link, '10.0.0.3:1');
@@ -288,7 +288,7 @@ test('the messages of a client return within a second after its last connection 
   await takeOne('c3', new RecordingConnection());
   await leases.cluster.pass(closedAt + 900 - clock.monotonic());
   t.deepEqual(await leases.bodies(), ['direct', 'forwarded']);
-  t.deepEqual(await leases.take({ holdMs: 3_000 }), []);
+  t.deepEqual(await leases.receive({ holdMs: 3_000 }), []);
   (await leases.master()).leases.ownerLeft('g', 'c4');
   t.deepEqual(await leases.bodies({ holdMs: 100 }), ['behind a lost replica']);
 });
@@ -297,20 +297,20 @@ test('an owner that leaves gives back all its messages, also if that takes sever
   const leases = await LeaseCluster.start();
   await leases.change({ type: 'putTopic', topic: topicConfig('T', 70), autoCreate: false });
   for (let queueId = 0; queueId < 70; queueId += 1) await leases.send(['a'], { queueId });
-  t.is((await leases.take({ owner: 'c1', countMax: 100 })).length, 70);
+  t.is((await leases.receive({ owner: 'c1', countMax: 100 })).length, 70);
   (await leases.master()).leases.ownerLeft('g', 'c1');
   await leases.cluster.pass(200);
-  t.is((await leases.take({ countMax: 100 })).length, 70);
+  t.is((await leases.receive({ countMax: 100 })).length, 70);
 });
 
-test('a waiting take whose client is gone gets no message', async (t) => {
+test('a waiting receive whose client is gone gets no message', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   const link = new RecordingConnection();
   const gone = await leases.begin({ holdMs: 20_000 }, leases.caller(link, '10.0.0.2:1'));
   (await leases.master()).longPolls.forwardedClosed(link, new Set(['10.0.0.2:1']));
   await leases.send(['a']);
-  t.like(await leases.take(), [{ attempt: 1 }]);
+  t.like(await leases.receive(), [{ attempt: 1 }]);
   t.deepEqual(gone, []);
 });
 
@@ -333,57 +333,57 @@ for (const [what, end] of Object.entries(ENDINGS)) {
   test(`${what} makes handles stale`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.send(['a']);
-    const old = await leases.take({ attemptId: 'x' });
+    const old = await leases.receive({ attemptId: 'x' });
     await end(leases);
     t.deepEqual(await leases.settle(old, ACK), ['stale']);
-    t.like(await leases.take({ attemptId: 'x' }), [{ offset: 0, attempt: 1 }]);
+    t.like(await leases.receive({ attemptId: 'x' }), [{ offset: 0, attempt: 1 }]);
     t.deepEqual(await leases.settle(old, ACK), ['stale']);
     t.is(await leases.floor(), 0);
   });
 }
 
-test('filters skip messages for the group, and a start at the end is stored by a take of nothing', async (t) => {
+test('filters skip messages for the group, and a start at the end is stored by a receive of nothing', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['old'], { tags: 'Aa' });
   const byTag = { start: 'last', owner: 'c1', expression: { type: 'TAG', text: 'Aa' } } as const;
-  await leases.take({ ...byTag, countMax: 0 });
+  await leases.receive({ ...byTag, countMax: 0 });
   // The two tags have the same hash code.
   await leases.send(['other'], { tags: 'BB' });
   await leases.send(['wanted'], { tags: 'Aa' });
-  const taken = await leases.take(byTag);
-  t.deepEqual(bodiesOf(taken), ['wanted']);
-  await leases.settle(taken, ACK);
+  const received = await leases.receive(byTag);
+  t.deepEqual(bodiesOf(received), ['wanted']);
+  await leases.settle(received, ACK);
   for (const n of ['1', '7', '2']) await leases.send([n], { properties: { n } });
   t.deepEqual(await leases.bodies({ expression: { type: 'SQL92', text: 'n > 5' } }), ['7']);
   t.is(await leases.floor(), 4);
-  await t.throwsAsync(leases.take({ expression: { type: 'SQL92', text: 'n >' } }), {
+  await t.throwsAsync(leases.receive({ expression: { type: 'SQL92', text: 'n >' } }), {
     message: /Invalid SQL92/,
   });
 });
 
-test('what waits in the retry topic goes to the takes of its own topic', async (t) => {
+test('what waits in the retry topic goes to the receives of its own topic', async (t) => {
   const leases = await LeaseCluster.start();
   for (const topic of ['U', '%RETRY%g']) await leases.cluster.createTopic(topic);
   const waiting = await leases.begin({ holdMs: 10_000 });
   for (const topic of ['U', 'T'])
     await leases.send([topic], { topic: '%RETRY%g', properties: { RETRY_TOPIC: topic } });
   const result = await leases.result(waiting);
-  const taken = result.type === 'taken' ? result.messages : [];
-  t.like(taken, [{ retry: true, offset: 1 }]);
-  t.deepEqual(await leases.settle(taken, ACK), ['done']);
+  const received = result.type === 'received' ? result.messages : [];
+  t.like(received, [{ retry: true, offset: 1 }]);
+  t.deepEqual(await leases.settle(received, ACK), ['done']);
   t.is(await leases.floor('%RETRY%g'), 0);
-  t.deepEqual(await leases.take({ topic: 'U', withRetryTopic: false }), []);
+  t.deepEqual(await leases.receive({ topic: 'U', withRetryTopic: false }), []);
   t.deepEqual(await leases.bodies({ topic: 'U' }), ['U']);
 });
 
 /** Each moves the offset of the group past the messages a and b. */
 const MOVES: Readonly<Record<string, (leases: LeaseCluster) => Promise<unknown>>> = {
-  acknowledgements: async (leases) => leases.settle(await leases.take({ countMax: 2 }), ACK),
-  'dead letters': async (leases) => leases.settle(await leases.take({ countMax: 2 }), REJECT),
-  'a filter': (leases) => leases.take({ expression: { type: 'TAG', text: 'none' } }),
+  acknowledgements: async (leases) => leases.settle(await leases.receive({ countMax: 2 }), ACK),
+  'dead letters': async (leases) => leases.settle(await leases.receive({ countMax: 2 }), REJECT),
+  'a filter': (leases) => leases.receive({ expression: { type: 'TAG', text: 'none' } }),
   'an expiry': async (leases) => {
     await leases.expireAll();
-    await leases.take();
+    await leases.receive();
   },
 };
 for (const [what, move] of Object.entries(MOVES))
@@ -404,7 +404,7 @@ for (const [what, move] of Object.entries(MOVES))
       const reset = { group: 'g', topic: 'T', queueId: 0, offset: 0 };
       commitRules.expectReset(reset);
       commitRules.resetApplied(reset);
-      await leases.take({ queueId: 1, expression: { type: 'TAG', text: 'none' } });
+      await leases.receive({ queueId: 1, expression: { type: 'TAG', text: 'none' } });
       if (stays) t.like(await leases.pull(0, 0), { type: 'refused', reason: 'forbidden' });
       await move(leases);
       await leases.send(['c']);
@@ -417,7 +417,7 @@ for (const [what, move] of Object.entries(MOVES))
     });
   }
 
-test('a pull that waited before the first take gets no message', async (t) => {
+test('a pull that waited before the first receive gets no message', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.putGroup({});
   const results: PullResult[] = [];
@@ -440,43 +440,43 @@ test('a pull that waited before the first take gets no message', async (t) => {
   (await leases.master()).pulls.pull(request, leases.caller(), (one) => results.push(one));
   await leases.cluster.pass(500);
   t.deepEqual(results, []);
-  await leases.take({});
+  await leases.receive({});
   await leases.send(['a']);
   t.like(await leases.result(results), { type: 'refused', reason: 'forbidden' });
 });
 
 test('a paused group, bad numbers and an old cluster version are refused with a sentence', async (t) => {
   const leases = await LeaseCluster.start(0, { clusterVersion: ClusterVersion.LOWEST });
-  await t.throwsAsync(leases.take(), { message: /leases needs cluster version 3/ });
+  await t.throwsAsync(leases.receive(), { message: /leases needs cluster version 3/ });
   await leases.cluster.finalizeUpgrade();
   await leases.send(['a']);
-  const taken = await leases.take();
-  await t.throwsAsync(leases.take({ invisibleMs: -1 }), { message: /invisible time must be/ });
-  await t.throwsAsync(leases.take({ queueId: 4 }), { message: /queueId\[4\] is illegal/ });
-  await t.throwsAsync(leases.take({ topic: 'none' }), { message: /not exist/ });
-  await t.throwsAsync(leases.settle(taken, extend(0.5)), { message: /must be 0 to/ });
+  const received = await leases.receive();
+  await t.throwsAsync(leases.receive({ invisibleMs: -1 }), { message: /invisible time must be/ });
+  await t.throwsAsync(leases.receive({ queueId: 4 }), { message: /queueId\[4\] is illegal/ });
+  await t.throwsAsync(leases.receive({ topic: 'none' }), { message: /not exist/ });
+  await t.throwsAsync(leases.settle(received, extend(0.5)), { message: /must be 0 to/ });
   const waiting = await leases.begin({ holdMs: 20_000 });
   await leases.putGroup({ consumeEnable: false });
   t.like(await leases.result(waiting), { reason: 'forbidden' });
-  t.deepEqual(await leases.settle(taken, ACK), ['done']);
+  t.deepEqual(await leases.settle(received, ACK), ['done']);
 });
 
-test('at the limit of the node, takes get only messages that are in flight already', async (t) => {
+test('at the limit of the node, receives get only messages that are in flight already', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b', 'c']);
   leases.otherLeases = serverLimits.nodeLeasesMax - 2;
-  const taken = await leases.take();
-  t.deepEqual(bodiesOf(taken), ['a', 'b']);
-  await t.throwsAsync(leases.take(), { message: /^\[LIMIT\]this node .*nodeLeasesMax/ });
-  await leases.settle(taken.slice(0, 1), release(0));
+  const received = await leases.receive();
+  t.deepEqual(bodiesOf(received), ['a', 'b']);
+  await t.throwsAsync(leases.receive(), { message: /^\[LIMIT\]this node .*nodeLeasesMax/ });
+  await leases.settle(received.slice(0, 1), release(0));
   t.deepEqual(await leases.bodies(), ['a']);
-  await leases.settle(taken.slice(1), ACK);
+  await leases.settle(received.slice(1), ACK);
   t.deepEqual(await leases.bodies(), ['c']);
 });
 
-test('a take that a numbered repetition has overtaken gets nothing, and leaves that one waiting', async (t) => {
+test('a receive that a numbered repetition has overtaken gets nothing, and leaves that one waiting', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take();
+  await leases.receive();
   const repeated = await leases.begin({ attemptId: 'x', repetition: 1, holdMs: 20_000 });
   const original = await leases.begin({ attemptId: 'x', repetition: 0, holdMs: 20_000 });
   await leases.send(['a']);
@@ -484,13 +484,13 @@ test('a take that a numbered repetition has overtaken gets nothing, and leaves t
   t.like(await leases.result(repeated), { messages: [{ offset: 0 }] });
 });
 
-test('a numbered take that an earlier master has answered gets no further messages', async (t) => {
+test('a numbered receive that an earlier master has answered gets no further messages', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b']);
-  await leases.settle(await leases.take({ attemptId: 'x', repetition: 1, countMax: 1 }), ACK);
+  await leases.settle(await leases.receive({ attemptId: 'x', repetition: 1, countMax: 1 }), ACK);
   await leases.killMaster();
-  t.deepEqual(await leases.take({ attemptId: 'x', repetition: 0 }), []);
-  t.like(await leases.take(), [{ offset: 1, attempt: 1 }]);
+  t.deepEqual(await leases.receive({ attemptId: 'x', repetition: 0 }), []);
+  t.like(await leases.receive(), [{ offset: 1, attempt: 1 }]);
 });
 
 test('jobs in several topics go to different members', async (t) => {
@@ -509,20 +509,20 @@ test('jobs in several topics go to different members', async (t) => {
   );
 });
 
-test('a late copy of a take does not take back what its client has just released', async (t) => {
+test('a late copy of a receive does not take back what its client has just released', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a']);
   const request = { attemptId: 'x', repetition: 0 };
-  const released = leases.settle(await leases.take(request), release(0, false));
-  t.deepEqual(await leases.take(request), []);
+  const released = leases.settle(await leases.receive(request), release(0, false));
+  t.deepEqual(await leases.receive(request), []);
   await released;
-  t.like(await leases.take(), [{ offset: 0, attempt: 1 }]);
+  t.like(await leases.receive(), [{ offset: 0, attempt: 1 }]);
 });
 
-test('of two copies of a numbered take, the later one gets no new messages', async (t) => {
+test('of two copies of a numbered receive, the later one gets no new messages', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take({ attemptId: 'x', repetition: 0 });
+  await leases.receive({ attemptId: 'x', repetition: 0 });
   await leases.send(['a']);
-  t.deepEqual(await leases.take({ attemptId: 'x', repetition: 0 }), []);
+  t.deepEqual(await leases.receive({ attemptId: 'x', repetition: 0 }), []);
   t.deepEqual(await leases.bodies({ attemptId: 'x', repetition: 1 }), ['a']);
 });

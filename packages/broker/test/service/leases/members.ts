@@ -1,13 +1,13 @@
 import { runAtOnce } from '@ledgermq/platform/internal';
 import type { HeldQueue } from '@ledgermq/protocol/internal';
 import { perform } from '../../../src/service/common/operation.ts';
-import type { LeaseOrder, TakeRequest } from '../../../src/service/leases/lease-requests.ts';
+import type { LeaseOrder, ReceiveRequest } from '../../../src/service/leases/lease-requests.ts';
 import { queueHolders } from '../../../src/service/sessions/queue-holders.ts';
 import type { LeaseCluster } from './lease-cluster.ts';
 
 // Members of the group g that come and go.
 
-export type Member = Partial<TakeRequest>;
+export type Member = Partial<ReceiveRequest>;
 
 /** @param tags as in a tag expression, which is also the id of the member */
 export function member(tags: string, order: LeaseOrder = 'key', type = 'TAG'): Member {
@@ -22,7 +22,7 @@ export async function leave(leases: LeaseCluster, { clientId }: Member): Promise
 
 /** The member subscribes and leaves. */
 export async function visit(leases: LeaseCluster, one: Member): Promise<void> {
-  await leases.take(one);
+  await leases.receive(one);
   await leave(leases, one);
 }
 

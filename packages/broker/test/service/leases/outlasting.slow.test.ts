@@ -35,7 +35,7 @@ testVersions(
     const kept = 4 + behind.length;
     await leases.send(['k:1', 'k:2', 'slow', 'poison', 'hung']);
     const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
-    const [first, slow, poison, hung] = (await leases.take(hour)).map((one) => [one]);
+    const [first, slow, poison, hung] = (await leases.receive(hour)).map((one) => [one]);
     await leases.settle(first ?? [], release(3_600_000));
     await leases.send(['never taken']);
     for (const fault of ['killMaster', 'restartAll'] as const) {
@@ -63,7 +63,7 @@ testVersions(
       t.like(await leases.result(found), { journey: { copies } }, `${msgId} still explains it`);
     }
     await leases.send(['k:3']);
-    t.deepEqual(await leases.take(hour), []);
+    t.deepEqual(await leases.receive(hour), []);
     t.deepEqual(await leases.settle(slow ?? [], ACK), ['done']);
     t.deepEqual(await leases.settle(poison ?? [], REJECT), ['dead-letter']);
     t.deepEqual(
@@ -71,16 +71,16 @@ testVersions(
       ['poison'],
     );
     await leases.settle([...(first ?? []), ...(hung ?? [])], release(0));
-    const again = await leases.take(hour);
+    const again = await leases.receive(hour);
     t.deepEqual(
       again.map(({ record, attempt }) => [record, attempt]),
       [first, hung].map((one) => [one?.[0]?.record, 2]),
     );
     await leases.settle(again, ACK);
     for (const body of [...behind, 'k:3']) {
-      const taken = await leases.take(hour);
-      t.deepEqual(bodiesOf(taken), [body]);
-      await leases.settle(taken, ACK);
+      const received = await leases.receive(hour);
+      t.deepEqual(bodiesOf(received), [body]);
+      await leases.settle(received, ACK);
     }
     t.deepEqual(leases.warnings, losses);
     await leases.outgrow(100_000);
@@ -97,7 +97,7 @@ test('a group that is slower than its producers does not keep the log', async (t
   let held: readonly LeasedMessage[] = [];
   for (let i = 0; i < 60; i += 1) {
     await leases.settle(held, ACK);
-    held = await leases.take({ countMax: 1 });
+    held = await leases.receive({ countMax: 1 });
     await leases.send(numbered(4, '', 1_000));
     await leases.cluster.pass(300);
   }
@@ -135,7 +135,7 @@ const KEYED = { order: 'key', invisibleMs: 2_000 } as const;
 /** Expects `k:1` to be leased, with `k:2` behind it. */
 async function restOfKey(leases: LeaseCluster): Promise<string[]> {
   await leases.cluster.pass(12_000);
-  const first = await leases.take(KEYED);
+  const first = await leases.receive(KEYED);
   await leases.settle(first, ACK);
   return [...bodiesOf(first), ...(await leases.bodies(KEYED))];
 }
@@ -144,7 +144,7 @@ testVersions(
   'a message that is taken from overdue log, just before that is deleted, is kept',
   async (t, { version, behind }) => {
     const leases = await withOldMessages(['early', 'k:1', 'k:2'], version);
-    const early = await leases.take({ countMax: 1 });
+    const early = await leases.receive({ countMax: 1 });
     await deleteOldest(leases, leases.cluster.members);
     await leases.settle(early, ACK);
     t.deepEqual(await leases.bodies(KEYED), ['k:1']);
@@ -156,7 +156,7 @@ testVersions(
   },
 );
 
-/** The members delete the messages while the entry of their take is under way. */
+/** The members delete the messages while the entry of their receive is under way. */
 async function takeWhileDeleting(
   leases: LeaseCluster,
   members: readonly Member[],
@@ -166,12 +166,12 @@ async function takeWhileDeleting(
   const takes: Parameters<typeof propose>[] = [];
   proposer.propose = (...call) => (call[0].type === 'takeLeases' ? void takes.push(call) : propose(...call));
   const results = await leases.begin(KEYED);
-  const take = await leases.result(takes);
+  const receive = await leases.result(takes);
   proposer.propose = propose;
   await deleteOldest(leases, members);
-  propose(...take);
+  propose(...receive);
   const result = await leases.result(results);
-  return result.type === 'taken' ? result.messages : [];
+  return result.type === 'received' ? result.messages : [];
 }
 
 testVersions(
@@ -186,7 +186,7 @@ testVersions(
 );
 
 testVersions(
-  'a take of a message that the followers have deleted gives it to them',
+  'a receive of a message that the followers have deleted gives it to them',
   async (t, { version, behind }) => {
     const leases = await withOldMessages(['k:1', 'k:2'], version);
     const master = await leases.cluster.leader();
@@ -219,7 +219,7 @@ testVersions(
   },
 );
 
-/** A take of `k:1` needs a copy. */
+/** A receive of `k:1` needs a copy. */
 async function withEndangeredMessage(): Promise<LeaseCluster> {
   const leases = await LeaseCluster.start();
   await leases.send(['k:1']);
@@ -240,22 +240,22 @@ async function takeWithSlowCopy(leases: LeaseCluster, meanwhile: () => Promise<v
   await meanwhile();
   append(...copy);
   const result = await leases.result(results);
-  return result.type === 'taken' ? bodiesOf(result.messages) : [result.type];
+  return result.type === 'received' ? bodiesOf(result.messages) : [result.type];
 }
 
-test('an owner that leaves while the copies of its take are stored gets nothing', async (t) => {
+test('an owner that leaves while the copies of its receive are stored gets nothing', async (t) => {
   const leases = await withEndangeredMessage();
   const leave = async (): Promise<void> => (await leases.master()).leases.ownerLeft('g', 'c1');
   t.deepEqual(await takeWithSlowCopy(leases, leave), []);
   t.deepEqual(await leases.bodies(), ['k:1']);
 });
 
-test('a take whose time ends while its copies are stored gets its messages', async (t) => {
+test('a receive whose time ends while its copies are stored gets its messages', async (t) => {
   const leases = await withEndangeredMessage();
   t.deepEqual(await takeWithSlowCopy(leases, () => leases.cluster.pass(4_000)), ['k:1']);
 });
 
-test('takes go on without copies when the topic of the copies cannot be created', async (t) => {
+test('receives go on without copies when the topic of the copies cannot be created', async (t) => {
   const leases = await withEndangeredMessage();
   for (const { live } of leases.cluster.members) {
     const { topics } = live.tables;
@@ -272,7 +272,7 @@ test('takes go on without copies when the topic of the copies cannot be created'
 test('a message that has expired in flight outlasts the log too', async (t) => {
   const leases = await withOldMessages(['k:1']);
   const master = await leases.cluster.leader();
-  await leases.take({ order: 'key', invisibleMs: 8_000 });
+  await leases.receive({ order: 'key', invisibleMs: 8_000 });
   await leases.change({ type: 'expireMessages', topicName: 'T', before: master.live.appliedEnd });
   await deleteOldest(leases, [master]);
   await leases.send(['k:2']);
@@ -286,7 +286,7 @@ test('a message that has expired in flight outlasts the log too', async (t) => {
 /** Only the master has the messages that it has handed out, and does not know that. */
 async function takenFromMasterOnly(
   version: number,
-): Promise<{ leases: LeaseCluster; taken: readonly LeasedMessage[] }> {
+): Promise<{ leases: LeaseCluster; received: readonly LeasedMessage[] }> {
   const leases = await withOldMessages(['k:1', 'k:2'], version);
   const master = await leases.cluster.leader();
   Object.defineProperties(master.live.timers, { safeFrom: { value: 0 }, heldLogTo: { value: 0 } });
@@ -294,26 +294,26 @@ async function takenFromMasterOnly(
     leases,
     leases.cluster.members.filter((member) => member !== master),
   );
-  return { leases, taken: await leases.take(KEYED) };
+  return { leases, received: await leases.receive(KEYED) };
 }
 
 testVersions(
   'a master that lacks a leased message keeps its lease and its order until a member that has it is back',
   async (t, { version, behind, losses }) => {
-    const { leases, taken } = await takenFromMasterOnly(version);
+    const { leases, received } = await takenFromMasterOnly(version);
     // Only earlier messages of the topic have expired.
     await leases.change({ type: 'expireMessages', topicName: 'T', before: 1 });
     await leases.killMaster(async () => {
       await leases.send(['k:3', 'other']);
-      t.deepEqual(await leases.settle(taken, REJECT), ['done']);
+      t.deepEqual(await leases.settle(received, REJECT), ['done']);
       await leases.cluster.pass(15_000);
       const { warnings } = await leases.cluster.leader();
       t.regex(warnings.splice(0).join(), /leased messages wait for members that may have them/);
       await leases.cluster.pass(10_000);
       t.deepEqual(warnings, [], 'the warning is not repeated');
-      t.deepEqual(await leases.take({ order: 'queue', owner: 'c1' }), []);
+      t.deepEqual(await leases.receive({ order: 'queue', owner: 'c1' }), []);
       (await leases.master()).leases.ownerLeft('g', 'c1');
-      const others = await leases.take(KEYED);
+      const others = await leases.receive(KEYED);
       t.deepEqual(bodiesOf(others), ['other']);
       await leases.settle(others, ACK);
     });
@@ -340,7 +340,7 @@ test('leased messages that exceed the size of the log are all kept, and not copi
   const { live } = await leases.cluster.leader();
   for (let i = 0; i < 15; i += 1) {
     await leases.send(numbered(4, '', 1_000));
-    await leases.take({ invisibleMs: 3_600_000, owner: 'c1' });
+    await leases.receive({ invisibleMs: 3_600_000, owner: 'c1' });
   }
   await leases.outgrow(150_000);
   const copies = live.queues.bounds(SystemTopic.LEASED, 0);
@@ -349,7 +349,7 @@ test('leased messages that exceed the size of the log are all kept, and not copi
   t.is(live.queues.bounds(SystemTopic.LEASED, 0)?.maxOffset, copies?.maxOffset);
   (await leases.master()).leases.ownerLeft('g', 'c1');
   let count = 0;
-  while (count < 60) count += (await leases.take({ holdMs: 1_000 })).length || Infinity;
+  while (count < 60) count += (await leases.receive({ holdMs: 1_000 })).length || Infinity;
   t.is(count, 60);
 });
 
@@ -369,14 +369,14 @@ for (const [what, rescue] of Object.entries(RESCUES)) {
     const before = await LeaseCluster.atVersion(version, 32_768);
     await before.send(['k:1', 'k:2', 'held', 'done']);
     const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
-    const taken = await before.take(hour);
-    await before.settle(taken.slice(2), ACK);
+    const received = await before.receive(hour);
+    await before.settle(received.slice(2), ACK);
     await before.outgrow(100_000);
     const leases = await rescue(before);
     t.is((await leases.cluster.leader()).live.queues.bounds('T', 0)?.minOffset, 4);
-    t.deepEqual(await leases.take(hour), []);
-    t.deepEqual(await leases.settle(taken.slice(0, 2), extend(0)), ['done', 'done']);
-    await leases.settle(taken.slice(0, 1), ACK);
+    t.deepEqual(await leases.receive(hour), []);
+    t.deepEqual(await leases.settle(received.slice(0, 2), extend(0)), ['done', 'done']);
+    await leases.settle(received.slice(0, 1), ACK);
     t.deepEqual(await leases.bodies(hour), [...behind, 'held']);
   });
 }

@@ -4,9 +4,9 @@ import test from 'ava';
 import fc from 'fast-check';
 import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';
 import { GONE } from '../../../src/service/keys/other-groups.ts';
-import { WAITING_ROWS_MAX } from '../../../src/service/leases/offered-queue.ts';
+import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
-import { ACK, bodiesOf, LeaseCluster, numbered, release, TAKE } from './lease-cluster.ts';
+import { ACK, bodiesOf, LeaseCluster, numbered, release, RECEIVE } from './lease-cluster.ts';
 import { leave, member, shown, visit, work } from './members.ts';
 
 /** Sends `KEY:TAG0`, `KEY:TAG1` and so on. */
@@ -29,8 +29,8 @@ for (const [type, order, version] of [
   test(`a canary that is taken back holds up others for a minute, and keeps its messages (${type}, order ${order}, version ${version})`, async (t) => {
     const leases = await LeaseCluster.atVersion(version);
     const [stable, canary] = [member('a', order, type), member('b', order, type)];
-    await leases.take(stable);
-    await leases.take(canary);
+    await leases.receive(stable);
+    await leases.receive(canary);
     const sent = { a: [] as string[], b: [] as string[] };
     for (let at = 0; at < 21; at += 1) {
       const tags = at % 2 === 0 ? 'b' : 'a';
@@ -38,7 +38,7 @@ for (const [type, order, version] of [
       sent[tags].push(...bodies);
       await leases.send(bodies, { tags });
     }
-    await leases.settle(await leases.take({ ...canary, countMax: 1 }), release(140_000));
+    await leases.settle(await leases.receive({ ...canary, countMax: 1 }), release(140_000));
     await leave(leases, canary);
     t.deepEqual(await work(leases, stable, 50_000), []);
     await leases.killMaster();
@@ -67,12 +67,12 @@ for (const [type, order, version] of [
 
 test('the minute of a member that crashes begins when it was last seen, and its order ends too', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take(member('a', 'none'));
+  await leases.receive(member('a', 'none'));
   await sendTags(leases, 'b', 'a');
-  await leases.take(member('b', 'queue'));
+  await leases.receive(member('b', 'queue'));
   t.deepEqual(await work(leases, member('a', 'none'), 66_000), ['k:a1']);
   await sendTags(leases, 'a', 'a');
-  t.like(await leases.taken(member('a', 'none')), { ordered: false });
+  t.like(await leases.received(member('a', 'none')), { ordered: false });
 });
 
 test('a group can lengthen the minute', async (t) => {
@@ -104,7 +104,7 @@ test('a group whose members crash one after the other keeps its filters and orde
   const leases = await LeaseCluster.start();
   const topic = { ...topicConfig('T', 4), attributes: { 'reserve.time': '2m' } };
   await leases.change({ type: 'putTopic', topic, autoCreate: false });
-  await leases.take(member('b'));
+  await leases.receive(member('b'));
   await work(leases, member('a'), 10_000);
   await leases.cluster.pass(130_000);
   await sendTags(leases, 'b', 'a');
@@ -121,8 +121,8 @@ for (const [state, ms] of [
     await leases.send(numbered(256), { tags: 'c' });
     await sendTags(leases, 'b', 'c', 'b', 'c', 'b');
     await work(leases, member('a', 'none'), ms);
-    await leases.take({ ...member('b', 'none'), countMax: 0 });
-    await leases.take(member('a', 'none'));
+    await leases.receive({ ...member('b', 'none'), countMax: 0 });
+    await leases.receive(member('a', 'none'));
     t.deepEqual(await leases.drain({ ...member('b', 'none'), countMax: 1 }), ['k:b0', 'k:b2', 'k:b4']);
   });
 }
@@ -132,7 +132,7 @@ test('a filter ends with the retention of its topic, or when its member subscrib
   const topic = { ...topicConfig('T', 4), attributes: { 'reserve.time': '2m' } };
   await leases.change({ type: 'putTopic', topic, autoCreate: false });
   await visit(leases, member('b'));
-  await leases.take({ ...member('c'), clientId: 'a' });
+  await leases.receive({ ...member('c'), clientId: 'a' });
   await work(leases, member('a'), 100_000);
   await sendTags(leases, 'c', 'b', 'a');
   await work(leases, member('a'), 1);
@@ -182,7 +182,7 @@ test('a watch reports a message behind a set-aside one at once, and that one whe
   const watch = async (): Promise<unknown> => {
     const results: unknown[] = [];
     const end = leases.cluster.clock.monotonic() + 2_000;
-    (await leases.master()).leases.watch({ ...TAKE, holdMs: 2_000 }, leases.caller(), (one) =>
+    (await leases.master()).leases.watch({ ...RECEIVE, holdMs: 2_000 }, leases.caller(), (one) =>
       results.push(one),
     );
     return [await leases.result(results), leases.cluster.clock.monotonic() >= end];
@@ -243,7 +243,7 @@ test('whichever members come and go, each gets all its messages once and in orde
       const leases = await LeaseCluster.atVersion(version);
       const members = TAGS.map((tag) => ({
         tag,
-        take: member(tag, order, type),
+        receive: member(tag, order, type),
         sent: [] as string[],
         got: [] as string[],
       }));
@@ -256,7 +256,7 @@ test('whichever members come and go, each gets all its messages once and in orde
                 ...bodies.filter((one) => one[0] !== 'z'),
                 ...bodies.filter((one) => one[0] === 'z').sort(),
               ]);
-      for (const { take } of members) await leases.take(take);
+      for (const { receive } of members) await leases.receive(receive);
       for (const { present, sends, failsOver } of [
         ...drawn,
         { present: TAGS, sends: [], failsOver: false },
@@ -264,14 +264,14 @@ test('whichever members come and go, each gets all its messages once and in orde
         const working = members.filter(({ tag }) => present.includes(tag));
         const handle = async (): Promise<void> => {
           for (let idle = 0, turn = 0; idle < 2 * working.length; turn += 1) {
-            const { take, got } = working[turn % working.length] as (typeof working)[number];
-            const taken = await leases.take({ ...take, holdMs: 0 });
-            got.push(...bodiesOf(taken));
-            idle = taken.length > 0 ? 0 : idle + 1;
-            if (taken.length > 0) await leases.settle(taken, ACK);
+            const { receive, got } = working[turn % working.length] as (typeof working)[number];
+            const received = await leases.receive({ ...receive, holdMs: 0 });
+            got.push(...bodiesOf(received));
+            idle = received.length > 0 ? 0 : idle + 1;
+            if (received.length > 0) await leases.settle(received, ACK);
           }
         };
-        for (const one of members) if (!working.includes(one)) await leave(leases, one.take);
+        for (const one of members) if (!working.includes(one)) await leave(leases, one.receive);
         for (let third = 0; third < 3; third += 1) {
           if (third > 0) await leases.cluster.pass(33_000);
           if (third === 2 && failsOver) await leases.killMaster();

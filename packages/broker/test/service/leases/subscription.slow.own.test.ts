@@ -1,6 +1,6 @@
 import test from 'ava';
 import { perform } from '../../../src/service/common/operation.ts';
-import { INTERESTS_MAX, MEMBER_KEPT_MS } from '../../../src/service/leases/subscriptions.ts';
+import { INTERESTS_MAX, MEMBER_KEPT_MS } from '../../../src/service/leases/subscriptions/subscriptions.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { ACK, bodiesOf, LeaseCluster, numbered, release } from './lease-cluster.ts';
 
@@ -10,7 +10,7 @@ const leave = async (leases: LeaseCluster, member: string): Promise<void> =>
 
 test('an old member leaves to a new one what only that wants, also at a master that has not seen it', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take({ ...wanting('a || b'), countMax: 0 });
+  await leases.receive({ ...wanting('a || b'), countMax: 0 });
   for (const tags of ['b', 'c', 'a']) await leases.send(numbered(100, tags), { tags });
   await leases.restartAll();
   t.deepEqual(await leases.drain(wanting('a')), numbered(100, 'a'));
@@ -30,7 +30,7 @@ for (const how of ['has left', 'is silent'] as const) {
   test(`a filter whose member ${how} keeps its messages until it is dropped, and its retries even then`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.send(['retry', 'unseen'], { tags: 'b' });
-    await leases.settle(await leases.take({ ...wanting('b'), countMax: 1 }), release(0));
+    await leases.settle(await leases.receive({ ...wanting('b'), countMax: 1 }), release(0));
     t.is(await drop(leases, 'b'), 'refused');
     if (how === 'has left') await leave(leases, 'b');
     else await leases.cluster.pass(MEMBER_KEPT_MS + 6_000);
@@ -42,7 +42,8 @@ for (const how of ['has left', 'is silent'] as const) {
 
 /** The member asks often enough to stay live. */
 async function keepAsking(leases: LeaseCluster, request: object): Promise<void> {
-  for (let ms = 0; ms < 3 * MEMBER_KEPT_MS; ms += 10_000) await leases.take({ ...request, holdMs: 10_000 });
+  for (let ms = 0; ms < 3 * MEMBER_KEPT_MS; ms += 10_000)
+    await leases.receive({ ...request, holdMs: 10_000 });
 }
 
 for (const order of ['none', 'key'] as const) {
@@ -54,7 +55,7 @@ for (const order of ['none', 'key'] as const) {
       countMax: 1_000,
       holdMs: 2_000,
     }));
-    await leases.take(pdf);
+    await leases.receive(pdf);
     await leave(leases, 'pdf');
     for (const tags of ['pdf', 'nobody', 'mail', 'pdf', 'mail'])
       await leases.send(numbered(tags === 'pdf' ? 6_000 : 5, tags), { tags });
@@ -73,7 +74,7 @@ for (const order of ['none', 'key'] as const) {
 for (const wider of ['a || b', '*']) {
   test(`a group whose members narrow the filter "${wider}" keeps its messages`, async (t) => {
     const leases = await LeaseCluster.start();
-    await leases.take(wanting(wider));
+    await leases.receive(wanting(wider));
     await leave(leases, wider);
     await leases.send(numbered(1_000), { tags: 'b' });
     await keepAsking(leases, wanting('a'));
@@ -84,7 +85,7 @@ for (const wider of ['a || b', '*']) {
 
 test('a filter that only shares a tag with a newer one is kept', async (t) => {
   const leases = await LeaseCluster.start();
-  await leases.take(wanting('pdf || urgent'));
+  await leases.receive(wanting('pdf || urgent'));
   await leave(leases, 'pdf || urgent');
   await leases.send(['job'], { tags: 'pdf' });
   await keepAsking(leases, wanting('mail || urgent'));
@@ -94,7 +95,7 @@ test('a filter that only shares a tag with a newer one is kept', async (t) => {
 for (const order of ['key', 'queue'] as const) {
   test(`a group in the order '${order}' goes on by itself after a deploy to another tag`, async (t) => {
     const leases = await LeaseCluster.start();
-    await leases.take({ ...wanting('a'), order });
+    await leases.receive({ ...wanting('a'), order });
     await leave(leases, 'a');
     for (const tags of ['a', 'b']) await leases.send([`k:${tags}`], { tags });
     const handled: string[] = [];
@@ -106,9 +107,9 @@ for (const order of ['key', 'queue'] as const) {
 
 test('a subscription has a limited number of filters', async (t) => {
   const leases = await LeaseCluster.start();
-  for (const tag of numbered(INTERESTS_MAX)) await leases.take(wanting(tag));
-  await t.throwsAsync(leases.take(wanting('more')), { message: /^\[LIMIT\].*interestsMax/ });
-  t.deepEqual(await leases.take(wanting('0')), []);
+  for (const tag of numbered(INTERESTS_MAX)) await leases.receive(wanting(tag));
+  await t.throwsAsync(leases.receive(wanting('more')), { message: /^\[LIMIT\].*interestsMax/ });
+  t.deepEqual(await leases.receive(wanting('0')), []);
 });
 
 const ORDERED_BY: Readonly<Record<string, (leases: LeaseCluster) => Promise<unknown>>> = {
@@ -117,14 +118,14 @@ const ORDERED_BY: Readonly<Record<string, (leases: LeaseCluster) => Promise<unkn
     const topic = { ...topicConfig('T', 4), attributes: { 'message.type': 'FIFO' } };
     return leases.change({ type: 'putTopic', topic, autoCreate: false });
   },
-  'another member': (leases) => leases.take({ order: 'key' }),
+  'another member': (leases) => leases.receive({ order: 'key' }),
 };
 for (const [who, declare] of Object.entries(ORDERED_BY)) {
-  test(`the order that ${who} asks for binds a take without one`, async (t) => {
+  test(`the order that ${who} asks for binds a receive without one`, async (t) => {
     const leases = await LeaseCluster.start();
     await declare(leases);
     await leases.send(['a:1', 'a:2', 'b:1']);
-    const { messages, ordered } = await leases.taken();
+    const { messages, ordered } = await leases.received();
     t.deepEqual([bodiesOf(messages), ordered], [['a:1', 'b:1'], true]);
   });
 }
@@ -133,9 +134,9 @@ for (const order of ['key', 'queue'] as const) {
   test(`a retry keeps the order '${order}' after its member has left, and no longer`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.send(['a:1', 'a:2', 'a:3']);
-    await leases.settle(await leases.take({ order, owner: 'old', countMax: 1 }), release(1_000));
+    await leases.settle(await leases.receive({ order, owner: 'old', countMax: 1 }), release(1_000));
     await leave(leases, 'old');
-    const retry = await leases.take({ holdMs: 2_000 });
+    const retry = await leases.receive({ holdMs: 2_000 });
     t.deepEqual(bodiesOf(retry), ['a:1']);
     await leases.settle(retry, ACK);
     t.deepEqual(await leases.bodies(), ['a:2', 'a:3']);
@@ -145,7 +146,7 @@ for (const order of ['key', 'queue'] as const) {
 test('a new order by key waits for what was taken without one', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a:1', 'a:2', 'a:3', 'b:1']);
-  const unordered = await leases.take({ countMax: 2 });
+  const unordered = await leases.receive({ countMax: 2 });
   await leases.settle(unordered.slice(0, 1), release(0));
   t.deepEqual(await leases.drain({ order: 'key' }), ['b:1']);
   await leases.settle(unordered.slice(1), ACK);
@@ -155,13 +156,13 @@ test('a new order by key waits for what was taken without one', async (t) => {
 test('a queue is pulled or leased, never both', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['a', 'b']);
-  const taken = await leases.take({ countMax: 1 });
+  const received = await leases.receive({ countMax: 1 });
   await leases.cluster.pass(12_000);
   t.like(await leases.pull(0), { type: 'refused' }, 'a message is in flight');
   const lock = { group: 'g', clientId: 'puller', queues: [{ topic: 'T', queueIds: [0] }] };
   await leases.change({ type: 'lockQueues', ...lock });
-  await leases.settle(taken, ACK);
-  t.deepEqual(await leases.take(), []);
+  await leases.settle(received, ACK);
+  t.deepEqual(await leases.receive(), []);
   t.like(await leases.pull(1), { type: 'found' });
   await leases.change({ type: 'unlockQueues', ...lock });
   t.deepEqual(await leases.bodies(), ['b']);
@@ -174,7 +175,7 @@ for (const [order, effect, rest] of [
   test(`a reset treats a retry in the order '${order}' as pulling does, and as its preview says`, async (t) => {
     const leases = await LeaseCluster.start();
     await leases.send(numbered(100));
-    await leases.settle(await leases.take({ order, countMax: 1 }), release(10_000));
+    await leases.settle(await leases.receive({ order, countMax: 1 }), release(10_000));
     await leases.drain({ order });
     t.deepEqual((await leases.queue())?.resetEffect(95), effect);
     await leases.reset(95);
@@ -188,7 +189,7 @@ for (const [order, effect, rest] of [
 test('a retry outlasts the expiry of its topic, and what was never handed out does not', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['k:1', 'k:2']);
-  await leases.settle(await leases.take({ order: 'key' }), release(7_000));
+  await leases.settle(await leases.receive({ order: 'key' }), release(7_000));
   await leases.expireAll();
   await leases.send(['k:3']);
   t.deepEqual(await leases.drain({ order: 'key', holdMs: 8_000 }), ['k:1', 'k:3']);
@@ -198,7 +199,7 @@ test('a retry outlasts the expiry of its topic, and what was never handed out do
 test('a retry that no pull can reach moves to the retry topic when the group changes to pulling', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(['retry']);
-  await leases.settle(await leases.take(), release(3_600_000));
+  await leases.settle(await leases.receive(), release(3_600_000));
   await leases.expireAll();
   await leases.send(['later']);
   await leases.cluster.pass(12_000);
@@ -211,7 +212,7 @@ test('a retry that no pull can reach moves to the retry topic when the group cha
 test('a reset that has kept a retry still holds when the group changes to pulling', async (t) => {
   const leases = await LeaseCluster.start();
   await leases.send(numbered(100));
-  await leases.settle(await leases.take({ countMax: 1 }), release(3_600_000));
+  await leases.settle(await leases.receive({ countMax: 1 }), release(3_600_000));
   await leases.reset(100);
   await leases.cluster.pass(12_000);
   t.like(await leases.pull(0), { type: 'refused' });
@@ -223,28 +224,28 @@ test('a reset that has kept a retry still holds when the group changes to pullin
 test('a new master waits for a member without an id for as long as its leases last', async (t) => {
   const leases = await LeaseCluster.start();
   const slow = { ...wanting('b'), clientId: undefined, invisibleMs: 600_000 };
-  await leases.take(slow);
+  await leases.receive(slow);
   await leases.send(['b'], { tags: 'b' });
   await leases.killMaster();
   await leases.cluster.pass(MEMBER_KEPT_MS + 10_000);
-  await leases.take(wanting('a'));
+  await leases.receive(wanting('a'));
   t.deepEqual(await leases.bodies(slow), ['b']);
 });
 
 test('what waits for another member is read once, and removed with few entries when its filter is dropped', async (t) => {
   const leases = await LeaseCluster.start();
   const { live } = await leases.cluster.leader();
-  await leases.take({ ...wanting('b'), countMax: 0 });
+  await leases.receive({ ...wanting('b'), countMax: 0 });
   await leases.send(numbered(9_000), { tags: 'b' });
-  await leases.take({ ...wanting('a'), holdMs: 2_000 });
+  await leases.receive({ ...wanting('a'), holdMs: 2_000 });
   const read = live.queues.read.bind(live.queues);
   live.queues.read = () => t.fail('it is read again');
-  await leases.take({ ...wanting('a'), holdMs: 2_000 });
+  await leases.receive({ ...wanting('a'), holdMs: 2_000 });
   live.queues.read = read;
   await leave(leases, 'b');
   await drop(leases, 'b');
   const before = live.proposalCount;
-  await leases.take({ ...wanting('a'), holdMs: 5_000 });
+  await leases.receive({ ...wanting('a'), holdMs: 5_000 });
   t.is(await leases.floor(), 9_000);
   t.true(live.proposalCount - before < 100);
 });

@@ -38,7 +38,7 @@ export async function divideLimits(
   const readOnly = brokersOf(route?.subscribeQueues ?? []).filter((one) => !writable.includes(one));
   const lowest = Math.min(limits.concurrency ?? Infinity, limits.rate?.count ?? Infinity);
   const holders = [...readOnly.sort(), ...writable];
-  // An heir may wait for its share, but not behind a broker group that stays.
+  // A successor may wait for its share, but not behind a broker group that stays.
   const view =
     lowest < holders.length && readOnly[0] !== undefined ? await cluster.viewOf(readOnly[0]) : null;
   const stays = (one: string): boolean =>

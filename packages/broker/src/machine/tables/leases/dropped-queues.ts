@@ -18,8 +18,8 @@ export class DroppedQueues {
   }
 
   /** The queue that was in this place at the last `claim`, if it has been dropped since. */
-  former(place: GroupQueue): LeasedQueue | undefined {
-    return this.#first.size === 0 ? undefined : this.#first.get(rowKey(place, HEAD));
+  former(groupQueue: GroupQueue): LeasedQueue | undefined {
+    return this.#first.size === 0 ? undefined : this.#first.get(rowKey(groupQueue, HEAD));
   }
 
   /** See `RowTable.takeChanges`. */

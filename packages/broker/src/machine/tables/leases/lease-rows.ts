@@ -16,8 +16,8 @@ const SIZE = 8;
 const MARKS = 9;
 const ORDER_BITS = 3;
 const FOLLOWS = 4;
-const EXCUSED = 8;
-const PER_EXCUSED = 16;
+const UNCOUNTED = 8;
+const PER_UNCOUNTED = 16;
 const SUCCEEDED = 2 ** 29;
 const UNREPORTED = 2 ** 30;
 const OVERTAKEN = 2 ** 31;
@@ -38,7 +38,7 @@ export interface Holder {
   readonly owner: number;
   readonly visibleAt: number;
   readonly order: number;
-  /** See `LeaseRows.isExcused`. */
+  /** See `LeaseRows.isUncounted`. */
   readonly excused: boolean;
   /** See `LeaseRows.isUnreported`. */
   readonly unreported: boolean;
@@ -146,7 +146,7 @@ export class LeaseRows {
     return this.#word(slot, SIZE);
   }
 
-  /** The stored form of `order`, `follows`, `isExcused`, `failures`, `hasSucceeded`, `isUnreported` and `isOvertaken`. 0 in rows of cluster version 3. */
+  /** The stored form of `order`, `follows`, `isUncounted`, `failures`, `hasSucceeded`, `isUnreported` and `isOvertaken`. 0 in rows of cluster version 3. */
   marks(slot: number): number {
     return this.#word(slot, MARKS);
   }
@@ -162,18 +162,18 @@ export class LeaseRows {
   }
 
   /** Whether the last attempt is not among the `failures`: if it ends unsettled, another message may be the cause. */
-  isExcused(slot: number): boolean {
-    return (this.marks(slot) & EXCUSED) !== 0;
+  isUncounted(slot: number): boolean {
+    return (this.marks(slot) & UNCOUNTED) !== 0;
   }
 
   /** Attempts that count towards the dead letter. */
   failures(slot: number): number {
-    return this.attempts(slot) - this.#excused(slot);
+    return this.attempts(slot) - this.#uncounted(slot);
   }
 
   /** Whether several attempts have ended unsettled, if the present one does. */
   mayBeSuspect(slot: number): boolean {
-    return this.#excused(slot) >= SUSPECT_AFTER;
+    return this.#uncounted(slot) >= SUSPECT_AFTER;
   }
 
   /** Whether an earlier delivery was acknowledged. The row stays for the order and the limits, until the present one ends. */
@@ -324,14 +324,15 @@ export class LeaseRows {
     this.setOwner(slot, holder.owner);
     if (isRepeated || holder.order === Order.UNSTATED) return;
     const order = Math.max(holder.order, this.order(slot));
-    const flags = (holder.excused ? PER_EXCUSED + EXCUSED : 0) + (follows ? FOLLOWS : 0);
-    this.#mark(slot, this.#excused(slot) * PER_EXCUSED + flags + order, size);
+    const flags = (holder.excused ? PER_UNCOUNTED + UNCOUNTED : 0) + (follows ? FOLLOWS : 0);
+    this.#mark(slot, this.#uncounted(slot) * PER_UNCOUNTED + flags + order, size);
     if (holder.unreported) this.setUnreported(slot, true);
   }
 
   /** Makes the last attempt one of the `failures`. */
   charge(slot: number): void {
-    if (this.isExcused(slot)) this.#mark(slot, this.marks(slot) - PER_EXCUSED - EXCUSED, this.size(slot));
+    if (this.isUncounted(slot))
+      this.#mark(slot, this.marks(slot) - PER_UNCOUNTED - UNCOUNTED, this.size(slot));
   }
 
   setSucceeded(slot: number): void {
@@ -386,7 +387,7 @@ export class LeaseRows {
     return this.#words[slot * WORDS + field] as number;
   }
 
-  #excused(slot: number): number {
+  #uncounted(slot: number): number {
     return (this.marks(slot) & (SUCCEEDED - 1)) >>> 4;
   }
 

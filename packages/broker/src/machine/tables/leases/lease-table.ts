@@ -265,9 +265,10 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   protected rowOf(key: string): Encodable<Row> | undefined {
-    const place = parseRowKey(key);
-    const queue = this.#dropped.former(place) ?? this.of(place.group, place.topic, place.queueId);
-    return queue?.toRow(place.block);
+    const groupQueue = parseRowKey(key);
+    const queue =
+      this.#dropped.former(groupQueue) ?? this.of(groupQueue.group, groupQueue.topic, groupQueue.queueId);
+    return queue?.toRow(groupQueue.block);
   }
 
   protected addRow(row: Plain<Row>): void {
@@ -320,12 +321,12 @@ export class LeaseTable extends RowTable<Row> {
     const backlogs = part.kept.length === 0 ? part.kept : spelledOut(part.kept, known?.backlogs.all ?? []);
     if (backlogs === null) return 'unchanged';
     if (!this.#hasRoom(take, known, growthOf(part, known))) return 'limit-exceeded';
-    const place = { group, topic, queueId };
-    const first = stored === undefined ? offsets.commit({ ...place, offset: from }, false) : 'unchanged';
+    const groupQueue = { group, topic, queueId };
+    const first = stored === undefined ? offsets.commit({ ...groupQueue, offset: from }, false) : 'unchanged';
     if (first === 'invalid' || first === 'limit-exceeded') return first;
 
-    this.willChange(rowKey(place, HEAD));
-    const queue = known ?? this.#addQueue(new LeasedQueue(place, from, this.#owners));
+    this.willChange(rowKey(groupQueue, HEAD));
+    const queue = known ?? this.#addQueue(new LeasedQueue(groupQueue, from, this.#owners));
     const { rows, cursors } = queue;
     for (const taken of [part, ...part.resumed])
       for (const offset of taken.offsets) this.#willChange(queue, offset);

@@ -4,7 +4,7 @@ import { DeadLetterResend } from '@ledgermq/protocol';
 import { NEVER_STORED } from '../../../machine/retries/senders.ts';
 import { RETRY_MS_MAX, type Caller } from '../../common/caller.ts';
 import type { ClientOrigin } from './client-origins.ts';
-import { KeyOrder } from './key-order.ts';
+import { AscendingIds } from './ascending-ids.ts';
 import { verdictOn, type Evidence } from './retry-verdict.ts';
 import {
   areOneRequest,
@@ -94,7 +94,7 @@ export type AttemptEnd = 'answered' | 'refused' | 'unknown';
  * further, up to ATTEMPTS_MAX, rather than forget an attempt that has no response yet.
  */
 export class SendAttempts {
-  readonly #keys: KeyOrder;
+  readonly #ids: AscendingIds;
   readonly #wanted: number;
   /** Current capacity, in attempts. */
   #slots = ATTEMPTS_MIN;
@@ -123,7 +123,7 @@ export class SendAttempts {
    */
   constructor(seed: number, wanted: number = ATTEMPTS_MAX) {
     this.#wanted = wanted;
-    this.#keys = new KeyOrder(seed);
+    this.#ids = new AscendingIds(seed);
   }
 
   /**
@@ -134,9 +134,9 @@ export class SendAttempts {
     const { origin, kind } = send;
     // A key counts as reused only among the sends of one host and producer group.
     const hash =
-      this.#keys.read(send.key) ^ send.producerGroup ^ origin.hostHash ^ Number(kind === 'received');
+      this.#ids.read(send.key) ^ send.producerGroup ^ origin.hostHash ^ Number(kind === 'received');
     const sample = sampleOf(send.body);
-    const latest = this.#keys.isHighest ? 0 : this.#latest(hash);
+    const latest = this.#ids.isHighest ? 0 : this.#latest(hash);
     let { stamp } = send;
     let storedFrom = kind === 'send-back' && !isRepeat(stamp) ? NEVER_STORED : Number.NaN;
     if (latest > 0) {
@@ -151,8 +151,8 @@ export class SendAttempts {
     const attempt = this.#head;
     const slot = this.#slotOf(attempt);
     this.#head += 1;
-    this.#keys.add();
-    if (attempt % ATTEMPTS_MAX === 0) this.#keys.forget();
+    this.#ids.add();
+    if (attempt % ATTEMPTS_MAX === 0) this.#ids.forget();
     const fields = this.#attempts;
     const at = slot * ATTEMPT_FIELDS;
     fields[at + Field.HASH] = hash;

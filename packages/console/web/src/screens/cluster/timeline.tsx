@@ -2,30 +2,30 @@ import type { VNode } from 'preact';
 import type { ClusterState } from '../../data/api.ts';
 import { Card } from '../../parts/layout.tsx';
 import { timeOfDay } from '../../text/format.ts';
-import { Reigns, type Reign } from './reigns.ts';
+import { LeaderTerms, type LeaderTerm } from './leader-terms.ts';
 
 /** The timeline is as long as the shortest of these that shows the last election. */
 const SPANS_MS = [60_000, 300_000, 900_000, 3_600_000];
 const LISTED = 4;
-const reigns = new Reigns();
+const leaderTerms = new LeaderTerms();
 
 interface TimelineProps {
   readonly cluster: ClusterState;
   readonly colourOf: (nodeId: string) => string;
 }
 
-function wordsFor({ master, term }: Reign): string {
+function wordsFor({ master, term }: LeaderTerm): string {
   if (master === null) return 'no master';
   return term === null ? master : `${master} · term ${term}`;
 }
 
 export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
-  reigns.observe(cluster);
+  leaderTerms.observe(cluster);
   const { time: now, brokers } = cluster;
   const latest = brokers
     .flatMap(({ brokerName }) =>
-      reigns.of(brokerName).map((reign, index, all) => ({
-        ...reign,
+      leaderTerms.of(brokerName).map((leaderTerm, index, all) => ({
+        ...leaderTerm,
         brokerName,
         before: all.slice(0, index).findLast(({ master }) => master !== null)?.master,
       })),
@@ -43,17 +43,17 @@ export function Timeline({ cluster, colourOf }: TimelineProps): VNode {
             <>
               <span>{brokerName}</span>
               <div class="lane">
-                {reigns.of(brokerName).map((reign, index, all) => {
-                  const [left, right] = [percent(reign.from), percent(all[index + 1]?.from ?? now)];
+                {leaderTerms.of(brokerName).map((leaderTerm, index, all) => {
+                  const [left, right] = [percent(leaderTerm.from), percent(all[index + 1]?.from ?? now)];
                   return (
                     right > 0 && (
                       <span
-                        key={reign.from}
-                        class={reign.master === null ? 'critical' : colourOf(reign.master)}
+                        key={leaderTerm.from}
+                        class={leaderTerm.master === null ? 'critical' : colourOf(leaderTerm.master)}
                         style={{ left: `${left}%`, width: `${right - left}%` }}
-                        title={`${wordsFor(reign)}, from ${timeOfDay(reign.from)}`}
+                        title={`${wordsFor(leaderTerm)}, from ${timeOfDay(leaderTerm.from)}`}
                       >
-                        {wordsFor(reign)}
+                        {wordsFor(leaderTerm)}
                       </span>
                     )
                   );

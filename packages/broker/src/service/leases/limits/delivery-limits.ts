@@ -1,0 +1,154 @@
+import { limitsIn, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
+import type { CommandOf } from '../../../machine/command.ts';
+import { pairKey } from '../../../machine/table.ts';
+import { countHeld, visitHeld, type HeldScope } from '../../../machine/tables/leases/held-rows.ts';
+import { LeaseEnding, type SettledQueue } from '../../../machine/tables/leases/lease-table.ts';
+import type { ServiceContext } from '../../common/service-context.ts';
+import { hashOf } from '../../keys/key-cache.ts';
+import { dueAt } from '../verdict.ts';
+import { Pace, type RateShare } from './pace.ts';
+
+const RELEASED_MAX = 1_024;
+/** Nothing tells a waiting round when the share of a moving topic grows. */
+const MOVING_CHECK_MS = 250;
+
+/** What the limits of a group allow in one round. */
+export interface Allowance {
+  /** Messages that may be handed out. */
+  readonly count: number;
+  /** When more may be allowed without a settlement, by the group clock; Infinity if that is not known. */
+  readonly againAt: number;
+  /** For each take; null without a concurrency. */
+  readonly limit: NonNullable<CommandOf<'takeLeases'>['limit']> | null;
+  /** Releases leases whose time is over. They hold their places until then, because their consumers could still extend them. */
+  readonly expired: readonly SettledQueue[];
+}
+
+/** Replaces the stored part of the limits while a topic moves. */
+export interface PresentLimits {
+  limitsNow(group: string, topic: string, stored: DividedLimits): DividedLimits | null;
+}
+
+/** Applies the concurrency and the rate of consumer groups, on the master. See docs/decisions/0085-limits-of-consumer-groups.md. */
+export class DeliveryLimits {
+  readonly #context: ServiceContext;
+  readonly #moving: PresentLimits;
+  /** By group and topic. */
+  readonly #paces = new Map<string, Pace>();
+  /** By group and topic: the last share in the rate of a moving topic. */
+  readonly #lentRates = new Map<string, number>();
+  /** Monotonic. */
+  #masterSince: number;
+
+  constructor(context: ServiceContext, moving: PresentLimits) {
+    this.#moving = moving;
+    this.#context = context;
+    this.#masterSince = context.clock.monotonic();
+  }
+
+  becameMaster(): void {
+    this.#paces.clear();
+    this.#lentRates.clear();
+    this.#masterSince = this.#context.clock.monotonic();
+  }
+
+  /** Null if the group has no limits in the topic. */
+  allowance(group: string, topic: string): Allowance | null {
+    const { replica } = this.#context;
+    const stored = limitsIn(replica.groups.get(group), topic);
+    if (stored === null) return null;
+    const present = this.#moving.limitsNow(group, topic, stored);
+    if (present?.rate !== undefined) this.#noteShare(pairKey(group, topic), present.rate.count);
+    const allowance = this.#within(group, topic, present ?? stored);
+    if (present === null) return allowance;
+    return { ...allowance, againAt: Math.min(allowance.againAt, replica.timers.now() + MOVING_CHECK_MS) };
+  }
+
+  /** A share that has grown was another broker group's until now, which may have used all its credit, as an earlier master may. */
+  #noteShare(key: string, count: number): void {
+    if (count > (this.#lentRates.get(key) ?? 0))
+      this.#paces.set(key, new Pace(this.#context.clock.monotonic()));
+    this.#lentRates.set(key, count);
+  }
+
+  #within(group: string, topic: string, limits: DividedLimits): Allowance {
+    const { replica, clock } = this.#context;
+    const concurrent = this.#withinConcurrency({ group, topic, retryKey: hashOf(topic) }, limits);
+    const rate = rateShareOf(limits);
+    if (rate === null) return concurrent;
+    const [pace, now] = [this.#paceOf(group, topic), clock.monotonic()];
+    const count = pace.allowed(rate, now);
+    if (count > 0) return { ...concurrent, count: Math.min(concurrent.count, count) };
+    const allowedAt = replica.timers.now() + Math.ceil(pace.waitMs(rate, now));
+    return { ...concurrent, count, againAt: Math.min(concurrent.againAt, allowedAt) };
+  }
+
+  /** Messages were handed out within an allowance. */
+  delivered(group: string, topic: string, count: number): void {
+    const rate = this.#rateOf(group, topic);
+    if (rate !== null && count > 0)
+      this.#paceOf(group, topic).delivered(rate, this.#context.clock.monotonic(), count);
+  }
+
+  /** See `ReceiveResult.rateWaitMs`. */
+  rateWaitMs(group: string, topic: string): number | undefined {
+    const rate = this.#rateOf(group, topic);
+    if (rate === null) return undefined;
+    const pace = this.#paces.get(pairKey(group, topic));
+    // Without a share nothing is handed out, so a request may as well wait.
+    if (pace === undefined || rate.count === 0) return 0;
+    const now = this.#context.clock.monotonic();
+    return Math.max(Math.ceil(pace.waitMs(rate, now)), pace.isBinding(now) ? 1 : 0);
+  }
+
+  /** The group has stopped asking. A slow rate is remembered for when it asks again. */
+  idle(group: string, topic: string): void {
+    this.#lentRates.delete(pairKey(group, topic));
+    const rate = this.#rateOf(group, topic);
+    if (rate === null || this.#paceOf(group, topic).isRested(rate, this.#context.clock.monotonic()))
+      this.#paces.delete(pairKey(group, topic));
+  }
+
+  #rateOf(group: string, topic: string): RateShare | null {
+    const stored = limitsIn(this.#context.replica.groups.get(group), topic);
+    return rateShareOf(stored && (this.#moving.limitsNow(group, topic, stored) ?? stored));
+  }
+
+  #paceOf(group: string, topic: string): Pace {
+    const key = pairKey(group, topic);
+    const pace = this.#paces.get(key) ?? new Pace(this.#masterSince);
+    this.#paces.set(key, pace);
+    return pace;
+  }
+
+  #withinConcurrency(scope: HeldScope, limits: DividedLimits): Allowance {
+    if (limits.concurrency === undefined)
+      return { count: Infinity, againAt: Infinity, limit: null, expired: [] };
+    const { tables, timers } = this.#context.replica;
+    const heldMax = shareOf(limits.concurrency, limits);
+    const count = Math.max(0, heldMax - countHeld(tables.leases, scope));
+    const now = timers.now();
+    const expired: SettledQueue[] = [];
+    let againAt = Infinity;
+    visitHeld(tables.leases, scope, ({ topic, queueId, rows }, slot) => {
+      const visibleAt = rows.visibleAt(slot);
+      if (visibleAt > now) againAt = Math.min(againAt, visibleAt);
+      if (visibleAt > now || expired.length === RELEASED_MAX) return;
+      const delays = [Math.ceil(Math.max(0, dueAt(rows, slot) - now))];
+      expired.push({
+        topic,
+        queueId,
+        offsets: [rows.offset(slot)],
+        leases: [rows.lease(slot)],
+        endings: [LeaseEnding.EXPIRE],
+        delays,
+      });
+    });
+    return { count, againAt, limit: { topic: scope.topic, retryKey: scope.retryKey, heldMax }, expired };
+  }
+}
+
+function rateShareOf(limits: DividedLimits | null): RateShare | null {
+  if (limits?.rate === undefined) return null;
+  return { count: shareOf(limits.rate.count, limits), period: limits.rate.period };
+}

@@ -1,0 +1,263 @@
+import type { Buffer } from 'node:buffer';
+import { recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import {
+  CursorKind,
+  cursorIdOf,
+  messagesFrom,
+  type KeyCursor,
+} from '../../../machine/tables/leases/key-cursors.ts';
+import { Order } from '../../../machine/tables/leases/lease-rows.ts';
+import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
+import type { MessageFilter, ReadLimits } from '../../../replica/group-port.ts';
+import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
+import type { QueueView } from './queue-view.ts';
+import type { PlannedQueue, ResumedKey, ReceivePlan } from './receive-plan.ts';
+import type { SetAside } from './set-aside.ts';
+
+/** Searching this many keys in the cache takes as long as dealing out a message. */
+const SEARCHED_PER_MESSAGE = 1_024;
+/** Free cursors that a round looks at in one queue. */
+const LISTED_MAX = 1_024;
+const READ_FOR_KEYS: ReadLimits = { countMax: 256, bytesMax: 1_048_576, filter: null };
+const BY_INDEX = { needsRecord: false, matches: () => true, work: 0, costly: false, bytes: 0 };
+
+/** Deals out the messages at the cursors of one queue, of tags and of keys that are free again, to the takes of one round. */
+export class CursorDispatcher {
+  readonly #queue: QueueView;
+  readonly #leased: LeasedQueue;
+  /** For each filter, some free cursors, the oldest last. */
+  readonly #lists = new Map<MessageFilter | null, KeyCursor[]>();
+  /** A cursor moves once in a round, so that no take depends on whether the table accepts another. */
+  readonly #moved = new Set<KeyCursor>();
+  /** The set-aside messages that leave the cursor which is being moved, and the part that collects such moves. */
+  readonly #passed: number[] = [];
+  #passing: PlannedQueue | null = null;
+
+  constructor(queue: QueueView, leased: LeasedQueue) {
+    this.#queue = queue;
+    this.#leased = leased;
+  }
+
+  get hasFree(): boolean {
+    const [first] = this.#free();
+    return first !== undefined;
+  }
+
+  get hasAwaited(): boolean {
+    const [first] = this.#leased.awaitedCursors();
+    return first !== undefined;
+  }
+
+  dispatch(plan: ReceivePlan, part: PlannedQueue): void {
+    const queue = this.#queue;
+    const orderedEnd = queue.orderedEndFor(plan);
+    const free = this.#listFor(plan, orderedEnd);
+    while (free.length > 0 && plan.hasRoomIn(part) && !queue.round.spent && queue.room() > 0) {
+      const cursor = free.pop() as KeyCursor;
+      if (this.#moved.has(cursor)) continue;
+      // Keys that advance together read the same part of the log.
+      const share = Math.ceil((plan.rules.countMax - plan.count) / (free.length + 1));
+      const resumed = {
+        key: cursor.key,
+        kind: cursor.kind,
+        from: cursor.first,
+        to: Math.max(cursor.first, queue.minOffset),
+        offsets: [],
+        sizes: [],
+      };
+      const end = Math.min(cursor.last + 1, queue.heldFrom(cursor.key), orderedEnd);
+      const count = Math.min(share, part.countMax, queue.room());
+      const isWarm =
+        cursor.kind === CursorKind.KEY
+          ? this.#resume(
+              plan,
+              part,
+              resumed,
+              end,
+              queue.mayBeginRun(cursor.key) ? Math.min(count, part.runMax) : 1,
+            )
+          : this.#resumeTag(plan, part, resumed, end, this.#goesSingly(cursor) ? 1 : count);
+      // Another take of this round may add messages behind the last one.
+      resumed.to = Math.min(resumed.to, cursor.last + 1);
+      if (resumed.to > resumed.from) this.#moved.add(cursor);
+      if (this.#passed.length > 0) {
+        if (this.#passing === null) queue.round.passedOver.push((this.#passing = queue.newPart(plan, 0)));
+        this.#passing.resumed.push({ ...resumed, offsets: this.#passed.splice(0) });
+      } else if (resumed.to > resumed.from) {
+        part.resumed.push(resumed);
+        if (cursor.first < queue.minOffset)
+          part.lost += messagesFrom(cursor, queue.purgedEnd) - messagesFrom(cursor, queue.minOffset);
+        if (resumed.to > cursor.last) part.finishedKeys.add(cursorIdOf(cursor));
+      }
+      if (!isWarm) break;
+    }
+  }
+
+  #free(): Iterable<KeyCursor> {
+    const { rows, cursors } = this.#leased;
+    const marks = this.#queue.setAside?.marks;
+    if (marks !== undefined && marks.offsets.size + marks.heads.size > 0) return this.#freeBesideSetAside();
+    return this.#queue.order === Order.NONE ? cursors.all() : cursors.free(rows);
+  }
+
+  *#freeBesideSetAside(): IterableIterator<KeyCursor> {
+    const queue = this.#queue;
+    for (const cursor of this.#leased.cursors.all()) {
+      // Only a take removes a cursor whose messages have all expired.
+      if (cursor.last >= queue.minOffset && queue.setAside?.marks.hasCursor(cursor) === true) continue;
+      if (queue.order === Order.NONE || queue.rowsOf(cursorIdOf(cursor)) === undefined) yield cursor;
+    }
+  }
+
+  #listFor(plan: ReceivePlan, orderedEnd: number): KeyCursor[] {
+    const known = this.#lists.get(plan.rules.filter);
+    if (known !== undefined) return known;
+    const list: KeyCursor[] = [];
+    for (const cursor of this.#free()) {
+      if (cursor.first >= Math.min(this.#queue.heldFrom(cursor.key), orderedEnd)) continue;
+      if (this.#goesSingly(cursor) && this.#leased.firstAwaited < cursor.first) continue;
+      if (!this.#isLeft(plan, cursor) && list.push(cursor) === LISTED_MAX) break;
+    }
+    this.#lists.set(plan.rules.filter, list);
+    return list.sort((a, b) => b.first - a.first);
+  }
+
+  /** A cursor may stand at a message of another key or tag, which says nothing about its own. */
+  #isLeft(plan: ReceivePlan, { key, kind, first }: KeyCursor): boolean {
+    const { round, groupQueue, identity } = this.#queue;
+    if (!this.#queue.isLeft(plan, first)) return false;
+    if (kind === CursorKind.KEY) return !round.keys.hasOther(identity, first, key);
+    const [entry] = round.replica.queues.entries(groupQueue.topic, groupQueue.queueId, first, 1);
+    return entry !== undefined && entry.tagsCode >>> 0 === key;
+  }
+
+  /** Moves `resumed.to` towards `end`, past up to `count` messages for the take. Returns false if it has to wait for the disk. */
+  #resume(plan: ReceivePlan, part: PlannedQueue, resumed: ResumedKey, end: number, count: number): boolean {
+    const queue = this.#queue;
+    const { round, identity } = queue;
+    const { key } = resumed;
+    while (resumed.to < end) {
+      const from = (resumed.to = this.#seek(key, resumed.to, end));
+      if (from === end || resumed.offsets.length === count || plan.full || round.spent) break;
+      if (!round.keys.has(identity, from)) {
+        if (!this.#readKeys(from)) return false;
+        continue;
+      }
+      const countMax = count - resumed.offsets.length;
+      const offsets = [from];
+      for (let next = from; offsets.length < countMax; offsets.push(next)) {
+        next = this.#seek(key, next + 1, Math.min(end, from + SEARCHED_PER_MESSAGE));
+        if (next >= Math.min(end, from + SEARCHED_PER_MESSAGE) || !round.keys.has(identity, next)) break;
+      }
+      const bytesMax = plan.rules.bytesMax - plan.bytes;
+      const read = queue.read(from, {
+        countMax: offsets.length,
+        bytesMax,
+        filter: null,
+        only: new Set(offsets),
+      });
+      if (read === null) return false;
+      if (!this.#dispatchRecords(plan, part, resumed, read.bytes)) return true;
+      resumed.to = Math.min(read.nextOffset, (offsets.at(-1) as number) + 1);
+    }
+    return true;
+  }
+
+  /** Like `#resume`. The index of the queue tells where the messages of a tag are. */
+  #resumeTag(
+    plan: ReceivePlan,
+    part: PlannedQueue,
+    resumed: ResumedKey,
+    end: number,
+    count: number,
+  ): boolean {
+    const queue = this.#queue;
+    const filter = { ...BY_INDEX, mayMatch: (tagsCode: number) => tagsCode >>> 0 === resumed.key };
+    while (resumed.to < end && resumed.offsets.length < count && !plan.full && !queue.round.spent) {
+      const countMax = count - resumed.offsets.length;
+      const read = queue.read(resumed.to, {
+        countMax,
+        bytesMax: plan.rules.bytesMax - plan.bytes,
+        filter,
+        end,
+      });
+      if (read === null) return false;
+      if (!this.#dispatchRecords(plan, part, resumed, read.bytes)) break;
+      resumed.to = read.nextOffset;
+    }
+    return true;
+  }
+
+  /** The group has asked for an order since these messages were passed over. Their keys are not known, so each waits for all before it. */
+  #goesSingly({ kind }: KeyCursor): boolean {
+    return kind === CursorKind.KEYED_TAG && this.#queue.order !== Order.NONE;
+  }
+
+  /** Returns false if the take has to stop at one of them, which is then `resumed.to`. */
+  #dispatchRecords(plan: ReceivePlan, part: PlannedQueue, resumed: ResumedKey, bytes: Buffer): boolean {
+    const queue = this.#queue;
+    for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
+      resumed.to = recordQueueOffset(bytes, at);
+      const isOwn = this.#belongsTo(resumed, bytes, at) && !queue.isInBacklog(bytes, at);
+      const recipient = isOwn ? queue.recipientOf(plan, bytes, at) : 'nobody';
+      queue.round.spend(1, 0);
+      if (recipient === 'nobody') continue;
+      if (recipient === 'set-aside' && queue.mover !== null) queue.mover.sweepSoon(resumed.to);
+      else if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
+      if (
+        recipient !== 'this-receive' ||
+        this.#passed.length > 0 ||
+        !plan.addResumed(part, resumed, resumed.to, bytes, at)
+      )
+        return false;
+      queue.useRoom(recordTotalSize(bytes, at));
+    }
+    return true;
+  }
+
+  /** Below cluster version 7, the set-aside message at `resumed.to` leaves its cursor only if another one waits behind it. Returns whether it does. */
+  #passOver(resumed: ResumedKey): boolean {
+    const queue = this.#queue;
+    const { marks } = queue.setAside as SetAside;
+    marks.heads.set(cursorIdOf(resumed), resumed.to);
+    const isInTheWay = marks.isWantedAfter(cursorIdOf(resumed), resumed.to);
+    if (!isInTheWay || resumed.offsets.length > 0 || queue.room() <= 0) return false;
+    if (queue.isCrowded) queue.round.skipped = marks.hasSkipped = true;
+    else {
+      marks.offsets.add(resumed.to);
+      this.#passed.push(resumed.to);
+      queue.useRoom(0);
+    }
+    return true;
+  }
+
+  /** A message between the ends of its key's cursor may have gone to that of its tag. */
+  #belongsTo({ key, kind, to: offset }: ResumedKey, bytes: Buffer, at: number): boolean {
+    const { rows, cursors } = this.#leased;
+    if (kind !== CursorKind.KEY) return tagCursorOf(bytes, at).kind === kind;
+    if (keyOf(bytes, at, SHARDING_KEY) !== key || rows.find(offset) >= 0) return false;
+    return cursors.tagCount === 0 || !cursors.spans(tagCursorOf(bytes, at), offset);
+  }
+
+  #seek(key: number, from: number, to: number): number {
+    const { round, identity } = this.#queue;
+    const found = round.keys.seek(identity, key, from, to);
+    round.spend((found - from) / SEARCHED_PER_MESSAGE, 0);
+    return found;
+  }
+
+  /** Adds the keys of the next messages to the cache. Returns false if it has to wait for the disk. */
+  #readKeys(from: number): boolean {
+    const { round, identity } = this.#queue;
+    const read = this.#queue.read(from, READ_FOR_KEYS);
+    if (read === null) return false;
+    const { bytes } = read;
+    // Deleted dead letters are not read.
+    const end = Math.min(read.nextOffset, from + READ_FOR_KEYS.countMax);
+    for (let offset = from; offset < end; offset += 1) round.keys.note(identity, offset, 0);
+    for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at))
+      round.keys.note(identity, recordQueueOffset(bytes, at), keyOf(bytes, at, SHARDING_KEY));
+    round.spend(end - from, 0);
+    return true;
+  }
+}

@@ -1,0 +1,306 @@
+import { Buffer } from 'node:buffer';
+import { shapeKeeper } from '@ledgermq/platform/internal';
+import { MessageProperty, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import { CursorKind, cursorIdOf, type CursorName } from '../../../machine/tables/leases/key-cursors.ts';
+import { Order } from '../../../machine/tables/leases/lease-rows.ts';
+import type { MessageFilter } from '../../../replica/group-port.ts';
+import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
+import type { WatchRequest } from '../lease-requests.ts';
+import type { HasRoom } from './backlog-mover.ts';
+import { CursorDispatcher } from './cursor-dispatcher.ts';
+import type { QueueView } from './queue-view.ts';
+import type { PlannedQueue, ReceivePlan } from './receive-plan.ts';
+import { RowDispatcher } from './row-dispatcher.ts';
+
+/** Messages that are read to see whether a queue with busy keys has others, and that are read at a time in the search for them. */
+const PROBED = 64;
+const SEARCHED = 512;
+const RETRY_TOPIC: Buffer = Buffer.from(MessageProperty.RETRY_TOPIC);
+
+const keepShape = shapeKeeper();
+
+/**
+ * Deals out the messages of one queue to the takes of one round: first those that are visible again, then those at the cursors of free
+ * keys, then new ones. It starts from the applied state and remembers what it has dealt out.
+ */
+export class QueueDispatcher {
+  readonly #queue: QueueView;
+  readonly #rows: RowDispatcher | null;
+  readonly #cursors: CursorDispatcher | null;
+  /** New messages end here. */
+  readonly #end: number;
+  /** The property whose hash a row keeps. Keys are kept without an order too, since a member may ask for one at any time. */
+  readonly #keyName: Buffer | null;
+  /** The keys of the new messages that this round has dealt out or passed over, and those that it has added to cursors, with the first offset. */
+  readonly #busyKeys = new Set<number>();
+  readonly #deferredKeys = new Map<number, number>();
+  /** The ids of the cursors of tags to which it has added. */
+  readonly #deferredTags = new Set<number>();
+  /** The filters of takes for which nothing is left. */
+  readonly #drained = new Set<MessageFilter | null>();
+  #next: number;
+  #closed: boolean;
+
+  /** @param onlyOld whether to deal out no new messages */
+  constructor(queue: QueueView, onlyOld: boolean) {
+    keepShape(this);
+    const { leased, round, order } = queue;
+    const { group, topic, queueId } = queue.groupQueue;
+    const { offsets, queueLocks } = round.replica;
+    const keepsKeys = order === Order.KEY || (round.hasKeyCursors && !queue.holdsRetries);
+    this.#queue = queue;
+    this.#rows = leased === undefined ? null : new RowDispatcher(queue, leased);
+    this.#cursors =
+      leased === undefined || leased.cursors.size === 0 ? null : new CursorDispatcher(queue, leased);
+    this.#keyName = queue.topicKey === null ? (keepsKeys ? SHARDING_KEY : null) : RETRY_TOPIC;
+    this.#next = leased?.next ?? offsets.get(group, topic, queueId) ?? 0;
+    this.#end = onlyOld ? 0 : queue.endFrom(this.#next);
+    const hasBacklog = queue.mover !== null && queue.mover.positionOf() < Infinity;
+    this.#closed =
+      !(
+        this.#rows?.hasVisible === true ||
+        this.#cursors?.hasFree === true ||
+        this.#next < this.#end ||
+        hasBacklog
+      ) ||
+      (order === Order.QUEUE && this.#rows?.hasInvisible() === true) ||
+      // A member that pulls in order has it.
+      queueLocks.holderOf(group, topic, queueId) !== undefined;
+  }
+
+  /** Whether the queue has nothing more for this round, except suspects. */
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  serves({ queueId, withRetryTopic }: WatchRequest): boolean {
+    return this.#queue.topicKey === null
+      ? queueId === null || queueId === this.#queue.groupQueue.queueId
+      : withRetryTopic;
+  }
+
+  /** See `RowDispatcher.findSuspects`. */
+  findSuspects(plan: ReceivePlan | null, visit: (slot: number, dueAt: number) => void): void {
+    this.#rows?.findSuspects(plan, visit);
+  }
+
+  /** Returns whether the take has got it. */
+  dispatchSuspect(plan: ReceivePlan, slot: number): boolean {
+    const part = this.#queue.newPart(plan, 0);
+    plan.suspect = this.#rows?.dispatchSuspect(plan, part, slot) === true;
+    this.#close(plan, part);
+    return plan.suspect;
+  }
+
+  /**
+   * Returns a function if the queue goes on with messages that have to wait. It searches behind them, which may take the rest of the round,
+   * so the other queues come first.
+   */
+  dispatch(plan: ReceivePlan): (() => void) | null {
+    const { round, order } = this.#queue;
+    if (this.#closed || this.#drained.has(plan.rules.filter)) return null;
+    const part = this.#queue.newPart(plan, this.#next);
+    const rowsAreDispatched = this.#rows?.dispatch(plan, part) ?? true;
+    // A key that waits for the disk does not hold up the others.
+    if (rowsAreDispatched) this.#cursors?.dispatch(plan, part);
+    const isBehind = this.#queue.orderedEndFor(plan) < Infinity;
+    const mayAdd =
+      rowsAreDispatched && !isBehind && (order !== Order.QUEUE || this.#cursors?.hasAwaited !== true);
+    const hasMore = mayAdd && this.#dispatchNew(plan, part, false);
+    const end = (): void => {
+      this.#close(plan, part);
+      if (plan.full || round.spent) return;
+      this.#drained.add(plan.rules.filter);
+      this.#closed ||=
+        !isBehind && plan.rules.filter === round.subscription.filter && !this.awaitsBacklog(plan);
+    };
+    if (!hasMore) end();
+    return hasMore
+      ? () => {
+          this.#dispatchNew(plan, part, true);
+          end();
+        }
+      : null;
+  }
+
+  /** See `BacklogMover.mayHaveMore`. */
+  awaitsBacklog({ rules }: ReceivePlan): boolean {
+    return this.#queue.mover?.mayHaveMore(rules.filter) === true;
+  }
+
+  /** See `SetAside.catchUp` and `BacklogMover.step`. A sweep needs the marks of the rows. */
+  catchUp(hasRoom: HasRoom): boolean {
+    const { setAside, mover } = this.#queue;
+    if (setAside?.catchUp() === true) return true;
+    return (setAside?.marks.unread ?? null) === null && mover?.step(hasRoom) === true;
+  }
+
+  /** See `RowDispatcher.dispatchAgain`. */
+  dispatchAgain(plan: ReceivePlan): boolean {
+    if (this.#rows === null) return true;
+    const part = this.#queue.newPart(plan, 0);
+    const isRead = this.#rows.dispatchAgain(plan, part);
+    this.#close(plan, part);
+    return isRead;
+  }
+
+  #close(plan: ReceivePlan, part: PlannedQueue): void {
+    this.#closed ||= this.#queue.order === Order.QUEUE && part.messages.length > 0;
+    if (!part.isEmpty) plan.queues.push(part);
+  }
+
+  /** Unless it `searches`, it returns true at the first read that gives the take nothing. */
+  #dispatchNew(plan: ReceivePlan, part: PlannedQueue, searches: boolean): boolean {
+    const queue = this.#queue;
+    const { round } = queue;
+    const { countMax, bytesMax } = plan.rules;
+    const filter = queue.topicKey === null ? round.subscription.filter : null;
+    const mayBeBusy = queue.order === Order.KEY && (queue.leased !== undefined || this.#busyKeys.size > 0);
+    let most = Math.min(part.countMax, mayBeBusy ? PROBED : Infinity);
+    while (plan.hasRoomIn(part) && !round.spent && this.#next < this.#end && queue.room() > 0) {
+      if (this.#mustStop(plan)) break;
+      const before = plan.count;
+      const wanted = searches ? SEARCHED : Math.min(most, countMax - before);
+      const read = queue.read(Math.max(this.#next, queue.minOffset), {
+        countMax: wanted,
+        bytesMax,
+        filter,
+        end: this.#end,
+      });
+      if (read === null) break;
+      if (this.#next < queue.minOffset) part.expiredFrom = this.#next;
+      const stoppedAt = this.#dispatchRecords(plan, part, read.bytes);
+      this.#next = part.to = stoppedAt ?? read.nextOffset;
+      if (stoppedAt !== null) break;
+      if (!searches && plan.count === before) return true;
+      most = part.countMax;
+    }
+    return false;
+  }
+
+  /** Whether the take can neither have the next message nor pass over it, as far as that is known without reading it. */
+  #mustStop(plan: ReceivePlan): boolean {
+    const queue = this.#queue;
+    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.hasKeyCursors);
+    const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
+    queue.round.crowded ||= isCrowded;
+    return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
+  }
+
+  /** Returns the offset of the record at which the take has to stop; null if there is none. */
+  #dispatchRecords(plan: ReceivePlan, part: PlannedQueue, bytes: Buffer): number | null {
+    const queue = this.#queue;
+    const { round } = queue;
+    const keyName = this.#keyName;
+    const isFiltered = plan.rules.filter === round.subscription.filter;
+    const hasCursors =
+      round.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
+    for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
+      const offset = recordQueueOffset(bytes, at);
+      const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
+      if (hasCursors) round.keys.note(queue.identity, offset, key);
+      round.spend(1, 0);
+      if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
+      if (queue.keepsInBacklog(part, bytes, at) || this.#joinsTag(part, bytes, at)) continue;
+      if (
+        this.#isFree(part, key, offset) &&
+        (isFiltered || queue.recipientOf(plan, bytes, at) === 'this-receive')
+      ) {
+        if (!plan.add(part, offset, key, queue.earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
+        queue.useRoom(recordTotalSize(bytes, at));
+      } else {
+        const isSetAside = queue.selections === null && queue.setAside?.noteWaiting(bytes, at) === true;
+        if (queue.order === Order.QUEUE && !isSetAside) return offset;
+        const hasRoom =
+          key !== 0 && hasCursors
+            ? this.#defer(part, key, offset)
+            : this.#passOver(plan, part, key, bytes, at, isSetAside);
+        if (!hasRoom) {
+          round.crowded ||= !isSetAside;
+          if (!isSetAside || queue.setAside?.isInTheWay(offset) !== true) return offset;
+          round.skipped = queue.setAside.marks.hasSkipped = true;
+          continue;
+        }
+      }
+      if (key !== 0 && queue.order === Order.KEY) this.#busyKeys.add(key);
+    }
+    return null;
+  }
+
+  /** Whether all earlier messages of the key are acknowledged, or are a run of this take that may go on. */
+  #isFree(part: PlannedQueue, key: number, offset: number): boolean {
+    const { topicKey, order, leased } = this.#queue;
+    if (key === 0) return true;
+    if (topicKey !== null) return key === topicKey;
+    if (this.#deferredKeys.has(key)) return false;
+    if (offset >= this.#queue.heldFrom(key)) return false;
+    if (leased?.cursors.get(key) !== undefined && !part.finishedKeys.has(key)) return false;
+    if (order !== Order.KEY) return true;
+    if (this.#queue.rowsOf(key) !== undefined) return false;
+    return part.runLength(key) > 0
+      ? part.mayContinue(key) && this.#queue.mayBeginRun(key)
+      : !this.#busyKeys.has(key);
+  }
+
+  /**
+   * Returns false if there is no room. A cursor needs room for a row before it can move, so only one for a key that has a row may use the last
+   * of it.
+   */
+  #defer(part: PlannedQueue, key: number, offset: number): boolean {
+    const queue = this.#queue;
+    if (!this.#deferredKeys.has(key) && queue.leased?.cursors.get(key) === undefined) {
+      const isBusy = this.#busyKeys.has(key) || queue.rowsOf(key) !== undefined;
+      if (!isBusy && (queue.isCrowded || queue.room() === 1)) return false;
+      queue.useRoom(0);
+    }
+    if (!this.#deferredKeys.has(key)) this.#deferredKeys.set(key, offset);
+    part.defer({ key, kind: CursorKind.KEY }, offset);
+    return true;
+  }
+
+  /** While a tag has a cursor, all its further messages are added to it. Returns whether this is one. */
+  #joinsTag(part: PlannedQueue, bytes: Buffer, at: number): boolean {
+    const cursors = this.#queue.leased?.cursors;
+    if (this.#deferredTags.size + (cursors?.tagCount ?? 0) === 0) return false;
+    const name = tagCursorOf(bytes, at);
+    const id = cursorIdOf(name);
+    const exists =
+      this.#deferredTags.has(id) || (cursors?.get(id) !== undefined && !part.finishedKeys.has(id));
+    if (exists) this.#deferToTag(part, name, recordQueueOffset(bytes, at));
+    if (exists && this.#queue.selections === null) this.#queue.setAside?.noteWaiting(bytes, at);
+    return exists;
+  }
+
+  #deferToTag(part: PlannedQueue, name: CursorName, offset: number): void {
+    this.#deferredTags.add(cursorIdOf(name));
+    part.defer(name, offset);
+  }
+
+  /** Returns false if there is no room. */
+  #passOver(
+    plan: ReceivePlan,
+    part: PlannedQueue,
+    key: number,
+    bytes: Buffer,
+    at: number,
+    isSetAside: boolean,
+  ): boolean {
+    const queue = this.#queue;
+    if (queue.isCrowded) return false;
+    if (isSetAside) queue.setAside?.marks.offsets.add(recordQueueOffset(bytes, at));
+    const beginsCursor = queue.takesTagCursor(key !== 0);
+    queue.useRoom(0);
+    if (beginsCursor) {
+      this.#deferToTag(part, tagCursorOf(bytes, at), recordQueueOffset(bytes, at));
+      return true;
+    }
+    plan.passOver(
+      part,
+      recordQueueOffset(bytes, at),
+      key,
+      queue.round.hasKeyCursors || part.retry ? null : bytes,
+      at,
+    );
+    return true;
+  }
+}

@@ -1,0 +1,40 @@
+import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
+import type { LeaseAction } from '../lease-requests.ts';
+
+const GRACE_MS = 60_000;
+/** Each pause is this many times as long as the message has been failing. */
+const BACK_OFF = 3;
+/** A `Worker` gives a message back for this time in an outage, whose first and last failures may look like other causes. */
+const OUTAGE_PAUSE_MS = 5_000;
+
+type Release = Extract<LeaseAction, { readonly type: 'release' }>;
+
+/** Failures whose cause may pass count only a minute after the first one of their message. See docs/decisions/0096-excuses-end.md. */
+export class GracePeriods {
+  /** By offset, the time of that failure. A queue gets at most two entries for each of its rows. */
+  #since = new WeakMap<LeasedQueue, Map<number, number>>();
+  #term = -1;
+  readonly #currentTerm: () => number;
+
+  constructor(currentTerm: () => number) {
+    this.#currentTerm = currentTerm;
+  }
+
+  /** What a release amounts to now. An outage or a new term begins the minute again. */
+  resolve(queue: LeasedQueue, offset: number, action: Release, now: number): Release {
+    if (action.hasGrace !== true) {
+      if (!action.counted && (action.delayMs ?? 0) >= OUTAGE_PAUSE_MS) this.#since.get(queue)?.delete(offset);
+      return action;
+    }
+    if (this.#term !== this.#currentTerm()) [this.#term, this.#since] = [this.#currentTerm(), new WeakMap()];
+    const times = this.#since.get(queue) ?? new Map<number, number>();
+    if (times.size >= 2 * queue.rows.count)
+      for (const known of times.keys()) if (queue.rows.find(known) < 0) times.delete(known);
+    const since = times.get(offset) ?? now;
+    this.#since.set(queue, times.set(offset, since));
+    const failingMs = now - since;
+    if (failingMs >= GRACE_MS) return { ...action, counted: true, delayMs: null };
+    const pauseMs = Math.ceil(Math.min(BACK_OFF * failingMs, GRACE_MS - failingMs));
+    return { ...action, delayMs: Math.max(action.delayMs ?? 0, pauseMs) };
+  }
+}

@@ -1,0 +1,195 @@
+import type { Buffer } from 'node:buffer';
+import { ExpressionType, recordQueueOffset, recordTotalSize } from '@ledgermq/protocol';
+import {
+  seekIn,
+  type FilterBacklog,
+  type Selection,
+} from '../../../machine/tables/leases/filter-backlogs.ts';
+import type { MessageFilter } from '../../../replica/group-port.ts';
+import type { MessageFilters } from '../../filter/message-filters.ts';
+import { TagFilter, tagsOfText } from '../../filter/tag-filter.ts';
+import { hasMembers, type FilterName, type GroupFilter } from './group-filter.ts';
+
+/** A filter as backlogs name it. It may have ended long ago. */
+export interface NamedFilter {
+  readonly name: string;
+  readonly filter: MessageFilter | null;
+  /** Null unless it accepts exactly these tags. */
+  readonly tags: ReadonlySet<string> | null;
+  /** Whether this release refuses its expression. */
+  readonly isRefused: boolean;
+}
+
+interface ParsedSelection {
+  readonly own: NamedFilter;
+  readonly served: readonly NamedFilter[];
+  /** By filter: the tags that it may find in such a backlog; null if the expressions do not tell. */
+  readonly tagsFor: Map<string, readonly string[] | null>;
+}
+
+/** Filters that are kept in parsed form. At the limit all are parsed again. */
+const PARSED_MAX = 256;
+
+export function nameOf({ expressionType, expression }: FilterName): string {
+  return `${expressionType}:${expression}`;
+}
+
+/**
+ * Evaluates the filters of backlogs for one subscription. It is replaced when a filter begins, ends, returns or is set aside.
+ *
+ * A message that several filters accept belongs to the first of them, and those that are not set aside come first. So each message
+ * has one selection: its filter, with all earlier ones as served.
+ */
+export class Selections {
+  readonly #parser: Pick<MessageFilters, 'ofExpression'>;
+  readonly #filters: readonly GroupFilter[];
+  readonly #awaited: readonly NamedFilter[];
+  readonly #all: readonly NamedFilter[];
+  readonly #selections = new Map<NamedFilter, Selection>();
+  readonly #parsed = new Map<string, NamedFilter>();
+  /** By `served`, which a backlog keeps when it changes, and by `filter`. */
+  readonly #parsedSelections = new WeakMap<readonly string[], Map<string, ParsedSelection>>();
+  readonly #byFilter = new Map<GroupFilter, NamedFilter>();
+  #work = 0;
+
+  /** @param replaced lends the filters that stay: to parse a long one takes milliseconds */
+  constructor(
+    filters: readonly GroupFilter[],
+    parser: Pick<MessageFilters, 'ofExpression'>,
+    replaced: Selections | null,
+  ) {
+    this.#parser = parser;
+    this.#filters = filters;
+    for (const [one, parsed] of replaced === null ? [] : replaced.#byFilter)
+      if (filters.includes(one)) this.#parsed.set(parsed.name, parsed);
+    for (const one of filters) this.#byFilter.set(one, this.#parse(nameOf(one)));
+    const named = (some: readonly GroupFilter[]): NamedFilter[] =>
+      some.map((one) => this.#byFilter.get(one) as NamedFilter);
+    // A filter for everything would leave nothing to those after it.
+    const narrowFirst = named(filters).sort((a, b) => Number(a.filter === null) - Number(b.filter === null));
+    this.#awaited = [...new Set(named(filters.filter(({ isSetAside }) => !isSetAside)))];
+    this.#all = [...new Set([...this.#awaited, ...narrowFirst])];
+  }
+
+  /** See `MessageFilter.work`. */
+  get work(): number {
+    return this.#work;
+  }
+
+  /** The filters with members, each with the object that its takes have. */
+  *present(): IterableIterator<readonly [NamedFilter, MessageFilter | null]> {
+    for (const one of this.#filters)
+      if (hasMembers(one)) yield [this.#byFilter.get(one) as NamedFilter, one.filter];
+  }
+
+  /** The selection under which a message would be kept now; null if no filter accepts it. */
+  of(records: Buffer, at: number): Selection | null {
+    const own = this.#all.find((one) => this.accepts(one, records, at));
+    return own === undefined ? null : this.#selectionOf(own);
+  }
+
+  /** The selection of a filter; null if that has ended. */
+  named(name: string): Selection | null {
+    const own = this.#all.find((one) => one.name === name);
+    return own === undefined ? null : this.#selectionOf(own);
+  }
+
+  accepts({ filter }: NamedFilter, records: Buffer, at: number): boolean {
+    if (filter === null) return true;
+    const before = filter.work;
+    const accepts = filter.matches(records, at, recordTotalSize(records, at));
+    this.#work += filter.work - before;
+    return accepts;
+  }
+
+  /** Whether a message of the queue is in the backlog. */
+  isIn(backlog: FilterBacklog, records: Buffer, at: number): boolean {
+    const offset = recordQueueOffset(records, at);
+    if (seekIn(backlog, offset) !== offset) return false;
+    const { own, served } = this.#parseSelection(backlog);
+    // Nobody can tell which messages a refused expression has got, so they all stay.
+    const hasGot = (one: NamedFilter): boolean => !one.isRefused && this.accepts(one, records, at);
+    return (
+      this.accepts(own, records, at) &&
+      !served.some(hasGot) &&
+      !backlog.readers.some((reader) => reader.offset > offset && hasGot(this.#parse(reader.filter)))
+    );
+  }
+
+  /** The offset from which the backlog may have messages for a filter; Infinity if it has none. */
+  positionIn(backlog: FilterBacklog, reader: NamedFilter): number {
+    if (this.#tagsIn(backlog, reader)?.length === 0) return Infinity;
+    return seekIn(backlog, backlog.readers.find(({ filter }) => filter === reader.name)?.offset ?? 0);
+  }
+
+  /** The lowest `positionIn` the backlog of any filter that is not set aside. */
+  readonly awaitedFrom = (backlog: FilterBacklog): number => {
+    let from = Infinity;
+    for (const one of this.#awaited) from = Math.min(from, this.positionIn(backlog, one));
+    return from;
+  };
+
+  /** Whether any filter of the subscription may accept a message of the backlog. */
+  isWanted(backlog: FilterBacklog): boolean {
+    return this.#all.some((one) => this.positionIn(backlog, one) < Infinity);
+  }
+
+  /** A filter that finds the messages of a reader in these backlogs, by the index of the queue if it can. */
+  finderFor(reader: NamedFilter, backlogs: readonly FilterBacklog[]): MessageFilter | null {
+    const tags = backlogs.map((backlog) => this.#tagsIn(backlog, reader));
+    if (tags.includes(null)) return reader.filter;
+    const tagsSet = [...new Set(tags.flatMap((some) => some ?? []))];
+    return TagFilter.of({ tagsSet, codeSet: tagsSet.map(() => 0) });
+  }
+
+  #tagsIn(backlog: FilterBacklog, reader: NamedFilter): readonly string[] | null {
+    const { own, served, tagsFor } = this.#parseSelection(backlog);
+    const known = tagsFor.get(reader.name);
+    if (known !== undefined) return known;
+    const isLeft = (tag: string): boolean =>
+      own.tags?.has(tag) !== false && !served.some(({ tags }) => tags?.has(tag) === true);
+    const candidates = reader.tags ?? own.tags;
+    const some = candidates === null ? null : [...candidates].filter(isLeft);
+    const tags = backlog.served.includes(reader.name) ? [] : some;
+    tagsFor.set(reader.name, tags);
+    return tags;
+  }
+
+  #selectionOf(own: NamedFilter): Selection {
+    const known = this.#selections.get(own);
+    if (known !== undefined) return known;
+    const mayOverlap = ({ tags }: NamedFilter): boolean =>
+      tags === null || own.tags === null || [...own.tags].some((tag) => tags.has(tag));
+    const earlier = this.#all.slice(0, this.#all.indexOf(own)).filter(mayOverlap);
+    const selection = { filter: own.name, served: earlier.map(({ name }) => name).sort() };
+    this.#selections.set(own, selection);
+    return selection;
+  }
+
+  #parseSelection({ filter, served }: Selection): ParsedSelection {
+    const byFilter = this.#parsedSelections.get(served) ?? new Map<string, ParsedSelection>();
+    const known = byFilter.get(filter);
+    if (known !== undefined) return known;
+    const parsed = {
+      own: this.#parse(filter),
+      served: served.map((name) => this.#parse(name)),
+      tagsFor: new Map(),
+    };
+    this.#parsedSelections.set(served, byFilter.set(filter, parsed));
+    return parsed;
+  }
+
+  /** An expression that this release refuses accepts everything, as it does in a subscription. `isIn` makes an exception. */
+  #parse(name: string): NamedFilter {
+    const known = this.#parsed.get(name);
+    if (known !== undefined) return known;
+    const [type, text] = [name.slice(0, name.indexOf(':')), name.slice(name.indexOf(':') + 1)];
+    const found = this.#parser.ofExpression({ type, text });
+    const filter = found.type === 'filter' ? found.filter : null;
+    const tags = filter !== null && type === ExpressionType.tag ? new Set(tagsOfText(text).tagsSet) : null;
+    const parsed = { name, filter, tags, isRefused: found.type !== 'filter' };
+    if (this.#parsed.size >= PARSED_MAX) this.#parsed.clear();
+    this.#parsed.set(name, parsed);
+    return parsed;
+  }
+}
