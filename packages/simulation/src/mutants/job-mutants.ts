@@ -128,7 +128,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'rate-for-each-take',
     breaks: 'each take of a round gets the whole allowance',
     module: service('leases/receive/receive-planner'),
-    find: 'round.allowed -= plan.count;',
+    find: 'round.budget.allowed -= plan.count;',
     replace: ';',
     expectedCheckers: ['limit-rate'],
   },

@@ -46,13 +46,15 @@ interface MovedQueue {
   readonly waitingSize: number;
   readonly setAside: { readonly marks: SetAsideMarks } | null;
   readonly round: {
-    readonly replica: GroupPort;
-    readonly subscription: GroupSubscription;
-    readonly order: number;
-    readonly hold: KeyHold | null;
-    readonly now: number;
-    readonly moves: PlannedMove[];
-    spend(messages: number, bytes: number): void;
+    readonly inputs: {
+      readonly replica: GroupPort;
+      readonly subscription: GroupSubscription;
+      readonly order: number;
+      readonly hold: KeyHold | null;
+      readonly now: number;
+    };
+    readonly budget: { spend(messages: number, bytes: number): void };
+    readonly results: { readonly moves: PlannedMove[] };
   };
   room(): number;
   useRoom(bytes: number): void;
@@ -119,7 +121,12 @@ export class BacklogMover {
   mayHaveMore(filter: MessageFilter | null): boolean {
     const queue = this.#queue;
     const isBehind = this.positionOf(filter) < Infinity;
-    if (!isBehind || queue.round.hold !== null || queue.waitingSize >= SEARCHED_ROWS_MAX || queue.room() <= 0)
+    if (
+      !isBehind ||
+      queue.round.inputs.hold !== null ||
+      queue.waitingSize >= SEARCHED_ROWS_MAX ||
+      queue.room() <= 0
+    )
       return false;
     // In order by queue, a whole batch may wait behind a message for another member.
     return (
@@ -249,7 +256,7 @@ export class BacklogMover {
       if (rows.offset(slot) >= position) break;
       left -= 1;
     }
-    return Math.min(left, round.replica.tables.leases.reserveFor(leased));
+    return Math.min(left, round.inputs.replica.tables.leases.reserveFor(leased));
   }
 
   /** Sweeps the set-aside messages out of cursors and rows. */
@@ -308,7 +315,7 @@ export class BacklogMover {
     return (
       rows.attempts(slot) === 0 &&
       !rows.isHeld(slot) &&
-      rows.visibleAt(slot) <= this.#queue.round.now &&
+      rows.visibleAt(slot) <= this.#queue.round.inputs.now &&
       copies?.has(rows.offset(slot)) !== true
     );
   }
@@ -359,7 +366,7 @@ export class BacklogMover {
       if (next > offset) openEnds.clear();
       return next;
     };
-    const to = this.#read(from, end, round.subscription.filter, jump, (records, at, offset) => {
+    const to = this.#read(from, end, round.inputs.subscription.filter, jump, (records, at, offset) => {
       const selection = this.#selections.of(records, at);
       if (selection === null) return true;
       if (isKept(records, at, offset)) {
@@ -384,7 +391,7 @@ export class BacklogMover {
     visit: (records: Buffer, at: number, offset: number) => boolean,
   ): number {
     const queue = this.#queue;
-    const { subscription } = queue.round;
+    const { subscription } = queue.round.inputs;
     const work = (): number => this.#selections.work + subscription.work + (filter?.work ?? 0);
     const workMax = work() + STEP.messages * STEP.messageNs;
     const isSpent = (): boolean =>
@@ -400,7 +407,7 @@ export class BacklogMover {
         const offset = recordQueueOffset(read.bytes, at);
         if ((at > 0 && work() >= workMax) || !visit(read.bytes, at, offset)) return offset;
         this.#messages += 1;
-        queue.round.spend(1, 0);
+        queue.round.budget.spend(1, 0);
       }
       next = read.nextOffset;
     }
@@ -412,12 +419,12 @@ export class BacklogMover {
     const command: Move = {
       type: 'moveBacklogs',
       ...groupQueue,
-      topicIncarnation: round.replica.topics.incarnationOf(groupQueue.topic) ?? 0,
+      topicIncarnation: round.inputs.replica.topics.incarnationOf(groupQueue.topic) ?? 0,
       backlogRevision: this.#leased.backlogs.revision,
-      order: round.order,
+      order: round.inputs.order,
       ...NO_CHANGE,
       ...change,
     };
-    round.moves.push({ command, loss, accepted });
+    round.results.moves.push({ command, loss, accepted });
   }
 }

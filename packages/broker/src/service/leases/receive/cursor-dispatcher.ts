@@ -52,7 +52,7 @@ export class CursorDispatcher {
     const queue = this.#queue;
     const orderedEnd = queue.orderedEndFor(plan);
     const free = this.#listFor(plan, orderedEnd);
-    while (free.length > 0 && plan.hasRoomIn(part) && !queue.round.spent && queue.room() > 0) {
+    while (free.length > 0 && plan.hasRoomIn(part) && !queue.round.budget.spent && queue.room() > 0) {
       const cursor = free.pop() as KeyCursor;
       if (this.#moved.has(cursor)) continue;
       // Keys that advance together read the same part of the log.
@@ -81,7 +81,8 @@ export class CursorDispatcher {
       resumed.to = Math.min(resumed.to, cursor.last + 1);
       if (resumed.to > resumed.from) this.#moved.add(cursor);
       if (this.#passed.length > 0) {
-        if (this.#passing === null) queue.round.passedOver.push((this.#passing = queue.newPart(plan, 0)));
+        if (this.#passing === null)
+          queue.round.results.passedOver.push((this.#passing = queue.newPart(plan, 0)));
         this.#passing.resumed.push({ ...resumed, offsets: this.#passed.splice(0) });
       } else if (resumed.to > resumed.from) {
         part.resumed.push(resumed);
@@ -126,8 +127,8 @@ export class CursorDispatcher {
   #isLeft(plan: ReceivePlan, { key, kind, first }: KeyCursor): boolean {
     const { round, groupQueue, identity } = this.#queue;
     if (!this.#queue.isLeft(plan, first)) return false;
-    if (kind === CursorKind.KEY) return !round.keys.hasOther(identity, first, key);
-    const [entry] = round.replica.queues.entries(groupQueue.topic, groupQueue.queueId, first, 1);
+    if (kind === CursorKind.KEY) return !round.inputs.keys.hasOther(identity, first, key);
+    const [entry] = round.inputs.replica.queues.entries(groupQueue.topic, groupQueue.queueId, first, 1);
     return entry !== undefined && entry.tagsCode >>> 0 === key;
   }
 
@@ -138,8 +139,8 @@ export class CursorDispatcher {
     const { key } = resumed;
     while (resumed.to < end) {
       const from = (resumed.to = this.#seek(key, resumed.to, end));
-      if (from === end || resumed.offsets.length === count || plan.full || round.spent) break;
-      if (!round.keys.has(identity, from)) {
+      if (from === end || resumed.offsets.length === count || plan.full || round.budget.spent) break;
+      if (!round.inputs.keys.has(identity, from)) {
         if (!this.#readKeys(from)) return false;
         continue;
       }
@@ -147,7 +148,8 @@ export class CursorDispatcher {
       const offsets = [from];
       for (let next = from; offsets.length < countMax; offsets.push(next)) {
         next = this.#seek(key, next + 1, Math.min(end, from + SEARCHED_PER_MESSAGE));
-        if (next >= Math.min(end, from + SEARCHED_PER_MESSAGE) || !round.keys.has(identity, next)) break;
+        if (next >= Math.min(end, from + SEARCHED_PER_MESSAGE) || !round.inputs.keys.has(identity, next))
+          break;
       }
       const bytesMax = plan.rules.bytesMax - plan.bytes;
       const read = queue.read(from, {
@@ -173,7 +175,7 @@ export class CursorDispatcher {
   ): boolean {
     const queue = this.#queue;
     const filter = { ...BY_INDEX, mayMatch: (tagsCode: number) => tagsCode >>> 0 === resumed.key };
-    while (resumed.to < end && resumed.offsets.length < count && !plan.full && !queue.round.spent) {
+    while (resumed.to < end && resumed.offsets.length < count && !plan.full && !queue.round.budget.spent) {
       const countMax = count - resumed.offsets.length;
       const read = queue.read(resumed.to, {
         countMax,
@@ -200,7 +202,7 @@ export class CursorDispatcher {
       resumed.to = recordQueueOffset(bytes, at);
       const isOwn = this.#belongsTo(resumed, bytes, at) && !queue.isInBacklog(bytes, at);
       const recipient = isOwn ? queue.recipientOf(plan, bytes, at) : 'nobody';
-      queue.round.spend(1, 0);
+      queue.round.budget.spend(1, 0);
       if (recipient === 'nobody') continue;
       if (recipient === 'set-aside' && queue.mover !== null) queue.mover.sweepSoon(resumed.to);
       else if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
@@ -222,7 +224,7 @@ export class CursorDispatcher {
     marks.heads.set(cursorIdOf(resumed), resumed.to);
     const isInTheWay = marks.isWantedAfter(cursorIdOf(resumed), resumed.to);
     if (!isInTheWay || resumed.offsets.length > 0 || queue.room() <= 0) return false;
-    if (queue.isCrowded) queue.round.skipped = marks.hasSkipped = true;
+    if (queue.isCrowded) queue.round.results.skipped = marks.hasSkipped = true;
     else {
       marks.offsets.add(resumed.to);
       this.#passed.push(resumed.to);
@@ -241,8 +243,8 @@ export class CursorDispatcher {
 
   #seek(key: number, from: number, to: number): number {
     const { round, identity } = this.#queue;
-    const found = round.keys.seek(identity, key, from, to);
-    round.spend((found - from) / SEARCHED_PER_MESSAGE, 0);
+    const found = round.inputs.keys.seek(identity, key, from, to);
+    round.budget.spend((found - from) / SEARCHED_PER_MESSAGE, 0);
     return found;
   }
 
@@ -254,10 +256,10 @@ export class CursorDispatcher {
     const { bytes } = read;
     // Deleted dead letters are not read.
     const end = Math.min(read.nextOffset, from + READ_FOR_KEYS.countMax);
-    for (let offset = from; offset < end; offset += 1) round.keys.note(identity, offset, 0);
+    for (let offset = from; offset < end; offset += 1) round.inputs.keys.note(identity, offset, 0);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at))
-      round.keys.note(identity, recordQueueOffset(bytes, at), keyOf(bytes, at, SHARDING_KEY));
-    round.spend(end - from, 0);
+      round.inputs.keys.note(identity, recordQueueOffset(bytes, at), keyOf(bytes, at, SHARDING_KEY));
+    round.budget.spend(end - from, 0);
     return true;
   }
 }

@@ -46,8 +46,8 @@ export class QueueDispatcher {
     keepShape(this);
     const { leased, round, order } = queue;
     const { group, topic, queueId } = queue.groupQueue;
-    const { offsets, queueLocks } = round.replica;
-    const keepsKeys = order === Order.KEY || (round.hasKeyCursors && !queue.holdsRetries);
+    const { offsets, queueLocks } = round.inputs.replica;
+    const keepsKeys = order === Order.KEY || (round.inputs.hasKeyCursors && !queue.holdsRetries);
     this.#queue = queue;
     this.#rows = leased === undefined ? null : new RowDispatcher(queue, leased);
     this.#cursors =
@@ -109,10 +109,10 @@ export class QueueDispatcher {
     const hasMore = mayAdd && this.#dispatchNew(plan, part, false);
     const end = (): void => {
       this.#close(plan, part);
-      if (plan.full || round.spent) return;
+      if (plan.full || round.budget.spent) return;
       this.#drained.add(plan.rules.filter);
       this.#closed ||=
-        !isBehind && plan.rules.filter === round.subscription.filter && !this.awaitsBacklog(plan);
+        !isBehind && plan.rules.filter === round.inputs.subscription.filter && !this.awaitsBacklog(plan);
     };
     if (!hasMore) end();
     return hasMore
@@ -154,10 +154,10 @@ export class QueueDispatcher {
     const queue = this.#queue;
     const { round } = queue;
     const { countMax, bytesMax } = plan.rules;
-    const filter = queue.topicKey === null ? round.subscription.filter : null;
+    const filter = queue.topicKey === null ? round.inputs.subscription.filter : null;
     const mayBeBusy = queue.order === Order.KEY && (queue.leased !== undefined || this.#busyKeys.size > 0);
     let most = Math.min(part.countMax, mayBeBusy ? PROBED : Infinity);
-    while (plan.hasRoomIn(part) && !round.spent && this.#next < this.#end && queue.room() > 0) {
+    while (plan.hasRoomIn(part) && !round.budget.spent && this.#next < this.#end && queue.room() > 0) {
       if (this.#mustStop(plan)) break;
       const before = plan.count;
       const wanted = searches ? SEARCHED : Math.min(most, countMax - before);
@@ -181,9 +181,9 @@ export class QueueDispatcher {
   /** Whether the take can neither have the next message nor pass over it, as far as that is known without reading it. */
   #mustStop(plan: ReceivePlan): boolean {
     const queue = this.#queue;
-    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.hasKeyCursors);
+    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.inputs.hasKeyCursors);
     const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
-    queue.round.crowded ||= isCrowded;
+    queue.round.results.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
   }
 
@@ -192,14 +192,14 @@ export class QueueDispatcher {
     const queue = this.#queue;
     const { round } = queue;
     const keyName = this.#keyName;
-    const isFiltered = plan.rules.filter === round.subscription.filter;
+    const isFiltered = plan.rules.filter === round.inputs.subscription.filter;
     const hasCursors =
-      round.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
+      round.inputs.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
       const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
-      if (hasCursors) round.keys.note(queue.identity, offset, key);
-      round.spend(1, 0);
+      if (hasCursors) round.inputs.keys.note(queue.identity, offset, key);
+      round.budget.spend(1, 0);
       if (!plan.hasRoomIn(part) || queue.room() <= 0) return offset;
       if (queue.keepsInBacklog(part, bytes, at) || this.#joinsTag(part, bytes, at)) continue;
       if (
@@ -216,9 +216,9 @@ export class QueueDispatcher {
             ? this.#defer(part, key, offset)
             : this.#passOver(plan, part, key, bytes, at, isSetAside);
         if (!hasRoom) {
-          round.crowded ||= !isSetAside;
+          round.results.crowded ||= !isSetAside;
           if (!isSetAside || queue.setAside?.isInTheWay(offset) !== true) return offset;
-          round.skipped = queue.setAside.marks.hasSkipped = true;
+          round.results.skipped = queue.setAside.marks.hasSkipped = true;
           continue;
         }
       }
@@ -298,7 +298,7 @@ export class QueueDispatcher {
       part,
       recordQueueOffset(bytes, at),
       key,
-      queue.round.hasKeyCursors || part.retry ? null : bytes,
+      queue.round.inputs.hasKeyCursors || part.retry ? null : bytes,
       at,
     );
     return true;

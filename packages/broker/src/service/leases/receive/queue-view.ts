@@ -7,16 +7,15 @@ import { purgedEnd } from '../../../machine/purge.ts';
 import { endOf, isSameSelection, type Selection } from '../../../machine/tables/leases/filter-backlogs.ts';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
-import type { GroupPort, ReadLimits } from '../../../replica/group-port.ts';
+import type { ReadLimits } from '../../../replica/group-port.ts';
 import { LeasedMessages } from '../../../replica/retention/leased-messages.ts';
-import { hashOf, type KeyCache } from '../../keys/key-cache.ts';
-import type { KeyHold } from '../../keys/key-holds.ts';
-import type { LapsedLeases } from '../settle/lapsed-leases.ts';
-import type { GroupSubscription, Recipient } from '../subscriptions/group-subscription.ts';
+import { hashOf } from '../../keys/key-cache.ts';
+import type { Recipient } from '../subscriptions/group-subscription.ts';
 import type { Selections } from '../subscriptions/selections.ts';
-import { BacklogMover, type PlannedMove } from './backlog-mover.ts';
+import { BacklogMover } from './backlog-mover.ts';
 import { PlannedQueue, type ReceivePlan } from './receive-plan.ts';
-import type { ReceiveReader, Records } from './receive-reader.ts';
+import type { Records } from './receive-reader.ts';
+import type { Round } from './round.ts';
 import { SetAside } from './set-aside.ts';
 
 const NO_BACKLOGS = [] as const;
@@ -33,52 +32,6 @@ const TAG_CURSORS_FROM = 256;
 /** Dealing out a message takes about as long as this work of a filter, or as scanning this many entries of the index. */
 const MESSAGE_NS = 1_000;
 const SCANNED_PER_MESSAGE = 8;
-
-/** What the queues of one round share. */
-export interface Round {
-  readonly replica: GroupPort;
-  readonly reader: ReceiveReader;
-  readonly keys: KeyCache;
-  readonly lapsed: LapsedLeases;
-  readonly subscription: GroupSubscription;
-  /** The topic that the takes have asked for. */
-  readonly topic: string;
-  /** The strictest `Order` that the topic, the group or a live member asks for. */
-  readonly order: number;
-  /** Null unless the group consumes in order, and has messages left from before keys moved. */
-  readonly hold: KeyHold | null;
-  /** Whether the cluster version allows cursors, runs and excused attempts. */
-  readonly hasKeyCursors: boolean;
-  /** By the group clock, ms. */
-  readonly now: number;
-  /** Rows and cursors that the table still accepts from this group. */
-  readonly room: number;
-  /** The limit from which `room` follows, as a clause. */
-  readonly roomLimit: string;
-  /** A limit that has held back messages, as a clause. */
-  limit: string | null;
-  /** Whether `WAITING_ROWS_MAX` has held back messages. That passes by itself, so no take is refused. */
-  crowded: boolean;
-  /** Whether that limit has cost a message that was set aside, which it can only below cluster version 7. */
-  skipped: boolean;
-  /** Set-aside messages that have to leave their cursors; see `passOverCommands`. */
-  readonly passedOver: PlannedQueue[];
-  /** At most one for each queue. They are proposed after the takes. */
-  readonly moves: PlannedMove[];
-  /** Whether some messages have to be read from disk first. */
-  cold: boolean;
-  /** Whether the round has read enough for one event-loop iteration. */
-  readonly spent: boolean;
-  spend(messages: number, bytes: number): void;
-  /** A row or cursor is added. */
-  useRoom(bytes: number): void;
-  /** A message may be available at this time. */
-  lookAgainAt(time: number): void;
-  /** The message has had its last attempt. */
-  exhausted(groupQueue: GroupQueue, offset: number, lease: number): void;
-  /** The message has a row, but has succeeded, or was never attempted and is no longer wanted. */
-  unwanted(groupQueue: GroupQueue, offset: number, lease: number): void;
-}
 
 const keepShape = shapeKeeper();
 
@@ -111,8 +64,8 @@ export class QueueView {
   constructor(round: Round, groupQueue: GroupQueue, identity: number) {
     keepShape(this);
     const { group, topic, queueId } = groupQueue;
-    const leased = round.replica.tables.leases.of(group, topic, queueId);
-    const bounds = round.replica.queues.bounds(topic, queueId);
+    const leased = round.inputs.replica.tables.leases.of(group, topic, queueId);
+    const bounds = round.inputs.replica.queues.bounds(topic, queueId);
     this.round = round;
     this.groupQueue = groupQueue;
     this.identity = identity;
@@ -120,29 +73,37 @@ export class QueueView {
     this.minOffset = bounds?.minOffset ?? 0;
     this.maxOffset = bounds?.maxOffset ?? 0;
     this.holdsRetries = topic === retryTopicOf(group);
-    this.topicKey = topic === round.topic ? null : hashOf(round.topic);
-    const { wanted } = round.subscription;
+    this.topicKey = topic === round.inputs.topic ? null : hashOf(round.inputs.topic);
+    const { wanted } = round.inputs.subscription;
     this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this, wanted);
-    this.selections = this.holdsRetries ? null : round.subscription.setAside.selections;
+    this.selections = this.holdsRetries ? null : round.inputs.subscription.setAside.selections;
     if (
       this.selections !== null &&
       leased !== undefined &&
       (wanted !== null || leased.backlogs.all.length > 0)
     ) {
-      this.mover = new BacklogMover(this, leased, this.selections, round.subscription.progressIn(identity));
+      this.mover = new BacklogMover(
+        this,
+        leased,
+        this.selections,
+        round.inputs.subscription.progressIn(identity),
+      );
       leased.awaitedFrom = this.selections.awaitedFrom;
-      round.subscription.noteBacklogs(identity, leased.backlogs.all);
+      round.inputs.subscription.noteBacklogs(identity, leased.backlogs.all);
     }
     // Below version 4 a row cannot say that it has only inherited its order, which would then never end.
     const inFlight =
-      round.hasKeyCursors && !this.holdsRetries ? leased && orderOfRows(leased, round.order) : undefined;
-    this.order = this.topicKey === null ? Math.max(round.order, inFlight ?? Order.NONE) : Order.NONE;
+      round.inputs.hasKeyCursors && !this.holdsRetries
+        ? leased && orderOfRows(leased, round.inputs.order)
+        : undefined;
+    this.order = this.topicKey === null ? Math.max(round.inputs.order, inFlight ?? Order.NONE) : Order.NONE;
     this.#size = leased?.size ?? 0;
   }
 
   /** See `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
-    const isScarce = this.setAside !== null && this.selections === null && this.round.room < RESERVE.room;
+    const isScarce =
+      this.setAside !== null && this.selections === null && this.round.budget.room < RESERVE.room;
     return this.waitingSize >= (isScarce ? RESERVE.rows : WAITING_ROWS_MAX);
   }
 
@@ -161,7 +122,7 @@ export class QueueView {
     if (selections === null || leased === undefined || leased.backlogs.all.length === 0) return false;
     const workBefore = selections.work;
     const isIn = leased.backlogs.all.some((backlog) => selections.isIn(backlog, records, at));
-    this.round.spend((selections.work - workBefore) / MESSAGE_NS, 0);
+    this.round.budget.spend((selections.work - workBefore) / MESSAGE_NS, 0);
     return isIn;
   }
 
@@ -172,26 +133,26 @@ export class QueueView {
     const workBefore = selections.work;
     const selection = selections.of(records, at) as Selection;
     const offset = recordQueueOffset(records, at);
-    round.spend((selections.work - workBefore) / MESSAGE_NS, 0);
+    round.budget.spend((selections.work - workBefore) / MESSAGE_NS, 0);
     part.kept.add(selection, part.kept.endOf(selection) ?? this.#beginKeeping(selection, offset), offset);
     return true;
   }
 
   /** Returns where the range of a take's first such message begins: at the end of its backlog, if no message between them was delivered. */
   #beginKeeping(selection: Selection, offset: number): number {
-    const progress = this.round.subscription.progressIn(this.identity);
+    const progress = this.round.inputs.subscription.progressIn(this.identity);
     const known = this.leased?.backlogs.all.findLast((one) => isSameSelection(one, selection));
     const end = known === undefined ? -1 : endOf(known);
     progress.keptSince = Math.min(progress.keptSince, offset);
     // The command repeats the expressions, or has their digest.
-    this.round.spend(0, selection.filter.length + selection.served.join().length);
+    this.round.budget.spend(0, selection.filter.length + selection.served.join().length);
     if (known === undefined) this.useRoom(0);
     return end >= progress.keptSince ? end : offset;
   }
 
   /** Only for a queue with rows. */
   get messages(): LeasedMessages {
-    return (this.#messages ??= new LeasedMessages(this.round.replica, this.leased as LeasedQueue));
+    return (this.#messages ??= new LeasedMessages(this.round.inputs.replica, this.leased as LeasedQueue));
   }
 
   /** The offsets of the rows for which later messages of a key wait; undefined if there is none. */
@@ -218,7 +179,7 @@ export class QueueView {
 
   /** Whether a message for another member may begin a cursor of its tag. Such a cursor does not keep the order of keys among tags. */
   takesTagCursor(hasKey: boolean): boolean {
-    const { subscription, replica } = this.round;
+    const { subscription, replica } = this.round.inputs;
     if (this.#size < TAG_CURSORS_FROM || this.isCrowded || this.holdsRetries || this.room() <= 1)
       return false;
     if (this.order === Order.QUEUE) return false;
@@ -232,13 +193,13 @@ export class QueueView {
 
   /** The offset from which the messages of a key wait for earlier ones in other queues. */
   heldFrom(key: number): number {
-    const { hold } = this.round;
+    const { hold } = this.round.inputs;
     return hold === null || this.topicKey !== null ? Infinity : hold.endFor(this.groupQueue.queueId, key);
   }
 
   /** How far new messages may be dealt out from an offset. */
   endFrom(offset: number): number {
-    const { hold } = this.round;
+    const { hold } = this.round.inputs;
     if (hold === null || this.topicKey !== null) return this.maxOffset;
     const end = hold.endOfRead(
       this.groupQueue.queueId,
@@ -250,7 +211,7 @@ export class QueueView {
 
   /** Messages before this offset were purged, so their absence is no loss. */
   get purgedEnd(): number {
-    return purgedEnd(this.round.replica.tables, this.groupQueue.topic, this.groupQueue.queueId);
+    return purgedEnd(this.round.inputs.replica.tables, this.groupQueue.topic, this.groupQueue.queueId);
   }
 
   /** How many rows and cursors may be added. If none, the round notes the reason. */
@@ -258,20 +219,20 @@ export class QueueView {
     const { round } = this;
     const { group, topic, queueId } = this.groupQueue;
     const ofQueue = machineLimits.queueLeasesMax - this.#size;
-    if (round.room <= 0) round.limit = round.roomLimit;
+    if (round.budget.room <= 0) round.results.limit = round.budget.roomLimit;
     else if (ofQueue <= 0)
-      round.limit = `group [${group}] has ${this.#size} unacknowledged messages in queue ${queueId} of [${topic}] (queueLeasesMax)`;
-    return Math.min(round.room, ofQueue);
+      round.results.limit = `group [${group}] has ${this.#size} unacknowledged messages in queue ${queueId} of [${topic}] (queueLeasesMax)`;
+    return Math.min(round.budget.room, ofQueue);
   }
 
   useRoom(bytes: number): void {
     this.#size += 1;
-    this.round.useRoom(bytes);
+    this.round.budget.useRoom(bytes);
   }
 
   /** What a take changes in this queue. `from` is the next offset to look at. */
   newPart({ rules }: ReceivePlan, from: number): PlannedQueue {
-    const { replica, hasKeyCursors, order } = this.round;
+    const { replica, hasKeyCursors, order } = this.round.inputs;
     const { topic, queueId } = this.groupQueue;
     const retry = this.topicKey !== null;
     const hasRuns = hasKeyCursors && this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
@@ -301,10 +262,14 @@ export class QueueView {
   ): Records | null {
     const { round } = this;
     const workBefore = limits.filter?.work ?? 0;
-    const read = round.reader.read(topic, queueId, offset, limits);
+    const read = round.inputs.reader.read(topic, queueId, offset, limits);
     const filterWork = ((limits.filter?.work ?? 0) - workBefore) / MESSAGE_NS;
-    if (read === null) round.cold = true;
-    else round.spend(1 + filterWork + (read.nextOffset - offset) / SCANNED_PER_MESSAGE, read.bytes.length);
+    if (read === null) round.results.cold = true;
+    else
+      round.budget.spend(
+        1 + filterWork + (read.nextOffset - offset) / SCANNED_PER_MESSAGE,
+        read.bytes.length,
+      );
     return read;
   }
 
@@ -320,10 +285,10 @@ export class QueueView {
   /** See `GroupSubscription.isSetAside`. */
   isSetAside(records: Buffer, at: number): boolean {
     if (this.setAside === null) return false;
-    const { subscription } = this.round;
+    const { subscription } = this.round.inputs;
     const workBefore = subscription.work;
     const isSetAside = subscription.isSetAside(this.identity, records, at);
-    this.round.spend((subscription.work - workBefore) / MESSAGE_NS, 0);
+    this.round.budget.spend((subscription.work - workBefore) / MESSAGE_NS, 0);
     return isSetAside;
   }
 
@@ -331,17 +296,17 @@ export class QueueView {
   recipientOf({ rules: { filter } }: ReceivePlan, records: Buffer, at: number): Recipient {
     if (this.isSetAside(records, at)) return 'set-aside';
     if (filter === null || this.topicKey !== null) return 'this-receive';
-    const { subscription } = this.round;
+    const { subscription } = this.round.inputs;
     const workBefore = filter.work + (subscription.filter?.work ?? 0);
     const recipient = subscription.recipientOf(filter, records, at);
-    this.round.spend((filter.work + (subscription.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
+    this.round.budget.spend((filter.work + (subscription.filter?.work ?? 0) - workBefore) / MESSAGE_NS, 0);
     if (recipient === 'another-member') subscription.leave(filter, this.identity, records, at);
     return recipient;
   }
 
   /** Whether `recipientOf` is known to name another member. */
   isLeft({ rules }: ReceivePlan, offset: number): boolean {
-    return this.round.subscription.isLeft(rules.filter, this.identity, offset);
+    return this.round.inputs.subscription.isLeft(rules.filter, this.identity, offset);
   }
 
   /** Deliveries by pulling. Its sender may have set any count. */

@@ -21,6 +21,7 @@ import { DispatchRound } from './dispatch-round.ts';
 import { ReceivePlan, type PlanRules } from './receive-plan.ts';
 import { ReceiveReader } from './receive-reader.ts';
 import { declaredOrder } from './receive-rules.ts';
+import { RoundBudget, type RoundInputs } from './round.ts';
 import type { SuspectTurns } from './suspect-turns.ts';
 import type { Waiter } from './waiter.ts';
 
@@ -78,7 +79,7 @@ export class ReceivePlanner {
       declaredOrder(this.#context, group, topic),
       ORDERS[request.order],
     );
-    return new DispatchRound({
+    const inputs: RoundInputs = {
       replica,
       reader: this.#reader,
       keys: this.#parts.keys(),
@@ -89,30 +90,33 @@ export class ReceivePlanner {
       order,
       hold: order === Order.NONE ? null : this.#parts.keyHolds.of(group, topic),
       turn: (this.#turn += 1),
-      nodeRoom: limits.nodeLeasesMax - this.#parts.nodeLeases(),
-      byteRoom: leaseByteRoom(this.#context, group, topic),
       allowance: this.#parts.deliveryLimits.allowance(group, topic),
+      hasKeyCursors: supports(replica, 'keyCursors'),
+      now: replica.timers.now(),
       exhausted: (groupQueue, offset, lease) =>
         letters.burySoon({ ...groupQueue, offset, lease }, EXPIRED, quotaOwnerOf(caller), () =>
           this.#wakeIn(0),
         ),
-    });
+    };
+    const nodeRoom = limits.nodeLeasesMax - this.#parts.nodeLeases();
+    const byteRoom = leaseByteRoom(this.#context, group, topic);
+    return new DispatchRound(inputs, new RoundBudget(inputs, nodeRoom, byteRoom));
   }
 
   plan(round: DispatchRound, waiter: Waiter): ReceivePlan {
-    const plan = new ReceivePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId(), round.allowed));
+    const plan = new ReceivePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId(), round.budget.allowed));
     const factor = priorityFactorOf(this.#context.replica.groups.get(this.#group)?.attributes ?? {});
     // This spreads the takes that go by level evenly among the others.
     const byLevel = (this.#served * factor) % 100 < factor;
     const othersSoFar = Math.floor((this.#served * (100 - factor)) / 100);
     round.dispatch(plan, waiter.request, this.#maySuspect(round, waiter), byLevel ? null : othersSoFar);
     if (plan.count > 0) this.#served += 1;
-    if (round.allowance !== null) {
-      round.allowed -= plan.count;
-      plan.limit = round.allowance.limit;
+    if (round.inputs.allowance !== null) {
+      round.budget.allowed -= plan.count;
+      plan.limit = round.inputs.allowance.limit;
       this.#parts.deliveryLimits.delivered(this.#group, this.#topic, plan.count);
     }
-    if (plan.suspect) this.#parts.suspects.begin(waiter, plan, round.now);
+    if (plan.suspect) this.#parts.suspects.begin(waiter, plan, round.inputs.now);
     return plan;
   }
 
@@ -130,8 +134,8 @@ export class ReceivePlanner {
     if (!round.mayHaveMessages(watch.request)) return false;
     const { arrivedAt } = watch.caller;
     const pauseMs = Math.min(watch.until, arrivedAt + MIXED_WATCH_MS) - this.#context.clock.monotonic();
-    if (round.subscription.isMixed && pauseMs > 0 && !watch.standby) {
-      round.lookAgainAt(round.now + Math.ceil(pauseMs));
+    if (round.inputs.subscription.isMixed && pauseMs > 0 && !watch.standby) {
+      round.results.lookAgainAt(round.inputs.now + Math.ceil(pauseMs));
       return false;
     }
     const { queueId, order, withRetryTopic, expression } = watch.request;
@@ -142,12 +146,14 @@ export class ReceivePlanner {
     const trial = this.newRound([watch]);
     const plan = new ReceivePlan(this.#rulesOf(watch, 0));
     trial.dispatch(plan, watch.request, this.#maySuspect(trial, watch));
-    round.include(trial);
+    round.results.include(trial.results);
     // Only a take gets past messages that no member wants, and a hold or a key may wait for that.
-    const isAwaited = trial.hold !== null || trial.subscription.wanted !== null;
+    const isAwaited = trial.inputs.hold !== null || trial.inputs.subscription.wanted !== null;
     const mustPass = (isAwaited || watch.standby) && plan.queues.length > 0;
     const available =
-      plan.count + trial.discarded.size + trial.passedOver.length > 0 || trial.spent || mustPass;
+      plan.count + trial.results.discarded.size + trial.results.passedOver.length > 0 ||
+      trial.budget.spent ||
+      mustPass;
     round.trials.set(key, available);
     return available;
   }
@@ -182,9 +188,9 @@ export class ReceivePlanner {
 
   #maySuspect(round: DispatchRound, waiter: Waiter): boolean {
     if (round.suspectCount === 0) return false;
-    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount, round.now);
-    round.lookAgainAt(nextAt);
-    return nextAt <= round.now;
+    const nextAt = this.#parts.suspects.nextAt(waiter, round.suspectCount, round.inputs.now);
+    round.results.lookAgainAt(nextAt);
+    return nextAt <= round.inputs.now;
   }
 
   #rulesOf({ request, filter, caller }: Waiter, lease: number, allowed: number = Infinity): PlanRules {

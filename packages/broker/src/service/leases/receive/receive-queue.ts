@@ -233,7 +233,7 @@ export class ReceiveQueue {
       else if (waiter.ended) this.#answer(waiter, NOTHING);
     }
     for (const waiter of this.#waiters) {
-      if (round.empty || round.spent) break;
+      if (round.empty || round.budget.spent) break;
       if (plans.has(waiter) || undecided.has(waiter)) continue;
       if (!this.#isReady(waiter)) undecided.add(waiter);
       else if (waiter.standby) onStandby.push(waiter);
@@ -246,19 +246,19 @@ export class ReceiveQueue {
     }
     this.#tellStandby(round, onStandby, plans.size > 0);
     round.catchUp((filter) => this.#hasRoomFor(filter, plans));
-    this.#limit = round.limit;
+    this.#limit = round.results.limit;
     this.#tidy(round);
     for (const waiter of this.#fresh) {
       if (plans.has(waiter) || undecided.has(waiter)) continue;
       const leftMs = waiter.until - clock.monotonic();
       if (leftMs >= FIRST_ROUND_MS_MAX) this.#fresh.delete(waiter);
       else if (leftMs > 0) this.#wakeIn(Math.ceil(leftMs));
-      else if (!round.cold && !round.spent) this.#end(waiter);
+      else if (!round.results.cold && !round.budget.spent) this.#end(waiter);
     }
-    this.#propose(plans, round.hasKeyCursors);
-    for (const move of round.moves) this.#proposeMove(move);
-    if (round.spent && plans.size === 0) this.#wakeIn(1);
-    this.#wakeIn(Math.max(1, round.nextVisibleAt - round.now));
+    this.#propose(plans, round.inputs.hasKeyCursors);
+    for (const move of round.results.moves) this.#proposeMove(move);
+    if (round.budget.spent && plans.size === 0) this.#wakeIn(1);
+    this.#wakeIn(Math.max(1, round.results.nextVisibleAt - round.inputs.now));
   }
 
   /**
@@ -295,7 +295,8 @@ export class ReceiveQueue {
   }
 
   /** Acts on what a round has found besides messages. */
-  #tidy({ discarded, passedOver, crowded, skipped, allowance }: DispatchRound): void {
+  #tidy({ inputs: { allowance }, results }: DispatchRound): void {
+    const { discarded, passedOver, crowded, skipped } = results;
     const { replica, logger } = this.#context;
     const commands: Command[] = Array.from(discarded, ([groupQueue, rows]) =>
       discardCommand(replica, groupQueue, rows),

@@ -20,12 +20,12 @@ export class RowDispatcher {
 
   constructor(queue: QueueView, leased: LeasedQueue) {
     const { round } = queue;
-    const visibleFrom = leased.rows.visibleFrom(round.now);
+    const visibleFrom = leased.rows.visibleFrom(round.inputs.now);
     this.#queue = queue;
     this.#leased = leased;
     this.#rows = leased.rows;
-    this.hasVisible = visibleFrom <= round.now;
-    round.lookAgainAt(visibleFrom);
+    this.hasVisible = visibleFrom <= round.inputs.now;
+    round.results.lookAgainAt(visibleFrom);
   }
 
   hasInvisible(): boolean {
@@ -46,8 +46,8 @@ export class RowDispatcher {
       if (!this.#leased.isAwaited(slot) || !rows.mayBeSuspect(slot) || this.#dispatched.has(slot)) continue;
       if (plan !== null && this.#queue.isLeft(plan, rows.offset(slot))) continue;
       if (this.#overtakes(slot, orderedEnd)) continue;
-      const verdict = verdictOn(rows, slot, plan?.rules ?? null, round.now);
-      if (verdict === 'wait') round.lookAgainAt(dueAt(rows, slot));
+      const verdict = verdictOn(rows, slot, plan?.rules ?? null, round.inputs.now);
+      if (verdict === 'wait') round.results.lookAgainAt(dueAt(rows, slot));
       else if (verdict === 'deliver-alone' && this.#isNext(slot)) visit(slot, dueAt(rows, slot));
     }
   }
@@ -64,9 +64,9 @@ export class RowDispatcher {
     if (!this.hasVisible) return true;
     const orderedEnd = this.#queue.orderedEndFor(plan);
     let slot = this.#positions.get(plan.rules.filter) ?? rows.start;
-    for (; slot < rows.end && plan.hasRoomIn(part) && !round.spent; slot += 1) {
+    for (; slot < rows.end && plan.hasRoomIn(part) && !round.budget.spent; slot += 1) {
       if (!this.#leased.isAwaited(slot) || !this.#isVisible(slot) || this.#dispatched.has(slot)) continue;
-      const verdict = verdictOn(rows, slot, plan.rules, round.now);
+      const verdict = verdictOn(rows, slot, plan.rules, round.inputs.now);
       if (verdict === 'discard') {
         this.#discard(slot);
         continue;
@@ -121,7 +121,7 @@ export class RowDispatcher {
     }
     const attempt = (attempts || queue.earlierAttempts(record, 0)) + 1;
     if (!plan.add(part, offset, rows.key(slot), attempt, record, 0)) return 'stop';
-    queue.round.lapsed.superseded(this.#leased, slot);
+    queue.round.inputs.lapsed.superseded(this.#leased, slot);
     // What has failed or was lost before would probably take its followers with it.
     if (attempts > 0) part.endRun(rows.key(slot));
     this.#dispatched.add(slot);
@@ -129,13 +129,21 @@ export class RowDispatcher {
   }
 
   #discard(slot: number): void {
-    this.#queue.round.unwanted(this.#queue.groupQueue, this.#rows.offset(slot), this.#rows.lease(slot));
+    this.#queue.round.results.unwanted(
+      this.#queue.groupQueue,
+      this.#rows.offset(slot),
+      this.#rows.lease(slot),
+    );
     this.#dispatched.add(slot);
   }
 
   #bury(slot: number): Outcome {
     if (this.#queue.messages.placeOf(slot) === null) return this.#isElsewhere(slot) ? 'waits' : 'passed';
-    this.#queue.round.exhausted(this.#queue.groupQueue, this.#rows.offset(slot), this.#rows.lease(slot));
+    this.#queue.round.inputs.exhausted(
+      this.#queue.groupQueue,
+      this.#rows.offset(slot),
+      this.#rows.lease(slot),
+    );
     return 'waits';
   }
 
@@ -173,12 +181,12 @@ export class RowDispatcher {
   #isVisible(slot: number): boolean {
     const { round } = this.#queue;
     const visibleAt = this.#rows.visibleAt(slot);
-    round.lookAgainAt(visibleAt);
-    return visibleAt <= round.now;
+    round.results.lookAgainAt(visibleAt);
+    return visibleAt <= round.inputs.now;
   }
 
   /** Whether this master lacks the message, and another member may have it. */
   #isElsewhere(slot: number): boolean {
-    return this.#queue.messages.isMissing(slot) && !this.#queue.round.replica.timers.leasesLost;
+    return this.#queue.messages.isMissing(slot) && !this.#queue.round.inputs.replica.timers.leasesLost;
   }
 }

@@ -10,6 +10,7 @@ import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
 import type { GroupSubscription } from '../subscriptions/group-subscription.ts';
 import type { PlannedQueue } from './receive-plan.ts';
 import type { Records } from './receive-reader.ts';
+import type { Round } from './round.ts';
 
 const READ = { countMax: 256, bytesMax: 1_048_576 };
 const PRUNED_FROM = 1_024;
@@ -22,12 +23,7 @@ interface MarkedQueue {
   readonly leased: LeasedQueue | undefined;
   readonly minOffset: number;
   readonly maxOffset: number;
-  readonly round: {
-    readonly replica: GroupPort;
-    readonly subscription: GroupSubscription;
-    readonly spent: boolean;
-    spend(messages: number, bytes: number): void;
-  };
+  readonly round: Round;
   read(offset: number, limits: ReadLimits): Records | null;
   readRow(slot: number): Buffer | 'cold' | 'gone';
   isSetAside(records: Buffer, at: number): boolean;
@@ -42,7 +38,7 @@ export class SetAside {
   /** @param wanted see `GroupSubscription.wanted` */
   constructor(queue: MarkedQueue, wanted: MessageFilter) {
     const { leased, identity, round } = queue;
-    const { subscription, replica } = round;
+    const { subscription, replica } = round.inputs;
     this.#queue = queue;
     this.#wanted = wanted;
     this.marks = subscription.setAside.marks.get(identity) ?? newMarks(replica, leased, subscription);
@@ -67,7 +63,7 @@ export class SetAside {
     const { tail } = this.marks;
     if (offset < tail.from || offset >= tail.to) Object.assign(tail, { to: offset, isFollowed: false });
     tail.from = offset;
-    while (!tail.isFollowed && tail.to < queue.maxOffset && !queue.round.spent) {
+    while (!tail.isFollowed && tail.to < queue.maxOffset && !queue.round.budget.spent) {
       const read = queue.read(tail.to, { countMax: 1, bytesMax: 0, filter: this.#wanted });
       if (read === null) break;
       tail.isFollowed = read.bytes.length > 0;
@@ -90,7 +86,7 @@ export class SetAside {
       if (record !== 'gone' && this.#queue.isSetAside(record, 0)) this.marks.offsets.add(rows.offset(slot));
       unread.row = rows.offset(slot) + 1;
       count += 1;
-      if (round.spent && count >= ROWS_MIN) return true;
+      if (round.budget.spent && count >= ROWS_MIN) return true;
     }
     const end = Math.min(unread.cursorsEnd, leased.next);
     while ((unread.cursor = Math.max(unread.cursor, this.#queue.minOffset)) < end) {
@@ -98,11 +94,11 @@ export class SetAside {
       if (read === null) return count > 0;
       for (let at = 0; at < read.bytes.length; at += recordTotalSize(read.bytes, at)) {
         this.noteWaiting(read.bytes, at);
-        round.spend(1, 0);
+        round.budget.spend(1, 0);
       }
       unread.cursor = read.nextOffset;
       count += 1;
-      if (round.spent) return true;
+      if (round.budget.spent) return true;
     }
     this.marks.unread = null;
     return count > 0;
