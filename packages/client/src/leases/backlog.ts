@@ -4,7 +4,13 @@ import type { Lease } from './lease.ts';
 /** Time after which a message that could not be started is better off with another member. */
 const WAIT_MS_MAX = 200;
 
-/** Leased messages that the application has not seen yet, oldest first; of a run only the next one. One that waits too long is given back. */
+/**
+ * Prefetched messages, oldest first. If several messages of one sharding key were leased together, only the
+ * first is listed.
+ *
+ * A prefetched message is hidden from the rest of the group, although nobody works on it. So one that has
+ * waited for 200 ms is given back, and no message is passed to the application after its lease has ended.
+ */
 export class Backlog {
   readonly #clock: Clock;
   readonly #onGivenBack: () => void;
@@ -22,12 +28,12 @@ export class Backlog {
     return this.#leases.length - this.#next;
   }
 
-  /** With the messages that follow these in their runs. */
+  /** The number of prefetched messages, including those that follow the listed ones in their runs. */
   get messages(): number {
     return this.#messages;
   }
 
-  /** Its predecessor has succeeded, so it is next. */
+  /** Puts a message first in the list, because its predecessor in a run has succeeded. */
   continueRun(lease: Lease): void {
     if (this.#next > 0) this.#leases[(this.#next -= 1)] = lease;
     else this.#leases.unshift(lease);
@@ -42,7 +48,10 @@ export class Backlog {
     this.#timer ??= this.#clock.setTimer(WAIT_MS_MAX, this.#look);
   }
 
-  /** Null if there is none. Also gives messages back, because handlers that block the event loop delay the timer. */
+  /**
+   * Removes and returns the oldest message; null if there is none. It first gives back those that have waited
+   * too long, because handlers that block the event loop delay the timer.
+   */
   take(now: number): Lease | null {
     this.#giveBackUntil(now - WAIT_MS_MAX, now);
     const lease = this.size === 0 ? null : (this.#leases[this.#next++] as Lease);

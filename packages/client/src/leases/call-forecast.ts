@@ -12,12 +12,12 @@ const WORTHWHILE_SHARE = 1 / 25;
 const PATIENCE_MS_MIN = 20;
 
 /**
- * How many handler calls will end within the next round trip, for handlers of 50 ms or more. A worker leases that many ahead, so each message
- * arrives shortly before its slot is free.
+ * Predicts how many handler calls will end within the next round trip, for handlers of 50 ms or more. A
+ * worker leases that many messages ahead, so that each arrives shortly before its slot is free.
  *
- * Each running call is compared with the latest calls that lasted at least as long. If those took 60 ms and a round trip takes 10 ms, a call
- * counts from about its 45th to its 60th millisecond. A call that has outlasted them all does not count, so nothing is leased ahead for
- * handlers that hang. Times are monotonic.
+ * Each running call is compared with the latest calls that lasted at least as long. If those took 60 ms and a
+ * round trip takes 10 ms, a call counts from about its 45th to its 60th millisecond. A call that has
+ * outlasted them all does not count, so nothing is leased ahead for handlers that hang. Times are monotonic.
  */
 export class CallForecast {
   readonly #durations: number[] = [];
@@ -30,7 +30,10 @@ export class CallForecast {
   /** The last round trip for which messages were leased ahead. */
   #roundTripMs = 0;
 
-  /** Returns whether the call is followed, which `ended` must be told. Fast handlers are not. */
+  /**
+   * Notes the start of a call. Returns whether the call is followed, which `ended` must be told. Calls of
+   * fast handlers are not.
+   */
   begun(now: number): boolean {
     if (!this.#hasLongCalls) return false;
     const grain = grainOf(now);
@@ -73,7 +76,7 @@ export class CallForecast {
     return this.#endingWithin(ms, now) >= 1 / 2 ? ms : 0;
   }
 
-  /** Also true for the first calls. */
+  /** Whether one of the remembered calls was long. It is also true until enough calls have ended. */
   get #hasLongCalls(): boolean {
     return this.#ended - this.#longAt < SAMPLES;
   }

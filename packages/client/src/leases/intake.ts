@@ -8,13 +8,13 @@ export interface IntakePorts {
   readonly clock: Clock;
   /** Number of further messages that the client could use now. */
   readonly room: () => number;
-  /** While the client has messages to go on with, the least number that is worth a request and its log entry. */
+  /** The least number of messages that is worth a request and its log entry, while the client has others to go on with. */
   readonly batchMin?: () => number;
   /** Whether the room grows with time, because it includes the calls that are about to end. */
   readonly isRoomGrowing?: () => boolean;
   /** Whether waiting requests go on standby while there is no room. By default they are cancelled. */
   readonly usesStandby?: boolean;
-  /** Gets the first message of each run, or one suspect. */
+  /** Called with the first message of each run, or with one suspect. */
   readonly deliver: (leases: readonly Lease[]) => void;
   /** Called when a request has ended. */
   readonly onAnswer: () => void;
@@ -22,53 +22,69 @@ export interface IntakePorts {
 
 interface Request {
   readonly waits: boolean;
-  /** Room that is kept for its messages. */
+  /** The room that is kept for the request's messages. */
   readonly reserved: number;
   readonly sentAt: number;
 }
 
-/** Time without room after which waiting requests are cancelled or go on standby, so that their messages go to other members. Time with room after which a standby ends. */
+/**
+ * The time without room after which waiting requests are cancelled or go on standby, so that their messages
+ * go to other members. A standby ends after the same time with room.
+ */
 const FULL_MS = 100;
 /** Time after which the room that is kept for a silent broker group goes to the others. */
 const RESERVED_MS = 500;
 /** Time for which a batch waits for the other sources that were asked under a rate. It is well within the patience of the backlog. */
 export const GATHER_MS = 100;
-/** Of one source. With these, client, master and followers all have work while an entry is being committed. */
+/**
+ * The pending requests of one source at most. With that many, client, master and followers all have work
+ * while an entry is being committed.
+ */
 const REQUESTS_MAX = 4;
-/** A slower request counts as this long, so that a failover does not pass for distance. */
+/** The longest time that a request counts for in the round trip, so that a failover does not pass for distance. */
 const ROUND_TRIP_MS_MAX = 250;
-/** While the room grows, it is looked at this often in a round trip, but with a least interval, because each request costs a log entry. */
+/**
+ * The number of looks at a growing room in one round trip, and the least time between two. Each request costs a log entry.
+ */
 const LOOKS_PER_ROUND_TRIP = 3;
 const LOOK_MS_MIN = 5;
 /** Weight of the latest request in the average round trip. */
 const LATEST_WEIGHT = 1 / 4;
 
 /**
- * Decides which source is asked for how many messages. Sources that probably have messages take turns, share the room, and are asked
- * without waiting, with several requests at once if their share fills them. At the others a request waits, for a small share that is not
- * reserved: so a client with room for one message hears of it wherever it arrives, and gets at most about twice its room plus one message
- * per source. If the rate of the group limits one of several sources, no request waits there; see `RateHints`.
+ * Decides which `LeaseSource` is asked for how many messages.
+ *
+ * A client does not know which broker group has messages. If it asked each for all its room, it would hide
+ * more messages than it can process. If it asked only one, it would miss those of the others. So there are
+ * two kinds of sources:
+ * - Sources that probably have messages take turns and share the room. Their requests do not wait, and a
+ *   source gets several at once if its share fills them.
+ * - At a drained source a request waits, for a small share that is not reserved.
+ *
+ * A client with room for one message therefore hears of it wherever it arrives, and gets at most about twice
+ * its room plus one message per source. If the rate of the group limits one of several sources, no request
+ * waits there; see `RateHints`.
  */
 export class Intake {
   readonly #ports: IntakePorts;
-  /** In the order of their turns. */
+  /** The sources, in the order of their turns. */
   readonly #sources: Set<LeaseSource> = new Set();
-  /** Those whose last response had fewer messages than were asked for. */
+  /** The sources whose last response had fewer messages than were asked for. */
   readonly #drained: WeakSet<LeaseSource> = new WeakSet();
-  /** Only sources that have some. */
+  /** The pending requests of each source that has any. */
   readonly #requests: Map<LeaseSource, Set<Request>> = new Map();
   readonly #hints: RateHints<LeaseSource> = new RateHints();
   /** The topics in which the group has had a rate. */
   readonly #rated: Set<string> = new Set();
-  /** Their sources are not asked before this time. */
+  /** The time before which no source of a topic with a rate is asked. */
   #batchAt = 0;
-  /** Those that are asked once even if they are not due. */
+  /** The sources that are asked once even if their rate says to wait. */
   readonly #urged: WeakSet<LeaseSource> = new WeakSet();
   readonly #standby: Standby = new Standby();
   #roundTripMs = 0;
   #scheduled = false;
   #hasRoom = true;
-  /** When `#hasRoom` last changed. */
+  /** The time at which `#hasRoom` last changed. */
   #changedAt = 0;
   #timer: TimerHandle | null = null;
   #timerAt = Infinity;
@@ -82,7 +98,7 @@ export class Intake {
     return this.#requests.size === 0;
   }
 
-  /** How long it has lately taken to get stored messages; 0 after the last of them. */
+  /** The recent time from a request to its messages, ms; 0 while all sources are drained. */
   get roundTripMs(): number {
     return this.#roundTripMs;
   }
@@ -104,7 +120,7 @@ export class Intake {
     });
   }
 
-  /** The application asks for a batch. */
+  /** Notes that the application asks for a batch, so that sources under a rate are asked together. */
   beginBatch(): void {
     if (this.#rated.size === 0) return;
     const now = this.#ports.clock.monotonic();
@@ -116,7 +132,7 @@ export class Intake {
     this.#hints.returned(isShort, this.#ports.clock.monotonic());
   }
 
-  /** The sources at which no request waits may have got messages since. */
+  /** Treats the sources without a pending request as if they had messages again, because they may have got some since. */
   forgetDrained(): void {
     for (const source of this.#sources) {
       if (this.#requests.has(source)) continue;
@@ -137,20 +153,23 @@ export class Intake {
     this.refill();
   }
 
-  /** The room has changed. */
+  /** Schedules new requests, because the room has changed. */
   refill(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
     this.#ports.clock.immediate(this.#fill);
   }
 
-  /** Ends all pending requests. What they have taken is still delivered. */
+  /** Ends all pending requests. The messages that they have leased are still delivered. */
   cancelAll(): void {
     this.#standby.forget();
     for (const source of this.#requests.keys()) source.cancel();
   }
 
-  /** A message has arrived without room for it. The waiting requests must bring no more, even if they were thought to be on standby. */
+  /**
+   * Stops the waiting requests from leasing messages, even if they were thought to be on standby. For use
+   * after a message has arrived without room for it.
+   */
   refuseMore(): void {
     this.#standby.begin(this.#waiting());
   }
@@ -187,7 +206,7 @@ export class Intake {
     });
   }
 
-  /** False while its rate keeps a source from being asked. */
+  /** Whether a source may be asked now. Its rate may keep it from that. */
   #isDue(source: LeaseSource, now: number): boolean {
     if (!this.#rated.has(source.topic) || this.#requests.has(source) || this.#urged.has(source)) return true;
     const hintedAt = this.#hints.dueAt(source);
@@ -198,9 +217,10 @@ export class Intake {
   }
 
   /**
-   * True if a source has to wait for more room.
+   * Divides the room among the sources, and sends their requests. Returns true if a source has to wait for
+   * more room.
    *
-   * @param lookMs time after which a source with a backlog gets another request beside its pending ones
+   * @param lookMs the time after which a source with a backlog gets another request beside its pending ones
    */
   #share(room: number, lookMs: number, now: number): boolean {
     let free = room;
@@ -208,7 +228,7 @@ export class Intake {
       for (const { reserved, sentAt } of requests) if (now - sentAt < RESERVED_MS) free -= reserved;
     const sources = [...this.#sources].filter((source) => this.#isDue(source, now));
     const stocked = sources.filter((source) => !this.#drained.has(source));
-    // It is the same for all, or a source with small requests would use up the room for which the others wait.
+    // The least batch is the same for all, or a source with small requests would use up the room for which the others wait.
     const batchMin = Math.min(this.#ports.batchMin?.() ?? 0, ...stocked.map(({ countMax }) => countMax));
     const turn = Math.max(batchMin, Math.ceil(room / stocked.length));
     let isShort = false;
@@ -255,7 +275,10 @@ export class Intake {
     return sources;
   }
 
-  /** True if a waiting request can still get messages. */
+  /**
+   * Cancels the waiting requests, or puts them on standby, once there has been no room for `FULL_MS`. Returns
+   * true if one can still get messages.
+   */
   #stopWaiting(now: number): boolean {
     const waiting = this.#waiting().filter((source) => !this.#standby.covers(source));
     if (now - this.#changedAt < FULL_MS) return waiting.length > 0;

@@ -4,25 +4,31 @@ import type { Lease } from './lease.ts';
 export interface IsolationPorts {
   readonly clock: Clock;
   readonly leaseTime: number;
-  /** False if a message ends when its time is over. */
+  /** Whether leases are extended while the application works. If not, a message ends when its lease does. */
   readonly extendsLeases: boolean;
   /** Whether the application is working on messages. */
   readonly isBusy: () => boolean;
-  /** Whether it could begin another one now. */
+  /** Whether the application could begin another message now. */
   readonly hasRoom: () => boolean;
   /** Hands the suspect to the application. `ended` must follow, unless its time runs out. */
   readonly run: (lease: Lease) => void;
-  /** `holdsBack` has changed. */
+  /** Called when `holdsBack` has changed. */
   readonly changed: () => void;
 }
 
-/** Work that has lasted this long is not waited for, so that a slow or hung handler does not stop the others. */
+/**
+ * The time for which a suspect and other messages wait for each other at most, so that a slow or hung handler
+ * does not stop the rest.
+ */
 const APART_MS = 3_000;
 const LOOK_MS = 50;
-/** A message that was delivered this often before lets a suspect of any consumer of the process go first. A suspect waits for it up to half a lease. */
+/**
+ * The number of earlier deliveries from which a message is kept apart from the suspects of all consumers in
+ * the process. It lets a suspect go first, and a suspect waits for it for up to half a lease.
+ */
 const REPEATED_FROM = 2;
 
-/** A crash ends all consumers of a process. */
+/** The state that all consumers of a process share, because a crash ends them all. */
 interface Process {
   /** The consumer that has last started a suspect. */
   latest: Isolation;
@@ -33,16 +39,24 @@ interface Process {
 const processByClock = new WeakMap<Clock, Process>();
 
 /**
- * Runs suspects: messages that have come back unsettled until only one attempt is left, and may be what ends the process. Each runs alone, and
- * the broker is told just before it begins. So a crash counts against that message only.
+ * Runs suspects alone. A suspect is a message that has come back unsettled until only one attempt is left.
+ *
+ * A crash does not show which of the running messages has caused it. If it counted against all of them, one
+ * poison message would make dead letters of healthy ones. So a suspect begins when the other messages have
+ * ended, no other message begins while it runs, and the broker is told just before it begins. A crash then
+ * counts against that message only. Neither side waits for the other for longer than `APART_MS`. See
+ * docs/decisions/0059-suspects.md.
  */
 export class Isolation {
   readonly #ports: IsolationPorts;
-  /** A broker group sends one at a time. Their leases are not extended, so another member gets one that waits for long. */
+  /**
+   * The suspects that have not begun; a broker group sends one at a time. Their leases are not extended, so
+   * another member gets one that waits for long.
+   */
   #waiting: Lease[] = [];
-  /** `since` is when the broker was told, or when the message began. */
+  /** The suspect whose turn it is. `since` is the time at which the broker was told, or at which the message began. */
   #current: { readonly lease: Lease; since: number; hasBegun: boolean } | null = null;
-  /** When the application last began another message. */
+  /** The time at which the application last began a message that is no suspect. */
   #lastBegunAt = -Infinity;
   readonly #process: Process;
   #holdsBack = false;
@@ -64,7 +78,7 @@ export class Isolation {
     this.advance();
   }
 
-  /** The application has begun a message. */
+  /** Notes that the application has begun a message that is no suspect. */
   begun(now: number): void {
     this.#lastBegunAt = now;
   }
@@ -79,13 +93,15 @@ export class Isolation {
     return isFree;
   }
 
-  /** The application has finished a message, suspect or not. */
+  /** Notes that the application has finished a message, suspect or not. */
   ended(lease: Lease): void {
     if (this.#process.repeated.size > 0) this.#process.repeated.delete(lease);
     if (this.#current?.lease === lease) this.#current = null;
   }
 
-  /** The application may have room, or may have finished its work. */
+  /**
+   * Starts the next suspect if it can. Must be called when the application may have room, or may have finished its work.
+   */
   advance(): void {
     if (this.#waiting.length === 0 && this.#current === null && !this.#holdsBack) return;
     const { clock, leaseTime, isBusy, hasRoom, changed } = this.#ports;

@@ -3,7 +3,10 @@ import { unexpectedAnswer, type RequestLimits } from '../network/broker-requests
 import { throughOutage } from '../network/retry-policy.ts';
 import { MQClientException, type MQError } from '../errors.ts';
 
-/** A settlement is repeated for this long. The broker accepts it even after the end of a lease, unless another member has the message. */
+/**
+ * The time for which a settlement is repeated. The broker accepts it even after the end of a lease, unless
+ * another member has the message.
+ */
 export const PERSISTENCE_MS = 30_000;
 export const PERSISTENT: RequestLimits = {
   timeoutMs: 5_000,

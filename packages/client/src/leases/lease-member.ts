@@ -14,7 +14,7 @@ import { LeaseSource, type SourcePorts } from './lease-source.ts';
 import { StepSender } from './step-sender.ts';
 import { TopicStarts } from './topic-starts.ts';
 
-/** What distinguishes `Worker` and `SimpleConsumer`. */
+/** The parts of a `LeaseMember` in which `Worker` and `SimpleConsumer` differ. */
 export interface LeaseRole
   extends
     Pick<IntakePorts, 'room' | 'batchMin' | 'isRoomGrowing' | 'usesStandby' | 'deliver'>,
@@ -22,14 +22,21 @@ export interface LeaseRole
     Pick<SourcePorts, 'createMessage' | 'runMax' | 'repeatLeaseTime'> {
   /** Whether the application is working on messages. */
   readonly isBusy: () => boolean;
-  /** Called when a take has ended, with or without messages. */
+  /** Called when a receive has ended, with or without messages. */
   readonly onAnswer?: () => void;
 }
 
 /** Time for which a shutdown waits until the brokers have its last settlements. */
 const LAST_REQUESTS_MS = 3_000;
 
-/** A member of a consumer group that leases its messages: its heartbeats, routes and sources. Its owner processes the messages. */
+/**
+ * The part that `Worker` and `SimpleConsumer` share: a member of a consumer group that leases its messages.
+ *
+ * It sends heartbeats, follows the routes of the subscribed topics, and keeps one `LeaseSource` for each
+ * topic and broker group. Its `Intake` asks those sources for messages, which its owner processes. A source
+ * that has left its route is no longer asked, but stays, so that its leases can still be settled. See
+ * docs/internals/leases.md.
+ */
 export class LeaseMember {
   readonly subscriptions: Subscriptions;
   readonly membership: Membership;
@@ -40,10 +47,10 @@ export class LeaseMember {
   readonly #core: ClientCore;
   readonly #net: ClientPorts['net'];
   readonly #sourcePorts: SourcePorts;
-  /** By topic and broker group. Those that have left their route may still have leases. */
+  /** The sources, by topic and broker group. A source that has left its route may still have leases. */
   readonly #sources: Map<string, LeaseSource> = new Map();
   readonly #starts: TopicStarts;
-  /** The last tick at which a topic did not exist. */
+  /** The last tick at which each topic did not exist. */
   readonly #missingAt: Map<string, number> = new Map();
   #stopped = false;
   #onIdle: (() => void) | null = null;
@@ -125,7 +132,7 @@ export class LeaseMember {
     // A missing topic may be created in any broker group, which then has to know the subscription.
     if (missing.length > 0) core.routes.learnAddresses(brokers);
     const all = brokers.map(({ brokerName }) => brokerName);
-    // Before the first heartbeat, so that a member that is refused does not take queues from members that pull.
+    // The check precedes the first heartbeat, so that a member that is refused does not take queues from members that pull.
     await Promise.all(topics.map((topic) => this.#check(topic, all)));
     await this.membership.join();
     if (this.#stopped) return;
@@ -133,7 +140,7 @@ export class LeaseMember {
     this.#followRoutes();
   }
 
-  /** The subscriptions have changed. Never rejects. */
+  /** Cancels the pending receives and tells the brokers, because the subscriptions have changed. Never rejects. */
   async changed(): Promise<void> {
     this.intake.cancelAll();
     await Promise.all(this.#noteTopics().map((topic) => this.#lookAt(topic)));
@@ -147,7 +154,7 @@ export class LeaseMember {
     this.#net.turn.flush();
   }
 
-  /** Takes no further messages. Leases can still be settled. */
+  /** Stops receiving. Leases can still be settled. */
   stopReceiving(): void {
     this.#stopped = true;
     this.intake.stop();
@@ -170,7 +177,7 @@ export class LeaseMember {
     return this.subscriptions.topics();
   }
 
-  /** Returns the subscribed topics. */
+  /** Notes the time from which each new topic is subscribed. Returns all subscribed topics. */
   #noteTopics(): string[] {
     const topics = this.#topics();
     for (const topic of topics) this.#starts.since(topic);

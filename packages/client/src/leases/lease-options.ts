@@ -64,7 +64,7 @@ export type LeaseEvents = Pick<ConsumerEvents, 'dead-letter' | 'health'>;
 export interface LeaseConfig extends SharedConfig {
   readonly leaseTime: number;
   readonly releaseOnDisconnect: boolean;
-  /** Null: the setting of the group. */
+  /** The redeliveries before a message becomes a dead letter; null for the setting of the group. */
   readonly maxReconsumeTimes: number | null;
 }
 

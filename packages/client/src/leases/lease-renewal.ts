@@ -5,19 +5,26 @@ import type { LeaseConfig } from './lease-options.ts';
 import { leaseLost, type Lease } from './lease.ts';
 import type { Overruns } from './overruns.ts';
 
-/** A lease is extended after this fraction of its time, which leaves the rest for a change of master. */
+/** The fraction of its time after which a lease is extended. That leaves the rest for a change of master. */
 const RENEWED_AFTER = 1 / 3;
 const LOOKS_PER_LEASE = 10;
-/** After a blocked event loop, the broker has this time to say whether the leases still hold. */
+/** The time that the broker has, after a blocked event loop, to say whether the leases still hold. */
 const GRACE_MS = 1_000;
 
-/** Extends the leases of running handlers, and aborts the signal of a lease that could not be extended in time. */
+/**
+ * Extends the leases of a worker's running handlers.
+ *
+ * A lease must be short, so that the messages of a frozen worker return soon, but a handler may run for much
+ * longer. So each lease is extended after a third of its time. `Lease.expiresAt` moves only when the broker
+ * has confirmed that. If it passes first, another worker may have the message, and the handler's signal is
+ * aborted.
+ */
 export class LeaseRenewal {
   readonly #config: LeaseConfig;
   readonly #clock: Clock;
   readonly #overruns: Overruns;
   readonly #leases: Set<Lease> = new Set();
-  /** Until when each lease lasts if its latest extension succeeds. All times are monotonic. */
+  /** The time until which each lease lasts if its latest extension succeeds. All times are monotonic. */
   readonly #askedUntil: WeakMap<Lease, number> = new WeakMap();
   #timer: RepeatingTimer | null = null;
   #tickedAt = 0;
@@ -30,7 +37,7 @@ export class LeaseRenewal {
     this.#overruns = overruns;
   }
 
-  /** Must be called before a handler begins. */
+  /** Starts the timer. Must be called before a handler begins. */
   start(now: number): void {
     if (this.#timer !== null) return;
     this.#tickedAt = this.#renewedAt = now;
@@ -48,7 +55,7 @@ export class LeaseRenewal {
     this.#leases.delete(lease);
   }
 
-  /** Returns the leases that it has extended until now. */
+  /** Stops the timer. Returns the leases whose handlers are still running. */
   stop(): Lease[] {
     this.#timer?.stop();
     const leases = [...this.#leases];

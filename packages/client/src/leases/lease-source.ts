@@ -35,11 +35,11 @@ export interface SourcePorts extends SettlerPorts {
   readonly random: Random;
   readonly subscriptions: Subscriptions;
   readonly createMessage: (...args: ConstructorParameters<typeof MessageExt>) => MessageExt;
-  /** See `ReceiveHeader.runMax`. */
+  /** The number of messages with one sharding key that a receive may lease together. */
   readonly runMax: () => number;
   /** The lease time for a message that was delivered before. */
   readonly repeatLeaseTime: () => number;
-  /** Differs from all others of the group. */
+  /** Returns an attempt id that differs from all others of the group. */
   readonly newAttemptId: () => string;
   /** Where the group starts in a topic if it has no offsets; null while no broker group can tell. Never rejects. */
   readonly startOf: (topic: string) => Promise<Start | null>;
@@ -53,30 +53,35 @@ export interface StandbyState {
 /** A call of `LeaseSource.receive`. */
 interface PendingReceive {
   readonly standby: StandbyState;
-  /** Aborting it ends the pending attempt, or the pause before the next one. */
+  /** The controller that ends the pending request, or the pause before the next one. */
   step: AbortController | null;
-  /** Of the replica that has the pending attempt. */
+  /** The address of the replica that has the pending request. */
   address: string | null;
   cancelled: boolean;
-  /** See `ReceiveResult.available`. */
+  /** Whether the broker has reported a message instead of leasing it, because the request was on standby. */
   available: boolean;
 }
 
 export interface Received {
   /** The first lease of each run. */
   readonly leases: Lease[];
-  /** The request was cancelled or on standby, so it may have left messages behind although it had room for them. */
+  /**
+   * Whether the request was cancelled or on standby. It may then have left messages behind, although it had room for them.
+   */
   readonly wasCutShort: boolean;
 }
 
 /** The requests that share an attempt id. */
 interface Attempt {
   readonly attemptId: string;
-  /** Of the next request. */
+  /** The repetition number of the next request. */
   repetition: number;
 }
 
-/** Leases that may be older when they arrive are extended first: a broker may have taken this client for gone meanwhile. */
+/**
+ * The age from which a lease is extended before its message is used. A broker may have taken this client for
+ * gone meanwhile.
+ */
 const FRESH_MS = 500;
 /** Time for which a broker may hold a request without messages, and the request timeout. */
 const WAIT_MS = 15_000;
@@ -86,24 +91,39 @@ const CHECK_LIMITS = { timeoutMs: 3_000 };
 const STANDBY_LIMITS = { timeoutMs: 1_000 };
 /** Pause after a refusal that an operator has to resolve. */
 const REFUSED_PAUSE_MS = 2_000;
-/** A check takes no message, so it passes at a limit of leases. It ends that fault only if the application has not asked for this long. */
+/**
+ * The time without receives after which a check may end a fault that a limit on leases has caused. A check
+ * leases no message, so it passes even at such a limit.
+ */
 const LIMIT_CHECK_MS = 60_000;
 
 /**
- * One topic in one broker group. Takes messages from any of its queues. The broker adds those of the topic that wait in the group's
- * retry topic.
+ * Receives the messages of one topic from one broker group, out of any of its queues. The broker adds the
+ * topic's messages that wait in the group's retry topic.
+ *
+ * A response can be lost after the broker has leased its messages, which would then stay hidden for a lease
+ * time. So a receive keeps its attempt id until it has a successful response, also at another replica and
+ * after it is cancelled. The broker answers a repetition with the same messages.
+ *
+ * The end of a lease is computed from the time at which its request was sent. So it is never later than the
+ * broker's, and no clocks are compared.
  */
 export class LeaseSource {
   readonly topic: string;
   readonly brokerName: string;
   readonly settler: Settler;
-  /** Of the last response; see `ReceiveResult.rateWaitMs`. */
+  /**
+   * The time for which the group's rate allows no message, according to the last response; see `ReceiveResult.rateWaitMs`.
+   */
   rateWaitMs: number | undefined = undefined;
   readonly #ports: SourcePorts;
   readonly #replicas: ServingReplicas;
   readonly #codecOf: CodecFinder;
   readonly #pending: Set<PendingReceive> = new Set();
-  /** Those that ended with a refusal. An earlier request of each may have leased messages, so the next takes continue them. */
+  /**
+   * The attempts that ended without a successful response. An earlier request of each may have leased
+   * messages, so the next receives continue them.
+   */
   readonly #unresolved: Attempt[] = [];
   readonly #watch: RequestWatch;
   /** The monotonic time before which no check is sent; `Infinity` while one is pending. */
@@ -119,7 +139,10 @@ export class LeaseSource {
     this.#codecOf = () => this.#subscription.codec;
   }
 
-  /** Messages of one queue must not be processed together if they are in order. */
+  /**
+   * The most messages for one request. In order by queue it is 1, because the messages of a queue must not be
+   * processed together.
+   */
   get countMax(): number {
     return this.#subscription.order === 'queue' ? 1 : RECEIVED_AT_ONCE_MAX;
   }
@@ -130,8 +153,8 @@ export class LeaseSource {
   }
 
   /**
-   * Takes nothing, but fixes the position of a new group. A broker group that is unavailable or lacks the topic passes, and so does a paused
-   * consumer group.
+   * Sends a receive for no messages, which stores where a new group starts. The check also passes if the
+   * broker group is unavailable or lacks the topic, or if the consumer group is paused.
    *
    * @throws MQError if the broker would refuse every request.
    */
@@ -159,12 +182,15 @@ export class LeaseSource {
     });
   }
 
-  /** It is not in the route, so no request would show when a fault has ended. */
+  /** Ends the faults of a source that has left its route. No request would show when they have ended. */
   forgetFaults(): void {
     this.#watch.succeeded();
   }
 
-  /** Must be called every second. An application that asks for no messages must still learn when a fault has ended. */
+  /**
+   * Checks a failing source again, so that an application that asks for no messages still learns when a fault
+   * has ended. Must be called every second.
+   */
   tick(): void {
     this.#watch.tick();
     if (this.#watch.isFailing && this.#pending.size === 0 && this.#ports.clock.monotonic() >= this.#checkAt)
@@ -172,8 +198,8 @@ export class LeaseSource {
   }
 
   /**
-   * Takes up to `count` messages. A request without a response is repeated with the same attempt id, so that it gets the messages that
-   * were already leased for it. Never rejects.
+   * Leases up to `count` messages. A request without a response is repeated with the same attempt id, so that
+   * it gets the messages that were already leased for it. Never rejects.
    */
   async receive(count: number, waits: boolean, standby: StandbyState): Promise<Received> {
     const pending: PendingReceive = {
@@ -190,7 +216,10 @@ export class LeaseSource {
     return { leases, wasCutShort: pending.cancelled || pending.available };
   }
 
-  /** Applies to all topics in this broker group; see `ReceiveHeader.standby`. False unless the broker has confirmed it. Never rejects. */
+  /**
+   * Begins or ends the standby of this client's waiting requests, for all topics in this broker group.
+   * Returns false unless the broker has confirmed that. Never rejects.
+   */
   async setStandby(standby: boolean): Promise<boolean> {
     const { core, newAttemptId, startOf } = this.#ports;
     // A broker without standby takes this for a check, which stores where a new group starts.
@@ -210,7 +239,7 @@ export class LeaseSource {
     }
   }
 
-  /** A request that is held by a replica that is no longer master may never get messages, so it is repeated. */
+  /** Repeats the requests that wait at a replica which is no longer master, because they may never get messages there. */
   routesChanged(): void {
     const { connections, routes } = this.#ports.core;
     const master = routes.masterOf(this.brokerName);
@@ -218,7 +247,10 @@ export class LeaseSource {
     for (const { address, step } of this.#pending) if (address !== null && address !== master) step?.abort();
   }
 
-  /** The request is repeated at another replica, which forwards it to the master as soon as there is one. */
+  /**
+   * Repeats the requests that wait at a silent replica. Another replica forwards them to the master as soon as there is
+   * one.
+   */
   brokerSilent(address: string): void {
     const held = [...this.#pending].filter((pending) => pending.address === address);
     for (const { step } of held) step?.abort();
@@ -229,7 +261,7 @@ export class LeaseSource {
     return this.#ports.subscriptions.get(this.topic) as Subscription;
   }
 
-  /** Never rejects. */
+  /** Repeats the check of a failing source. Never rejects. */
   async #checkAgain(): Promise<void> {
     this.#checkAt = Infinity;
     const start = await this.#ports.startOf(this.topic);
@@ -245,7 +277,7 @@ export class LeaseSource {
       return [];
     }
     const attempt = this.#unresolved.shift() ?? { attemptId: newAttemptId(), repetition: 0 };
-    /** Whatever the request has leased is visible again by then. */
+    /** The time by which whatever the request has leased is visible again. */
     let usefulUntil = 0;
     for (let tries = 0; !core.stopped.aborted; tries += 1) {
       if (!pending.cancelled) usefulUntil = clock.monotonic() + WAIT_MS + config.leaseTime;
@@ -281,7 +313,10 @@ export class LeaseSource {
     return [];
   }
 
-  /** The runs whose leases certainly still last. */
+  /**
+   * The runs whose leases certainly still last. Leases that may be old are extended first, and all are given
+   * back if that fails.
+   */
   #valid(runs: Lease[]): Lease[] | Promise<Lease[]> {
     const { clock, config, repeatLeaseTime } = this.#ports;
     const [first] = runs;
@@ -325,7 +360,7 @@ export class LeaseSource {
     return createRequest(RequestCode.LEDGERMQ_RECEIVE_MESSAGES, header);
   }
 
-  /** Null if the request is to be repeated. */
+  /** Sends a request to the next replica. Returns null, after a pause if necessary, if the request is to be repeated. */
   async #ask(
     pending: PendingReceive,
     command: RemotingCommand,
@@ -341,7 +376,7 @@ export class LeaseSource {
     return null;
   }
 
-  /** Null if there was no response; another replica is then tried immediately. */
+  /** Sends a request to one replica. Returns null if there was no response; another replica is then tried immediately. */
   async #askAt(
     pending: PendingReceive,
     address: string,
@@ -368,7 +403,11 @@ export class LeaseSource {
     }
   }
 
-  /** The first lease of each run. @throws ProtocolError */
+  /**
+   * Decodes a response, and returns the first lease of each run.
+   *
+   * @throws ProtocolError
+   */
   #leasesIn(response: RemotingCommand, sentAt: number, pending: PendingReceive): Lease[] {
     const { config, clock, createMessage } = this.#ports;
     const { topic, brokerName, settler } = this;
@@ -406,7 +445,7 @@ export class LeaseSource {
     if (!pending.cancelled) await this.#pause(pending, ms);
   }
 
-  /** Never rejects: the cached route may still work. */
+  /** Looks up the route again. Never rejects, because the cached route may still work. */
   async #refreshRoute(): Promise<void> {
     await this.#ports.core.routes.refresh(this.topic).catch(() => null);
   }
@@ -429,7 +468,7 @@ export class LeaseSource {
   }
 }
 
-/** Returns the first lease of each run. */
+/** Links each lease to its follower. Returns the first lease of each run. */
 function linkRuns(leases: readonly Lease[], follows: readonly number[]): Lease[] {
   for (let at = leases.length - 1; at > 0; at -= 1) {
     const lease = leases[at] as Lease;

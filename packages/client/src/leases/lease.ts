@@ -11,21 +11,26 @@ import type { Settled, Settler } from './settler.ts';
 /** A received message, which no other member of the group gets until it is settled or its time is over. */
 export class Lease implements CallSource {
   readonly message: MessageExt;
-  /** Monotonic times. The lease certainly lasts until `expiresAt`. */
+  /** The monotonic time at which the message arrived. */
   receivedAt: number;
+  /** The monotonic time until which the lease certainly lasts. */
   expiresAt: number;
-  /** For these two, see `ReceiveResult`. */
+  /** Whether the message may be what crashes its consumers, and has to run alone; see `Isolation`. */
   isSuspect = false;
+  /** Whether the group consumes the message in order. */
   isOrdered = false;
-  /** See `Overruns`. */
+  /** Whether the lease ran out while the event loop was blocked; see `Overruns`. */
   hasOverrun = false;
-  /** The next message of its run, which may begin only when this one has succeeded. */
+  /**
+   * The next message of this run, which may begin only when this message has succeeded. A run is several
+   * messages of one sharding key that were leased together.
+   */
   follower: Lease | null = null;
-  /** This message and all that follow it. */
+  /** The number of messages in the run from this one on. */
   runLength = 1;
-  /** How the application of a `SimpleConsumer` has settled it. */
+  /** The action with which the application of a `SimpleConsumer` has settled the message; null if it has not. */
   ending: SettleAction | null = null;
-  /** What its handler has emitted; null if nothing. */
+  /** The messages that the handler has emitted; null if there are none. */
   outputs: OutgoingMessage[] | null = null;
   readonly id: number;
   readonly #settler: Settler;
@@ -58,7 +63,7 @@ export class Lease implements CallSource {
     return this.#lost?.signal.aborted ?? false;
   }
 
-  /** Whether its handler has an aborted `signal`, and so may return without having done its work. */
+  /** Whether the handler has an aborted `signal`, and so may return without having done its work. */
   get isAborted(): boolean {
     return this.#isWatched && this.isLost;
   }
@@ -68,7 +73,13 @@ export class Lease implements CallSource {
     (this.#lost ??= new AbortController()).abort(reason);
   }
 
-  /** `ms` and `error` are those of a `Settlement`. */
+  /**
+   * Queues a settlement for the broker.
+   *
+   * @param settled gets the broker's result
+   * @param ms the new time of the lease, or the delay before the next delivery
+   * @param error the text of a failure, for the dead letter
+   */
   settle(action: SettleAction, settled: Settled | null, ms?: number, error?: string): void {
     const { message } = this;
     const { queueId, queueOffset } = message;
@@ -92,19 +103,25 @@ export class Lease implements CallSource {
     return run;
   }
 
-  /** The message is delivered again, or becomes a dead letter. */
+  /** Reports a failed attempt. The message is delivered again, or becomes a dead letter. */
   fail(failure: Failure, settled: Settled): void {
     const error = summaryOfFailure(failure) ?? undefined;
     this.settle(failure.final ? 'dead-letter' : 'retry', settled, failure.retryAfterMs ?? undefined, error);
   }
 
-  /** Like `fail` if the message has failed in this way for a minute. Until then it is given back, for at least `ms`. */
+  /**
+   * Reports a failure whose cause may pass. The broker counts it once the message has failed in this way for
+   * a minute. Until then the message is given back, for at least `ms`.
+   */
   failWithGrace(failure: Failure, ms: number, settled: Settled): void {
     this.#settler.withGrace = true;
     this.settle('release', settled, ms, summaryOfFailure(failure) ?? undefined);
   }
 
-  /** Others can get the message after this time, and this delivery does not count as an attempt. The rest of its run goes back too. */
+  /**
+   * Gives the message and the rest of its run back. Others can get them after `ms`, and this delivery does
+   * not count as an attempt.
+   */
   giveBack(ms = 0): void {
     for (const lease of this.run()) lease.settle('release', null, ms);
     this.follower = null;

@@ -38,7 +38,7 @@ export interface LeasedMessage<T = Buffer> extends MessageExt<T> {
   extend(ms?: number): Promise<void>;
 }
 
-/** `ms` is undefined for the default. */
+/** Settles a lease for a method of `LeasedMessage`. `ms` is undefined for the default. */
 export type Settle = (
   lease: Lease,
   action: Exclude<SettleAction, 'release'>,

@@ -11,21 +11,27 @@ import type { Settled } from './settler.ts';
 export interface OpenLeasesPorts {
   readonly clock: Clock;
   readonly leaseTime: number;
-  /** The application has settled the message. */
+  /** Called when the application has settled a message. */
   readonly onEnded: (lease: Lease) => void;
   readonly onDeadLetter: (message: MessageExt, failure: Failure) => void;
 }
 
-/** Leases that end within this multiple of the notice time share a report. */
+/** The multiple of the notice time within which ending leases share a report. */
 const REPORTED_TOGETHER = 1.25;
 
-/** The messages that the application of a `SimpleConsumer` has received and not yet settled. */
+/**
+ * The messages that the application of a `SimpleConsumer` has received and not yet settled.
+ *
+ * The broker cannot tell a lease that the application lets run out from one whose process has crashed, and
+ * only the first is a failure. So this class reports such a lease shortly before it ends. It also rejects a
+ * second, different settlement of a message, and makes a shutdown wait for the open ones.
+ */
 export class OpenLeases {
   readonly #ports: OpenLeasesPorts;
   readonly #open: Set<Lease> = new Set();
   /** Messages for which a shutdown does not wait. */
   readonly #left: WeakSet<MessageExt<unknown>> = new WeakSet();
-  /** Leases whose end needs no report: it was made, or the application has tried to settle them. */
+  /** Leases whose end needs no report, because it has been reported, or the application has tried to settle them. */
   readonly #accounted: WeakSet<Lease> = new WeakSet();
   #report: { readonly at: number; readonly cancel: () => void } | null = null;
   #prunedAt = -Infinity;
@@ -48,13 +54,15 @@ export class OpenLeases {
     return connectMessage(lease, this.#settle);
   }
 
-  /** The loop that had this message has ended. It can still be settled. */
+  /**
+   * Stops a shutdown from waiting for a message, because the loop that had it has ended. The message can still be settled.
+   */
   leave(message: MessageExt<unknown>): void {
     this.#left.add(message);
     this.#onChange?.();
   }
 
-  /** Waits up to `graceMs` until all are settled, and has the others delivered again at once. */
+  /** Waits up to `graceMs` until all messages are settled, and has the remaining ones delivered again at once. */
   async close(graceMs: number): Promise<void> {
     const { clock } = this.#ports;
     this.#report?.cancel();
@@ -71,12 +79,15 @@ export class OpenLeases {
       this.#onChange();
     });
     this.#closed = true;
-    // Their time ends now. That is no failure: the application may have stopped at another message of their batch.
+    // The leases end now. That is no failure: the application may have stopped at another message of their batch.
     for (const lease of this.#open.values()) lease.settle('extend', null, 0);
     this.#open.clear();
   }
 
-  /** One promise and one callback per message: a batch has thousands. */
+  /**
+   * Settles a message for the application. It creates only one promise and one callback, because a batch has
+   * thousands of messages.
+   */
   readonly #settle: Settle = (lease, action, given, error) =>
     new Promise<void>((resolve, reject) => {
       const { clock, leaseTime, onDeadLetter } = this.#ports;
@@ -123,7 +134,10 @@ export class OpenLeases {
     this.#report = { at, cancel: atDeadline(clock, at, () => this.#reportLapses()) };
   }
 
-  /** An application that lives and lets a lease run out reports a failure. The broker alone could not tell that from a crash. */
+  /**
+   * Tells the broker that the leases which are about to run out count as failures. The broker alone could not
+   * tell them from a crash.
+   */
   #reportLapses(): void {
     const { clock, leaseTime } = this.#ports;
     const now = clock.monotonic();
@@ -139,7 +153,7 @@ export class OpenLeases {
     }
   }
 
-  /** Its settlement has failed, so the application may settle it in another way. */
+  /** Opens a lease again whose settlement has failed, so that the application may settle it in another way. */
   #reopen(lease: Lease): void {
     lease.ending = null;
     this.#accounted.add(lease);

@@ -17,10 +17,10 @@ import type { Output } from './output-ids.ts';
 import type { SettlerPorts } from './settler.ts';
 import { bytesOf } from './worker-context.ts';
 
-/** As for a producer with default options. A single output may be larger. */
+/** The limits of a frame, which are those of a producer with default options. A single output may be larger. */
 const FRAME_MESSAGES_MAX = 64;
 const FRAME_BYTES_MAX = 131_072;
-/** After this time a step looks at the routes again, because the outputs may belong to another broker group by now. */
+/** The time after which a step looks at the routes again, because its outputs may belong to another broker group by now. */
 const RETRY_MS = 2_000;
 const LIMITS: RequestLimits = { ...PERSISTENT, retry: throughOutage(RETRY_MS, RETRY_MS), repeatable: true };
 
@@ -37,7 +37,10 @@ export interface Unsent {
   readonly error: Error;
 }
 
-/** Sends the outputs that go ahead. Those of one event-loop iteration share frames, whichever steps they belong to. */
+/**
+ * Sends non-atomic outputs, which cannot be stored with the acknowledgement of their input. The outputs of
+ * one event-loop iteration share frames, whichever steps they belong to.
+ */
 export class OutputFrames {
   readonly #ports: SettlerPorts;
   #waiting: Part[] = [];
@@ -47,10 +50,10 @@ export class OutputFrames {
   }
 
   /**
-   * Stores outputs in their order. Unlike a producer it stops at the first failure, because the later ones would overtake the
-   * repetition. Never rejects.
+   * Stores outputs in their order, and returns those that are not stored. Unlike a producer it stops at the
+   * first failure, because later outputs would overtake the repetition. Never rejects.
    *
-   * @param singly whether each gets a frame of its own
+   * @param singly whether each output gets a frame of its own
    */
   async send(queue: MessageQueue, outputs: readonly Output[], singly: boolean): Promise<Unsent | null> {
     let stored = 0;
@@ -78,7 +81,7 @@ export class OutputFrames {
     return new Promise((settle) => void this.#waiting.push({ queue, outputs, settle }));
   }
 
-  /** Never rejects. */
+  /** Sends one frame. Returns the error, or null if the frame is stored. Never rejects. */
   async #request({ brokerName, queueId }: MessageQueue, outputs: readonly Output[]): Promise<Error | null> {
     const { config, core, clock } = this.#ports;
     const { topic, sysFlag, flag, properties, body } = outputs[0] as Output;

@@ -22,7 +22,7 @@ const ADDRESS_CHARS = 16;
 export class OutputIds {
   readonly #group: string;
   readonly #lease: Lease;
-  /** By the digest of a content. */
+  /** The number of outputs so far, by the digest of their content. */
   readonly #counts = new Map<string, number>();
   #input: string | null = null;
 
@@ -45,8 +45,9 @@ export class OutputIds {
 }
 
 /**
- * The same for each delivery of an input, also from the retry topic of another broker group. RocketMQ's clients may send one `msgId`
- * several times in a millisecond, so only the log address of the first copy tells such inputs apart.
+ * A text that identifies an input in each of its deliveries, also from the retry topic of another broker
+ * group. RocketMQ's clients may send one `msgId` several times in a millisecond, so only the log address of
+ * the first copy tells such inputs apart.
  */
 function identityOf({ message, isFromRetryTopic }: Lease): string {
   const { topic, msgId, bornTimestamp, bornHost, offsetMsgId } = message;

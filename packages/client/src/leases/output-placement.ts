@@ -15,7 +15,7 @@ import { OutputIds, type Output } from './output-ids.ts';
 import type { SettlerPorts } from './settler.ts';
 
 const REPORTED_MAX = 1_000;
-/** Without an answer of a name server in this time, the known routes serve. */
+/** The time to wait for a name server. After that, the known routes serve. */
 const ROUTE_WAIT_MS = 1_000;
 const TRANSIENT: readonly number[] = [
   ResponseCode.SYSTEM_BUSY,
@@ -26,11 +26,14 @@ const TRANSIENT: readonly number[] = [
 
 /** What a step has learnt from its failed sends. */
 interface Failures {
-  /** By topic, where the last refusals said that its keys are. */
+  /** The queues of each topic's keys, according to the last refusals. */
   readonly layouts: Map<string, KeyLayout>;
-  /** By broker group, whether it may have stored outputs without saying so. */
+  /** Whether each broker group may have stored outputs without saying so. */
   readonly isInDoubt: Map<string, boolean>;
-  /** A rejection may be due to an old route or to another message of the frame. So the outputs are sent once more, one by one. */
+  /**
+   * Whether a send was rejected. That may be due to an old route or to another message of the frame, so the
+   * outputs are sent once more, one by one.
+   */
   wasRejected: boolean;
 }
 
@@ -39,8 +42,12 @@ export function isKeyed({ sysFlag, deduplicated }: OutgoingMessage): boolean {
 }
 
 /**
- * Finds the outputs that the broker group of their input cannot store: it lacks their topic, or other groups have keys of it. These are
- * sent first, with ids by which brokers recognise those of another attempt.
+ * Divides the outputs of a step into atomic and non-atomic ones, and sends the latter.
+ *
+ * One log entry can store an output together with the acknowledgement only in the broker group of the input.
+ * That is impossible if this broker group lacks the output's topic, or if others have keys of it. Such
+ * non-atomic outputs are all stored before the acknowledgement is sent, so a crash cannot lose them. They get
+ * ids by which brokers recognise the same output of another attempt.
  */
 export class OutputPlacement {
   readonly #ports: SettlerPorts;
@@ -53,7 +60,10 @@ export class OutputPlacement {
     this.#frames = frames;
   }
 
-  /** False if the output goes with its step. One without a key does so until a route says otherwise. */
+  /**
+   * Whether an output may have to be sent before the acknowledgement. An output without a key is atomic until
+   * a route says otherwise.
+   */
   mayBeNonAtomic(lease: Lease, output: OutgoingMessage): boolean {
     if (isKeyed(output)) return true;
     const { routes } = this.#ports.core;
@@ -63,7 +73,8 @@ export class OutputPlacement {
   }
 
   /**
-   * Sends those that go ahead, and returns the others. Name servers are asked only for an unknown topic and after a failure.
+   * Sends the non-atomic outputs, and returns the atomic ones. Name servers are asked only for an unknown
+   * topic and after a failure.
    *
    * @param deadline monotonic time after which nothing is repeated
    * @throws MQError if an output is rejected, or not stored in time
@@ -92,7 +103,7 @@ export class OutputPlacement {
     }
   }
 
-  /** That of the input too, because both decide where an output belongs. */
+  /** Looks up the routes of the outputs and of the input, because both decide where an output belongs. */
   async refreshRoutes({ message }: Lease, outputs: readonly Output[]): Promise<void> {
     const { core, clock } = this.#ports;
     const lookups = [message.topic, ...topicsOf(outputs)].map((topic) => core.routes.refresh(topic));
@@ -105,7 +116,10 @@ export class OutputPlacement {
     return route === null ? isKeyed(output) : !isStoredWith(routes, lease, route, output);
   }
 
-  /** The outputs of a queue keep their order. Delayed ones need a frame each, so they wait only for those of their key. */
+  /**
+   * Sends non-atomic outputs, in their order within each queue. Delayed outputs need a frame each, so they
+   * wait only for those of their key.
+   */
   async #send(lease: Lease, outputs: readonly Output[], failures: Failures): Promise<Unsent[]> {
     const { routes } = this.#ports.core;
     const placed: { output: Output; queue: MessageQueue }[] = [];
@@ -144,7 +158,11 @@ export class OutputPlacement {
   }
 }
 
-/** @param absent the broker groups of the topic that are down */
+/**
+ * The error for an output whose topic has no route.
+ *
+ * @param absent the broker groups of the topic that are down
+ */
 export function missingOutputTopic(topic: string, absent: AbsentQueues): MQError {
   const text = `no running broker group takes sends to ${topic}`;
   const details = { outcome: 'unavailable' } as const;
@@ -162,8 +180,9 @@ export function missingOutputTopic(topic: string, absent: AbsentQueues): MQError
 }
 
 /**
- * Queues that only consumers find take the outputs of inputs that are leaving too, as in a retirement. Those of other inputs would keep
- * them from ever being deleted.
+ * Whether the broker group of the input can store an output. A queue that takes no more sends still takes the
+ * outputs of inputs that are leaving too, as in a retirement. The outputs of other inputs would keep it from
+ * ever being deleted.
  */
 function isStoredWith(
   routes: Pick<RouteCache, 'peek'>,
@@ -198,7 +217,11 @@ export function isTransient(error: Error): boolean {
   );
 }
 
-/** @throws the error of a second rejection */
+/**
+ * Adds what these failed sends have shown to `failures`.
+ *
+ * @throws the error of a second rejection
+ */
 function learn(failures: Failures, unsent: readonly Unsent[]): void {
   const { layouts, isInDoubt } = failures;
   const rejection = unsent.find(({ error }) => !isTransient(error));
@@ -214,8 +237,9 @@ function learn(failures: Failures, unsent: readonly Unsent[]): void {
 }
 
 /**
- * Without a key the id chooses the queue, so that each attempt finds the broker group that knows it. Only while that group is down, or does
- * not take the output, another one gets it.
+ * The queue for a non-atomic output. Without a key, the output's id chooses the queue, so that each attempt
+ * finds the broker group that knows the id. Another broker group gets the output only while that one is down,
+ * or refuses it.
  */
 function queueFor(output: Output, route: TopicRoute | null, failures: Failures): MessageQueue | undefined {
   if (route === null) return undefined;

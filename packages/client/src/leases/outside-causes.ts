@@ -12,14 +12,20 @@ import { sharedCall } from '../network/shared-call.ts';
  */
 export type FailureCause = 'outage' | 'transient';
 
-/** Applications wrap errors. A chain of causes may be a circle. */
+/** The errors of a chain of causes that are looked at. Applications wrap errors, and a chain may be a circle. */
 const CAUSES_MAX = 4;
-/** A broker that leaves a request unanswered for this long is silent. A handler's timeout may be shorter, which proves nothing. */
+/**
+ * The time without a response after which a broker counts as silent. A handler's timeout may be shorter,
+ * which proves nothing.
+ */
 const SILENT_MS = 3_000;
 /** The time for a probe. The master may first have to store the send that has timed out. */
 const PROBE_MS = 10_000;
 
-/** What a probe has shown of a master. One of an earlier release is `responsive`, because it does not say whether it can write. */
+/**
+ * What a probe has shown of a master. A master of an earlier release is `responsive`, because it does not say
+ * whether it can write.
+ */
 type MasterState = 'healthy' | 'responsive' | 'slow' | 'silent';
 
 interface ClusterHealth {
@@ -50,7 +56,14 @@ export function clientFaultIn(error: unknown): MQError | undefined {
     );
 }
 
-/** Tells an outage of the worker's cluster from a client with a wrong address or too short a timeout, or one of another cluster. */
+/**
+ * Decides whether a failure of a handler's own client was an outage of the worker's cluster.
+ *
+ * An outage must not use up the attempts of healthy messages. But a client with a wrong address, too short a
+ * timeout or another cluster fails with the same errors, and would be retried for ever. So the check asks the
+ * worker's own name servers, and after a timeout probes the master. It uses only the fields of an error,
+ * never its text.
+ */
 export class OutageCheck {
   readonly #nameServers: NameServers;
   readonly #connections: BrokerConnections;
@@ -62,7 +75,11 @@ export class OutageCheck {
     this.#connections = connections;
   }
 
-  /** For a result of `clientFaultIn`. Never rejects. @param topic one that the worker may read */
+  /**
+   * The cause of an error that `clientFaultIn` has found. Never rejects.
+   *
+   * @param topic a topic that the worker may read, for the probe
+   */
   async causeOf(fault: MQError, topic: string): Promise<FailureCause> {
     if (fault.code === 'ERR_MQ_SHUT_DOWN') return 'transient';
     this.#asking ??= this.#ask().finally(() => (this.#asking = null));
@@ -82,7 +99,10 @@ export class OutageCheck {
     return own.length === 0 ? 'transient' : Promise.any(causes).catch((): FailureCause => 'outage');
   }
 
-  /** The first probe may have waited behind the handler's own send, such as a message that is too large for its timeout. */
+  /**
+   * Probes a master, and once more if it is slow. The first probe may have waited behind the handler's own
+   * send, such as a message that is too large for its timeout.
+   */
   async #probeTwice(address: string, topic: string): Promise<MasterState> {
     const state = await this.#probe(address, topic);
     return state === 'slow' ? this.#probe(address, topic) : state;

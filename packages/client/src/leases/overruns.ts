@@ -3,7 +3,7 @@ import { messageDetails } from '../consumer/listener-calls.ts';
 import type { LeaseConfig } from './lease-options.ts';
 import type { Lease } from './lease.ts';
 
-/** Above this the oldest are forgotten. */
+/** The overruns that are remembered at most. Beyond that, the oldest are forgotten. */
 const LEASES_MAX = 4_096;
 /** Time after which a repeated delivery is offered again, in case the first one has failed by then. */
 const REPEAT_PAUSE_MS = 1_000;
@@ -14,7 +14,13 @@ interface Overrun {
   until: number;
 }
 
-/** The leases of a worker that ran out because its event loop was blocked. */
+/**
+ * The leases of a worker that ran out because its event loop was blocked.
+ *
+ * A handler that computes for longer than `leaseTime` keeps its own lease from being extended, so the broker
+ * delivers its message again. This class keeps the same worker from running that repetition, and gives
+ * messages that come back a lease that outlasts the longest block so far.
+ */
 export class Overruns {
   readonly #config: LeaseConfig;
   readonly #byMessage = new Map<string, Overrun>();
@@ -44,13 +50,19 @@ export class Overruns {
     if (this.#byMessage.size > LEASES_MAX) this.#byMessage.delete(oldest);
   }
 
-  /** The handler has ended. If the broker does not accept its success, the message may run again after a lease time. */
+  /**
+   * Notes that the handler of an overrun has ended. If the broker does not accept its success, the message
+   * may run again after a lease time.
+   */
   ended(lease: Lease, hasSucceeded: boolean, now: number): void {
     const overrun = this.#byMessage.get(keyOf(lease));
     if (overrun !== undefined) overrun.until = hasSucceeded ? now + this.#config.leaseTime : now;
   }
 
-  /** Gives back what is running here, or has just succeeded: a request that waited during the block may have leased it again. */
+  /**
+   * Gives back the messages that are running here or have just succeeded, and returns the others. A request
+   * that waited during the block may have leased them again.
+   */
   withoutRepeats(leases: readonly Lease[], now: number): readonly Lease[] {
     if (this.#byMessage.size === 0) return leases;
     for (const [key, { until }] of this.#byMessage) if (until <= now) this.#byMessage.delete(key);

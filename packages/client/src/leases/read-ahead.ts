@@ -1,15 +1,22 @@
-/** Much shorter than the time after which a backlog is given back. */
+/**
+ * The time of work that a worker leases ahead, ms. It is much shorter than the time after which prefetched
+ * messages are given back.
+ */
 export const WINDOW_MS = 50;
 export const AHEAD_MAX = 4_096;
-/** A slower request counts as this long, so that what is leased to cover it is within the patience of the backlog. */
+/** The longest round trip that leasing ahead covers, so that prefetched messages start before they would be given back. */
 const ROUND_TRIP_MS_MAX = 100;
 const RUN_MAX = 256;
 /** Weight of the latest call in the average duration. */
 const LATEST_WEIGHT = 1 / 8;
 
 /**
- * How many messages a worker leases beyond its free slots, so that fast handlers do not wait for the broker: as many as it has lately
- * finished within 50 ms, and those that it finishes while a request is under way. Calls of 50 ms or more are left to `CallForecast`.
+ * Decides how many messages a worker leases beyond its free slots, so that fast handlers do not wait for the
+ * broker.
+ *
+ * A prefetched message is hidden from idle members, so it must start soon. The worker therefore leases as
+ * many as it has lately finished within 50 ms, plus those that it finishes while a request is under way.
+ * Calls of 50 ms or more are left to `CallForecast`.
  */
 export class ReadAhead {
   #windowAt = -Infinity;
@@ -34,7 +41,7 @@ export class ReadAhead {
     return this.#callMs < WINDOW_MS ? Math.ceil(2 * this.#callMs) : 0;
   }
 
-  /** A handler call has ended. Both times are monotonic. */
+  /** Notes that a handler call has ended. Both times are monotonic. */
   finished(startedAt: number, now: number, hasSucceeded: boolean): void {
     const ms = now - startedAt;
     this.#advance(now);
@@ -49,7 +56,11 @@ export class ReadAhead {
     return Math.max(this.#current, this.#previous);
   }
 
-  /** @param isStarved whether the handlers have run out of messages, so that they could have finished more. */
+  /**
+   * The number of messages to lease ahead.
+   *
+   * @param isStarved whether the handlers have run out of messages, so that they could have finished more.
+   */
   count(now: number, isStarved: boolean, roundTripMs: number): number {
     const windows = Math.max(isStarved ? 2 : 1, 1 + Math.min(roundTripMs, ROUND_TRIP_MS_MAX) / WINDOW_MS);
     return Math.min(AHEAD_MAX, Math.floor(windows * this.recent(now)));

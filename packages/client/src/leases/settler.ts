@@ -15,7 +15,7 @@ import { asError } from '../errors.ts';
 import { PERSISTENT, refusalOf } from './lease-answers.ts';
 import type { LeaseConfig } from './lease-options.ts';
 
-/** Gets the broker's result, or the error because of which there is none. */
+/** A callback for the broker's result of a settlement, or for the error that has prevented a result. */
 export type Settled = (result: SettleResult | Error, message: MessageExt) => void;
 
 interface Entry extends Settlement {
@@ -33,11 +33,18 @@ export interface SettlerPorts {
 
 const REQUESTS_MAX = 4;
 
-/** Sends the settlements for one topic to one broker group: those of an event-loop iteration together, and again after a failure. */
+/**
+ * Sends the settlements for one topic to one broker group: acknowledgements, extensions, releases and dead
+ * letters.
+ *
+ * Each request costs a log entry, so the settlements of one event-loop iteration share a request. A
+ * settlement names its lease and is safe to repeat, so a request is repeated through a failover, for up to
+ * `PERSISTENCE_MS`. If it still fails, no message is lost: its lease ends, and it is delivered again.
+ */
 export class Settler {
   readonly topic: string;
   readonly brokerName: string;
-  /** See `WITH_GRACE`. */
+  /** Whether requests tell the broker that a release with an error counts after a minute; see `WITH_GRACE`. */
   withGrace = false;
   readonly #ports: SettlerPorts;
   #waiting: Entry[] = [];
@@ -56,7 +63,7 @@ export class Settler {
     return this.#requests === 0 && this.#waiting.length === 0;
   }
 
-  /** The broker does not keep up, so no further messages should be taken from it. */
+  /** Whether the broker does not keep up with the settlements. No further messages should then be received from it. */
   get isBehind(): boolean {
     return this.#requests >= REQUESTS_MAX && this.#waiting.length >= SETTLED_AT_ONCE_MAX;
   }
@@ -68,7 +75,7 @@ export class Settler {
     this.#ports.clock.immediate(this.#flush);
   }
 
-  /** Sends without waiting for the end of the iteration. */
+  /** Sends the waiting settlements now, without waiting for the end of the iteration. */
   hurry(): void {
     const before = this.#requests;
     this.#sendWaiting(REQUESTS_MAX + this.#hurried);

@@ -44,7 +44,7 @@ export interface ReceiveOptions {
 interface Receiver {
   readonly max: number;
   readonly end: (result: LeasedMessage[] | Error) => void;
-  /** Its timeout is over, and it waits only for the answers that are due. */
+  /** Whether the call's timeout is over, so that it waits only for the answers that are due. */
   isLate: boolean;
 }
 
@@ -82,9 +82,9 @@ export class SimpleConsumer<T = unknown>
   readonly #isolation: Isolation;
   readonly #open: OpenLeases;
   readonly #life: Lifecycle;
-  /** In the order of their calls. */
+  /** The pending calls of `receive`, oldest first. */
   readonly #receivers: Set<Receiver> = new Set();
-  /** Cancels the end of the wait for further sources; null unless a batch waits. */
+  /** Cancels the timer of a batch that waits for further sources; null unless a batch waits. */
   #gathering: (() => void) | null = null;
 
   /**

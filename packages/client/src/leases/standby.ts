@@ -10,7 +10,7 @@ import type { LeaseSource } from './lease-source.ts';
  * costs one more round trip. One that is wrongly not leases a message, which the worker gives back before it calls `begin`.
  */
 export class Standby {
-  /** For each broker group that is on standby, the source that has said so. */
+  /** The source that has begun the standby, for each broker group that is on standby. */
   readonly #senders: Map<string, LeaseSource> = new Map();
 
   get isOn(): boolean {
@@ -21,7 +21,7 @@ export class Standby {
     return this.#senders.has(brokerName);
   }
 
-  /** @param waiting sources at which a request waits */
+  /** Puts the waiting requests of these sources on standby, or cancels them. */
   begin(waiting: readonly LeaseSource[]): void {
     for (const sources of groupBy(waiting, ({ brokerName }) => brokerName).values()) {
       // To cancel a single request costs no more.
@@ -30,18 +30,18 @@ export class Standby {
     }
   }
 
-  /** The waiting requests may lease messages again. */
+  /** Ends the standby, so that the waiting requests may lease messages again. */
   end(): void {
     for (const sender of this.#senders.values()) void sender.setStandby(false);
     this.forget();
   }
 
-  /** All requests are cancelled, so no broker needs to be told. */
+  /** Ends the standby without telling the brokers, because all requests are cancelled. */
   forget(): void {
     this.#senders.clear();
   }
 
-  /** Cancels the requests of one broker group if it does not confirm the standby. */
+  /** Begins the standby at one broker group. Cancels the requests there if it does not confirm that. */
   async #beginAt(sources: readonly LeaseSource[]): Promise<void> {
     // A source whose request is not pending may lack the permission for its topic.
     const sender = (sources.find(({ waitsAt }) => waitsAt.length > 0) ?? sources[0]) as LeaseSource;

@@ -38,9 +38,9 @@ interface WaitingStep {
   readonly reject: (error: unknown) => void;
 }
 
-/** A single step may be larger. */
+/** The size of the outputs in one request. A single step may be larger. */
 const REQUEST_BYTES_MAX = 1024 * 1024;
-/** As for a producer with default options. */
+/** The encoding of outputs, which is that of a producer with default options. */
 const ENCODING = { maxMessageSize: MAX_MESSAGE_SIZE, compressOver: 4_096 };
 const PASSING: readonly number[] = [ResponseCode.SYSTEM_BUSY, ResponseCode.SERVICE_NOT_AVAILABLE];
 const TOO_OLD: readonly number[] = [
@@ -48,12 +48,20 @@ const TOO_OLD: readonly number[] = [
   ResponseCode.VERSION_NOT_SUPPORTED,
 ];
 
-/** Acknowledges messages together with their outputs. The steps of one event-loop iteration share requests. */
+/**
+ * Sends steps. A step is the acknowledgement of a message together with the outputs that its handler has
+ * emitted.
+ *
+ * With separate requests, a crash between them would lose or repeat the outputs. So the broker stores both in
+ * one entry. Outputs that this broker group cannot store are sent first, by `OutputPlacement`. Either way, a
+ * message is acknowledged only if all its outputs are stored. The steps of one event-loop iteration share
+ * requests.
+ */
 export class StepSender {
   readonly #ports: SettlerPorts;
   readonly #ids: UniqKeyGenerator;
   readonly #names: NameCheck;
-  /** `emit` has no options. */
+  /** The check that warns of any option, because `emit` has none. */
   readonly #optionNames: NameCheck;
   readonly #frames: OutputFrames;
   readonly #placement: OutputPlacement;
@@ -71,7 +79,11 @@ export class StepSender {
     });
   }
 
-  /** @throws MQClientException ERR_MQ_BAD_MESSAGE */
+  /**
+   * Checks and encodes a message that a handler emits.
+   *
+   * @throws MQClientException ERR_MQ_BAD_MESSAGE
+   */
   readonly encode = (message: MessageInit, ignored: object): Output => {
     const { config, clock } = this.#ports;
     this.#names.check(message);
@@ -85,7 +97,8 @@ export class StepSender {
   };
 
   /**
-   * `unacknowledged`: all outputs had to be sent ahead, so an ordinary acknowledgement must follow.
+   * Stores the outputs and acknowledges their input. Returns `unacknowledged` if all outputs were non-atomic,
+   * so that an ordinary acknowledgement must follow.
    *
    * @throws MQError if an output is refused, or no broker has answered for a long time
    */
@@ -118,7 +131,7 @@ export class StepSender {
     });
   }
 
-  /** Access is denied to a request as a whole, so only steps with the same topics share one. */
+  /** Sends the waiting steps. Access is denied to a request as a whole, so only steps with the same topics share one. */
   readonly flush = (): void => {
     this.#frames.flush();
     const kinds = groupBy(
@@ -129,7 +142,7 @@ export class StepSender {
     for (const steps of kinds.values()) for (const batch of batchesOf(steps)) void this.#send(batch);
   };
 
-  /** Never rejects. */
+  /** Sends one request, and passes each step its result. Never rejects. */
   async #send(batch: readonly WaitingStep[]): Promise<void> {
     const results = await this.#ask(batch).catch(asError);
     batch.forEach(({ resolve, reject }, at) =>
@@ -165,7 +178,7 @@ export class StepSender {
   }
 }
 
-/** Null if a step has failed because of its message. */
+/** The outside cause of a step's failure; null if the step has failed because of its message. */
 export function causeOfStep(error: Error): FailureCause | null {
   if (!(error instanceof MQError)) return null;
   const code = error.responseCode ?? -1;

@@ -10,20 +10,29 @@ import type { Start } from './lease-source.ts';
 
 /** What the broker groups of a topic know of a consumer group. */
 interface Answers {
-  /** When it began to consume the topic, ms since 1970; `Infinity` if none of those that have answered knows. */
+  /**
+   * The time at which the group began to consume the topic, ms since 1970; `Infinity` if no broker group that
+   * has answered knows.
+   */
   readonly startedAt: number;
   readonly answered: number;
   /** The broker groups that are down or have not responded. */
   readonly silent: readonly string[];
 }
 
-/** Decides where a group that leases starts in a broker group in which it has no offsets: where it has started in the others. */
+/**
+ * Decides where a consumer group starts in a broker group in which it has no offsets.
+ *
+ * A topic may get queues in another broker group long after the consumer group began. Starting at their end
+ * would skip the messages that have arrived since. So the group starts at the time at which it started in the
+ * other broker groups.
+ */
 export class TopicStarts {
   readonly #config: LeaseConfig;
   readonly #core: ClientCore;
   readonly #clock: Clock;
   readonly #starts: Map<string, Promise<Start | null>> = new Map();
-  /** When each topic was first looked at, ms since 1970. */
+  /** The time at which each topic was first looked at, ms since 1970. */
   readonly #since: Map<string, number> = new Map();
 
   constructor(config: LeaseConfig, core: ClientCore, clock: Clock) {
@@ -32,21 +41,27 @@ export class TopicStarts {
     this.#clock = clock;
   }
 
-  /** When this member began to look for the topic, ms since 1970. The first call sets that time. */
+  /** The time at which this member began to look for the topic, ms since 1970. The first call sets that time. */
   since(topic: string): number {
     const since = this.#since.get(topic) ?? this.#clock.now();
     this.#since.set(topic, since);
     return since;
   }
 
-  /** Null if no broker group of the topic responds; the next call then asks again. Never rejects. */
+  /**
+   * The start of the group in a topic. Null if no broker group of the topic responds; the next call then asks
+   * again. Never rejects.
+   */
   of(topic: string): Promise<Start | null> {
     const start = this.#starts.get(topic) ?? this.#find(topic);
     this.#starts.set(topic, start);
     return start;
   }
 
-  /** A broker group that is silent may be the only one that knows the start, so it gets the time of a failover to respond. */
+  /**
+   * Asks the broker groups of the topic. A silent one may be the only one that knows the start, so it gets
+   * the time of a failover to respond.
+   */
   async #find(topic: string): Promise<Start | null> {
     const { consumeFromWhere, consumeTimestamp } = this.#config;
     if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET') return 'first';

@@ -45,7 +45,7 @@ export interface WorkerContext extends ConsumeContext {
  */
 export type WorkerHandler<T = Buffer> = (message: MessageExt<T>, context: WorkerContext) => unknown;
 
-/** `ignored` has the options that a JavaScript caller has passed. */
+/** Checks and encodes an output. `ignored` has the options that a JavaScript caller has passed. */
 type OutputEncoder = (message: MessageInit, ignored: object) => OutgoingMessage;
 
 const STEP_BYTES_MAX = 8 * 1024 * 1024;
@@ -54,7 +54,7 @@ export function bytesOf(outputs: readonly OutgoingMessage[]): number {
   return outputs.reduce((sum, { body, properties }) => sum + body.length + properties.length, 0);
 }
 
-/** Collects the outputs of one call in its lease. */
+/** The context of one handler call. It collects the call's outputs in its lease. */
 export class StepContext extends CallContext implements WorkerContext {
   readonly #lease: Lease;
   readonly #encode: OutputEncoder;
@@ -66,7 +66,7 @@ export class StepContext extends CallContext implements WorkerContext {
     this.#encode = encode;
   }
 
-  /** A function that can be taken out of the context. */
+  /** The `emit` of this call, as a function that also works when it is taken out of the context. */
   get emit(): WorkerContext['emit'] {
     return <T>(first: MessageInit | Topic<T>, second?: ValueInit<T>, third?: object) => {
       const { message, options } = messageOf(first, second, third);

@@ -37,9 +37,9 @@ import { StepContext, type WorkerHandler } from './worker-context.ts';
 
 /** Time for which a shutdown waits until the last records of the message trace are stored. */
 const TRACE_GRACE_MS = 1000;
-/** Time after which a message is delivered again if its failure has an `FailureCause`. */
+/** The time after which a message is delivered again if its failure has a `FailureCause`, and so does not count. */
 const UNCOUNTED_PAUSE_MS = 5_000;
-/** A call that lasts this long may have blocked the event loop, and so may the next one. */
+/** The duration from which a call may have blocked the event loop, as the next one may too. */
 const LONG_CALL_MS = 50;
 
 /**
@@ -78,7 +78,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
   readonly #readAhead: ReadAhead = new ReadAhead();
   readonly #forecast: CallForecast = new CallForecast();
   readonly #life: Lifecycle;
-  /** Null unless it is enabled and the worker was started. */
+  /** The message trace. Null unless it is enabled and the worker was started. */
   #trace: MessageTrace | null = null;
   #running = 0;
   /** Messages that wait for a running one of their key. */
@@ -239,6 +239,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     await this.shutdown();
   }
 
+  /** The number of further messages that this worker could use now: its free slots, plus what it leases ahead. */
   #room(): number {
     if (this.#suspended || this.#isolation.holdsBack || !this.#calls.hasMemory) return 0;
     const { size, messages } = this.#backlog;
@@ -266,7 +267,10 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#surplusTimer ??= this.#member.clock.setTimer(ms, this.#shedSurplus);
   }
 
-  /** Unless handlers are ending quickly or are about to end, an idle member can start the waiting messages sooner. */
+  /**
+   * Gives prefetched messages back, unless handlers are ending quickly or are about to end. An idle member
+   * can start them sooner.
+   */
   readonly #shedSurplus = (): void => {
     const { clock, intake } = this.#member;
     this.#surplusTimer = null;
@@ -285,6 +289,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#isolation.giveBackAll();
   }
 
+  /** Starts handlers for prefetched messages while slots are free. */
   #pump(): void {
     if (this.#pumping || this.#stopping) return;
     this.#pumping = true;
@@ -310,7 +315,10 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     if (this.#backlog.size > 0 && this.#laterPumps === 0) this.#watchSurplus();
   };
 
-  /** Handlers that compute one after the other keep timers and sockets waiting for their total time. */
+  /**
+   * Renews leases and sends settlements at once after a long call. Handlers that compute one after the other
+   * would keep timers and sockets waiting for their total time.
+   */
   #hurry(startedAt: number, now: number): void {
     if (now - Math.max(startedAt, this.#hurriedAt) < LONG_CALL_MS) return;
     this.#hurriedAt = now;
@@ -318,6 +326,7 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     this.#member.hurry();
   }
 
+  /** Calls the handler for one message, and settles its lease when the call has ended. */
   #run(lease: Lease, startedAt: number): void {
     const { clock } = this.#member;
     let hasEnded = false;
@@ -367,14 +376,18 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     if (!hasEnded) this.#renewal.add(lease);
   }
 
-  /** A success counts even after the end of its lease. */
+  /**
+   * Whether a handler that has returned is acknowledged. That is also so after the end of its lease, unless
+   * its signal was aborted or the worker has left.
+   */
   #countsSuccess(lease: Lease): boolean {
     return !lease.isAborted && !this.#hasLeft;
   }
 
   /**
-   * The message keeps its slot and its lease until its outputs are stored. The next one of its run must wait for that, because its
-   * acknowledgement would acknowledge this one too. Never rejects.
+   * Stores the outputs of a handler with its acknowledgement. The message keeps its slot and its lease until
+   * then. The next message of its run must wait too, because its acknowledgement would also acknowledge this
+   * one. Never rejects.
    */
   async #step(
     lease: Lease,
@@ -420,7 +433,10 @@ export class Worker extends EventEmitter<LeaseEvents> implements AsyncDisposable
     else lease.fail({ ...failure, retryAfterMs }, settled);
   }
 
-  /** How long an aborted handler has to end before its message goes to the next one; null unless that could break their order. */
+  /**
+   * The time that an aborted handler has to end before its message goes to another handler. Null unless
+   * running both could break an order.
+   */
   #timeToEnd(lease: Lease): number | null {
     return lease.isOrdered ? this.#config.leaseTime : null;
   }

@@ -36,7 +36,7 @@ type Name =
 const ACKNOWLEDGE: LeaseAction = { type: 'acknowledge' };
 const STALE =
   'the lease of a message has ended; it was handed out again, or the offset of the group was reset';
-/** They are encoded in one event-loop iteration. */
+/** The request modes that one response lists at most, because they are encoded in one event-loop iteration. */
 const MODES_MAX = 10_000;
 
 /** RocketMQ's POP consumption, on leases; see docs/decisions/0046-leases-on-the-wire.md. */
@@ -117,7 +117,7 @@ export function popProcessors({ service, group, clock }: ProcessorParts): Proces
     BATCH_ACK_MESSAGE: ({ body }, context) => settle(decodeBatchAck(body), ACKNOWLEDGE, context),
     /**
      * Clients use it both to keep a message and to give it back. A released lease serves for both: it can still be acknowledged, and
-     * only the next take may find that its attempts are used up.
+     * only the next receive may find that its attempts are used up.
      */
     CHANGE_MESSAGE_INVISIBLETIME({ extFields }, context) {
       const named = decodeAckHeader(extFields);

@@ -14,8 +14,9 @@ import type { RequestContext } from '../request/request-context.ts';
 const WAITING_BYTES = 1_024;
 
 /**
- * How long a request waits, and what that costs. A gateway marks one that it sends late or again. It cannot say how long its client
- * still listens, and messages taken after that would be hidden in vain.
+ * The time for which a request waits, and the memory that it uses meanwhile. A request that a gateway sends
+ * late or again does not wait: its client may stop listening at any time, and messages leased after that
+ * would be hidden in vain.
  */
 export function waitOf(
   holdMs: number,
@@ -27,7 +28,7 @@ export function waitOf(
   return { holdMs: repeated ? 0 : Math.max(0, holdMs), bytes };
 }
 
-/** Takes messages for a request of either protocol, and counts them. */
+/** Leases messages for a POP request or for one of LedgerMQ's own, and counts them. */
 export function receive(
   { leases, traffic, counters }: GroupService,
   request: Omit<ReceiveRequest, 'bytes'>,

@@ -14,6 +14,7 @@ import type { TopicParts } from '../topics/topic-auto-creation.ts';
 import type { LeaseHandle } from './lease-requests.ts';
 import type { PresentLimits } from './limits/delivery-limits.ts';
 
+/** The other services of a broker group that leases use. */
 export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'excludesPull'>, TopicParts {
   readonly otherGroups: OtherGroups;
   readonly movingLimits: PresentLimits;
@@ -26,14 +27,17 @@ export interface LeaseParts extends Omit<PullParts, 'topics' | 'limits' | 'exclu
   readonly conditionalSends: ConditionalSends;
   readonly counters: MessageCounters;
   readonly memory: Pick<MemoryBudget, 'take' | 'give'>;
-  /** See `SecondDeliveries`. */
+  /** Whether a test cluster drops this acknowledgement, so that the message is delivered twice; see `SecondDeliveries`. */
   readonly losesAcknowledgement: (group: string, topic: string, handle: LeaseHandle) => boolean;
   /** Unacknowledged messages in all replicas of this process. */
   readonly nodeLeases: () => number;
   readonly limits: PullLimits & { readonly channelExpiredTimeoutMs: number; readonly nodeLeasesMax: number };
 }
 
-/** Stands for the broker in a read from disk that several clients wait for, and that must therefore outlast any of them. */
+/**
+ * The broker's own connection, for a read from disk that several clients wait for. Such a read must outlast
+ * any one of them.
+ */
 export const OWN_CONNECTION: CallerConnection = {
   id: -1,
   remoteAddress: '',

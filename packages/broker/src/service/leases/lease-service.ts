@@ -59,17 +59,30 @@ const WATCH_FIELDS = {
 } as const;
 const GIVE_BACK = { type: 'release', delayMs: 0, counted: false, attemptsMax: null, error: null } as const;
 
-/** A take of no messages waits like a watch, but its filter and order count. */
+/**
+ * What a request is for. `subscribe` is a receive of no messages: it waits like a watch, but its filter and
+ * order join the group's subscription.
+ */
 type Purpose = 'receive' | 'subscribe' | 'watch';
 
-/** Consumption by leases: checks the requests, and puts each take into the `ReceiveQueue` of its group and topic. */
+/**
+ * The entry point for consumption by leases on the master of one broker group. See docs/internals/leases.md.
+ *
+ * A consumer that pulls needs a queue of its own. With leases, any number of members share a queue: the
+ * master hides each delivered message from the others until it is settled or its time is over.
+ *
+ * This class checks each request. It puts a receive into the `ReceiveQueue` of its group and topic, and
+ * passes settlements to `settleLeases`. The leases themselves are in the replicated `LeaseTable`. A response
+ * reports messages or a change only after its entry is applied, so the next master knows every lease that a
+ * client knows.
+ */
 export class LeaseService implements LeaseOperations {
   readonly duties: readonly Duty[];
   readonly departing: DepartingRetries;
   readonly lost: LostLeases;
   readonly #context: ServiceContext;
   readonly #parts: ReceiveQueueParts & { readonly pendingSteps: PendingSteps; readonly grace: GracePeriods };
-  /** By topic and group, and the other way round. */
+  /** The receive queues by topic and then group, and by group and then topic. */
   readonly #byTopic = new Map<string, Map<string, ReceiveQueue>>();
   readonly #byGroup = new Map<string, Map<string, ReceiveQueue>>();
   readonly #due = new Set<ReceiveQueue>();
@@ -125,7 +138,7 @@ export class LeaseService implements LeaseOperations {
   }
 
   watch(request: WatchRequest, caller: Caller, settle: Settle<Watched | NotDone>): void {
-    // A watch has no filter. Only a take shows whether its client is the member for which messages are set aside.
+    // A watch has no filter. Only a receive shows whether its client is the member for which messages are set aside.
     const mayReturn = (): boolean =>
       this.#parts.subscriptions.subscriptionOf(request.group, request.topic).keepsSetAside;
     const watched: Settle<Received | NotDone> = (result) =>
@@ -166,7 +179,7 @@ export class LeaseService implements LeaseOperations {
     return result;
   }
 
-  /** Like `settle`, for acknowledgements with outputs. */
+  /** Acknowledges messages, and stores the outputs of each one in the same entry. */
   *acknowledgeAndSend(request: StepRequest, caller: Caller): Operation<Stepped | NotDone> {
     const { replica } = this.#context;
     const { group, topic } = request;
@@ -180,7 +193,7 @@ export class LeaseService implements LeaseOperations {
     return result;
   }
 
-  /** See `Subscriptions.drop`. */
+  /** Ends a filter without members, so that the messages which only it accepts are skipped. */
   *dropFilter(group: string, topic: string, expression: string): Operation<Done | NotDone> {
     const { replica } = this.#context;
     if (!supports(replica, 'absentFilters'))
@@ -221,7 +234,7 @@ export class LeaseService implements LeaseOperations {
     );
   }
 
-  /** See `Subscriptions.covers`. */
+  /** Whether the group had this filter when it reached an offset, as far as this master knows. */
   filterCovers(queue: GroupQueue, expression: string, offset: number): boolean {
     return this.#parts.subscriptions.covers(queue, expression, offset);
   }
@@ -235,12 +248,12 @@ export class LeaseService implements LeaseOperations {
     );
   }
 
-  /** See `Subscriptions.tell`. */
+  /** The filters of a group, for another broker group that asks. Undefined if the question is not about filters. */
   tellFilters({ filtersOf, topic, hasFilters = false }: KeyQuestion): ToldFilter[] | undefined {
     return filtersOf === undefined ? undefined : this.#parts.subscriptions.tell(filtersOf, topic, hasFilters);
   }
 
-  /** See `Subscriptions.handOver`. */
+  /** Prompts the other broker groups to learn the filters of all groups, because this one may be removed soon. */
   handOverFilters(): void {
     this.#parts.subscriptions.handOver();
   }
@@ -260,7 +273,7 @@ export class LeaseService implements LeaseOperations {
     return backlogs.some((backlog) => selections?.isIn(backlog, record, 0) === true);
   }
 
-  /** Whether the group takes leases of the topic in order. */
+  /** Whether the group receives the topic in order. */
   isOrdered(group: string, topic: string): boolean {
     if (!this.isActive(group, topic)) return false;
     const { order } = this.#parts.subscriptions.subscriptionOf(group, topic);
@@ -286,7 +299,7 @@ export class LeaseService implements LeaseOperations {
     const receiveQueues = this.#byGroup.get(group);
     for (const receiveQueue of receiveQueues?.values() ?? []) receiveQueue.cancelOwner(owner);
     this.#parts.subscriptions.leave(group, owner);
-    // The entry of its last take may be under way.
+    // The entry of its last receive may be under way.
     const mayHold = receiveQueues !== undefined || replica.tables.leases.isOwner(group, owner);
     if (mayHold && this.#fault() === null) this.#parts.owners.release(group, [owner]);
   }
@@ -302,8 +315,9 @@ export class LeaseService implements LeaseOperations {
   }
 
   /**
-   * Whether a member that pulls must leave the queue alone. One that has locked it keeps it, although others take leases. Retries that no
-   * pull can reach, or that a reset has left behind, are moved to the retry topic first.
+   * Whether a member that pulls must leave the queue alone, because others lease from it. A member that has
+   * locked the queue keeps it. Retries that no pull can reach, or that a reset has left behind, are moved to
+   * the retry topic first.
    */
   excludesPull({ group, topic, queueId }: GroupQueue, caller: Caller): boolean {
     const { replica, leadership } = this.#context;
@@ -330,7 +344,7 @@ export class LeaseService implements LeaseOperations {
     return outlasting.length > 0;
   }
 
-  /** See `ReceiveResult.rateWaitMs`. */
+  /** The time for which its rate keeps the group from getting a message, ms; undefined without a rate. */
   rateWaitMs(group: string, topic: string): number | undefined {
     return this.#parts.deliveryLimits.rateWaitMs(group, topic);
   }
@@ -340,7 +354,7 @@ export class LeaseService implements LeaseOperations {
     this.#parts.deliveryLimits.becameMaster();
   }
 
-  /** Until `resume`, no lease begins or is renewed. */
+  /** Holds back all rounds and settlements until `resume`, so that no lease begins or is renewed. */
   pause(): void {
     this.#paused ??= [];
   }
@@ -352,19 +366,19 @@ export class LeaseService implements LeaseOperations {
     for (const group of this.#byGroup.keys()) this.#wakeGroup(group);
   }
 
-  /** A message became readable. */
+  /** Wakes the receives of a topic in which a message has become readable. */
   arrived(topic: string): void {
     if (this.#byTopic.size === 0) return;
     if (topic.startsWith(RETRY_TOPIC_PREFIX)) this.#wakeGroup(topic.slice(RETRY_TOPIC_PREFIX.length));
     for (const receiveQueue of this.#byTopic.get(topic)?.values() ?? []) receiveQueue.wake();
   }
 
-  /** See `OwnerWatch.forwardedClosed`. */
+  /** Notes that these clients of another replica have disconnected, so that their leases can end. */
   forwardedClosed(link: CallerConnection, addresses: ReadonlySet<string>): void {
     this.#parts.owners.forwardedClosed(link, addresses);
   }
 
-  /** Drops all waiting takes without a response. */
+  /** Drops all waiting receives without a response. */
   stop(): void {
     for (const receiveQueues of this.#byTopic.values())
       for (const receiveQueue of receiveQueues.values()) receiveQueue.stop();
@@ -458,7 +472,7 @@ export class LeaseService implements LeaseOperations {
         caller,
         forwardedFor: caller.forwardedFor,
         owner: quotaOwnerOf(caller),
-        // No message arrives there: the line decides whom a message wakes.
+        // No message arrives in this topic: the receive queue decides whom a message wakes.
         topic: '',
         queueId: 0,
         fromOffset: 0,
@@ -492,7 +506,10 @@ export class LeaseService implements LeaseOperations {
       this.#parts.owners.heard(group, client, caller);
   }
 
-  /** Starts anew in each term, at random, so that a handle from another master, or from entries that were lost, matches no later lease. */
+  /**
+   * The id for the next receive's lease. Ids start at a random number in each term, so that a handle from
+   * another master, or from entries that were lost, matches no later lease.
+   */
   #nextLeaseId(): number {
     const { leadership, random } = this.#context;
     const { term } = leadership.current();
@@ -502,7 +519,10 @@ export class LeaseService implements LeaseOperations {
     return LEASE_ID_MIN + this.#leaseIds.last;
   }
 
-  /** A former master may have lost the end of its log, and with it messages whose keys it had read. */
+  /**
+   * The cache of sharding keys for this term. A former master may have lost the end of its log, and with it
+   * messages whose keys it had read.
+   */
   #keyCache(): KeyCache {
     const { term } = this.#context.leadership.current();
     if (this.#keys.term !== term) this.#keys = { term, cache: new KeyCache() };
@@ -541,7 +561,7 @@ export class LeaseService implements LeaseOperations {
     const { clock } = this.#context;
     const until = clock.monotonic() + TURN_MS_MAX;
     if (this.#paused !== null) this.#due.clear();
-    // A line that is due again waits for the next iteration, behind the others.
+    // A receive queue that is due again waits for the next iteration, behind the others.
     for (const receiveQueue of [...this.#due]) {
       this.#due.delete(receiveQueue);
       receiveQueue.serve();

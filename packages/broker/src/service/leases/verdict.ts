@@ -4,11 +4,11 @@ import { backOffMs } from '../../machine/tables/leases/suspect-back-off.ts';
 export interface AttemptPolicy {
   /** Failures after which a message becomes a dead letter. */
   readonly attemptsMax: number;
-  /** The first attempts of a message, none of which has to run alone. */
+  /** The number of first attempts of a message, none of which has to run alone. */
   readonly sharedAttempts: number;
 }
 
-/** `wait` lasts until `dueAt`. */
+/** What happens next to a message. `deliver-alone` is for a suspect, and `wait` lasts until `dueAt`. */
 export type Verdict = 'deliver' | 'deliver-alone' | 'wait' | 'dead-letter' | 'discard';
 
 /**
@@ -26,13 +26,16 @@ export function verdictOn(rows: LeaseRows, slot: number, policy: AttemptPolicy |
   return rows.attempts(slot) >= (policy?.sharedAttempts ?? 0) ? 'deliver-alone' : 'deliver';
 }
 
-/** The same when its consumer reports a failure. `wait` is for the retry. */
+/** What happens to a message whose consumer reports a failure. `wait` means a retry. */
 export function verdictOnFailure(rows: LeaseRows, slot: number, attemptsMax: number): Verdict {
   if (rows.hasSucceeded(slot)) return 'discard';
   return earlierFailures(rows, slot) + 1 >= attemptsMax ? 'dead-letter' : 'wait';
 }
 
-/** When the message may be delivered again. If its owner is gone, the back-off is already part of its time. */
+/**
+ * The time at which a message may be delivered again, by the group clock. If its owner is gone, `visibleAt`
+ * already includes the back-off.
+ */
 export function dueAt(rows: LeaseRows, slot: number): number {
   return rows.visibleAt(slot) + (rows.isHeld(slot) ? backOffMs(rows, slot) : 0);
 }
@@ -48,7 +51,7 @@ export function wasAlone(rows: LeaseRows, slot: number, { sharedAttempts }: Atte
   return earlier - earlierFailures(rows, slot) >= SUSPECT_AFTER && earlier >= sharedAttempts;
 }
 
-/** Whether crashes or lapses have used up its attempts, rather than reported failures. */
+/** Whether crashes or expired leases have used up a message's attempts, rather than reported failures. */
 export function endsUnsettled(rows: LeaseRows, slot: number): boolean {
   return rows.mayBeSuspect(slot) || rows.isUnreported(slot);
 }

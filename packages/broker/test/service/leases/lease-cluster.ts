@@ -150,7 +150,7 @@ export class LeaseCluster {
     return (await this.received(change, caller)).messages;
   }
 
-  /** Takes and acknowledges until nothing is left. */
+  /** Receives and acknowledges until nothing is left. */
   async drain(change: Partial<ReceiveRequest> = {}): Promise<string[]> {
     const bodies: string[] = [];
     for (

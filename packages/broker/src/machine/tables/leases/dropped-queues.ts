@@ -6,7 +6,7 @@ const KEYS_PER_TURN = 2_000;
 /** Queues that a reset or a deletion has removed. One may have 100,000 rows in the state database, so checkpoints list them gradually. */
 export class DroppedQueues {
   #dropped: LeasedQueue[] = [];
-  /** The first of them in each place, which is the one whose rows the running checkpoint may have claimed. */
+  /** The first dropped queue for each group, topic and queue id. The running checkpoint may have claimed its rows. */
   readonly #first = new Map<string, LeasedQueue>();
   /** The keys that the running checkpoint has yet to delete. */
   readonly #claimed: Iterator<string, void>[] = [];
@@ -17,19 +17,22 @@ export class DroppedQueues {
     if (!this.#first.has(key)) this.#first.set(key, queue);
   }
 
-  /** The queue that was in this place at the last `claim`, if it has been dropped since. */
+  /** The queue that had this group, topic and id at the last `claim`, if it has been dropped since. */
   former(groupQueue: GroupQueue): LeasedQueue | undefined {
     return this.#first.size === 0 ? undefined : this.#first.get(rowKey(groupQueue, HEAD));
   }
 
-  /** See `RowTable.takeChanges`. */
+  /** Assigns the queues that were dropped so far to the checkpoint that begins; see `RowTable.takeChanges`. */
   claim(): void {
     this.#claimed.push(keysOf(this.#dropped));
     this.#dropped = [];
     this.#first.clear();
   }
 
-  /** Empty at the end. They must be deleted before any row is written, because a later queue in the same place has the same keys. */
+  /**
+   * The next keys for the checkpoint to delete; empty at the end. They must be deleted before any row is
+   * written, because a later queue with the same group, topic and id has the same keys.
+   */
   nextKeys(): string[] {
     const keys: string[] = [];
     for (

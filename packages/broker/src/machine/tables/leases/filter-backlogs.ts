@@ -2,7 +2,10 @@ import type { ledgermq } from '#generated/command.js';
 import { machineLimits } from '../../machine-limits.ts';
 import type { Plain } from '../../proto-fields.ts';
 
-/** See command.proto. A change replaces the object, so a checkpoint may keep it. */
+/**
+ * The messages of one queue that wait for one filter; see command.proto. A change replaces the object, so a
+ * checkpoint may keep it.
+ */
 export type FilterBacklog = Plain<ledgermq.machine.FilterBacklog>;
 export type BacklogAdvance = Plain<ledgermq.machine.BacklogAdvance>;
 /** The filters that decide which messages of its ranges belong to a backlog. */
@@ -22,7 +25,10 @@ export function seekIn({ ranges }: FilterBacklog, offset: number): number {
   return at === ranges.length ? Infinity : Math.max(offset, ranges[at] as number);
 }
 
-/** The messages of a backlog from this offset on. If it begins earlier, they are taken to be evenly spread. */
+/**
+ * The number of a backlog's messages from this offset on. If the backlog begins earlier, they are assumed to
+ * be evenly spread.
+ */
 export function messagesIn({ ranges, count }: FilterBacklog, offset: number): number {
   const all = Math.max(1, count);
   if (offset <= (ranges[0] as number)) return all;
@@ -37,7 +43,7 @@ export function isSameSelection(a: Selection, b: Selection): boolean {
   );
 }
 
-/** Whether a command may add this to a queue whose next offset is `next`. */
+/** Whether a command may add this backlog to a queue whose next offset is `next`. */
 export function isWellFormedBacklog({ ranges, readers }: FilterBacklog, next: number): boolean {
   return (
     ranges.length > 0 &&
@@ -60,9 +66,9 @@ export function isWellFormedBacklog({ ranges, readers }: FilterBacklog, next: nu
  * `paid || viewed`, the served filter `paid` and the range from 100 to 900. See docs/decisions/0097-filter-backlogs.md.
  */
 export class FilterBacklogs {
-  /** In the order of their creation. */
+  /** The backlogs, in the order of their creation. */
   all: readonly FilterBacklog[] = [];
-  /** The number of changes other than those of takes, which only add messages at the end. */
+  /** The number of changes, apart from those of receives, which only add messages at the end. */
   revision = 0;
 
   /** The lowest offset of any backlog; Infinity if there is none. */
@@ -72,7 +78,7 @@ export class FilterBacklogs {
     return first;
   }
 
-  /** See `messagesIn`. */
+  /** The estimated number of messages in all backlogs from this offset on. */
   countFrom(offset: number): number {
     let sum = 0;
     for (const backlog of this.all) sum += messagesIn(backlog, offset);

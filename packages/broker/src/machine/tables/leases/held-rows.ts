@@ -7,7 +7,9 @@ interface Leases {
   queuesIn(group: string, topic: string): Iterable<LeasedQueue>;
 }
 
-/** The messages of a topic for one group: in the topic, and with this key in the group's retry topic. */
+/**
+ * The messages of a topic for one group: those in the topic, and those in the group's retry topic whose key is `retryKey`.
+ */
 export interface HeldScope {
   readonly group: string;
   readonly topic: string;
@@ -40,7 +42,10 @@ export function countHeld(leases: Leases, scope: HeldScope): number {
   return count;
 }
 
-/** A master plans from the applied state, but one of its entries may be applied after it has stopped waiting for it. */
+/**
+ * Whether a command would exceed the group's concurrency. A master plans from the applied state, but one of
+ * its entries may be applied after it has stopped waiting for it.
+ */
 export function exceedsLimit({ group, limit, queues }: CommandOf<'takeLeases'>, leases: Leases): boolean {
   if (limit === undefined) return false;
   const taken = queues.reduce((sum, part) => sum + handedOutIn(part), 0);

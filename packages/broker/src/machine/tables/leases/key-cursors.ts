@@ -2,16 +2,19 @@ import type { ledgermq } from '#generated/command.js';
 import type { Plain } from '../../proto-fields.ts';
 import type { LeaseRows } from './lease-rows.ts';
 
-/** See command.proto. */
+/** The range of offsets, and the number, of the waiting messages of one key or tag; see command.proto. */
 export type KeyCursor = Plain<ledgermq.machine.KeyCursor>;
 
-/** See `KeyCursor.kind`. The numbers are stored in the log. */
+/**
+ * What a cursor collects: a sharding key, a tag's messages without keys, or a tag's messages with keys. The
+ * numbers are stored in the log.
+ */
 export const CursorKind = { KEY: 0, TAG: 1, KEYED_TAG: 2 } as const;
 export type CursorName = Pick<KeyCursor, 'key' | 'kind'>;
 
 const KEYS = 2 ** 32;
 
-/** Tells the cursors of a queue apart. For that of a sharding key, it is the key. */
+/** A number that tells the cursors of a queue apart. For the cursor of a sharding key, it is the key's hash. */
 export function cursorIdOf({ key, kind }: CursorName): number {
   return key + kind * KEYS;
 }
@@ -21,22 +24,36 @@ export function tagCursorName(tagsCode: number, hasKey: boolean): CursorName {
   return { key: tagsCode >>> 0, kind: hasKey ? CursorKind.KEYED_TAG : CursorKind.TAG };
 }
 
-/** The messages of a cursor from this offset on. If it begins earlier, they are taken to be evenly spread. */
+/**
+ * The number of a cursor's messages from this offset on. If the cursor begins earlier, they are assumed to be
+ * evenly spread.
+ */
 export function messagesFrom({ first, last, count }: KeyCursor, offset: number): number {
   return first >= offset ? count : Math.ceil((count * Math.max(0, last + 1 - offset)) / (last + 1 - first));
 }
 
-/** For each key or tag of a queue that takes have passed over, where its remaining messages are. They have no state of their own. */
+/**
+ * The cursors of one queue: for each key or tag that receives have passed over, the range of offsets that has
+ * its remaining messages.
+ *
+ * With order by key, receives must get past the messages of a busy key and find them again later. A row for
+ * each would let one slow key fill the lease table. A cursor has a fixed size, however many messages wait at
+ * it. These messages are unacknowledged, and have never been delivered. While a key has a cursor, its new
+ * messages join it, so that they cannot overtake.
+ *
+ * Example: key A has a row at offset 0, and its next messages are at 2, 3 and 900. Its cursor has `first` 2,
+ * `last` 900 and `count` 3. See docs/decisions/0060-key-cursors.md.
+ */
 export class KeyCursors {
-  /** By `cursorIdOf`. Null until there is one: most queues never have any. */
+  /** The cursors by `cursorIdOf`. Null until there is one: most queues never have any. */
   #byKey: Map<number, KeyCursor> | null = null;
   /** The keys that may have no row, those that have waited longest first. Not replicated: it only saves going through all cursors. */
   #maybeFree: Set<number> | null = null;
-  /** Null if it has to be searched for. */
+  /** The cached lowest offset of any cursor. Null if it has to be searched for. */
   #first: number | null = Infinity;
   #tagCount = 0;
 
-  /** The cursors of tags. */
+  /** The number of cursors that belong to tags. */
   get tagCount(): number {
     return this.#tagCount;
   }
@@ -57,13 +74,13 @@ export class KeyCursors {
     return this.#byKey?.get(key);
   }
 
-  /** Whether this offset lies within that cursor. */
+  /** Whether an offset lies within the range of the named cursor. */
   spans(name: CursorName, offset: number): boolean {
     const cursor = this.get(cursorIdOf(name));
     return cursor !== undefined && cursor.first <= offset && offset <= cursor.last;
   }
 
-  /** In an order that differs between replicas. */
+  /** All cursors, in an order that differs between replicas. */
   all(): Iterable<KeyCursor> {
     return this.#byKey?.values() ?? [];
   }
@@ -81,14 +98,14 @@ export class KeyCursors {
     if (this.#byKey?.has(key) === true) this.#maybeFree?.add(key);
   }
 
-  /** See `messagesFrom`. */
+  /** The estimated number of messages at all cursors from this offset on. */
   countFrom(offset: number): number {
     let sum = 0;
     for (const cursor of this.all()) sum += messagesFrom(cursor, offset);
     return sum;
   }
 
-  /** Adds messages behind those that the key has. */
+  /** Adds messages at the end of a cursor, and creates the cursor if necessary. */
   append({ key, kind, first, last, count }: KeyCursor): void {
     const id = cursorIdOf({ key, kind });
     const known = this.get(id);

@@ -2,7 +2,7 @@ import { pairKey } from '../../table.ts';
 
 /** A client that holds messages for a consumer group. */
 export interface LeaseOwner {
-  /** See `pairKey`. */
+  /** The `pairKey` of the group and the name. */
   readonly key: string;
   readonly group: string;
   readonly name: string;
@@ -27,7 +27,7 @@ export class LeaseOwners {
     return this.#byKey.values();
   }
 
-  /** 0 if the client holds nothing. */
+  /** The number of a client; 0 if it holds nothing. */
   numberOf(group: string, name: string): number {
     return this.#byKey.get(pairKey(group, name))?.number ?? 0;
   }
@@ -36,7 +36,7 @@ export class LeaseOwners {
     return this.#byNumber[number]?.name ?? null;
   }
 
-  /** Counts rows for a client, and returns its number. Each of them needs a `release`. */
+  /** Counts rows for a client, and returns its number. Each row needs a `release`. */
   retain(group: string, name: string, rows: number): number {
     if (name === '' || rows === 0) return 0;
     const key = pairKey(group, name);

@@ -6,13 +6,13 @@ const VISIBLE_AT = 1;
 const LEASE = 4;
 const KEY = 5;
 const OWNER = 6;
-/** Attempts times 4, plus the flags. */
+/** The word that holds the attempts times 4, plus the flags `USED` and `HELD`. */
 const STATE = 7;
 const USED = 1;
 const HELD = 2;
 const ATTEMPTS_MAX = 2 ** 30 - 1;
 const SIZE = 8;
-/** Excused attempts times 16, plus the flags, plus the `Order`. */
+/** The word that holds the uncounted attempts times 16, plus the flags below, plus the `Order`. */
 const MARKS = 9;
 const ORDER_BITS = 3;
 const FOLLOWS = 4;
@@ -22,31 +22,41 @@ const SUCCEEDED = 2 ** 29;
 const UNREPORTED = 2 ** 30;
 const OVERTAKEN = 2 ** 31;
 
-/** A stricter order has a greater number. The numbers are stored in the log. */
+/** The orders in which a group may consume. A stricter order has a greater number. The numbers are stored in the log. */
 export const Order = { UNSTATED: 0, NONE: 1, KEY: 2, QUEUE: 3 } as const;
-/** Attempts that have ended unsettled, from which on a message can be a suspect. A rule of the log. */
+/**
+ * The number of unsettled attempts from which a message can be a suspect. Applying an entry depends on it, so
+ * it must not change.
+ */
 export const SUSPECT_AFTER = 2;
 
 const GROWTH = 1.5;
-/** With these two, a message never takes more than 80 bytes once its queue has more than a few. */
+/**
+ * The slots per row that an array keeps at most. With this and `GROWTH`, a row never takes more than 80 bytes
+ * once its queue has more than a few.
+ */
 const SLOTS_PER_ROW_MAX = 2;
 const SLOTS_MIN = 8;
 
-/** What the rows of one take have in common. */
+/** What the rows of one receive have in common. */
 export interface Holder {
   readonly lease: number;
   readonly owner: number;
   readonly visibleAt: number;
   readonly order: number;
-  /** See `LeaseRows.isUncounted`. */
+  /** Whether the attempt does not count as a failure if it ends unsettled; see `LeaseRows.isUncounted`. */
   readonly excused: boolean;
-  /** See `LeaseRows.isUnreported`. */
+  /** Whether the attempt is counted in advance; see `LeaseRows.isUnreported`. */
   readonly unreported: boolean;
 }
 
 /**
- * The unacknowledged messages of one group in one queue, by ascending offset, in one typed array. A row is addressed by its slot,
- * which is valid until `open` or `tidy` is called. Removed rows leave unused slots.
+ * The rows of one group in one queue. A row is the state of one unacknowledged message: its lease id, owner,
+ * attempts, and the time at which it is visible.
+ *
+ * A broker group may have very many rows, so they are not objects, but 40 bytes each in one typed array, by
+ * ascending offset. A row is addressed by its slot, which is valid until `open` or `tidy` is called. Removed
+ * rows leave unused slots.
  */
 export class LeaseRows {
   #doubles: Float64Array;
@@ -57,11 +67,11 @@ export class LeaseRows {
   #heldCount = 0;
   #bytes = 0;
   #suspectCount = 0;
-  /** Rows by their `order`. */
+  /** The number of rows with each `order`. */
   readonly #orderCounts = [0, 0, 0, 0];
-  /** The ascending offsets of each key. Null until it is needed, which it never is without an order. */
+  /** The ascending offsets of each key's rows. Null until it is needed, which it never is without an order. */
   #byKey: Map<number, number[]> | null = null;
-  /** No row is visible earlier. */
+  /** A time before which no row is visible. */
   #visibleFrom = Infinity;
 
   constructor(doubles: Float64Array = new Float64Array(SLOTS_MIN * DOUBLES)) {
@@ -73,7 +83,7 @@ export class LeaseRows {
     return this.#count;
   }
 
-  /** See `isHeld`. */
+  /** The number of rows that were handed out and not released. */
   get heldCount(): number {
     return this.#heldCount;
   }
@@ -83,7 +93,7 @@ export class LeaseRows {
     return this.#bytes;
   }
 
-  /** See `mayBeSuspect`. */
+  /** The number of rows for which `mayBeSuspect` is true. */
   get suspectCount(): number {
     return this.#suspectCount;
   }
@@ -112,12 +122,12 @@ export class LeaseRows {
     return this.#doubles[slot * DOUBLES + OFFSET] as number;
   }
 
-  /** By the group clock, ms. */
+  /** The end of the message's lease or retry delay, by the group clock, ms. */
   visibleAt(slot: number): number {
     return this.#doubles[slot * DOUBLES + VISIBLE_AT] as number;
   }
 
-  /** 0 if the message has never been handed out. */
+  /** The lease id of the last delivery; 0 if the message has never been handed out. */
   lease(slot: number): number {
     return this.#word(slot, LEASE);
   }
@@ -127,7 +137,7 @@ export class LeaseRows {
     return this.#word(slot, KEY);
   }
 
-  /** See `LeaseOwners`. */
+  /** The number that `LeaseOwners` has for the client that holds the message; 0 if there is none. */
   owner(slot: number): number {
     return this.#word(slot, OWNER);
   }
@@ -151,12 +161,12 @@ export class LeaseRows {
     return this.#word(slot, MARKS);
   }
 
-  /** The strictest order that the group had asked for at a take of the message. Version 3 stored a key only for order by key. */
+  /** The strictest order that the group had asked for at a receive of the message. Version 3 stored a key only for order by key. */
   order(slot: number): number {
     return this.marks(slot) & ORDER_BITS || (this.key(slot) === 0 ? Order.NONE : Order.KEY);
   }
 
-  /** Whether it was last handed out in a run, behind an earlier message of its key. */
+  /** Whether the message was last handed out in a run, behind an earlier message of its key. */
   follows(slot: number): boolean {
     return (this.marks(slot) & FOLLOWS) !== 0;
   }
@@ -191,7 +201,7 @@ export class LeaseRows {
     return this.isHeld(slot) && this.visibleAt(slot) > now;
   }
 
-  /** Whether it follows a message of its run that has since gone to another take. */
+  /** Whether the message follows one of its run that has since gone to another receive. */
   hasLostItsRun(slot: number): boolean {
     if (!this.follows(slot)) return false;
     for (const offset of this.offsetsOf(this.key(slot)) ?? []) {
@@ -202,12 +212,12 @@ export class LeaseRows {
     return false;
   }
 
-  /** Whether later messages of its key have gone ahead while it was set aside. It is not part of their runs. */
+  /** Whether later messages of the key have gone ahead while this message was set aside. It is not part of their runs. */
   isOvertaken(slot: number): boolean {
     return this.marks(slot) >= OVERTAKEN;
   }
 
-  /** The mark lasts until the message is handed out. */
+  /** Marks a message as overtaken, until it is handed out. */
   setOvertaken(slot: number): void {
     this.#words[slot * WORDS + MARKS] = this.marks(slot) | OVERTAKEN;
   }
@@ -253,7 +263,7 @@ export class LeaseRows {
     return end;
   }
 
-  /** Rows by owner, without those that have none. */
+  /** The number of rows of each owner. Rows without an owner are left out. */
   countByOwner(): Map<number, number> {
     const counts = new Map<number, number>();
     for (let slot = this.#start; slot < this.#end;) {
@@ -285,7 +295,10 @@ export class LeaseRows {
     return slot;
   }
 
-  /** Like `open`, for ascending offsets that lie anywhere between the rows. Returns their slots. */
+  /**
+   * Makes room for rows with ascending offsets that lie anywhere between the existing rows. Returns their
+   * slots; `put` must fill each.
+   */
   openEach(offsets: readonly number[]): number[] {
     const count = offsets.length;
     if ((this.#end + count) * DOUBLES > this.#doubles.length) this.#rebuild(this.#count + count);
@@ -315,10 +328,10 @@ export class LeaseRows {
     this.#index(slot);
   }
 
-  /** Begins an attempt, or renews it if its take is repeated. The caller releases the former owner. */
+  /** Begins an attempt, or renews it if its receive is repeated. The caller releases the former owner. */
   handOut(slot: number, holder: Holder, attempt: number, size: number, follows: boolean): void {
     const isRepeated = this.isHeld(slot) && this.lease(slot) === holder.lease;
-    // The late repetition of a take must not undo an extension.
+    // The late repetition of a receive must not undo an extension.
     this.schedule(slot, Math.max(this.visibleAt(slot), holder.visibleAt));
     this.assign(slot, holder.lease, attempt, true);
     this.setOwner(slot, holder.owner);
@@ -404,7 +417,10 @@ export class LeaseRows {
     (this.#orderCounts[this.order(slot)] as number) += change;
   }
 
-  /** Rows of one key are added in the order of their offsets, except for messages from a backlog. */
+  /**
+   * Adds a row to the index of keys. The rows of a key arrive in the order of their offsets, except for
+   * messages from a backlog.
+   */
   #index(slot: number): void {
     const key = this.key(slot);
     if (this.#byKey === null || key === 0) return;

@@ -70,18 +70,33 @@ class GroupLeases extends Map<string, Map<number, LeasedQueue>> {
 
 /** Blocks that a checkpoint encodes in one event-loop iteration. */
 const BLOCKS_PER_TURN = 32;
-/** Blocks that one `ReleaseOwners` changes, each of which a running checkpoint may have to copy first. A rule of the log. */
+/**
+ * The blocks that one `ReleaseOwners` changes at most, because a running checkpoint may have to copy each
+ * first. Applying an entry depends on this number, so it must not change.
+ */
 const RELEASED_BLOCKS_MAX = 64;
-/** Rows by which messages from backlogs may exceed the limits on leases; see `reserveFor`. A rule of the log. */
+/**
+ * The rows by which messages from backlogs may exceed the limits on leases; see `reserveFor`. Applying an
+ * entry depends on this number, so it must not change.
+ */
 const BACKLOG_RESERVE = 1_024;
 
 /**
- * The messages that consumer groups have taken and not acknowledged. The master chooses the messages, and the table accepts its
- * choice if that is still possible. The first unacknowledged offset of a queue is stored as the group's consumer offset, so a queue
- * without such messages has no state here. See docs/decisions/0045-leases.md.
+ * The replicated state of all leases: for each group and queue, the messages that were passed and are not yet
+ * acknowledged.
+ *
+ * The master chooses messages, and the table accepts its choice if that is still possible when the entry is
+ * applied. The table reads no message and no clock, so all replicas reach the same state. Three rules hold:
+ * - Every message before a queue's `next` is done, or has a row, or is at a cursor or in a backlog.
+ * - A row is handed out with another lease id only when it is visible, and a settlement changes it only with
+ *   its present lease id. The exception is a late success, which the master vouches for.
+ * - The first unacknowledged offset of a queue is stored as the group's consumer offset, so a queue without
+ *   such messages has no state here.
+ *
+ * See docs/internals/leases.md and docs/decisions/0045-leases.md.
  */
 export class LeaseTable extends RowTable<Row> {
-  /** The lease ids of recent takes by their attempt keys, in `successor`. */
+  /** The lease ids of recent receives, by their attempt keys. A receipt has its lease id in the field `successor`. */
   readonly attempts: Receipts = new Receipts('take/', machineLimits.leaseAttemptsMax);
   #groups = new Map<string, GroupLeases>();
   /** The groups with leases in each topic. */
@@ -162,7 +177,7 @@ export class LeaseTable extends RowTable<Row> {
     return this.#roomIn(queue.group, queue) + BACKLOG_RESERVE;
   }
 
-  /** See `LeaseRows.bytes`. */
+  /** The size of the messages that have rows, in all groups; see `LeaseRows.bytes`. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -176,7 +191,7 @@ export class LeaseTable extends RowTable<Row> {
     return this.#count > 0 && this.#groups.get(group)?.has(topic) === true;
   }
 
-  /** Undefined if the group has no unacknowledged message in the queue. */
+  /** The state of a group in a queue. Undefined if the group has no unacknowledged message there. */
   of(group: string, topic: string, queueId: number): LeasedQueue | undefined {
     return this.#groups.get(group)?.get(topic)?.get(queueId);
   }
@@ -208,12 +223,15 @@ export class LeaseTable extends RowTable<Row> {
     return slot >= 0 && rows?.lease(slot) === lease && !rows.hasSucceeded(slot);
   }
 
-  /** The lease id of the last take with this key. */
+  /** The lease id of the last receive with this key. */
   leaseOfAttempt(attemptKey: string): number | undefined {
     return this.attempts.get(attemptKey)?.successor;
   }
 
-  /** A consumer offset was committed. A reset ends the leases that `slotsKeptBy` does not name, any other commit those before the offset. */
+  /**
+   * Follows the commit of a consumer offset. A reset ends the leases that `slotsKeptBy` does not name. Any
+   * other commit ends the leases before the offset.
+   */
   offsetStored(
     { group, topic, queueId, offset }: ConsumerOffset,
     force: boolean,
@@ -347,7 +365,7 @@ export class LeaseTable extends RowTable<Row> {
     return 'changed';
   }
 
-  /** The master lets a run pass only rows that are set aside. */
+  /** Marks the rows that a run has passed. The master lets a run pass only rows that are set aside. */
   #markOvertaken(queue: LeasedQueue, { keys, resumed }: TakenQueue, lease: number): void {
     const { rows } = queue;
     for (const key of new Set([...keys, ...resumed.map((one) => one.key)])) {
@@ -394,8 +412,9 @@ export class LeaseTable extends RowTable<Row> {
   }
 
   /**
-   * A message behind the start of a cursor must not get a row. The cursor of a key would wait for that row. The cursor of a tag would
-   * deliver the message again as soon as it grows past it.
+   * Gives rows to messages from a backlog. A message behind the start of a cursor joins that cursor instead.
+   * The cursor of a key would wait for its row, and the cursor of a tag would deliver the message again as
+   * soon as it grows past it.
    */
   #bringBack(queue: LeasedQueue, { offsets, keys, tags, order }: Move): void {
     const { rows, cursors } = queue;
@@ -436,7 +455,7 @@ export class LeaseTable extends RowTable<Row> {
     );
   }
 
-  /** Negative beyond a limit. */
+  /** The rows and cursors that a queue may still get. Negative beyond a limit. */
   #roomIn(group: string, queue: LeasedQueue | undefined): number {
     return Math.min(
       machineLimits.leasesMax - this.#count,
@@ -445,7 +464,7 @@ export class LeaseTable extends RowTable<Row> {
     );
   }
 
-  /** Returns whether anything changed. */
+  /** Applies the settlements of one queue. Returns whether anything changed. */
   #settle(group: string, part: SettledQueue, now: number, offsets: Needs['offsets']): boolean {
     const queue = this.of(group, part.topic, part.queueId);
     if (queue === undefined) return false;
@@ -455,7 +474,7 @@ export class LeaseTable extends RowTable<Row> {
     part.offsets.forEach((offset, i) => {
       const slot = rows.find(offset);
       const ending = part.endings[i];
-      // Its row may be removed.
+      // An overtaken row may be removed now, which would make the counts in `overtaken` wrong.
       if (slot >= 0 && rows.isOvertaken(slot)) overtaken.clear();
       if (slot >= 0 && ending === LeaseEnding.SUCCEED) {
         changed = this.#succeed(queue, slot, part.leases[i], now) || changed;
@@ -490,7 +509,10 @@ export class LeaseTable extends RowTable<Row> {
     return changed;
   }
 
-  /** Returns false unless this is the first success of the message. */
+  /**
+   * Applies a late success. The row stays while a later delivery is in flight, so that its key stays blocked.
+   * Returns false if the message has succeeded before.
+   */
   #succeed(queue: LeasedQueue, slot: number, lease: number | undefined, now: number): boolean {
     const { rows } = queue;
     if (rows.hasSucceeded(slot)) return false;
@@ -522,7 +544,7 @@ export class LeaseTable extends RowTable<Row> {
     }
   }
 
-  /** A copy is one of the message, so it also serves a later lease. */
+  /** Links rows to the copies of their messages. A copy belongs to the message, so it also serves a later lease. */
   #copy({ group, topic, queueId, offsets, copies }: CommandOf<'copyLeases'>): boolean {
     const queue = this.of(group, topic, queueId);
     let changed = false;
@@ -570,14 +592,14 @@ export class LeaseTable extends RowTable<Row> {
   #release(queue: LeasedQueue, slot: number, visibleAt: number, counted: boolean): void {
     const { rows } = queue;
     const refunded = !counted && rows.isHeld(slot) ? 1 : 0;
-    // An attempt that is taken back needs no excuse.
+    // An attempt that is taken back must leave the uncounted attempts too.
     if (refunded > 0) rows.charge(slot);
     rows.assign(slot, rows.lease(slot), rows.attempts(slot) - refunded, false);
     rows.schedule(slot, visibleAt);
     this.#changeOwner(queue, slot, 0);
   }
 
-  /** `#storeFloor` must follow. */
+  /** Removes a row. `#storeFloor` must follow. */
   #remove(queue: LeasedQueue, slot: number): void {
     this.#changeOwner(queue, slot, 0);
     queue.copies?.delete(queue.rows.offset(slot));

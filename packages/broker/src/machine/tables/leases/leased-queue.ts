@@ -11,6 +11,7 @@ import type { SetAsideMarks } from './set-aside-marks.ts';
 
 type Row = ledgermq.machine.LeaseRow;
 
+/** One queue of a topic, as one consumer group reads it. */
 export interface GroupQueue {
   readonly group: string;
   readonly topic: string;
@@ -20,11 +21,11 @@ export interface GroupQueue {
 /** An unacknowledged message, as tools show it. */
 export interface LeaseView {
   readonly offset: number;
-  /** 0 if it has never been handed out. */
+  /** The lease id of the last delivery; 0 if the message has never been handed out. */
   readonly lease: number;
-  /** Whether it was handed out and not released. Its time may be over. */
+  /** Whether the message was handed out and not released. Its time may be over. */
   readonly held: boolean;
-  /** By the group clock, ms. */
+  /** The end of the message's lease or retry delay, by the group clock, ms. */
   readonly visibleAt: number;
   readonly attempts: number;
   readonly owner: string | null;
@@ -35,10 +36,10 @@ export type ResetEffect = Pick<LeaseReset, 'skipped' | 'repeated' | 'kept'>;
 
 /** Offsets in one row of the state database. */
 const BLOCK_OFFSETS = 256;
-/** Stands for the row with `next` where the start of a block is expected. */
+/** The block number of the database row that has a queue's `next` and its backlogs. */
 export const HEAD = -1;
 
-/** Stands for the row of a key's cursor in the same way. */
+/** The block number of the database row that has a cursor. */
 export function blockOfKey(key: number): number {
   return HEAD - key;
 }
@@ -62,7 +63,10 @@ export function parseRowKey(key: string): GroupQueue & { readonly block: number 
   return { group, topic, queueId: Number(queueId), block: Number(block) };
 }
 
-/** A queue in which a group has unacknowledged messages. Only `LeaseTable` changes it. */
+/**
+ * The state of one group in a queue in which it has unacknowledged messages: the next new offset, and the
+ * rows, cursors and backlogs before it. Only `LeaseTable` changes the replicated fields.
+ */
 export class LeasedQueue implements GroupQueue {
   readonly group: string;
   readonly topic: string;
@@ -74,9 +78,15 @@ export class LeasedQueue implements GroupQueue {
   readonly tallied = { count: 0, bytes: 0 };
   /** The next offset to look at. Earlier messages are acknowledged, unless they have a row, or are at a cursor or in a backlog. */
   next: number;
-  /** By offset, for messages that retention would have deleted; see `CopyLeases`. Null until there is one. */
+  /**
+   * The offsets of the copies of messages that retention would have deleted, by the offset of the original;
+   * see `CopyLeases`. Null until there is one.
+   */
   copies: Map<number, number> | null = null;
-  /** Not replicated. The master sets it while a filter of the group is set aside. */
+  /**
+   * The marks of the messages for absent filters. They are not replicated: the master sets them while a
+   * filter of the group is set aside.
+   */
   setAside: SetAsideMarks | null = null;
   /**
    * The offset from which a backlog may have messages for a filter that is not set aside; Infinity if it has none. Not replicated: the
@@ -84,7 +94,7 @@ export class LeasedQueue implements GroupQueue {
    */
   awaitedFrom: (backlog: FilterBacklog) => number = firstOf;
   readonly #owners: LeaseOwners;
-  /** The names of its owners once it is abandoned or preserved, because their numbers are then used again. */
+  /** The names of the owners once this queue is abandoned or preserved, because their numbers are then used again. */
   #formerOwners: Map<number, string | null> | null = null;
 
   constructor(
@@ -110,7 +120,7 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.count + this.cursors.size + this.backlogs.all.length;
   }
 
-  /** See `LeaseRows.bytes`. */
+  /** The size of the messages that have rows; see `LeaseRows.bytes`. */
   get bytes(): number {
     return this.rows.bytes;
   }
@@ -125,12 +135,12 @@ export class LeasedQueue implements GroupQueue {
     return this.cursors.countFrom(offset) + this.backlogs.countFrom(offset);
   }
 
-  /** Those that were handed out and not released. The others wait for a retry or for their turn. */
+  /** The number of rows that were handed out and not released. The other rows wait for a retry or for their turn. */
   get heldCount(): number {
     return this.rows.heldCount;
   }
 
-  /** All earlier messages are acknowledged. */
+  /** The first unacknowledged offset, which is stored as the group's consumer offset. */
   get floor(): number {
     const { rows } = this;
     return Math.min(
@@ -140,7 +150,7 @@ export class LeasedQueue implements GroupQueue {
     );
   }
 
-  /** Like `floor`, but behind the messages that are set aside. */
+  /** The first unacknowledged offset, skipping messages that are kept for an absent filter. */
   get firstAwaited(): number {
     const { rows, setAside } = this;
     if (setAside === null && this.backlogs.all.length === 0) return this.floor;
@@ -172,7 +182,7 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.isUsed(slot) && (this.setAside === null || !this.setAside.hasRow(this.rows, slot));
   }
 
-  /** Those that are not set aside. */
+  /** The cursors that do not wait for an absent filter. */
   *awaitedCursors(): IterableIterator<KeyCursor> {
     for (const cursor of this.cursors.all()) if (this.setAside?.hasCursor(cursor) !== true) yield cursor;
   }
@@ -186,8 +196,9 @@ export class LeasedQueue implements GroupQueue {
   }
 
   /**
-   * The rows that outlast a reset to this offset, from cluster version 4 on. With pulling, they would be in the retry topic. A message that
-   * is consumed in order is retried in its place, so a reset is the way to get past it.
+   * The slots of the rows that outlast a reset to this offset, from cluster version 4 on. With pulling, their
+   * messages would be in the retry topic. A message that is consumed in order is retried at its offset, so a
+   * reset is the way to get past it.
    */
   slotsKeptBy(offset: number): number[] {
     const { rows } = this;
@@ -198,7 +209,7 @@ export class LeasedQueue implements GroupQueue {
     return slots;
   }
 
-  /** Messages at a cursor that spans the offset are divided by estimate. */
+  /** What a reset to this offset would do. Messages at a cursor that spans the offset are divided by estimate. */
   resetEffect(offset: number): ResetEffect {
     const { rows, next } = this;
     const kept = this.slotsKeptBy(offset).length;
@@ -256,7 +267,7 @@ export class LeasedQueue implements GroupQueue {
     for (const cursor of this.cursors.all()) yield blockOfKey(cursorIdOf(cursor));
   }
 
-  /** The table no longer has this queue. It never changes again, and `toRow` still works. */
+  /** Releases the owners of a queue that the table has dropped. The queue never changes again, and `toRow` still works. */
   abandon(): void {
     for (const [owner, count] of this.#keepOwnerNames()) this.#owners.release(owner, count);
   }
@@ -278,7 +289,7 @@ export class LeasedQueue implements GroupQueue {
     (this.copies ??= new Map()).set(offset, copy);
   }
 
-  /** Undefined for a block without messages. */
+  /** The database row of a block. Undefined for a block without messages. */
   toRow(block: number): Encodable<Row> | undefined {
     const { group, topic, queueId, rows } = this;
     if (block === HEAD) {
@@ -339,7 +350,7 @@ export class LeasedQueue implements GroupQueue {
     });
   }
 
-  /** Returns the rows by owner. */
+  /** Remembers the names of the present owners. Returns the number of rows of each. */
   #keepOwnerNames(): Map<number, number> {
     const counts = this.rows.countByOwner();
     this.#formerOwners = new Map();

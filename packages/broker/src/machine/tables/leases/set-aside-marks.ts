@@ -7,17 +7,26 @@ import type { LeaseRows } from './lease-rows.ts';
  * marked row soon moves to a backlog unless its message has been attempted.
  */
 export class SetAsideMarks {
-  /** Those that have a row. */
+  /** The offsets of the set-aside messages that have a row. */
   readonly offsets: Set<number> = new Set();
-  /** By `cursorIdOf`: the one at which the cursor has stopped. A cursor may also stand at a message that is not its own. */
+  /**
+   * The offset of the set-aside message at which each cursor has stopped, by `cursorIdOf`. A cursor may also
+   * stand at a message that is not its own.
+   */
   readonly heads: Map<number, number> = new Map();
-  /** Whether one was skipped for lack of room. */
+  /** Whether a set-aside message was skipped for lack of room. */
   hasSkipped = false;
-  /** By `cursorIdOf`: the last message that is not set aside. */
+  /** The offset of each cursor's last message that is not set aside, by `cursorIdOf`. */
   readonly lastWanted: Map<number, number> = new Map();
-  /** New messages for which there was no room. They end at the first one that is not set aside, if `isFollowed`. */
+  /**
+   * The range of new set-aside messages for which there was no room. If `isFollowed`, it ends at a message
+   * that is not set aside.
+   */
   tail = { from: -1, to: -1, isFollowed: false };
-  /** What waited before the marks began, and has yet to be read: rows from `row` on, and the messages of cursors from `cursor` on. */
+  /**
+   * The messages that waited before the marks began, and have yet to be read: rows from `row` on, and the
+   * messages of cursors from `cursor` on.
+   */
   unread: { row: number; cursor: number; readonly rowsEnd: number; readonly cursorsEnd: number } | null =
     null;
   /** The number of marks at which those of departed messages are removed. */
@@ -30,7 +39,7 @@ export class SetAsideMarks {
     this.#now = now;
   }
 
-  /** A message that a consumer still holds keeps its place in the order. */
+  /** Whether a row is set aside. A message that a consumer still holds is not, so it keeps its position in the order. */
   hasRow(rows: LeaseRows, slot: number): boolean {
     if (!this.offsets.has(rows.offset(slot)) || rows.hasSucceeded(slot)) return false;
     return !(rows.isHeld(slot) && rows.isInFlight(slot, this.#now()));
@@ -45,7 +54,10 @@ export class SetAsideMarks {
     return (this.lastWanted.get(cursorId) ?? -1) > offset;
   }
 
-  /** For how long each call has named this `LeasedQueue.firstAwaited`. The offset of the group shows no progress behind marked messages. */
+  /**
+   * The time for which every call has passed this same `LeasedQueue.firstAwaited`, ms. The offset of the
+   * group cannot show that, because it stays behind marked messages.
+   */
   unmovedMs(offset: number): number {
     if (this.#first.offset !== offset) this.#first = { offset, since: this.#now() };
     return Math.max(0, this.#now() - this.#first.since);

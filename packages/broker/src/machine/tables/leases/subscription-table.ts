@@ -14,13 +14,13 @@ import {
 type Row = ledgermq.machine.PutSubscription;
 export type StoredSubscription = Plain<Row>;
 
-/** What an interest counts in addition to its texts. */
+/** The characters that a filter counts in addition to its texts. */
 const INTEREST_CHARACTERS = 100;
 const ROWS_PER_TURN = 200;
 
 /**
- * What the members of each group that takes leases want from each topic. The master keeps it up to date, so that the next master does not
- * skip the messages of a member that has not asked it yet.
+ * The stored filters of each group that leases, by topic. The master keeps them up to date, so that the next
+ * master does not skip the messages of a member that has not asked it yet.
  */
 export class SubscriptionTable extends RowTable<Row> {
   #rows = new Map<string, StoredSubscription>();

@@ -6,8 +6,9 @@ const LONGEST_MS = 10_000;
 const SPREAD = 0x9e3779b1;
 
 /**
- * How long a message rests after an attempt that has ended unsettled; 0 after the first one. The time varies by half, so that messages
- * that were lost together do not return together. A rule of the log.
+ * The time for which a message rests after an attempt that has ended unsettled, ms; 0 after the first such
+ * attempt. The time varies by half, so that messages that were lost together do not return together. Applying
+ * an entry depends on the result, so it must not change.
  */
 export function backOffMs(rows: LeaseRows, slot: number, doublings: number = 0): number {
   if (!rows.mayBeSuspect(slot)) return 0;

@@ -4,10 +4,10 @@ import { CursorKind, cursorIdOf } from './key-cursors.ts';
 import type { Holder, LeaseRows } from './lease-rows.ts';
 import type { LeasedQueue } from './leased-queue.ts';
 
-/** What a take changes in one queue; see command.proto. */
+/** The part of a `takeLeases` command for one queue; see command.proto. */
 export type TakenQueue = CommandOf<'takeLeases'>['queues'][number];
 
-/** Anything else would break the order of the rows. */
+/** Whether the offsets of a part ascend and lie within their ranges. Any other part would break the order of the rows. */
 export function isWellFormed({ from, to, offsets, attempts, resumed, deferred, kept }: TakenQueue): boolean {
   return (
     to >= from &&
@@ -22,13 +22,16 @@ export function isWellFormed({ from, to, offsets, attempts, resumed, deferred, k
   );
 }
 
-/** How many of its offsets, from the first on, must have a row already. */
+/** The number of a part's first offsets that must have a row already. */
 export function knownCount({ from, to, offsets }: TakenQueue): number {
   const firstNew = to > from ? offsets.findIndex((offset) => offset >= from) : -1;
   return firstNew < 0 ? offsets.length : firstNew;
 }
 
-/** A settlement, a commit or a reset may have been applied since the master chose the messages. */
+/**
+ * Whether the master's choice can still be applied. A settlement, a commit or a reset may have been applied
+ * since the master made it.
+ */
 export function isPossible(
   part: TakenQueue,
   queue: LeasedQueue | undefined,
@@ -52,7 +55,7 @@ export function isPossible(
   );
 }
 
-/** The rows and cursors that it adds at most. */
+/** The number of rows and cursors that a part adds at most. */
 export function growthOf(part: TakenQueue, queue: LeasedQueue | undefined): number {
   let added = part.offsets.length - knownCount(part);
   for (const { offsets } of part.resumed) added += offsets.length;
@@ -67,7 +70,7 @@ export function handedOutIn({ attempts, resumed }: TakenQueue): number {
   return count;
 }
 
-/** Writes the rows of a take, those of each key in the order of their offsets. */
+/** Writes the rows of a receive, those of each key in the order of their offsets. */
 export function addRows(rows: LeaseRows, part: TakenQueue, holder: Holder): void {
   const { offsets, attempts, keys, sizes } = part;
   const begunRuns = part.runs ? new Set<number>() : null;
@@ -103,7 +106,7 @@ export function addRows(rows: LeaseRows, part: TakenQueue, holder: Holder): void
   }
 }
 
-/** A list is empty if all its items are 0. */
+/** An item of a command's list. A list whose items are all 0 is stored empty. */
 function itemOf(list: readonly number[], at: number): number {
   return at < list.length ? (list[at] as number) : 0;
 }

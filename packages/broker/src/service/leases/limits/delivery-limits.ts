@@ -8,36 +8,54 @@ import { hashOf } from '../../keys/key-cache.ts';
 import { dueAt } from '../verdict.ts';
 import { Pace, type RateShare } from './pace.ts';
 
+/** The expired leases that one round releases at most. */
 const RELEASED_MAX = 1_024;
-/** Nothing tells a waiting round when the share of a moving topic grows. */
+/** The interval at which rounds look at the share of a moving topic, ms. Nothing wakes them when that share grows. */
 const MOVING_CHECK_MS = 250;
 
 /** What the limits of a group allow in one round. */
 export interface Allowance {
   /** Messages that may be handed out. */
   readonly count: number;
-  /** When more may be allowed without a settlement, by the group clock; Infinity if that is not known. */
+  /** The time at which more may be allowed without a settlement, by the group clock; Infinity if that is not known. */
   readonly againAt: number;
-  /** For each take; null without a concurrency. */
+  /**
+   * The concurrency that each `takeLeases` command carries, so that the lease table checks it too. Null if
+   * the group has none.
+   */
   readonly limit: NonNullable<CommandOf<'takeLeases'>['limit']> | null;
-  /** Releases leases whose time is over. They hold their places until then, because their consumers could still extend them. */
+  /**
+   * The leases whose time is over, for the round to release. They count towards the concurrency until then,
+   * because their consumers could still extend them.
+   */
   readonly expired: readonly SettledQueue[];
 }
 
-/** Replaces the stored part of the limits while a topic moves. */
+/**
+ * The source of this broker group's share in the limits while a topic moves. `limitsNow` returns null if the
+ * stored share applies.
+ */
 export interface PresentLimits {
   limitsNow(group: string, topic: string, stored: DividedLimits): DividedLimits | null;
 }
 
-/** Applies the concurrency and the rate of consumer groups, on the master. See docs/decisions/0085-limits-of-consumer-groups.md. */
+/**
+ * Limits how many messages of a topic a consumer group has at once (its concurrency), and how many it gets
+ * per period (its rate).
+ *
+ * Each broker group applies its own share of a limit, so that no delivery waits for another broker group. The
+ * concurrency is counted from the rows of the lease table, and therefore holds across a failover. The rate is
+ * kept in memory, so a new master assumes that the former one has used all its credit. See
+ * docs/decisions/0085-limits-of-consumer-groups.md.
+ */
 export class DeliveryLimits {
   readonly #context: ServiceContext;
   readonly #moving: PresentLimits;
-  /** By group and topic. */
+  /** The recent deliveries under each rate, by the `pairKey` of group and topic. */
   readonly #paces = new Map<string, Pace>();
-  /** By group and topic: the last share in the rate of a moving topic. */
+  /** The last share in the rate of each moving topic, by the `pairKey` of group and topic. */
   readonly #lentRates = new Map<string, number>();
-  /** Monotonic. */
+  /** The monotonic time at which this replica became master. */
   #masterSince: number;
 
   constructor(context: ServiceContext, moving: PresentLimits) {
@@ -52,7 +70,7 @@ export class DeliveryLimits {
     this.#masterSince = this.#context.clock.monotonic();
   }
 
-  /** Null if the group has no limits in the topic. */
+  /** What the limits allow in the next round. Null if the group has no limits in the topic. */
   allowance(group: string, topic: string): Allowance | null {
     const { replica } = this.#context;
     const stored = limitsIn(replica.groups.get(group), topic);
@@ -64,7 +82,10 @@ export class DeliveryLimits {
     return { ...allowance, againAt: Math.min(allowance.againAt, replica.timers.now() + MOVING_CHECK_MS) };
   }
 
-  /** A share that has grown was another broker group's until now, which may have used all its credit, as an earlier master may. */
+  /**
+   * Starts the pace anew if the share in a rate has grown. Another broker group had that share until now, and
+   * may have used all its credit.
+   */
   #noteShare(key: string, count: number): void {
     if (count > (this.#lentRates.get(key) ?? 0))
       this.#paces.set(key, new Pace(this.#context.clock.monotonic()));
@@ -83,14 +104,17 @@ export class DeliveryLimits {
     return { ...concurrent, count, againAt: Math.min(concurrent.againAt, allowedAt) };
   }
 
-  /** Messages were handed out within an allowance. */
+  /** Counts dispatched messages towards the group's rate. */
   delivered(group: string, topic: string, count: number): void {
     const rate = this.#rateOf(group, topic);
     if (rate !== null && count > 0)
       this.#paceOf(group, topic).delivered(rate, this.#context.clock.monotonic(), count);
   }
 
-  /** See `ReceiveResult.rateWaitMs`. */
+  /**
+   * The time for which the rate keeps the group from getting a message, ms; undefined without a rate. See
+   * `ReceiveResult.rateWaitMs`.
+   */
   rateWaitMs(group: string, topic: string): number | undefined {
     const rate = this.#rateOf(group, topic);
     if (rate === null) return undefined;
@@ -101,7 +125,7 @@ export class DeliveryLimits {
     return Math.max(Math.ceil(pace.waitMs(rate, now)), pace.isBinding(now) ? 1 : 0);
   }
 
-  /** The group has stopped asking. A slow rate is remembered for when it asks again. */
+  /** Forgets the pace of a group that has stopped receiving, unless it would still delay the next delivery. */
   idle(group: string, topic: string): void {
     this.#lentRates.delete(pairKey(group, topic));
     const rate = this.#rateOf(group, topic);

@@ -3,7 +3,7 @@ import { visitHeld } from '../../../machine/tables/leases/held-rows.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 import { hashOf } from '../../keys/key-cache.ts';
 
-/** Null if the group has no limits in the topic. */
+/** The limits of a group in a topic, with the number of its messages in flight. Null if the group has no limits there. */
 export function limitsInForce(replica: GroupPort, group: string, topic: string): LimitsInForce | null {
   const limits = limitsIn(replica.groups.get(group), topic);
   if (limits === null) return null;

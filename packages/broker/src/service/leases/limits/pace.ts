@@ -4,7 +4,7 @@ export interface RateShare {
   readonly period: number;
 }
 
-/** Deliveries that were close together. They all count until `endsAt`. */
+/** Deliveries that were close together. All of them count towards the rate until `endsAt`. */
 interface Batch {
   readonly beganAt: number;
   endsAt: number;
@@ -13,38 +13,46 @@ interface Batch {
 
 /** Time for which a rate that is not used is saved up, ms. */
 const CREDIT_MS = 1_000;
-/** Added to each period, because responses do not all take equally long, ms. */
+/** The time that is added to each period, because responses do not all take equally long, ms. */
 const MARGIN_MS = 20;
-/** A period of this length is spaced as if it included the credit. That costs at most 3 %, and needs no list of deliveries. */
+/**
+ * The length from which a period is spaced as if it included the credit. That costs at most 3 %, and needs no
+ * list of deliveries.
+ */
 const LONG_PERIOD_MS = 30_000;
 /** Batches in one period at most. */
 const BATCHES_MAX = 200;
-/** A take that comes this long after the rate allowed it shows that the consumers were busy, ms. */
+/** The delay after the rate has allowed a delivery from which a receive shows that the consumers were busy, ms. */
 const LATE_MS = 60;
 
 /**
- * The deliveries of one consumer group in one topic, under a rate. A token bucket spaces them, and a sliding window keeps its credit from
- * exceeding the count of a period. Times are monotonic. See docs/decisions/0085-limits-of-consumer-groups.md.
+ * Spaces the deliveries of one consumer group in one topic, so that no period has more than the rate allows.
+ *
+ * A token bucket spaces the deliveries, and saves up to a second of unused credit. That credit alone could
+ * exceed the count of a period, so a sliding window limits it too. Times are monotonic. See
+ * docs/decisions/0085-limits-of-consumer-groups.md.
  */
 export class Pace {
   readonly #masterSince: number;
-  /** When the last delivery was due; null before the first. */
+  /** The time at which the last delivery was due; null before the first. */
   #lastDueAt: number | null = null;
-  /** Oldest first. */
+  /** The deliveries of the last period, oldest first. */
   readonly #window: Batch[] = [];
   #inWindow = 0;
-  /** When a delivery last used all that was allowed. */
+  /** The time at which a delivery last used all that was allowed. */
   #exhaustedAt = -Infinity;
-  /** When more was allowed after that; Infinity once a take has come for it. */
+  /** The time at which more was allowed after `#exhaustedAt`; Infinity once a receive has come for it. */
   #refilledAt = Infinity;
   #heldUntil = -Infinity;
 
-  /** @param masterSince an earlier master may have used all its credit at this time */
+  /**
+   * @param masterSince the time at which this replica became master. The former master may have used all its credit then
+   */
   constructor(masterSince: number) {
     this.#masterSince = masterSince;
   }
 
-  /** The messages that takes may get now. */
+  /** The messages that receives may get now. */
   allowed(rate: RateShare, now: number): number {
     if (this.waitMs(rate, now) > 0) return 0;
     const [credit, room] = [this.#credit(rate, now), rate.count - this.#inWindow];
@@ -63,7 +71,7 @@ export class Pace {
     return Math.max(this.#dueAt(rate, now), roomAt, this.#heldUntil, now) - now;
   }
 
-  /** Whether the rate has lately decided how many messages a take got. */
+  /** Whether the rate has lately decided how many messages a receive got. */
   isBinding(now: number): boolean {
     return now - this.#exhaustedAt < CREDIT_MS;
   }
@@ -88,8 +96,9 @@ export class Pace {
   }
 
   /**
-   * A batch consumer that took the rest of the window now could be busy when the window frees more, and so in every period. If it waits for
-   * that instead, it loses what exceeds the credit.
+   * Whether a batch consumer gets more by waiting until the window frees its next batch. If it got the small
+   * rest now, it could be busy at that moment, and so in every period. If it waits, it loses what exceeds the
+   * credit.
    */
   #gainsByWaiting(rate: RateShare, now: number, room: number): boolean {
     const [next] = this.#window;
@@ -103,7 +112,7 @@ export class Pace {
     return 1 + Math.floor((now - this.#dueAt(rate, now)) / spacingOf(rate));
   }
 
-  /** When the next delivery is due. A time in the past is credit. */
+  /** The time at which the next delivery is due. A time in the past is credit. */
   #dueAt(rate: RateShare, now: number): number {
     // The window of an earlier master is unknown, so its credit is paid back first.
     const lastDueAt = this.#lastDueAt ?? this.#masterSince + (rate.period < LONG_PERIOD_MS ? CREDIT_MS : 0);

@@ -30,11 +30,11 @@ export interface PlannedMove {
   readonly command: Move;
   /** Messages that retention has deleted from the backlogs. */
   readonly loss: { readonly count: number; readonly firstOffset: number } | null;
-  /** To be called if the table accepts the command. */
+  /** Records the progress of the move. Must be called if the lease table accepts the command. */
   readonly accepted: () => void;
 }
 
-/** Whether a take with this filter had room left in the round. */
+/** Whether a receive with this filter had room left in the round. */
 export type HasRoom = (filter: MessageFilter | null) => boolean;
 
 /** The part of `QueueView` that a mover uses. */
@@ -66,24 +66,30 @@ interface MovedQueue {
 }
 
 const READ = { countMax: 256, bytesMax: 1_048_576 };
-/** The work of one step, in the units of `Round.spend`. A step has it even in a spent round, so that busy takes cannot stall it. */
+/**
+ * The work of one step, in the units of `RoundBudget.spend`. A step may do this work even in a spent round,
+ * so that busy receives cannot stall it.
+ */
 const STEP = { messages: 1_024, bytes: 2_097_152, messageNs: 1_000, scannedPerMessage: 8 };
-/** Messages that one step brings back, and that wait in rows before takes ask for them. */
+/** Messages that one step brings back, and that wait in rows before receives ask for them. */
 const BATCH = 512;
-/** At a limit on leases, messages are brought back until this many rows lie before the position of their reader. */
+/** The rows before a reader's position up to which messages are brought back even at a limit on leases. */
 const ROWS_AT_LIMIT = 64;
-/** Rows up to which more are brought back for takes that find only busy keys. Below `WAITING_ROWS_MAX`, so that runs go on. */
+/**
+ * The rows of a queue up to which more messages are brought back for receives that find only busy keys. The
+ * number is below `WAITING_ROWS_MAX`, so that runs go on.
+ */
 const SEARCHED_ROWS_MAX = 8_000;
-/** From this number of backlogs in a queue on, those with an outdated selection are merged into the present ones. */
+/** The number of backlogs in a queue from which those with an outdated selection are merged into the present ones. */
 const MERGED_FROM = machineLimits.queueBacklogsMax / 2;
 const NO_CHANGE = { advanced: [], kept: [], removedRows: [], relieved: [], offsets: [], keys: [], tags: [] };
 
 /**
  * Moves the messages of one queue into and out of its backlogs, by one step in a round.
  *
- * Takes add new messages to a backlog themselves. Three other moves need the log:
+ * Receives add new messages to a backlog themselves. Three other moves need the log:
  * - Messages that waited in rows or at cursors when their filter was set aside are swept into a backlog.
- * - For a filter with members, its next messages are brought back to rows or cursors, where takes find them as usual.
+ * - For a filter with members, its next messages are brought back to rows or cursors, where receives find them as usual.
  * - The backlog of a filter that has ended is swept into those of the filters that accept its messages too.
  *
  * Each step is one command, so a message is always in exactly one place. A sweep ends a range at each message that fits its selection
@@ -97,7 +103,7 @@ export class BacklogMover {
   readonly #leased: LeasedQueue;
   readonly #selections: Selections;
   readonly #progress: BacklogProgress;
-  /** What the step has used of `STEP`. */
+  /** The messages and bytes of `STEP` that this step has used. */
   #messages = 0;
   #bytes = 0;
 
@@ -108,7 +114,10 @@ export class BacklogMover {
     this.#progress = progress;
   }
 
-  /** The offset from which backlogs may have messages for takes with this filter, or without one for any member. */
+  /**
+   * The offset from which backlogs may have messages for receives with this filter. Without the argument, the
+   * lowest such offset of any member.
+   */
   positionOf(filter?: MessageFilter | null): number {
     let position = Infinity;
     if (this.#leased.backlogs.all.length === 0) return position;
@@ -117,7 +126,7 @@ export class BacklogMover {
     return position;
   }
 
-  /** Whether the next step would bring back messages for a take with this filter that has room. */
+  /** Whether the next step would bring back messages for a receive with this filter that has room. */
   mayHaveMore(filter: MessageFilter | null): boolean {
     const queue = this.#queue;
     const isBehind = this.positionOf(filter) < Infinity;
@@ -137,13 +146,13 @@ export class BacklogMover {
     );
   }
 
-  /** A cursor has stopped at a message that has to be swept first. */
+  /** Asks for a sweep of the cursors, because one has stopped at this set-aside message. */
   sweepSoon(offset: number): void {
     const { sweep } = this.#progress;
     if (sweep === null || offset < sweep.from || offset >= sweep.end) this.#progress.sweepsCursors = true;
   }
 
-  /** Returns whether it has got on. */
+  /** Plans at most one move. Returns whether the step has made progress. */
   step(hasRoom: HasRoom): boolean {
     if (this.#leased.backlogs.all.length === 0) return this.#sweepWaiting();
     if (this.#removeObsolete()) return true;
@@ -177,10 +186,10 @@ export class BacklogMover {
     return true;
   }
 
-  /** The filters take turns. */
+  /** Brings back messages for one filter that has members. The filters take turns. */
   #bringBack(hasRoom: HasRoom): boolean {
     const { order, waitingSize } = this.#queue;
-    // Only in order by key can a take use a later message while earlier ones wait.
+    // Only in order by key can a receive use a later message while earlier ones wait.
     const maySearch = order === Order.KEY && waitingSize < SEARCHED_ROWS_MAX;
     const behind = [...this.#selections.present()].filter(([reader]) => this.#positionOf(reader) < Infinity);
     for (let left = behind.length; left > 0; left -= 1) {
@@ -290,7 +299,7 @@ export class BacklogMover {
     return true;
   }
 
-  /** Cursors come first, since keys wait for them. */
+  /** The next range of offsets to sweep, or null. Cursors come before rows, because keys wait for them. */
   #nextSweep(): Sweep | null {
     const { rows, cursors } = this.#leased;
     const progress = this.#progress;
@@ -309,7 +318,7 @@ export class BacklogMover {
     return from < end ? { from, end, openEnds: new Map() } : null;
   }
 
-  /** A backlog knows nothing of attempts, delays and copies. */
+  /** Whether a row may be replaced by an entry in a backlog, which cannot store attempts, delays or copies. */
   #mayLoseRow(slot: number): boolean {
     const { rows, copies } = this.#leased;
     return (
@@ -326,7 +335,10 @@ export class BacklogMover {
     return names.find((name) => this.#leased.cursors.spans(name, offset)) ?? null;
   }
 
-  /** Sweeps a backlog whose filter has ended into those of other filters. One that other readers seem to have emptied is checked so too. */
+  /**
+   * Sweeps the backlog of a filter that has ended into the backlogs of other filters. A backlog that other
+   * readers seem to have emptied is swept too, to check that.
+   */
   #sweepOutdated(): boolean {
     const { all } = this.#leased.backlogs;
     const index = all.findIndex((backlog) => {
@@ -351,7 +363,10 @@ export class BacklogMover {
     return true;
   }
 
-  /** Null if it has to wait for the disk. */
+  /**
+   * Reads part of a sweep, and collects the messages that `isKept` accepts into backlogs. Returns null if the
+   * sweep has to wait for the disk.
+   */
   #sweep(
     { from, end, openEnds: before }: Sweep,
     seek: (offset: number) => number,

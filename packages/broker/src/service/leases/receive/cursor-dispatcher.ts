@@ -14,20 +14,29 @@ import type { QueueView } from './queue-view.ts';
 import type { PlannedQueue, ResumedKey, ReceivePlan } from './receive-plan.ts';
 import type { SetAside } from './set-aside.ts';
 
-/** Searching this many keys in the cache takes as long as dealing out a message. */
+/** The number of cached keys whose search takes as long as dispatching one message. */
 const SEARCHED_PER_MESSAGE = 1_024;
 /** Free cursors that a round looks at in one queue. */
 const LISTED_MAX = 1_024;
 const READ_FOR_KEYS: ReadLimits = { countMax: 256, bytesMax: 1_048_576, filter: null };
 const BY_INDEX = { needsRecord: false, matches: () => true, work: 0, costly: false, bytes: 0 };
 
-/** Deals out the messages at the cursors of one queue, of tags and of keys that are free again, to the takes of one round. */
+/**
+ * Dispatches the messages that wait at the cursors of one queue, for one round.
+ *
+ * A cursor stores only a range of offsets, so this class searches the range for the messages of the cursor's
+ * key or tag. With an order, the cursor of a key is free only while that key has no row. That keeps its
+ * messages behind the earlier ones.
+ */
 export class CursorDispatcher {
   readonly #queue: QueueView;
   readonly #leased: LeasedQueue;
-  /** For each filter, some free cursors, the oldest last. */
+  /** Some free cursors for each filter, the oldest last. */
   readonly #lists = new Map<MessageFilter | null, KeyCursor[]>();
-  /** A cursor moves once in a round, so that no take depends on whether the table accepts another. */
+  /**
+   * The cursors that this round has moved. Each moves only once, so that no receive depends on whether the
+   * lease table accepts another.
+   */
   readonly #moved = new Set<KeyCursor>();
   /** The set-aside messages that leave the cursor which is being moved, and the part that collects such moves. */
   readonly #passed: number[] = [];
@@ -77,7 +86,7 @@ export class CursorDispatcher {
               queue.mayBeginRun(cursor.key) ? Math.min(count, part.runMax) : 1,
             )
           : this.#resumeTag(plan, part, resumed, end, this.#goesSingly(cursor) ? 1 : count);
-      // Another take of this round may add messages behind the last one.
+      // Another receive of this round may add messages behind the last one.
       resumed.to = Math.min(resumed.to, cursor.last + 1);
       if (resumed.to > resumed.from) this.#moved.add(cursor);
       if (this.#passed.length > 0) {
@@ -104,7 +113,7 @@ export class CursorDispatcher {
   *#freeBesideSetAside(): IterableIterator<KeyCursor> {
     const queue = this.#queue;
     for (const cursor of this.#leased.cursors.all()) {
-      // Only a take removes a cursor whose messages have all expired.
+      // Only a receive removes a cursor whose messages have all expired.
       if (cursor.last >= queue.minOffset && queue.setAside?.marks.hasCursor(cursor) === true) continue;
       if (queue.order === Order.NONE || queue.rowsOf(cursorIdOf(cursor)) === undefined) yield cursor;
     }
@@ -123,7 +132,10 @@ export class CursorDispatcher {
     return list.sort((a, b) => b.first - a.first);
   }
 
-  /** A cursor may stand at a message of another key or tag, which says nothing about its own. */
+  /**
+   * Whether a cursor is known to wait for a member with another filter. A cursor may stand at a message of
+   * another key or tag, which says nothing about its own messages.
+   */
   #isLeft(plan: ReceivePlan, { key, kind, first }: KeyCursor): boolean {
     const { round, groupQueue, identity } = this.#queue;
     if (!this.#queue.isLeft(plan, first)) return false;
@@ -132,7 +144,10 @@ export class CursorDispatcher {
     return entry !== undefined && entry.tagsCode >>> 0 === key;
   }
 
-  /** Moves `resumed.to` towards `end`, past up to `count` messages for the take. Returns false if it has to wait for the disk. */
+  /**
+   * Dispatches up to `count` messages from the cursor of a key, and moves `resumed.to` towards `end`. Returns
+   * false if the cursor has to wait for the disk.
+   */
   #resume(plan: ReceivePlan, part: PlannedQueue, resumed: ResumedKey, end: number, count: number): boolean {
     const queue = this.#queue;
     const { round, identity } = queue;
@@ -165,7 +180,10 @@ export class CursorDispatcher {
     return true;
   }
 
-  /** Like `#resume`. The index of the queue tells where the messages of a tag are. */
+  /**
+   * Dispatches up to `count` messages from the cursor of a tag, which it finds by the index of the queue.
+   * Returns false if the cursor has to wait for the disk.
+   */
   #resumeTag(
     plan: ReceivePlan,
     part: PlannedQueue,
@@ -190,12 +208,19 @@ export class CursorDispatcher {
     return true;
   }
 
-  /** The group has asked for an order since these messages were passed over. Their keys are not known, so each waits for all before it. */
+  /**
+   * Whether a tag's cursor delivers one message at a time. It does if its messages have keys, and the group
+   * has asked for an order since they were passed over. Their keys are not known, so each message waits for
+   * all before it.
+   */
   #goesSingly({ kind }: KeyCursor): boolean {
     return kind === CursorKind.KEYED_TAG && this.#queue.order !== Order.NONE;
   }
 
-  /** Returns false if the take has to stop at one of them, which is then `resumed.to`. */
+  /**
+   * Adds the cursor's messages among these records to the plan. Returns false if the receive has to stop at a
+   * record, whose offset is then `resumed.to`.
+   */
   #dispatchRecords(plan: ReceivePlan, part: PlannedQueue, resumed: ResumedKey, bytes: Buffer): boolean {
     const queue = this.#queue;
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
@@ -217,7 +242,10 @@ export class CursorDispatcher {
     return true;
   }
 
-  /** Below cluster version 7, the set-aside message at `resumed.to` leaves its cursor only if another one waits behind it. Returns whether it does. */
+  /**
+   * Lets the set-aside message at `resumed.to` leave its cursor, if a wanted message waits behind it. Returns
+   * whether it leaves. Only used below cluster version 7.
+   */
   #passOver(resumed: ResumedKey): boolean {
     const queue = this.#queue;
     const { marks } = queue.setAside as SetAside;
@@ -233,7 +261,10 @@ export class CursorDispatcher {
     return true;
   }
 
-  /** A message between the ends of its key's cursor may have gone to that of its tag. */
+  /**
+   * Whether the record at `resumed.to` waits at this cursor. A message within the range of its key's cursor
+   * may have a row, or wait at the cursor of its tag.
+   */
   #belongsTo({ key, kind, to: offset }: ResumedKey, bytes: Buffer, at: number): boolean {
     const { rows, cursors } = this.#leased;
     if (kind !== CursorKind.KEY) return tagCursorOf(bytes, at).kind === kind;

@@ -11,7 +11,7 @@ import { QueueView } from './queue-view.ts';
 import type { ReceivePlan } from './receive-plan.ts';
 import { RoundResults, type Round, type RoundBudget, type RoundInputs } from './round.ts';
 
-/** Suspects that the takes with one filter get in a round at most. */
+/** The suspects that the receives with one filter get in a round at most. */
 const SUSPECTS_MAX = 64;
 
 interface Suspect {
@@ -20,22 +20,32 @@ interface Suspect {
   readonly dueAt: number;
 }
 
-/** Chooses the messages for the waiting takes of one group in one topic. It lasts for one event-loop iteration. */
+/**
+ * Chooses the messages for the waiting receives of one group in one topic. A round lasts for one event-loop
+ * iteration.
+ *
+ * The round reads the applied state, and changes only the plans of the receives. It has one `QueueDispatcher`
+ * for each queue of the topic and of the group's retry topic. These remember what they have dispatched, so no
+ * message is in two plans. The round stops when its budget is spent, so that it cannot block the event loop.
+ *
+ * Each receive begins at another queue, so that no queue starves. In a topic with priorities, receives begin
+ * at the highest level.
+ */
 export class DispatchRound implements Round {
   readonly inputs: RoundInputs;
   readonly budget: RoundBudget;
   readonly results: RoundResults;
-  /** Messages that may be handed out now, and are suspects for a take with few enough attempts. */
+  /** The number of messages that are due, and that are suspects for a receive which allows few enough attempts. */
   suspectCount = 0;
   readonly #withSuspects: QueueDispatcher[];
-  /** By filter and by the queues that a take asks for: some of the suspects, those that have waited longest first. */
+  /** The suspects that have waited longest, oldest first, by the filter and the queues that a receive asks for. */
   readonly #suspects = new Map<MessageFilter | null, Map<string, Suspect[]>>();
   readonly #all: QueueDispatcher[] = [];
   /** Whether `#all` is sorted from the highest level down. The retry topic comes last. */
   readonly #hasLevels: boolean;
-  /** What trials have found, by what they asked for. */
+  /** The answers of the trial rounds that were run for watches, by the request's queue, order and filter. */
   readonly trials: Map<string, boolean> = new Map();
-  /** Those that may have messages left. */
+  /** The dispatchers that may have messages left. */
   #open: QueueDispatcher[];
   readonly #firstTurn: number;
   #turn: number;
@@ -68,7 +78,7 @@ export class DispatchRound implements Round {
     });
   }
 
-  /** Whether no take can get a message, except by a repetition. */
+  /** Whether no receive can get a message, except by a repetition. */
   get empty(): boolean {
     return this.#open.length + this.suspectCount === 0 || this.budget.allowed <= 0;
   }
@@ -78,8 +88,11 @@ export class DispatchRound implements Round {
   }
 
   /**
-   * @param maySuspect whether the take may get a suspect, which is then its only message
-   * @param levelTurn in a topic with priorities: null to begin at the highest level, or else a number that selects the first
+   * Fills the plan of one receive.
+   *
+   * @param maySuspect whether the receive may get a suspect, which is then its only message
+   * @param levelTurn in a topic with priorities: null to begin at the highest level, or else a number that
+   * selects the first level
    */
   dispatch(
     plan: ReceivePlan,
@@ -103,7 +116,7 @@ export class DispatchRound implements Round {
   catchUp(hasRoom: HasRoom): void {
     const all = this.#all;
     const first = this.#hasLevels ? 0 : this.#firstTurn;
-    // A take that a limit on deliveries holds back has no use for further messages.
+    // A receive that a limit on deliveries holds back has no use for further messages.
     const wantsMore: HasRoom = (filter) => this.budget.allowed > 0 && hasRoom(filter);
     let hasGotOn = false;
     for (let i = 0; i < all.length && !(hasGotOn && this.budget.spent); i += 1)
@@ -111,7 +124,10 @@ export class DispatchRound implements Round {
     if (hasGotOn || this.results.passedOver.length > 0) this.budget.spendAll();
   }
 
-  /** See `QueueDispatcher.dispatchAgain`. */
+  /**
+   * Fills the plan of a repeated receive with the messages that its lease still holds. Returns false if one
+   * of them cannot be read yet.
+   */
   dispatchAgain(plan: ReceivePlan): boolean {
     return this.#all.every((dispatcher) => dispatcher.dispatchAgain(plan));
   }
@@ -127,7 +143,9 @@ export class DispatchRound implements Round {
     for (const search of searches) search();
   }
 
-  /** While a level waits for the disk or for its backlog, the lower ones wait too. */
+  /**
+   * Dispatches from the highest level down. While a level waits for the disk or for its backlog, the lower ones wait too.
+   */
   #dispatchByLevel(plan: ReceivePlan, request: WatchRequest): void {
     for (const dispatcher of this.#open) {
       if (plan.full || this.budget.spent || this.results.cold) return;
@@ -155,7 +173,7 @@ export class DispatchRound implements Round {
   }
 }
 
-/** The queues of a topic from the highest level down. Those of the lowest take turns at being first. */
+/** The queues of a topic from the highest level down. The queues of the lowest level take turns at being first. */
 function byLevel({ config, queues }: Topic, turn: number): Queue[] {
   const all = [...queues.all()].sort((a, b) => b.queueId - a.queueId);
   const lastLowest = lastLowestQueue(config);

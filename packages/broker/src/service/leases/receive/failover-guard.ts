@@ -3,14 +3,23 @@ import { NOT_MASTER, settling, type NotDone, type Settle } from '../../common/re
 import type { ServiceContext } from '../../common/service-context.ts';
 import type { Received, ReceiveRequest } from '../lease-requests.ts';
 
-/** RocketMQ's POP consumers listen for 10 s after the end of their wait. The other half is for reaching the next master. */
+/**
+ * The time after the end of its wait in which a POP request may go on to the next master, ms. RocketMQ's POP
+ * consumers listen for 10 s, and the other half is for reaching that master.
+ */
 const LISTENING_MS = 5_000;
 const ASK_AGAIN: NotDone = { type: 'unknown', reason: 'the master has changed; repeat the request' };
 
-/** Keeps a change of master from leaving messages with a take whose response nobody reads. */
+/**
+ * Keeps a change of master from leaving messages with a receive whose response nobody reads.
+ *
+ * Such messages would stay hidden until their lease ends. Two rules prevent that. A receive that an earlier
+ * master may have answered gets no new messages. And a repeated receive gets an empty answer only from a
+ * master that is known to be current, because a replaced one may not know what the first attempt has leased.
+ */
 export class FailoverGuard {
   readonly #context: ServiceContext;
-  /** Monotonic time. */
+  /** The monotonic time at which this replica became master. */
   #masterSince = -Infinity;
 
   constructor(context: ServiceContext) {
@@ -22,14 +31,14 @@ export class FailoverGuard {
   }
 
   /**
-   * Whether an earlier master may have answered a repetition of this take. An empty answer leaves no trace in the log, so the take must
+   * Whether an earlier master may have answered a repetition of this receive. An empty answer leaves no trace in the log, so the receive must
    * get no new messages. A client that still listens asks again.
    */
   predatesMaster({ repetition }: ReceiveRequest, caller: Caller): boolean {
     return repetition !== undefined && (caller.repeated === true || caller.arrivedAt < this.#masterSince);
   }
 
-  /** Passes the result on, unless it would end an attempt that may have messages. */
+  /** Passes the result of a receive on, unless it would end an attempt that may have messages. */
   answer(
     request: ReceiveRequest,
     caller: Caller,
@@ -44,14 +53,17 @@ export class FailoverGuard {
     else if (request.holdMs === 0 && this.predatesMaster(request, caller)) settle(ASK_AGAIN);
     else if (!isRepetition || leadership.readsAreCurrent()) settle(result);
     else {
-      // A master that has been replaced does not know what the attempt has taken.
+      // A master that has been replaced does not know what the attempt has leased.
       leadership.confirm((confirmed) =>
         settling(settle, () => settle(confirmed ? result : this.#inDoubt(request, caller, ASK_AGAIN))),
       );
     }
   }
 
-  /** POP consumers do not repeat an attempt after an error, so their request goes on to the next master. */
+  /**
+   * The answer to a receive with an unknown outcome. POP consumers do not repeat an attempt after an error,
+   * so their request goes on to the next master.
+   */
   #inDoubt({ attemptId, repetition, holdMs }: ReceiveRequest, caller: Caller, doubt: NotDone): NotDone {
     const { clock, leadership } = this.#context;
     if (attemptId === null || repetition !== undefined || leadership.current().leading) return doubt;

@@ -12,7 +12,10 @@ import type { QueueView } from './queue-view.ts';
 import type { PlannedQueue, ReceivePlan } from './receive-plan.ts';
 import { RowDispatcher } from './row-dispatcher.ts';
 
-/** Messages that are read to see whether a queue with busy keys has others, and that are read at a time in the search for them. */
+/**
+ * The messages that are read to see whether a queue with busy keys has others, and the size of each read in
+ * the search for them.
+ */
 const PROBED = 64;
 const SEARCHED = 512;
 const RETRY_TOPIC: Buffer = Buffer.from(MessageProperty.RETRY_TOPIC);
@@ -20,28 +23,36 @@ const RETRY_TOPIC: Buffer = Buffer.from(MessageProperty.RETRY_TOPIC);
 const keepShape = shapeKeeper();
 
 /**
- * Deals out the messages of one queue to the takes of one round: first those that are visible again, then those at the cursors of free
- * keys, then new ones. It starts from the applied state and remembers what it has dealt out.
+ * Dispatches the messages of one queue to the receives of one round.
+ *
+ * Older messages come first: rows that are visible again, then the messages at the cursors of free keys, then
+ * new messages. The dispatcher starts from the applied state and remembers what it has dispatched, so that no
+ * two receives get the same message.
+ *
+ * The group has a single position in the queue. A new message that cannot be dispatched yet must neither
+ * block that position nor be lost behind it. So it is added to a cursor if its key is busy, gets a row or
+ * joins its tag's cursor if it is for another member, and is added to a backlog if its filter is set aside.
  */
 export class QueueDispatcher {
   readonly #queue: QueueView;
   readonly #rows: RowDispatcher | null;
   readonly #cursors: CursorDispatcher | null;
-  /** New messages end here. */
+  /** The offset at which the new messages of this round end. */
   readonly #end: number;
   /** The property whose hash a row keeps. Keys are kept without an order too, since a member may ask for one at any time. */
   readonly #keyName: Buffer | null;
-  /** The keys of the new messages that this round has dealt out or passed over, and those that it has added to cursors, with the first offset. */
+  /** The keys of the new messages that this round has dispatched or passed over. */
   readonly #busyKeys = new Set<number>();
+  /** The keys whose cursors this round has added to, each with the first offset that it added. */
   readonly #deferredKeys = new Map<number, number>();
-  /** The ids of the cursors of tags to which it has added. */
+  /** The ids of the tags' cursors that this round has added to. */
   readonly #deferredTags = new Set<number>();
-  /** The filters of takes for which nothing is left. */
+  /** The filters of receives for which nothing is left. */
   readonly #drained = new Set<MessageFilter | null>();
   #next: number;
   #closed: boolean;
 
-  /** @param onlyOld whether to deal out no new messages */
+  /** @param onlyOld whether to dispatch no new messages, because the queue was removed from its topic */
   constructor(queue: QueueView, onlyOld: boolean) {
     keepShape(this);
     const { leased, round, order } = queue;
@@ -79,12 +90,12 @@ export class QueueDispatcher {
       : withRetryTopic;
   }
 
-  /** See `RowDispatcher.findSuspects`. */
+  /** Calls `visit` for each suspect that is due for this receive, or with null for any receive. */
   findSuspects(plan: ReceivePlan | null, visit: (slot: number, dueAt: number) => void): void {
     this.#rows?.findSuspects(plan, visit);
   }
 
-  /** Returns whether the take has got it. */
+  /** Adds a suspect to an empty plan. Returns whether the receive has got it. */
   dispatchSuspect(plan: ReceivePlan, slot: number): boolean {
     const part = this.#queue.newPart(plan, 0);
     plan.suspect = this.#rows?.dispatchSuspect(plan, part, slot) === true;
@@ -93,8 +104,9 @@ export class QueueDispatcher {
   }
 
   /**
-   * Returns a function if the queue goes on with messages that have to wait. It searches behind them, which may take the rest of the round,
-   * so the other queues come first.
+   * Adds messages of this queue to a plan. If the next new messages all have to wait, it returns a function
+   * that searches behind them. That search may take the rest of the round, so the caller tries the other
+   * queues first.
    */
   dispatch(plan: ReceivePlan): (() => void) | null {
     const { round, order } = this.#queue;
@@ -123,19 +135,22 @@ export class QueueDispatcher {
       : null;
   }
 
-  /** See `BacklogMover.mayHaveMore`. */
+  /** Whether the next round will bring back messages for this receive from a backlog. */
   awaitsBacklog({ rules }: ReceivePlan): boolean {
     return this.#queue.mover?.mayHaveMore(rules.filter) === true;
   }
 
-  /** See `SetAside.catchUp` and `BacklogMover.step`. A sweep needs the marks of the rows. */
+  /**
+   * Marks set-aside rows, or else moves messages into or out of backlogs, which needs those marks. Returns
+   * whether it has made progress.
+   */
   catchUp(hasRoom: HasRoom): boolean {
     const { setAside, mover } = this.#queue;
     if (setAside?.catchUp() === true) return true;
     return (setAside?.marks.unread ?? null) === null && mover?.step(hasRoom) === true;
   }
 
-  /** See `RowDispatcher.dispatchAgain`. */
+  /** Adds the messages that the plan's lease already holds. Returns false if one of them cannot be read yet. */
   dispatchAgain(plan: ReceivePlan): boolean {
     if (this.#rows === null) return true;
     const part = this.#queue.newPart(plan, 0);
@@ -149,7 +164,10 @@ export class QueueDispatcher {
     if (!part.isEmpty) plan.queues.push(part);
   }
 
-  /** Unless it `searches`, it returns true at the first read that gives the take nothing. */
+  /**
+   * Adds new messages to a plan. Unless `searches` is set, it stops at the first read that gives the receive
+   * nothing, and returns true.
+   */
   #dispatchNew(plan: ReceivePlan, part: PlannedQueue, searches: boolean): boolean {
     const queue = this.#queue;
     const { round } = queue;
@@ -178,7 +196,7 @@ export class QueueDispatcher {
     return false;
   }
 
-  /** Whether the take can neither have the next message nor pass over it, as far as that is known without reading it. */
+  /** Whether the receive can neither have the next message nor pass over it, as far as that is known without reading it. */
   #mustStop(plan: ReceivePlan): boolean {
     const queue = this.#queue;
     const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.inputs.hasKeyCursors);
@@ -187,7 +205,10 @@ export class QueueDispatcher {
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
   }
 
-  /** Returns the offset of the record at which the take has to stop; null if there is none. */
+  /**
+   * Dispatches each record, or notes where it waits. Returns the offset at which the receive has to stop;
+   * null if it got past all records.
+   */
   #dispatchRecords(plan: ReceivePlan, part: PlannedQueue, bytes: Buffer): number | null {
     const queue = this.#queue;
     const { round } = queue;
@@ -227,7 +248,7 @@ export class QueueDispatcher {
     return null;
   }
 
-  /** Whether all earlier messages of the key are acknowledged, or are a run of this take that may go on. */
+  /** Whether all earlier messages of the key are acknowledged, or are a run of this receive that may go on. */
   #isFree(part: PlannedQueue, key: number, offset: number): boolean {
     const { topicKey, order, leased } = this.#queue;
     if (key === 0) return true;
@@ -243,8 +264,8 @@ export class QueueDispatcher {
   }
 
   /**
-   * Returns false if there is no room. A cursor needs room for a row before it can move, so only one for a key that has a row may use the last
-   * of it.
+   * Adds a message to the cursor of its key. Returns false if there is no room. A cursor needs room for a row
+   * before it can move, so only the cursor of a key that has a row may use the last room.
    */
   #defer(part: PlannedQueue, key: number, offset: number): boolean {
     const queue = this.#queue;
@@ -258,7 +279,7 @@ export class QueueDispatcher {
     return true;
   }
 
-  /** While a tag has a cursor, all its further messages are added to it. Returns whether this is one. */
+  /** Adds a message to the cursor of its tag if that cursor exists, and returns whether it does. */
   #joinsTag(part: PlannedQueue, bytes: Buffer, at: number): boolean {
     const cursors = this.#queue.leased?.cursors;
     if (this.#deferredTags.size + (cursors?.tagCount ?? 0) === 0) return false;
@@ -276,7 +297,7 @@ export class QueueDispatcher {
     part.defer(name, offset);
   }
 
-  /** Returns false if there is no room. */
+  /** Leaves a message to a later receive, in a row or at a new cursor of its tag. Returns false if there is no room. */
   #passOver(
     plan: ReceivePlan,
     part: PlannedQueue,

@@ -20,43 +20,57 @@ import { SetAside } from './set-aside.ts';
 
 const NO_BACKLOGS = [] as const;
 /**
- * Rows of a queue up to which takes add rows that wait for something else: a member with another filter, or the predecessor in a run. Each
- * round goes through all of those.
+ * The rows of a queue up to which receives add rows that only wait: for a member with another filter, or for
+ * their predecessor in a run. The limit exists because each round goes through all such rows.
  */
 export const WAITING_ROWS_MAX = 10_000;
-/** Below cluster version 7, set-aside messages leave this much room to the others. Near it, they get only this many rows of a queue. */
+/**
+ * The room in the lease table that set-aside messages leave to others below cluster version 7, and the rows
+ * that they get in a queue once the room is that scarce.
+ */
 const RESERVE = { room: 100_000, rows: 512 };
 const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
-/** From this number of rows on, the messages for other members wait at the cursors of their tags if they can. */
+/** The number of rows from which messages for other members wait at the cursors of their tags, if they can. */
 const TAG_CURSORS_FROM = 256;
-/** Dealing out a message takes about as long as this work of a filter, or as scanning this many entries of the index. */
+/** The work of a filter, and the number of scanned index entries, that take about as long as dispatching one message. */
 const MESSAGE_NS = 1_000;
 const SCANNED_PER_MESSAGE = 8;
 
 const keepShape = shapeKeeper();
 
-/** One queue as a round sees it: the applied state, the order in force, and reads that count towards the work of the round. */
+/**
+ * One queue as a round sees it: the group's applied state in it, the order in force, and access to its
+ * messages.
+ *
+ * The dispatchers of rows, cursors and new messages share this view. It charges their reads and filters to
+ * the round's budget, and counts the rows that they add, so that together they stay within the limits of the
+ * lease table.
+ */
 export class QueueView {
   readonly round: Round;
   readonly groupQueue: GroupQueue;
-  /** See `Queue.identity`. */
+  /** A number that no other queue has, not even a later one with the same topic and id; see `Queue.identity`. */
   readonly identity: number;
+  /** The group's rows, cursors and backlogs in this queue. Undefined if it has no unacknowledged message here. */
   readonly leased: LeasedQueue | undefined;
-  /** What is in flight binds as well as what is asked for. */
+  /** The `Order` in force: the strictest one that is asked for, or that a row was dispatched with. */
   readonly order: number;
   readonly minOffset: number;
   readonly maxOffset: number;
-  /** Whether it belongs to the group's retry topic. */
+  /** Whether the queue belongs to the group's retry topic. */
   readonly holdsRetries: boolean;
-  /** If the takes have asked for another topic than that, the key of its messages; otherwise null. */
+  /**
+   * The hash of the requested topic, if this is a queue of the retry topic that is searched for that topic's
+   * messages. Otherwise null.
+   */
   readonly topicKey: number | null;
-  /** Null unless a filter of the group is set aside. */
+  /** The marks of the messages for absent filters. Null unless a filter of the group is set aside. */
   readonly setAside: SetAside | null;
-  /** Null if set-aside messages do not go to backlogs. */
+  /** The evaluator of backlogs. Null if set-aside messages do not go to backlogs. */
   readonly selections: Selections | null;
-  /** Null unless the queue has backlogs, or may have messages that belong in one. */
+  /** The planner of this queue's backlogs. Null unless the queue has backlogs, or may have messages that belong in one. */
   readonly mover: BacklogMover | null = null;
-  /** Rows and cursors, with those that this round adds. */
+  /** The number of rows and cursors, including those that this round adds. */
   #size: number;
   #messages: LeasedMessages | null = null;
   #rowsByKey: Map<number, readonly number[] | undefined> | null = null;
@@ -100,7 +114,7 @@ export class QueueView {
     this.#size = leased?.size ?? 0;
   }
 
-  /** See `WAITING_ROWS_MAX`. */
+  /** Whether the queue has so many rows that no further waiting row may be added; see `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
     const isScarce =
       this.setAside !== null && this.selections === null && this.round.budget.room < RESERVE.room;
@@ -112,7 +126,7 @@ export class QueueView {
     return this.#size - (this.selections === null ? 0 : (this.setAside?.marks.offsets.size ?? 0));
   }
 
-  /** Messages from this offset on would overtake those that backlogs have for the take. Infinity without an order. */
+  /** The offset from which messages would overtake those that backlogs have for this receive. Infinity without an order. */
   orderedEndFor({ rules }: ReceivePlan): number {
     return this.mover === null || this.order === Order.NONE ? Infinity : this.mover.positionOf(rules.filter);
   }
@@ -138,7 +152,10 @@ export class QueueView {
     return true;
   }
 
-  /** Returns where the range of a take's first such message begins: at the end of its backlog, if no message between them was delivered. */
+  /**
+   * The offset at which a receive's first range for a backlog begins. That is the end of the backlog, if no
+   * message in between was delivered.
+   */
   #beginKeeping(selection: Selection, offset: number): number {
     const progress = this.round.inputs.subscription.progressIn(this.identity);
     const known = this.leased?.backlogs.all.findLast((one) => isSameSelection(one, selection));
@@ -150,7 +167,7 @@ export class QueueView {
     return end >= progress.keptSince ? end : offset;
   }
 
-  /** Only for a queue with rows. */
+  /** The finder of the records that rows refer to. Only a queue with rows has one. */
   get messages(): LeasedMessages {
     return (this.#messages ??= new LeasedMessages(this.round.inputs.replica, this.leased as LeasedQueue));
   }
@@ -167,7 +184,10 @@ export class QueueView {
     return this.#rowsByKey.get(key);
   }
 
-  /** Below cluster version 7 the table acknowledges a run from the first row of its key, so there is none behind a row that is set aside. */
+  /**
+   * Whether a run of this key may begin. Below cluster version 7 the lease table acknowledges a run from the
+   * first row of its key, so no run may begin behind a row that is set aside.
+   */
   mayBeginRun(key: number): boolean {
     return (
       this.setAside === null ||
@@ -197,7 +217,7 @@ export class QueueView {
     return hold === null || this.topicKey !== null ? Infinity : hold.endFor(this.groupQueue.queueId, key);
   }
 
-  /** How far new messages may be dealt out from an offset. */
+  /** The offset up to which new messages may be dispatched, for a read that begins at `offset`. */
   endFrom(offset: number): number {
     const { hold } = this.round.inputs;
     if (hold === null || this.topicKey !== null) return this.maxOffset;
@@ -209,7 +229,7 @@ export class QueueView {
     return Math.min(this.maxOffset, end);
   }
 
-  /** Messages before this offset were purged, so their absence is no loss. */
+  /** The offset before which messages were purged, so that their absence is no loss. */
   get purgedEnd(): number {
     return purgedEnd(this.round.inputs.replica.tables, this.groupQueue.topic, this.groupQueue.queueId);
   }
@@ -230,7 +250,7 @@ export class QueueView {
     this.round.budget.useRoom(bytes);
   }
 
-  /** What a take changes in this queue. `from` is the next offset to look at. */
+  /** An empty plan for this queue. `from` is the next offset to look at. */
   newPart({ rules }: ReceivePlan, from: number): PlannedQueue {
     const { replica, hasKeyCursors, order } = this.round.inputs;
     const { topic, queueId } = this.groupQueue;
@@ -254,7 +274,7 @@ export class QueueView {
     });
   }
 
-  /** Null if the messages cannot be read yet. */
+  /** Reads records, and charges the work to the round. Null if the messages cannot be read yet. */
   read(
     offset: number,
     limits: ReadLimits,
@@ -273,6 +293,7 @@ export class QueueView {
     return read;
   }
 
+  /** The record of a row. `cold` means that it is being fetched from disk, and `gone` that this master does not have it. */
   readRow(slot: number): Buffer | 'cold' | 'gone' {
     const location = this.messages.placeOf(slot);
     if (location === null) return 'gone';
@@ -282,7 +303,7 @@ export class QueueView {
     return location.topic === SystemTopic.LEASED ? readRecord(read.bytes, 0).body : read.bytes;
   }
 
-  /** See `GroupSubscription.isSetAside`. */
+  /** Whether only filters that are set aside accept a message. The work is charged to the round. */
   isSetAside(records: Buffer, at: number): boolean {
     if (this.setAside === null) return false;
     const { subscription } = this.round.inputs;
@@ -292,7 +313,9 @@ export class QueueView {
     return isSetAside;
   }
 
-  /** A message in the retry topic has passed a filter before. */
+  /**
+   * The member that a message is for. A message in the retry topic has passed a filter before, so any member may have it.
+   */
   recipientOf({ rules: { filter } }: ReceivePlan, records: Buffer, at: number): Recipient {
     if (this.isSetAside(records, at)) return 'set-aside';
     if (filter === null || this.topicKey !== null) return 'this-receive';
@@ -309,13 +332,19 @@ export class QueueView {
     return this.round.inputs.subscription.isLeft(rules.filter, this.identity, offset);
   }
 
-  /** Deliveries by pulling. Its sender may have set any count. */
+  /**
+   * The deliveries that a message in the retry topic has had by pulling. The number is capped, because its
+   * sender may have set any count.
+   */
   earlierAttempts(records: Buffer, at: number): number {
     return this.holdsRetries ? Math.min(Math.max(0, readRecord(records, at).reconsumeTimes), 1_000_000) : 0;
   }
 }
 
-/** The strictest order of the rows that are not set aside. It is exact only above `asked`. */
+/**
+ * The strictest order of the rows that are not set aside, if that is stricter than `asked`. Otherwise some
+ * order that is not.
+ */
 function orderOfRows(leased: LeasedQueue, asked: number): number {
   const { rows } = leased;
   if (leased.setAside === null || rows.strictestOrder <= asked) return rows.strictestOrder;

@@ -15,15 +15,18 @@ export interface Endangered {
   readonly messages: readonly LeasedMessage[];
 }
 
-/** The commands must follow those of the takes. */
+/** The commands that link rows to their stored copies. They must be proposed after the commands of the receives. */
 export interface Copies {
   readonly type: 'copies';
   readonly commands: readonly CommandOf<'copyLeases'>[];
 }
 
 /**
- * Retention cannot keep what it has already deleted, and must not wait for a group that works through an old backlog. So a message
- * from the oldest part of the log is copied as part of its take, from the bytes that the take has read. See decision 51.
+ * The planned messages that retention may delete before they are acknowledged.
+ *
+ * Retention cannot keep what it has already deleted, and must not wait for a group that works through an old
+ * backlog. So a message from the oldest part of the log is copied as part of its receive, from the bytes that
+ * the receive has read. See docs/decisions/0051-a-take-keeps-its-message.md.
  */
 export function endangeredIn(
   { timers, tables }: GroupPort,
@@ -47,6 +50,7 @@ export function endangeredIn(
   return found;
 }
 
+/** Appends a copy of each endangered message to the log. */
 export function* storeCopies(
   context: ServiceContext,
   group: string,
@@ -80,7 +84,7 @@ export function* storeCopies(
   return { type: 'copies', commands };
 }
 
-/** Copies messages that are taken already. */
+/** Copies messages that are leased already, and links their rows to the copies. */
 export function* copyLeased(
   context: ServiceContext,
   group: string,
@@ -95,7 +99,7 @@ export function* copyLeased(
   return outcomes.map(resultOf).find(({ type }) => type !== 'done') ?? DONE;
 }
 
-/** There must be at least one item. */
+/** Starts all items, and waits for their outcomes. There must be at least one item. */
 function waitForAll<Item, Outcome>(
   items: readonly Item[],
   start: (item: Item, done: (outcome: Outcome) => void) => void,

@@ -11,6 +11,7 @@ import type { Allowance } from '../limits/delivery-limits.ts';
 import { KeptMessages } from '../subscriptions/backlog-progress.ts';
 import type { AttemptPolicy } from '../verdict.ts';
 
+/** The limits and the filter of one receive, and the id that its lease will have. */
 export interface PlanRules extends AttemptPolicy {
   readonly lease: number;
   readonly countMax: number;
@@ -20,6 +21,7 @@ export interface PlanRules extends AttemptPolicy {
   readonly filter: MessageFilter | null;
 }
 
+/** A planned move of a cursor from `from` to `to`, with the messages that it delivers on the way. */
 export interface ResumedKey extends CursorName {
   readonly from: number;
   to: number;
@@ -31,18 +33,18 @@ interface PartRules extends Pick<
   TakenQueue,
   'topic' | 'topicIncarnation' | 'queueId' | 'from' | 'backlogRevision'
 > {
-  /** Those that the queue has now. */
+  /** The backlogs that the queue has now. */
   readonly backlogs: readonly FilterBacklog[];
   readonly retry: boolean;
-  /** See `TakenQueue.order`. */
+  /** The `Order` that the group asks for, which the rows store. */
   readonly askedOrder: number;
   readonly isOrdered: boolean;
   readonly countMax: number;
-  /** Messages of one key; Infinity unless the order is by key. */
+  /** The longest run of one key; Infinity unless the order is by key. */
   readonly runMax: number;
 }
 
-/** What a take changes in one queue, and the messages that it gets if the table accepts that. */
+/** What a receive changes in one queue, and the messages that it gets if the table accepts that. */
 export class PlannedQueue {
   readonly topic: string;
   readonly topicIncarnation: number;
@@ -55,15 +57,15 @@ export class PlannedQueue {
   hasRuns = false;
   /** Messages that retention has deleted while they waited at the resumed cursors. */
   lost = 0;
-  /** The first new message, if the take goes past it because it has expired; otherwise null. */
+  /** The offset of the first new message, if the receive skips it because it has expired; otherwise null. */
   expiredFrom: number | null = null;
   readonly offsets: number[] = [];
   readonly resumed: ResumedKey[] = [];
-  /** The ids of the cursors that end with this take. */
+  /** The ids of the cursors that end with this receive. */
   readonly finishedKeys: Set<number> = new Set();
-  /** Those of one key by ascending offset. */
+  /** The messages for the receive. The messages of one key are in the order of their offsets. */
   readonly messages: PlannedMessage[] = [];
-  /** Those that get a row without being handed out, and that retention must keep. */
+  /** The messages that get a row without being delivered, and that retention must keep. */
   readonly passedOver: LeasedMessage[] = [];
   #kept: KeptMessages | null = null;
   readonly #backlogs: readonly FilterBacklog[];
@@ -74,7 +76,7 @@ export class PlannedQueue {
   readonly #keys: number[] = [];
   readonly #sizes: number[] = [];
   readonly #deferred = new Map<number, CursorName & { first: number; last: number; count: number }>();
-  /** The messages of each key so far; `runMax` if no further one may follow. */
+  /** The length of each key's run so far; `runMax` if no further message may follow. */
   readonly #runs = new Map<number, number>();
 
   constructor(rules: PartRules) {
@@ -104,7 +106,7 @@ export class PlannedQueue {
     return this.#runs.get(key) ?? 0;
   }
 
-  /** Whether the take has messages of this key, and may have another. */
+  /** Whether the receive has messages of this key, and may have another. */
   mayContinue(key: number): boolean {
     return (this.#runs.get(key) ?? Infinity) < this.runMax;
   }
@@ -140,7 +142,7 @@ export class PlannedQueue {
     }
   }
 
-  /** See `Received.follows`. */
+  /** For each message, the distance back to its predecessor in a run, or 0 if it has none. */
   follows(): number[] {
     const latest = new Map<number, number>();
     return this.messages.map(({ key }, at) => {
@@ -150,7 +152,11 @@ export class PlannedQueue {
     });
   }
 
-  /** @param hasKeyCursors false leaves out the fields of cluster version 4 */
+  /**
+   * This queue's part of a `takeLeases` command.
+   *
+   * @param hasKeyCursors false leaves out the fields of cluster version 4
+   */
   toCommand(hasKeyCursors: boolean): TakenQueue {
     const { topic, topicIncarnation, queueId, to, offsets, resumed } = this;
     const keys = this.#keys.some((key) => key !== 0) ? this.#keys : [];
@@ -179,7 +185,7 @@ class PlannedMessage implements LeasedMessage {
   readonly retry: boolean;
   readonly queueId: number;
   readonly offset: number;
-  /** See `LeaseRows.key`. */
+  /** The hash of the sharding key; see `LeaseRows.key`. */
   readonly key: number;
   readonly lease: number;
   readonly attempt: number;
@@ -212,17 +218,22 @@ class PlannedMessage implements LeasedMessage {
   }
 }
 
-/** The messages that the master has chosen for one take. */
+/**
+ * The messages that the master has chosen for one receive, by queue. A plan is only a proposal: the lease
+ * table accepts or rejects each queue's part when it applies the command.
+ */
 export class ReceivePlan {
   readonly rules: PlanRules;
   readonly queues: PlannedQueue[] = [];
   count = 0;
   bytes = 0;
-  /** Whether its only message is a suspect. */
+  /** Whether the plan's only message is a suspect. */
   suspect = false;
-  /** See `Received.waitedMs`. Set when it is proposed. */
+  /** The time from the arrival of the receive to its proposal, ms. */
   waitedMs = 0;
-  /** Null for a repeated take, which adds no lease. */
+  /**
+   * The concurrency that the lease table has to check. Null without one, and for a repeated receive, which adds no lease.
+   */
   limit: Allowance['limit'] = null;
   #full = false;
 
@@ -238,7 +249,7 @@ export class ReceivePlan {
     return !this.full && queue.messages.length < queue.countMax;
   }
 
-  /** Returns false if the message does not fit. The first one always does. */
+  /** Adds a new message, or one that has a row. Returns false if it does not fit. The first message always fits. */
   add(
     queue: PlannedQueue,
     offset: number,
@@ -253,7 +264,7 @@ export class ReceivePlan {
     return true;
   }
 
-  /** Like `add`, for a message at a cursor. */
+  /** Adds a message that waits at a cursor. Returns false if it does not fit. */
   addResumed(queue: PlannedQueue, resumed: ResumedKey, offset: number, records: Buffer, at: number): boolean {
     const key = resumed.kind === CursorKind.KEY ? resumed.key : 0;
     const message = new PlannedMessage(queue, offset, key, this.rules.lease, 1, records, at);
@@ -263,7 +274,9 @@ export class ReceivePlan {
     return true;
   }
 
-  /** The message gets a row and waits for a later take. `records` is null unless retention must keep it. */
+  /**
+   * Gives a message a row in which it waits for a later receive. `records` is null unless retention must keep the message.
+   */
   passOver(queue: PlannedQueue, offset: number, key: number, records: Buffer | null, at: number): void {
     queue.addRow(offset, key, 0, 0);
     if (records !== null) queue.passedOver.push(new PlannedMessage(queue, offset, key, 0, 0, records, at));

@@ -25,7 +25,10 @@ import { RoundBudget, type RoundInputs } from './round.ts';
 import type { SuspectTurns } from './suspect-turns.ts';
 import type { Waiter } from './waiter.ts';
 
-/** A watch has no filter. If members differ, it may report messages that its client does not get, so it waits at least this long, ms. */
+/**
+ * The least wait of a watch in a group whose members have different filters, ms. A watch has no filter, so it
+ * may report messages that its client does not get.
+ */
 const MIXED_WATCH_MS = 500;
 
 export interface PlannerParts extends LeaseParts {
@@ -38,7 +41,13 @@ export interface PlannerParts extends LeaseParts {
   readonly nextLeaseId: () => number;
 }
 
-/** Turns the takes of one group in one topic into plans, and applied plans into results. */
+/**
+ * Starts the rounds of one `ReceiveQueue`, turns each receive into a plan, and each applied plan into a
+ * result.
+ *
+ * The planner applies all that limits a single receive: its request, its user's quota, the group's allowance,
+ * and its member's turn for a suspect. It proposes no receive and answers none.
+ */
 export class ReceivePlanner {
   readonly #context: ServiceContext;
   readonly #parts: PlannerParts;
@@ -47,7 +56,7 @@ export class ReceivePlanner {
   readonly #reader: ReceiveReader;
   readonly #wakeIn: (ms: number) => void;
   #turn = 0;
-  /** Takes that have got messages. */
+  /** The number of receives that have got messages. */
   #served = 0;
 
   /** @param wakeIn asks for another round */
@@ -65,7 +74,7 @@ export class ReceivePlanner {
     this.#wakeIn = wakeIn;
   }
 
-  /** There must be a waiter. */
+  /** Starts a round on the applied state. There must be at least one waiter. */
   newRound(waiters: Iterable<Waiter>): DispatchRound {
     const { replica } = this.#context;
     const { subscriptions, letters, limits } = this.#parts;
@@ -103,10 +112,11 @@ export class ReceivePlanner {
     return new DispatchRound(inputs, new RoundBudget(inputs, nodeRoom, byteRoom));
   }
 
+  /** Chooses messages for one receive, under a new lease id. */
   plan(round: DispatchRound, waiter: Waiter): ReceivePlan {
     const plan = new ReceivePlan(this.#rulesOf(waiter, this.#parts.nextLeaseId(), round.budget.allowed));
     const factor = priorityFactorOf(this.#context.replica.groups.get(this.#group)?.attributes ?? {});
-    // This spreads the takes that go by level evenly among the others.
+    // This spreads the receives that go by level evenly among the others.
     const byLevel = (this.#served * factor) % 100 < factor;
     const othersSoFar = Math.floor((this.#served * (100 - factor)) / 100);
     round.dispatch(plan, waiter.request, this.#maySuspect(round, waiter), byLevel ? null : othersSoFar);
@@ -120,7 +130,10 @@ export class ReceivePlanner {
     return plan;
   }
 
-  /** The plan of a repeated take whose first attempt has taken messages; otherwise null. */
+  /**
+   * The plan of a repeated receive whose first attempt has leased messages. `cold` if those cannot be read
+   * yet, and null if there are none.
+   */
   planAgain(round: DispatchRound, waiter: Waiter): ReceivePlan | 'cold' | null {
     const lease = this.earlierLease(waiter);
     if (lease === undefined) return null;
@@ -129,7 +142,7 @@ export class ReceivePlanner {
     return plan.count > 0 ? plan : null;
   }
 
-  /** Tries a take in a round of its own, which is not proposed. */
+  /** Whether a watch, or a receive on standby, would get a message. A trial round finds that out, and is not proposed. */
   wouldGet(round: DispatchRound, watch: Waiter): boolean {
     if (!round.mayHaveMessages(watch.request)) return false;
     const { arrivedAt } = watch.caller;
@@ -147,7 +160,7 @@ export class ReceivePlanner {
     const plan = new ReceivePlan(this.#rulesOf(watch, 0));
     trial.dispatch(plan, watch.request, this.#maySuspect(trial, watch));
     round.results.include(trial.results);
-    // Only a take gets past messages that no member wants, and a hold or a key may wait for that.
+    // Only a receive gets past messages that no member wants, and a hold or a key may wait for that.
     const isAwaited = trial.inputs.hold !== null || trial.inputs.subscription.wanted !== null;
     const mustPass = (isAwaited || watch.standby) && plan.queues.length > 0;
     const available =
@@ -158,11 +171,14 @@ export class ReceivePlanner {
     return available;
   }
 
+  /** The lease id that an earlier attempt of this receive has got; undefined if there was none. */
   earlierLease({ attemptKey }: Waiter): number | undefined {
     return attemptKey === '' ? undefined : this.#context.replica.tables.leases.leaseOfAttempt(attemptKey);
   }
 
-  /** The planned messages that the table has given to the take. It accepts all of a queue or none. */
+  /**
+   * The planned messages that the lease table has given to the receive. The table accepts all messages of a queue or none.
+   */
   resultOf({ queues, suspect, waitedMs, rules: { lease } }: ReceivePlan): Received {
     const { leases } = this.#context.replica.tables;
     const accepted = queues.filter(({ topic, queueId, messages: [first] }) => {

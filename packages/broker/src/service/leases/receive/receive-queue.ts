@@ -24,19 +24,22 @@ import { accessFault } from './receive-rules.ts';
 import { passOverCommands } from './set-aside.ts';
 import { AVAILABLE, AVAILABLE_ON_STANDBY, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
 
-/** Resets, deletions and changes of permissions wake nobody, so a line looks at the state at least this often, ms. */
+/**
+ * The longest time between two rounds, ms. Resets, deletions and changes of permissions wake no receive, so a
+ * round has to notice them.
+ */
 const RECHECK_MS = 1_000;
-/** Pause of a take that waits for the quota of its user or for memory, ms. */
+/** Pause of a receive that waits for the quota of its user or for memory, ms. */
 const PAUSE_MS = 50;
-/** How long a line outlasts its last take, ms. */
+/** The time for which a receive queue outlasts its last receive, ms. */
 const LINGER_MS = 10_000;
-/** A take that is older cannot be forwarded to the next master in time, so its client has to ask again, ms. */
+/** The age from which a receive cannot be forwarded to the next master in time, so that its client has to ask again, ms. */
 const FORWARDED_MS_MAX = 1_000;
 const TABLE_FULL = refused(
   'limit',
   '[LIMIT]this broker group holds too many leases (leasesMax, leasedQueuesMax, leaseOwnersMax) or offsets (offsetRowsMax)',
 );
-/** An earlier attempt has leased messages that the client never received, so the answer must make it ask again. */
+/** The answer if an earlier attempt has leased messages that the client never got. It makes the client ask again. */
 const NOT_READ: NotDone = {
   type: 'unknown',
   reason: 'the messages of an earlier attempt were not read in time',
@@ -48,19 +51,27 @@ const NOT_COPIED: NotDone = {
 
 export interface ReceiveQueueParts extends PlannerParts {
   readonly owners: OwnerWatch;
-  /** A member is about to get messages from this line. */
+  /** Called when a member is about to get messages from a receive queue. */
   readonly served: (receiveQueue: ReceiveQueue, member: string) => void;
   /** Asks for a call of `ReceiveQueue.serve` at the end of this event-loop iteration. */
   readonly due: (receiveQueue: ReceiveQueue) => void;
-  /** The line is no longer used. */
+  /** Called when a receive queue is no longer used. */
   readonly ended: (receiveQueue: ReceiveQueue) => void;
 }
 
 const keepShape = shapeKeeper();
 
 /**
- * The takes of one group in one topic, in order of arrival. They are served in rounds: a round chooses messages for as many takes as
- * it can, and the next one begins when its entry is applied. So every choice rests on the applied state.
+ * The waiting receives of one group in one topic, in order of arrival.
+ *
+ * Only the master can choose messages, because filters and keys need the log. But its choice holds only once
+ * it is committed, and a second choice made meanwhile could contain the same messages. So receives are served
+ * in rounds. A round plans messages for as many receives as it can, and proposes one `takeLeases` command for
+ * each. The next round begins when all of these are applied.
+ *
+ * Every choice therefore rests on the applied state, and the master needs no speculative table. A receive is
+ * answered only with messages that the lease table has accepted. If it gets none, it keeps its position until
+ * its time is over.
  */
 export class ReceiveQueue {
   readonly group: string;
@@ -69,20 +80,23 @@ export class ReceiveQueue {
   readonly #parts: ReceiveQueueParts;
   readonly #planner: ReceivePlanner;
   readonly #waiters = new Set<Waiter>();
-  /** Those that no round has seen yet, and those whose time is so short that a round has to end them. */
+  /** The receives that no round has seen yet, and those whose time is so short that a round has to end them. */
   readonly #fresh = new Set<Waiter>();
-  /** Those whose entry is under way. */
+  /** The receives whose entry is proposed and not yet applied. */
   readonly #proposed = new Set<Waiter>();
   readonly #byAttempt = new Map<string, Waiter>();
-  /** The latest take of each member. */
+  /** The latest receive of each member. */
   readonly #byMember = new Map<string, Waiter>();
-  /** When the latest take of a member was answered; kept for `RECHECK_MS`. */
+  /** The monotonic time at which each member's latest receive was answered. It is kept for `RECHECK_MS`. */
   readonly #answeredAt = new Map<string, number>();
   #timer: TimerHandle | null = null;
-  /** Monotonic times. */
+  /** The monotonic times at which the timer fires, and at which the last receive left. */
   #timerAt = Infinity;
   #usedAt = 0;
-  /** Commands under way that remove unwanted rows, release expired ones or move backlogs. A round would find those again. */
+  /**
+   * The number of proposed commands that remove unwanted rows, release expired ones or move backlogs. No
+   * round begins meanwhile, because it would plan them again.
+   */
   #discards = 0;
   #hasReceives = false;
   /** Whether the previous round has chosen messages. */
@@ -100,7 +114,7 @@ export class ReceiveQueue {
     this.#planner = new ReceivePlanner(context, parts, this, (ms) => this.#wakeIn(ms));
   }
 
-  /** False if there have been only watches. */
+  /** Whether this queue has had a receive, and not only watches. */
   get hasReceives(): boolean {
     return this.#hasReceives;
   }
@@ -109,7 +123,7 @@ export class ReceiveQueue {
     return [...this.#waiters].filter(({ poll }) => this.#parts.longPolls.holds(poll)).length;
   }
 
-  /** See `LeaseOperations.hasWaited`. */
+  /** Whether a receive of this member waits, or was answered within the last `ms`. */
   hasWaited(member: string, ms: number): boolean {
     if (this.#context.clock.monotonic() - (this.#answeredAt.get(member) ?? -Infinity) < ms) return true;
     for (const waiter of this.#waiters)
@@ -127,12 +141,12 @@ export class ReceiveQueue {
     this.wake();
   }
 
-  /** Something has happened that may give a take a message. */
+  /** Asks for a round, because a waiting receive may now get a message. */
   wake(): void {
     if (this.#waiters.size > 0 && this.#proposed.size === 0) this.#parts.due(this);
   }
 
-  /** The time of a take is over, or this replica is no longer the master. */
+  /** Ends a receive because its time is over, or because this replica is no longer the master. */
   expire(waiter: Waiter): void {
     const mayRepeat = this.#mayRepeat(waiter) && this.#context.leadership.current().leading;
     if (this.#proposed.has(waiter) || (mayRepeat && this.#proposed.size > 0)) waiter.ended = true;
@@ -140,7 +154,9 @@ export class ReceiveQueue {
     else this.#end(waiter);
   }
 
-  /** The take gets no further messages, but still those that an earlier attempt has taken. */
+  /**
+   * Ends the receive with this attempt id. It gets no further messages, but still those that an earlier attempt has leased.
+   */
   cancelAttempt(attemptId: string): void {
     const waiter = this.#byAttempt.get(attemptId);
     if (waiter === undefined) return;
@@ -148,13 +164,16 @@ export class ReceiveQueue {
     else this.#cancel(waiter);
   }
 
-  /** The member has got messages of another topic, so its take lets those of idle members go first. */
+  /** Moves a member's receive behind those of idle members, because the member has got messages of another topic. */
   demote(member: string): void {
     const waiter = this.#byMember.get(member);
     if (waiter !== undefined && !waiter.yields) this.#requeue(waiter, true);
   }
 
-  /** See `ReceiveHeader.standby`. After its standby, a take waits like one that has just arrived. */
+  /**
+   * Begins or ends the standby of a member's receive, during which it leases nothing. Afterwards it waits
+   * like a receive that has just arrived.
+   */
   setStandby(member: string, isOn: boolean): void {
     const waiter = this.#byMember.get(member);
     if (waiter === undefined || waiter.standby === isOn) return;
@@ -200,7 +219,7 @@ export class ReceiveQueue {
     this.#waiters.add(waiter);
   }
 
-  /** Returns false if the group already has offsets in all queues. */
+  /** Proposes the offsets at which a new group starts. Returns false if the group already has offsets in all queues. */
   #storeStart(): boolean {
     const { offsetAdmission, commitRules, subscriptions } = this.#parts;
     const first = this.#waiters.values().next().value as Waiter;
@@ -219,6 +238,7 @@ export class ReceiveQueue {
     return true;
   }
 
+  /** Runs one round. Repeated receives come first, and the others follow in their order of arrival. */
   #dispatch(): void {
     const { clock } = this.#context;
     const round = this.#planner.newRound(this.#waiters);
@@ -262,8 +282,9 @@ export class ReceiveQueue {
   }
 
   /**
-   * Answers the takes on standby if there are messages for them. A trial does not see what this round has chosen, so they wait for the next
-   * round, but only once: under a backlog every round chooses messages.
+   * Answers the receives on standby if there are messages for them. A trial round does not see what this
+   * round has chosen, so they wait for the next round. They do that only once, because under a backlog every
+   * round chooses messages.
    */
   #tellStandby(round: DispatchRound, waiters: readonly Waiter[], hasDispatched: boolean): void {
     const waitsForNext = hasDispatched && !this.#hasDispatched;
@@ -273,7 +294,7 @@ export class ReceiveQueue {
       if (this.#planner.wouldGet(round, waiter)) this.#answer(waiter, AVAILABLE_ON_STANDBY);
   }
 
-  /** A watch has no filter, so it may be for any. */
+  /** Whether a waiting receive with this filter has room for more messages. A watch has no filter, so it counts for any. */
   #hasRoomFor(filter: MessageFilter | null, plans: ReadonlyMap<Waiter, ReceivePlan>): boolean {
     for (const waiter of this.#waiters)
       if (waiter.watches || (waiter.filter === filter && plans.get(waiter)?.full !== true)) return true;
@@ -325,7 +346,7 @@ export class ReceiveQueue {
     this.#toldOfSkip ||= skipped;
   }
 
-  /** Whether a take can receive messages now. If not, the line is woken when it can. */
+  /** Whether a receive can be given messages now. If not, another round follows when it can. */
   #isReady(waiter: Waiter): boolean {
     const { connection, quota } = waiter.caller;
     if (this.#isGone(waiter)) {
@@ -408,7 +429,10 @@ export class ReceiveQueue {
     }
   }
 
-  /** Retention may have begun to delete the messages while the entry was under way. */
+  /**
+   * Finishes a receive whose command has an outcome. It copies the messages first if retention has begun to
+   * delete them while the entry was under way.
+   */
   #planApplied(waiter: Waiter, plan: ReceivePlan, outcome: CommandOutcome): void {
     const failure = failureOf(outcome);
     for (const { topic, queueId, lost, resumed } of failure === null ? plan.queues : []) {
@@ -431,12 +455,12 @@ export class ReceiveQueue {
     this.#applied(waiter, failure ?? this.#planner.resultOf(plan));
   }
 
-  /** A take that has got nothing keeps its place. */
+  /** Answers a receive whose entry is applied. A receive that has got nothing keeps its position. */
   #applied(waiter: Waiter, received: Received | NotDone): void {
     this.#proposed.delete(waiter);
     if (received.type !== 'received') this.#answer(waiter, received);
     else if (received.messages.length > 0) {
-      // A repetition of the take would ask for these messages.
+      // A repetition of the receive would ask for these messages.
       if (this.#isGone(waiter) && waiter.request.attemptId === null) this.#giveBack(waiter, received);
       else this.#answer(waiter, received);
     } else if (waiter.ended) this.#end(waiter);
@@ -462,7 +486,7 @@ export class ReceiveQueue {
     return caller.abandoned || (!ended && !this.#parts.longPolls.holds(poll));
   }
 
-  /** Whether it may be the repetition of a take that has messages. Only a round can tell. */
+  /** Whether a receive may be the repetition of one that has messages. Only a round can tell. */
   #mayRepeat(waiter: Waiter): boolean {
     return waiter.request.attemptId !== null && this.#fresh.has(waiter);
   }
@@ -472,7 +496,7 @@ export class ReceiveQueue {
     else this.#answer(waiter, NOTHING);
   }
 
-  /** Answers a take that has got nothing in its time. */
+  /** Answers a receive that has got nothing in its time. */
   #end(waiter: Waiter): void {
     if (!this.#context.leadership.current().leading) this.#answer(waiter, NOT_MASTER);
     else if (this.#limit === null || waiter.watches) this.#answer(waiter, NOTHING);
@@ -482,7 +506,7 @@ export class ReceiveQueue {
   #answer(waiter: Waiter, result: Received | NotDone): void {
     const { caller, settle } = waiter;
     if (!this.#remove(waiter)) return;
-    // A gateway cancels the takes of a client that has crashed.
+    // A gateway cancels the receives of a client that has crashed.
     const isCancelled = result === NOTHING && this.#usedAt < waiter.until;
     if (waiter.member !== null && !waiter.watches && !isCancelled)
       this.#answeredAt.set(waiter.member, this.#usedAt);
@@ -492,7 +516,7 @@ export class ReceiveQueue {
     settling(settle, () => settle(isEmpty ? NOTHING : result));
   }
 
-  /** Returns false if it was removed before. */
+  /** Removes a receive from this queue. Returns false if it was removed before. */
   #remove(waiter: Waiter): boolean {
     const { attemptId } = waiter.request;
     if (attemptId !== null && this.#byAttempt.get(attemptId) === waiter) this.#byAttempt.delete(attemptId);

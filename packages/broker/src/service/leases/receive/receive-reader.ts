@@ -9,23 +9,32 @@ export interface Records {
 }
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
-/** A small read fetches this much of its queue, because it usually precedes a take, which would end at the first message on disk. */
+/**
+ * The part of its queue that a small read fetches from disk. Such a read usually precedes a receive, which
+ * would end at the first message on disk.
+ */
 const FETCHED = { countMax: 32, bytesMax: 256 * 1024 };
 /** Pause when too many reads wait for the disk, or one has failed, ms. */
 const RETRY_MS = 200;
 
-/** Reads messages for the takes of one group in one topic. Like a pull it never waits for the disk, and gives way to sends. */
+/**
+ * Reads messages for the receives of one group in one topic.
+ *
+ * A round must not block the event loop, so a read never waits for the disk. If its messages are not in
+ * memory, it returns null, fetches them in the background, and asks for another round. Such fetches give way
+ * to sends, as those of pulls do.
+ */
 export class ReceiveReader {
   readonly #replica: GroupPort;
   readonly #parts: Pick<LeaseParts, 'cold' | 'throttle'>;
   readonly #wakeIn: (ms: number) => void;
   #waiting = false;
-  /** The throttle has counted the next read of old messages. */
+  /** Whether the throttle has already counted the next read of old messages. */
   #paid = false;
   /** Log address of the first message of the last fetch. */
   #fetched: number | undefined;
 
-  /** @param wakeIn asks for another attempt after `read` has returned null */
+  /** @param wakeIn asks for another round after `read` has returned null */
   constructor(
     replica: GroupPort,
     parts: Pick<LeaseParts, 'cold' | 'throttle'>,
@@ -36,7 +45,7 @@ export class ReceiveReader {
     this.#wakeIn = wakeIn;
   }
 
-  /** Null if the messages cannot be read yet. */
+  /** The records of a queue from an offset on. Null if they cannot be read yet. */
   read(topic: string, queueId: number, offset: number, limits: ReadLimits): Records | null {
     const read = this.#replica.queues.read(topic, queueId, offset, limits);
     if (read.type === 'cold') {

@@ -7,7 +7,7 @@ import type { LeaseParts } from '../lease-parts.ts';
 import { leaseRequestLimits, type ReceiveRequest, type WatchRequest } from '../lease-requests.ts';
 import { isDuration } from '../settle/settle-leases.ts';
 
-/** Null if the numbers and ids of the request are valid. */
+/** The refusal for a receive with an invalid number or id; null if all are valid. */
 export function receiveFault({
   countMax,
   invisibleMs,
@@ -30,7 +30,7 @@ export function receiveFault({
     : illegal(`a client id or attempt id must have 1 to ${idLengthMax} characters`);
 }
 
-/** Null if the group may receive from the topic now. */
+/** The refusal for a group that may not receive from the topic now; null if it may. */
 export function accessFault(
   { replica, config }: ServiceContext,
   { topics }: Pick<LeaseParts, 'topics'>,

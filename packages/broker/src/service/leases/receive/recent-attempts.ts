@@ -1,13 +1,22 @@
-/** At least so many attempts of each kind are remembered, and at most twice as many. */
+/** The attempts of each kind that are remembered at least. At most twice as many are. */
 const GENERATION = 8_192;
 
-/** The attempt ids of the latest takes that have reached this master, whether or not they got messages. */
+/**
+ * The attempt ids of the latest receives that have reached this master, whether or not they got messages.
+ *
+ * A repetition can overtake the request that it repeats. The client reads only the later response, so the
+ * overtaken request must lease nothing. The lease table cannot tell that, because a receive without messages
+ * leaves no trace in it.
+ */
 export class RecentAttempts {
-  /** Repetitions are rare and come with long delays, so first attempts must not displace them. */
+  /**
+   * First attempts and repetitions, apart. Repetitions are rare and come with long delays, so first attempts
+   * must not displace them.
+   */
   readonly #first = new Generations();
   readonly #repeated = new Generations();
 
-  /** Returns the highest repetition of this attempt that came before; -1 if none did. */
+  /** Remembers an attempt. Returns its highest repetition that arrived before; -1 if none did. */
   note(attemptKey: string, repetition: number): number {
     const known = this.#repeated.get(attemptKey) ?? this.#first.get(attemptKey) ?? -1;
     if (repetition > known) (repetition === 0 ? this.#first : this.#repeated).set(attemptKey, repetition);

@@ -5,15 +5,25 @@ import { dueAt, verdictOn, wasAlone } from '../verdict.ts';
 import type { QueueView } from './queue-view.ts';
 import type { PlannedQueue, ReceivePlan } from './receive-plan.ts';
 
-/** `passed`: it is gone. `waits`: it stays for a later take. `stop`: this take can get nothing more from the queue. */
+/**
+ * What has become of a row. `passed`: its message is gone. `waits`: it stays for a later receive. `stop`:
+ * this receive can get nothing more from the queue.
+ */
 type Outcome = 'dispatched' | 'passed' | 'waits' | 'stop';
 
-/** Deals out those messages of one queue that have a row and are visible, to the takes of one round. */
+/**
+ * Dispatches the messages of one queue that have a row and are visible, for one round.
+ *
+ * These are retries, expired leases, and messages that earlier receives have passed over. Nothing is written
+ * when a lease expires, so this class is where the master notices it. `verdictOn` decides what happens to
+ * each row. With order by key, a row is dispatched only if it is the first of its key, or continues a run of
+ * the same receive.
+ */
 export class RowDispatcher {
   readonly #queue: QueueView;
   readonly #leased: LeasedQueue;
   readonly #rows: LeaseRows;
-  /** The slot at which the next take with each filter goes on. */
+  /** The slot at which the next receive with each filter goes on. */
   readonly #positions = new Map<MessageFilter | null, number>();
   readonly #dispatched = new Set<number>();
   readonly hasVisible: boolean;
@@ -35,7 +45,10 @@ export class RowDispatcher {
     return false;
   }
 
-  /** Calls `visit` for each suspect that may be handed out now, to this take or to any, with the time since when. */
+  /**
+   * Calls `visit` for each suspect that is due for this receive, or with null for any receive. `dueAt` is the
+   * time since which it is due.
+   */
   findSuspects(plan: ReceivePlan | null, visit: (slot: number, dueAt: number) => void): void {
     const rows = this.#rows;
     const { round, order } = this.#queue;
@@ -52,12 +65,12 @@ export class RowDispatcher {
     }
   }
 
-  /** Returns whether the take has got it. */
+  /** Adds a suspect to a plan. Returns whether the receive has got it. */
   dispatchSuspect(plan: ReceivePlan, part: PlannedQueue, slot: number): boolean {
     return !this.#dispatched.has(slot) && this.#dispatchRow(plan, part, slot) === 'dispatched';
   }
 
-  /** Returns whether it has been through all rows, so that later messages may follow. */
+  /** Adds visible rows to a plan. Returns whether it has been through all rows, so that later messages may follow. */
   dispatch(plan: ReceivePlan, part: PlannedQueue): boolean {
     const rows = this.#rows;
     const { round, order } = this.#queue;
@@ -109,7 +122,7 @@ export class RowDispatcher {
     if (queue.isLeft(plan, offset)) return 'waits';
     const record = this.#queue.readRow(slot);
     if (record === 'cold') return 'stop';
-    // `lostLeases` removes its row, or the next master has the message.
+    // `LostLeases` removes the row, or the next master has the message.
     if (record === 'gone') return this.#isElsewhere(slot) ? 'waits' : 'passed';
     const recipient = queue.recipientOf(plan, record, 0);
     if (recipient === 'set-aside') queue.setAside?.marks.offsets.add(offset);
@@ -122,7 +135,7 @@ export class RowDispatcher {
     const attempt = (attempts || queue.earlierAttempts(record, 0)) + 1;
     if (!plan.add(part, offset, rows.key(slot), attempt, record, 0)) return 'stop';
     queue.round.inputs.lapsed.superseded(this.#leased, slot);
-    // What has failed or was lost before would probably take its followers with it.
+    // A message that has failed or was lost before would probably take the rest of its run with it.
     if (attempts > 0) part.endRun(rows.key(slot));
     this.#dispatched.add(slot);
     return 'dispatched';
@@ -147,7 +160,7 @@ export class RowDispatcher {
     return 'waits';
   }
 
-  /** Whether the message is of the wanted topic, and its key lets it go. */
+  /** Whether a row belongs to the requested topic, and no other message of its key has to end first. */
   #isNext(slot: number): boolean {
     const rows = this.#rows;
     const { topicKey, order } = this.#queue;
@@ -160,7 +173,7 @@ export class RowDispatcher {
     return offsets[0] === rows.offset(slot) && !offsets.some((offset) => isInFlight(rows.find(offset)));
   }
 
-  /** See `QueueView.orderedEndFor`. */
+  /** Whether a row would overtake messages that a backlog still has for the receive; see `QueueView.orderedEndFor`. */
   #overtakes(slot: number, orderedEnd: number): boolean {
     const rows = this.#rows;
     return rows.offset(slot) >= orderedEnd && (rows.key(slot) !== 0 || this.#queue.order === Order.QUEUE);
@@ -185,7 +198,7 @@ export class RowDispatcher {
     return visibleAt <= round.inputs.now;
   }
 
-  /** Whether this master lacks the message, and another member may have it. */
+  /** Whether this master lacks the message, and another replica may have it. */
   #isElsewhere(slot: number): boolean {
     return this.#queue.messages.isMissing(slot) && !this.#queue.round.inputs.replica.timers.leasesLost;
   }

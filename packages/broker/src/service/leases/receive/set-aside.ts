@@ -17,7 +17,7 @@ const PRUNED_FROM = 1_024;
 /** Rows that even a spent round reads. */
 const ROWS_MIN = 64;
 
-/** See `QueueView`. */
+/** The part of `QueueView` that `SetAside` uses. */
 interface MarkedQueue {
   readonly identity: number;
   readonly leased: LeasedQueue | undefined;
@@ -29,13 +29,21 @@ interface MarkedQueue {
   isSetAside(records: Buffer, at: number): boolean;
 }
 
-/** Keeps the `SetAsideMarks` of one queue up to date during a round. From cluster version 7 on, it only marks rows; see `BacklogMover`. */
+/**
+ * Finds the waiting messages of one queue that only set-aside filters accept, and marks them in
+ * `SetAsideMarks`.
+ *
+ * A filter is set aside when its members have been absent for a while. Its messages must then stop blocking
+ * the keys of other members, but a row does not say which filter it waits for. So the master reads the
+ * messages, a few in each round. From cluster version 7 on, only rows are marked, and `BacklogMover` moves
+ * their messages to backlogs.
+ */
 export class SetAside {
   readonly marks: SetAsideMarks;
   readonly #queue: MarkedQueue;
   readonly #wanted: MessageFilter;
 
-  /** @param wanted see `GroupSubscription.wanted` */
+  /** @param wanted the union of the group's filters that are not set aside */
   constructor(queue: MarkedQueue, wanted: MessageFilter) {
     const { leased, identity, round } = queue;
     const { subscription, replica } = round.inputs;
@@ -72,7 +80,9 @@ export class SetAside {
     return tail.isFollowed;
   }
 
-  /** Reads some of `SetAsideMarks.unread`, even if the round is spent. Returns whether it has got on. */
+  /**
+   * Reads some of the messages in `SetAsideMarks.unread`, even if the round is spent. Returns whether it has made progress.
+   */
   catchUp(): boolean {
     const { leased, round } = this.#queue;
     const { unread } = this.marks;
@@ -104,7 +114,10 @@ export class SetAside {
     return count > 0;
   }
 
-  /** Marks from `next` on, and within cursors, may belong to a take that is not applied yet. */
+  /**
+   * Removes the marks of messages that no longer wait. Marks from `next` on, and within cursors, stay: they
+   * may belong to a receive that is not applied yet.
+   */
   #prune({ rows, cursors, next }: LeasedQueue): void {
     const { offsets, heads, lastWanted, prunedAt } = this.marks;
     const size = (): number => offsets.size + heads.size + lastWanted.size;
@@ -118,7 +131,10 @@ export class SetAside {
   }
 }
 
-/** Takes read the first message of each cursor anyway, and tag filters treat all messages of a tag alike. */
+/**
+ * Empty marks, with the rows and cursors that have yet to be read. A cursor is left out if its first message
+ * decides for all, because receives read that one anyway.
+ */
 function newMarks(
   { timers }: GroupPort,
   leased: LeasedQueue | undefined,
@@ -135,8 +151,9 @@ function newMarks(
 }
 
 /**
- * Moves the resumed messages of a part from their cursors to rows. They are taken with the lease id 0 and given back, which leaves the
- * rows of messages that were never handed out. Only below cluster version 7.
+ * The commands that move the resumed messages of a part from their cursors to rows. They lease the messages
+ * with the id 0 and release them, which leaves the rows of messages that were never delivered. Only used
+ * below cluster version 7.
  */
 export function passOverCommands({ groups }: GroupPort, group: string, part: PlannedQueue): Command[] {
   const { topic, queueId } = part;

@@ -6,22 +6,29 @@ import { ANONYMOUS_SPREAD_MS, hasFailedBySilence, SPREAD_MS } from '../older-cli
 import type { ReceivePlan } from './receive-plan.ts';
 import type { Waiter } from './waiter.ts';
 
+/** The suspect that a member has got last. */
 interface Turn {
   readonly topic: string;
   readonly queueId: number;
   readonly offset: number;
   readonly lease: number;
-  /** By the group clock. */
+  /** The time at which the suspect was dispatched, by the group clock. */
   readonly begunAt: number;
   isApplied: boolean;
-  /** The member has let the time of a suspect run out and is still there. */
+  /** Whether the member has let the lease of a suspect run out and is still there. */
   failsBySilence: boolean;
 }
 
-/** Lets each member of a group have one suspect at a time, so that no suspect pays for another. Members without an id count as one. */
+/**
+ * Lets each member of a group have one suspect at a time.
+ *
+ * A suspect is a message whose deliveries keep ending unsettled, so it may be what crashes its consumers. Its
+ * next such ending makes it a dead letter. If a member had two suspects, the crash of one would also cost the
+ * other. Members without an id count as one member.
+ */
 export class SuspectTurns {
   readonly #replica: GroupPort;
-  /** It has room for as many members as can own leases. */
+  /** The last turn of each member. The cache has room for as many members as can own leases. */
   readonly #turns = new LRUCache<string, Turn>({
     maxSize: TABLE_ROWS_MAX,
     sizeCalculation: () => 1,
@@ -53,7 +60,7 @@ export class SuspectTurns {
       this.#turns.set(keyOf(waiter), { ...turn, topic, queueId, offset: offsets[0] ?? 0 });
   }
 
-  /** From now on the table says whether the member has the suspect. */
+  /** Notes that a suspect's entry is applied. From now on the lease table says whether the member has it. */
   applied(waiter: Waiter, plan: ReceivePlan): void {
     const turn = this.#turns.get(keyOf(waiter));
     if (turn?.lease === plan.rules.lease) turn.isApplied = true;

@@ -27,12 +27,16 @@ import { OWN_CONNECTION, type LeaseParts } from '../lease-parts.ts';
 import { endsUnsettled } from '../verdict.ts';
 import { discardCommand, removeLost } from './lost-leases.ts';
 
+/** One delivery of a message to a group: its queue, its offset and its lease id. */
 export interface Lease extends GroupQueue {
   readonly offset: number;
   readonly lease: number;
 }
 
-/** `unchanged`: there is no letter, because the message does not have this lease or has been deleted. */
+/**
+ * The result of moving a message. With `unchanged` no dead letter was stored, because the message does not
+ * have this lease or has been deleted.
+ */
 export type Buried = { readonly type: 'buried' | 'unchanged' };
 
 const UNCHANGED: Buried = { type: 'unchanged' };
@@ -42,15 +46,20 @@ const UNSETTLED: LetterFailure = {
   reason: 'exhausted',
   error: 'not acknowledged: its consumers crashed or ran out of time',
 };
-/** Messages whose last attempt has run out, and that are being moved at the same time. */
+/** The messages that `burySoon` moves at the same time, at most. */
 const EXPIRING_MAX = 256;
 const RETRY_MS = 1_000;
 
-/** Moves leased messages to the dead letter topic of their group. One entry stores the letter and acknowledges the message. */
+/**
+ * Moves leased messages to the dead letter topic of their group, and creates that topic if necessary.
+ *
+ * A crash between storing the dead letter and acknowledging the message would lose or repeat it. So one entry
+ * does both, and has no effect unless the message still has the given lease.
+ */
 export class LeasedLetters {
   readonly #context: ServiceContext;
   readonly #parts: LeaseParts;
-  /** Those who wait for the creation of each dead letter topic. */
+  /** The callbacks that wait for the creation of each dead letter topic. */
   readonly #creating = new Map<string, ((result: Done | NotDone) => void)[]>();
   readonly #expiring = new Set<string>();
 
@@ -60,8 +69,10 @@ export class LeasedLetters {
   }
 
   /**
-   * @param failure null moves the message to the retry topic instead, for members that pull
-   * @param creator to whom a new topic is charged; see `quotaOwnerOf`
+   * Stores a copy of the message in the dead letter topic, and removes its row.
+   *
+   * @param failure the reason. With null, the message goes to the retry topic instead, for members that pull
+   * @param creator the user or address to whom a new topic is charged; see `quotaOwnerOf`
    * @param keepsDelay whether a retry reaches its topic only when its row would have become visible
    */
   *bury(
@@ -131,7 +142,7 @@ export class LeasedLetters {
     return outcome.type === 'applied' ? UNCHANGED : notDone(outcome);
   }
 
-  /** Like `bury`, in the background, unless too many are under way. Calls `done` if it has succeeded. */
+  /** Starts `bury` in the background, unless too many are under way. Calls `done` if the message was moved. */
   burySoon(lease: Lease, failure: LetterFailure | null, creator: string, done: () => void): void {
     const { clock, logger } = this.#context;
     if (this.#expiring.size >= EXPIRING_MAX) return;

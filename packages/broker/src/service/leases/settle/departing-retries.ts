@@ -6,10 +6,16 @@ import { all, type Operation } from '../../common/operation.ts';
 import type { WatchRequest } from '../lease-requests.ts';
 import type { Lease, LeasedLetters } from './dead-letters.ts';
 
-/** Of one batch; its last message may exceed that. */
+/** The size of one batch, bytes. The last message of a batch may exceed it. */
 const BYTES_MAX = 1024 * 1024;
 
-/** Turns the retries that wait in rows of leases into delayed messages for the retry topic, which can move to another broker group. */
+/**
+ * Turns waiting retries into delayed messages for the group's retry topic.
+ *
+ * A broker group that retires would otherwise have to stay until its last retry is due. A row of the lease
+ * table cannot move to another broker group, but a delayed message can. Retries that are consumed in order
+ * keep their rows, because a retry topic has no order.
+ */
 export class DepartingRetries {
   readonly #replica: GroupPort;
   readonly #letters: LeasedLetters;
@@ -26,7 +32,10 @@ export class DepartingRetries {
     if (config !== undefined) this.#popping.add(config);
   }
 
-  /** Converts one batch of those that are due after this time. One that fails keeps its row, for the next call. */
+  /**
+   * Converts one batch of the retries that are due after `dueAfter`. A retry that cannot be converted keeps
+   * its row, for the next call.
+   */
   *convert(dueAfter: number, creator: string): Operation<void> {
     yield* all(this.#next(dueAfter).map((lease) => this.#letters.bury(lease, null, creator, true)));
   }
@@ -38,7 +47,8 @@ export class DepartingRetries {
     for (const { group, topic, queueId, rows } of tables.leases.all()) {
       const config = groups.get(group);
       if (config === undefined || config.retryQueueNums === 0 || rows.heldCount === rows.count) continue;
-      // Java's push consumers pull their retry topic. Apache's proxy does not, and it renews a lease by an excused release.
+      // Java's push consumers pull their retry topic. Apache's proxy does not, and it renews a lease by an uncounted
+      // release.
       const readsRetries = offsets.queueCount(group, retryTopicOf(group)) > 0;
       if (!readsRetries && this.#popping.has(config)) continue;
       for (let slot = rows.start; slot < rows.end; slot += 1) {

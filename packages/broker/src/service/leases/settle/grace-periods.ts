@@ -2,16 +2,29 @@ import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts
 import type { LeaseAction } from '../lease-requests.ts';
 
 const GRACE_MS = 60_000;
-/** Each pause is this many times as long as the message has been failing. */
+/** The length of a pause, as a multiple of the time for which the message has been failing. */
 const BACK_OFF = 3;
-/** A `Worker` gives a message back for this time in an outage, whose first and last failures may look like other causes. */
+/**
+ * The time for which a `Worker` gives a message back in an outage. The first and last failures of an outage
+ * may look like other causes.
+ */
 const OUTAGE_PAUSE_MS = 5_000;
 
 type Release = Extract<LeaseAction, { readonly type: 'release' }>;
 
-/** Failures whose cause may pass count only a minute after the first one of their message. See docs/decisions/0096-excuses-end.md. */
+/**
+ * Decides when a failure whose cause may pass begins to count as an attempt.
+ *
+ * A topic that a deploy has yet to create looks like a misspelt one. Counting such failures at once would
+ * make dead letters of healthy messages, and never counting them would repeat a message for ever. So they
+ * count from a minute after the message's first such failure. The times are kept only in the master's memory.
+ * See docs/decisions/0096-excuses-end.md.
+ */
 export class GracePeriods {
-  /** By offset, the time of that failure. A queue gets at most two entries for each of its rows. */
+  /**
+   * The time of each message's first such failure, by queue and offset. A queue gets at most two entries for
+   * each of its rows.
+   */
   #since = new WeakMap<LeasedQueue, Map<number, number>>();
   #term = -1;
   readonly #currentTerm: () => number;
@@ -20,7 +33,10 @@ export class GracePeriods {
     this.#currentTerm = currentTerm;
   }
 
-  /** What a release amounts to now. An outage or a new term begins the minute again. */
+  /**
+   * The release to apply: uncounted and with a growing pause during the minute, and counted afterwards. An
+   * outage or a new term begins the minute again.
+   */
   resolve(queue: LeasedQueue, offset: number, action: Release, now: number): Release {
     if (action.hasGrace !== true) {
       if (!action.counted && (action.delayMs ?? 0) >= OUTAGE_PAUSE_MS) this.#since.get(queue)?.delete(offset);

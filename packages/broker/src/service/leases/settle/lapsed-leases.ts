@@ -3,12 +3,19 @@ import { supports } from '../../../machine/cluster-version.ts';
 import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
 
-/** Above this the oldest are forgotten, and their acknowledgements are stale. */
+/**
+ * The lapsed leases that are remembered at most. Beyond that the oldest are forgotten, and their
+ * acknowledgements are stale.
+ */
 const LEASES_MAX = 50_000;
 
 /**
- * The leases that had ended unsettled when this master handed their messages out again. Their consumers may only be slow. A reset or a
- * deletion replaces the object of a queue, and so ends these leases too.
+ * The leases that had ended unsettled when this master dispatched their messages again.
+ *
+ * Their consumers may only be slow. If their acknowledgements were refused, a job that always outlasts its
+ * lease would run for ever. So this master accepts them as late successes. The list is not replicated, and a
+ * new master starts without one. A reset or a deletion replaces the object of a queue, and so ends its lapsed
+ * leases too.
  */
 export class LapsedLeases {
   readonly #replica: GroupPort;
@@ -20,7 +27,10 @@ export class LapsedLeases {
     this.#replica = replica;
   }
 
-  /** The message is about to be handed out again. One in a run may have been handled before its predecessor was repeated. */
+  /**
+   * Remembers the lease of a message that is about to be dispatched again. A message that follows another in
+   * a run is left out: it may have been handled before its predecessor was repeated.
+   */
   superseded(queue: LeasedQueue, slot: number): void {
     const { rows } = queue;
     if (!(rows.isHeld(slot) || rows.isUncounted(slot)) || rows.follows(slot)) return;

@@ -15,8 +15,11 @@ const ROUND_MS = 5_000;
 const ROWS_PER_COMMAND = 4_096;
 
 /**
- * Removes the leases of messages that were deleted or are on no member, so that they hold back neither the offset of
- * their group nor later messages. A message that a consumer still works on stays until its time is over.
+ * Removes the rows of messages that were deleted, or that no replica has.
+ *
+ * Such a row could never be delivered, so it would hold back the offset of its group and the later messages
+ * of its key for ever. A row stays while a consumer still works on its message, and while another replica may
+ * have the message.
  */
 export class LostLeases implements Duty {
   readonly name = 'lost-leases';
@@ -40,7 +43,7 @@ export class LostLeases implements Duty {
     }
   }
 
-  /** Does this for one queue now. Returns false if an entry was refused. */
+  /** Removes the rows of the lost messages of one queue now. Returns false if an entry was refused. */
   *clear(run: DutyRun, queue: LeasedQueue): Steps<boolean> {
     const { replica } = this.#context;
     for (let lost = lostIn(replica, queue); lost.offsets.length > 0; lost = lostIn(replica, queue)) {
@@ -55,7 +58,7 @@ export class LostLeases implements Duty {
   }
 }
 
-/** Removes these rows and no others, even if they are part of a run. */
+/** The command that removes these rows and no others, even if they are part of a run. */
 export function discardCommand(
   { clusterVersion }: GroupPort,
   { group, topic, queueId }: GroupQueue,
@@ -102,7 +105,7 @@ export function reportLoss(
 function lostIn(replica: GroupPort, queue: LeasedQueue): { offsets: number[]; leases: number[] } {
   const lost = { offsets: [] as number[], leases: [] as number[] };
   const { group, topic, queueId, rows } = queue;
-  // It may have been reset or deleted while the duty paused.
+  // The queue may have been reset or deleted while the duty paused.
   if (replica.tables.leases.of(group, topic, queueId) !== queue) return lost;
   const messages = new LeasedMessages(replica, queue);
   const end = messages.hasDeleted ? rows.end : rows.seek(messages.minOffset);

@@ -9,7 +9,10 @@ import type { LeaseParts } from '../lease-parts.ts';
 const ROUND_MS = 200;
 /** Time in which a client may show up on another connection, as a gateway's clients do after a change of master. */
 const GRACE_MS = 550;
-/** How long the connections of a client without leases are remembered. Longer than its take may wait for its entry. */
+/**
+ * The time for which the connections of a client without leases are remembered. It is longer than a receive
+ * may wait for its entry.
+ */
 const FORGET_MS = 15_000;
 /** Connections remembered for one owner. */
 const ROUTES_MAX = 8;
@@ -21,26 +24,30 @@ type Route = Pick<Caller, 'connection' | 'forwardedFor'>;
 /** What this master has seen of an owner. Times are monotonic. */
 interface Presence {
   routes: Route[];
-  /** When it was last known to be connected, or when this master first heard of it. */
+  /** The time at which the owner was last known to be connected, or at which this master first heard of it. */
   seenAt: number;
-  /** When its last request arrived. */
+  /** The time at which the owner's last request arrived. */
   heardAt: number;
-  /** Whether it was a member of its group in the last round. */
+  /** Whether the owner was a member of its group at the last check. */
   member: boolean;
-  /** When its last known connection was found closed; null if it is connected, or nothing is known. */
+  /** The time at which the owner's last known connection was found closed. Null if it is connected, or nothing is known. */
   closedAt: number | null;
 }
 
 /**
- * Releases the messages of clients that are gone. That takes evidence: this master has seen a connection of the client close, and no
- * other is left. The loss of a master, or of a replica that forwards, says nothing about the clients behind it.
+ * Releases the messages of clients that are gone, so that others need not wait for the end of their leases.
+ *
+ * Releasing the messages of a living client would make two consumers process them. So a quick release needs
+ * evidence: this master has seen a connection of the client close, and no other is left. The loss of a
+ * master, or of a replica that forwards, says nothing about the clients behind it. Without evidence, a client
+ * is gone only after `channelExpiredTimeout`.
  */
 export class OwnerWatch implements Duty {
   readonly name = 'lease-owners';
   readonly #context: ServiceContext;
   readonly #parts: Pick<LeaseParts, 'clients' | 'limits'>;
   readonly #released: (group: string) => void;
-  /** By `LeaseOwner.key`. */
+  /** The known owners, by `LeaseOwner.key`. */
   readonly #owners = new Map<string, Presence>();
   #run: DutyRun | null = null;
 
@@ -81,7 +88,7 @@ export class OwnerWatch implements Duty {
     this.#owners.clear();
   }
 
-  /** A request of the owner has arrived. */
+  /** Notes that a request of an owner has arrived over this route. */
   heard(group: string, owner: string, { connection, forwardedFor }: Route): void {
     if (this.#run === null) return;
     if (this.#owners.size === 0) this.#run.wakeIn(ROUND_MS);
@@ -94,7 +101,7 @@ export class OwnerWatch implements Duty {
     presence.routes = [...routes.slice(1 - ROUTES_MAX), { connection, forwardedFor }];
   }
 
-  /** Another replica reports that these of its clients have disconnected. */
+  /** Notes that these clients of another replica have disconnected. */
   forwardedClosed(link: CallerConnection, addresses: ReadonlySet<string>): void {
     const isClosed = ({ connection, forwardedFor }: Route): boolean =>
       connection === link && forwardedFor !== null && addresses.has(forwardedFor);
@@ -105,7 +112,10 @@ export class OwnerWatch implements Duty {
     }
   }
 
-  /** One command may release only a part. The rest follows, unless its owner has come back. */
+  /**
+   * Makes the messages of these owners visible. One command may release only a part, so further commands
+   * follow for the owners that have not come back.
+   */
   release(group: string, owners: readonly string[]): void {
     const { replica, clock } = this.#context;
     if (owners.length === 0) return;

@@ -1,9 +1,15 @@
-/** One for each other replica, and a retry. Further ones enter the log, whose limits then bound their memory. */
+/**
+ * The repetitions of one step that may wait: one for each other replica, and a retry. Further ones enter the
+ * log, whose limits then bound their memory.
+ */
 const WAITING_MAX = 3;
 
 /**
- * The steps that are in the log and not yet applied. A worker repeats a step whose commit is slow, and writing its outputs again would
- * make commits slower still.
+ * The steps that are in the log and not yet applied.
+ *
+ * A worker repeats a step whose commit is slow. Writing its outputs again would make commits slower still, so
+ * a repetition waits for the pending step instead. This only saves work: the lease table stores the outputs
+ * of a step once in any case.
  */
 export class PendingSteps {
   /** The repetitions that wait, by the lease of the input. */
@@ -17,7 +23,7 @@ export class PendingSteps {
     return true;
   }
 
-  /** The step is pending until `append` throws or calls `end`. */
+  /** Calls `append`, and counts the step as pending until `append` throws or calls `end`. */
   track(key: string, append: (end: () => void) => void): void {
     const waiting: (() => void)[] = [];
     const end = (): void => {

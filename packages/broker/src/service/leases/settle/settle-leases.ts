@@ -37,7 +37,10 @@ interface Part extends SettledQueue {
   readonly delays: number[];
 }
 
-/** Null if the request is valid. A handle that no take can have given out is only stale. */
+/**
+ * The refusal for invalid settlements; null if they are valid. A handle that no receive can have returned is
+ * not refused, but stale.
+ */
 export function settlementFault(settlements: readonly Settlement[]): Refusal | null {
   const { settlementsMax, durationMsMax } = leaseRequestLimits;
   if (settlements.length > settlementsMax)
@@ -58,7 +61,14 @@ export function isDuration(ms: number): boolean {
   return Number.isInteger(ms) && ms >= 0 && ms <= leaseRequestLimits.durationMsMax;
 }
 
-/** Proposes one command and the dead letters, and reads the results from the table once they are applied. */
+/**
+ * Acknowledges, extends, releases or dead-letters leased messages.
+ *
+ * A settlement may be late or repeated, and must then not change a later delivery of its message. So each one
+ * names its lease id, which the lease table compares with the row when it applies the command. Dead letters
+ * are proposed one by one, and all other settlements as one `settleLeases` command. The results are read from
+ * the table afterwards, so `done` is never reported before the change is committed.
+ */
 export function* settleLeases(
   replica: GroupPort,
   parts: SettleParts,
@@ -87,7 +97,10 @@ export function* settleLeases(
     return DONE;
   }
 
-  /** A letter that cannot be stored now must not fail the other settlements. After the last attempt, the next take tries again. */
+  /**
+   * Releases a message whose dead letter cannot be stored now, so that the other settlements do not fail.
+   * After the last attempt, the next receive tries again.
+   */
   function* postpone(at: number, topic: string, { reason }: LetterFailure): Operation<Done | NotDone> {
     const { queueId, offset, lease } = settlements[at] as Settlement;
     const attempts = replica.tables.leases.of(group, topic, queueId)?.list(offset, 1)[0]?.attempts ?? 1;
@@ -122,7 +135,7 @@ export function* settleLeases(
       slot >= 0 &&
       action.type === 'acknowledge' &&
       parts.lapsed.has(queue, slot, lease, now);
-    // The answer to a take follows its entry, so no entry under way can make a handle valid.
+    // The answer to a receive follows its entry, so no entry under way can make a handle valid.
     if (rows === undefined || slot < 0 || (rows.lease(slot) !== lease && !isLate)) {
       results[at] = judge(settlement, before);
       return;
@@ -165,7 +178,10 @@ export function* settleLeases(
   return failure ?? { type: 'settled', results: results as SettlementResult[] };
 }
 
-/** What the applied state says of a settlement that is applied, or that cannot take effect. */
+/**
+ * The result of a settlement according to the applied state. The settlement must be applied already, or be
+ * unable to take effect.
+ */
 export function settlementResult(
   replica: GroupPort,
   group: string,
@@ -180,7 +196,9 @@ interface QueueState extends Pick<Settlement, 'topic' | 'retry' | 'queueId'> {
   readonly next: number;
 }
 
-/** Looks up each queue once for consecutive settlements. Valid until the next entry is applied. */
+/**
+ * A cache of the last queue that was looked up, for consecutive settlements. It is valid until the next entry is applied.
+ */
 class SettledQueues {
   readonly #replica: GroupPort;
   readonly #group: string;
@@ -214,7 +232,7 @@ function resultIn({ queue, next }: QueueState, { offset, lease, action }: Settle
   return offset < next && action.type !== 'extend' ? 'done' : 'stale';
 }
 
-/** Null unless the action makes the message a dead letter. */
+/** The failure to store with the dead letter. Null unless the action makes the message a dead letter. */
 function letterOf(
   action: LeaseAction,
   rows: LeaseRows,
@@ -227,7 +245,10 @@ function letterOf(
   return verdict === 'dead-letter' ? { reason: 'exhausted', error: action.error } : null;
 }
 
-/** Below cluster version 4, which has `START` and `POSTPONE`, no attempt is excused. */
+/**
+ * The `LeaseEnding` for an action. `START` and `POSTPONE` need cluster version 4, and cannot result below it,
+ * because no attempt is uncounted there.
+ */
 function endingOf(action: LeaseAction, rows: LeaseRows, slot: number, now: number): number {
   if (action.type === 'extend') {
     const wasExtended = action.unlessExtended === true && rows.visibleAt(slot) - now > 2 * action.invisibleMs;
@@ -241,7 +262,10 @@ function endingOf(action: LeaseAction, rows: LeaseRows, slot: number, now: numbe
   return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
 }
 
-/** Below cluster version 5 the table would let a start cut an extension that came through another gateway. */
+/**
+ * The new invisible time of an extension, ms. A start never shortens a lease: below cluster version 5, the
+ * lease table would let it cut an extension that came through another gateway.
+ */
 function extensionOf(action: LeaseAction, leftMs: number): number {
   if (action.type !== 'extend') return 0;
   return Math.max(action.invisibleMs, action.starts === true ? Math.ceil(leftMs) : 0);

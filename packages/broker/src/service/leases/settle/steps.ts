@@ -14,7 +14,7 @@ import { discardCommand } from './lost-leases.ts';
 import type { PendingSteps } from './pending-steps.ts';
 import { settlementResult } from './settle-leases.ts';
 
-/** A leased message, and what is to be stored exactly if this acknowledges it. */
+/** A leased message and its outputs. The outputs are stored exactly if this step acknowledges the message. */
 export interface LeaseStep extends LeaseHandle {
   readonly outputs: readonly StepOutput[];
 }
@@ -27,7 +27,7 @@ export interface StepRequest {
 
 export interface Stepped {
   readonly type: 'stepped';
-  /** In the order of the request. A step with a refusal has changed nothing. */
+  /** The result of each step, in the order of the request. A step with a refusal has changed nothing. */
   readonly results: readonly ('done' | 'stale' | Refusal)[];
 }
 
@@ -40,7 +40,14 @@ type StepParts = Pick<
   readonly pendingSteps: PendingSteps;
 };
 
-/** Each step succeeds or fails by itself. After a failure of the request, some of them may have taken effect. */
+/**
+ * Acknowledges messages, and stores the outputs of their handlers.
+ *
+ * With two separate requests, a crash between them would lose or repeat the outputs. So a step's
+ * acknowledgement and outputs share one entry, and the outputs are stored only if the acknowledgement changes
+ * the lease table. Each step succeeds or fails by itself. If the request fails, some steps may still have
+ * taken effect.
+ */
 export function* performSteps(
   replica: GroupPort,
   parts: StepParts,

@@ -7,7 +7,7 @@ import type { WatchRequest } from '../lease-requests.ts';
 import { hasMembers, type GroupFilter } from './group-filter.ts';
 import { startOffsets } from './start-offsets.ts';
 
-/** Pairs of group and topic. Further ones are not remembered. */
+/** The pairs of group and topic that are remembered at most. */
 export const AWAITED_TOPICS_MAX = 1_000;
 const HOUR_MS = 3_600_000;
 
@@ -16,20 +16,23 @@ type Parts = Pick<LeaseParts, 'offsets' | 'commitRules'>;
 interface Awaited {
   readonly group: string;
   readonly topic: string;
-  /** The store time of the first message for the group, never 0. */
+  /** The store time of the first message that the group is to get. Never 0. */
   readonly startsAt: number;
-  /** By the group clock: when this master last saw a member. */
+  /** The time at which this master last saw a member of the group, by the group clock. */
   attendedAt: number;
 }
 
 /**
- * The subscriptions whose topic does not exist in this broker group yet. Their workers may have stopped by the time that it is created. The
- * master then stores the offsets that they would have stored, so that the messages count as lag and wait for them.
+ * The subscriptions whose topic does not exist in this broker group yet.
+ *
+ * A worker may subscribe to a topic and stop before the topic is created. Without offsets, the later messages
+ * would not count as lag, and a group that starts at the end would skip them. So when the topic appears, the
+ * master stores the offsets that the worker would have stored.
  */
 export class AwaitedTopics {
   readonly #context: ServiceContext;
   readonly #parts: Parts;
-  /** By `pairKey`. */
+  /** The waiting subscriptions, by the `pairKey` of group and topic. */
   readonly #all = new Map<string, Awaited>();
 
   constructor(context: ServiceContext, parts: Parts) {
@@ -37,7 +40,11 @@ export class AwaitedTopics {
     this.#parts = parts;
   }
 
-  /** @param characters of all subscriptions. Half of their limit is left to topics that exist. */
+  /**
+   * Whether another subscription may wait for its topic. Logs a warning at a limit.
+   *
+   * @param characters the size of all subscriptions. Half of their limit is left to topics that exist.
+   */
   admits(group: string, topic: string, characters: number): boolean {
     const { replica } = this.#context;
     if (topic.length > machineLimits.nameBytesMax || !supports(replica, 'groupTopics')) return false;
@@ -56,7 +63,7 @@ export class AwaitedTopics {
     return false;
   }
 
-  /** The earliest start of all members applies. */
+  /** Remembers a subscription. If members ask for different starts, the earliest one applies. */
   add({ group, topic, start }: Pick<WatchRequest, 'group' | 'topic' | 'start'>): void {
     const { clock, replica } = this.#context;
     const wanted = typeof start === 'number' ? start : start === 'last' ? clock.now() : 0;
@@ -73,8 +80,9 @@ export class AwaitedTopics {
   }
 
   /**
-   * Stores the offsets if the topic has come. Returns true if the wait has ended: they are stored, the group was deleted, or the topic
-   * has not come here although the last member left a retention time ago.
+   * Stores the group's offsets if the topic now exists. Returns true if the wait has ended: the offsets are
+   * stored, the group was deleted, the topic was created elsewhere, or the last member left a retention time
+   * ago.
    *
    * @param isElsewhere whether other broker groups have got the topic, and know the group's filters
    */

@@ -4,21 +4,21 @@ import type { FilterBacklog, Selection } from '../../../machine/tables/leases/fi
 export interface Sweep {
   readonly from: number;
   readonly end: number;
-  /** By selection: the end of its last range, if that may be lengthened to its next message. */
+  /** The end of each selection's last range, if that range may be extended to the selection's next message. */
   readonly openEnds: ReadonlyMap<Selection, number>;
 }
 
 /** What a master remembers of its work on the backlogs of one queue, for as long as its `Selections` last. Forgetting it loses no message. */
 export class BacklogProgress {
-  /** From this offset on, takes have kept every message of each selection. */
+  /** The offset from which receives have added every message of each selection to its backlog. */
   keptSince: number = Infinity;
   /** Whether the cursors and the rows have yet to be swept. */
   sweepsCursors = true;
   sweepsRows = true;
-  /** The sweeps of rows or cursors, and of an outdated backlog. */
+  /** The running sweep of rows or cursors, and the running sweep of an outdated backlog. */
   sweep: Sweep | null = null;
   outdated: Sweep | null = null;
-  /** By filter: the offsets that were brought back and may still wait for their first delivery. */
+  /** The offsets that were brought back and may still wait for their first delivery, by the name of their filter. */
   readonly broughtBack: Map<string, readonly number[]> = new Map();
   /** Counters by which kinds of steps, and filters, take turns. */
   steps = 0;
@@ -34,7 +34,12 @@ export class KeptMessages {
     return this.#bySelection.get(selection)?.ranges.at(-1);
   }
 
-  /** @param from where its range may begin: no other message of the selection lies between this and `offset` */
+  /**
+   * Adds a message to the ranges of its selection.
+   *
+   * @param from the offset at which its range may begin: no other message of the selection lies between
+   * `from` and `offset`
+   */
   add(selection: Selection, from: number, offset: number): void {
     const kept = this.#bySelection.get(selection) ?? { ranges: [], count: 0 };
     if (kept.ranges.at(-1) === from) kept.ranges.pop();

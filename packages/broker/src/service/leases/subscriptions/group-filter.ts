@@ -2,6 +2,10 @@ import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';
 
+/**
+ * The fields that identify a filter of a group. Members with the same expression but different orders have
+ * different filters.
+ */
 export interface FilterName {
   readonly expressionType: string;
   readonly expression: string;
@@ -11,30 +15,37 @@ export interface FilterName {
 /** A filter and an order that some members of a group ask for, or have asked for. See `Interest` in command.proto. */
 export interface GroupFilter extends FilterName {
   readonly filter: MessageFilter | null;
+  /** The time for which a member without an id counts after its last receive, ms. */
   anonymousMs: number;
-  /** The monotonic time until which each counts, by client id. */
+  /** The monotonic time until which each member counts, by client id. */
   readonly members: Map<string, number>;
-  /** While it has no members, the identities of the queues in which takes have left messages to it alone. */
+  /** The identities of the queues in which messages wait for this filter alone, while it has no members. */
   readonly awaitedIn: Set<number>;
+  /** The time at which the wait for a member began, by the group clock; 0 if the filter does not wait. */
   absentSince: number;
+  /** Whether the rest of the group has run without this filter, so that it may be set aside. */
   isMissed: boolean;
-  /** Its wait has begun a second time at this master. */
+  /** Whether the wait for a member has begun a second time at this master. */
   waitsAgain: boolean;
+  /** Whether the filter has been absent for so long that its messages no longer hold back those of other members. */
   isSetAside: boolean;
-  /** It ends as soon as it has no members. */
+  /** Whether the filter ends as soon as it has no members. */
   isWithdrawn: boolean;
-  /** By queue id, how far the group had read when the filter began. Empty if it began under another master. */
+  /**
+   * The offset that the group had reached when the filter began, by queue id. Empty if the filter began under
+   * another master.
+   */
   readonly beganAt: Map<number, number>;
 }
 
-/** Stands for the filters that only other broker groups may know, until all of those have told theirs. */
+/** A placeholder for the filters that only other broker groups may know, until all of those have answered. */
 export const UNKNOWN_FILTERS: FilterName = {
   expressionType: ExpressionType.tag,
   expression: SUBSCRIBE_ALL,
   order: Order.UNSTATED,
 };
 
-/** Stands for the filters without members that a full subscription has ended. */
+/** A placeholder for the filters without members that were ended to make room in a full subscription. */
 export const FORGOTTEN_FILTERS: FilterName = { ...UNKNOWN_FILTERS, order: Order.NONE };
 
 const NOT_WAITING = { absentSince: 0, isMissed: false, waitsAgain: false };

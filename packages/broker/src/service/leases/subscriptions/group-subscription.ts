@@ -8,17 +8,26 @@ import { BacklogProgress } from './backlog-progress.ts';
 import { hasMembers, type GroupFilter } from './group-filter.ts';
 import { nameOf, type Selections } from './selections.ts';
 
-/** For whom a message is, seen from one take. */
+/**
+ * The member that a message is for, as one receive sees it. `set-aside` means only filters that are set
+ * aside, and `nobody` no filter of the group.
+ */
 export type Recipient = 'this-receive' | 'another-member' | 'set-aside' | 'nobody';
 
-/** Offsets that are remembered as left to another member. At the limit all are forgotten, and their messages are read again. */
+/**
+ * The offsets that are remembered as left to another member, at most. At the limit all are forgotten, and
+ * their messages are read again.
+ */
 const LEFT_MAX = 250_000;
 
 /** What the master has found out about set-aside messages. It lasts until a filter begins, ends, returns or is set aside. */
 export interface SetAsideState {
-  /** Null below cluster version 7, where such messages have rows, and for a subscription without filters. */
+  /**
+   * The evaluator of backlogs. Null for a subscription without filters, and below cluster version 7, where
+   * set-aside messages have rows.
+   */
   readonly selections: Selections | null;
-  /** By `Queue.identity`. */
+  /** The marks of each queue, by `Queue.identity`. */
   readonly marks: Map<number, SetAsideMarks>;
   readonly progress: Map<number, BacklogProgress>;
 }
@@ -27,11 +36,23 @@ export function newSetAsideState(selections: Selections | null): SetAsideState {
   return { selections, marks: new Map(), progress: new Map() };
 }
 
-/** What a group wants from a topic, also for members that are absent. It is replaced when that changes. */
+/**
+ * The filters and the order of one group in one topic, as a round uses them. `Subscriptions` replaces the
+ * object when they change.
+ *
+ * The members of a group share one position in each queue, but may have different filters. So a receive may
+ * skip a message only if no filter of the group accepts it, including the filters of absent members. If one
+ * member wants `paid` and another `viewed`, the first leaves `viewed` messages to the second, and both skip
+ * `shipped`.
+ *
+ * In all methods, `queue` is a `Queue.identity`.
+ */
 export class GroupSubscription {
-  /** Accepts what any filter of the group accepts. */
+  /** The union of all filters of the group. Null accepts every message. */
   readonly filter: MessageFilter | null;
-  /** The same without those that are set aside; null unless that may leave out a message. */
+  /**
+   * The union of the filters that are not set aside. Null if no filter is set aside, or if the others accept every message.
+   */
   readonly wanted: MessageFilter | null;
   readonly setAside: SetAsideState;
   /** The strictest `Order` of any member. */
@@ -44,7 +65,7 @@ export class GroupSubscription {
   readonly hadOrder: boolean;
   readonly #filters: readonly GroupFilter[];
   readonly #hasAbsent: boolean;
-  /** By filter and queue. */
+  /** The offsets that receives have left to other members, by the receive's filter and by queue. */
   readonly #left = new Map<MessageFilter | null, Map<number, Set<number>>>();
   #leftCount = 0;
 
@@ -62,12 +83,12 @@ export class GroupSubscription {
     this.#hasAbsent = present.length < filters.length;
   }
 
-  /** Whether takes have left messages to a filter that is set aside. */
+  /** Whether receives have left messages to a filter that is set aside. */
   get keepsSetAside(): boolean {
     return this.#filters.some(({ isSetAside, awaitedIn }) => isSetAside && awaitedIn.size > 0);
   }
 
-  /** See `MessageFilter.work`. */
+  /** The work that all filters of the group have done; see `MessageFilter.work`. */
   get work(): number {
     return this.#filters.reduce((sum, { filter }) => sum + (filter?.work ?? 0), 0);
   }
@@ -80,7 +101,7 @@ export class GroupSubscription {
       : 'another-member';
   }
 
-  /** Takes with this filter need not read the message again. `queue` is a `Queue.identity`, as in all methods. */
+  /** Notes that a message is for another member, so that receives with the filter `own` need not read it again. */
   leave(own: MessageFilter | null, queue: number, records: Buffer, at: number): void {
     const offset = recordQueueOffset(records, at);
     if (this.#hasAbsent) this.#waitsForAbsent(queue, records, at);
@@ -105,7 +126,9 @@ export class GroupSubscription {
     return progress.get(queue) as BacklogProgress;
   }
 
-  /** Notes for `awaitedIn` the backlogs of a queue, which another master may have made. */
+  /**
+   * Notes which absent filters have a backlog in this queue, for `awaitedIn`. Another master may have made those backlogs.
+   */
   noteBacklogs(queue: number, backlogs: readonly FilterBacklog[]): void {
     for (const one of this.#filters) {
       if (hasMembers(one) || one.awaitedIn.has(queue)) continue;
@@ -120,7 +143,7 @@ export class GroupSubscription {
     return this.#filters.flatMap(({ expression, awaitedIn }) => (awaitedIn.has(queue) ? expression : []));
   }
 
-  /** If so, it notes that for `awaitedIn`. */
+  /** Whether only filters without members accept a message. If so, the queue is added to their `awaitedIn`. */
   #waitsForAbsent(queue: number, records: Buffer, at: number): boolean {
     const size = recordTotalSize(records, at);
     const accepting = this.#filters.filter(({ filter }) => filter?.matches(records, at, size) !== false);

@@ -10,24 +10,24 @@ import type { MessageFilters } from '../../filter/message-filters.ts';
 import { TagFilter, tagsOfText } from '../../filter/tag-filter.ts';
 import { hasMembers, type FilterName, type GroupFilter } from './group-filter.ts';
 
-/** A filter as backlogs name it. It may have ended long ago. */
+/** A filter under the name by which backlogs refer to it. The filter may have ended long ago. */
 export interface NamedFilter {
   readonly name: string;
   readonly filter: MessageFilter | null;
-  /** Null unless it accepts exactly these tags. */
+  /** The tags that the filter accepts. Null unless it is a list of tags. */
   readonly tags: ReadonlySet<string> | null;
-  /** Whether this release refuses its expression. */
+  /** Whether this release refuses the filter's expression. */
   readonly isRefused: boolean;
 }
 
 interface ParsedSelection {
   readonly own: NamedFilter;
   readonly served: readonly NamedFilter[];
-  /** By filter: the tags that it may find in such a backlog; null if the expressions do not tell. */
+  /** The tags that each filter may find in such a backlog; null if the expressions do not tell. */
   readonly tagsFor: Map<string, readonly string[] | null>;
 }
 
-/** Filters that are kept in parsed form. At the limit all are parsed again. */
+/** The filters that are kept in parsed form at most. At the limit all are parsed again. */
 const PARSED_MAX = 256;
 
 export function nameOf({ expressionType, expression }: FilterName): string {
@@ -47,12 +47,14 @@ export class Selections {
   readonly #all: readonly NamedFilter[];
   readonly #selections = new Map<NamedFilter, Selection>();
   readonly #parsed = new Map<string, NamedFilter>();
-  /** By `served`, which a backlog keeps when it changes, and by `filter`. */
+  /**
+   * The parsed selections, by their `served` array and then by their `filter`. A backlog keeps that array when it changes.
+   */
   readonly #parsedSelections = new WeakMap<readonly string[], Map<string, ParsedSelection>>();
   readonly #byFilter = new Map<GroupFilter, NamedFilter>();
   #work = 0;
 
-  /** @param replaced lends the filters that stay: to parse a long one takes milliseconds */
+  /** @param replaced the previous instance, whose parsed filters are reused: to parse a long one receives milliseconds */
   constructor(
     filters: readonly GroupFilter[],
     parser: Pick<MessageFilters, 'ofExpression'>,
@@ -71,12 +73,12 @@ export class Selections {
     this.#all = [...new Set([...this.#awaited, ...narrowFirst])];
   }
 
-  /** See `MessageFilter.work`. */
+  /** The work that the filters of backlogs have done; see `MessageFilter.work`. */
   get work(): number {
     return this.#work;
   }
 
-  /** The filters with members, each with the object that its takes have. */
+  /** The filters with members, each with the object that its receives have. */
   *present(): IterableIterator<readonly [NamedFilter, MessageFilter | null]> {
     for (const one of this.#filters)
       if (hasMembers(one)) yield [this.#byFilter.get(one) as NamedFilter, one.filter];
@@ -179,7 +181,10 @@ export class Selections {
     return parsed;
   }
 
-  /** An expression that this release refuses accepts everything, as it does in a subscription. `isIn` makes an exception. */
+  /**
+   * Parses a filter's name. An expression that this release refuses accepts everything, as it does in a
+   * subscription. Only `isIn` treats it differently.
+   */
   #parse(name: string): NamedFilter {
     const known = this.#parsed.get(name);
     if (known !== undefined) return known;

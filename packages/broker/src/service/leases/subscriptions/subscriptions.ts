@@ -31,30 +31,42 @@ import type { FilterName, GroupFilter } from './group-filter.ts';
 import { GroupSubscription, newSetAsideState } from './group-subscription.ts';
 import { Selections } from './selections.ts';
 
-/** How long a member counts after it was last seen: two heartbeats, or the time for a restart, ms. */
+/** The time for which a member counts after it was last seen: two heartbeats, or the time for a restart, ms. */
 export const MEMBER_KEPT_MS = 60_000;
-/** A member without an id sends no heartbeats, so it counts for as long as its leases last, up to this time, ms. */
+/**
+ * The longest time for which a member without an id counts, ms. Such a member sends no heartbeats, so it
+ * counts for as long as its leases last.
+ */
 const ANONYMOUS_KEPT_MS_MAX = 3_600_000;
 const ROUND_MS = 5_000;
+/** The different filters that a group may have in one topic. */
 export const INTERESTS_MAX = 32;
-/** Members of a filter that are known by their ids, and that are stored. All others count as one without an id. */
+/**
+ * The members of a filter that are known by their ids, and the number of those that are stored. All others
+ * count as one member without an id.
+ */
 const MEMBERS_MAX = 1_024;
 const STORED_MEMBERS_MAX = 16;
 const ANONYMOUS = '';
 const HOUR_MS = 3_600_000;
 /** Subscriptions about which other broker groups are asked at once. */
 const QUESTIONS_MAX = 256;
-/** Rounds between two prompts to other broker groups. The closed queues of a topic that moves stay for more than twice as long. */
+/**
+ * The checks between two prompts to other broker groups. The closed queues of a topic that moves stay for
+ * more than twice as long.
+ */
 const PROMPT_ROUNDS = 4;
 const EVERYTHING = new GroupSubscription([]);
 
 type Parts = Pick<LeaseParts, 'clients' | 'filters' | 'otherGroups' | 'offsets' | 'commitRules'>;
 type StoredFilter = StoredSubscription['interests'][number];
 
+/** All that the master remembers of one group in one topic. */
 interface SubscriptionState {
   readonly group: string;
   readonly topic: string;
   filters: GroupFilter[];
+  /** The view of the filters that rounds use. */
   current: GroupSubscription;
   /** The filters as `#review` has left them. */
   reviewed: readonly {
@@ -62,32 +74,44 @@ interface SubscriptionState {
     readonly isPresent: boolean;
     readonly isSetAside: boolean;
   }[];
-  /** See `sizeOfSubscription`; with all members. */
+  /** The `sizeOfSubscription` of the row, if all members were stored. */
   size: number;
   isStored: boolean;
-  /** Its first take may not have stored offsets yet. */
+  /** Whether the group's first receive may not have stored offsets yet. */
   isNew: boolean;
-  /** Whether the other broker groups were asked for their filters, and whether all that take sends had some then. */
+  /** Whether the other broker groups were asked for their filters. */
   hasAsked: boolean;
+  /** Whether all other broker groups that take sends had filters of the group when they were last asked. */
   isKnownToOthers: boolean;
-  /** By the group clock: since when it has had members, and when the last one was seen. Infinity if this master does not know. */
+  /**
+   * The time since which the group has had members, and the time at which its last one was seen, by the group
+   * clock. Infinity if this master does not know.
+   */
   attendedSince: number;
   leftAt: number;
-  /** Rounds that have passed at this master. */
+  /** The number of periodic checks at this master. */
   rounds: number;
 }
 
 /**
- * One subscription for each group and topic, made of what its members ask for. They differ during every deploy, and a filter
- * outlives its members. The master decides from memory, and stores each change for its successor. See decision 61.
+ * Keeps one subscription for each group and topic, made of the filters and orders that its members ask for.
+ *
+ * Members share one position in each queue, and their filters differ during every deploy. If each receive
+ * skipped what its own filter rejects, the other members would lose messages. So a message is skipped only if
+ * no filter of the subscription accepts it, and a filter outlives its members. A filter that stays absent is
+ * set aside, so that its messages block nobody. It ends when an operator drops it, or after the retention of
+ * its topic.
+ *
+ * The master decides from memory, and stores each change for the next master. See
+ * docs/decisions/0061-one-subscription.md.
  */
 export class Subscriptions implements Duty {
   readonly name = 'lease-subscriptions';
   readonly #context: ServiceContext;
   readonly #parts: Parts;
-  /** By `pairKey`. */
+  /** The subscriptions, by the `pairKey` of group and topic. */
   readonly #all = new Map<string, SubscriptionState>();
-  /** Those about which other broker groups are being asked, and those that wait for their turn. */
+  /** The subscriptions about which other broker groups are being asked, and those that wait for their turn. */
   readonly #asking = new Set<SubscriptionState>();
   readonly #toAsk = new Set<SubscriptionState>();
   readonly #awaited: AwaitedTopics;
@@ -104,7 +128,7 @@ export class Subscriptions implements Duty {
     return this.#all.get(pairKey(group, topic))?.current ?? EVERYTHING;
   }
 
-  /** Notes what a take asks for. Returns the filter that all takes with its expression share, or the refusal at a limit. */
+  /** Notes what a receive asks for. Returns the filter that all receives with its expression share, or the refusal at a limit. */
   join(request: ReceiveRequest, member: string | null): FilterFound {
     const subscription = this.#open(request.group, request.topic);
     const now = this.#context.clock.monotonic();
@@ -154,7 +178,10 @@ export class Subscriptions implements Duty {
     return { type: 'filter', filter: own.filter };
   }
 
-  /** Like `join`, for a topic that does not exist here yet. It does nothing for an invalid filter, or at a limit. */
+  /**
+   * Notes what a receive asks for in a topic that does not exist here yet. Does nothing for an invalid
+   * filter, or at a limit.
+   */
   awaitTopic(request: ReceiveRequest, member: string | null): void {
     const { group, topic, expression } = request;
     if (expression !== null && this.#parts.filters.ofExpression(expression).type === 'refused') return;
@@ -175,7 +202,7 @@ export class Subscriptions implements Duty {
   hasMembers(group: string, topic: string): boolean {
     const known = this.#all.get(pairKey(group, topic));
     if (known !== undefined) return known.filters.some(hasMembers);
-    // A new master has yet to open it.
+    // A new master has yet to open the subscription.
     const stored = this.#context.replica.tables.subscriptions.get(group, topic);
     return stored?.interests.some(({ members }) => members.length > 0) === true;
   }
@@ -195,7 +222,7 @@ export class Subscriptions implements Duty {
     this.#changed(subscription);
   }
 
-  /** The client has said that it leaves the group. */
+  /** Removes a member from its filters, because it has said that it leaves the group. */
   leave(group: string, member: string): void {
     const { offsets } = this.#context.replica;
     for (const topic of [...offsets.topicsOf(group), ...this.#awaited.topicsOf(group)]) {
@@ -236,7 +263,10 @@ export class Subscriptions implements Duty {
       });
   }
 
-  /** This broker group may be removed before the next round. */
+  /**
+   * Prompts the other broker groups to learn all filters now, because this broker group may be removed before
+   * the next check.
+   */
   handOver(): void {
     for (const subscription of this.#all.values()) this.#ask(subscription);
   }
@@ -325,7 +355,7 @@ export class Subscriptions implements Duty {
     this.#changed(subscription);
   }
 
-  /** The members that another master has known count as just seen. */
+  /** Adds a filter to a subscription. Members that another master has known count as just seen. */
   #add({ group, topic, filters }: SubscriptionState, known: FilterName & Partial<StoredFilter>): GroupFilter {
     const { expressionType, expression, order, members = [], anonymousMs = MEMBER_KEPT_MS } = known;
     const { absentSince = 0, isMissed = false } = known;
@@ -354,7 +384,10 @@ export class Subscriptions implements Duty {
       beganAt.set(queueId, leases.of(group, topic, queueId)?.next ?? offset);
   }
 
-  /** The group may have consumed the topic elsewhere before these queues came, so nothing is skipped until that is known. */
+  /**
+   * Begins a subscription with `UNKNOWN_FILTERS`. The group may have consumed the topic in other broker
+   * groups, so nothing is skipped until those have told their filters.
+   */
   #begin(subscription: SubscriptionState): void {
     if (!supports(this.#context.replica, 'absentFilters') || this.#parts.otherGroups.names().length === 0)
       return;
@@ -451,7 +484,7 @@ export class Subscriptions implements Duty {
     }
   }
 
-  /** Sets aside and ends the filters without members, and renews the demand if anything has changed. */
+  /** Sets aside and ends the filters without members, and replaces `current` if anything has changed. */
   #review(subscription: SubscriptionState): void {
     const { replica, config } = this.#context;
     const { group, topic, filters, reviewed } = subscription;
@@ -510,7 +543,7 @@ export class Subscriptions implements Duty {
     }
   }
 
-  /** `#review` removes it. */
+  /** Marks a filter without members as ended. The next `#review` removes it. */
   #end({ group, topic }: SubscriptionState, absent: GroupFilter, reason: string): void {
     absent.isWithdrawn = true;
     const fields = { group, topic, filter: absent.expression, reason };
@@ -543,7 +576,7 @@ export class Subscriptions implements Duty {
     };
   }
 
-  /** A time of the group clock, never 0. */
+  /** The time of the group clock `ms` ago. Never 0, which stands for no time. */
   #ago(ms: number): number {
     return Math.max(1, Math.floor(this.#context.replica.timers.now() - ms));
   }
