@@ -1,6 +1,7 @@
 import type { MessageQueue } from '@ledgermq/protocol';
-import { layoutInRemark, type KeyLayout } from '@ledgermq/protocol/internal';
+import type { KeyLayout } from '@ledgermq/protocol/internal';
 import type { MQError } from '../errors.ts';
+import type { RemarkReason } from '../network/failure-reason.ts';
 import type { TopicRoute } from '../network/route-cache.ts';
 import { arePlacedByKey, isDown, layoutWithout, queueIn } from './moved-keys.ts';
 import type { PendingSend, SendResult } from './pending-send.ts';
@@ -8,9 +9,12 @@ import type { PendingSend, SendResult } from './pending-send.ts';
 /** The new queue for each send of a frame. */
 export type Rerouting = (send: PendingSend) => MessageQueue;
 
-/** Null unless a broker's rejection says where the keys of the sends have gone. */
-export function reroutingInRemark(sends: readonly PendingSend[], remark: string): Rerouting | null {
-  return arePlacedByKey(sends) ? byLayout(layoutInRemark(remark)) : null;
+/** The new queues of refused sends. Null unless the broker has said where their keys have gone. */
+export function reroutingInRefusal(
+  sends: readonly PendingSend[],
+  reason: RemarkReason | null,
+): Rerouting | null {
+  return reason?.type === 'keys-moved' && arePlacedByKey(sends) ? byLayout(reason.layout) : null;
 }
 
 /**

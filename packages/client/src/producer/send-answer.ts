@@ -1,5 +1,11 @@
 import { decodeSendResponseHeader, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
-import { type AccessRefusal, decodeSendDetails, type SendDetails } from '@ledgermq/protocol/internal';
+import {
+  type AccessRefusal,
+  decodeSendDetails,
+  NOT_REPEATABLE,
+  type SendDetails,
+  unknownOutcomeRemark,
+} from '@ledgermq/protocol/internal';
 import { reasonInRemark, type RemarkReason } from '../network/failure-reason.ts';
 import { refusalIn } from '../network/access-denied.ts';
 
@@ -44,10 +50,16 @@ export type SendAnswer =
       readonly code: number;
       readonly remark: string;
       readonly reason: RemarkReason | null;
+      /** Whether the master has not executed this repetition, because it could not have recognised the first attempt. */
+      readonly isRefusedRepetition: boolean;
     };
 
 type Failure = Pick<Exclude<SendAnswer, { type: 'stored' }>, 'code' | 'remark' | 'reason'>;
 
+/** The master's own remark. A replica or gateway that puts other text around it may have had the request executed before. */
+const REFUSED_REPETITION = unknownOutcomeRemark(NOT_REPEATABLE);
+
+/** Classifies the response to a send. Later decisions use the fields of the result, and never search its remark. */
 export function readSendAnswer(response: RemotingCommand, messages: number): SendAnswer {
   const refusal = refusalIn(response);
   if (refusal !== null) return { type: 'rejected', ...failureIn(response), refusal };
@@ -67,7 +79,11 @@ export function readSendAnswer(response: RemotingCommand, messages: number): Sen
       return { type: 'not-stored', ...failureIn(response), leaderAddress: leaderAddressOf(response) };
     case ResponseCode.SYSTEM_ERROR:
       // The generic error: some brokers return it although they have stored the message.
-      return { type: 'unknown', ...failureIn(response) };
+      return {
+        type: 'unknown',
+        ...failureIn(response),
+        isRefusedRepetition: response.remark === REFUSED_REPETITION,
+      };
     default:
       return { type: 'rejected', ...failureIn(response) };
   }

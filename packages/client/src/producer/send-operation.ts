@@ -8,7 +8,6 @@ import {
   type RemotingCommand,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { NOT_REPEATABLE, unknownOutcomeRemark } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import { asError, type SendAttempt } from '../errors.ts';
 import { AccessDeniedException } from '../network/access-denied.ts';
@@ -21,7 +20,7 @@ import { busyPauseMs, sendPauseMs, transferMsOf } from '../network/retry-policy.
 import type { RouteCache } from '../network/route-cache.ts';
 import { afterSilence, atMost } from '../network/silence.ts';
 import { dropAborted, isWithdrawn } from './abortable.ts';
-import { reroutingInRemark, reroutingInRoute, sendSeparately, type Rerouting } from './frame-splitting.ts';
+import { reroutingInRefusal, reroutingInRoute, sendSeparately, type Rerouting } from './frame-splitting.ts';
 import type { LoopStalls } from '../network/loop-stalls.ts';
 import { framesFor } from './moved-keys.ts';
 import { newerFeatureOf } from './newer-feature.ts';
@@ -56,8 +55,6 @@ export interface SendOperationPorts extends AttemptPorts {
 const CONNECT_WAIT_MS = 500;
 /** Interval at which a send that can only wait for its open attempts looks for a route with another replica. */
 const WATCH_MS = 250;
-/** The master's own remark. A replica or gateway that puts other text around it may have had the request executed before. */
-const HEDGE_REFUSED = unknownOutcomeRemark(NOT_REPEATABLE);
 
 const keepShape = shapeKeeper();
 
@@ -426,12 +423,12 @@ export class SendOperation implements AttemptOwner, SendFacts {
     const { address, startedAt, isHedged } = attempt;
     const history = this.#history;
     history.note(this.#describe(address, startedAt, `${code}: ${remark}`));
-    if (isHedged && remark === HEDGE_REFUSED) {
+    if (isHedged && answer.type === 'unknown' && answer.isRefusedRepetition) {
       history.hedgeRefused = true;
       this.#on('failed');
       return;
     }
-    const rerouting = reroutingInRemark(this.#sends, remark);
+    const rerouting = reroutingInRefusal(this.#sends, answer.reason);
     if (rerouting !== null) {
       history.lastFailure = answer;
       this.#on('finished');
