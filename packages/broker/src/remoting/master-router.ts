@@ -76,6 +76,8 @@ export class MasterRouter {
   #onSettled: (() => void) | null = null;
   #parked: Parked[] = [];
   #parkedBytes = 0;
+  /** Connections with a parked proposal that goes on at the next attempt. Their later proposals wait behind it. */
+  readonly #queued = new Set<ClientConnection>();
   #timer: TimerHandle | null = null;
   #stopped = false;
   /** As of the last change. A proposal based on an outdated value is rejected and returned by `defer`. */
@@ -212,11 +214,15 @@ export class MasterRouter {
       this.#refuse(request, 'this replica is not the master');
     } else if (!leading && request.isStale?.() === true) {
       this.#refuse(request, STALLED);
-    } else if (address === null || request.awaitsClose?.() === true) {
+    } else if (address === null || request.awaitsClose?.() === true || this.#isBehindParked(request)) {
       this.#park(request, deadline, 0);
     } else {
       this.#forward(request, address, deadline, overtaken);
     }
+  }
+
+  #isBehindParked({ need, context }: MasterRequest): boolean {
+    return need === 'proposals' && this.#queued.has(context.connection);
   }
 
   #runConfirmed(request: MasterRequest, deadline: number): void {
@@ -341,6 +347,7 @@ export class MasterRouter {
     }
     this.#parked.push({ request, deadline, notBefore });
     this.#parkedBytes += request.bytes;
+    if (request.need === 'proposals' && notBefore === 0) this.#queued.add(request.context.connection);
     this.#startTimer();
   }
 
@@ -385,6 +392,7 @@ export class MasterRouter {
   #takeParked(): Parked[] {
     const parked = this.#parked;
     this.#parked = [];
+    this.#queued.clear();
     this.#options.memory.give(this.#parkedBytes);
     this.#parkedBytes = 0;
     return parked;

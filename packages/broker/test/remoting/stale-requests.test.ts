@@ -60,6 +60,25 @@ test('after a short stall a send is forwarded only if the end of its connection 
   }
 });
 
+test('after a short stall the sends of a connection keep their order, whenever the later ones arrive', (t) => {
+  for (const count of [1, 1_500]) {
+    for (let laterMs = 0; laterMs <= 160; laterMs += 20) {
+      const { fixture, before, send } = afterStall(2_000);
+      for (let i = 0; i < count; i += 1) send(before);
+      for (let ms = 0; ms < 300; ms += 10) {
+        if (ms >= laterMs) send(fixture.clock.now());
+        fixture.clock.advance(10);
+      }
+      const born = fixture.master.forwarded.map(({ command }) => Number(command.extFields['g']));
+      t.is(born.length, count + 30 - laterMs / 10);
+      t.true(
+        born.every((time, at) => time >= (born[at - 1] ?? 0)),
+        `${count} sends, and others from ${laterMs} ms on`,
+      );
+    }
+  }
+});
+
 test('a one-way commit from the socket of a replica that has slept can only advance the offset', (t) => {
   const master = withTopic();
   master.heartbeat('g', ['T']);
