@@ -1,10 +1,12 @@
 import type { NodeStatus, ReplicaStatus } from '@ledgermq/cluster';
-import { copyFaultOf, type ClusterView, type NodeView } from '@ledgermq/protocol/internal';
+import { copyFaultOf, isStalled, type ClusterView, type NodeView } from '@ledgermq/protocol/internal';
 import { lagOf, type Membership } from '../admin-ports/membership.ts';
 
 export interface NodeOverview extends NodeView {
   /** Whether its admin port responds. */
   readonly up: boolean;
+  /** Whether a replica of the node has waited 10 s for its disk. Missing if none has. */
+  readonly diskHangs?: true;
 }
 
 export interface GroupOverview extends Membership {
@@ -45,6 +47,7 @@ export function overviewOf(state: ClusterView, statuses: readonly NodeStatus[]):
     nodes: state.nodes.map(({ id, peerAddress, adminAddress, drained }) => ({
       ...{ id, peerAddress, adminAddress, drained },
       up: statuses.some(({ nodeId }) => nodeId === id),
+      ...(statuses.some((status) => status.nodeId === id && hasHungDisk(status)) ? { diskHangs: true } : {}),
     })),
     groups: state.groups.map((group) => groupOverview(group, statuses)),
     removed: state.removed?.nodes ?? [],
@@ -75,6 +78,10 @@ export function successorsIn(
 ): string[] {
   const staying = nodes.filter(({ id, drained }) => !drained && !leaving.includes(id)).map(({ id }) => id);
   return group.voters.filter((id) => staying.includes(id) && group.healthy.includes(id));
+}
+
+function hasHungDisk({ groups }: NodeStatus): boolean {
+  return groups.some(({ diskStalledMs }) => isStalled(diskStalledMs));
 }
 
 function groupOverview(

@@ -26,11 +26,16 @@ type Options = ClusterOptions & AdminPortOptions & TaskOptions;
 
 const COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'NODE', cell: ({ nodeId }) => nodeId },
-  { title: 'STATE', cell: ({ up, drained }) => `${up ? 'up' : 'no response'}${drained ? ', drained' : ''}` },
+  { title: 'STATE', cell: stateOf },
   { title: 'PEER ADDRESS', cell: ({ peerAddress }) => peerAddress ?? '-' },
   { title: 'MEMBER OF', cell: ({ memberOf }) => memberOf.join(', ') || '-', long: true },
   { title: 'MASTER OF', cell: ({ masterOf }) => masterOf.join(', ') || '-', long: true },
 ];
+
+function stateOf({ up, diskHangs, drained }: NodeRow): string {
+  const state = diskHangs ? 'disk hangs' : up ? 'up' : 'no response';
+  return drained ? `${state}, drained` : state;
+}
 
 export function addNodes(program: ClusterCommand): void {
   const nodes = program

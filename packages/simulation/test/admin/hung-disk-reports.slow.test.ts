@@ -15,11 +15,15 @@ async function heal(cluster: AdminCluster, id: string): Promise<void> {
   await cluster.pass(2_000);
 }
 
+/** According to `nodes list`, as of the last call of `reports`. */
+let hungNodes: string[] = [];
+
 /** The copies according to `status` and to the tasks, and the findings. */
 function reports(cluster: AdminCluster): Promise<unknown[]> {
   return cluster.command(async ({ admin, ports }) => {
     const state = await brokerState(admin.cluster, 'broker-a');
-    const { groups } = overviewOf((await ports.views())[0]!.view, await ports.statuses());
+    const { groups, nodes } = overviewOf((await ports.views())[0]!.view, await ports.statuses());
+    hungNodes = nodes.filter(({ diskHangs }) => diskHangs).map(({ id }) => id);
     const findings = checkAvailability(state).map(
       ({ severity, cause }) => `${severity}: ${cause.split(',')[0]!}`,
     );
@@ -34,6 +38,7 @@ for (const flushDiskType of ['SYNC_FLUSH', 'ASYNC_FLUSH'] as const) {
         const id = cluster.master()?.memberId === 'n3' ? 'n2' : 'n3';
         await hang(cluster, id);
         t.deepEqual(await reports(cluster), [2, 2, `warning: the disk of ${id} hangs`]);
+        t.deepEqual(hungNodes, [id]);
         await t.throwsAsync(
           cluster.command(async ({ ports }) => transferMaster(ports, 'broker-a', id).plan()),
           { message: /makes no progress/ },
