@@ -12,6 +12,7 @@ export { compareQueues } from './topic/route-queues.ts';
 export { encodeCommandHead, isRepeated } from './frame/command.ts';
 export { mayTakeAnyResponseForSuccess, takesAnyResponseForSuccess } from './frame/unchecked-response.ts';
 export { GROUP_STARTED_AT } from './headers/consume/consumer-offset.ts';
+export { SEARCH_AGO_MS } from './headers/consume/queue-offset.ts';
 export {
   isReplacedTerm,
   isRestoredTerm,

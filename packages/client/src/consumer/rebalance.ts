@@ -16,6 +16,7 @@ import { allocateOldQueuesSeparately } from './allocate-queues.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { LaterQueues } from './later-queues.ts';
+import type { StartTime } from './start-offset.ts';
 import { tryCommit, type OffsetStore } from './offset-store.ts';
 import type { PullLoop } from './pull-loop.ts';
 import type { RouteCache, TopicRoute } from '../network/route-cache.ts';
@@ -44,7 +45,7 @@ export interface RebalancePorts {
   /** The queues of a topic that the application has chosen; null if the members share them. */
   readonly assignedQueues: (topic: string) => readonly MessageQueue[] | null;
   /** Start offset of a queue without a committed offset; `since` as in `findStartOffset`. */
-  readonly startOffset: (queue: MessageQueue, since: number | null) => Promise<number>;
+  readonly startOffset: (queue: MessageQueue, since: StartTime) => Promise<number>;
   readonly clock: Pick<Clock, 'now' | 'monotonic'>;
   readonly createLoop: (queue: MessageQueue, startOffset: number) => PullLoop;
   /** The offset to commit when another member takes over a queue; null if only the application commits. */
@@ -107,7 +108,7 @@ export class Rebalance {
   constructor(ports: RebalancePorts) {
     this.#ports = ports;
     this.#watch = new AssignmentWatch(ports.clock);
-    this.#later = ports.config.messageModel === 'BROADCASTING' ? new LaterQueues() : null;
+    this.#later = ports.config.messageModel === 'BROADCASTING' ? new LaterQueues(ports.clock) : null;
   }
 
   /** Whether the last round was complete, so that no retry is needed. Topics without a route are ignored. */
@@ -255,7 +256,7 @@ export class Rebalance {
     const { config, routes, assignedQueues } = this.#ports;
     const route = routes.peek(topic) ?? (await this.#tryLookAt(topic));
     if (route === null || route.subscribeQueues.length === 0) return true;
-    this.#later?.note(route, this.#ports.clock.now());
+    this.#later?.note(route);
     const chosen = assignedQueues(topic);
     let wanted: readonly MessageQueue[] = chosen ?? route.subscribeQueues;
     if (chosen === null && config.messageModel === 'CLUSTERING') {
@@ -371,8 +372,7 @@ export class Rebalance {
       this.#starting.add(key);
       const bornLater = this.#bornLater.has(queue.topic);
       const committed = await offsets.read(queue, !bornLater && !this.#firstQueues.has(key));
-      const start = bornLater ? 'first' : this.#later?.startOf(queue);
-      offset = committed ?? (start === 'first' ? 0 : await startOffset(queue, start ?? since));
+      offset = committed ?? (bornLater ? 0 : await startOffset(queue, this.#later?.startOf(queue) ?? since));
       // Commit the start offset, so that another member that takes over the queue does not choose a different one.
       const isChosen =
         offset > 0 || (config.consumeFromWhere !== 'CONSUME_FROM_FIRST_OFFSET' && !isRetryTopic(queue.topic));
@@ -417,7 +417,7 @@ export class Rebalance {
     const { routes } = this.#ports;
     const isNew = routes.peek(topic) === null;
     const { route, absent } = await routes.lookUp(topic);
-    if (route !== null) this.#later?.note(route, this.#ports.clock.now(), absent.keys());
+    if (route !== null) this.#later?.note(route, absent.keys());
     if (route === null && !this.#looked.has(topic)) this.#bornLater.add(topic);
     this.#looked.add(topic);
     if (route !== null && isNew)

@@ -9,10 +9,13 @@ import {
   isRetryTopic,
   type MessageQueue,
 } from '@ledgermq/protocol';
-import { GROUP_STARTED_AT } from '@ledgermq/protocol/internal';
+import { GROUP_STARTED_AT, SEARCH_AGO_MS } from '@ledgermq/protocol/internal';
 import { requireSuccess, type BrokerRequests } from '../network/broker-requests.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { OFFSET_LIMITS } from './offset-store.ts';
+
+/** A time in ms since 1970, or a time before now, from which a consumer must get all messages of a queue. Null for none. */
+export type StartTime = number | { readonly agoMs: number } | null;
 
 /**
  * The start offset of a group in a queue without a committed offset, by RocketMQ's rules. Retry queues start at their
@@ -26,12 +29,16 @@ export async function findStartOffset(
   requests: BrokerRequests,
   queue: MessageQueue,
   { consumeFromWhere, consumeTimestamp }: ConsumerConfig,
-  since: number | null,
+  since: StartTime,
   groupStart: () => Promise<number>,
 ): Promise<number> {
   if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET') return 0;
   const fromLast = consumeFromWhere === 'CONSUME_FROM_LAST_OFFSET';
   if (isRetryTopic(queue.topic)) return fromLast ? 0 : findMaxOffset(requests, queue);
+  if (since !== null && typeof since === 'object') {
+    const recent = await findOffsetAgo(requests, queue, since.agoMs);
+    return fromLast ? recent : Math.min(recent, await findOffsetAt(requests, queue, consumeTimestamp));
+  }
   const from = Math.min(fromLast ? (since ?? Infinity) : consumeTimestamp, await groupStart());
   return from === Infinity ? findMaxOffset(requests, queue) : findOffsetAt(requests, queue, from);
 }
@@ -87,6 +94,16 @@ export function findOffsetAt(
 ): Promise<number> {
   const header = encodeSearchOffsetHeader({ ...queue, timestamp, boundaryType: 'LOWER' });
   return askOffset(requests, queue, RequestCode.SEARCH_OFFSET_BY_TIMESTAMP, header);
+}
+
+/**
+ * The offset of the first message that was stored within this time, by the broker's own clock. Brokers of RocketMQ and of release 0.4.0
+ * return the first offset of the queue.
+ */
+export function findOffsetAgo(requests: BrokerRequests, queue: MessageQueue, ms: number): Promise<number> {
+  const header = encodeSearchOffsetHeader({ ...queue, timestamp: 0, boundaryType: 'LOWER' });
+  const fields = { ...header, [SEARCH_AGO_MS]: String(Math.ceil(ms)) };
+  return askOffset(requests, queue, RequestCode.SEARCH_OFFSET_BY_TIMESTAMP, fields);
 }
 
 async function askOffset(

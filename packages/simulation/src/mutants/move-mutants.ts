@@ -13,7 +13,7 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'broadcast-skips-new-queues',
     breaks: 'a broadcasting consumer begins at the end of a queue that appears while it runs',
     module: 'packages/client/dist/src/consumer/rebalance.js',
-    find: 'new LaterQueues()',
+    find: 'new LaterQueues(ports.clock)',
     replace: 'null',
     expectedCheckers: ['skipped'],
   },

@@ -3,7 +3,7 @@ import { allocateQueuesAveragely, type DefaultMQAdmin, type EnsureTopicOptions }
 import { Administration, brokerGroupFor, brokersOf, Cluster } from '@ledgermq/client/internal';
 import { createAdmin, createPushConsumer } from '@ledgermq/client/ports';
 import { sleep } from '@ledgermq/platform/internal';
-import { RequestCode, type MessageQueue } from '@ledgermq/protocol';
+import { plainTopic, RequestCode, type MessageQueue } from '@ledgermq/protocol';
 import { reserveTimeMs, SCHEDULE_CHANGE, SCHEDULE_MOVE, SCHEDULE_MOVING } from '@ledgermq/protocol/internal';
 import test, { type ExecutionContext } from 'ava';
 import { ADMINISTRATOR } from '../../src/workload/user-client.ts';
@@ -159,6 +159,23 @@ for (const change of [
       t.is(bodies.length, 100);
     },
   );
+
+healthy('a broadcasting consumer does not replay a queue that its first route lacked', async (t, shop) => {
+  const { queues } = await shop.admin.ensureTopic('orders');
+  const count = queues.filter(({ brokerName }) => brokerName === LEAVER).length;
+  const setPermission = (perm: number): Promise<unknown> =>
+    shop.session.admin.topics.put([{ brokerName: LEAVER, config: plainTopic('orders', count, perm) }]);
+  await shop.send('orders', 60, (at) => ({ shardingKey: `k${at}` }));
+  await setPermission(2);
+  await shop.sleep(61_000);
+  const bodies = await broadcast(shop);
+  await shop.send('orders', 30, (at) => ({ shardingKey: `k${at}` }));
+  await shop.sleep(1_000);
+  t.true(bodies.length < 30);
+  await setPermission(6);
+  await shop.sleep(10_000);
+  t.is(bodies.length, 30);
+});
 
 healthy('a move is not undone while a limit is too small to be divided', async (t, shop) => {
   await shop.send('orders', 30);

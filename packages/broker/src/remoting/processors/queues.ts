@@ -14,6 +14,7 @@ import {
 } from '@ledgermq/protocol';
 import {
   decodeDeleteLettersHeader,
+  SEARCH_AGO_MS,
   WRITE_PROBE,
   WRITES_HEALTHY,
   WRITES_SLOW,
@@ -73,7 +74,9 @@ export function queueProcessors({ service, group, clock }: ProcessorParts): Proc
     SEARCH_OFFSET_BY_TIMESTAMP({ extFields }) {
       const { topic, queueId, timestamp, boundaryType } = decodeSearchOffsetHeader(extFields);
       const known = queues.bounds(topic, queueId) !== null;
-      return offsetReply(known ? queues.findOffsetByTime(topic, queueId, timestamp, boundaryType) : 0);
+      const agoMs = Number(extFields[SEARCH_AGO_MS]);
+      const time = agoMs > 0 ? Math.max(0, clock.now() - agoMs) : timestamp;
+      return offsetReply(known ? queues.findOffsetByTime(topic, queueId, time, boundaryType) : 0);
     },
     GET_EARLIEST_MSG_STORETIME({ extFields }) {
       const { topic, queueId } = decodeQueueHeader(extFields);

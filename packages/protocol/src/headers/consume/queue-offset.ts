@@ -62,6 +62,9 @@ export const decodeSearchOffsetHeader: (ext: ExtFields) => SearchOffsetHeader = 
 export const encodeSearchOffsetHeader: (header: SearchOffsetHeader) => Record<string, string> =
   SEARCH_OFFSET_HEADER.encode;
 
+/** An ext field of request 29: search for the time that was this many ms ago by the broker's clock. Other brokers use `timestamp`. */
+export const SEARCH_AGO_MS = 'agoMs';
+
 /** Clients older than 4.9.4 do not send it and expect LOWER. Java uses upper or lower case. */
 function parseBoundaryType(text: string | null): BoundaryType {
   switch (text?.toUpperCase()) {
