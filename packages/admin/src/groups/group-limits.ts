@@ -7,10 +7,12 @@ import {
 import { durationArgument, groupBy, listed } from '@ledgermq/platform/internal';
 import {
   allLimitsOf,
-  filterWaitMsOf,
+  GROUP_OPTIONS,
   limitsIn,
-  priorityFactorOf,
+  readOptions,
+  toFields,
   type GroupLimits,
+  type OptionFields,
 } from '@ledgermq/protocol/internal';
 
 /** At most `count` deliveries in any period. */
@@ -34,11 +36,9 @@ export interface LimitChange {
 }
 
 /** What decides how many messages a consumer group gets, and which first. */
-export interface DeliverySettings {
+export interface DeliverySettings extends OptionFields<typeof GROUP_OPTIONS> {
   /** Sorted by topic. */
   readonly limits: readonly TopicLimits[];
-  readonly priorityFactor: number;
-  readonly filterWaitMs: number;
   /** One sentence for each setting on which the broker groups disagree. */
   readonly differences: readonly string[];
 }
@@ -55,11 +55,11 @@ export function deliverySettingsOf(places: readonly GroupOnBroker[]): DeliverySe
   };
   return {
     limits: topics.map((topic) => limitsOf(places, topic)),
-    priorityFactor: priorityFactorOf(places[0]?.config.attributes ?? {}),
-    filterWaitMs: filterWaitMsOf(places[0]?.config.attributes ?? {}),
+    ...toFields(GROUP_OPTIONS, readOptions(GROUP_OPTIONS, places[0]?.config.attributes ?? {})),
     differences: [
-      ...difference('filterWaitMs', ({ config }) => String(filterWaitMsOf(config.attributes))),
-      ...difference('priorityFactor', ({ config }) => String(priorityFactorOf(config.attributes))),
+      ...Object.values(GROUP_OPTIONS)
+        .flatMap(({ field, read }) => difference(field, ({ config }) => String(read(config.attributes))))
+        .sort(),
       ...topics.flatMap((topic) =>
         difference(`the limit in ${topic}`, (place) => limitsText(limitsOf([place], topic))),
       ),

@@ -12,9 +12,17 @@ import {
   type GroupChanges,
   type GroupOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform/internal';
 import { defaultSubscriptionGroup, type SubscriptionGroupConfig } from '@ledgermq/protocol';
-import { filterWaitFault, filterWaitMsOf, poppedTopics, priorityFactorOf } from '@ledgermq/protocol/internal';
+import {
+  changedOptions,
+  givenOptions,
+  GROUP_OPTIONS,
+  optionFaults,
+  optionLabel,
+  optionPhrase,
+  poppedTopics,
+} from '@ledgermq/protocol/internal';
 import { isDeepStrictEqual } from 'node:util';
 import { CommandError } from '../errors.ts';
 import { consumedTopics } from '../survey/group-activity.ts';
@@ -78,8 +86,7 @@ export function updateGroup(
       ...(update.limitChanges ?? []).map(
         (one) => `limits in ${one.topic}: ${limitsText(changedLimits(known, one))}`,
       ),
-      ...(update.priorityFactor === undefined ? [] : [`priority factor ${update.priorityFactor}`]),
-      ...(update.filterWaitMs === undefined ? [] : [`filter wait ${durationArgument(update.filterWaitMs)}`]),
+      ...givenOptions(GROUP_OPTIONS, update).map(optionPhrase),
     ];
     const effect = changes.consumeEnable === undefined ? `changes the settings of ${members}` : delivery;
     return {
@@ -117,13 +124,9 @@ function toRepeat(warning: string): string {
   return `${warning}; run the command again when it is back`;
 }
 
-function requireValid(
-  { limitChanges = [], priorityFactor = 100, filterWaitMs }: GroupUpdate,
-  { broker }: BrokerSelection,
-): void {
-  const waitFault = filterWaitFault('the filter wait', filterWaitMs);
-  if (waitFault !== null) throw badOptions(waitFault);
-  if (priorityFactor > 100) throw badOptions(`the priority factor is from 0 to 100, not ${priorityFactor}`);
+function requireValid({ limitChanges = [], ...changes }: GroupUpdate, { broker }: BrokerSelection): void {
+  const [fault] = optionFaults(givenOptions(GROUP_OPTIONS, changes), ({ row }) => `the ${optionLabel(row)}`);
+  if (fault !== undefined) throw badOptions(fault);
   if (limitChanges.length > 0 && broker !== undefined)
     throw badOptions('limits hold over all broker groups, so they cannot be changed in only one');
   if (new Set(limitChanges.map(({ topic }) => topic)).size < limitChanges.length)
@@ -184,14 +187,12 @@ async function putting(
 
 function hasChanges(place: GroupOnBroker, changes: GroupChanges): boolean {
   const { config } = place;
-  const factor = priorityFactorOf(config.attributes);
   const names = ['retryMaxTimes', 'retryPolicy', 'consumeEnable', 'consumeMessageOrderly'] as const;
   const popped = poppedTopics(config);
   return (
     names.every((name) => changes[name] === undefined || isDeepStrictEqual(changes[name], config[name])) &&
     [...(changes.requestModes ?? [])].every(([topic, mode]) => popped.includes(topic) === (mode === 'POP')) &&
-    (changes.priorityFactor ?? factor) === factor &&
-    [undefined, filterWaitMsOf(config.attributes)].includes(changes.filterWaitMs) &&
+    changedOptions(GROUP_OPTIONS, changes, config.attributes).length === 0 &&
     [...(changes.limits ?? [])].every(([topic, division]) => hasDivision(place, topic, division))
   );
 }

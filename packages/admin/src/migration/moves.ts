@@ -1,9 +1,9 @@
 import { TopicPerm, type SubscriptionGroupConfig, type TopicConfig } from '@ledgermq/protocol';
 import {
+  GROUP_OPTIONS,
   hasPriorities,
   MESSAGE_TYPE,
   priorityLevelsOf,
-  PRIORITY_FACTOR,
   RESERVE_TIME,
   reserveTimeMs,
   userSubject,
@@ -312,9 +312,10 @@ export function missingGroups(
   return [...configs].flatMap(([group, config]) => {
     const lacking = target.brokers.filter(({ groups }) => !groups.has(group));
     if (target.name === 'RocketMQ' && lacking.length < target.brokers.length) return [];
-    const factor = config.attributes[PRIORITY_FACTOR];
+    const { name: factorName } = GROUP_OPTIONS.priorityFactor;
+    const factor = config.attributes[factorName];
     return lacking.map((broker) => {
-      const attributes = factor !== undefined && knowsPriorities(broker) ? { [PRIORITY_FACTOR]: factor } : {};
+      const attributes = factor !== undefined && knowsPriorities(broker) ? { [factorName]: factor } : {};
       return { broker: broker.name, config: { ...config, attributes } };
     });
   });

@@ -6,18 +6,21 @@ import {
   type Administration,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, groupBy, listed } from '@ledgermq/platform/internal';
-import { staysInOneBrokerGroup } from '@ledgermq/protocol/internal';
+import { groupBy, listed } from '@ledgermq/platform/internal';
+import {
+  changedOptions,
+  fromFields,
+  optionPhrase,
+  staysInOneBrokerGroup,
+  TOPIC_OPTIONS,
+} from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 
 /** One phrase for each feature that is on. */
 export function featureWords(features: TopicFeatures): string[] {
-  const { oneBrokerGroup, priorityLevels: levels, deduplicationWindowMs: windowMs } = features;
-  return [
-    ...(levels === null ? [] : [countOf(levels, 'priority level')]),
-    ...(windowMs === null ? [] : [`deduplication window ${durationArgument(windowMs)}`]),
-    ...(oneBrokerGroup ? ['one broker group'] : []),
-  ];
+  return changedOptions(TOPIC_OPTIONS, fromFields(TOPIC_OPTIONS, features)).map(
+    (given) => (given.value === null ? undefined : given.row.shown?.(given.value)) ?? optionPhrase(given),
+  );
 }
 
 /**

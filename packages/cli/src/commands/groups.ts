@@ -13,11 +13,13 @@ import {
 } from '@ledgermq/admin/internal';
 import { concurrently, type Administration, type BrokerSelection } from '@ledgermq/client/internal';
 import type { RetryPolicy } from '@ledgermq/protocol';
+import { GROUP_OPTIONS } from '@ledgermq/protocol/internal';
 import { Option } from 'commander';
+import { addAttributeFlags, attributeChanges } from '../options/attributes.ts';
 import { topicOption } from '../options/common-options.ts';
 import { rate } from '../options/rate.ts';
 import { retryDelays } from '../options/retry-delays.ts';
-import { duration, noneAsNull, orNone, parseNames, positiveNumber, wholeNumber } from '../options/values.ts';
+import { noneAsNull, orNone, parseNames, positiveNumber, wholeNumber } from '../options/values.ts';
 import { printResults } from '../screen/results.ts';
 import type { Column } from '../screen/table.ts';
 import { runQuietly } from '../tasks/task.ts';
@@ -35,8 +37,6 @@ interface ChangeOptions extends ConfirmOptions, BrokerSelection {
   readonly topic?: string;
   readonly concurrency?: number | 'none';
   readonly rate?: Rate | 'none';
-  readonly priorityFactor?: number;
-  readonly filterWait?: number;
   readonly deadLetters: boolean;
 }
 
@@ -76,7 +76,7 @@ export function addGroups(program: ClusterCommand): void {
     .examples('ledgermq groups show billing')
     .administer(showGroup);
   for (const verb of ['create', 'update'] as const) {
-    groups
+    const command = groups
       .command(verb)
       .description(verb === 'create' ? 'create a group, which the first consumer does too' : 'change a group')
       .requires('group')
@@ -114,17 +114,9 @@ export function addGroups(program: ClusterCommand): void {
         '--rate <rate>',
         'deliveries to all its consumers, such as 100/s or 5/10m, or "none"',
         orNone(rate),
-      )
-      .option(
-        '--priority-factor <percent>',
-        'receives that begin at the highest priority; the others take the levels in turn (100 for a new group)',
-        wholeNumber,
-      )
-      .option(
-        '--filter-wait <duration>',
-        'how long a filter without members keeps its place in the order and the lag (1m for a new group)',
-        duration,
-      )
+      );
+    addAttributeFlags(command, 'group', GROUP_OPTIONS);
+    command
       .selects('cluster', 'broker')
       .examples(
         `ledgermq groups ${verb} billing --retries 5 --retry-delays 1s,10s,1m`,
@@ -198,8 +190,7 @@ async function put(
     consumeEnable: options.consume,
     consumeMessageOrderly: options.fifo,
     requestModes: new Map((options.pop ?? options.pull)?.map((topic) => [topic, mode])),
-    priorityFactor: options.priorityFactor,
-    filterWaitMs: options.filterWait,
+    ...attributeChanges(GROUP_OPTIONS, options),
     limitChanges: limitChangesOf(options),
   };
   await runQuietly((verb === 'create' ? createGroup : updateGroup)(admin, group, changes, options), options);

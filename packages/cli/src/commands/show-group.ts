@@ -17,7 +17,14 @@ import { brokersOf, mapConcurrently, MQError, problemOf } from '@ledgermq/client
 import type { Administration, Cluster } from '@ledgermq/client/internal';
 import { countOf, countText, durationText, groupBy } from '@ledgermq/platform/internal';
 import type { ClientConnectionInfo, SubscriptionData } from '@ledgermq/protocol';
-import { FILTER_WAIT_MS, missedInQueues } from '@ledgermq/protocol/internal';
+import {
+  fromFields,
+  givenOptions,
+  GROUP_OPTIONS,
+  missedInQueues,
+  optionLabel,
+  type GivenOption,
+} from '@ledgermq/protocol/internal';
 import process from 'node:process';
 import { retryDelaysText } from '../options/retry-delays.ts';
 import { printFindings } from '../screen/findings.ts';
@@ -110,7 +117,7 @@ export async function showGroup(
     [...subscribed, ...progress].map(({ topic }) => topic),
   );
   const { retryMaxTimes, retryPolicy, consumeEnable, fifo, popTopics } = settings;
-  const { limits, priorityFactor, filterWaitMs, ...delivery } = deliverySettingsOf(places);
+  const delivery = deliverySettingsOf(places);
   const differences = [...settings.differences, ...delivery.differences];
   const subscriptions = subscribed.map(({ topic, subString }) => ({ topic, expression: subString }));
   const held =
@@ -130,9 +137,7 @@ export async function showGroup(
       group,
       brokerNames: brokers,
       ...settings,
-      limits,
-      priorityFactor,
-      filterWaitMs,
+      ...delivery,
       differences,
       messageModel,
       members,
@@ -152,12 +157,10 @@ export async function showGroup(
     ['consumes', consumeEnable ? null : 'no: it is switched off (`ledgermq groups update --consume`)'],
     ['fifo', fifo ? 'yes, for consumers that take leases' : null],
     ['POP mode', popTopics.join(', ') || null],
-    [
-      'priority factor',
-      priorityFactor === 100 ? null : `${priorityFactor} % of receives begin at the highest level`,
-    ],
-    ['filter wait', filterWaitMs === FILTER_WAIT_MS.usual ? null : durationText(filterWaitMs)],
-    ...limits.map((one) => ['limits', `${one.topic}: ${limitsText(one)}`] as const),
+    ...givenOptions(GROUP_OPTIONS, fromFields(GROUP_OPTIONS, delivery)).map(
+      (given) => [optionLabel(given.row), optionText(given)] as const,
+    ),
+    ...delivery.limits.map((one) => ['limits', `${one.topic}: ${limitsText(one)}`] as const),
     ...differences.map(
       (text) => ['differs', `${text} (\`ledgermq groups update\` sets it everywhere)`] as const,
     ),
@@ -195,6 +198,13 @@ export async function showGroup(
       ['stuck-queue', 'blocked-keys'].includes(one.check) ? { ...one, command: null } : one,
     ),
   );
+}
+
+/** Null for the default, which is not shown. */
+function optionText({ row, value }: GivenOption): string | null {
+  if (value === row.default) return null;
+  if (typeof value !== 'number') return 'yes';
+  return row.shown?.(value) ?? (row.range?.unit === 'ms' ? durationText(value) : countText(value));
 }
 
 function holderText({ holder, ordered, leases }: GroupQueue): string {

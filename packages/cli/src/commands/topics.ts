@@ -13,13 +13,14 @@ import {
   type TopicFeatures,
   type TopicSettings,
 } from '@ledgermq/admin/internal';
-import { brokersOf, concurrently, TOPIC_FEATURES } from '@ledgermq/client/internal';
+import { brokersOf, concurrently } from '@ledgermq/client/internal';
 import type { Administration, BrokerSelection, TopicOnBroker } from '@ledgermq/client/internal';
 import { countText, durationText } from '@ledgermq/platform/internal';
 import type { TopicQueueStats } from '@ledgermq/protocol';
-import { reserveTimeValue } from '@ledgermq/protocol/internal';
-import { InvalidArgumentError, Option } from 'commander';
-import { duration, noneAsNull, orNone, positiveNumber, wholeNumber } from '../options/values.ts';
+import { reserveTimeValue, TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
+import { InvalidArgumentError } from 'commander';
+import { addAttributeFlags, attributeChanges } from '../options/attributes.ts';
+import { duration, positiveNumber, wholeNumber } from '../options/values.ts';
 import { print, warn } from '../screen/output.ts';
 import { printFields, printJson, printResults } from '../screen/results.ts';
 import { printTable, timeColumn, type Column } from '../screen/table.ts';
@@ -31,11 +32,7 @@ interface ListOptions extends ClusterOptions, BrokerSelection {
   readonly names: boolean;
 }
 
-interface ChangeOptions
-  extends TaskOptions, BrokerSelection, Omit<TopicSettings, 'priorityLevels' | 'deduplicationWindow'> {
-  readonly priorityLevels?: number | 'none';
-  readonly deduplicationWindow?: number | 'none';
-}
+type ChangeOptions = TaskOptions & BrokerSelection & Omit<TopicSettings, keyof typeof TOPIC_OPTIONS>;
 
 /** A topic in the list. */
 interface TopicSummary extends TopicFeatures {
@@ -129,7 +126,7 @@ export function addTopics(program: ClusterCommand): void {
 }
 
 function addChangeOptions(command: ClusterCommand): ClusterCommand {
-  return command
+  command
     .requires('topic')
     .option(
       '-q, --queues <n>',
@@ -149,23 +146,12 @@ function addChangeOptions(command: ClusterCommand): ClusterCommand {
       '--type <type>',
       `the messages that gRPC clients may send: ${MESSAGE_TYPES.join(', ')}`,
       parseType,
-    )
-    .addOption(
-      new Option(
-        '--priority-levels <n>',
-        `${TOPIC_FEATURES.priorityLevels.description}; "none" to take no priorities`,
-      )
-        .argParser(orNone(positiveNumber))
-        .conflicts(['queues', 'readQueues', 'writeQueues']),
-    )
-    .option(
-      '--deduplication-window <time>',
-      `${TOPIC_FEATURES.deduplicationWindow.description}, such as 24h; "none" to take no keys`,
-      orNone(duration),
-    )
-    .option('--one-broker-group', TOPIC_FEATURES.oneBrokerGroup.description)
-    .option('--no-one-broker-group', 'let it have queues in all broker groups')
-    .option('--colocate-with <topic>', TOPIC_FEATURES.colocateWith.description)
+    );
+  addAttributeFlags(command, 'topic', TOPIC_OPTIONS, {
+    priorityLevels: ['queues', 'readQueues', 'writeQueues'],
+  });
+  return command
+    .option('--colocate-with <topic>', 'keeps it in the one broker group of this topic, and moves it there')
     .selects('cluster', 'broker');
 }
 
@@ -227,12 +213,10 @@ async function show({ topics }: Administration, topic: string, { json }: Cluster
   await printTable(queues, QUEUES, process.stdout);
 }
 
-function settingsOf({ priorityLevels, deduplicationWindow, ...settings }: ChangeOptions): TopicSettings {
-  return {
-    ...settings,
-    priorityLevels: noneAsNull(priorityLevels),
-    deduplicationWindow: noneAsNull(deduplicationWindow),
-  };
+function settingsOf(options: ChangeOptions): TopicSettings {
+  const { queues, readQueues, writeQueues, perm, order, retention, type, colocateWith } = options;
+  const changes = attributeChanges(TOPIC_OPTIONS, options);
+  return { queues, readQueues, writeQueues, perm, order, retention, type, colocateWith, ...changes };
 }
 
 function create(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {
@@ -240,12 +224,10 @@ function create(admin: Administration, topic: string, options: ChangeOptions): P
 }
 
 function update(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {
-  const { queues, readQueues, writeQueues, perm, order, retention, type } = options;
-  const { priorityLevels, deduplicationWindow, oneBrokerGroup, colocateWith } = options;
-  const feature = priorityLevels ?? deduplicationWindow ?? oneBrokerGroup ?? colocateWith;
-  if ((queues ?? readQueues ?? writeQueues ?? perm ?? order ?? retention ?? type ?? feature) === undefined)
+  const settings = settingsOf(options);
+  if (Object.values(settings).every((value) => value === undefined))
     throw new UsageError('what should change? give --queues, --perm or another option');
-  return runChange(updateTopic(admin, topic, settingsOf(options), options), options);
+  return runChange(updateTopic(admin, topic, settings, options), options);
 }
 
 function purge(admin: Administration, topic: string, options: ChangeOptions): Promise<void> {

@@ -6,13 +6,13 @@ import {
   type SubscriptionGroupConfig,
 } from '@ledgermq/protocol';
 import {
-  type ScheduleChange,
   allLimitsOf,
-  FILTER_WAIT_MS,
-  filterWaitFault,
-  filterWaitMsOf,
-  priorityFactorOf,
+  collectOptions,
+  givenOptions,
+  GROUP_OPTIONS,
+  optionFaults,
   type GroupLimits,
+  type ScheduleChange,
 } from '@ledgermq/protocol/internal';
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
@@ -144,9 +144,8 @@ export type ResetPosition = 'begin' | 'end' | Date;
 const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   maxReconsumeTimes: true,
   retryPolicy: true,
-  priorityFactor: true,
-  filterWaitMs: true,
   limits: true,
+  ...GROUP_OPTIONS,
 };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
 /** Attempts at one declaration. */
@@ -338,7 +337,8 @@ export class DefaultMQAdmin implements AsyncDisposable {
   async ensureGroup(group: string, options: EnsureGroupOptions = {}): Promise<void> {
     requireNames(options, ENSURE_GROUP_OPTIONS);
     requireNoFaults(faultsOf(options));
-    const { maxReconsumeTimes: retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs } = options;
+    const { maxReconsumeTimes: retryMaxTimes, retryPolicy } = options;
+    const attributes = collectOptions(GROUP_OPTIONS, (_row, name) => options[name]);
     await this.#declare(async (brokers) => {
       const limits = new Map<string, LimitsDivision | null>();
       for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
@@ -350,11 +350,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
           );
         limits.set(topic, division);
       }
-      await this.#admin.groups.put(
-        group,
-        { retryMaxTimes, retryPolicy, priorityFactor, filterWaitMs, limits },
-        brokers,
-      );
+      await this.#admin.groups.put(group, { retryMaxTimes, retryPolicy, limits, ...attributes }, brokers);
     });
   }
 
@@ -467,30 +463,25 @@ function describeGroup(config: SubscriptionGroupConfig): GroupDescription {
     allLimitsOf(config),
     ([topic, { part: _part, parts: _parts, ...whole }]) => [topic, whole] as const,
   );
-  const filterWaitMs = filterWaitMsOf(config.attributes);
-  const priorityFactor = priorityFactorOf(config.attributes);
+  const options = collectOptions(GROUP_OPTIONS, (row) => {
+    const value = row.read(config.attributes);
+    return value === row.default ? undefined : value;
+  }) as Pick<GroupDescription, keyof typeof GROUP_OPTIONS>;
   return {
     group: config.groupName,
     maxReconsumeTimes: config.retryMaxTimes,
     retryPolicy: config.retryPolicy,
     ...(limits.length > 0 && { limits: Object.fromEntries(limits) }),
-    ...(priorityFactor < 100 && { priorityFactor }),
-    ...(filterWaitMs > FILTER_WAIT_MS.usual && { filterWaitMs }),
+    ...options,
   };
 }
 
-function faultsOf({
-  maxReconsumeTimes = 0,
-  retryPolicy = null,
-  priorityFactor = 100,
-  filterWaitMs,
-}: EnsureGroupOptions): string[] {
-  const isFactor = Number.isInteger(priorityFactor) && priorityFactor >= 0 && priorityFactor <= 100;
+function faultsOf(options: EnsureGroupOptions): string[] {
+  const { maxReconsumeTimes = 0, retryPolicy = null } = options;
   const isCount = Number.isInteger(maxReconsumeTimes) && maxReconsumeTimes >= 0;
   return [
     isCount ? null : `maxReconsumeTimes must be a whole number from 0, not ${maxReconsumeTimes}`,
     retryPolicy === null ? null : newRetryPolicyFault(retryPolicy),
-    isFactor ? null : `priorityFactor must be a whole number from 0 to 100, not ${priorityFactor}`,
-    filterWaitFault('filterWaitMs', filterWaitMs),
+    ...optionFaults(givenOptions(GROUP_OPTIONS, options)),
   ].filter((fault) => fault !== null);
 }

@@ -106,14 +106,14 @@ export function checkOptionNames<Options extends object>(
 }
 
 /** The names of all properties of a type, for `requireNames`. */
-export type Names<T> = Readonly<Record<keyof T, true>>;
+export type Names<T> = Readonly<Record<keyof T, true | object>>;
 
 /**
  * For methods that have never accepted other properties.
  *
  * @throws MQClientException ERR_MQ_BAD_OPTIONS for a property with another name.
  */
-export function requireNames(given: object, names: Readonly<Record<string, true>>): void {
+export function requireNames(given: object, names: object): void {
   for (const name of Object.keys(given)) {
     if (!Object.hasOwn(names, name)) throw badOptions(unknownText(name, Object.keys(names)));
   }

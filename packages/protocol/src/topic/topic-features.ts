@@ -1,6 +1,5 @@
+import type { Attributes } from './attribute.ts';
 import { TopicPerm, type TopicConfig } from './topic-config.ts';
-
-type Attributes = Readonly<Record<string, string>>;
 
 /** With the value `PRIORITY`, each queue of the topic in a broker group is a level, and queue 0 is the lowest. */
 export const MESSAGE_TYPE = 'message.type';
@@ -9,7 +8,6 @@ export const MESSAGE_TYPE = 'message.type';
  * backlog and its sharding keys stay where they are. Each higher level is a further queue that routes offer only to consumers.
  */
 export const ADDED_LEVELS = 'priority.levels';
-export const PRIORITY_LEVELS_MAX = 256;
 /** The broker group into which the topic is moving, or nothing. The others delete the topic when its messages there have expired. */
 export const MOVING_TO = 'moving.to';
 /** With the value `single`, the topic stays in one broker group. */
@@ -20,11 +18,6 @@ export const DRAINING = 'draining';
 export const DEDUPLICATION_WINDOW = 'deduplication.window';
 export const DEDUPLICATION_WINDOW_MS_MAX: number = 30 * 86_400_000;
 const UNITS_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
-/** The attribute of a consumer group: the percentage of its receives that begin at the highest level. */
-export const PRIORITY_FACTOR = 'priority.factor';
-/** The attribute of a consumer group: for how long it waits for a filter without members before it sets that aside, ms. */
-export const FILTER_WAIT = 'filter.wait.ms';
-export const FILTER_WAIT_MS = { usual: 60_000, max: 2_592_000_000 } as const;
 
 export function hasPriorities(attributes: Attributes): boolean {
   return attributes[MESSAGE_TYPE] === 'PRIORITY' || addedLevels(attributes) > 0;
@@ -67,26 +60,6 @@ export function staysInOneBrokerGroup(attributes: Attributes): boolean {
 /** The queues that the routes offer to producers. */
 export function routedWriteQueues({ perm, writeQueueNums, attributes }: TopicConfig): number {
   return (perm & TopicPerm.write) === 0 || attributes[DRAINING] === 'true' ? 0 : writeQueueNums;
-}
-
-/** @param attributes those of a consumer group */
-export function priorityFactorOf(attributes: Attributes): number {
-  return Number(attributes[PRIORITY_FACTOR] ?? 100);
-}
-
-/** @param attributes those of a consumer group */
-export function filterWaitMsOf(attributes: Attributes): number {
-  return Number(attributes[FILTER_WAIT]) || FILTER_WAIT_MS.usual;
-}
-
-/** Null if a group can have this `FILTER_WAIT`. */
-export function filterWaitFault(name: string, ms: number = FILTER_WAIT_MS.usual): string | null {
-  if (Number.isInteger(ms) && ms >= FILTER_WAIT_MS.usual && ms <= FILTER_WAIT_MS.max) return null;
-  return `${name} must be from a minute to 30 days, not ${ms} ms`;
-}
-
-export function isDeduplicationWindow(value: string): boolean {
-  return value === '0' || deduplicationWindowMs({ [DEDUPLICATION_WINDOW]: value }) !== null;
 }
 
 /** Null if the topic ignores deduplication keys. */

@@ -1,7 +1,6 @@
 import type { TopicConfig } from '@ledgermq/protocol';
 import { RESERVE_TIME, reservedHours, reserveTimeMs } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
-import { needsUpgrade, refused, type Refusal } from '../common/refusal.ts';
+import { refused, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 
 // All topics share one log, so none can keep its messages longer than the broker group does.
@@ -16,8 +15,6 @@ export function retentionRefusal(
 ): Refusal | null {
   const ms = reserveTimeMs(attributes);
   if (ms === null || ms === reserveTimeMs(before)) return null;
-  if (!supports(replica, 'topicRetention'))
-    return needsUpgrade('a retention per topic', Since.topicRetention, replica);
   const { fileReservedTime } = config.store.retention;
   const hours = reservedHours(ms);
   if (hours <= fileReservedTime) return null;

@@ -1,12 +1,11 @@
 import { isSystemTopic, validateTopic, type CreateTopicHeader } from '@ledgermq/protocol';
 import type { TopicConfig } from '@ledgermq/protocol';
-import { ADDED_LEVELS, MOVING_TO, withLevelQueues } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
+import { newestFeature, TOPIC_ATTRIBUTES, withLevelQueues } from '@ledgermq/protocol/internal';
 import type { Caller } from '../common/caller.ts';
 import { refused, refusedWhileRetiring, needsUpgrade } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import type { TopicParts } from './topic-auto-creation.ts';
-import { changeAttributes, featureOfVersion4 } from './topic-attributes.ts';
+import { changeAttributes } from './topic-attributes.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { type Operation, proposed } from '../common/operation.ts';
@@ -64,12 +63,9 @@ export class TopicOperations {
       return refusedWhileRetiring(this.#replica.brokerName, 'new topics');
     const changed = changeAttributes(known?.attributes ?? null, change.attributes);
     if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
-    const feature = featureOfVersion4(changed.attributes);
-    if (feature !== null && !supports(this.#replica, 'jobs'))
-      return needsUpgrade(feature, Since.jobs, this.#replica);
-    const newer = [ADDED_LEVELS, MOVING_TO].find((name) => name in changed.attributes);
-    if (newer !== undefined && !supports(this.#replica, 'topicMoves'))
-      return needsUpgrade(`the attribute ${newer}`, Since.topicMoves, this.#replica);
+    const newest = newestFeature(TOPIC_ATTRIBUTES, changed.attributes, known?.attributes);
+    if (newest !== null && this.#replica.clusterVersion < newest.since)
+      return needsUpgrade(newest.feature, newest.since, this.#replica);
     this.#parts.topics.used(change.topic);
     const tooLong = retentionRefusal(this.#context, changed.attributes, known?.attributes);
     if (tooLong !== null) return tooLong;

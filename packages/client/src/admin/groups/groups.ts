@@ -16,12 +16,14 @@ import {
   type SubscriptionGroupConfig,
 } from '@ledgermq/protocol';
 import {
+  encodeOptions,
+  givenOptions,
+  GROUP_OPTIONS,
   GROUP_TABLE,
-  REQUEST_MODE_PREFIX,
-  type RequestMode,
-  FILTER_WAIT,
-  PRIORITY_FACTOR,
   LIMITS_PREFIX,
+  REQUEST_MODE_PREFIX,
+  type OptionChanges,
+  type RequestMode,
 } from '@ledgermq/protocol/internal';
 import type { Brokers, Cluster } from '../cluster.ts';
 import { onEach } from '../concurrently.ts';
@@ -42,13 +44,11 @@ export interface GroupMembers {
 }
 
 /** A setting that is not given keeps its value. */
-export interface GroupChanges {
+export interface GroupChanges extends OptionChanges<typeof GROUP_OPTIONS> {
   readonly retryMaxTimes?: number | undefined;
   readonly retryPolicy?: RetryPolicy | null | undefined;
   readonly consumeEnable?: boolean | undefined;
   readonly consumeMessageOrderly?: boolean | undefined;
-  readonly priorityFactor?: number | undefined;
-  readonly filterWaitMs?: number | undefined;
   /** By topic; null removes the limits. See `divideLimits`. */
   readonly limits?: ReadonlyMap<string, LimitsDivision | null> | undefined;
   /** By topic. */
@@ -169,9 +169,10 @@ export class Groups {
 
 /** Brokers change only the attributes that are named. */
 function attributesOf(
-  { requestModes = new Map(), priorityFactor, filterWaitMs, limits = new Map() }: GroupChanges,
+  { requestModes = new Map(), limits = new Map(), ...changes }: GroupChanges,
   brokerName: string,
 ): Record<string, string> {
+  const options = encodeOptions(givenOptions(GROUP_OPTIONS, changes));
   return {
     ...Object.fromEntries(
       [...limits].map(([topic, division]) => [
@@ -180,7 +181,6 @@ function attributesOf(
       ]),
     ),
     ...Object.fromEntries([...requestModes].map(([topic, mode]) => [REQUEST_MODE_PREFIX + topic, mode])),
-    ...(priorityFactor !== undefined && { [`+${PRIORITY_FACTOR}`]: String(priorityFactor) }),
-    ...(filterWaitMs !== undefined && { [`+${FILTER_WAIT}`]: String(filterWaitMs) }),
+    ...Object.fromEntries(Object.entries(options).map(([name, text]) => [`+${name}`, text])),
   };
 }

@@ -1,8 +1,8 @@
 import { within } from '@ledgermq/platform/internal';
 import { isSystemTopic, type MessageQueue } from '@ledgermq/protocol';
-import { reserveTimeMs } from '@ledgermq/protocol/internal';
+import { reserveTimeMs, type TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
 import { brokersOf, type Cluster } from '../cluster.ts';
-import { featuresOf } from './topic-settings.ts';
+import { optionsOf } from './topic-settings.ts';
 import type { Topics } from './topics.ts';
 
 /**
@@ -54,16 +54,10 @@ export async function describeTopic(
   const brokers = brokersOf(queues.length > 0 ? queues : subscribeQueues);
   const [place] = (await ifTold(Promise.any(brokers.map((name) => topics.require(topic, [name]))))) ?? [];
   if (place === undefined) return { topic, queues };
-  const { deduplicationWindowMs: windowMs, ...features } = featuresOf(place.config);
+  const options: Pick<TopicDescription, keyof typeof TOPIC_OPTIONS> = optionsOf(place.config);
   const retention = reserveTimeMs(place.config.attributes);
-  const description = {
-    topic,
-    queues,
-    ...features,
-    deduplicationWindow: windowMs,
-    ...(retention !== null && { retention }),
-  };
-  if (windowMs === null) return description;
+  const description = { topic, queues, ...options, ...(retention !== null && { retention }) };
+  if (options.deduplicationWindow === null) return description;
   const stats = await Promise.all(brokers.map((name) => ifTold(topics.detailedStats(topic, [name]))));
   const kept = stats.flatMap((one) => [...(one?.keptWindows.values() ?? [])]);
   return kept.length === 0 ? description : { ...description, deduplicationWindowKept: Math.min(...kept) };

@@ -1,11 +1,13 @@
 import { plainTopic, TopicPerm, type MessageQueue, type TopicConfig } from '@ledgermq/protocol';
 import {
+  collectOptions,
   MOVING_TO,
   PLACEMENT,
   reserveTimeMs,
   reserveTimeValue,
   routedWriteQueues,
   staysInOneBrokerGroup,
+  TOPIC_OPTIONS,
   type KeyGuardStatus,
 } from '@ledgermq/protocol/internal';
 import { badOptions } from '../../errors.ts';
@@ -66,11 +68,9 @@ export interface EnsureTopicOptions {
 
 const OPTIONS: Names<EnsureTopicOptions> = {
   queues: true,
-  oneBrokerGroup: true,
   colocateWith: true,
-  priorityLevels: true,
-  deduplicationWindow: true,
   retention: true,
+  ...TOPIC_OPTIONS,
 };
 const DEFAULT_QUEUES = 8;
 /** RocketMQ's limit for one topic of a broker. */
@@ -108,14 +108,12 @@ export class TopicGrowth {
   /** @throws MQClientException for invalid options */
   constructor(parts: TopicGrowthParts, topic: string, options: EnsureTopicOptions) {
     requireNames(options, OPTIONS);
-    const { queues, colocateWith, priorityLevels, deduplicationWindow, oneBrokerGroup } = options;
+    const { queues, colocateWith } = options;
     if (queues !== undefined && !(Number.isInteger(queues) && queues >= 1 && queues <= QUEUES_MAX))
       throw badOptions(`queues must be a whole number from 1 to ${QUEUES_MAX}, not ${queues}`);
     const other = colocateWith === undefined ? undefined : nameOf(colocateWith);
     this.#features = {
-      priorityLevels,
-      deduplicationWindow,
-      oneBrokerGroup,
+      ...collectOptions(TOPIC_OPTIONS, (_row, name) => options[name]),
       colocateWith: other,
       ...(options.retention !== undefined && { retention: retentionValue(options.retention) }),
     };

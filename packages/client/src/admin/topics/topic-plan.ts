@@ -2,8 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { plainTopic, TopicPerm, type TopicConfig } from '@ledgermq/protocol';
 import {
+  ADDED_LEVELS,
   addedLevels,
-  DEDUPLICATION_WINDOW,
+  attributeNamed,
   DRAINING,
   hasPriorities,
   leavesFor,
@@ -14,6 +15,8 @@ import {
   reserveTimeMs,
   routedWriteQueues,
   staysInOneBrokerGroup,
+  TOPIC_ATTRIBUTES,
+  TOPIC_OPTIONS,
 } from '@ledgermq/protocol/internal';
 import { brokersOf, type Brokers } from '../cluster.ts';
 import { notPossible } from '../errors.ts';
@@ -67,9 +70,6 @@ export interface TopicPlan {
 }
 
 type Places = ReadonlyMap<string, TopicConfig>;
-
-/** Attributes that cannot be set later, and have no effect in LedgerMQ. A copy of a topic does not get them. */
-const FIXED_ATTRIBUTES: readonly string[] = ['queue.type', 'cleanup.policy'];
 
 /** Changes only what the wish names. @throws MQError if the brokers cannot do it */
 export function planTopic(state: TopicState, wish: TopicWish): TopicPlan {
@@ -204,7 +204,9 @@ function copyOf(places: readonly TopicOnBroker[], except: string): TopicConfig {
 
 /** Another broker group may refuse them: it has the topic without them, or runs an earlier release. */
 export function withoutFixedAttributes(config: TopicConfig): TopicConfig {
-  const copied = Object.entries(config.attributes).filter(([name]) => !FIXED_ATTRIBUTES.includes(name));
+  const copied = Object.entries(config.attributes).filter(
+    ([name]) => attributeNamed(TOPIC_ATTRIBUTES, name)?.isFixed !== true,
+  );
   return { ...config, attributes: Object.fromEntries(copied) };
 }
 
@@ -244,16 +246,22 @@ function grown({ topic, open }: TopicState, wish: TopicWish, places: Places): Pl
     (writable.length > 0 && writable.every(([, { attributes }]) => staysInOneBrokerGroup(attributes)));
   const counts = new Map((isSingle ? [] : open).map((name) => [name, 0]));
   for (const [name, { writeQueueNums }] of writable) counts.set(name, writeQueueNums);
-  // A further broker group must not ignore the keys that the others recognise.
-  const window = writable[0]?.[1].attributes[DEDUPLICATION_WINDOW];
-  const further = {
-    ...emptyTopic(topic),
-    attributes: window === undefined ? {} : { [DEDUPLICATION_WINDOW]: window },
-  };
+  const further = { ...emptyTopic(topic), attributes: sharedAttributes(writable[0]?.[1].attributes ?? {}) };
   const grownPlaces = new Map(places);
   for (const [name, count] of planQueues(counts, queuesMin))
     grownPlaces.set(name, withQueues(places.get(name) ?? further, count));
   return grownPlaces;
+}
+
+/**
+ * The options that a further broker group takes over, so that it does not ignore the deduplication keys that the others recognise, for
+ * example. Priority levels and placement concern the queues that exist.
+ */
+function sharedAttributes(attributes: TopicConfig['attributes']): TopicConfig['attributes'] {
+  const names = Object.values(TOPIC_OPTIONS).flatMap(({ name }) =>
+    name === ADDED_LEVELS || name === PLACEMENT ? [] : name,
+  );
+  return Object.fromEntries(Object.entries(attributes).filter(([name]) => names.includes(name)));
 }
 
 function withQueues(config: TopicConfig, count: number): TopicConfig {

@@ -2,82 +2,48 @@ import type { TopicConfig } from '@ledgermq/protocol';
 import {
   ADDED_LEVELS,
   addedLevels,
-  DEDUPLICATION_WINDOW,
-  DEDUPLICATION_WINDOW_MS_MAX,
+  changedOptions,
   deduplicationWindowMs,
-  deduplicationWindowValue,
+  encodeOptions,
+  givenOptions,
   hasPriorities,
   MESSAGE_TYPE,
-  PLACEMENT,
-  PRIORITY_LEVELS_MAX,
+  optionFaults,
   priorityLevelsOf,
+  readOptions,
   RESERVE_TIME,
-  staysInOneBrokerGroup,
+  toFields,
+  TOPIC_OPTIONS,
   withLevelQueues,
+  type OptionChanges,
+  type OptionFields,
+  type OptionValues,
 } from '@ledgermq/protocol/internal';
 import { badOptions } from '../../errors.ts';
 
 /** A setting that is not given keeps its value. The numbers of queues are per broker group. */
-export interface TopicSettings {
+export interface TopicSettings extends OptionChanges<typeof TOPIC_OPTIONS> {
   readonly queues?: number | undefined;
-  readonly readQueues?: number;
-  readonly writeQueues?: number;
-  readonly perm?: number;
-  readonly order?: boolean;
+  readonly readQueues?: number | undefined;
+  readonly writeQueues?: number | undefined;
+  readonly perm?: number | undefined;
+  readonly order?: boolean | undefined;
   /** A value of `reserve.time`. */
-  readonly retention?: string;
+  readonly retention?: string | undefined;
   /** A value of `message.type`. */
-  readonly type?: string;
-  readonly oneBrokerGroup?: boolean | undefined;
+  readonly type?: string | undefined;
   readonly colocateWith?: string | undefined;
-  /** Null turns these two off. The window is in ms. */
-  readonly priorityLevels?: number | null | undefined;
-  readonly deduplicationWindow?: number | null | undefined;
 }
 
-interface Feature {
-  readonly description: string;
-}
+/** The options of a topic, by their names in JSON. */
+export type TopicFeatures = OptionFields<typeof TOPIC_OPTIONS>;
 
-interface CountedFeature extends Feature {
-  readonly minimum: number;
-  readonly maximum: number;
-}
-
-/** The job features of a topic, as options, flags and the HTTP API check and describe them. */
-export const TOPIC_FEATURES: Readonly<
-  Record<'priorityLevels' | 'deduplicationWindow', CountedFeature> &
-    Record<'oneBrokerGroup' | 'colocateWith', Feature>
-> = {
-  priorityLevels: {
-    minimum: 2,
-    maximum: PRIORITY_LEVELS_MAX,
-    description: 'messages may have a priority below this number',
-  },
-  deduplicationWindow: {
-    minimum: 1_000,
-    maximum: DEDUPLICATION_WINDOW_MS_MAX,
-    description: 'for how long it remembers a deduplication key',
-  },
-  oneBrokerGroup: {
-    description:
-      'keeps all queues in one broker group, and moves a spread topic there; the default for a new topic with priorities or deduplication',
-  },
-  colocateWith: { description: 'keeps it in the one broker group of this topic, and moves it there' },
-};
-
-export interface TopicFeatures {
-  readonly oneBrokerGroup: boolean;
-  readonly priorityLevels: number | null;
-  readonly deduplicationWindowMs: number | null;
+export function optionsOf(config: TopicConfig): OptionValues<typeof TOPIC_OPTIONS> {
+  return { ...readOptions(TOPIC_OPTIONS, config.attributes), priorityLevels: priorityLevelsOf(config) };
 }
 
 export function featuresOf(config: TopicConfig): TopicFeatures {
-  return {
-    oneBrokerGroup: staysInOneBrokerGroup(config.attributes),
-    priorityLevels: priorityLevelsOf(config),
-    deduplicationWindowMs: deduplicationWindowMs(config.attributes),
-  };
+  return toFields(TOPIC_OPTIONS, optionsOf(config));
 }
 
 /** Whether the topic has features that are exact only within one broker group. */
@@ -91,23 +57,9 @@ export function asksForOneGroup({ oneBrokerGroup, colocateWith }: TopicSettings)
 
 /** @throws MQClientException for values that are out of range, or that contradict each other. */
 export function requireValidSettings(settings: TopicSettings): void {
-  const {
-    priorityLevels = null,
-    deduplicationWindow = null,
-    oneBrokerGroup,
-    colocateWith,
-    type = 'PRIORITY',
-  } = settings;
-  const isOutside = (value: number | null, { minimum, maximum }: CountedFeature): boolean =>
-    value !== null && !(Number.isInteger(value) && value >= minimum && value <= maximum);
-  if (isOutside(priorityLevels, TOPIC_FEATURES.priorityLevels))
-    throw badOptions(`a topic has from 2 to ${PRIORITY_LEVELS_MAX} priority levels, not ${priorityLevels}`);
-  if (isOutside(deduplicationWindow, TOPIC_FEATURES.deduplicationWindow))
-    throw badOptions(
-      `deduplicationWindow must be whole milliseconds, from a second to 30 days, not ${deduplicationWindow}`,
-    );
-  if (oneBrokerGroup !== undefined && typeof oneBrokerGroup !== 'boolean')
-    throw badOptions(`oneBrokerGroup must be true or false, not ${String(oneBrokerGroup)}`);
+  const { priorityLevels = null, oneBrokerGroup, colocateWith, type = 'PRIORITY' } = settings;
+  const [fault] = optionFaults(givenOptions(TOPIC_OPTIONS, settings));
+  if (fault !== undefined) throw badOptions(fault);
   if (colocateWith !== undefined && oneBrokerGroup === false)
     throw badOptions(
       'a topic that is colocated with another stays in one broker group, so oneBrokerGroup cannot be false',
@@ -129,16 +81,16 @@ export function withSettings(
   settings: TopicSettings,
   addsLevels: boolean = false,
 ): TopicConfig {
-  const { priorityLevels, deduplicationWindow: windowMs, retention, type } = settings;
-  const attributes = { ...config.attributes };
+  const { priorityLevels, retention, type } = settings;
+  const oneBrokerGroup = asksForOneGroup(settings) || settings.oneBrokerGroup;
+  const options = { ...settings, oneBrokerGroup, priorityLevels: undefined };
+  const attributes = {
+    ...config.attributes,
+    ...encodeOptions(changedOptions(TOPIC_OPTIONS, options, config.attributes)),
+  };
   let { queues } = settings;
   if (retention !== undefined) attributes[RESERVE_TIME] = retention;
   if (type !== undefined) attributes[MESSAGE_TYPE] = type;
-  if (windowMs !== undefined && windowMs !== deduplicationWindowMs(attributes))
-    attributes[DEDUPLICATION_WINDOW] = deduplicationWindowValue(windowMs);
-  const isSingle = asksForOneGroup(settings) || settings.oneBrokerGroup;
-  if (isSingle !== undefined && isSingle !== staysInOneBrokerGroup(attributes))
-    attributes[PLACEMENT] = isSingle ? 'single' : 'spread';
   if (priorityLevels === null || (type ?? 'PRIORITY') !== 'PRIORITY') {
     if (addedLevels(attributes) > 0) attributes[ADDED_LEVELS] = '0';
     if (hasPriorities(attributes)) attributes[MESSAGE_TYPE] = 'UNSPECIFIED';

@@ -16,9 +16,19 @@ import {
 import { brokersOf } from '@ledgermq/client/internal';
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import type { GroupOnBroker } from '@ledgermq/client/internal';
-import { durationArgument, groupBy } from '@ledgermq/platform/internal';
+import { groupBy } from '@ledgermq/platform/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
-import { missedInQueues, type GroupDetails, type MissedInTopic } from '@ledgermq/protocol/internal';
+import {
+  fromFields,
+  givenOptions,
+  GROUP_OPTIONS,
+  missedInQueues,
+  optionFlags,
+  readOptions,
+  toFields,
+  type GroupDetails,
+  type MissedInTopic,
+} from '@ledgermq/protocol/internal';
 import { GROUPS } from '../../callers/survey.ts';
 import { Problem } from '../../errors.ts';
 import { flagsOf } from '../messages/summary.ts';
@@ -67,14 +77,15 @@ export const groupRoutes: readonly Route[] = [
     body: GroupUpdate,
     answer: GroupChange,
     async handle(call) {
-      if (Object.keys(call.body).length === 0)
-        throw new Problem('invalid-request', 'give paused, limits, priorityFactor or filterWaitMs');
-      const [{ group }, { paused, limits: limitChanges, priorityFactor }] = [call.params, call.body];
+      if (Object.keys(call.body).length === 0) {
+        const fields = Object.keys(GroupUpdate.properties);
+        throw new Problem('invalid-request', `give ${fields.slice(0, -1).join(', ')} or ${fields.at(-1)}`);
+      }
+      const [{ group }, { paused, limits: limitChanges }] = [call.params, call.body];
       const update = {
         consumeEnable: paused === undefined ? undefined : !paused,
         limitChanges,
-        priorityFactor,
-        filterWaitMs: call.body.filterWaitMs,
+        ...fromFields(GROUP_OPTIONS, call.body),
       };
       const done = await perform(call, updateGroup(call.caller.admin, group, update));
       return { ...done, command: updateCommand(group, call.body) };
@@ -144,10 +155,7 @@ export function summaryJson(summary: GroupSummary): Result<SummaryJson> {
 }
 
 /** One command changes the limits of one topic. */
-function updateCommand(
-  group: string,
-  { paused, limits = [], priorityFactor, filterWaitMs }: GroupUpdate,
-): string | null {
+function updateCommand(group: string, { paused, limits = [], ...fields }: GroupUpdate): string | null {
   if (limits.length > 1) return null;
   const { topic, concurrency, rate } = limits[0] ?? {};
   const flags = flagsOf({
@@ -156,8 +164,7 @@ function updateCommand(
     topic,
     concurrency: concurrency === null ? 'none' : concurrency?.toString(),
     rate: rate === null ? 'none' : rate && rateText(rate),
-    'priority-factor': priorityFactor?.toString(),
-    'filter-wait': filterWaitMs === undefined ? undefined : durationArgument(filterWaitMs),
+    ...optionFlags(givenOptions(GROUP_OPTIONS, fromFields(GROUP_OPTIONS, fields))),
   });
   return ledgermq('groups', 'update', operand(group), ...flags);
 }
@@ -187,11 +194,9 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
     ({ topic, lag, missed }) => !isRetryTopic(topic) || lag > 0 || missed !== undefined,
   );
   const worst = queues.toSorted((a, b) => b.lag - a.lag).slice(0, QUEUES_SHOWN_MAX);
-  const { limits, priorityFactor, filterWaitMs } = deliverySettingsOf(places);
   return {
-    limits,
-    priorityFactor,
-    filterWaitMs,
+    limits: deliverySettingsOf(places).limits,
+    ...toFields(GROUP_OPTIONS, readOptions(GROUP_OPTIONS, places[0].config.attributes)),
     ...{ group, paused: !consumeEnable, broadcasting: activity.broadcasting, ...lagOf(queues) },
     inFlight: queues.reduce((sum, { leases }) => sum + (leases?.inFlight ?? 0), 0),
     waitingForRetry: queues.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0),

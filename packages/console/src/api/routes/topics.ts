@@ -12,9 +12,16 @@ import {
 import { brokersOf, ledgermq, operand } from '@ledgermq/client/internal';
 import { mapConcurrently } from '@ledgermq/client/internal';
 import type { TopicOnBroker, DetailedTopicStats } from '@ledgermq/client/internal';
-import { durationArgument } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
-import { hasPriorities, levelOfQueue, reserveTimeMs } from '@ledgermq/protocol/internal';
+import {
+  fromFields,
+  givenOptions,
+  hasPriorities,
+  levelOfQueue,
+  optionFlags,
+  reserveTimeMs,
+  TOPIC_OPTIONS,
+} from '@ledgermq/protocol/internal';
 import { Problem } from '../../errors.ts';
 import { flagsOf } from '../messages/summary.ts';
 import { matching, narrowed, pageOf, QUEUES_SHOWN_MAX } from '../paging.ts';
@@ -180,20 +187,15 @@ function priorityOf(places: readonly TopicOnBroker[], brokerName: string, queueI
   return config !== undefined && hasPriorities(config.attributes) ? levelOfQueue(config, queueId) : null;
 }
 
-function settingsOf({ deduplicationWindowMs, ...settings }: TopicUpdate): TopicSettings {
-  return { ...settings, deduplicationWindow: deduplicationWindowMs };
+function settingsOf({ queues, colocateWith, ...fields }: TopicUpdate): TopicSettings {
+  return { queues, colocateWith, ...fromFields(TOPIC_OPTIONS, fields) };
 }
 
 function changeCommand(verb: 'create' | 'update', topic: string, settings: TopicSettings): string {
-  const { queues, priorityLevels, deduplicationWindow: windowMs, oneBrokerGroup, colocateWith } = settings;
   const flags = flagsOf({
-    queues: queues?.toString(),
-    'priority-levels': priorityLevels === null ? 'none' : priorityLevels?.toString(),
-    'deduplication-window':
-      typeof windowMs === 'number' ? durationArgument(windowMs) : windowMs === null && 'none',
-    'one-broker-group': oneBrokerGroup,
-    'no-one-broker-group': oneBrokerGroup === false,
-    'colocate-with': colocateWith,
+    queues: settings.queues?.toString(),
+    ...optionFlags(givenOptions(TOPIC_OPTIONS, settings)),
+    'colocate-with': settings.colocateWith,
   });
   return ledgermq('topics', verb, operand(topic), ...flags);
 }

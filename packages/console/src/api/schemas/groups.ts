@@ -1,5 +1,6 @@
-import { FILTER_WAIT_MS, LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
+import { GROUP_OPTIONS, LIMIT_COUNT_MAX, RATE_PERIOD_MS } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
+import { requestFields, responseFields } from './attributes.ts';
 import { answer, CHANGE, count, flag, GroupName, input, nullable, page, PAGING } from './common.ts';
 import { SEARCH, text, time, TopicName } from './common.ts';
 
@@ -83,18 +84,6 @@ const Rate = nullable(
     periodMs: Type.Integer({ minimum: RATE_PERIOD_MS.min, maximum: RATE_PERIOD_MS.max, examples: [1_000] }),
   }),
 );
-const PriorityFactor = Type.Integer({
-  description:
-    'The percentage of receives that begin at the highest priority. The others take the levels in turn.',
-  minimum: 0,
-  maximum: 100,
-});
-const FilterWaitMs = Type.Integer({
-  description:
-    'For how long the messages of a filter without members keep their place in the order and in the lag.',
-  minimum: FILTER_WAIT_MS.usual,
-  maximum: FILTER_WAIT_MS.max,
-});
 
 export const TopicLimits = Type.Object(
   { topic: Type.String(), concurrency: Concurrency, rate: Rate },
@@ -105,8 +94,7 @@ export type TopicLimits = Static<typeof TopicLimits>;
 export const Group = answer('Group', {
   ...FIGURES,
   limits: Type.Array(TopicLimits),
-  priorityFactor: PriorityFactor,
-  filterWaitMs: FilterWaitMs,
+  ...responseFields(GROUP_OPTIONS),
   passed: count(
     'The messages that it is done with, or began after. Its increase is the rate at which it consumes.',
   ),
@@ -146,8 +134,7 @@ export const GroupUpdate = input({
       },
     ),
   ),
-  priorityFactor: Type.Optional(PriorityFactor),
-  filterWaitMs: Type.Optional(FilterWaitMs),
+  ...requestFields(GROUP_OPTIONS),
 });
 export type GroupUpdate = Static<typeof GroupUpdate>;
 

@@ -1,5 +1,6 @@
-import { TOPIC_FEATURES } from '@ledgermq/client/internal';
+import { TOPIC_OPTIONS } from '@ledgermq/protocol/internal';
 import Type, { type Static } from 'typebox';
+import { requestFields, responseFields } from './attributes.ts';
 import { answer, CHANGE, count, flag, input, nullable, page, PAGING, SEARCH } from './common.ts';
 import { TargetTopicName, text, time, TopicName } from './common.ts';
 
@@ -28,11 +29,7 @@ const DETAILS = {
   ),
 };
 
-const FEATURES = {
-  oneBrokerGroup: flag('Whether it stays in one broker group.'),
-  priorityLevels: nullable(count('Null if it has no priorities.')),
-  deduplicationWindowMs: nullable(count('For how long it remembers a key; null if it takes none.')),
-};
+const FEATURES = responseFields(TOPIC_OPTIONS);
 
 export const TopicSummary = Type.Object(
   {
@@ -107,29 +104,14 @@ export type Topic = Static<typeof Topic>;
 
 const queues = Type.Integer({ description: 'Queues in each broker group.', minimum: 1, maximum: 1_024 });
 
-function sentenceOf({ description }: { readonly description: string }): string {
-  return `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
-}
-
-const { priorityLevels: levels, deduplicationWindow: window } = TOPIC_FEATURES;
 const SETTINGS = {
   queues: Type.Optional(queues),
-  priorityLevels: Type.Optional(
-    nullable(
-      Type.Integer({
-        ...levels,
-        description: `${sentenceOf(levels)} This replaces \`queues\`. With null it takes no priorities.`,
-      }),
-    ),
-  ),
-  deduplicationWindowMs: Type.Optional(
-    nullable(Type.Integer({ ...window, description: `${sentenceOf(window)} With null it takes no keys.` })),
-  ),
-  oneBrokerGroup: Type.Optional(flag(sentenceOf(TOPIC_FEATURES.oneBrokerGroup))),
+  ...requestFields(TOPIC_OPTIONS),
   colocateWith: Type.Optional(
     Type.String({
       ...TopicName,
-      description: `${sentenceOf(TOPIC_FEATURES.colocateWith)} With it, \`oneBrokerGroup\` cannot be false.`,
+      description:
+        'Keeps it in the one broker group of this topic, and moves it there. With it, `oneBrokerGroup` cannot be false.',
     }),
   ),
 };

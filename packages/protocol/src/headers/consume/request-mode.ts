@@ -4,16 +4,11 @@ import { ProtocolError } from '../../errors.ts';
 import { parseFastjson } from '../../json/java-json.ts';
 import { encodeJavaJson } from '../../json/java-json-writer.ts';
 import { asJsonObject, jsonText, jsonTextOrNull } from '../../json/json-field.ts';
+import { REQUEST_MODE_PREFIX } from '../../topic/attribute-table.ts';
 import type { SubscriptionGroupConfig } from '../../topic/subscription-group.ts';
 
 /** How RocketMQ's push consumers read a topic if they let a broker select their queues. */
 export type RequestMode = 'PULL' | 'POP';
-
-/**
- * Followed by a topic, the name of an attribute of a consumer group. A group stores it only with the value POP. A change of the
- * group keeps such attributes unless it sets them to PULL.
- */
-export const REQUEST_MODE_PREFIX = 'request.mode.';
 
 type Group = Pick<SubscriptionGroupConfig, 'groupName' | 'attributes'>;
 
