@@ -163,6 +163,11 @@ export class ServerFixture {
     this.server.onLeadership();
   }
 
+  /** Lets the time pass in which a replica that has started or resigned asks the others for its lists of members. */
+  awaitClients(): void {
+    this.clock.advance(65_000);
+  }
+
   heartbeat(group: string, topics: readonly string[], options: HeartbeatOptions = {}): void {
     const {
       clientId = 'c1',

@@ -7,7 +7,7 @@ import type { Duty } from '../replica/duties/duty.ts';
 import { DutyLoop } from '../replica/duties/duty-loop.ts';
 import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
 import { hourInUtc } from '../replica/retention/retention-policy.ts';
-import { ClientRegistry, type ConsumerGroupView } from './clients/client-registry.ts';
+import { ClientRegistry } from './clients/client-registry.ts';
 import type { OtherReplicas } from './clients/other-replicas.ts';
 import { Requesters } from './clients/requesters.ts';
 import type { ClientConnection } from './common/caller.ts';
@@ -70,6 +70,8 @@ import { RetriedSends } from './send/retries/retried-sends.ts';
 import { windowSizing } from './send/retries/window-sizing.ts';
 import { SendBackOperation } from './send/send-back.ts';
 import { SendOperation } from './send/send-operation.ts';
+import { AffectedMembers } from './sessions/affected-members.ts';
+import { MemberLists } from './sessions/member-lists.ts';
 import { MemberNotices } from './sessions/member-notices.ts';
 import { QueueAssignment } from './sessions/queue-assignment.ts';
 import { RefusedSubscriptions } from './sessions/refused-subscriptions.ts';
@@ -148,6 +150,7 @@ export class GroupService {
   readonly users: UserOperations;
 
   readonly clients: ClientRegistry;
+  readonly memberLists: MemberLists;
   readonly requesters: Requesters;
   readonly producerChecks: ProducerChecks;
   readonly sharedIds: SharedClientIds;
@@ -216,7 +219,8 @@ export class GroupService {
 
     const clients = (this.clients = new ClientRegistry({
       ...limits,
-      onGroupChanged: (members) => this.#membersChanged(members),
+      onGroupChanged: (members) => this.commitRules.membersChanged(members),
+      onMemberChanged: (change) => this.memberLists.changed(change),
     }));
     const sharedIds = (this.sharedIds = new SharedClientIds(logger));
     const conflicts = (this.conflicts = new SubscriptionConflicts((name) => {
@@ -226,7 +230,9 @@ export class GroupService {
     }, logger));
     this.survey = new MasterSurvey(context, clients, (place) => missedIn(this, place));
     this.lastHour = new LastHour(context, clients);
-    this.#notices = new MemberNotices(clock);
+    const affected = new AffectedMembers(clients, replica);
+    const notices = (this.#notices = new MemberNotices(clock, affected));
+    this.memberLists = new MemberLists(context, { clients, notices, replicas: ports.replicas });
     this.requesters = new Requesters(clients);
     this.producerChecks = new ProducerChecks(clients, ports.replicas);
     const refusedSubscriptions = (this.refusedSubscriptions = new RefusedSubscriptions(context));
@@ -240,7 +246,8 @@ export class GroupService {
       limits,
     });
     this.assignment = new QueueAssignment(
-      clients,
+      this.memberLists,
+      affected,
       (name) => announcer.routeOf?.(name) ?? Promise.resolve(null),
     );
 
@@ -416,6 +423,7 @@ export class GroupService {
     this.survey.stop();
     this.lastHour.stop();
     this.#userTable.stop();
+    this.memberLists.stop();
     this.#notices.stop();
     this.leases.stop();
     this.longPolls.stop();
@@ -426,7 +434,8 @@ export class GroupService {
   /** @param ended whether the client closed the connection normally */
   connectionClosed(connection: ClientConnection, ended: boolean): void {
     this.retried.origins.closed(connection, ended, this.context.clock.monotonic());
-    this.clients.connectionClosed(connection);
+    // Gateways also reset the connections of living clients, but only at a replica that is not master.
+    this.clients.connectionClosed(connection, !ended && this.context.leadership.current().leading);
     this.requesters.connectionClosed(connection);
     this.longPolls.connectionClosed(connection);
     this.cold.connectionClosed(connection);
@@ -444,6 +453,7 @@ export class GroupService {
     this.leaders.note(leadership, this.context.clock.now());
     const isPromoted = leading && this.context.leadership.promoted();
     this.#queueLocks.masterChanged(leading ? term : null, this.context.clock.monotonic(), isPromoted);
+    this.memberLists.leadershipChanged();
     if (leading === this.#wasLeading) return;
     this.#wasLeading = leading;
     this.commitRules.clear();
@@ -478,12 +488,6 @@ export class GroupService {
 
   delayLevels(): readonly LevelProgress[] {
     return levelProgress(this.context, this.#levels);
-  }
-
-  #membersChanged(members: ConsumerGroupView): void {
-    this.commitRules.membersChanged(members);
-    const group = this.context.replica.groups.get(members.groupName);
-    if (group?.notifyConsumerIdsChangedEnable ?? true) this.#notices.changed(members);
   }
 }
 

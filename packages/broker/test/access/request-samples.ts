@@ -333,6 +333,8 @@ export function samples(stored: Stored): readonly Sample[] {
     sample(RequestCode.LEDGERMQ_COMPARE_KEYS, 'node', { json: '{"topic":"T","epoch":0,"group":null}' }),
     sample(RequestCode.LEDGERMQ_CLIENTS_CLOSED, 'node'),
     sample(RequestCode.LEDGERMQ_INHERIT_GROUPS, 'node', { groupSeq: '0' }),
-    ...[RequestCode.LEDGERMQ_FIND_PRODUCERS, 39, 326].map((code) => sample(code, 'replica')),
+    ...[RequestCode.LEDGERMQ_FIND_PRODUCERS, RequestCode.LEDGERMQ_FIND_MEMBERS, 39, 326].map((code) =>
+      sample(code, 'replica'),
+    ),
   ];
 }

@@ -26,7 +26,7 @@ test('a client gets 3 for exactly the requests that only replicas may send', (t)
     const answer = fixture.connection.answer(fixture.request(code));
     return answer?.remark === ` request type ${code} not supported`;
   });
-  t.deepEqual(unsupported, [32_004, 39, 326]);
+  t.deepEqual(unsupported, [32_004, 32_008, 39, 326]);
 });
 
 test('a request is rejected without a field that its descriptor names, unless that is optional', (t) => {

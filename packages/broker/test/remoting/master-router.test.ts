@@ -73,6 +73,7 @@ test('a replica that is not master forwards, and responds in the format of the r
 
 test('requests that every replica can process are not forwarded', (t) => {
   const fixture = follower();
+  fixture.awaitClients();
   fixture.heartbeat('g', ['T']);
   t.is(fixture.ask(38, { consumerGroup: 'g' }).code, 0);
   t.is(fixture.ask(28).code, 0);

@@ -9,7 +9,7 @@ import {
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { SEPARATES_OLD_QUEUES } from '@ledgermq/protocol/internal';
+import { encodeSharedQueues, SEPARATES_OLD_QUEUES, SHARED_QUEUES } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';
@@ -84,6 +84,8 @@ export class GroupMember {
   readonly #core: ClientCore;
   readonly #handover: Handover;
   #resubscribing: Promise<void> | null = null;
+  /** The value of `SHARED_QUEUES` that all brokers were told last. */
+  #toldShares = '';
   #stopped = false;
   /** Topics in which this new group skips messages. */
   readonly #skippedIn: Set<string> = new Set();
@@ -103,10 +105,12 @@ export class GroupMember {
           .all()
           .flatMap(({ topic, data }) => (role.assignedQueues(topic) === null ? data : [])),
       }),
-      heartbeatFields:
-        config.allocateMessageQueueStrategy === allocateQueuesAveragely
-          ? { [SEPARATES_OLD_QUEUES]: 'true' }
-          : {},
+      heartbeatFields: () => ({
+        ...(config.allocateMessageQueueStrategy === allocateQueuesAveragely && {
+          [SEPARATES_OLD_QUEUES]: 'true',
+        }),
+        [SHARED_QUEUES]: encodeSharedQueues(this.rebalance.sharedQueues()),
+      }),
       topics: () => this.subscriptions.topics(),
       faults: () => this.rebalance.faults(),
       onHealth: role.onHealth,
@@ -201,6 +205,7 @@ export class GroupMember {
       return Promise.all(subscriptions.map(({ topic }) => this.rebalance.lookAt(topic)));
     }, deadline);
     await checkSelectors(subscriptions, this.#config, this.#core.routes, this.requests);
+    this.#sharesChanged();
     await this.membership.join();
     await this.rebalance.trigger();
     await atMost(this.#clock, START_HANDOVER_MS, this.#handover.settled());
@@ -275,8 +280,19 @@ export class GroupMember {
     void this.#core.heartbeatNew();
     const found = await this.rebalance.findQueues(ticks % TICKS_PER_ROUTE_LOOK === 0);
     const { complete } = this.rebalance;
-    if (found || !complete) await this.#resubscribe();
-    if (found || !complete || ticks % TICKS_PER_REBALANCE === 0) await this.rebalance.trigger();
+    const hasNewShares = this.#sharesChanged();
+    // A heartbeat that is under way has the former shares.
+    if (hasNewShares) await this.#core.heartbeat();
+    else if (found || !complete) await this.#resubscribe();
+    if (hasNewShares || found || !complete || ticks % TICKS_PER_REBALANCE === 0)
+      await this.rebalance.trigger();
+  }
+
+  /** Whether the brokers need a heartbeat, because they decide by outdated numbers of queues whether to notify this member. */
+  #sharesChanged(): boolean {
+    const before = this.#toldShares;
+    this.#toldShares = encodeSharedQueues(this.rebalance.sharedQueues());
+    return this.#toldShares !== before;
   }
 
   /** See `findGroupStart`. The queues of a topic that start together share the requests. */

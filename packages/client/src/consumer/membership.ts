@@ -27,7 +27,7 @@ export interface MembershipRole extends CoreEvents {
   /** How the member consumes, as its heartbeats tell the brokers. */
   readonly heartbeat: () => Pick<ConsumerData, 'consumeType' | 'subscriptionDataSet'>;
   /** Further fields for the header of its heartbeats. */
-  readonly heartbeatFields?: Readonly<Record<string, string>>;
+  readonly heartbeatFields?: () => Readonly<Record<string, string>>;
   /** Called every `TICK_MS`, with the number of the call. */
   readonly onTick: (ticks: number) => void;
   /** The addresses of the brokers that hold requests of the member. */
@@ -66,7 +66,7 @@ export class Membership {
       () => ({
         producerDataSet: [],
         consumerDataSet: [{ ...member, ...role.heartbeat() }],
-        extFields: role.heartbeatFields,
+        extFields: role.heartbeatFields?.(),
       }),
       { ...role, onHeartbeatResponse: (address, response) => heartbeats.answered(address, response) },
       ports,

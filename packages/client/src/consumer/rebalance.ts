@@ -12,7 +12,11 @@ import { MOVING_TOPICS } from '@ledgermq/protocol/internal';
 import type { Fault } from '../health/fault.ts';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import { AssignmentWatch } from './assignment-watch.ts';
-import { allocateOldQueuesSeparately } from './allocate-queues.ts';
+import {
+  allocateOldQueuesSeparately,
+  allocateQueuesAveragely,
+  allocateQueuesByCircle,
+} from './allocate-queues.ts';
 import type { ConsumerConfig } from './consumer-options.ts';
 import { queueKey } from '../network/message-queue.ts';
 import { LaterQueues } from './later-queues.ts';
@@ -131,6 +135,22 @@ export class Rebalance {
     const loops = this.loops();
     const owned = new Set(loops.map(({ queue }) => queue.topic));
     return [...this.#watch.faults(owned, this.#denied.size > 0), ...loops.flatMap((loop) => loop.faults())];
+  }
+
+  /** See `SHARED_QUEUES`. */
+  sharedQueues(): Map<string, number> {
+    const { config, routes, subscriptions, assignedQueues } = this.#ports;
+    const counts = new Map<string, number>();
+    if (config.messageModel !== 'CLUSTERING') return counts;
+    const strategy = config.allocateMessageQueueStrategy;
+    const isByOrder = strategy === allocateQueuesAveragely || strategy === allocateQueuesByCircle;
+    for (const { topic } of subscriptions()) {
+      const queues = routes.peek(topic)?.subscribeQueues ?? [];
+      const brokerName = queues[0]?.brokerName;
+      if (brokerName === undefined || assignedQueues(topic) !== null) continue;
+      counts.set(brokerName, Math.max(counts.get(brokerName) ?? 0, isByOrder ? queues.length : Infinity));
+    }
+    return counts;
   }
 
   loopOf(queue: MessageQueue): PullLoop | undefined {

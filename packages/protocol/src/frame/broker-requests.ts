@@ -470,6 +470,7 @@ const RULES = {
   LEDGERMQ_CLIENTS_CLOSED: { place: 'any-replica', repeat: 'never', needs: 'node' },
   LEDGERMQ_INHERIT_GROUPS: { place: 'any-replica', repeat: 'safe', needs: 'node' },
   LEDGERMQ_FIND_PRODUCERS: { place: 'any-replica', repeat: 'never', needs: 'node', replicasOnly: true },
+  LEDGERMQ_FIND_MEMBERS: { place: 'any-replica', repeat: 'never', needs: 'node', replicasOnly: true },
   CHECK_TRANSACTION_STATE: { place: 'any-replica', repeat: 'never', needs: 'node', replicasOnly: true },
   PUSH_REPLY_MESSAGE_TO_CLIENT: { place: 'any-replica', repeat: 'never', needs: 'node', replicasOnly: true },
 } as const;

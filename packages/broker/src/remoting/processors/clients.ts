@@ -29,6 +29,7 @@ import {
   MOVING_TO,
   MOVING_TOPICS,
   SEPARATES_OLD_QUEUES,
+  SHARED_QUEUES,
   SHARES_ID,
   decodeAssignmentQuery,
   encodeAssignments,
@@ -36,6 +37,7 @@ import {
   knownLanguage,
   producerGroupText,
   requestModeOf,
+  sharedQueuesAt,
 } from '@ledgermq/protocol/internal';
 import { callableMember, callConsumer, memberOffsets } from '../../service/clients/consumer-calls.ts';
 import type {
@@ -74,7 +76,7 @@ const PROTOCOL_LENGTH_MAX = 64;
 /** The sessions and queue locks of clients, and what administrators ask about clients. */
 export function clientProcessors({
   service,
-  group: { groups, topics },
+  group: { brokerName, groups, topics },
   clock,
 }: ProcessorParts): Processors<Name> {
   const { clients, sessions, filters, locks, records, refusedSubscriptions } = service;
@@ -90,6 +92,7 @@ export function clientProcessors({
   };
   return {
     HEART_BEAT({ language, version, extFields, body }, context) {
+      const shared = extFields[SHARED_QUEUES];
       const sender = {
         connection: context.connection,
         language: knownLanguage(extFields[CLIENT_LANGUAGE] ?? language),
@@ -98,6 +101,7 @@ export function clientProcessors({
         mayLackChecker: extFields[MAY_LACK_CHECKER] !== undefined,
         sharesId: extFields[SHARES_ID] !== undefined,
         separatesOldQueues: extFields[SEPARATES_OLD_QUEUES] !== undefined,
+        sharedQueues: shared === undefined ? undefined : sharedQueuesAt(brokerName, shared),
         access: context.admission ?? undefined,
       };
       return sessions.heartbeat(heartbeatIn(body), sender, context);
@@ -118,10 +122,13 @@ export function clientProcessors({
     },
     GET_CONSUMER_LIST_BY_GROUP({ extFields }) {
       const { consumerGroup } = decodeConsumerGroupHeader(extFields);
-      const ids = sessions.membersOf(consumerGroup);
-      if (ids.length === 0) return refused('failed', `no consumer for this group, ${consumerGroup}`);
-      const moving = movingTopicsOf(clients.consumerGroup(consumerGroup), topics);
-      return { extFields: moving === '' ? {} : { [MOVING_TOPICS]: moving }, body: encodeConsumerList(ids) };
+      const reply = (ids: readonly string[]): Reply => {
+        if (ids.length === 0) return refused('failed', `no consumer for this group, ${consumerGroup}`);
+        const moving = movingTopicsOf(clients.consumerGroup(consumerGroup), topics);
+        return { extFields: moving === '' ? {} : { [MOVING_TOPICS]: moving }, body: encodeConsumerList(ids) };
+      };
+      const ids = service.memberLists.of(consumerGroup);
+      return 'then' in ids ? ids.then(reply) : reply(ids);
     },
     QUERY_ASSIGNMENT({ body }) {
       const query = decodeAssignmentQuery(body);

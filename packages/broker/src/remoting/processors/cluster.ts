@@ -19,6 +19,7 @@ type Name =
   | 'LEDGERMQ_WATCH_MASTER'
   | 'LEDGERMQ_GET_CLUSTER'
   | 'LEDGERMQ_CLIENTS_CLOSED'
+  | 'LEDGERMQ_FIND_MEMBERS'
   | 'LEDGERMQ_FIND_PRODUCERS'
   | 'CHECK_TRANSACTION_STATE'
   | 'PUSH_REPLY_MESSAGE_TO_CLIENT';
@@ -60,6 +61,7 @@ export function clusterProcessors({
       for (const address of addresses) retried.origins.forwardedClosed(connection, address, ended, now);
       return DONE;
     },
+    LEDGERMQ_FIND_MEMBERS: ({ body }) => ({ body: service.memberLists.answer(body) }),
     LEDGERMQ_FIND_PRODUCERS({ body }) {
       const found = groupsOf(body).filter((audience) => producerChecks.canAsk(audience));
       return { body: Buffer.from(found.join('\n')) };

@@ -15,6 +15,8 @@ export interface HeartbeatSender {
   readonly sharesId?: boolean;
   /** See `SEPARATES_OLD_QUEUES`. */
   readonly separatesOldQueues?: boolean;
+  /** What the client says in `SHARED_QUEUES` about this broker group; missing if it says nothing. */
+  readonly sharedQueues?: number | undefined;
   /** Missing while access control is off. */
   readonly access?: ClientAccess | undefined;
 }
@@ -24,11 +26,38 @@ export interface OwnedSender extends HeartbeatSender {
   readonly owner: string;
 }
 
+/**
+ * How a consumer gets its queues.
+ *
+ * - `shared`: it computes its share from the list of members.
+ * - `all`: it broadcasts. It may still wait for a notice before it looks at its queues, as RocketMQ's lite pull consumer does.
+ * - `none`: no notice can change them. It takes leases, or has said that it does not use the list of this broker group.
+ */
+export type Allocation = 'shared' | 'all' | 'none';
+
+/** What has happened to a member of a consumer group on this replica. */
+export interface MemberChange {
+  /**
+   * - `disconnected`: it was removed with its connection, so it may be about to reconnect.
+   * - `left`: it was removed for another reason.
+   * - `resubscribed`: it has other topics, or a new process has its id.
+   */
+  readonly type: 'joined' | 'reconnected' | 'resubscribed' | 'disconnected' | 'left';
+  readonly group: ConsumerGroupView;
+  /** The entry before the change, unless it has just joined. */
+  readonly member: ClientEntry;
+}
+
 /** An active member of a producer or consumer group. */
 export interface ClientEntry extends OwnedSender {
   readonly clientId: string;
   /** Monotonic time of the last heartbeat, in ms. */
   readonly seenAt: number;
+  /** Monotonic time of the first heartbeat, in ms. */
+  readonly joinedAt: number;
+  readonly allocation: Allocation;
+  /** The latest version among a consumer's subscriptions. Versions are timestamps, so a new process has another one. */
+  readonly subVersion: number;
   /** All topics to which a consumer subscribes. Null for a producer, and for a gRPC client, of which a gateway may know only a part. */
   readonly topics: ReadonlySet<string> | null;
 }
@@ -42,6 +71,8 @@ export interface ConsumerGroupView {
   readonly subscriptions: ReadonlyMap<string, SubscriptionData>;
   /** The client whose version of a topic's subscription is in effect, by topic. */
   readonly subscribedBy: ReadonlyMap<string, string>;
+  /** Number of members whose allocation is `shared`. */
+  readonly sharing: number;
 }
 
 /** An entry with references to its tables, for fast removal. */
@@ -52,7 +83,10 @@ interface Member extends ClientEntry {
   readonly key: string;
   /** Orders the memberships by their first heartbeat. */
   readonly number: number;
-  /** The other connections of a gRPC consumer, whose calls a proxy may spread over several gateways. The latest is last. */
+  /**
+   * The other connections of a consumer; the latest is last. A proxy may spread the calls of a gRPC client over several gateways. Any other
+   * client may reach a replica both directly and through a gateway.
+   */
   readonly otherConnections: readonly ClientConnection[];
 }
 
@@ -62,6 +96,7 @@ interface ConsumerGroup {
   messageModel: string;
   consumeFromWhere: string;
   clients: Map<string, Member>;
+  sharing: number;
   subscriptions: Map<string, SubscriptionData>;
   /** The client whose version of a topic's subscription is in effect, by topic. */
   subscribedBy: Map<string, string>;
@@ -86,13 +121,15 @@ export interface ClientRegistryOptions {
   /** Total number of memberships in all groups. One user or address gets no more than half, one connection a third. */
   readonly clientsMax: number;
   readonly subscriptionsPerGroupMax: number;
-  /** Called for each consumer group whose members or subscriptions changed, if it still has members. */
+  /** Called for each consumer group whose members, connections or subscriptions changed, if it still has members. */
   readonly onGroupChanged: (group: ConsumerGroupView) => void;
+  /** Called after each change of a member of a consumer group. */
+  readonly onMemberChanged?: (change: MemberChange) => void;
 }
 
 /**
  * The producers and consumers of this replica. Not replicated: every client sends a heartbeat to every replica every 30 s,
- * so a new master already knows them.
+ * so a new master usually knows them. `MemberLists` deals with one that does not.
  */
 export class ClientRegistry {
   readonly sharedProducerIds: SharedProducerIds = new SharedProducerIds();
@@ -177,7 +214,15 @@ export class ClientRegistry {
    * client gets an empty consumer list for them.
    */
   heartbeat(beat: HeartbeatData, sender: OwnedSender, now: number): boolean {
-    const entry: ClientEntry = { ...sender, clientId: beat.clientID, seenAt: now, topics: null };
+    const entry: ClientEntry = {
+      ...sender,
+      clientId: beat.clientID,
+      seenAt: now,
+      joinedAt: now,
+      allocation: 'none',
+      subVersion: 0,
+      topics: null,
+    };
     let complete = true;
     for (const { groupName } of beat.producerDataSet) {
       complete = this.#joinProducers(groupName, entry) && complete;
@@ -202,16 +247,25 @@ export class ClientRegistry {
     this.#remove([producer, consumer].filter((member) => member !== undefined));
   }
 
-  /** Removes all memberships whose last heartbeat came over this connection, unless they have another one. */
-  connectionClosed(connection: ClientConnection): void {
+  /**
+   * Removes all memberships whose last heartbeat came over this connection, unless they have another one.
+   *
+   * @param mayBeDead the client may have gone without closing its other connections. Then only those of gRPC clients count, because
+   * gateways close them.
+   */
+  connectionClosed(connection: ClientConnection, mayBeDead: boolean = false): void {
     const leaving: Member[] = [];
     for (const member of [...(this.#byConnection.get(connection) ?? [])]) {
       const other = member.otherConnections.findLast(({ closed }) => !closed);
-      const members = this.#consumers.get(member.groupName)?.clients;
-      if (other === undefined || members === undefined) leaving.push(member);
-      else this.#place(members, { ...member, connection: other });
+      const group = this.#consumerGroupOf(member);
+      if (other === undefined || group === undefined || (mayBeDead && member.protocol === undefined)) {
+        leaving.push(member);
+      } else {
+        this.#place(group.clients, { ...member, connection: other });
+        this.#options.onMemberChanged?.({ type: 'reconnected', group, member });
+      }
     }
-    this.#remove(leaving);
+    this.#remove(leaving, 'disconnected');
   }
 
   /** Removes the memberships that one owner has on this connection. */
@@ -266,6 +320,7 @@ export class ClientRegistry {
         messageModel: beat.messageModel,
         consumeFromWhere: beat.consumeFromWhere,
         clients: new Map(),
+        sharing: 0,
         subscriptions: new Map(),
         subscribedBy: new Map(),
         displaced: new Map(),
@@ -280,13 +335,16 @@ export class ClientRegistry {
     const topics = withoutSub
       ? previous?.topics
       : new Set(beat.subscriptionDataSet.map(({ topic }) => topic));
-    const known =
-      isRemoting || previous === undefined ? [] : [...previous.otherConnections, previous.connection];
-    this.#place(group.clients, {
+    const known = previous === undefined ? [] : [...previous.otherConnections, previous.connection];
+    const member = this.#place(group.clients, {
       ...entry,
+      allocation: allocationOf(beat, entry),
+      subVersion: beat.subscriptionDataSet.reduce((latest, one) => Math.max(latest, one.subVersion), 0),
       topics: isRemoting ? (topics ?? null) : null,
       otherConnections: known
         .filter((one) => one !== entry.connection && !one.closed)
+        // A second connection to the same address replaces the first one.
+        .filter((one) => !isRemoting || one.localAddress !== entry.connection.localAddress)
         .slice(-OTHER_CONNECTIONS_MAX),
       role: 'consumer',
       groupName: beat.groupName,
@@ -297,6 +355,8 @@ export class ClientRegistry {
     if (previous === undefined || previous.connection !== entry.connection || resubscribed) {
       this.#options.onGroupChanged(group);
     }
+    const type = previous === undefined ? 'joined' : changeBetween(previous, member);
+    if (type !== null) this.#options.onMemberChanged?.({ type, group, member: previous ?? member });
     return true;
   }
 
@@ -311,15 +371,17 @@ export class ClientRegistry {
     return ofOwner + ofConnection < free;
   }
 
-  #place(members: Map<string, Member>, joining: Omit<Member, 'number'>): void {
+  #place(members: Map<string, Member>, joining: Omit<Member, 'number'>): Member {
     const previous = members.get(joining.key);
-    const member = { ...joining, number: previous?.number ?? (this.#joined += 1) };
+    const { joinedAt } = previous ?? joining;
+    const member = { ...joining, joinedAt, number: previous?.number ?? (this.#joined += 1) };
     if (previous === undefined) this.#memberships += 1;
     else this.#forget(previous);
     members.set(member.key, member);
     addTo(this.#byConnection, member.connection, member);
     this.#count(member, 1);
     if (member.role === 'producer') addTo(this.#producersById, member.clientId, member);
+    return member;
   }
 
   #forget(member: Member): void {
@@ -328,25 +390,36 @@ export class ClientRegistry {
     if (member.role === 'producer') removeFrom(this.#producersById, member.clientId, member);
   }
 
-  #count({ owner }: Member, change: 1 | -1): void {
+  #consumerGroupOf({ role, groupName }: Member): ConsumerGroup | undefined {
+    return role === 'consumer' ? this.#consumers.get(groupName) : undefined;
+  }
+
+  #count(member: Member, change: 1 | -1): void {
+    const { owner, allocation } = member;
+    const group = allocation === 'shared' ? this.#consumerGroupOf(member) : undefined;
+    if (group !== undefined) group.sharing += change;
     const count = (this.#byOwner.get(owner) ?? 0) + change;
     if (count === 0) this.#byOwner.delete(owner);
     else this.#byOwner.set(owner, count);
   }
 
-  /** Notifies each affected group once. */
-  #remove(leaving: readonly Member[]): void {
+  /** Reports each affected group once. */
+  #remove(leaving: readonly Member[], type: 'left' | 'disconnected' = 'left'): void {
     const changed = new Set<ConsumerGroup>();
     for (const member of leaving) {
-      const { role, groupName } = member;
-      const group = role === 'consumer' ? this.#consumers.get(groupName) : undefined;
+      const { groupName } = member;
+      const group = this.#consumerGroupOf(member);
       const members = group?.clients ?? this.#producers.get(groupName);
       if (members?.get(member.key) !== member) continue;
       members.delete(member.key);
       this.#forget(member);
       this.#memberships -= 1;
-      if (group !== undefined) changed.add(group);
-      else if (members.size === 0) this.#producers.delete(groupName);
+      if (group !== undefined) {
+        changed.add(group);
+        this.#options.onMemberChanged?.({ type, group, member });
+      } else if (members.size === 0) {
+        this.#producers.delete(groupName);
+      }
     }
     for (const group of changed) {
       if (group.clients.size === 0) {
@@ -362,6 +435,26 @@ export class ClientRegistry {
 /** Producer groups need no permission, so each user has its own client ids in them. No name of a user contains a space. */
 function producerKey(clientId: string, access: ClientAccess | undefined): string {
   return access === undefined ? clientId : `${access.user?.name ?? ''} ${clientId}`;
+}
+
+function allocationOf(
+  { consumeType, messageModel }: ConsumerData,
+  { sharedQueues }: ClientEntry,
+): Allocation {
+  if (consumeType === 'CONSUME_POP' || sharedQueues === 0) return 'none';
+  return messageModel === 'BROADCASTING' ? 'all' : 'shared';
+}
+
+/** What a further heartbeat of a consumer has changed; null if it concerns no member's queues. */
+export function changeBetween(
+  previous: ClientEntry,
+  next: ClientEntry,
+): 'resubscribed' | 'reconnected' | null {
+  const [before, after] = [previous.topics, next.topics];
+  if (before?.size !== after?.size) return 'resubscribed';
+  for (const topic of after ?? []) if (before?.has(topic) !== true) return 'resubscribed';
+  if (previous.connection === next.connection) return null;
+  return previous.subVersion === next.subVersion ? 'reconnected' : 'resubscribed';
 }
 
 function addTo<Key>(index: Map<Key, Set<Member>>, key: Key, member: Member): void {

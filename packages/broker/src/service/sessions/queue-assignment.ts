@@ -1,8 +1,9 @@
 import { queuesOfRoute, type MessageQueue, type TopicRouteData } from '@ledgermq/protocol';
 import { allocateQueuesAveragely, allocateQueuesByCircle, ANY_QUEUE } from '@ledgermq/protocol/internal';
 import type { AssignmentQuery, RequestMode } from '@ledgermq/protocol/internal';
-import type { ClientRegistry } from '../clients/client-registry.ts';
 import { refused, type Refusal } from '../common/refusal.ts';
+import type { AffectedMembers } from './affected-members.ts';
+import type { MemberLists } from './member-lists.ts';
 
 /** Asks the name servers for the route of a topic; null if none has it. Never rejects. */
 export type RouteLookup = (topic: string) => Promise<TopicRouteData | null>;
@@ -25,14 +26,20 @@ export interface Assigned {
  * clients, so a group may have members of both kinds, and any replica may be asked. Members that use POP all get all queues.
  */
 export class QueueAssignment {
-  readonly #clients: Pick<ClientRegistry, 'consumerIds'>;
+  readonly #lists: Pick<MemberLists, 'of'>;
+  readonly #affected: Pick<AffectedMembers, 'assigned'>;
   readonly #lookUp: RouteLookup;
   /** By topic. The members of a group ask at the same time. */
   readonly #lookups = new Map<string, Promise<TopicRouteData | null>>();
   #waiting = 0;
 
-  constructor(clients: Pick<ClientRegistry, 'consumerIds'>, lookUp: RouteLookup) {
-    this.#clients = clients;
+  constructor(
+    lists: Pick<MemberLists, 'of'>,
+    affected: Pick<AffectedMembers, 'assigned'>,
+    lookUp: RouteLookup,
+  ) {
+    this.#lists = lists;
+    this.#affected = affected;
     this.#lookUp = lookUp;
   }
 
@@ -49,12 +56,13 @@ export class QueueAssignment {
     if (route === null) return { type: 'assigned', queues: null };
     const queues = queuesOfRoute(topic, route, 'read');
     if (broadcasting) return { type: 'assigned', queues };
+    this.#affected.assigned(query, mode === 'POP' ? 0 : queues.length);
     if (mode === 'POP') {
       const brokerNames = new Set(queues.map(({ brokerName }) => brokerName));
       const anyQueues = Array.from(brokerNames, (brokerName) => ({ topic, brokerName, queueId: ANY_QUEUE }));
       return { type: 'assigned', queues: anyQueues };
     }
-    const members = this.#clients.consumerIds(consumerGroup);
+    const members = await this.#lists.of(consumerGroup);
     return { type: 'assigned', queues: members.length === 0 ? null : strategy(queues, members, clientId) };
   }
 

@@ -77,11 +77,6 @@ export class SessionOperations {
     this.#parts.clients.unregister(clientId, producerGroup, consumerGroup, access);
   }
 
-  /** Client ids of a consumer group, in the order in which they joined. */
-  membersOf(consumerGroup: string): readonly string[] {
-    return this.#parts.clients.consumerIds(consumerGroup);
-  }
-
   /**
    * Creates the groups whose heartbeats this replica received before it was master, because the previous master may not
    * have done so.

@@ -1,7 +1,14 @@
 import test from 'ava';
+import { settle } from '@ledgermq/harness';
 import { decodeConsumerList } from '@ledgermq/protocol';
 import { ServerFixture } from '../../server-fixture.ts';
 import { RecordingConnection } from '../../recording-connection.ts';
+
+/** The master asks the other replicas about a member whose connection has closed. Those of the fixture do not respond. */
+async function awaitSilentReplicas({ clock }: ServerFixture): Promise<void> {
+  clock.advance(100);
+  await settle();
+}
 
 test('a heartbeat registers its client before it is answered', (t) => {
   const fixture = new ServerFixture();
@@ -28,6 +35,7 @@ test('the master creates the group and serves a retry topic that is not stored',
 test('other replicas know the client but propose nothing', (t) => {
   const fixture = new ServerFixture();
   fixture.lead('n2');
+  fixture.awaitClients();
   fixture.heartbeat('g', ['T']);
   t.deepEqual(fixture.group.proposals, []);
   t.deepEqual(decodeConsumerList(fixture.ask(38, { consumerGroup: 'g' }).body), ['c1']);
@@ -47,7 +55,7 @@ test('no group is created if auto-creation is disabled', (t) => {
   t.deepEqual(fixture.group.proposals, []);
 });
 
-test('members are notified when others join, leave or disconnect', (t) => {
+test('members are notified when others join, leave or disconnect', async (t) => {
   const fixture = new ServerFixture();
   const second = new RecordingConnection();
   fixture.heartbeat('g', ['T']);
@@ -64,6 +72,7 @@ test('members are notified when others join, leave or disconnect', (t) => {
   );
   second.close();
   fixture.server.onClose(second);
+  await awaitSilentReplicas(fixture);
   fixture.clock.endTurn();
   t.is(fixture.connection.requests.length, 3);
   t.deepEqual(decodeConsumerList(fixture.ask(38, { consumerGroup: 'g' }).body), ['c1']);
@@ -71,7 +80,7 @@ test('members are notified when others join, leave or disconnect', (t) => {
   t.is(fixture.ask(38, { consumerGroup: 'g' }).code, 1);
 });
 
-test('if thousands leave together, each remaining member is notified once, over several iterations', (t) => {
+test('if thousands leave together, each remaining member is notified once, over several iterations', async (t) => {
   const fixture = new ServerFixture();
   const connections = Array.from({ length: 2_000 }, () => new RecordingConnection());
   for (const [i, connection] of connections.entries()) {
@@ -85,6 +94,7 @@ test('if thousands leave together, each remaining member is notified once, over 
     connection.close();
     fixture.server.onClose(connection);
   }
+  await awaitSilentReplicas(fixture);
   fixture.clock.endTurn();
   t.true(told() - before <= 256);
   fixture.clock.advance(1_000);

@@ -58,6 +58,7 @@ test('the members share the queues of all broker groups, whichever replica they 
   const fixture = twoMembers();
   t.is(await assigned(fixture), 'a0 a1 a2');
   fixture.lead('n2');
+  fixture.awaitClients();
   t.is(await assigned(fixture, { clientId: 'c2' }), 'b0 b1');
   t.is(await assigned(fixture, { clientId: 'c2', strategyName: 'AVG_BY_CIRCLE' }), 'a1 b0');
   t.is(await assigned(fixture, { messageModel: 'BROADCASTING' }), 'a0 a1 a2 b0 b1');

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
+import { isObject } from '@ledgermq/platform/internal';
 import { asJsonObject, jsonBoolean, jsonInteger } from '../../json/json-field.ts';
 import { parseFastjson } from '../../json/java-json.ts';
 import { encodeJavaJson } from '../../json/java-json-writer.ts';
@@ -23,6 +24,31 @@ export const SHARES_ID = 'sharesId';
 
 /** Field of a heartbeat: this consumer divides the old queues of a topic separately if the broker names it in `MOVING_TOPICS`. */
 export const SEPARATES_OLD_QUEUES = 'separatesOldQueues';
+
+/**
+ * Field of a heartbeat: the broker groups whose list of members this consumer uses, as `{"broker-a":8,"broker-b":null}`. A number says
+ * that it divides queues by the order of the client ids, and that none of the topics concerned has more queues. Null stands for any other
+ * strategy.
+ */
+export const SHARED_QUEUES = 'sharedQueues';
+
+/** @param counts by broker group; Infinity for another strategy */
+export function encodeSharedQueues(counts: ReadonlyMap<string, number>): string {
+  return JSON.stringify(Object.fromEntries(counts));
+}
+
+/** The count of `SHARED_QUEUES` for one broker group: 0 if it is not named, Infinity for another strategy and for an invalid field. */
+export function sharedQueuesAt(brokerName: string, field: string): number {
+  let counts: unknown;
+  try {
+    counts = JSON.parse(field);
+  } catch {
+    return Infinity;
+  }
+  if (!isObject(counts)) return Infinity;
+  const count = Object.hasOwn(counts, brokerName) ? counts[brokerName] : 0;
+  return typeof count === 'number' && Number.isInteger(count) && count >= 0 ? count : Infinity;
+}
 
 /**
  * Field of a response to GET_CONSUMER_LIST_BY_GROUP, if all members have `SEPARATES_OLD_QUEUES`: the group's topics that are moving, as
