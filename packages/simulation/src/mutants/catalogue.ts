@@ -8,6 +8,7 @@ import { membershipMutants } from './membership-mutants.ts';
 import { fixedMasterMutants } from './fixed-master-mutants.ts';
 import { moveMutants } from './move-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { noticeMutants } from './notice-mutants.ts';
 import { purgeMutants } from './purge-mutants.ts';
 import { raftMutants } from './raft-mutants.ts';
 import { recoveryMutants } from './recovery-mutants.ts';
@@ -36,6 +37,7 @@ export const mutants: readonly Mutant[] = [
   ...taskMutants,
   ...jobMutants,
   ...moveMutants,
+  ...noticeMutants,
   ...purgeMutants,
   ...livenessMutants,
 ];

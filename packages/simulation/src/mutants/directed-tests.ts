@@ -119,6 +119,13 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'simulation/consumers/key-moves.slow': {
     'moved-keys-do-not-wait': 'a failing message holds back only its own key*',
   },
+  'simulation/fleet/notices.slow': {
+    'followers-never-notify': '* around a failover: kill',
+    'last-owner-is-not-notified': 'a client that starts or stops*',
+  },
+  'broker/service/sessions/member-lists': {
+    'new-master-lists-only-arrivals': 'a new master lists the members*',
+  },
   'simulation/admin/restored-copy.slow': {
     'copy-keeps-its-surroundings': 'a copy from the time of a migration*',
   },
