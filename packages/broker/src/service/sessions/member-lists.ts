@@ -38,9 +38,14 @@ const MASTER_LEAD_MS = 100;
 const DISPUTE_MS = 1_500;
 /** Time for which a member that the other replicas still know may be without a connection to the master. */
 const RECONNECT_MS = 1_000;
+/** The same time while clients are arriving. A gateway then has thousands of connections to open, and a second attempt waits behind them. */
+const ARRIVAL_RECONNECT_MS = 5_000;
 const FIRST_PAUSE_MS = 10;
+const PAUSE_MS_MAX = 500;
 /** Time for which the master waits for the other replicas before it takes a closed connection for the end of a member. */
 const DOUBT_MS = 100;
+/** The same time while clients are arriving, and keep all replicas busy. */
+const ARRIVAL_DOUBT_MS = 1_000;
 /** Members ask for the list every 20 s. */
 const READER_MS = 30_000;
 /** Members of one group that are remembered as gone. Above this, the group's list counts as complete. */
@@ -269,13 +274,14 @@ export class MemberLists {
   /** The end of a process closes its connections to all replicas, so the first report usually decides. */
   async #awaitReconnection(change: MemberChange): Promise<void> {
     const [name, id] = [change.group.groupName, change.member.clientId];
-    const deadline = this.#now + RECONNECT_MS;
+    const deadline = this.#now + (this.#isComplete ? RECONNECT_MS : ARRIVAL_RECONNECT_MS);
+    const doubtMs = this.#isComplete ? DOUBT_MS : ARRIVAL_DOUBT_MS;
     const members = this.#reconnecting.get(name) ?? new Map<string, MemberChange>();
     this.#reconnecting.set(name, members.set(id, change));
     for (let pause = FIRST_PAUSE_MS; members.get(id) === change && this.#now < deadline; pause *= 3) {
-      const reports = (await within(this.#context.clock, DOUBT_MS, this.#inquiries.about(name, id))) ?? [];
+      const reports = (await within(this.#context.clock, doubtMs, this.#inquiries.about(name, id))) ?? [];
       if (reports.length === 0 || !reports.every(({ ages }) => ages.has(id))) break;
-      await this.#sleep(Math.max(0, Math.min(pause, Math.ceil(deadline - this.#now))));
+      await this.#sleep(Math.max(0, Math.min(pause, PAUSE_MS_MAX, Math.ceil(deadline - this.#now))));
     }
     if (members.get(id) !== change) return;
     this.#endReconnection(name, id);

@@ -224,13 +224,15 @@ test('a former master keeps listing the members whose connections move away', as
   t.deepEqual(await replica.pass(2_000, a), [0]);
 });
 
-for (const [awayMs, notices] of [
-  [0, [0, 0]],
-  [950, [0, 0]],
-  [1_100, [2, 1]],
+for (const [ageMs, awayMs, notices] of [
+  [ARRIVAL_MS, 0, [0, 0]],
+  [ARRIVAL_MS, 950, [0, 0]],
+  [ARRIVAL_MS, 1_100, [2, 1]],
+  [0, 4_900, [0, 0]],
+  [0, 5_100, [2, 1]],
 ] as const) {
   test(`a member that is without a connection for ${awayMs} ms causes ${notices[0]} notices`, async (t) => {
-    const master = new Replica('n1');
+    const master = new Replica('n1', ageMs);
     master.known = { a: OLD, b: OLD };
     const [a, b] = [master.connect('a'), master.connect('b')];
     await master.pass(200, a);
