@@ -1,5 +1,5 @@
 // For the other packages of LedgerMQ; may change in any release.
-export { untilBeat } from './time/beat.ts';
+export { nearBeat, untilBeat } from './time/beat.ts';
 export { readProperties, type PropertiesReading, type Property } from './text/properties-text.ts';
 export { decodeText, isUtf16, withoutMark } from './text/file-text.ts';
 export { isHostPort, joinHostPort, normalHostPort, splitHostPort } from './text/host-port.ts';

@@ -32,7 +32,14 @@ export { pullResponseTemplate, type PullOffsets } from './headers/consume/pull-r
 export * from './headers/admin/client-configuration.ts';
 export { grpcClaimOf, grpcSignatureFields } from './access/grpc-signature.ts';
 export { PropertyPairs, type PropertyChanges } from './message/property-pairs.ts';
-export { ANSWERS_MIN, GROUP_LIVENESS_MS, Liveness, REMOTE_LIVENESS_MS } from './net/liveness.ts';
+export {
+  ANSWERS_MIN,
+  CHECK_INTERVAL_MS,
+  GROUP_LIVENESS_MS,
+  Liveness,
+  MASTERLESS_FIELD,
+  REMOTE_LIVENESS_MS,
+} from './net/liveness.ts';
 export { probe, type ProbeEvents } from './net/probe.ts';
 export {
   AFTER_LOST_OFFSET_QUERY,

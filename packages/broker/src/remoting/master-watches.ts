@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from '@ledgermq/platform';
 import { ResponseCode, type ClusterProofs, type ExtFields } from '@ledgermq/protocol';
-import { SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
+import { MASTERLESS_FIELD, SEND_WAIT_FIELD } from '@ledgermq/protocol/internal';
 import type { Leadership, LeadershipPort } from '../replica/group-port.ts';
 import type { RequestContext } from './request/request-context.ts';
 
@@ -22,14 +22,17 @@ interface Watch {
 
 /**
  * Tells gateways whether this replica is master (32003). A request with the fields `term` and `leading` of an earlier response
- * is answered when they have changed, so a gateway learns of a new master at once and without polling.
+ * is answered when they have changed, so a gateway learns of a new master at once and without polling. Consumers check their masters with a
+ * request without fields.
  */
 export class MasterWatches {
   readonly #leadership: Pick<LeadershipPort, 'current'>;
-  readonly #clock: Pick<Clock, 'setTimer' | 'clearTimer'>;
+  readonly #clock: Pick<Clock, 'setTimer' | 'clearTimer' | 'monotonic'>;
   readonly #isProxy: (host: string) => boolean;
   readonly #sendWaitMs: number;
   readonly #watches = new Set<Watch>();
+  /** Monotonic time at which this replica lost its master, or its own role as master. Null while it knows one. */
+  #masterlessSince: number | null = null;
   #stopped = false;
 
   /**
@@ -38,7 +41,7 @@ export class MasterWatches {
    */
   constructor(
     leadership: Pick<LeadershipPort, 'current'>,
-    clock: Pick<Clock, 'setTimer' | 'clearTimer'>,
+    clock: Pick<Clock, 'setTimer' | 'clearTimer' | 'monotonic'>,
     isProxy: (host: string) => boolean,
     sendWaitMs: number,
   ) {
@@ -78,6 +81,8 @@ export class MasterWatches {
 
   /** Must be called when role or term may have changed. */
   changed(): void {
+    if (this.#leadership.current().leader !== null) this.#masterlessSince = null;
+    else this.#masterlessSince ??= this.#clock.monotonic();
     const now = textOf(this.#current());
     for (const watch of this.#watches) if (watch.known !== now) this.#answer(watch);
   }
@@ -100,12 +105,14 @@ export class MasterWatches {
     const { context } = watch;
     const proxyProtocol = String(this.#isProxy(context.connection.remoteHost));
     const challenge = watch.newChallenge();
+    const since = this.#masterlessSince;
     context.respond(ResponseCode.SUCCESS, {
       extFields: {
         term: String(term),
         leading: String(leading),
         proxyProtocol,
         [SEND_WAIT_FIELD]: String(this.#sendWaitMs),
+        [MASTERLESS_FIELD]: String(since === null ? 0 : Math.round(this.#clock.monotonic() - since)),
         ...(challenge === null ? {} : { challenge }),
       },
     });

@@ -1,12 +1,13 @@
 import type { Clock } from '@ledgermq/platform';
 import type { ConsumerData } from '@ledgermq/protocol';
-import { RepeatingTimer } from '@ledgermq/protocol/net';
+import type { RepeatingTimer } from '@ledgermq/protocol/net';
 import type { ConsumerHealth } from '../health/consumer-health.ts';
 import type { Fault } from '../health/fault.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { HeartbeatWatch } from '../health/heartbeat-watch.ts';
 import { ClientCore, type CoreEvents } from '../network/client-core.ts';
-import { QuietMasters } from '../network/quiet-masters.ts';
+import { periodicTimer } from '../network/periodic-timer.ts';
+import { QUIET_LOOK_MS, QuietMasters } from '../network/quiet-masters.ts';
 import type { ClientPorts } from '../options/client-ports.ts';
 import type { ClientConfig } from '../options/config.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
@@ -17,13 +18,11 @@ export const TICK_MS = 1000;
 export const TICKS_PER_ROUTE_LOOK = 5;
 /** Number of ticks after which a rejected heartbeat is sent again. */
 const TICKS_PER_REJECTED_HEARTBEAT = 3;
-/** Interval for checking brokers that hold requests. */
-const QUIET_LOOK_MS = 250;
 
 type MembershipConfig = ClientConfig &
   Pick<ConsumerData, 'messageModel' | 'consumeFromWhere'> & { readonly consumerGroup: string };
 
-export interface MembershipRole extends CoreEvents {
+export interface MembershipRole extends Omit<CoreEvents, 'rests'> {
   /** How the member consumes, as its heartbeats tell the brokers. */
   readonly heartbeat: () => Pick<ConsumerData, 'consumeType' | 'subscriptionDataSet'>;
   /** Further fields for the header of its heartbeats. */
@@ -52,6 +51,7 @@ export class Membership {
   readonly #role: MembershipRole;
   readonly #clock: Clock;
   readonly #timers: RepeatingTimer[] = [];
+  #checksMasters = false;
 
   constructor(config: MembershipConfig, role: MembershipRole, ports: ClientPorts) {
     this.#config = config;
@@ -68,7 +68,11 @@ export class Membership {
         consumerDataSet: [{ ...member, ...role.heartbeat() }],
         extFields: role.heartbeatFields?.(),
       }),
-      { ...role, onHeartbeatResponse: (address, response) => heartbeats.answered(address, response) },
+      {
+        ...role,
+        rests: () => this.#rests,
+        onHeartbeatResponse: (address, response) => heartbeats.answered(address, response),
+      },
       ports,
     );
     this.health = new HealthMonitor({
@@ -81,6 +85,11 @@ export class Membership {
     });
     // Every replica must know the member, so that its queues and leases outlast the connection to a master.
     this.core.expectRequests();
+  }
+
+  /** Whether the checks of the masters replace the pings to all replicas. */
+  get #rests(): boolean {
+    return this.#checksMasters && this.#role.needsConnections?.() !== true;
   }
 
   /** Repeats `look` until it succeeds. Rejects at the deadline, which is monotonic time. */
@@ -110,8 +119,10 @@ export class Membership {
       connections: core.connections,
       clock: this.#clock,
       isAlive: (address, timeoutMs) => core.isAlive(address, timeoutMs),
+      onDoubt: (address, since) => this.health.doubt(address, since),
     });
     let ticks = 0;
+    this.#checksMasters = true;
     core.start();
     this.every(TICK_MS, () => {
       ticks += 1;
@@ -120,14 +131,14 @@ export class Membership {
       this.health.tick();
     });
     this.every(QUIET_LOOK_MS, () => {
-      quietMasters.check(new Set(waitsAt()));
+      quietMasters.check(waitsAt(), this.#rests ? core.routes.mastersOrReplicas() : []);
       if (needsConnections?.() === true) void core.heartbeatNew();
     });
   }
 
   /** Repeats `work` until `stopTimers` or `leave`. */
   every(ms: number, work: () => void): void {
-    this.#timers.push(new RepeatingTimer(this.#clock, ms, work));
+    this.#timers.push(periodicTimer(this.#clock, ms, work));
   }
 
   createTrace(ports: ClientPorts): MessageTrace {
@@ -136,6 +147,7 @@ export class Membership {
 
   /** Heartbeats and route refreshes go on. */
   stopTimers(): void {
+    this.#checksMasters = false;
     for (const timer of this.#timers) timer.stop();
   }
 

@@ -280,7 +280,10 @@ export class PullLoop implements MessageSource {
     try {
       const connection = connections.peek(address) ?? (await connections.get(address));
       this.#pulls.polled();
-      return await connection.request(this.#pullCommand(PullSysFlag.suspend), PULL_TIMEOUT_MS, abort.signal);
+      const command = this.#pullCommand(PullSysFlag.suspend);
+      const response = await connection.request(command, PULL_TIMEOUT_MS, abort.signal);
+      connections.notePoll(connection, response);
+      return response;
     } catch (error) {
       if (abort.signal.aborted) return null;
       const details = { messageQueue: this.queue, address, error: String(error) };

@@ -170,7 +170,7 @@ export class Rebalance {
   }
 
   /**
-   * Refreshes the routes of missing and growing topics, or of all topics. True if queues have changed, so that a new round
+   * Refreshes the routes of missing and growing topics, or of all that may have news. True if queues have changed, so that a new round
    * is needed.
    */
   async findQueues(all: boolean): Promise<boolean> {
@@ -179,7 +179,8 @@ export class Rebalance {
     const changed = await Promise.all(
       topics.map(async (topic) => {
         const before = routes.peek(topic);
-        if (!all && before !== null && !this.#growing.has(topic)) return false;
+        const isDue = all && !(isRetryTopic(topic) && routes.hasSameBrokers(topic, topics));
+        if (!isDue && before !== null && !this.#growing.has(topic)) return false;
         const looksLeft = (this.#growing.get(topic) ?? 0) - 1;
         if (looksLeft > 0) this.#growing.set(topic, looksLeft);
         else this.#growing.delete(topic);

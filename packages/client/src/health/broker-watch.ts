@@ -12,7 +12,7 @@ const OVERDUE_MS = 2_000;
 /** The probes of one outage. */
 interface Outage {
   /** On the clock of the caller of `tick`. */
-  readonly since: number;
+  since: number;
   readonly pending: Set<string>;
   /** Why the last probe of each address failed. */
   readonly errors: Map<string, string>;
@@ -41,6 +41,12 @@ export class BrokerWatch {
     return this.#wasReached;
   }
 
+  /** The replica at this address has probably not served since this time, on the clock of `tick`. It counts unless another is master. */
+  doubt(address: string, since: number): void {
+    const master = this.#core.routes.masterOf(this.#brokerName);
+    if (master === null ? this.#addresses().includes(address) : master === address) this.#begin(since);
+  }
+
   /**
    * Must be called every second.
    *
@@ -54,10 +60,8 @@ export class BrokerWatch {
     this.#overdue = overdue;
     const live = addresses.filter((one) => this.#isLive(one) && !silent.includes(one));
     const master = this.#core.routes.masterOf(this.#brokerName) ?? '';
-    if (isSuspect || !live.includes(master) || 2 * live.length <= addresses.length) {
-      const since = silent.length === addresses.length ? now - OVERDUE_MS : now;
-      this.#outage ??= { since, pending: new Set(), errors: new Map() };
-    }
+    if (isSuspect || !live.includes(master) || 2 * live.length <= addresses.length)
+      this.#begin(silent.length === addresses.length ? now - OVERDUE_MS : now);
     const outage = this.#outage;
     if (outage === null) return;
     for (const address of outage.errors.keys())
@@ -81,6 +85,12 @@ export class BrokerWatch {
     return [
       { cause, key: outageKey(brokerName), reason, brokerName, isLasting: now - outage.since >= GRACE_MS },
     ];
+  }
+
+  /** Begins an outage, or dates the current one back. */
+  #begin(since: number): void {
+    this.#outage ??= { since, pending: new Set(), errors: new Map() };
+    this.#outage.since = Math.min(this.#outage.since, since);
   }
 
   #likelyCause(): string {

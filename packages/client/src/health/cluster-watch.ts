@@ -52,6 +52,11 @@ export class ClusterWatch {
     return this.#brokersOf(topic).includes(brokerName);
   }
 
+  /** The replica at this address has probably not served as master since this time, on the clock of `tick`. */
+  doubt(address: string, since: number): void {
+    for (const watch of this.#brokers.values()) watch.doubt(address, since);
+  }
+
   /** Must be called every second, with the faults that requests have shown. */
   tick(now: number, requestFaults: readonly Fault[]): void {
     const topicOf = new Map(this.#routed().map(({ brokerName, topic }) => [brokerName, topic]));

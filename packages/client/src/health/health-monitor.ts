@@ -14,6 +14,9 @@ const LATE_MS = 1_500;
 /** What such a tick counts for. A process that reads no responses must not blame the brokers, but must still notice an outage. */
 const BLOCKED_TICK_MS = 500;
 
+/** An outage is dated back by at most this much, which leaves the other replicas two seconds to show that they serve. It counts at the third tick. */
+const DOUBT_MS_MAX = 3_100;
+
 /** The gravest first. */
 const FAILURES: readonly HealthCause[] = [
   'unreachable',
@@ -114,6 +117,12 @@ export class HealthMonitor {
   setSuspended(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
     if (this.#phase === 'started') this.#judge();
+  }
+
+  /** The replica at this address has probably not served as master since this monotonic time. */
+  doubt(address: string, since: number): void {
+    const agoMs = Math.min(this.#tickedAt - since, DOUBT_MS_MAX);
+    this.#cluster.doubt(address, this.#now - agoMs);
   }
 
   /** Must be called every second after the start. */

@@ -389,6 +389,7 @@ export class LeaseSource {
       const connection = core.connections.peek(address) ?? (await core.connections.get(address));
       this.#watch.polled();
       const response = await connection.request(command, TIMEOUT_MS, signal);
+      core.connections.notePoll(connection, response);
       this.#replicas.answered(address, response);
       return response;
     } catch (error) {

@@ -1,4 +1,4 @@
-import type { Frame } from '@ledgermq/protocol';
+import { ResponseCode, type Frame, type RemotingCommand } from '@ledgermq/protocol';
 import {
   connect,
   CONNECTION_DEFAULTS,
@@ -17,6 +17,8 @@ export interface ServerEvents {
   onSilent(address: string): void;
   /** Whether this server may send requests, so that an idle connection to it must work. */
   listensTo?(address: string): boolean;
+  /** Whether the connection to this server needs no pings while it is idle; see `QuietMasters`. */
+  restsAt?(address: string): boolean;
   /** A connection was given up because it led nowhere. */
   onLost?(address: string): void;
 }
@@ -43,6 +45,8 @@ export class BrokerConnections {
   readonly #open: Map<string, Connection> = new Map();
   readonly #opening: Map<string, Promise<Connection>> = new Map();
   readonly #silent: Map<string, Silence> = new Map();
+  readonly #messagesAt: WeakMap<Connection, number> = new WeakMap();
+  readonly #servedAt: WeakMap<Connection, number> = new WeakMap();
   #stopped = false;
 
   constructor(events: ServerEvents, net: NetPorts, credentials: Credentials | null = null) {
@@ -75,6 +79,11 @@ export class BrokerConnections {
     this.#events.onSilent(address);
   }
 
+  /** Ends the rest of all connections. They are often lost together, and each would otherwise be found out only after it has failed a request. */
+  doubtAll(): void {
+    for (const { pinger } of this.#open.values()) pinger?.doubt();
+  }
+
   isSilent(address: string): boolean {
     const silence = this.#silent.get(address);
     if (silence === undefined) return false;
@@ -83,6 +92,28 @@ export class BrokerConnections {
     if (!connection.closed && connection.lastReceivedMs <= notedAt && age < SILENCE_MS_MAX) return true;
     this.#silent.delete(address);
     return false;
+  }
+
+  /** This response has just arrived, to a request whose answer shows whether there is a master. */
+  noteResponse(connection: Connection, { code }: RemotingCommand): void {
+    if (code !== ResponseCode.SERVICE_NOT_AVAILABLE && code !== ResponseCode.SYSTEM_ERROR)
+      this.#servedAt.set(connection, connection.lastReceivedMs);
+  }
+
+  /** Like `noteResponse`, for a request for messages. */
+  notePoll(connection: Connection, response: RemotingCommand): void {
+    this.noteResponse(connection, response);
+    if (response.body.length > 0) this.#messagesAt.set(connection, connection.lastReceivedMs);
+  }
+
+  /** Monotonic time of the last such response that is no failure; `-Infinity` without one. Other data may come from a replica without a master. */
+  servedAt(connection: Connection): number {
+    return this.#servedAt.get(connection) ?? -Infinity;
+  }
+
+  /** Monotonic time at which messages last arrived on this connection; `-Infinity` if none have. */
+  messagesAt(connection: Connection): number {
+    return this.#messagesAt.get(connection) ?? -Infinity;
   }
 
   addresses(): string[] {
@@ -102,10 +133,12 @@ export class BrokerConnections {
     const listens = (): boolean =>
       this.#events.listensTo?.(address) === true ||
       [...this.#open].some(([other, { pinger }]) => other !== address && pinger?.overdue === true);
+    const rests = (): boolean =>
+      this.#events.restsAt?.(address) === true && this.peek(address)?.pinger?.getsPongs === true;
     const connection = await connect(
       host,
       port,
-      { ...this.#options, liveness: { timeoutMs: REMOTE_LIVENESS_MS, listens } },
+      { ...this.#options, liveness: { timeoutMs: REMOTE_LIVENESS_MS, listens, rests } },
       {
         onFrames: (frames, from) => {
           for (const frame of frames) this.#events.onRequest(frame, from);

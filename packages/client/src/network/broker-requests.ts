@@ -1,4 +1,4 @@
-import { ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
+import { RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { sleep } from '@ledgermq/platform/internal';
 import { STALE_EPOCH } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
@@ -216,6 +216,8 @@ export class BrokerRequests {
       const connection = this.#connections.peek(address) ?? (await this.#connections.get(address));
       limits.onSend?.();
       response = await connection.request(stamped, limits.timeoutMs, limits.signal);
+      // Only a master renews the claims of an idle consumer, so that saves it a check.
+      if (command.code === RequestCode.LOCK_BATCH_MQ) this.#connections.noteResponse(connection, response);
     } catch (error) {
       if (!(error instanceof ConnectionError) || error.written) lose();
       throw error;

@@ -11,7 +11,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { CLIENT_LANGUAGE } from '@ledgermq/protocol/internal';
-import { RepeatingTimer, type Connection } from '@ledgermq/protocol/net';
+import type { Connection, RepeatingTimer } from '@ledgermq/protocol/net';
 import { accessDenied, refusalIn, type AccessDeniedException } from './access-denied.ts';
 import { BrokerConnections } from './broker-connections.ts';
 import { BrokerRequests } from './broker-requests.ts';
@@ -19,6 +19,7 @@ import type { ClientPorts } from '../options/client-ports.ts';
 import type { ClientConfig } from '../options/config.ts';
 import { MQClientException } from '../errors.ts';
 import { NameServers } from './name-servers.ts';
+import { periodicTimer } from './periodic-timer.ts';
 import { RouteCache } from './route-cache.ts';
 import { loggedSearches, type SearchFactory } from './search.ts';
 import { sharedCall } from './shared-call.ts';
@@ -42,6 +43,8 @@ export interface CoreEvents {
   onServerRequest(frame: Frame, connection: Connection): void;
   /** A broker does not respond; others are preferred from now on. */
   onBrokerSilent?(address: string): void;
+  /** Whether the client checks its masters itself, and loses nothing if a connection to another replica fails unnoticed. Default: false. */
+  rests?(): boolean;
   /** Called after the periodic route refresh. */
   onRoutesPolled?(): void;
   /** Gets the response to each heartbeat. Default: refusals are logged. */
@@ -90,11 +93,16 @@ export class ClientCore {
     this.#ports = ports;
     this.#groups = groups;
     this.#events = events;
+    const rests = (): boolean => events.rests?.() === true;
     this.connections = new BrokerConnections(
       {
         onRequest: (frame, connection) => events.onServerRequest(frame, connection),
-        onSilent: (address) => events.onBrokerSilent?.(address),
-        listensTo: (address) => this.#asked && this.#greeted.has(address),
+        onSilent: (address) => {
+          if (rests()) this.connections.doubtAll();
+          events.onBrokerSilent?.(address);
+        },
+        listensTo: (address) => this.#asked && this.#greeted.has(address) && !rests(),
+        restsAt: (address) => this.#greeted.has(address) && rests(),
         onLost: () => {
           if (this.#asked && !this.stopped.aborted) void this.heartbeatNew();
         },
@@ -150,8 +158,8 @@ export class ClientCore {
     const { clock } = this.#ports;
     const { pollNameServerInterval, heartbeatBrokerInterval } = this.config;
     this.#timers.push(
-      new RepeatingTimer(clock, pollNameServerInterval, () => void this.#pollRoutes()),
-      new RepeatingTimer(clock, heartbeatBrokerInterval, () => void this.heartbeat()),
+      periodicTimer(clock, pollNameServerInterval, () => void this.#pollRoutes()),
+      periodicTimer(clock, heartbeatBrokerInterval, () => void this.heartbeat()),
     );
     if (this.#askedByAll) void this.introduce();
   }

@@ -1,68 +1,110 @@
 import type { Clock } from '@ledgermq/platform';
+import { createRequest, RequestCode } from '@ledgermq/protocol';
+import { CHECK_INTERVAL_MS, MASTERLESS_FIELD } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerConnections } from './broker-connections.ts';
+import { atMost } from './silence.ts';
 
 export interface QuietMastersPorts {
   readonly connections: BrokerConnections;
   readonly clock: Clock;
-  /** Whether the broker responds to a small request in time. */
+  /** Whether the broker responds to a heartbeat in time. It checks servers that answer no pings, and may not know `ROLE_REQUEST`. */
   readonly isAlive: (address: string, timeoutMs: number) => Promise<boolean>;
+  /** The replica at this address has probably not served as master since this monotonic time. */
+  readonly onDoubt: (address: string, since: number) => void;
 }
 
-/** Time without any data after which a broker is checked. */
+/** The interval at which `QuietMasters.check` must be called. */
+export const QUIET_LOOK_MS = 250;
+/** Time without any data after which a broker is checked that has just delivered messages. */
 const QUIET_MS_MIN = 500;
-/** While a broker responds only to these checks, the interval doubles, up to this maximum. */
-const QUIET_MS_MAX = 4000;
+/** A little more than a multiple of the looks' interval, so that their jitter does not decide which look checks. */
+const QUIET_MS_MAX = CHECK_INTERVAL_MS - QUIET_LOOK_MS + 25;
 const ANSWER_MS = 400;
-
-interface Quiet {
-  readonly connection: Connection;
-  /** Time of the last response to a check. */
-  readonly answeredAt: number;
-  readonly waitMs: number;
-}
+/**
+ * The outage of a broker that misses a check counts from that check, or from this long after it last served if that is earlier. With more,
+ * the health would not show every outage within 10 s; with less, it would show shorter ones.
+ */
+const TRUSTED_MS = 2_900;
+/** Without fields, a replica answers it at once. A gateway passes it on, so it checks the whole way to the master. */
+const ROLE_REQUEST = createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, {});
 
 /**
- * Distinguishes brokers that have no messages from those that are paused or unreachable, because both hold pulls. A
- * consumer that receives messages detects a failure within a second; an idle one causes little load.
+ * Distinguishes brokers that have no messages from those that are paused or unreachable, because both hold pulls. A broker is checked when
+ * it has sent nothing for a while, which grows with the time since its last messages. So a consumer that receives messages detects a failure
+ * within a second, and an idle one asks each master every four seconds. These checks replace all pings of an idle consumer; see
+ * docs/decisions/0104-an-idle-consumer-checks-only-masters.md.
  */
 export class QuietMasters {
   readonly #ports: QuietMastersPorts;
-  readonly #quiet: Map<string, Quiet> = new Map();
+  /** The monotonic time since which each connection has held requests for messages. */
+  readonly #holdsSince: Map<Connection, number> = new Map();
   readonly #asking: Set<string> = new Set();
 
   constructor(ports: QuietMastersPorts) {
     this.#ports = ports;
   }
 
-  /** Must be called periodically with the addresses that hold pulls. */
-  check(addresses: ReadonlySet<string>): void {
-    for (const address of this.#quiet.keys()) if (!addresses.has(address)) this.#quiet.delete(address);
-    for (const address of addresses) {
-      const connection = this.#ports.connections.peek(address);
-      if (connection !== null && !this.#asking.has(address)) this.#checkOne(address, connection);
+  /**
+   * @param holding the addresses that hold requests for messages
+   * @param resting the addresses of masters that get no pings, so that they need checks even if they hold no request
+   */
+  check(holding: readonly string[], resting: readonly string[]): void {
+    const { connections, clock } = this.#ports;
+    const now = clock.monotonic();
+    const held = new Set<Connection>();
+    for (const address of holding) {
+      const connection = connections.peek(address);
+      if (connection === null || held.has(connection)) continue;
+      held.add(connection);
+      const since = this.#holdsSince.get(connection) ?? now;
+      this.#holdsSince.set(connection, since);
+      const idleMs = connection.lastReceivedMs - Math.max(since, connections.messagesAt(connection));
+      const quietMs = Math.min(QUIET_MS_MAX, QUIET_MS_MIN + Math.max(0, idleMs));
+      if (now - connection.lastReceivedMs >= quietMs) this.#ask(address, connection, now);
+    }
+    for (const connection of this.#holdsSince.keys())
+      if (!held.has(connection)) this.#holdsSince.delete(connection);
+    for (const address of resting) {
+      const connection = connections.peek(address);
+      if (connection?.pinger?.getsPongs === true && now - connections.servedAt(connection) >= QUIET_MS_MAX)
+        this.#ask(address, connection, now);
     }
   }
 
-  #checkOne(address: string, connection: Connection): void {
-    const { clock } = this.#ports;
-    const { lastReceivedMs } = connection;
-    const known = this.#quiet.get(address);
-    const onlyAnswers = known?.connection === connection && lastReceivedMs <= known.answeredAt;
-    const waitMs = onlyAnswers ? known.waitMs : QUIET_MS_MIN;
-    if (clock.monotonic() - lastReceivedMs < waitMs) return;
+  #ask(address: string, connection: Connection, now: number): void {
+    if (this.#asking.has(address)) return;
     this.#asking.add(address);
-    void this.#ask(address, connection, waitMs).finally(() => this.#asking.delete(address));
+    void this.#check(address, connection, now).finally(() => this.#asking.delete(address));
   }
 
-  async #ask(address: string, connection: Connection, waitMs: number): Promise<void> {
-    const { connections, clock, isAlive } = this.#ports;
+  async #check(address: string, connection: Connection, sentAt: number): Promise<void> {
+    const { connections, clock, isAlive, onDoubt } = this.#ports;
     const before = connection.lastReceivedMs;
-    if (await isAlive(address, ANSWER_MS)) {
-      const nextMs = Math.min(QUIET_MS_MAX, 2 * waitMs);
-      this.#quiet.set(address, { connection, answeredAt: clock.monotonic(), waitMs: nextMs });
-    } else if (!connection.closed && connection.lastReceivedMs === before) {
-      connections.noteSilence(address);
+    const isSilent = (): boolean => !connection.closed && connection.lastReceivedMs === before;
+    if (connection.pinger?.getsPongs !== true) {
+      if (!(await isAlive(address, ANSWER_MS)) && isSilent()) connections.noteSilence(address);
+      return;
     }
+    // A check is later than its interval only if this process was blocked, which is not the fault of the broker.
+    const servedAt = Math.max(connections.servedAt(connection), sentAt - CHECK_INTERVAL_MS);
+    // A late response still counts, or a slow network would be checked without a pause.
+    const answered = connection.request(ROLE_REQUEST, CHECK_INTERVAL_MS).then(
+      (late) => {
+        connections.noteResponse(connection, late);
+        return late;
+      },
+      () => null,
+    );
+    const response = await atMost(clock, ANSWER_MS, answered);
+    if (response === null && !isSilent()) return;
+    const { leading, [MASTERLESS_FIELD]: masterlessMs } = response?.extFields ?? {};
+    if (leading === 'false') {
+      // A node of release 0.4.0 does not tell since when.
+      onDoubt(address, Number(masterlessMs) >= 0 ? clock.monotonic() - Number(masterlessMs) : servedAt);
+    } else if (leading === undefined) {
+      onDoubt(address, Math.min(sentAt, servedAt + TRUSTED_MS));
+    }
+    if (response === null) connections.noteSilence(address);
   }
 }

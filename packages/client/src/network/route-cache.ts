@@ -91,6 +91,22 @@ export class RouteCache {
     return this.addressesOf(brokerName).get(MASTER_ID) ?? null;
   }
 
+  /** The address of each broker group's master, or those of all its replicas while it has none. */
+  mastersOrReplicas(): string[] {
+    return [...this.#brokers.values()].flatMap(
+      (addresses) => addresses.get(MASTER_ID) ?? [...addresses.values()],
+    );
+  }
+
+  /** Whether a topic can be read in exactly those broker groups in which any of the other topics can. */
+  hasSameBrokers(topic: string, topics: readonly string[]): boolean {
+    const brokersOf = (one: string): string[] =>
+      this.peek(one)?.subscribeQueues.map(({ brokerName }) => brokerName) ?? [];
+    const own = new Set(brokersOf(topic));
+    const others = new Set(topics.filter((one) => one !== topic).flatMap(brokersOf));
+    return own.size === others.size && [...own].every((name) => others.has(name));
+  }
+
   /** The replica at this address does not respond. If the routes name it as master, their name server may be out of date. */
   doubt(brokerName: string, address: string): void {
     if (this.masterOf(brokerName) === address) this.#nameServers.doubtMaster(brokerName, address);

@@ -1,5 +1,5 @@
 import type { Frame } from '@ledgermq/protocol';
-import type { FrameGate } from '@ledgermq/protocol/internal';
+import { REMOTE_LIVENESS_MS, type FrameGate } from '@ledgermq/protocol/internal';
 import {
   connect,
   CONNECTION_DEFAULTS,
@@ -29,8 +29,6 @@ export interface NodeLinkPorts {
 /** Brokers can be configured for messages of up to 31 MiB. */
 export const RELAYED_FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 500;
-/** Long, because each client has a link. The watch of the node notices sooner when all are lost. */
-const LIVENESS_MS = 7_000;
 
 /** The connection of one client to one node, opened on its behalf. */
 export class NodeLink {
@@ -58,7 +56,8 @@ export class NodeLink {
     this.#events = events;
     // A probe for each link would fill the accept queue of a stalled node.
     const witness = (): Connection['pinger'] => watchOf?.(target)?.pinger ?? null;
-    const liveness = { timeoutMs: LIVENESS_MS, listens: () => true, witness };
+    // A link rests, because each client has one. The watch of the node notices sooner when all are lost.
+    const liveness = { timeoutMs: REMOTE_LIVENESS_MS, listens: () => true, rests: () => true, witness };
     const options = {
       ...CONNECTION_DEFAULTS,
       frameBytesMax: RELAYED_FRAME_BYTES_MAX,

@@ -166,7 +166,7 @@ export const RequestCode = {
   LEDGERMQ_CLIENTS_CLOSED: 32_001,
   /** LedgerMQ only, between members of a cluster; see cluster-proof.ts. */
   LEDGERMQ_PROVE_SECRET: 32_002,
-  /** LedgerMQ only, from a gateway to a replica: whether it is master, answered when that changes. */
+  /** LedgerMQ only, from a gateway or a consumer to a replica: whether it is master, answered at once or when that changes. */
   LEDGERMQ_WATCH_MASTER: 32_003,
   /** LedgerMQ only, from the master to another replica: which producer groups, one per line, have members connected there. */
   LEDGERMQ_FIND_PRODUCERS: 32_004,

@@ -51,6 +51,11 @@ export interface ConnectionOptions {
     readonly skips?: () => boolean;
     /** Whether something is expected although no request is pending. */
     readonly listens?: () => boolean;
+    /**
+     * Whether the connection carries a request and its response at least every `CHECK_INTERVAL_MS`, or is not needed. It is then pinged only
+     * after a longer silence than that, instead of after half of `timeoutMs`.
+     */
+    readonly rests?: () => boolean;
     /** A watched connection to the same server, which must answer pings. It is asked in place of a new connection. */
     readonly witness?: () => { vouch(events: ProbeEvents): () => void } | null;
   };

@@ -447,7 +447,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
   #onData(chunk: Buffer): void {
     if (this.#closed) return;
     this.#lastActivityMs = this.#net.clock.monotonic();
-    this.pinger?.heard();
+    this.pinger?.heard(this.#lastActivityMs);
     this.#guard(() => {
       const all = this.#intake.take(chunk, this.#lastActivityMs);
       const frames = all.some(isPingOrPong) ? this.#takePings(all) : all;

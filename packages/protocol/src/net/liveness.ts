@@ -14,6 +14,8 @@ export interface Watched {
   readonly responds: boolean;
   /** Whether a probe costs the peer a TLS handshake. */
   readonly hasTls: boolean;
+  /** The time for which no ping will be due, ms. If it is positive, it replaces the ticks before the next ping. */
+  restMs?(): number;
   /** Asks the peer for a response. Returns false if none is due, so that silence means nothing. */
   ping(): boolean;
   /** Asks the peer over another connection. Returns a function after which no event follows. */
@@ -28,6 +30,10 @@ type LivenessClock = Pick<Clock, 'now' | 'setTimer' | 'clearTimer'>;
 export const GROUP_LIVENESS_MS = 2_000;
 /** The timeout for clients and name servers, which may be far away, ms. */
 export const REMOTE_LIVENESS_MS = 5_000;
+/** The longest time between two requests with which an idle consumer checks a master, ms. They make pings needless on their whole way. */
+export const CHECK_INTERVAL_MS = 4_000;
+/** In the response to LEDGERMQ_WATCH_MASTER: for how long the replica has known no master, ms. 0 if it knows one. Missing in release 0.4.0. */
+export const MASTERLESS_FIELD = 'masterlessMs';
 /** One answer proves nothing: a peer that wakes from a stall may read the probe first. */
 export const ANSWERS_MIN = 2;
 
@@ -45,6 +51,8 @@ const PROBE_TICKS = 16;
 const LATE_TICKS = 4;
 /** How long a late answer counts. */
 const LATELY_TICKS = 32;
+/** After `hurry`: from the ping to the first probe, and from each answer to the next probe or to the loss. */
+const HURRIED_MS = 150;
 /** Limit for silence although the machine is reachable: a proxy may accept connections for a peer that is gone. */
 const UNANSWERED_MS_MAX = 60_000;
 
@@ -72,6 +80,8 @@ export class Liveness {
   /** Ticks since the last sign of the peer itself. */
   #unansweredTicks = 0;
   #slowUntilTick = 0;
+  /** Null unless `hurry` was called during this silence. */
+  #hurriedTimer: TimerHandle | null = null;
   #stopped = false;
 
   constructor(watched: Watched, clock: LivenessClock) {
@@ -95,15 +105,37 @@ export class Liveness {
     if (!wasPinged || this.#stopped) return;
     this.#answers = 0;
     this.#round += 1;
+    this.#endHurry();
     // A single tick would move all further pings off the beat, and wake both processes for them alone.
     this.#clock.clearTimer(this.#timer);
     this.#timer = this.#arm();
+  }
+
+  /** Must be called when the rest has become shorter. */
+  wake(): void {
+    if (this.overdue || this.#stopped) return;
+    this.#clock.clearTimer(this.#timer);
+    this.#timer = this.#armPing(this.#watched.restMs?.() ?? 0);
+  }
+
+  /**
+   * Makes up for a rest: pings now, and probes with short pauses. A forgotten connection is then lost after half a second and four round
+   * trips. A peer that is unreachable or stalled keeps all its time.
+   */
+  hurry(): void {
+    if (this.#stopped || this.#hurriedTimer !== null) return;
+    if (!this.overdue) {
+      this.#clock.clearTimer(this.#timer);
+      this.#tick(PING_TICKS - this.#unansweredTicks);
+    }
+    if (this.overdue && this.#ticks >= this.#slowUntilTick) this.#hurryOn();
   }
 
   /** Idempotent. */
   stop(): void {
     this.#stopped = true;
     this.#clock.clearTimer(this.#timer);
+    this.#endHurry();
     this.#endProbes(Infinity);
   }
 
@@ -111,10 +143,21 @@ export class Liveness {
     return this.#unansweredTicks > PING_TICKS && this.#unansweredTicks <= PING_TICKS + LATE_TICKS;
   }
 
+  get #isForgotten(): boolean {
+    return this.#answers >= this.#watched.answersNeeded();
+  }
+
   #arm(): TimerHandle {
+    const restMs = this.#unansweredTicks === 0 ? (this.#watched.restMs?.() ?? 0) : 0;
+    // A rest may end early, and the ping must then be no later than without it.
+    if (restMs > 0) return this.#armPing(Math.min(restMs, this.#watched.timeoutMs / 2));
     const ticks = this.#unansweredTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
     const waitMs = untilBeat(this.#beat, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
     return this.#clock.setTimer(waitMs, () => this.#tick(ticks));
+  }
+
+  #armPing(waitMs: number): TimerHandle {
+    return this.#clock.setTimer(waitMs, () => this.#tick(PING_TICKS - this.#unansweredTicks));
   }
 
   #tick(ticks: number): void {
@@ -125,9 +168,8 @@ export class Liveness {
     this.#timer = this.#arm();
     if (this.#isLate && this.#ticks < this.#slowUntilTick) return;
     this.#silentTicks += ticks;
-    if (this.#answers >= this.#watched.answersNeeded()) {
-      const isEarly = this.#ticks - this.#unansweredTicks <= TICKS_PER_TIMEOUT;
-      this.#lose('answers on another connection, but not on this one', isEarly);
+    if (this.#isForgotten) {
+      this.#loseForgotten();
     } else if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
       this.#lose(`was unreachable for ${timeoutMs} ms`);
     } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
@@ -137,6 +179,19 @@ export class Liveness {
     } else if (this.#silentTicks > PING_TICKS) {
       this.#probe();
     }
+  }
+
+  #hurryOn(): void {
+    this.#endHurry();
+    this.#hurriedTimer = this.#clock.setTimer(HURRIED_MS, () => {
+      if (this.#isForgotten) this.#loseForgotten();
+      else this.#probe();
+    });
+  }
+
+  #endHurry(): void {
+    if (this.#hurriedTimer !== null) this.#clock.clearTimer(this.#hurriedTimer);
+    this.#hurriedTimer = null;
   }
 
   /** Earlier attempts continue, in case the link is slow; a new one helps if packets were lost. */
@@ -153,6 +208,7 @@ export class Liveness {
         this.#round += 1;
         this.#answers += 1;
         this.#silentTicks = PING_TICKS + 1 - GRACE_TICKS;
+        if (this.#hurriedTimer !== null) this.#hurryOn();
       },
     });
     this.#probes.set(end, this.#ticks + PROBE_TICKS);
@@ -164,6 +220,11 @@ export class Liveness {
       this.#probes.delete(end);
       end();
     }
+  }
+
+  #loseForgotten(): void {
+    const isEarly = this.#ticks - this.#unansweredTicks <= TICKS_PER_TIMEOUT;
+    this.#lose('answers on another connection, but not on this one', isEarly);
   }
 
   #lose(reason: string, isEarly = false): void {

@@ -5,7 +5,7 @@ import { ConnectionError } from './connection-error.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { EarlyLosses } from './early-losses.ts';
 import type { Intake } from './intake.ts';
-import { ANSWERS_MIN, Liveness } from './liveness.ts';
+import { ANSWERS_MIN, CHECK_INTERVAL_MS, Liveness } from './liveness.ts';
 import { decodePong, encodePing } from './ping-frames.ts';
 import type { NetPorts } from './ports.ts';
 import { probe, type ProbeEvents } from './probe.ts';
@@ -27,6 +27,11 @@ interface PingingConnection {
 type PingerOptions = NonNullable<ConnectionOptions['liveness']> &
   Pick<ConnectionOptions, 'preamble' | 'dialedHost'>;
 
+/** The silence after which a resting connection is pinged. It leaves time for a check that is a little late. */
+const REST_MS = CHECK_INTERVAL_MS + 300;
+/** Rests end at multiples of this, so that thousands of connections wake their process only ten times a second. */
+const REST_BEAT_MS = 100;
+
 /**
  * Applies `Liveness` to a connection that carries commands. Its first frame is a ping. A server that does not answer pings may be silent on
  * a connection that works, so only its machine is probed.
@@ -44,6 +49,10 @@ export class Pinger {
   #unconfirmed: readonly string[] = [];
   #pings = 0;
   #hasHeard = false;
+  /** Monotonic time of the last data, or of the connection's start. */
+  #heardAt: number;
+  /** Whether a ping is due whatever the connection expects, until data arrives. */
+  #isDoubted = false;
   #getsPongs = false;
   #closing = false;
   /** What was sent after the last data arrived. */
@@ -59,6 +68,7 @@ export class Pinger {
     this.#intake = intake;
     this.#options = options;
     this.#net = net;
+    this.#heardAt = net.clock.monotonic();
     this.#token = net.newToken?.() ?? `${connection.localAddress}/${connection.id}`;
     const losses = EarlyLosses.of(net);
     const answers = losses.answersNeeded(connection.remoteAddress, net.clock.monotonic());
@@ -69,6 +79,7 @@ export class Pinger {
       phaseMs: options.ping === undefined ? Math.floor(net.clock.monotonic()) + 37 * connection.id : 0,
       responds: true,
       hasTls: net.tlsConnector !== undefined && options.witness === undefined,
+      restMs: () => this.#restMs(),
       ping: () => this.#pingIfDue(),
       probe: (events: ProbeEvents) => this.#probe(events),
       onLost: (reason: string, isEarly: boolean) => {
@@ -101,9 +112,11 @@ export class Pinger {
     if (this.#sent !== 'request') this.#sent = what;
   }
 
-  /** Must be called when data arrives. */
-  heard(): void {
+  /** Must be called when data arrives, with the monotonic time. */
+  heard(now: number): void {
     this.#hasHeard = true;
+    this.#heardAt = now;
+    this.#isDoubted = false;
     this.#sent = 'nothing';
     this.#liveness.heard();
     if (this.#witnessed.size > 0) for (const { onAnswer } of this.#witnessed) onAnswer();
@@ -114,6 +127,17 @@ export class Pinger {
     if (decodePong(frame) !== this.#pings) return;
     this.#unconfirmed = [];
     if (this.#closing) this.#connection.close();
+  }
+
+  /**
+   * Ends the rest: pings as soon as the server has been silent for half of the timeout, even if nothing is expected, and hurries if that
+   * time has passed. Does nothing unless the server answers pings.
+   */
+  doubt(): void {
+    if (!this.#getsPongs) return;
+    this.#isDoubted = true;
+    if (this.#restMs() > 0) this.#liveness.wake();
+    else this.#liveness.hurry();
   }
 
   /** Closes the connection when the server has started all requests. A pong to a closed socket would reset it, and discard the others. */
@@ -136,15 +160,23 @@ export class Pinger {
     AbandonedConnections.of(this.#net).add(this.#connection.remoteAddress, tokens);
   }
 
+  #restMs(): number {
+    const { rests, timeoutMs } = this.#options;
+    if (!this.#isDoubted && rests?.() !== true) return 0;
+    const restMs = this.#isDoubted ? timeoutMs / 2 : REST_MS;
+    const endsAt = Math.ceil((this.#heardAt + restMs) / REST_BEAT_MS) * REST_BEAT_MS;
+    return Math.ceil(endsAt - this.#net.clock.monotonic());
+  }
+
   #pingIfDue(): boolean {
     const { timeoutMs, ping, skips, listens, witness } = this.#options;
-    if (this.#intake.paused || skips?.() === true) return false;
+    if (this.#intake.paused || skips?.() === true || this.#restMs() > 0) return false;
     if (!this.#getsPongs && witness === undefined) {
       if (ping !== undefined) this.#connection.request(ping, timeoutMs).catch(() => null);
       return this.#sent === 'request';
     }
     const waits = this.#sent !== 'nothing' || this.#connection.requestsInFlight > 0;
-    const isDue = waits || ping !== undefined || listens?.() === true;
+    const isDue = waits || this.#isDoubted || ping !== undefined || listens?.() === true;
     if (isDue) this.#ping();
     return isDue;
   }

@@ -1,5 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { shapeKeeper } from '@ledgermq/platform/internal';
+import { nearBeat, shapeKeeper } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
 import type { Command } from '../../../machine/command.ts';
 import { LeaseEnding } from '../../../machine/tables/leases/lease-table.ts';
@@ -29,6 +29,8 @@ import { AVAILABLE, AVAILABLE_ON_STANDBY, FIRST_ROUND_MS_MAX, NOTHING, type Wait
  * round has to notice them.
  */
 const RECHECK_MS = 1_000;
+/** `nearBeat` may lengthen a wait by this much. */
+const BEAT_SLACK_MS = 25;
 /** Pause of a receive that waits for the quota of its user or for memory, ms. */
 const PAUSE_MS = 50;
 /** The time for which a receive queue outlasts its last receive, ms. */
@@ -538,7 +540,8 @@ export class ReceiveQueue {
     if (at >= this.#timerAt) return;
     if (this.#timer !== null) clock.clearTimer(this.#timer);
     this.#timerAt = at;
-    this.#timer = clock.setTimer(Math.min(ms, RECHECK_MS), () => this.#recheck());
+    const waitMs = ms < RECHECK_MS ? ms : nearBeat(clock, RECHECK_MS - BEAT_SLACK_MS);
+    this.#timer = clock.setTimer(waitMs, () => this.#recheck());
   }
 
   #recheck(): void {

@@ -1,0 +1,6 @@
+import { testFailover, testForgotten, testOutages, testSlowNetwork } from './idle-cases.ts';
+
+testForgotten(false);
+testFailover(true);
+testOutages(false);
+testSlowNetwork(true);
