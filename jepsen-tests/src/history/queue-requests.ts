@@ -5,10 +5,12 @@ import {
   encodeMaxOffsetHeader,
   encodePullHeader,
   encodeQueryConsumerOffsetHeader,
+  encodeSendHeaderV2,
   encodeSubscriptionGroup,
   encodeUpdateConsumerOffsetHeader,
   PullSysFlag,
   RequestCode,
+  SysFlag,
   type RemotingCommand,
 } from '@ledgermq/protocol';
 
@@ -22,6 +24,27 @@ export interface QueueAddress {
 /** The name of a queue in histories. */
 export function queueName({ brokerName, topic, queueId }: QueueAddress): string {
   return `${brokerName}/${topic}/${queueId}`;
+}
+
+/** Sends a message whose body and unique key are its id. The key lets a node repeat a send that it has forwarded. */
+export function sendRequest({ topic, queueId }: QueueAddress, id: string): RemotingCommand {
+  const header = encodeSendHeaderV2({
+    producerGroup: 'recorded_sender',
+    topic,
+    defaultTopic: 'TBW102',
+    defaultTopicQueueNums: 1,
+    queueId,
+    sysFlag: SysFlag.UNIQ_KEY_PER_SEND,
+    bornTimestamp: Date.now(),
+    flag: 0,
+    properties: `UNIQ_KEY\u0001${id}\u0002`,
+    reconsumeTimes: 0,
+    unitMode: false,
+    maxReconsumeTimes: null,
+    batch: false,
+    brokerName: null,
+  });
+  return createRequest(RequestCode.SEND_MESSAGE_V2, header, Buffer.from(id));
 }
 
 const PULL_COUNT = 64;

@@ -2,6 +2,7 @@ import type { HistoryRecorder, OpenOperation, RecordedProcess } from '@ledgermq/
 import {
   decodeOffsetHeader,
   decodePullResponseHeader,
+  decodeSendResponseHeader,
   decodeSubscriptionGroup,
   parseFastjson,
   readRecords,
@@ -22,6 +23,7 @@ import {
   putTopicRequest,
   queryOffsetRequest,
   queueName,
+  sendRequest,
   type QueueAddress,
 } from './queue-requests.ts';
 
@@ -79,10 +81,31 @@ export class RecordedClient {
     this.#connection = null;
   }
 
+  /** Makes one attempt to send a message. Resolves with whether it was acknowledged. */
+  async send(id: string): Promise<boolean> {
+    const open = this.#invoke('send', [this.#queue, id, null]);
+    const response = await this.#ask(open, sendRequest(this.#options.queue, id));
+    if (typeof response === 'string') return false;
+    switch (response.code) {
+      case ResponseCode.SUCCESS:
+        open.ok([this.#queue, id, decodeSendResponseHeader(response.extFields).queueOffset], this.#place);
+        return true;
+      case ResponseCode.SLAVE_NOT_AVAILABLE:
+      case ResponseCode.FLUSH_SLAVE_TIMEOUT:
+        // The message is stored, but perhaps not safe.
+        open.info([String(response.code)], this.#place);
+        return false;
+      default:
+        this.#refused(open, response);
+        return false;
+    }
+  }
+
   /**
    * Resolves with the next offset, or `from` if there was no result. Returned messages are committed and never change, but
-   * newer ones may exist: a master that was replaced while it was paused may respond once more. Use `maxOffset` to check
-   * for newer messages.
+   * newer ones may exist: a master that was replaced while it was paused may respond once more. Only a response that reports
+   * no message at `from` must be current, so only that is recorded as strong. PULL_RETRY_IMMEDIATELY reports nothing: a
+   * replica sends it when it does not know the end of the queue.
    */
   async pull(from: number, holdMs: number = 0): Promise<number> {
     const open = this.#invoke('pull', { queue: this.#queue, from });
@@ -96,13 +119,15 @@ export class RecordedClient {
         const { nextBeginOffset, maxOffset } = decodePullResponseHeader(response.extFields);
         const found = response.code === ResponseCode.SUCCESS;
         const entries = found ? placedIds(response.body) : [];
+        const atEnd = response.code === ResponseCode.PULL_NOT_FOUND;
         open.ok(
           {
             queue: this.#queue,
             from,
             entries,
-            highWatermark: maxOffset,
-            strong: false,
+            // "No new message" claims that the queue ends here, even if the header has a later end.
+            highWatermark: atEnd ? Math.min(from, maxOffset) : maxOffset,
+            strong: atEnd || response.code === ResponseCode.PULL_OFFSET_MOVED,
             ...(found ? { next: nextBeginOffset } : {}),
           },
           this.#place,

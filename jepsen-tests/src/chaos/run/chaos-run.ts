@@ -93,6 +93,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
       random: new SeededRandom(options.seed).stream('workloads'),
       isAlone,
       hasEarlierBuild: earlier !== null,
+      singleAttempts: options.singleAttempts,
       pace: options.pace * (isAlone ? 1 : SHARED_PACE),
       onError: (error: unknown) => errors.push(error),
     };

@@ -39,6 +39,8 @@ export interface ChaosOptions {
   readonly officialClient: string | null;
   /** Multiplier for all pauses between operations of the clients. */
   readonly pace: number;
+  /** Whether the workload `log` also sends to every node without retries, so that faults cause refused and unknown sends. */
+  readonly singleAttempts: boolean;
   /** Revision or built checkout from which nodes are upgraded during the run; null: none. */
   readonly from: string | null;
   /** Directory for the results; null for a new temporary one. */
@@ -49,7 +51,7 @@ export interface ChaosOptions {
 
 export const USAGE: string = `npm run chaos -- [--workload LIST] [--faults LIST] [--without LIST] [--time 5m] [--seed N]
   [--nodes 3] [--groups 1] [--namesrvs 2] [--flush SYNC_FLUSH] [--mode raft] [--network proxies] [--client ledgermq]
-  [--pace 1] [--gateway] [--from REVISION|CHECKOUT] [--out DIRECTORY] [--bug NAME]
+  [--pace 1] [--gateway] [--single-attempts] [--from REVISION|CHECKOUT] [--out DIRECTORY] [--bug NAME]
 workloads: all ${WORKLOAD_NAMES.join(' ')}
 faults: all ${FAULT_KINDS.join(' ')}
   or two that strike together: ${COMBINATIONS.join(' ')} or others
@@ -79,6 +81,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
       client: { type: 'string', default: 'ledgermq' },
       pace: { type: 'string', default: '1' },
       gateway: { type: 'boolean', default: false },
+      'single-attempts': { type: 'boolean', default: false },
       from: { type: 'string' },
       out: { type: 'string' },
       bug: { type: 'string' },
@@ -120,6 +123,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
     gateway: values.gateway,
     officialClient: values.client === 'ledgermq' ? null : oneOf('client', values.client, OFFICIAL_CLIENTS),
     pace: countOf('pace', values.pace),
+    singleAttempts: values['single-attempts'],
     from: values.from ?? null,
     out: values.out ?? null,
     bug: values.bug === undefined ? null : bugNamed(values.bug).name,

@@ -9,6 +9,7 @@ const TOPIC = 'ChaosLog';
 const QUEUES_PER_GROUP = 2;
 const SENDERS_PER_QUEUE = 2;
 const SEND_PAUSE_MS = 30;
+const SINGLE_ATTEMPT_PAUSE_MS = 150;
 const EQUAL_SENDS = 20;
 /** Consecutive sends of a client that may each have a new connection: one at the start of a fault, and one at its end. */
 const RECONNECTS_MAX = 2;
@@ -24,7 +25,7 @@ export class LogWorkload implements Workload {
   readonly consumers: Workload['consumers'] = [];
   readonly #ports: WorkloadPorts;
   readonly #loops: ClientLoops;
-  readonly #readers: RecordedClient[] = [];
+  readonly #clients: RecordedClient[] = [];
   readonly #producer: Producer;
   #ids = 0;
   #acknowledged = 0;
@@ -56,11 +57,12 @@ export class LogWorkload implements Workload {
         // A master that is cut off holds pulls. A single client would wait there, and never see a stale end of the queue.
         const puller = new RecordedClient(options);
         const asker = new RecordedClient(options);
-        this.#readers.push(puller, asker);
+        this.#clients.push(puller, asker);
         this.#pull(puller);
         this.#loops.add(MAX_OFFSET_PAUSE_MS, async () => {
           await asker.maxOffset();
         });
+        if (this.#ports.singleAttempts) this.#sendOnce(new RecordedClient(options));
       }
     }
   }
@@ -70,7 +72,7 @@ export class LogWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
-    for (const reader of this.#readers) reader.close();
+    for (const client of this.#clients) client.close();
     await this.#producer.shutdown();
   }
 
@@ -100,11 +102,21 @@ export class LogWorkload implements Workload {
     });
   }
 
+  /** A producer retries until most faults are over, so only single attempts show what a node answers during a fault. */
+  #sendOnce(sender: RecordedClient): void {
+    this.#clients.push(sender);
+    this.#loops.add(SINGLE_ATTEMPT_PAUSE_MS, async () => {
+      if (await sender.send(`once-${++this.#ids}`)) this.#acknowledged += 1;
+    });
+  }
+
   #pull(reader: RecordedClient): void {
     const { random } = this.#ports;
     let position = 0;
     this.#loops.add(PULL_PAUSE_MS, async () => {
       position = await reader.pull(position, random.chance(0.25) ? HOLD_MS : 0);
+      // After a pause there are nearly always new messages. A pull that follows at once checks the empty result.
+      if (random.chance(0.25)) position = await reader.pull(position);
       if (random.chance(0.003)) position = 0;
     });
   }
