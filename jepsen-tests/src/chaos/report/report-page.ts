@@ -14,6 +14,65 @@ const HEAD = `# Chaos results
 \`jepsen-tests/results/chaos\` has the details and the tested commit of each. Runs may share their machine, so the times are upper bounds.
 `;
 
+const INDEPENDENT_CHECKERS = `## Independent checkers
+
+The verdicts above come from [our own checker](checker.md). Two checkers of other authors can judge the same history.
+
+### Porcupine
+
+[Porcupine](https://github.com/anishathalye/porcupine) searches for an order of the operations that agrees with real time and with a model.
+The models in \`jepsen-tests/porcupine\` share no code with our checker. They need Go 1.22 or later.
+
+\`\`\`sh
+npm run chaos -- --workload log,registers --single-attempts --out my-run
+npm run chaos:porcupine -- my-run
+\`\`\`
+
+\`--single-attempts\` adds clients that send to every node without retries, so that faults cause refused sends and unknown outcomes.
+The check fails if there is no valid order, or if a model has no operations. It also fails if Porcupine has no verdict on a queue or a consumer offset
+after one minute; \`--timeout 10m\` before the directory allows more.
+
+| model | workload | rules |
+|---|---|---|
+| queue | \`log\` | An acknowledged send appends one message at its offset, a refused one appends nothing, and an unknown one appends at most once. A pull returns consecutive messages. The last offset, an empty pull result and the final log of each replica are never stale. |
+| consumer offset | \`registers\` | A commit raises the offset, and a lower or refused commit changes nothing. A query returns the current offset. |
+
+An empty pull result is PULL_NOT_FOUND (19) or PULL_OFFSET_MOVED (21); our checker has the same rule. A pull that returns messages may report an outdated end of the queue.
+So may PULL_RETRY_IMMEDIATELY (20), which only tells the client to ask again.
+
+The models do not cover:
+
+- the other workloads, the configuration of topics and groups, availability, or whether every replica was read at the end;
+- retention, resets of offsets, or consumers that seek back;
+- the [anomalies that some runs allow](checker.md#anomalies), such as those of fixed masters or official clients. Porcupine reports them as failures;
+- errors in the recording, because both checkers read the same history.
+
+The nightly part \`.ci/run seeds-porcupine\` gives a run with a random seed to Porcupine. The run must have refused sends, unknown sends and empty pulls.
+The part then doctors the history, for example with a lost message, a stored refusal or a stale empty pull, and Porcupine must reject each copy.
+\`go test -C jepsen-tests/porcupine .\` does the same with a small history.
+
+### Jepsen
+
+Export the sends, the pulls and the final logs for the analysis of Jepsen's Kafka workload:
+
+\`\`\`sh
+npx ledgermq check --jepsen history.edn my-run/history.ndjson
+\`\`\`
+
+The file has one operation per line, after comments that name the queue of each key. Load it in a Clojure project that depends on \`[jepsen "0.3.13"]\`:
+
+\`\`\`clojure
+(require '[clojure.edn :as edn] '[jepsen.history :as h] '[jepsen.tests.kafka :as kafka])
+
+(def history (h/history (edn/read-string (str "[" (slurp "history.edn") "]"))))
+(def errors (:errors (kafka/analysis history)))
+(remove (kafka/allowed-error-types {}) (keys errors))
+\`\`\`
+
+The last expression lists the kinds of anomalies that Jepsen does not allow, and \`errors\` has the details. The export has no consumer offsets and no ends of queues,
+so Jepsen does not check that an empty pull is current. No automated test runs Jepsen.
+`;
+
 /** docs/internals/chaos.md. Runs without a result are only named. */
 export function reportPage({ chaos, failover }: ReportResults): string {
   const runs = CHAOS_RUNS.flatMap(({ name, title }) => {
@@ -34,6 +93,7 @@ export function reportPage({ chaos, failover }: ReportResults): string {
       : [`These runs have no result: ${missing.map(({ name }) => `\`${name}\``).join(', ')}.\n`]),
     ...(runs.length === 0 ? [] : [verdicts(runs), availabilities(runs)]),
     ...(losses.length === 0 ? [] : [failovers(losses)]),
+    INDEPENDENT_CHECKERS,
     commands([...runs.map(({ title, result }) => ({ title, result: result.run })), ...losses]),
   ].join('\n');
 }
