@@ -73,6 +73,25 @@ const staleReads: Mutant = {
   also: [known('no-check-quorum')],
 };
 
+/** Queries of the last offset stay correct, so only the pulls can show this bug. */
+const staleEmptyPulls: Mutant = {
+  name: 'stale-empty-pulls',
+  breaks: 'a master that was replaced answers a pull with "no new message"',
+  module: 'packages/broker/dist/src/service/pull/pull-operation.js',
+  find: 'if (found || attempt.confirmed) {',
+  replace: 'if (true) {',
+  also: [
+    known('no-check-quorum'),
+    // A master also stops serving pulls when its lease ends, which is before a successor is elected.
+    {
+      module: 'packages/broker/dist/src/replica/leadership/master-role.js',
+      find: 'this.current().leading && this.#consensus.leaseValid;',
+      replace: 'this.current().leading;',
+    },
+  ],
+  expectedCheckers: [],
+};
+
 export const plantedBugs: readonly PlantedBug[] = [
   {
     bug: known('commit-index-of-the-faster'),
@@ -139,6 +158,13 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     bug: staleReads,
+    workload: 'log',
+    faults: ['isolate-master'],
+    seconds: 25,
+    shows: { name: 'log', oneOf: ['stale-read', 'watermark-regression'] },
+  },
+  {
+    bug: staleEmptyPulls,
     workload: 'log',
     faults: ['isolate-master'],
     seconds: 25,
