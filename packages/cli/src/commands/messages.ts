@@ -45,7 +45,10 @@ export function addMessages(program: ClusterCommand): void {
     .command('list')
     .description('list the newest messages of a topic, or those since a time, or with a key')
     .requires('topic')
-    .option('-k, --key <key>', 'only messages with this key')
+    .option(
+      '-k, --key <key>',
+      `only messages with this key; at most the newest ${FOUND_MAX} of each broker group, whatever --limit says`,
+    )
     .option('--tag <expression>', 'only these tags, for example "paid || sent"')
     .option('--since <time>', 'start there: 10m, 2h, or "2026-12-24 18:00"', momentOption)
     .option('--until <time>', 'end there', momentOption)
