@@ -17,6 +17,8 @@ const OF_PROTOCOL = [
   'packages/protocol/src/topic/group-limits.ts',
 ];
 const GENERATED = 'This page is generated from the source of the client by `node scripts/client-pages.mjs`.';
+/** A longer description has only its first sentence in the table, and stands in full below it. */
+const CELL_WORDS_MAX = 35;
 
 /** The heading under which each interface is listed. */
 const HEADINGS = {
@@ -85,13 +87,18 @@ function typeOf(type) {
   return isValues ? typeOf(alias.type) : type.getText().replaceAll('readonly ', '');
 }
 
-function optionRow(member) {
+/** The row of an option, and the note that has a long description in full. */
+function optionOf(member) {
   const name = member.name.text;
   const text = paragraphsOf(member.getFullText()).join(' ');
   const [, meaning = text, byDefault] = /^(.*) Default:? (.*)\.$/.exec(text) ?? [];
   if (meaning === '' || (byDefault === undefined && member.questionToken !== undefined))
     throw new Error(`${member.parent.name.text}.${name} needs a comment that ends with "Default VALUE."`);
-  return [`\`${name}\``, `\`${typeOf(member.type)}\``, byDefault ?? 'required', meaning];
+  const cells = [`\`${name}\``, `\`${typeOf(member.type)}\``, byDefault ?? 'required'];
+  const first = /^.*?\.(?= )/.exec(meaning)?.[0];
+  if (first === undefined || meaning.split(' ').length <= CELL_WORDS_MAX)
+    return { row: [...cells, meaning], notes: [] };
+  return { row: [...cells, `${first} See below.`], notes: [`**\`${name}\`:** ${meaning}`] };
 }
 
 function optionSection([name, heading]) {
@@ -99,8 +106,14 @@ function optionSection([name, heading]) {
   const link = (base) => `[${HEADINGS[base]}](#${HEADINGS[base].toLowerCase().replaceAll(' ', '-')})`;
   const bases = heritageClauses.flatMap(({ types }) => types.map((type) => link(type.getText())));
   const inherited = bases.length === 0 ? '' : ` The options under ${bases.join(' and ')} apply too.`;
-  const options = table(['option', 'type', 'default', 'meaning'], members.map(optionRow));
-  return `## ${heading}\n\nThe type \`${name}\`.${inherited}\n\n${options}`;
+  const options = members.map(optionOf);
+  const rows = options.map(({ row }) => row);
+  return [
+    `## ${heading}`,
+    `The type \`${name}\`.${inherited}`,
+    table(['option', 'type', 'default', 'meaning'], rows),
+    ...options.flatMap(({ notes }) => notes),
+  ].join('\n\n');
 }
 
 function optionsPage() {

@@ -126,11 +126,15 @@ test('every guide begins with sentences, before its first code or table', (t) =>
   );
 });
 
-test('no table cell of the guides or the guarantees holds a paragraph', (t) => {
-  const cells = [...GUIDES, join('docs', 'guarantees.md')].flatMap((page) =>
+/** The pages for contributors, and the two whose cells list requests or commands. */
+const MAY_HAVE_LONG_CELLS = /^docs.(decisions|internals|reference.(requests|compatibility)\.md)/;
+
+test('no table cell of a page for users holds a paragraph', (t) => {
+  const pages = PAGES.filter((page) => page.startsWith('docs') && !MAY_HAVE_LONG_CELLS.test(page));
+  const cells = pages.flatMap((page) =>
     (readPage(page).match(/^\|.*/gm) ?? []).flatMap((row) => row.split('|')),
   );
-  t.true(cells.length > 100);
+  t.true(cells.length > 1_000);
   t.deepEqual(
     cells.filter((cell) => cell.trim().split(/\s+/).length > 35),
     [],

@@ -71,9 +71,9 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_TIMEOUT'
   /**
-   * A send waited until its deadline behind others: for `maxInFlight` or `maxInFlightBytes`, for earlier sends of its sharding
-   * key, for an overloaded broker group, or for a congested connection.
-   * Or `maxInFlight` requests are waiting for replies. Nothing was sent.
+   * Nothing was sent. A send waited until its deadline for `maxInFlight`, `maxInFlightBytes`, earlier sends
+   * of its sharding key, an overloaded broker group or a congested connection. Or `maxInFlight` requests are
+   * waiting for replies.
    *
    * Send more slowly, or raise these limits or `retryDeadline`.
    */
@@ -86,11 +86,11 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_NOT_SUPPORTED'
   /**
-   * The lease of a message has ended, and another member may have it. The methods of a leased
-   * message reject with it if the message has been delivered again, but a late `ack` usually succeeds. A `Worker` aborts the handler's `signal`
-   * with it.
+   * A lease has ended, and another member may have the message. A `Worker` aborts the handler's `signal` with
+   * this error. The methods of a leased message reject with it after another delivery.
    *
-   * Stop working on the message. With a `SimpleConsumer`, call `extend` in time or raise `leaseTime`.
+   * Stop working on the message; a late `ack` usually still succeeds. With a `SimpleConsumer`, call `extend`
+   * in time or raise `leaseTime`.
    */
   | 'ERR_MQ_LEASE_LOST'
   /**

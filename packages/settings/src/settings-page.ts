@@ -66,6 +66,9 @@ Command-line options, each followed by its value. Commas separate the items of a
 file, with the names of RocketMQ's name server or those in parentheses; options have priority. \`-p\` works as for a node.
 `;
 
+/** A longer description has only its first sentence in the table, and stands in full below it. */
+const CELL_WORDS_MAX = 35;
+
 interface Row {
   readonly name: string;
   /** Its name in a file, if that differs. */
@@ -119,14 +122,29 @@ function namesOf({ name, setting }: Row): string {
 }
 
 function cellsOf(schema: TSchema): string {
-  const { description = '', unit } = schema as { readonly description?: string; readonly unit?: string };
-  const allowed = `${allowedValues(schema)}${unit === undefined ? '' : ` (${unit})`}`;
-  return `${allowed} | ${defaultOf(schema)} | ${description}`;
+  const { description = '' } = schema as { readonly description?: string };
+  return `${valuesOf(schema)} | ${description}`;
+}
+
+/** The cells with the allowed values and the default. */
+function valuesOf(schema: TSchema): string {
+  const { unit } = schema as { readonly unit?: string };
+  return `${allowedValues(schema)}${unit === undefined ? '' : ` (${unit})`} | ${defaultOf(schema)}`;
 }
 
 function table(rows: readonly Row[]): string {
-  const lines = rows.map((row) => `| ${namesOf(row)} | ${cellsOf(row.schema)} |`);
-  return ['| setting | allowed | default | meaning |', '| --- | --- | --- | --- |', ...lines, ''].join('\n');
+  const lines = ['| setting | allowed | default | meaning |', '| --- | --- | --- | --- |'];
+  const notes: string[] = [];
+  for (const row of rows) {
+    const { description = '' } = row.schema as { readonly description?: string };
+    const first = /^.*?\.(?= )/.exec(description)?.[0];
+    const isLong = first !== undefined && description.split(' ').length > CELL_WORDS_MAX;
+    lines.push(
+      `| ${namesOf(row)} | ${valuesOf(row.schema)} | ${isLong ? `${first} See below.` : description} |`,
+    );
+    if (isLong) notes.push(`**\`${row.name}\`:** ${description}\n`);
+  }
+  return [...lines, '', ...notes].join('\n');
 }
 
 function defaultOf(schema: TSchema): string {

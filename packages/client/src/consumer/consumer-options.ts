@@ -19,10 +19,10 @@ export type ConsumeFromWhere =
 /** Options of the consumers that pull whole queues: `DefaultMQPushConsumer` and `DefaultLitePullConsumer`. */
 export interface ConsumerOptions extends ClientOptions {
   /**
-   * CLUSTERING: the members of the group share the queues, and the cluster stores the offsets. BROADCASTING:
-   * every member receives every message; offsets are kept only in memory, so each start begins at the
-   * position defined by `consumeFromWhere`, and failed messages are logged but not redelivered, unless the
-   * subscription has an `order`. Default CLUSTERING.
+   * Whether the members of the group share the messages (CLUSTERING), or each gets all of them
+   * (BROADCASTING). With CLUSTERING, the members divide the queues, and the cluster stores the offsets. With
+   * BROADCASTING, offsets are kept only in memory, so each start begins at `consumeFromWhere`. Failed
+   * messages are then logged but not redelivered, unless the subscription has an `order`. Default CLUSTERING.
    */
   readonly messageModel?: MessageModel | undefined;
   /**

@@ -15,11 +15,9 @@ export interface SubscribeOptions {
    */
   readonly selector?: string | MessageSelector | undefined;
   /**
-   * Which messages wait while one is processed, and until a failed one has been processed or has become a dead letter:
-   *
-   * - `'none'`: no others. Failed messages are delivered again later.
-   * - `'key'`: those with the same sharding key.
-   * - `'queue'`: all those of its queue.
+   * Which messages wait while one is processed: no others (`'none'`), those with its sharding key (`'key'`),
+   * or all of its queue (`'queue'`). A failed message is delivered again later, and they wait until it has
+   * succeeded or has become a dead letter.
    *
    * For a `Worker` and a `SimpleConsumer` the master keeps the order, with any number of members. A
    * `Consumer` locks its queues, and passes a failed message to the handler again after

@@ -60,7 +60,7 @@ const node = {
   existingCluster: flag({
     default: false,
     description:
-      'Set it after the first start. A node without data then waits for another node of its cluster, instead of founding the `groups` again. A file with the name of the configuration file plus `.founded` has the same effect.',
+      'Whether the cluster has been started before. Set it after the first start. A node without data then waits for another node of its cluster, instead of founding the `groups` again. A file with the name of the configuration file plus `.founded` has the same effect.',
   }),
   peers: Type.Array(
     Type.Object({
@@ -187,7 +187,7 @@ const addresses = {
     }),
   ),
   advertisedBase: listenerAddresses(
-    'For replicas that `groups` does not list: the `advertisedAddresses` that one on port 10911 would have. Other ports keep their distance from it. Default: as for the first replica of this node in `groups` that has some.',
+    'The pattern for the `advertisedAddresses` of replicas that `groups` does not list. Give the addresses that a replica on port 10911 would have. A replica on another port adds the difference to their ports. By default, the pattern is the first replica of this node in `groups` that has such addresses.',
   ),
   vipChannel: flag({
     default: true,
@@ -277,7 +277,7 @@ const security = {
   adminTrustsLoopback: flag({
     default: true,
     description:
-      'False treats callers of the admin port on this machine like all others: changes need the token or a user, and keys need TLS. Set it if a proxy or sidecar there leads to the port.',
+      'Whether callers of the admin port on this machine have extra rights. With false they are treated like all others: changes need the token or a user, and keys need TLS. Set it to false if a proxy or sidecar on this machine leads to the port.',
   }),
   adminAllowedHosts: Type.Array(text({ description: 'A host name.' }), {
     default: [],
@@ -332,7 +332,8 @@ const messages = {
   }),
   enableSendDeduplication: flag({
     default: true,
-    description: 'Whether a send that a client retries after a failure is stored only once.',
+    description:
+      'Retry detection: whether a send that a client retries after a failure is stored only once. It does not affect deduplication keys.',
   }),
   autoCreateTopicEnable: flag({
     default: true,
