@@ -26,9 +26,13 @@ export function probesWith(tls: Cluster['ports']['tls']): Probes {
 async function certificateExpiry(address: string, tls: ClientTls): Promise<number> {
   const { host, port } = splitHostPort(address);
   const socket = connect({ ...tls.optionsFor(host), host, port });
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    return Date.parse(socket.getPeerCertificate().valid_to);
+    await once(socket, 'secureConnect', { signal });
+    const expiry = Date.parse(socket.getPeerCertificate().valid_to);
+    // In TLS 1.3 the server's handshake ends later than the client's. It would log an abrupt close as a failed handshake.
+    await once(socket.end().resume(), 'close', { signal }).catch(() => undefined);
+    return expiry;
   } finally {
     socket.destroy();
   }
