@@ -1,9 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { TASK_GRANTS } from '@ledgermq/admin/internal';
-import { DefaultMQPushConsumer, TransactionMQProducer, type ClientOptions } from '@ledgermq/client';
+import { DefaultMQAdmin, DefaultMQPushConsumer, TransactionMQProducer, type ClientOptions } from '@ledgermq/client';
 import { Administration, brokerState, Cluster } from '@ledgermq/client/internal';
 import { retryUntil, type RunResult } from '@ledgermq/harness';
 import { startCluster, waitForRoutes, type TestCluster } from '@ledgermq/harness/cluster';
 import test, { type ExecutionContext } from 'ava';
+import { PERMISSIONS_PAGE } from './permissions-page.ts';
 
 const ROOT = { accessKey: 'root', secretKey: 'a secret of the first user' };
 const PASSWORD = 'a secret of all other users';
@@ -15,6 +17,17 @@ let client: ClientOptions;
 
 function userOf(task: string): string {
   return task.replaceAll(' ', '_');
+}
+
+async function createUser(name: string, grants: readonly [resource: string, actions: string][]): Promise<void> {
+  const entries = grants.map(([resource, actions]) => ({
+    resource,
+    actions: actions.split(','),
+    sourceIps: [],
+    decision: 'Allow',
+  }));
+  await root.users.create(name, { password: PASSWORD });
+  await root.users.putEntries(name, { policyType: 'Custom', entries });
 }
 
 function runAs(task: string, line: string): Promise<RunResult> {
@@ -45,14 +58,7 @@ test.before(async () => {
   root = new Administration(new Cluster(local.layout.namesrvAddresses, undefined, ROOT));
   for (const [task, grants] of Object.entries(TASK_GRANTS)) {
     if (grants === 'Super') continue;
-    const entries = Object.entries(grants).map(([resource, actions]) => ({
-      resource,
-      actions: actions.split(','),
-      sourceIps: [],
-      decision: 'Allow',
-    }));
-    await root.users.create(userOf(task), { password: PASSWORD });
-    await root.users.putEntries(userOf(task), { policyType: 'Custom', entries });
+    await createUser(userOf(task), Object.entries(grants));
   }
 });
 test.after.always(async () => {
@@ -154,6 +160,44 @@ test.serial('the grants suffice for broker groups and for deletions', async (t) 
   await run(t, 'groups delete --dead-letters', 'G --yes');
   await run(t, 'topics purge', 'T --yes');
   await run(t, 'topics delete', 'T --yes');
+});
+
+test.serial('the grants that the page lists for the methods of Admin suffice', async (t) => {
+  const section = readFileSync(PERMISSIONS_PAGE, 'utf8').split('## Methods of `Admin`')[1] ?? '';
+  const admins = new Map<string, DefaultMQAdmin>();
+  for (const [, methods = '', grants = ''] of section.matchAll(/^\| (`.*`) \| (`.*`) \|$/gm)) {
+    const credentials = { accessKey: `admin_${admins.size}`, secretKey: PASSWORD };
+    await createUser(
+      credentials.accessKey,
+      Array.from(grants.matchAll(/`(\S+) (\S+)`/g), ([, actions = '', resource = '']) => [resource, actions]),
+    );
+    const admin = new DefaultMQAdmin({ ...client, credentials });
+    t.teardown(() => admin.shutdown());
+    for (const method of methods.match(/\w+/g) ?? []) admins.set(method, admin);
+  }
+  const called = new Set<string>();
+  const adminFor = (method: string): DefaultMQAdmin => {
+    const admin = admins.get(method);
+    if (admin === undefined) throw new Error(`the page lacks ${method}`);
+    called.add(method);
+    return admin;
+  };
+  await adminFor('ensureTopic').ensureTopic('T', { queues: 2 });
+  await adminFor('ensureTopic').ensureTopic('T', { oneBrokerGroup: true, deduplicationWindow: 60_000 });
+  await adminFor('ensureGroup').ensureGroup('G', { maxReconsumeTimes: 1 });
+  await adminFor('ensureGroup').ensureGroup('G', { limits: { T: { concurrency: 4 } } });
+  await adminFor('ensureSchedule').ensureSchedule('T', 'yearly', { cron: '@yearly', message: { body: 'x' } });
+  t.like(await adminFor('schedules').schedules('T'), [{ name: 'yearly' }]);
+  for (const method of ['pauseSchedule', 'resumeSchedule', 'deleteSchedule'] as const)
+    await adminFor(method)[method]('T', 'yearly');
+  const [sent] = await run(t, 'send', 'T first');
+  await adminFor('resetOffsets').resetOffsets('G', 'T', 'begin');
+  t.like(await adminFor('lag').lag('G', 'T'), { lag: 1 });
+  t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
+  t.true((await adminFor('topics').topics()).includes('T'));
+  t.true((await adminFor('groups').groups()).some(({ group }) => group === 'G'));
+  for (const method of ['describeTopic', 'purgeTopic', 'deleteTopic'] as const) await adminFor(method)[method]('T');
+  t.deepEqual([...called].sort(), [...admins.keys()].sort());
 });
 
 test.serial('the grants suffice for nodes', async (t) => {
