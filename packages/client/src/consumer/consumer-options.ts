@@ -80,7 +80,7 @@ export interface PushConsumerOptions extends ConsumerOptions {
   readonly persistConsumerOffsetInterval?: number | undefined;
   /**
    * Number of redeliveries before a message is moved to the dead letters. If this option is not set, a
-   * subscription with an `order` retries without limit, except that a resent dead letter gets 16 retries.
+   * `Consumer` with an `order` retries without limit, except that a resent dead letter gets 16 retries.
    * Default: the setting of the consumer group (16).
    */
   readonly maxReconsumeTimes?: number | undefined;
