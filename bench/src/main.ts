@@ -72,7 +72,8 @@ const PARTS = {
   cold: 'a backlog larger than memory on a modelled cloud volume; needs Linux and a C compiler, and takes seven minutes',
   headline:
     '100 million waiting messages on three replicas; runs only with --only, and needs Linux and 60 GiB of disk',
-  fleet: 'thousands of idle clients, through a failover and a deploy; needs Linux, and takes twelve minutes',
+  fleet:
+    'thousands of clients, groups and topics, also through a failover; needs Linux, and takes half an hour',
   keys: 'order by key: a worker against a consumer that pulls, and a million messages behind one key',
   leases: 'leases against pulling, 200 workers on one queue, and a worker that hangs',
   worker: 'rate and latency of a worker with three broker groups, relative to one',

@@ -3,20 +3,14 @@ import { until } from '@ledgermq/harness';
 import { RequestCode } from '@ledgermq/protocol';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sum, type Verdict } from '../report.ts';
-import type { MemberKind } from './members-program.ts';
+import { LEASED_RETRIES, PULLED_RETRIES } from './due-retries.ts';
+import type { CaseOptions, FleetCase } from './fleet-case.ts';
+import type { MemberKind } from './fleet-member.ts';
+import { ABANDONED_GROUPS, MEMBERSHIPS } from './large-tables.ts';
+import { GRPC_CONSUMERS, manyGroups, reconnecting } from './many-readers.ts';
+import { PASSING_CLIENTS, PASSING_TOPICS } from './turnover.ts';
 import { checkImitation } from './real-consumers.ts';
 import type { Observed, ObservedSends, Stage } from './stage.ts';
-
-export interface CaseOptions {
-  readonly clients: number;
-  /** For files of the case. */
-  readonly directory: string;
-  /** The folder `bench` of this tree, also if another checkout is measured. */
-  readonly benchRoot: string;
-}
-
-/** Gets a new cluster. */
-type FleetCase = (stage: Stage, size: CaseOptions) => Promise<Verdict[]>;
 
 /** The longest interval of a client. Starts are spread over it, so that the periodic requests of a fleet are even. */
 const PERIOD_MS = 30_000;
@@ -27,14 +21,24 @@ const AFTERMATH_MS = 10_000;
 const TAKEOVER_MS_MAX = 120_000;
 
 export const FLEET_CASES: Readonly<Record<string, FleetCase>> = {
-  imitation: (stage, { directory, benchRoot }) => checkImitation(stage, directory, benchRoot),
-  failover: async (stage, { clients }) => [
-    ...(await idle(stage, 'Java', clients)),
-    ...(await failOver(stage)),
-  ],
-  workers: (stage, { clients }) => idle(stage, 'Worker', clients),
-  consumers: (stage, { clients }) => idle(stage, 'Consumer', clients),
-  deploy,
+  imitation: { run: (stage, { directory, benchRoot }) => checkImitation(stage, directory, benchRoot) },
+  failover: {
+    run: async (stage, { clients }) => [...(await idle(stage, 'Java', clients)), ...(await failOver(stage))],
+  },
+  workers: { run: (stage, { clients }) => idle(stage, 'Worker', clients) },
+  consumers: { run: (stage, { clients }) => idle(stage, 'Consumer', clients) },
+  deploy: { run: deploy },
+  memberships: MEMBERSHIPS,
+  'abandoned-groups': ABANDONED_GROUPS,
+  'pulling-groups': manyGroups('Java'),
+  'leasing-groups': manyGroups('Worker'),
+  'passing-clients': PASSING_CLIENTS,
+  'passing-topics': PASSING_TOPICS,
+  'leased-retries': LEASED_RETRIES,
+  'pulled-retries': PULLED_RETRIES,
+  grpc: GRPC_CONSUMERS,
+  'tls-java': reconnecting('Java'),
+  'tls-workers': reconnecting('Worker'),
 };
 
 async function idle(stage: Stage, kind: MemberKind, clients: number): Promise<Verdict[]> {

@@ -1,3 +1,15 @@
+export type MemberKind = 'Java' | 'gRPC' | 'Worker' | 'Consumer';
+
+export interface MemberSpec {
+  readonly kind: MemberKind;
+  readonly namesrvAddr: string;
+  readonly grpcAddress?: string | undefined;
+  /** Set if the cluster uses TLS. */
+  readonly ca?: string | undefined;
+  readonly group: string;
+  readonly topic: string;
+}
+
 /** One client of a fleet. */
 export interface FleetMember {
   start(): Promise<unknown>;
@@ -13,7 +25,7 @@ export interface Counts {
   notices: number;
   /** Connections that a gateway or name server has closed. */
   closed: number;
-  /** The different messages that have arrived. */
+  /** The different messages that have arrived, once for each consumer group. */
   deliveries: number;
   /** The longest time from the start of a send to its first delivery. */
   deliveryMsMax: number;
@@ -49,7 +61,7 @@ export function addCounts(a: Counts, b: Counts): Counts {
 
 /** Collects the `Counts` of the clients in one process. */
 export class Tally {
-  readonly #delivered = new Set<number>();
+  readonly #delivered = new Map<string, Set<number>>();
   #counts = noCounts();
 
   /** Returns the counts since the last call. */
@@ -75,10 +87,11 @@ export class Tally {
     this.#counts.closed += 1;
   }
 
-  delivery(body: Buffer): void {
+  delivery(group: string, body: Buffer): void {
     const number = body.readDoubleBE(8);
-    if (this.#delivered.has(number)) return;
-    this.#delivered.add(number);
+    const delivered = this.#delivered.get(group) ?? new Set();
+    if (delivered.has(number)) return;
+    this.#delivered.set(group, delivered.add(number));
     this.#counts.deliveries += 1;
     this.#counts.deliveryMsMax = Math.max(this.#counts.deliveryMsMax, Date.now() - body.readDoubleBE(0));
   }

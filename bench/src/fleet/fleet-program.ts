@@ -2,7 +2,8 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Verdict } from '../report.ts';
-import { FLEET_CASES, type CaseOptions } from './cases.ts';
+import { FLEET_CASES } from './cases.ts';
+import type { CaseOptions, FleetCase } from './fleet-case.ts';
 import { Stage } from './stage.ts';
 
 export interface FleetOrder extends CaseOptions {
@@ -10,11 +11,12 @@ export interface FleetOrder extends CaseOptions {
   readonly brokerGroups: number;
 }
 
-async function run(order: FleetOrder): Promise<Verdict[]> {
-  await using stage = await Stage.start(order.directory, order.brokerGroups);
-  return (await FLEET_CASES[order.name]?.(stage, order)) ?? [];
+async function runCase(order: FleetOrder): Promise<Verdict[]> {
+  const { setup, run } = FLEET_CASES[order.name] as FleetCase;
+  await using stage = await Stage.start(order.directory, order.brokerGroups, setup);
+  return await run(stage, order);
 }
 
 const [line] = (await once(createInterface({ input: process.stdin }), 'line')) as [string];
-console.log(JSON.stringify({ verdicts: await run(JSON.parse(line) as FleetOrder) }));
+console.log(JSON.stringify({ verdicts: await runCase(JSON.parse(line) as FleetOrder) }));
 process.exit(0);

@@ -9,6 +9,7 @@ import {
   type RemotingCommand,
 } from '@ledgermq/protocol';
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 
 export type Fields = Readonly<Record<string, string>>;
 
@@ -29,16 +30,27 @@ interface Channel {
 }
 
 const TIMEOUT_MS = 3_000;
+/** For a client whose requests are not counted. */
+export const NO_EVENTS: ConnectionEvents = {
+  onRequest: () => undefined,
+  onNotice: () => undefined,
+  onClosed: () => undefined,
+  onReopened: () => undefined,
+};
+/** Java does not check the certificate by default, so all clients can share one context. */
+let secureContext: SecureContext | undefined;
 
 /** The connections of one imitated Java client. As there, the first request opens a connection, and nothing pings or repeats. */
 export class JavaConnections {
   readonly #events: ConnectionEvents;
+  readonly #tls: boolean;
   readonly #channels = new Map<string, Channel>();
   readonly #everOpen = new Set<string>();
   #opaque = 0;
   #closed = false;
 
-  constructor(events: ConnectionEvents) {
+  constructor(events: ConnectionEvents, tls: boolean = false) {
+    this.#tls = tls;
     this.#events = events;
   }
 
@@ -83,13 +95,21 @@ export class JavaConnections {
 
   #open(address: string): Channel {
     const [host = '', port] = address.split(':');
-    const socket = connect({ host, port: Number(port), noDelay: true });
+    const target = { host, port: Number(port) };
+    const socket: Socket = this.#tls
+      ? connectTls({
+          ...target,
+          secureContext: (secureContext ??= createSecureContext()),
+          rejectUnauthorized: false,
+        })
+      : connect(target);
+    socket.setNoDelay(true);
     const channel: Channel = { socket, waiting: new Map() };
     const decoder = new FrameDecoder({ frameBytesMax: FRAME_BYTES_MAX });
     let wasOpen = false;
     this.#channels.set(address, channel);
     socket.on('error', () => undefined);
-    socket.on('connect', () => {
+    socket.on(this.#tls ? 'secureConnect' : 'connect', () => {
       wasOpen = true;
       if (this.#everOpen.has(address)) this.#events.onReopened(address);
       this.#everOpen.add(address);

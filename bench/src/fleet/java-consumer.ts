@@ -9,7 +9,7 @@ import {
 } from '@ledgermq/protocol';
 import { allocateQueuesAveragely } from '@ledgermq/protocol/internal';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FleetMember, Tally } from './fleet-member.ts';
+import type { FleetMember, MemberSpec, Tally } from './fleet-member.ts';
 import { JavaConnections, type Fields } from './java-connections.ts';
 
 /** The defaults of RocketMQ's Java client 5.3. */
@@ -47,25 +47,28 @@ export class JavaConsumer implements FleetMember {
   #mustRebalance = false;
   #stopped = false;
 
-  constructor(namesrvAddr: string, group: string, topic: string, id: string, tally: Tally) {
+  constructor({ namesrvAddr, group, topic, ca }: MemberSpec, id: string, tally: Tally) {
     this.#namesrvAddr = namesrvAddr;
     this.#group = group;
     this.#id = `127.0.0.1@${id}`;
     this.#tally = tally;
     this.#topics = [topic, `%RETRY%${group}`];
-    this.#connections = new JavaConnections({
-      onRequest: (code) => tally.request(code),
-      onClosed: (address) => {
-        if (!this.#slaveAddresses.has(address)) tally.closed();
+    this.#connections = new JavaConnections(
+      {
+        onRequest: (code) => tally.request(code),
+        onClosed: (address) => {
+          if (!this.#slaveAddresses.has(address)) tally.closed();
+        },
+        onNotice: () => {
+          tally.notice();
+          this.#rebalanceSoon();
+        },
+        onReopened: (address) => {
+          if (address !== namesrvAddr) void this.#heartbeat(address).then(() => this.#rebalanceSoon());
+        },
       },
-      onNotice: () => {
-        tally.notice();
-        this.#rebalanceSoon();
-      },
-      onReopened: (address) => {
-        if (address !== namesrvAddr) void this.#heartbeat(address).then(() => this.#rebalanceSoon());
-      },
-    });
+      ca !== undefined,
+    );
   }
 
   async start(): Promise<void> {
@@ -123,23 +126,7 @@ export class JavaConsumer implements FleetMember {
   }
 
   async #heartbeat(address: string): Promise<void> {
-    const all = { classFilterMode: false, codeSet: [], expressionType: 'TAG', subString: '*', tagsSet: [] };
-    const consumer = {
-      consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET',
-      consumeType: 'CONSUME_PASSIVELY',
-      groupName: this.#group,
-      messageModel: 'CLUSTERING',
-      subscriptionDataSet: this.#topics.map((topic) => ({ ...all, subVersion: this.#subVersion, topic })),
-      unitMode: false,
-    };
-    const heartbeat = {
-      clientID: this.#id,
-      consumerDataSet: [consumer],
-      heartbeatFingerprint: 0,
-      producerDataSet: [{ groupName: 'CLIENT_INNER_PRODUCER' }],
-      withoutSub: false,
-    };
-    const body = Buffer.from(JSON.stringify(heartbeat));
+    const body = heartbeatOf(this.#id, [{ group: this.#group, topics: this.#topics }], this.#subVersion);
     await this.#connections.request(address, RequestCode.HEART_BEAT, {}, { body });
   }
 
@@ -241,7 +228,7 @@ export class JavaConsumer implements FleetMember {
       }
       if (this.#owned.get(keyOf(queue)) !== queue) return;
       queue.offset = Number(next);
-      for (const { body } of readRecords(response.body)) this.#tally.delivery(body);
+      for (const { body } of readRecords(response.body)) this.#tally.delivery(this.#group, body);
     }
   }
 
@@ -257,6 +244,30 @@ export class JavaConsumer implements FleetMember {
   #addressOf({ brokerName }: MessageQueue): string {
     return this.#brokers.get(brokerName)?.get(MASTER_ID) ?? '';
   }
+}
+
+/** The body of the heartbeat of a client with these push consumers. */
+export function heartbeatOf(
+  clientID: string,
+  consumers: readonly { readonly group: string; readonly topics: readonly string[] }[],
+  subVersion: number,
+): Buffer {
+  const all = { classFilterMode: false, codeSet: [], expressionType: 'TAG', subString: '*', tagsSet: [] };
+  const heartbeat = {
+    clientID,
+    consumerDataSet: consumers.map(({ group, topics }) => ({
+      consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET',
+      consumeType: 'CONSUME_PASSIVELY',
+      groupName: group,
+      messageModel: 'CLUSTERING',
+      subscriptionDataSet: topics.map((topic) => ({ ...all, subVersion, topic })),
+      unitMode: false,
+    })),
+    heartbeatFingerprint: 0,
+    producerDataSet: [{ groupName: 'CLIENT_INNER_PRODUCER' }],
+    withoutSub: false,
+  };
+  return Buffer.from(JSON.stringify(heartbeat));
 }
 
 function keyOf({ topic, brokerName, queueId }: MessageQueue): string {

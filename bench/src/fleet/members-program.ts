@@ -1,19 +1,9 @@
 /** Runs some clients of a fleet. Each line of its input is a `MembersOrder`, which it answers with the `Counts` since the last one. */
-import { Consumer, Worker, type MessageExt } from '@ledgermq/client';
 import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Tally, type FleetMember } from './fleet-member.ts';
-import { JavaConsumer } from './java-consumer.ts';
-
-export type MemberKind = 'Java' | 'Worker' | 'Consumer';
-
-export interface MemberSpec {
-  readonly kind: MemberKind;
-  readonly namesrvAddr: string;
-  readonly group: string;
-  readonly topic: string;
-}
+import { Tally, type FleetMember, type MemberSpec } from './fleet-member.ts';
+import { memberOf } from './members.ts';
 
 export type MembersOrder =
   /** Starts these clients evenly over this time. */
@@ -26,20 +16,6 @@ export type MembersOrder =
 const LENGTH_BYTES = 4;
 const tally = new Tally();
 let running: { readonly spec: MemberSpec; member: FleetMember }[] = [];
-let started = 0;
-
-function memberOf({ kind, namesrvAddr, group, topic }: MemberSpec): FleetMember {
-  // Like process ids, these give no order to the members of a group.
-  const id = `${Math.floor(Math.random() * 1e6)}#${process.pid}${(started += 1)}`;
-  if (kind === 'Java') return new JavaConsumer(namesrvAddr, group, topic, id, tally);
-  const options = { namesrvAddr, logger: false } as const;
-  const handler = ({ body }: MessageExt): void => tally.delivery(body);
-  const client =
-    kind === 'Worker'
-      ? new Worker(group, options).subscribe(topic, handler)
-      : new Consumer(group, options).subscribe(topic, handler);
-  return { start: () => client.start(), stop: () => client.shutdown() };
-}
 
 async function evenly<Item>(
   items: readonly Item[],
@@ -52,14 +28,14 @@ async function evenly<Item>(
 async function obey(order: MembersOrder): Promise<void> {
   if ('start' in order) {
     await evenly(order.start, order.overMs, (spec) => {
-      const member = memberOf(spec);
+      const member = memberOf(spec, tally);
       running.push({ spec, member });
       return member.start();
     });
   } else if ('restartOverMs' in order) {
     await evenly(running, order.restartOverMs, async (one) => {
       await one.member.stop();
-      one.member = memberOf(one.spec);
+      one.member = memberOf(one.spec, tally);
       await one.member.start();
     });
   } else if ('stop' in order) {

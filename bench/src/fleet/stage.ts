@@ -1,17 +1,28 @@
 import { DefaultMQAdmin, type MessageQueue } from '@ledgermq/client';
 import { cpuSeconds, type LocalCluster } from '@ledgermq/cluster';
+import { startCluster, waitForRoutes, type ClusterOptions } from '@ledgermq/harness/cluster';
 import { decodeTopicRoute, MASTER_ID, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { QUEUES_PER_BROKER, startBenchCluster, TOPIC } from '../bench-cluster.ts';
+import { QUEUES_PER_BROKER } from '../bench-cluster.ts';
 import { LineProgram } from '../java/processes.ts';
 import type { LatencySummary } from '../latencies.ts';
 import { sum } from '../report.ts';
 import { sendBeside } from '../steady-sends.ts';
-import { addCounts, noCounts, timedBody, type Counts } from './fleet-member.ts';
-import { JavaConnections } from './java-connections.ts';
-import type { MemberKind, MembersOrder, MemberSpec } from './members-program.ts';
+import {
+  addCounts,
+  noCounts,
+  timedBody,
+  type Counts,
+  type MemberKind,
+  type MemberSpec,
+} from './fleet-member.ts';
+import { JavaConnections, NO_EVENTS } from './java-connections.ts';
+import type { MembersOrder } from './members-program.ts';
+import { probeServers } from './server-readings.ts';
 
 export const GROUP_SIZE = 10;
 const NODES = 3;
@@ -22,6 +33,15 @@ const TOPICS_AT_ONCE = 16;
 const SENDS_PER_SECOND = 100;
 /** How long the last deliveries are awaited. */
 const DELIVERY_MS_MAX = 30_000;
+
+/** How the cluster of a case differs from the default. */
+export interface StageSetup extends Pick<
+  ClusterOptions,
+  'tls' | 'grpc' | 'testControl' | 'broker' | 'patientFollowers'
+> {
+  /** Whether `readServers` works. A reading blocks its server, so this is also the default of `patientFollowers`. */
+  readonly probed?: boolean;
+}
 
 /** What happened during some work. */
 export interface Observed extends Counts {
@@ -43,44 +63,61 @@ export class Stage implements AsyncDisposable {
   readonly #queues: MessageQueue[] = [];
   readonly #masters = new Map<string, string>();
   readonly #keyPrefix = randomBytes(10).toString('hex').toUpperCase();
-  readonly #sender = new JavaConnections({
-    onRequest: () => undefined,
-    onNotice: () => undefined,
-    onClosed: () => undefined,
-    onReopened: () => undefined,
-  });
+  readonly #sender: JavaConnections;
   #sent = 0;
 
   private constructor(cluster: LocalCluster) {
     this.cluster = cluster;
+    this.#sender = new JavaConnections(NO_EVENTS, cluster.tlsFiles !== null);
   }
 
-  static async start(directory: string, brokerGroups: number): Promise<Stage> {
-    const settings = { logLevel: 'info' };
-    return new Stage(
-      await startBenchCluster(directory, 'SYNC_FLUSH', brokerGroups, settings, NODES, [], 'raft', true),
-    );
+  static async start(
+    directory: string,
+    groups: number,
+    { probed = false, ...setup }: StageSetup = {},
+  ): Promise<Stage> {
+    if (probed) probeServers();
+    const dataDir = mkdtempSync(join(directory, 'cluster-'));
+    const shape = { nodes: NODES, groups, gateway: true, patientFollowers: probed };
+    const cluster = await startCluster({
+      ...shape,
+      dataDir,
+      ephemeral: true,
+      needsDiskSpace: true,
+      ...setup,
+    });
+    await waitForRoutes(cluster);
+    return new Stage(cluster);
+  }
+
+  /** A client of this cluster. */
+  specOf(kind: MemberKind, group: string, topic: string): MemberSpec {
+    const { namesrvAddr, layout, tlsFiles } = this.cluster;
+    const ca = tlsFiles === null ? undefined : readFileSync(tlsFiles.ca, 'utf8');
+    return { kind, namesrvAddr, grpcAddress: layout.grpcAddress, ca, group, topic };
   }
 
   /** Creates topics with four queues in each broker group. The sender takes their queues in turn. */
   async createTopics(topics: readonly string[]): Promise<void> {
-    await using admin = new DefaultMQAdmin({ namesrvAddr: this.cluster.namesrvAddr });
+    await using admin = new DefaultMQAdmin({
+      namesrvAddr: this.cluster.namesrvAddr,
+      tls: this.cluster.clientTls,
+    });
     const options = { queues: this.cluster.layout.groups.length * QUEUES_PER_BROKER };
     for (let at = 0; at < topics.length; at += TOPICS_AT_ONCE) {
       const some = topics.slice(at, at + TOPICS_AT_ONCE);
       const created = await Promise.all(some.map((topic) => admin.ensureTopic(topic, options)));
       this.#queues.push(...created.flatMap(({ queues }) => queues));
     }
-    await this.#findMasters(topics[0] ?? TOPIC);
+    await this.#findMasters(topics[0] ?? '');
   }
 
   /** Starts clients in groups of ten with a topic each, and resolves when every `start` has. */
   async startGroups(kind: MemberKind, clients: number, overMs: number): Promise<Observed> {
     const names = Array.from({ length: clients }, (_, at) => `fleet_${Math.floor(at / GROUP_SIZE)}`);
     await this.createTopics([...new Set(names)]);
-    const { namesrvAddr } = this.cluster;
     return this.startMembers(
-      names.map((name) => ({ kind, namesrvAddr, group: name, topic: name })),
+      names.map((name) => this.specOf(kind, name, name)),
       overMs,
     );
   }
@@ -121,15 +158,21 @@ export class Stage implements AsyncDisposable {
     };
   }
 
-  /** Like `observe`, beside steady sends. Their deliveries are awaited. */
-  async observeSends(work: () => Promise<Counts | void>): Promise<ObservedSends> {
+  /** Like `observe`, beside steady sends. Their deliveries are awaited, in as many consumer groups as each topic has. */
+  async observeSends(
+    work: () => Promise<Counts | void>,
+    {
+      perSecond = SENDS_PER_SECOND,
+      groups = 1,
+    }: { readonly perSecond?: number; readonly groups?: number } = {},
+  ): Promise<ObservedSends> {
     let result = { sends: { count: 0 } as LatencySummary, failed: 0 };
     const observed = await this.observe(async () => {
-      const { result: taken, ...sent } = await sendBeside(work(), SENDS_PER_SECOND, () => this.#send());
+      const { result: taken, ...sent } = await sendBeside(work(), perSecond, () => this.#send());
       result = sent;
       let counts = taken ?? noCounts();
       const deadline = performance.now() + DELIVERY_MS_MAX;
-      while (counts.deliveries < sent.sends.count && performance.now() < deadline) {
+      while (counts.deliveries < sent.sends.count * groups && performance.now() < deadline) {
         await delay(200);
         counts = addCounts(counts, await this.order({ count: true }));
       }
