@@ -26,7 +26,7 @@ export interface TrafficStatsPorts {
 
 /**
  * Maximum number of (group, topic) pairs that are counted. Further pairs are included only in the totals, until a pair
- * has been idle for a day.
+ * has been idle for a day, or its topic has been deleted.
  */
 const PAIRS_MAX = 20_000;
 /** Topics sampled in one event-loop iteration. */
@@ -56,21 +56,21 @@ class TrafficCounter implements Traffic {
 /** One kind of traffic between topics and consumer groups. */
 class PairTable {
   readonly #history: TrafficHistory;
-  readonly #incarnationOf: TrafficStatsPorts['incarnationOf'];
+  readonly #ports: Pick<TrafficStatsPorts, 'received' | 'incarnationOf'>;
   /** By topic and group. */
   readonly #counters = new Map<string, Map<string, TrafficCounter>>();
   #size = 0;
   readonly total: TrafficCounter;
 
-  constructor(history: TrafficHistory, incarnationOf: TrafficStatsPorts['incarnationOf']) {
-    this.#incarnationOf = incarnationOf;
+  constructor(history: TrafficHistory, ports: Pick<TrafficStatsPorts, 'received' | 'incarnationOf'>) {
+    this.#ports = ports;
     this.#history = history;
     this.total = new TrafficCounter(history.newSamples());
   }
 
   get(topic: string, group: string): TrafficCounter | undefined {
     const counter = this.#counters.get(topic)?.get(group);
-    return counter?.incarnation === this.#incarnationOf(topic, group) ? counter : undefined;
+    return counter?.incarnation === this.#ports.incarnationOf(topic, group) ? counter : undefined;
   }
 
   add(topic: string, group: string, messages: number, bytes: number): void {
@@ -82,7 +82,7 @@ class PairTable {
     }
     if (this.#counters.get(topic)?.delete(group) === true) this.#size -= 1;
     if (this.#size >= PAIRS_MAX) return;
-    const counter = new TrafficCounter(this.#history.newSamples(), this.#incarnationOf(topic, group));
+    const counter = new TrafficCounter(this.#history.newSamples(), this.#ports.incarnationOf(topic, group));
     counter.add(messages, bytes);
     const ofTopic = this.#counters.get(topic);
     if (ofTopic === undefined) this.#counters.set(topic, new Map([[group, counter]]));
@@ -93,8 +93,10 @@ class PairTable {
   sample(places: readonly number[], now: number): void {
     this.#history.store(this.total.samples, places, this.total);
     for (const [topic, groups] of this.#counters) {
+      const isDeleted = this.#ports.received(topic) === undefined;
       for (const [group, counter] of groups) {
-        if (this.#history.since(counter.samples, counter, now, 'day').requests === 0) {
+        const isGone = isDeleted || counter.incarnation !== this.#ports.incarnationOf(topic, group);
+        if (isGone || this.#history.since(counter.samples, counter, now, 'day').requests === 0) {
           groups.delete(group);
           this.#size -= 1;
         } else {
@@ -121,8 +123,8 @@ export class TrafficStats {
   readonly #received = new WeakMap<Traffic, TrafficSamples>();
   readonly #allReceived: TrafficSamples = this.#history.newSamples();
   readonly #delivered: TrafficSamples = this.#history.newSamples();
-  readonly #pulled = new PairTable(this.#history, (...pair) => this.#ports.incarnationOf(...pair));
-  readonly #sentBack = new PairTable(this.#history, (...pair) => this.#ports.incarnationOf(...pair));
+  readonly #pulled: PairTable;
+  readonly #sentBack: PairTable;
   readonly #missed = new TrafficCounter(this.#history.newSamples());
   readonly #none = new TrafficCounter(this.#history.newSamples());
   readonly #dailyReceived: DailyCount;
@@ -141,6 +143,8 @@ export class TrafficStats {
 
   constructor(ports: TrafficStatsPorts) {
     this.#ports = ports;
+    this.#pulled = new PairTable(this.#history, ports);
+    this.#sentBack = new PairTable(this.#history, ports);
     this.#dailyReceived = new DailyCount(ports.hour());
     this.#dailyPulled = new DailyCount(ports.hour());
     this.sample();

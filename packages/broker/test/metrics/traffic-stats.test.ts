@@ -106,6 +106,7 @@ test('a topic that was created again starts from zero', (t) => {
 
 test('pulls are counted by topic and group, until the pair is idle for a day', (t) => {
   const world = new World();
+  world.receive('T', 40);
   world.stats.addPulled('T', 'g', 30, 3_000);
   world.stats.addPulled('T', 'g', 10, 1_000);
   world.stats.addPulled('T', 'h', 1, 1);
@@ -123,6 +124,25 @@ test('pulls are counted by topic and group, until the pair is idle for a day', (
   world.pass(26 * HOUR);
   t.is(world.stats.pulledBy('T', 'g')('day').messages, 0);
 });
+
+for (const [what, change] of [
+  ['deleted', (world: World) => world.topics.delete('old')],
+  ['created again', (world: World) => (world.incarnation += 1)],
+] as const) {
+  test(`the pairs of a topic that was ${what} make room for others`, (t) => {
+    const world = new World();
+    for (const topic of ['old', 'new']) world.receive(topic, 1);
+    const pullNew = (): number => {
+      world.pass(10 * SECOND);
+      world.stats.addPulled('new', 'g', 1, 1);
+      return world.stats.pulledBy('new', 'g')('minute').messages;
+    };
+    for (let i = 0; i < 20_000; i += 1) world.stats.addPulled('old', `g${i}`, 1, 1);
+    t.is(pullNew(), 0);
+    change(world);
+    t.is(pullNew(), 1);
+  });
+}
 
 test('counts at midnight', (t) => {
   const world = new World();
