@@ -23,15 +23,15 @@ export interface TopicsReporterPorts {
 /** With more, the digest would not fit into a fact. */
 const TOPICS_MAX = 2_000;
 const DIGEST_CHARS_MAX = 15_500;
-/** Every node saves each fact, so the changes beyond this number in a period share one. */
-const FACTS_PER_PERIOD = 10;
+/** A digest reads all topics, and every node saves each fact. So the changes beyond this number in a period share one. */
+const CHANGES_PER_PERIOD = 10;
 const PERIOD_MS = 1_000;
 
 /** Keeps a digest of a master's topics in the cluster's state, from which the other broker groups know them while it is down. */
 export class TopicsReporter {
   readonly #ports: TopicsReporterPorts;
   #period: TimerHandle | null = null;
-  #factsLeft = FACTS_PER_PERIOD;
+  #changesLeft = CHANGES_PER_PERIOD;
   #latest: {
     readonly version: DataVersion;
     readonly permission: number;
@@ -47,19 +47,21 @@ export class TopicsReporter {
   look(): void {
     const { state, replica, incarnation, clock } = this.#ports;
     const name = replica.brokerName;
-    if (this.#factsLeft === 0 || this.#stopped) return;
+    if (this.#changesLeft === 0 || this.#stopped) return;
     if (!replica.leadership.current().leading || !supports(replica, 'topicFacts')) return;
     const { topology } = state;
     if (topology.group(name)?.incarnation !== incarnation) return;
+    const known = this.#latest;
     const digest = topology.groups.length < 2 ? null : this.#digest();
-    if (digest === topology.topicDigest(name)) return;
-    this.#factsLeft -= 1;
+    const isNews = digest !== topology.topicDigest(name);
+    if (!isNews && this.#latest === known) return;
+    this.#changesLeft -= 1;
     this.#period ??= clock.setTimer(PERIOD_MS, () => {
       this.#period = null;
-      this.#factsLeft = FACTS_PER_PERIOD;
+      this.#changesLeft = CHANGES_PER_PERIOD;
       this.look();
     });
-    state.state([{ kind: 'topics', name, incarnation, digest }]);
+    if (isNews) state.state([{ kind: 'topics', name, incarnation, digest }]);
   }
 
   stop(): void {
