@@ -1,6 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { TASK_GRANTS } from '@ledgermq/admin/internal';
-import { DefaultMQAdmin, DefaultMQPushConsumer, TransactionMQProducer, type ClientOptions } from '@ledgermq/client';
+import {
+  DefaultMQAdmin,
+  DefaultMQPushConsumer,
+  TransactionMQProducer,
+  type ClientOptions,
+} from '@ledgermq/client';
 import { Administration, brokerState, Cluster } from '@ledgermq/client/internal';
 import { retryUntil, type RunResult } from '@ledgermq/harness';
 import { startCluster, waitForRoutes, type TestCluster } from '@ledgermq/harness/cluster';
@@ -19,7 +24,10 @@ function userOf(task: string): string {
   return task.replaceAll(' ', '_');
 }
 
-async function createUser(name: string, grants: readonly [resource: string, actions: string][]): Promise<void> {
+async function createUser(
+  name: string,
+  grants: readonly [resource: string, actions: string][],
+): Promise<void> {
   const entries = grants.map(([resource, actions]) => ({
     resource,
     actions: actions.split(','),
@@ -196,7 +204,8 @@ test.serial('the grants that the page lists for the methods of Admin suffice', a
   t.like(await adminFor('explain').explain(String(sent?.['msgId']), 'G'), { state: 'not-reached' });
   t.true((await adminFor('topics').topics()).includes('T'));
   t.true((await adminFor('groups').groups()).some(({ group }) => group === 'G'));
-  for (const method of ['describeTopic', 'purgeTopic', 'deleteTopic'] as const) await adminFor(method)[method]('T');
+  for (const method of ['describeTopic', 'purgeTopic', 'deleteTopic'] as const)
+    await adminFor(method)[method]('T');
   t.deepEqual([...called].sort(), [...admins.keys()].sort());
 });
 
