@@ -20,7 +20,7 @@ import { ClientSession, type SessionClient, type SessionPorts } from './relay/cl
 import { GrpcPort, type GrpcOptions } from './grpc/grpc-port.ts';
 import { LocalClient, type ClientEnds, type LocalClientEvents, type Relay } from './relay/local-client.ts';
 import { MasterFinder } from './members/master-finder.ts';
-import { IdleMoves } from './relay/idle-moves.ts';
+import { LinkQueue } from './relay/link-queue.ts';
 import { RELAYED_FRAME_BYTES_MAX } from './relay/node-link.ts';
 import { RelayBacklog } from './relay/relay-backlog.ts';
 
@@ -241,8 +241,11 @@ class Entrance implements GroupFigures {
         });
       }
       const sessions = [...this.#sessions.values()];
-      for (const session of sessions) if (session.hasPendingSends) session.followMaster();
-      for (const session of sessions) if (!session.hasPendingSends) session.followMaster();
+      for (const sends of [true, false]) {
+        for (const session of sessions) {
+          if (session.hasPendingSends === sends) tasks.add(() => session.followMaster());
+        }
+      }
     };
     this.#finder = new MasterFinder(brokerName, net, secret, onMaster, (member) => {
       logger.warn('connection to a node lost', { group: brokerName, node: joinHostPort(member) });
@@ -250,6 +253,7 @@ class Entrance implements GroupFigures {
     });
     const warnings = new ThrottledWarnings(logger, net.clock);
     const backlog = new RelayBacklog(memory.bytesMax / 4);
+    const linkQueues = new WeakMap<HostPort, LinkQueue>();
     this.#ports = {
       net,
       memory,
@@ -263,9 +267,13 @@ class Entrance implements GroupFigures {
       stillAnswers: (target) => this.#finder.stillAnswers(target),
       isFollower: (target) => this.#finder.isFollower(target),
       watchOf: (target) => this.#finder.connectionTo(target),
+      queueOf: (target) => {
+        const queue = linkQueues.get(target) ?? new LinkQueue();
+        linkQueues.set(target, queue);
+        return queue;
+      },
       headerWriter: (target) => this.#finder.headerWriter(target),
       whenThereIsTime: (task) => tasks.add(task),
-      idleMoves: new IdleMoves(net.clock, (task) => tasks.add(task)),
     };
     const rejections = new RejectionLog(logger, net.clock, connectionsMax, (why) => {
       this.rejections.set(why, (this.rejections.get(why) ?? 0) + 1);

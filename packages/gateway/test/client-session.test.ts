@@ -36,7 +36,6 @@ test('a send that waits for a connection is not passed on after its client has l
     isFollower: () => false,
     headerWriter: () => writeProxyHeader,
     whenThereIsTime: (task) => later.push(task),
-    idleMoves: { add: (move) => void move(() => undefined), remove: () => undefined },
   });
   const send = encodeCommand(createRequest(RequestCode.SEND_MESSAGE, { topic: 'T' }, Buffer.from('body')));
   session.onFrames(new FrameDecoder({ frameBytesMax: 1_000 }).push(send));
@@ -65,7 +64,6 @@ test('a one-way send that finds no master in 20 s is reported, unlike a one-way 
     isFollower: () => false,
     headerWriter: () => writeProxyHeader,
     whenThereIsTime: (task) => task(),
-    idleMoves: { add: (move) => void move(() => undefined), remove: () => undefined },
   });
   for (const code of [RequestCode.SEND_MESSAGE, RequestCode.UPDATE_CONSUMER_OFFSET]) {
     const request = encodeCommand(asOneway(createRequest(code, { topic: 'T' })));
@@ -99,7 +97,6 @@ test('a send goes to a new master while the former one, which closed the connect
     isFollower: () => false,
     headerWriter: () => null,
     whenThereIsTime: (task) => task(),
-    idleMoves: { add: (move) => void move(() => undefined), remove: () => undefined },
   });
   t.teardown(() => session.end(null));
   const framesOf = (bytes: Buffer) => new FrameDecoder({ frameBytesMax: 1_000 }).push(bytes);

@@ -1,4 +1,5 @@
 import { createConnection } from 'node:net';
+import { setImmediate as turn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger, SystemClock } from '@ledgermq/platform';
 import {
@@ -16,7 +17,8 @@ import { freeClientPorts, NOT_LEADER, reclaimPort } from '@ledgermq/protocol/int
 import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledgermq/protocol/net';
 import { Gateway } from '../src/index.ts';
 import { metricsPage } from '../src/metrics-page.ts';
-import { MOVE_MS_MAX, MOVES_AT_ONCE } from '../src/relay/idle-moves.ts';
+import { OPENING_MAX } from '../src/relay/link-queue.ts';
+import { TURN_MS_MAX } from '../src/relay/node-link.ts';
 import { answer, FakeNode, type Received } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 
@@ -357,7 +359,7 @@ test('a new master first learns who the client is: its last heartbeat, and the g
 
 /** More clients than move at once. Each has sent a heartbeat, and waits in a long poll. */
 async function addIdleConsumers(t: ExecutionContext, { nodes: [master], port }: World): Promise<number> {
-  const count = MOVES_AT_ONCE + 10;
+  const count = OPENING_MAX + 10;
   const handler = { onFrames: () => undefined, onClose: () => undefined };
   master.onRequest = (received) =>
     received.command.code === RequestCode.PULL_MESSAGE ? undefined : answer(received);
@@ -371,7 +373,7 @@ async function addIdleConsumers(t: ExecutionContext, { nodes: [master], port }: 
   return count;
 }
 
-test('idle consumers move to a new master as it serves them, and a sender does not wait for them', async (t) => {
+test('idle consumers move to a new master as it serves them, and a sender overtakes them', async (t) => {
   const setting = await world(t);
   const { nodes, client } = setting;
   const [first, second] = nodes;
@@ -381,9 +383,14 @@ test('idle consumers move to a new master as it serves them, and a sender does n
     received.command.code === RequestCode.SEND_MESSAGE ? answer(received) : undefined;
   await first.kill();
   second.lead(2);
-  await second.until(() => heartbeats().length >= MOVES_AT_ONCE);
-  t.is((await send(client, 'at once')).code, ResponseCode.SUCCESS);
-  t.is(second.clients, MOVES_AT_ONCE + 1);
+  await second.until(() => heartbeats().length >= OPENING_MAX);
+  const heldBytes = setting.gateway.figures.memory.used;
+  const sent = send(client, 'urgent');
+  while (setting.gateway.figures.memory.used === heldBytes) await turn();
+  t.is(second.clients, OPENING_MAX);
+  answer(heartbeats()[0] as Received);
+  t.is((await sent).code, ResponseCode.SUCCESS);
+  t.true(second.clients <= OPENING_MAX + 2);
 
   for (const heartbeat of heartbeats()) answer(heartbeat);
   await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
@@ -395,8 +402,8 @@ test('clients that get no response from a new master do not keep the others from
   const count = await addIdleConsumers(t, setting);
   await first.kill();
   second.lead(2);
-  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === MOVES_AT_ONCE);
-  setting.clock.advance(MOVE_MS_MAX);
+  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === OPENING_MAX);
+  setting.clock.advance(TURN_MS_MAX);
   await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
   t.is(second.clients, count);
 });

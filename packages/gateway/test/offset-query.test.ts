@@ -34,7 +34,6 @@ class Client {
       isFollower: () => false,
       headerWriter: () => null,
       whenThereIsTime: (task) => task(),
-      idleMoves: { add: (move) => void move(() => undefined), remove: () => undefined },
     });
     t.teardown(() => this.session.end(null));
   }

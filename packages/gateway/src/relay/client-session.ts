@@ -35,9 +35,9 @@ import {
 import type { Connection, MemoryBudget, ProxiedConnection } from '@ledgermq/protocol/net';
 import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import type { HeaderWriter } from '../members/client-address.ts';
-import type { IdleMoves, Move } from './idle-moves.ts';
 import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
+import { Urgency } from './link-queue.ts';
 import { NodeLink, type NodeLinkPorts } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
 import { SendLimit } from './send-limit.ts';
@@ -69,7 +69,6 @@ export interface SessionPorts extends NodeLinkPorts {
   readonly headerWriter: (target: HostPort) => HeaderWriter | null;
   /** Spreads out the work for thousands of clients when a machine fails. */
   readonly whenThereIsTime: (task: () => void) => void;
-  readonly idleMoves: Pick<IdleMoves, 'add' | 'remove'>;
 }
 
 /** Time for a former master to respond to what it received before, unless it is known to forward that. */
@@ -129,8 +128,6 @@ export class ClientSession {
   #pausedSince: number | null = null;
   /** The node that has just closed the connection, until the reason is known. No request opens another one to it. */
   #closedBy: HostPort | null = null;
-  /** Ends the client's turn in `IdleMoves`. */
-  #onServed: (() => void) | null = null;
   #ended = false;
 
   constructor(client: SessionClient, ports: SessionPorts) {
@@ -282,8 +279,6 @@ export class ClientSession {
   end(error: Error | null): void {
     this.#ended = true;
     this.#deadlines?.stop();
-    this.#ports.idleMoves.remove(this.#move);
-    this.#onServed?.();
     for (const timer of this.#timers) this.#ports.net.clock.clearTimer(timer);
     for (const link of [this.#link, ...this.#formerLinks]) if (link !== null) this.#abandon(link, error);
     this.#ports.memory.give(this.#requests.bytes + this.#introduction.bytes);
@@ -299,23 +294,10 @@ export class ClientSession {
     else this.#ports.whenThereIsTime(close);
   }
 
-  /**
-   * Connects to the current master to send the client's requests. If there is no master, a running node holds them. A client that waits
-   * for nothing but long polls takes its turn among the idle ones.
-   */
+  /** Connects to the current master to send the client's requests. If there is no master, a running node holds them. */
   followMaster(): void {
-    const isUrgent = this.#requests.waitingOneway > 0 || this.#requests.some(({ code }) => !isPull(code));
-    if (isUrgent) this.#ports.whenThereIsTime(() => this.#move(() => undefined));
-    else this.#ports.idleMoves.add(this.#move);
-  }
-
-  readonly #move: Move = (onServed) => {
-    const before = this.#link;
     this.#follow(this.waits || this.#introduction.bytes > 0);
-    if (this.#link === null || this.#link === before) return false;
-    this.#onServed = onServed;
-    return true;
-  };
+  }
 
   /** Treats the connections to a node that has gone silently as if it had closed them. */
   cutLinksTo(node: HostPort): void {
@@ -379,7 +361,9 @@ export class ClientSession {
       onLost: (link: NodeLink) => this.#onLost(link),
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
-    const link = new NodeLink(target, header, events, this.#ports);
+    let urgency: Urgency = Urgency.idle;
+    for (const request of this.#requests.unanswered) if (urgencyOf(request) < urgency) urgency = urgencyOf(request);
+    const link = new NodeLink(target, header, urgency, events, this.#ports);
     this.#unnamedLink = header === null ? link : null;
     return link;
   }
@@ -390,6 +374,7 @@ export class ClientSession {
       const namesPort = this.#link === this.#unnamedLink && request.isSend === true;
       this.#link.write(frameOf(request, namesPort ? this.#client.remotePort : null));
     } else {
+      this.#link?.hurry(urgencyOf(request));
       this.#scan();
     }
   }
@@ -410,10 +395,6 @@ export class ClientSession {
 
   #onNodeFrames(frames: readonly Frame[], link: NodeLink): void {
     const now = this.#ports.net.clock.monotonic();
-    if (this.#onServed !== null && link === this.#link) {
-      this.#onServed();
-      this.#onServed = null;
-    }
     for (const frame of frames) {
       if (this.#ended) return;
       const head = peekRequest(frame) ?? decodeCommand(frame);
@@ -498,7 +479,7 @@ export class ClientSession {
       if (this.#ended || this.#link !== null) return;
       // A master that still serves others has closed the connection because of this client.
       if (nodeAnswers && link.target === this.#ports.target()) this.#client.close();
-      else this.followMaster();
+      else this.#ports.whenThereIsTime(() => this.followMaster());
     };
     this.#after(link.opened ? FAILURE_NOTICE_MS : RETRY_MS, () => {
       const mayBeBlamed = link.used && !link.wentSilent && this.#link === null;
@@ -613,6 +594,11 @@ function mayStayInChunk(frame: Buffer): boolean {
 
 function isPull(code: number): boolean {
   return BROKER_REQUESTS.get(code)?.longPoll === true;
+}
+
+function urgencyOf({ code, oneway }: HeldRequest): Urgency {
+  if (isSendCode(code)) return Urgency.send;
+  return oneway || isPull(code) ? Urgency.idle : Urgency.request;
 }
 
 function mayWaitForMaster(

@@ -88,12 +88,6 @@ export class HeldRequests {
     return false;
   }
 
-  /** Whether a request that waits for a response passes this test. */
-  some(test: (request: HeldRequest) => boolean): boolean {
-    for (const request of this.#byOpaque.values()) if (test(request)) return true;
-    return false;
-  }
-
   /** Requests that were sent over this connection, or, for null, that wait for one. */
   of(link: NodeLink | null): HeldRequest[] {
     return [...this.#byOpaque.values()].filter((request) => request.link === link);

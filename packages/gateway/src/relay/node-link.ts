@@ -1,3 +1,4 @@
+import type { TimerHandle } from '@ledgermq/platform';
 import type { Frame } from '@ledgermq/protocol';
 import { REMOTE_LIVENESS_MS, type FrameGate } from '@ledgermq/protocol/internal';
 import {
@@ -8,6 +9,7 @@ import {
   type NetPorts,
 } from '@ledgermq/protocol/net';
 import type { HostPort } from '@ledgermq/settings';
+import { Urgency, type Dial, type LinkQueue } from './link-queue.ts';
 
 export interface NodeLinkEvents {
   /** The connection is open, and the client's address was written to it. */
@@ -24,11 +26,15 @@ export interface NodeLinkPorts {
   readonly frameGate?: FrameGate;
   /** The connection over which the gateway watches this node; null unless it is up. */
   readonly watchOf?: (target: HostPort) => Connection | null;
+  /** Where the links to this node wait until they may connect. Default: they connect at once. */
+  readonly queueOf?: (target: HostPort) => LinkQueue;
 }
 
 /** Brokers can be configured for messages of up to 31 MiB. */
 export const RELAYED_FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 500;
+/** An open link keeps its turn until the node responds, but at most this long, because a long poll gets no response. */
+export const TURN_MS_MAX = 200;
 
 /** The connection of one client to one node, opened on its behalf. */
 export class NodeLink {
@@ -41,6 +47,12 @@ export class NodeLink {
   wentSilent = false;
   readonly #events: NodeLinkEvents;
   readonly #abort = new AbortController();
+  readonly #clock: NetPorts['clock'];
+  readonly #dial: Dial;
+  /** Null when the turn of this link is over. */
+  #queue: LinkQueue | null;
+  #urgency: Urgency;
+  #turnTimer: TimerHandle | null = null;
   #connection: Connection | null = null;
   #left = false;
   #hasSentOneway = false;
@@ -49,11 +61,14 @@ export class NodeLink {
   constructor(
     target: HostPort,
     header: Buffer | null,
+    urgency: Urgency,
     events: NodeLinkEvents,
-    { net, frameGate, watchOf }: NodeLinkPorts,
+    { net, frameGate, watchOf, queueOf }: NodeLinkPorts,
   ) {
     this.target = target;
     this.#events = events;
+    this.#clock = net.clock;
+    this.#urgency = urgency;
     // A probe for each link would fill the accept queue of a stalled node.
     const witness = (): Connection['pinger'] => watchOf?.(target)?.pinger ?? null;
     // A link rests, because each client has one. The watch of the node notices sooner when all are lost.
@@ -69,25 +84,32 @@ export class NodeLink {
       ...(witness()?.getsPongs === true ? { liveness } : {}),
     };
     const handler = {
-      onFrames: (frames: readonly Frame[]) => events.onFrames(frames, this),
+      onFrames: (frames: readonly Frame[]) => {
+ this.#endTurn();
+ events.onFrames(frames, this);
+},
       onClose: (_: Connection, error: Error | null) => {
         this.wentSilent = error instanceof ConnectionError && error.code === 'STALLED';
         this.#lost();
       },
     };
     const { host, port } = target;
-    connect(host, port, options, handler, CONNECT_TIMEOUT_MS, this.#abort.signal, net).then(
-      (connection) => {
-        if (this.#left) {
-          connection.close();
-          return;
-        }
-        this.#connection = connection;
-        this.opened = true;
-        events.onOpen(this);
-      },
-      () => this.#lost(),
-    );
+    this.#dial = () => {
+      connect(host, port, options, handler, CONNECT_TIMEOUT_MS, this.#abort.signal, net).then(
+        (connection) => this.#onOpen(connection),
+        () => this.#lost(),
+      );
+    };
+    this.#queue = queueOf?.(target) ?? null;
+    if (this.#queue === null) this.#dial();
+    else this.#queue.add(this.#dial, urgency);
+  }
+
+  /** The client now waits for this link with this urgency. */
+  hurry(urgency: Urgency): void {
+    if (urgency >= this.#urgency) return;
+    this.#urgency = urgency;
+    this.#queue?.add(this.#dial, urgency);
   }
 
   get open(): boolean {
@@ -113,6 +135,7 @@ export class NodeLink {
   /** The client has received all responses and disconnects normally. */
   leave(): void {
     this.#left = true;
+    this.#endTurn();
     this.#abort.abort();
     const pinger = this.#connection?.pinger ?? null;
     if (this.#hasSentOneway && pinger !== null) pinger.closeWhenRead();
@@ -125,6 +148,7 @@ export class NodeLink {
    */
   fail(why: string): void {
     this.#left = true;
+    this.#endTurn();
     this.#abort.abort();
     this.#connection?.reset(new Error(why));
   }
@@ -134,9 +158,31 @@ export class NodeLink {
     this.#connection?.reset(new ConnectionError('STALLED', 'the node is unreachable', true));
   }
 
+  #onOpen(connection: Connection): void {
+    if (this.#left) {
+      connection.close();
+      return;
+    }
+    this.#connection = connection;
+    this.opened = true;
+    // The response to a send waits for the disks, and shows nothing about the node's accept queue.
+    if (this.#urgency === Urgency.send) this.#endTurn();
+    else if (this.#queue !== null) this.#turnTimer = this.#clock.setTimer(TURN_MS_MAX, () => this.#endTurn());
+    this.#events.onOpen(this);
+  }
+
+  #endTurn(): void {
+    const queue = this.#queue;
+    if (queue === null) return;
+    this.#queue = null;
+    if (this.#turnTimer !== null) this.#clock.clearTimer(this.#turnTimer);
+    queue.remove(this.#dial);
+  }
+
   #lost(): void {
     if (this.#left) return;
     this.#left = true;
+    this.#endTurn();
     this.#events.onLost(this);
   }
 }
