@@ -1,5 +1,4 @@
 import { createConnection } from 'node:net';
-import { setImmediate as turn } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger, SystemClock } from '@ledgermq/platform';
 import {
@@ -18,7 +17,6 @@ import { connect, CONNECTION_DEFAULTS, isPortFree, type Connection } from '@ledg
 import { Gateway } from '../src/index.ts';
 import { metricsPage } from '../src/metrics-page.ts';
 import { OPENING_MAX } from '../src/relay/link-queue.ts';
-import { TURN_MS_MAX } from '../src/relay/node-link.ts';
 import { answer, FakeNode, type Received } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 
@@ -384,13 +382,8 @@ test('idle consumers move to a new master as it serves them, and a sender overta
   await first.kill();
   second.lead(2);
   await second.until(() => heartbeats().length >= OPENING_MAX);
-  const heldBytes = setting.gateway.figures.memory.used;
-  const sent = send(client, 'urgent');
-  while (setting.gateway.figures.memory.used === heldBytes) await turn();
-  t.is(second.clients, OPENING_MAX);
-  answer(heartbeats()[0] as Received);
-  t.is((await sent).code, ResponseCode.SUCCESS);
-  t.true(second.clients <= OPENING_MAX + 2);
+  t.is((await send(client, 'at once')).code, ResponseCode.SUCCESS);
+  t.is(second.clients, OPENING_MAX + 1);
 
   for (const heartbeat of heartbeats()) answer(heartbeat);
   await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
@@ -403,8 +396,7 @@ test('clients that get no response from a new master do not keep the others from
   await first.kill();
   second.lead(2);
   await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === OPENING_MAX);
-  setting.clock.advance(TURN_MS_MAX);
-  await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
+  await setting.clock.advanceUntil(second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count));
   t.is(second.clients, count);
 });
 

@@ -119,7 +119,7 @@ export class MasterFinder {
   /** Uses any member, and from then on replaces one that has stalled: only a running one tells consumers since when there is no master. */
   #takeDetour(): void {
     const up = [...this.#members.keys()].filter((member) => this.isUp(member) && !this.#isReplaced(member));
-    const running = up.filter((member) => this.connectionTo(member)?.pinger?.overdue !== true);
+    const running = up.filter((member) => this.connectionTo(member)?.pinger?.stalled !== true);
     const choices = running.length > 0 ? running : up;
     this.#detour = up.length === 0 ? null : this.#clock.setTimer(DETOUR_AFTER_MS, () => this.#takeDetour());
     this.#use(choices.find((member) => member === this.#target) ?? choices[0] ?? null);

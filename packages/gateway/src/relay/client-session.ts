@@ -7,6 +7,7 @@ import {
   isOneway,
   isResponse,
   peekRequest,
+  RequestCode,
   ResponseCode,
   type Frame,
   type RemotingCommand,
@@ -128,6 +129,9 @@ export class ClientSession {
   #pausedSince: number | null = null;
   /** The node that has just closed the connection, until the reason is known. No request opens another one to it. */
   #closedBy: HostPort | null = null;
+  #hasLeased = false;
+  /** The node of the last link that was open. */
+  #servedBy: HostPort | null = null;
   #ended = false;
 
   constructor(client: SessionClient, ports: SessionPorts) {
@@ -353,6 +357,7 @@ export class ClientSession {
       onOpen: (link: NodeLink) => {
         // A client that has left repeats its requests elsewhere.
         if (this.#ended || link !== this.#link) return;
+        this.#servedBy = target;
         const waiting = new Set(this.#requests.of(null).map(({ bytes }) => bytes));
         for (const bytes of this.#introduction.frames) if (!waiting.has(bytes)) link.write(bytes);
         this.#sendWaiting();
@@ -361,8 +366,10 @@ export class ClientSession {
       onLost: (link: NodeLink) => this.#onLost(link),
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
-    let urgency: Urgency = Urgency.idle;
-    for (const request of this.#requests.unanswered) if (urgencyOf(request) < urgency) urgency = urgencyOf(request);
+    // A master that has seen the connection of a worker close releases its messages, unless it returns at once.
+    let urgency: Urgency = this.#hasLeased && target === this.#servedBy ? Urgency.send : Urgency.idle;
+    for (const request of this.#requests.unanswered)
+      if (urgencyOf(request) < urgency) urgency = urgencyOf(request);
     const link = new NodeLink(target, header, urgency, events, this.#ports);
     this.#unnamedLink = header === null ? link : null;
     return link;
@@ -431,6 +438,8 @@ export class ClientSession {
       this.#refuse(request, code, commandOf(frame)?.remark ?? '');
     } else {
       if (request.isSend === true && isExecuted(code)) this.#noteStored(request, now);
+      if (request.code === RequestCode.LEDGERMQ_RECEIVE_MESSAGES && frame.body.length > 0)
+        this.#hasLeased = true;
       this.#forget(this.#requests.take(opaque), now);
       if (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(commandOf(frame)?.remark))
         this.#noteFailure(request);

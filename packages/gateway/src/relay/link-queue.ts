@@ -16,11 +16,13 @@ export const OPENING_MAX = 64;
 export class LinkQueue {
   /** By urgency. */
   readonly #waiting = [new Set<Dial>(), new Set<Dial>(), new Set<Dial>()] as const;
-  readonly #opening = new Set<Dial>();
+  /** Senders have turns of their own, so that a node that is slow to answer the others does not delay them. */
+  readonly #senders = new Set<Dial>();
+  readonly #others = new Set<Dial>();
 
   /** Calls `dial` when it is its turn. Adding it again gives it another urgency. */
   add(dial: Dial, urgency: Urgency): void {
-    if (this.#opening.has(dial)) return;
+    if (this.#senders.has(dial) || this.#others.has(dial)) return;
     for (const waiting of this.#waiting) waiting.delete(dial);
     this.#waiting[urgency].add(dial);
     this.#dialNext();
@@ -28,17 +30,21 @@ export class LinkQueue {
 
   /** Ends the wait or the turn of a link. */
   remove(dial: Dial): void {
-    for (const waiting of this.#waiting) waiting.delete(dial);
-    if (this.#opening.delete(dial)) this.#dialNext();
+    for (const dials of [...this.#waiting, this.#senders, this.#others]) dials.delete(dial);
+    this.#dialNext();
   }
 
   #dialNext(): void {
-    if (this.#opening.size >= OPENING_MAX) return;
-    const waiting = this.#waiting.find(({ size }) => size > 0);
-    const [dial] = waiting ?? [];
-    if (dial === undefined) return;
-    waiting?.delete(dial);
-    this.#opening.add(dial);
-    dial();
+    const [sends, requests, idle] = this.#waiting;
+    dialFirst(sends, this.#senders);
+    dialFirst(requests.size > 0 ? requests : idle, this.#others);
   }
+}
+
+function dialFirst(waiting: Set<Dial>, opening: Set<Dial>): void {
+  const [dial] = waiting;
+  if (dial === undefined || opening.size >= OPENING_MAX) return;
+  waiting.delete(dial);
+  opening.add(dial);
+  dial();
 }

@@ -33,8 +33,8 @@ export interface NodeLinkPorts {
 /** Brokers can be configured for messages of up to 31 MiB. */
 export const RELAYED_FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 500;
-/** An open link keeps its turn until the node responds, but at most this long, because a long poll gets no response. */
-export const TURN_MS_MAX = 200;
+/** An open link keeps its turn until the node responds. A long poll gets no response, so after this time the pong to its first ping is enough. */
+export const TURN_MS = 200;
 
 /** The connection of one client to one node, opened on its behalf. */
 export class NodeLink {
@@ -85,9 +85,9 @@ export class NodeLink {
     };
     const handler = {
       onFrames: (frames: readonly Frame[]) => {
- this.#endTurn();
- events.onFrames(frames, this);
-},
+        this.#endTurn();
+        events.onFrames(frames, this);
+      },
       onClose: (_: Connection, error: Error | null) => {
         this.wentSilent = error instanceof ConnectionError && error.code === 'STALLED';
         this.#lost();
@@ -167,8 +167,15 @@ export class NodeLink {
     this.opened = true;
     // The response to a send waits for the disks, and shows nothing about the node's accept queue.
     if (this.#urgency === Urgency.send) this.#endTurn();
-    else if (this.#queue !== null) this.#turnTimer = this.#clock.setTimer(TURN_MS_MAX, () => this.#endTurn());
+    else if (this.#queue !== null) this.#awaitPong(connection);
     this.#events.onOpen(this);
+  }
+
+  #awaitPong(connection: Connection): void {
+    this.#turnTimer = this.#clock.setTimer(TURN_MS, () => {
+      if (connection.pinger?.getsPongs === false) this.#awaitPong(connection);
+      else this.#endTurn();
+    });
   }
 
   #endTurn(): void {

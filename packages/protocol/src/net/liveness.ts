@@ -96,6 +96,11 @@ export class Liveness {
     return this.#unansweredTicks >= PING_TICKS;
   }
 
+  /** Whether the peer has let a whole tick pass since its ping. `overdue` also holds during each ordinary round trip. */
+  get stalled(): boolean {
+    return this.#unansweredTicks > PING_TICKS;
+  }
+
   /** Must be called when data arrives. */
   heard(): void {
     const wasPinged = this.overdue;

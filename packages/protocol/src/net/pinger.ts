@@ -103,6 +103,11 @@ export class Pinger {
     return this.#liveness.overdue;
   }
 
+  /** Whether the server's answer to a ping is clearly late. */
+  get stalled(): boolean {
+    return this.#liveness.stalled;
+  }
+
   /** TLS passes on only whole records. A witness answers also while this connection waits in the accept queue of a busy server. */
   get #maySeemSilent(): boolean {
     return this.#net.tlsConnector !== undefined || (this.#options.witness !== undefined && !this.#hasHeard);
