@@ -109,7 +109,7 @@ export {
 export { SIGNATURE_CHARS, SigningKey } from './access/signing-key.ts';
 export { NAMESRV_REQUESTS, type NamesrvRequest, type NamesrvRequestCode } from './frame/namesrv-requests.ts';
 export type { Need, NeededAction, Needs } from './frame/request-needs.ts';
-export { HANDOVER_GROUP_SUFFIX } from './headers/consume/lock-queues.ts';
+export { HANDOVER_GROUP_SUFFIX, LOCK_HOLDER } from './headers/consume/lock-queues.ts';
 export { busyResponseTo, isOnewaySend, isSendCode, LARGE_SEND_BYTES } from './net/shed-sends.ts';
 export * from './net/send-deadlines.ts';
 export * from './net/send-pace.ts';
@@ -151,7 +151,7 @@ export * from './headers/consume/pop.ts';
 export * from './headers/consume/request-mode.ts';
 export * from './headers/extensions/task-lock.ts';
 export * from './topic/topic-features.ts';
-export { attributeFault, attributeNamed, newestFeature } from './topic/attribute.ts';
+export { attributeFault, attributeNamed, isInRange, newestFeature } from './topic/attribute.ts';
 export type { OptionAttribute, VersionNeed } from './topic/attribute.ts';
 export * from './topic/attribute-table.ts';
 export * from './topic/attribute-options.ts';

@@ -45,6 +45,8 @@ export class Handover implements QueueOwnership {
   #members: readonly string[] = [];
   /** Monotonic time at which each former member was first missed. */
   readonly #departed: Map<string, number> = new Map();
+  /** Clients that had a lock which this member wanted. A member without queues gets no notices, so it may never have seen them. */
+  readonly #holders: Set<string> = new Set();
   #relockAt = 0;
   #retry: TimerHandle | null = null;
   #onSettled: (() => void) | null = null;
@@ -67,6 +69,7 @@ export class Handover implements QueueOwnership {
       clock,
       advisory: true,
       onLost: () => undefined,
+      onHolder: (id) => this.#holders.add(id),
     });
   }
 
@@ -74,7 +77,8 @@ export class Handover implements QueueOwnership {
   membersAre(members: readonly string[]): void {
     const now = this.#ports.clock.monotonic();
     const present = new Set(members);
-    for (const id of this.#members) if (!present.has(id)) this.#departed.set(id, now);
+    for (const id of [...this.#members, ...this.#holders]) if (!present.has(id)) this.#departed.set(id, now);
+    this.#holders.clear();
     this.#members = members;
     for (const [id, since] of this.#departed) {
       if (present.has(id) || now - since > LOCK_LIFE_MS || this.#departed.size > DEPARTED_MAX)

@@ -8,6 +8,7 @@ import {
   type MessageQueue,
   type RemotingCommand,
 } from '@ledgermq/protocol';
+import { LOCK_HOLDER } from '@ledgermq/protocol/internal';
 import { causeOf } from '../health/fault.ts';
 import { requireSuccess, type BrokerRequests, type RequestLimits } from '../network/broker-requests.ts';
 import { whileReachable } from '../network/retry-policy.ts';
@@ -27,6 +28,8 @@ export interface QueueLocksPorts {
   readonly isRunning?: () => boolean;
   /** A lock has expired, or another member has the queue. */
   readonly onLost: (queue: MessageQueue) => void;
+  /** A broker has refused an advisory lock, which this client holds. */
+  readonly onHolder?: (clientId: string) => void;
 }
 
 interface Lock {
@@ -168,6 +171,8 @@ export class QueueLocks {
   /** Requests locks from one broker; returns the queues that this member now holds. */
   async #request(queues: readonly MessageQueue[]): Promise<ReadonlySet<string>> {
     const response = await this.#ask(queues[0]?.brokerName ?? '', RequestCode.LOCK_BATCH_MQ, queues);
+    const holder = response.extFields[LOCK_HOLDER];
+    if (holder !== undefined) this.#ports.onHolder?.(holder);
     return new Set(decodeLockedQueues(response.body).map(queueKey));
   }
 

@@ -2,7 +2,7 @@ import test from 'ava';
 import { assertChangesDuring } from './changes-in-failover.ts';
 import { assertQuietFailover } from './idle-failover.ts';
 import { assertCosts } from './one-change.ts';
-import { SmallFleet } from './small-fleet.ts';
+import { SETTLE_MS, SmallFleet } from './small-fleet.ts';
 
 test('a client that starts or stops causes notices only for those whose queues it can change', (t) =>
   assertCosts(t, 20));
@@ -36,3 +36,18 @@ test('members whose routes still name the former master learn at once of a chang
     t.deepEqual(fleet.misallocated(), []);
   });
 });
+
+test('a member does not wait for the lock of a crashed one that it has never seen', (t) =>
+  SmallFleet.run({}, async (fleet) => {
+    const { cluster } = fleet;
+    const [, , , last] = ['a', 'b', 'c', 'e', 'f'].map((rank) => fleet.start('consumer', rank));
+    await cluster.pass(SETTLE_MS);
+    const unseen = fleet.start('consumer', 'd');
+    await cluster.pass(1_500);
+    if (last !== undefined) fleet.kill(last);
+    await cluster.pass(1_500);
+    fleet.kill(unseen);
+    t.deepEqual(fleet.misallocated(), ['consumer']);
+    await cluster.pass(2_500);
+    t.deepEqual(fleet.misallocated(), []);
+  }));

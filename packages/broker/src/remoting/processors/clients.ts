@@ -38,6 +38,8 @@ import {
   producerGroupText,
   requestModeOf,
   sharedQueuesAt,
+  HANDOVER_GROUP_SUFFIX,
+  LOCK_HOLDER,
 } from '@ledgermq/protocol/internal';
 import { callableMember, callConsumer, memberOffsets } from '../../service/clients/consumer-calls.ts';
 import type {
@@ -141,7 +143,11 @@ export function clientProcessors({
     },
     LOCK_BATCH_MQ({ body }, context) {
       const { consumerGroup, clientId, mqSet } = consumerLocksIn(body);
-      const settle = answering<QueuesLocked>(context, ({ queues }) => ({ body: encodeLockedQueues(queues) }));
+      const settle = answering<QueuesLocked>(context, ({ queues }) => {
+        const refusedQueue = queues.length === 0 && consumerGroup.endsWith(HANDOVER_GROUP_SUFFIX) ? mqSet[0] : undefined;
+        const holder = refusedQueue && locks.holderOf(consumerGroup, refusedQueue.topic, refusedQueue.queueId);
+        return { extFields: holder ? { [LOCK_HOLDER]: holder } : {}, body: encodeLockedQueues(queues) };
+      });
       perform(locks.lock(consumerGroup, clientId, mqSet), settle);
     },
     UNLOCK_BATCH_MQ({ body }, context) {

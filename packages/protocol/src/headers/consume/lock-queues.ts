@@ -7,6 +7,8 @@ import type { MessageQueue } from '../../message/message-queue.ts';
 
 /** LedgerMQ's client hands queues over with locks under the name of its group and this suffix. */
 export const HANDOVER_GROUP_SUFFIX = '%HANDOVER';
+/** An ext field in the response to such a lock that was refused: the client id of its holder. */
+export const LOCK_HOLDER = 'holder';
 
 /** Enough for some 8,000 queues. Larger requests are rejected before they are parsed. */
 export const LOCK_QUEUES_LIMITS: JsonLimits = Object.freeze({
