@@ -7,7 +7,7 @@ import {
 } from '@ledgermq/protocol';
 import {
   allLimitsOf,
-  collectOptions,
+  collectOptions, isInRange,
   givenOptions,
   GROUP_OPTIONS,
   optionFaults,
@@ -465,7 +465,9 @@ function describeGroup(config: SubscriptionGroupConfig): GroupDescription {
   );
   const options = collectOptions(GROUP_OPTIONS, (row) => {
     const value = row.read(config.attributes);
-    return value === row.default ? undefined : value;
+    // Early releases stored these attributes unchecked.
+    const isValid = row.range === null || isInRange(row.range, value);
+    return isValid && value !== row.default ? value : undefined;
   }) as Pick<GroupDescription, keyof typeof GROUP_OPTIONS>;
   return {
     group: config.groupName,
