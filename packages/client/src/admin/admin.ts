@@ -7,7 +7,8 @@ import {
 } from '@ledgermq/protocol';
 import {
   allLimitsOf,
-  collectOptions, isInRange,
+  collectOptions,
+  isInRange,
   givenOptions,
   GROUP_OPTIONS,
   optionFaults,

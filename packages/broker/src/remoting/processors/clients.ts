@@ -144,8 +144,10 @@ export function clientProcessors({
     LOCK_BATCH_MQ({ body }, context) {
       const { consumerGroup, clientId, mqSet } = consumerLocksIn(body);
       const settle = answering<QueuesLocked>(context, ({ queues }) => {
-        const refusedQueue = queues.length === 0 && consumerGroup.endsWith(HANDOVER_GROUP_SUFFIX) ? mqSet[0] : undefined;
-        const holder = refusedQueue && locks.holderOf(consumerGroup, refusedQueue.topic, refusedQueue.queueId);
+        const refusedQueue =
+          queues.length === 0 && consumerGroup.endsWith(HANDOVER_GROUP_SUFFIX) ? mqSet[0] : undefined;
+        const holder =
+          refusedQueue && locks.holderOf(consumerGroup, refusedQueue.topic, refusedQueue.queueId);
         return { extFields: holder ? { [LOCK_HOLDER]: holder } : {}, body: encodeLockedQueues(queues) };
       });
       perform(locks.lock(consumerGroup, clientId, mqSet), settle);
