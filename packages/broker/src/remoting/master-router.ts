@@ -375,9 +375,11 @@ export class MasterRouter {
       if (deadline <= now) {
         this.#refuse(request, 'no master in time');
       } else if (due(parked)) {
-        tried += 1;
-        if (tried <= TRIED_PER_TURN) this.#route(request, deadline);
+        const waiting = this.#parked.length;
+        if (tried < TRIED_PER_TURN) this.#route(request, deadline);
         else this.#park(request, deadline, 0);
+        // A request that must wait on does not count, or the next iteration would try them all again.
+        if (tried >= TRIED_PER_TURN || this.#parked.length === waiting) tried += 1;
       } else {
         this.#park(request, deadline, parked.notBefore);
       }
