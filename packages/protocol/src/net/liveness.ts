@@ -80,7 +80,8 @@ export class Liveness {
   /** Ticks since the last sign of the peer itself. */
   #unansweredTicks = 0;
   #slowUntilTick = 0;
-  /** Null unless `hurry` was called during this silence. */
+  /** Whether `hurry` was called during this silence. */
+  #isHurried = false;
   #hurriedTimer: TimerHandle | null = null;
   #stopped = false;
 
@@ -125,15 +126,17 @@ export class Liveness {
 
   /**
    * Makes up for a rest: pings now, and probes with short pauses. A forgotten connection is then lost after half a second and four round
-   * trips. A peer that is unreachable or stalled keeps all its time.
+   * trips. A peer that is unreachable or stalled keeps all its time. With TLS the first probe is not hurried, or a server that is merely
+   * slow would get a handshake for every connection of every idle client.
    */
   hurry(): void {
-    if (this.#stopped || this.#hurriedTimer !== null) return;
+    if (this.#stopped || this.#isHurried) return;
     if (!this.overdue) {
       this.#clock.clearTimer(this.#timer);
       this.#tick(PING_TICKS - this.#unansweredTicks);
     }
-    if (this.overdue && this.#ticks >= this.#slowUntilTick) this.#hurryOn();
+    this.#isHurried = this.overdue && this.#ticks >= this.#slowUntilTick;
+    if (this.#isHurried && !this.#watched.hasTls) this.#hurryOn();
   }
 
   /** Idempotent. */
@@ -156,6 +159,9 @@ export class Liveness {
     const restMs = this.#unansweredTicks === 0 ? (this.#watched.restMs?.() ?? 0) : 0;
     // A rest may end early, and the ping must then be no later than without it.
     if (restMs > 0) return this.#armPing(Math.min(restMs, this.#watched.timeoutMs / 2));
+    // A rest ends off the beat, which must not bring a handshake forward.
+    if (this.#watched.hasTls && this.#unansweredTicks === PING_TICKS)
+      return this.#clock.setTimer(this.#watched.timeoutMs / TICKS_PER_TIMEOUT, () => this.#tick(1));
     const ticks = this.#unansweredTicks + QUIET_TICKS <= PING_TICKS ? QUIET_TICKS : 1;
     const waitMs = untilBeat(this.#beat, (ticks * this.#watched.timeoutMs) / TICKS_PER_TIMEOUT);
     return this.#clock.setTimer(waitMs, () => this.#tick(ticks));
@@ -188,6 +194,7 @@ export class Liveness {
 
   #hurryOn(): void {
     this.#endHurry();
+    this.#isHurried = true;
     this.#hurriedTimer = this.#clock.setTimer(HURRIED_MS, () => {
       if (this.#isForgotten) this.#loseForgotten();
       else this.#probe();
@@ -197,6 +204,7 @@ export class Liveness {
   #endHurry(): void {
     if (this.#hurriedTimer !== null) this.#clock.clearTimer(this.#hurriedTimer);
     this.#hurriedTimer = null;
+    this.#isHurried = false;
   }
 
   /** Earlier attempts continue, in case the link is slow; a new one helps if packets were lost. */
@@ -213,7 +221,7 @@ export class Liveness {
         this.#round += 1;
         this.#answers += 1;
         this.#silentTicks = PING_TICKS + 1 - GRACE_TICKS;
-        if (this.#hurriedTimer !== null) this.#hurryOn();
+        if (this.#isHurried) this.#hurryOn();
       },
     });
     this.#probes.set(end, this.#ticks + PROBE_TICKS);
