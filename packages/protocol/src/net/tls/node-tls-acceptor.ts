@@ -152,5 +152,5 @@ function untrusted({ authorizationError }: TLSSocket): string {
 
 function failureOf(error: NodeJS.ErrnoException): string {
   if (error.code !== 'ECONNRESET') return reasonOf(error);
-  return 'the client closed the connection; it may not trust the certificate of this server';
+  return 'the client closed the connection; it may not trust the certificate of this server, or has given up waiting';
 }
