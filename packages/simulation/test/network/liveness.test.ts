@@ -181,35 +181,41 @@ test.serial(
     }),
 );
 
-test.serial('a slow server gets no TLS handshake when a rest ends, and a forgotten connection is still lost soon', (t) =>
-  SmallServers.run(async (machines) => {
-    await machines.serve('server', () => ({}));
-    let handshakes = 0;
-    const connection = await machines.on('app', ({ net }) => {
-      const tlsConnector: TlsConnector = {
-        connect(host, port) {
-          handshakes += 1;
-          return net.network.connect(host, port);
-        },
-      };
-      const liveness = { timeoutMs: 5_000, rests: () => true };
-      return connect('server', PORT, { ...CONNECTION_DEFAULTS, liveness }, HANDLER, 1_000, null, { ...net, tlsConnector });
-    });
-    const doubt = (): Promise<void> => machines.on('app', () => Promise.resolve(connection.pinger?.doubt()));
-    for (let lateMs = 100; lateMs <= 550; lateMs += 50) {
+test.serial(
+  'a slow server gets no TLS handshake when a rest ends, and a forgotten connection is still lost soon',
+  (t) =>
+    SmallServers.run(async (machines) => {
+      await machines.serve('server', () => ({}));
+      let handshakes = 0;
+      const connection = await machines.on('app', ({ net }) => {
+        const tlsConnector: TlsConnector = {
+          connect(host, port) {
+            handshakes += 1;
+            return net.network.connect(host, port);
+          },
+        };
+        const liveness = { timeoutMs: 5_000, rests: () => true };
+        return connect('server', PORT, { ...CONNECTION_DEFAULTS, liveness }, HANDLER, 1_000, null, {
+          ...net,
+          tlsConnector,
+        });
+      });
+      const doubt = (): Promise<void> =>
+        machines.on('app', () => Promise.resolve(connection.pinger?.doubt()));
+      for (let lateMs = 100; lateMs <= 550; lateMs += 50) {
+        await machines.pass(4_400);
+        machines.host('server').pause();
+        await doubt();
+        await machines.pass(lateMs);
+        machines.host('server').resume();
+      }
       await machines.pass(4_400);
-      machines.host('server').pause();
+      t.deepEqual([handshakes, connection.closed], [1, false]);
+      machines.network.forget(() => true);
       await doubt();
-      await machines.pass(lateMs);
-      machines.host('server').resume();
-    }
-    await machines.pass(4_400);
-    t.deepEqual([handshakes, connection.closed], [1, false]);
-    machines.network.forget(() => true);
-    await doubt();
-    await machines.pass(1_200);
-    t.true(connection.closed);
-  }),
+      await machines.pass(1_200);
+      t.true(connection.closed);
+    }),
 );
 
 for (const cause of ['a slow TLS record', 'the accept queue'] as const) {
