@@ -267,11 +267,11 @@ export class RetriedSends {
         const send = sends[i] as TrackedSend;
         const outcome = outcomes[i] as SendOutcome;
         if (fetched < FETCHES_MAX && this.#isCold(send, outcome)) {
-          this.#context.replica.queues.fetch([outcome.physicalOffset], () => goOn(i, fetched + 1));
+          this.#context.replica.queues.fetch([outcome.physicalOffset], () => goOnLater(i, fetched + 1));
           return;
         }
         if (isRetry(outcome) && !isVouchedFor(send.spec) && (compared += 1) > COMPARED_PER_TURN) {
-          this.#context.clock.immediate(() => goOnLater(i));
+          this.#context.clock.immediate(() => goOnLater(i, 0));
           return;
         }
         fetched = 0;
@@ -285,10 +285,10 @@ export class RetriedSends {
         done(logged.type === 'applied' ? reviews : outcomes.map((one) => (isRetry(one) ? logged : one)));
       });
     };
-    // An exception in a timer would end the process.
-    const goOnLater = (from: number): void => {
+    // An exception in a timer or after a fetch would end the process.
+    const goOnLater = (from: number, fetches: number): void => {
       try {
-        goOn(from, 0);
+        goOn(from, fetches);
       } catch (error) {
         this.#context.replica.faults.report('request', 'a request failed', error, {});
       }
