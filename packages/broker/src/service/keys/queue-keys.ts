@@ -98,6 +98,14 @@ export class QueueKeys {
       this.#fetching.delete(block);
     };
     this.#fetching.add(block);
-    queues.fetch(addresses, () => queues.fetch(addresses.slice(0, 1), fetched, sizes), sizes);
+    const fetchFirstAgain = (): void => {
+      try {
+        queues.fetch(addresses.slice(0, 1), fetched, sizes);
+      } catch (error) {
+        // The log may have been closed meanwhile.
+        fetched(error as Error);
+      }
+    };
+    queues.fetch(addresses, fetchFirstAgain, sizes);
   }
 }
