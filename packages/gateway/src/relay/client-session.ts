@@ -38,7 +38,7 @@ import { parseHostPort, type HostPort } from '@ledgermq/settings';
 import type { HeaderWriter } from '../members/client-address.ts';
 import { Introduction } from './introduction.ts';
 import { frameOf, HeldRequests, type HeldRequest } from './held-requests.ts';
-import { Urgency } from './link-queue.ts';
+import { Urgency, urgencyOf } from './link-queue.ts';
 import { NodeLink, type NodeLinkPorts } from './node-link.ts';
 import type { RelayBacklog } from './relay-backlog.ts';
 import { SendLimit } from './send-limit.ts';
@@ -367,7 +367,8 @@ export class ClientSession {
     };
     const header = this.#ports.headerWriter(target)?.(endsOf(this.#client)) ?? null;
     // A master that has seen the connection of a worker close releases its messages, unless it returns at once.
-    let urgency: Urgency = this.#hasLeased && target === this.#servedBy ? Urgency.send : Urgency.idle;
+    let urgency: Urgency = Urgency.idle;
+    if (this.#hasLeased) urgency = target === this.#servedBy ? Urgency.send : Urgency.listens;
     for (const request of this.#requests.unanswered)
       if (urgencyOf(request) < urgency) urgency = urgencyOf(request);
     const link = new NodeLink(target, header, urgency, events, this.#ports);
@@ -603,11 +604,6 @@ function mayStayInChunk(frame: Buffer): boolean {
 
 function isPull(code: number): boolean {
   return BROKER_REQUESTS.get(code)?.longPoll === true;
-}
-
-function urgencyOf({ code, oneway }: HeldRequest): Urgency {
-  if (isSendCode(code)) return Urgency.send;
-  return oneway || isPull(code) ? Urgency.idle : Urgency.request;
 }
 
 function mayWaitForMaster(

@@ -1,12 +1,36 @@
-/** What the client of a link waits for, the most urgent first. A long poll or a one-way commit leaves it idle. */
-export const Urgency = { send: 0, request: 1, idle: 2 } as const;
+import { RequestCode } from '@ledgermq/protocol';
+import { BROKER_REQUESTS, isSendCode } from '@ledgermq/protocol/internal';
+
+/**
+ * What the client of a link waits for, the most urgent first.
+ *
+ * - `listens`: it has a long poll, a one-way request or leases, so deliveries wait for its link.
+ * - `routine`: it has made one of the `ROUTINE_REQUESTS`.
+ * - `idle`: the node only has to learn of it.
+ */
+export const Urgency = { send: 0, request: 1, listens: 2, routine: 3, idle: 4 } as const;
 export type Urgency = (typeof Urgency)[keyof typeof Urgency];
+
+/** Clients repeat these by themselves, and no message waits for them. Those of a fleet can be more than a busy node accepts connections. */
+const ROUTINE_REQUESTS: ReadonlySet<number> = new Set([
+  RequestCode.HEART_BEAT,
+  RequestCode.GET_CONSUMER_LIST_BY_GROUP,
+  RequestCode.LEDGERMQ_WATCH_MASTER,
+]);
+
+export function urgencyOf({ code, oneway }: { readonly code: number; readonly oneway: boolean }): Urgency {
+  if (isSendCode(code)) return Urgency.send;
+  if (ROUTINE_REQUESTS.has(code)) return Urgency.routine;
+  return oneway || BROKER_REQUESTS.get(code)?.longPoll === true ? Urgency.listens : Urgency.request;
+}
 
 /** Opens one link. */
 export type Dial = () => void;
 
 /** A sender's connection waits behind at most this many. With a master 40 ms away, 800 clients still move in a second. */
 export const OPENING_MAX = 64;
+/** An idle client's link opens only while fewer than this many do, so that those who wait for something find the accept queue short. */
+export const IDLE_OPENING_MAX = 16;
 
 /**
  * Opens the links to one node no faster than the node serves them. A node accepts one connection in each turn of its event loop, so a
@@ -15,7 +39,7 @@ export const OPENING_MAX = 64;
  */
 export class LinkQueue {
   /** By urgency. */
-  readonly #waiting = [new Set<Dial>(), new Set<Dial>(), new Set<Dial>()] as const;
+  readonly #waiting = Object.values(Urgency).map(() => new Set<Dial>());
   /** Senders have turns of their own, so that a node that is slow to answer the others does not delay them. */
   readonly #senders = new Set<Dial>();
   readonly #others = new Set<Dial>();
@@ -24,7 +48,7 @@ export class LinkQueue {
   add(dial: Dial, urgency: Urgency): void {
     if (this.#senders.has(dial) || this.#others.has(dial)) return;
     for (const waiting of this.#waiting) waiting.delete(dial);
-    this.#waiting[urgency].add(dial);
+    this.#waiting[urgency]?.add(dial);
     this.#dialNext();
   }
 
@@ -35,16 +59,17 @@ export class LinkQueue {
   }
 
   #dialNext(): void {
-    const [sends, requests, idle] = this.#waiting;
-    dialFirst(sends, this.#senders);
-    dialFirst(requests.size > 0 ? requests : idle, this.#others);
+    this.#dialFirst(Urgency.send, this.#senders);
+    const next = this.#waiting.findIndex((waiting, urgency) => urgency !== Urgency.send && waiting.size > 0);
+    this.#dialFirst(next, this.#others);
   }
-}
 
-function dialFirst(waiting: Set<Dial>, opening: Set<Dial>): void {
-  const [dial] = waiting;
-  if (dial === undefined || opening.size >= OPENING_MAX) return;
-  waiting.delete(dial);
-  opening.add(dial);
-  dial();
+  #dialFirst(urgency: number, opening: Set<Dial>): void {
+    const [dial] = this.#waiting[urgency] ?? [];
+    if (dial === undefined || opening.size >= (urgency === Urgency.idle ? IDLE_OPENING_MAX : OPENING_MAX))
+      return;
+    this.#waiting[urgency]?.delete(dial);
+    opening.add(dial);
+    dial();
+  }
 }
