@@ -71,10 +71,10 @@ export class OffsetOperations {
     if (offset < 0) return refused('parameter-illegal', `commitOffset [${offset}] is negative`);
     if (groupExists) this.#idleGroups.used(group);
     let verdict = commitRules.judge(commit, caller);
-    // Clients commit each queue every few seconds. An unchanged offset need not be stored again, but only a confirmed
+    // Clients commit each queue every few seconds. An unchanged offset need not be stored again, but only a current
     // master knows that it is unchanged: a new master may have stored another one. `CommitPath` sees to that if
-    // the client waits for a response.
-    if (verdict.type !== 'store' && !caller.clientWaits) {
+    // the client waits for a response. A one-way commit is promised nothing, so the leader's lease is enough.
+    if (verdict.type !== 'store' && !caller.clientWaits && !leadership.readsAreCurrent()) {
       if (!(yield* waitFor<boolean>((done) => leadership.confirm(done)))) return NOT_MASTER;
       verdict = commitRules.judge(commit, caller);
     }

@@ -125,3 +125,18 @@ for (const [name, commitOffset, code] of [
     t.is(fixture.master.forwarded.length, 1, 'the new master may know more');
   });
 }
+
+test('a one-way commit of the stored offset costs a confirmation only if the lease has ended', (t) => {
+  const { fixture, confirm } = unconfirmed();
+  const commit = { ...queue, consumerGroup: 'g', commitOffset: '1' };
+  const ONEWAY = { flag: 2 };
+  t.is(fixture.ask(15, commit).code, 0);
+  fixture.request(15, commit, undefined, ONEWAY);
+  t.is(fixture.group.confirmations?.length, 0);
+  fixture.group.current = false;
+  fixture.request(15, commit, undefined, ONEWAY);
+  fixture.lead('n2');
+  confirm(false);
+  fixture.clock.advance(100);
+  t.is(fixture.master.forwarded.length, 1, 'the new master may have stored another offset');
+});
