@@ -5,7 +5,7 @@ import type { Frame } from '../frame/frame.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { GATED_BYTES_MIN } from './frame-gate.ts';
 import type { NetPorts, SocketPort } from './ports.ts';
-import { busyResponseTo, LARGE_SEND_BYTES, type OverloadCheck } from './shed-sends.ts';
+import { busyResponseTo, isSend, LARGE_SEND_BYTES, type OverloadCheck } from './shed-sends.ts';
 import type { Reader, Resumable } from './turn-flush.ts';
 
 /** The interface of a connection to its reading side. */
@@ -197,7 +197,7 @@ export class Intake implements Resumable, Reader {
       return;
     if (this.hasWork) {
       this.#scheduled = true;
-      this.#net.turn.later(this, this.#begun);
+      this.#net.turn.later(this, this.#begun, !this.#begun && this.#postponed.some(isSend));
       return;
     }
     this.#begun = false;

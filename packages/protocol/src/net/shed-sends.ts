@@ -26,6 +26,11 @@ export function isSendCode(code: number): boolean {
   return SENDS.has(code);
 }
 
+export function isSend(frame: Frame): boolean {
+  const head = peekRequest(frame);
+  return head !== null && SENDS.has(head.code) && !isResponse(head);
+}
+
 export function isOnewaySend(frame: Frame): boolean {
   const head = peekRequest(frame);
   return head !== null && SENDS.has(head.code) && isOneway(head) && !isResponse(head);

@@ -14,6 +14,16 @@ export interface Reader {
   continueReading(): void;
 }
 
+/**
+ * Where postponed work waits.
+ *
+ * - `sends`: it includes a send, and has not had a turn. These have a time budget of their own, so that thousands of other clients do
+ *   not delay them, and they delay nobody.
+ * - `new`: other work that has not had a turn.
+ * - `begun`: a part of it has had its turn, so `new` work comes first.
+ */
+type Lane = 'sends' | 'new' | 'begun';
+
 type TurnClock = Pick<Clock, 'immediate' | 'monotonic'>;
 
 /**
@@ -55,9 +65,7 @@ const REST_MS_MAX = 1_000;
 export class TurnFlush {
   readonly #clock: TurnClock;
   #waiting: Flushable[] = [];
-  #resumable: Resumable[] = [];
-  /** The subset that has not had a turn since its requests arrived. */
-  #newcomers: Resumable[] = [];
+  readonly #lanes: Record<Lane, Resumable[]> = { sends: [], new: [], begun: [] };
   #readers: { readonly reader: Reader; readonly frameBytes: number }[] = [];
   #unreadBytes = 0;
   #discarders: Reader[] = [];
@@ -134,9 +142,10 @@ export class TurnFlush {
    * Calls `target.continueRequests()` in a later iteration, when there is time. The caller must register only once.
    *
    * @param begun part of the waiting work has already had its turn, so all others come first.
+   * @param hasSends see `Lane`
    */
-  later(target: Resumable, begun: boolean): void {
-    (begun ? this.#resumable : this.#newcomers).push(target);
+  later(target: Resumable, begun: boolean, hasSends: boolean = false): void {
+    this.#lanes[begun ? 'begun' : hasSends ? 'sends' : 'new'].push(target);
     this.#schedule();
   }
 
@@ -174,6 +183,11 @@ export class TurnFlush {
     for (const target of targets) target.flush();
   }
 
+  get #postponed(): number {
+    const lanes = this.#lanes;
+    return lanes.sends.length + lanes.new.length + lanes.begun.length;
+  }
+
   get #haste(): number {
     return this.#number - this.#connectedIn <= 1 ? ACCEPTING_FACTOR : 1;
   }
@@ -203,13 +217,16 @@ export class TurnFlush {
   };
 
   #resume(): void {
-    const waiting = this.#newcomers.length + this.#resumable.length;
+    const waiting = this.#postponed;
     if (waiting === 0) return;
-    const until = this.#clock.monotonic() + BACKLOG_MS_MAX / this.#haste;
+    const lanes = this.#lanes;
+    const budgetMs = BACKLOG_MS_MAX / this.#haste;
     this.#limitMs = Math.max(BACKLOG_MS_MAX / waiting, PEER_MS_MIN);
-    this.#newcomers = this.#resumeSome(this.#newcomers, until);
-    this.#resumable = this.#resumeSome(this.#resumable, until);
-    if (this.#newcomers.length + this.#resumable.length > 0) this.#schedule();
+    lanes.sends = this.#resumeSome(lanes.sends, this.#clock.monotonic() + budgetMs);
+    const until = this.#clock.monotonic() + budgetMs;
+    lanes.new = this.#resumeSome(lanes.new, until);
+    lanes.begun = this.#resumeSome(lanes.begun, until);
+    if (this.#postponed > 0) this.#schedule();
   }
 
   /** Resumes at least one target. Unfinished ones go to the end of the queue. Returns the remaining ones. */
