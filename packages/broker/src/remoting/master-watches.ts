@@ -17,7 +17,8 @@ interface Watch {
   readonly known: string;
   /** A fresh challenge for a gateway that has the cluster secret, otherwise null. */
   readonly newChallenge: () => string | null;
-  readonly timer: TimerHandle;
+  /** Null if it is answered at once. */
+  timer: TimerHandle | null;
 }
 
 /**
@@ -63,18 +64,21 @@ export class MasterWatches {
     gateways?: ClusterProofs['gateways'],
   ): void {
     const known = `${term} ${leading}`;
-    const timer = this.#clock.setTimer(WAIT_MS_MAX, () => this.#answer(watch));
     const newChallenge = (): string | null =>
       greeting === '' ? null : (gateways?.challengeFor(greeting) ?? null);
     const watch: Watch = {
       context,
       known,
       newChallenge,
-      timer,
+      timer: null,
       isSilent: term !== '' && sendWait === undefined,
     };
+    if (known !== textOf(this.#current()) || this.#stopped) {
+      this.#answer(watch);
+      return;
+    }
+    watch.timer = this.#clock.setTimer(WAIT_MS_MAX, () => this.#answer(watch));
     this.#watches.add(watch);
-    if (known !== textOf(this.#current()) || this.#stopped) this.#answer(watch);
     const [oldest] = this.#watches;
     if (oldest !== undefined && this.#watches.size > WATCHES_MAX) this.#answer(oldest);
   }
@@ -99,7 +103,7 @@ export class MasterWatches {
   }
 
   #answer(watch: Watch): void {
-    this.#clock.clearTimer(watch.timer);
+    if (watch.timer !== null) this.#clock.clearTimer(watch.timer);
     this.#watches.delete(watch);
     const { leading, term } = this.#current();
     const { context } = watch;

@@ -19,6 +19,8 @@ export function parseNetworkAddress(text: string): NetworkAddress | null {
 
 /** Checks whether a host is one of `addresses`, which are addresses and networks. */
 export function addressList(addresses: readonly string[]): (host: string) => boolean {
+  // Each check of a `BlockList` creates a native object.
+  if (addresses.length === 0) return () => false;
   const list = new BlockList();
   for (const text of addresses) {
     const network = parseNetworkAddress(text);

@@ -58,6 +58,8 @@ export class LongPolls {
   readonly #clock: Clock;
   readonly #queues = new Map<string, Map<number, Set<LongPoll>>>();
   readonly #byConnection = new Map<CallerConnection, Set<LongPoll>>();
+  /** By `secondOf`, so that a scan looks only at those that are nearly due. */
+  readonly #bySecond = new Map<number, Set<LongPoll>>();
   readonly #shares: FairShares;
   /** The filters of the waiting pulls, with the number of pulls that share each. */
   readonly #filters = new Map<MessageFilter, number>();
@@ -92,6 +94,7 @@ export class LongPolls {
     }
     addTo(queues, pull.queueId, pull);
     addTo(this.#byConnection, pull.connection, pull);
+    addTo(this.#bySecond, secondOf(pull.deadline), pull);
     this.#count += 1;
     this.#timer ??= this.#clock.setTimer(this.#options.scanMs, () => {
       this.#scan();
@@ -167,6 +170,7 @@ export class LongPolls {
   stop(): void {
     this.#queues.clear();
     this.#byConnection.clear();
+    this.#bySecond.clear();
     this.#filters.clear();
     this.#shares.clear();
     this.#woken.clear();
@@ -179,12 +183,9 @@ export class LongPolls {
   #scan(): void {
     this.#timer = null;
     const now = this.#clock.monotonic();
-    for (const held of [...this.#byConnection.values()]) {
-      for (const pull of held) {
-        if (pull.deadline <= now) {
-          this.#wake(pull);
-        }
-      }
+    for (const [second, held] of this.#bySecond) {
+      if (second > secondOf(now)) continue;
+      for (const pull of held) if (pull.deadline <= now) this.#wake(pull);
     }
     if (this.#count > 0) {
       this.#timer = this.#clock.setTimer(this.#options.scanMs, () => {
@@ -256,6 +257,7 @@ export class LongPolls {
   #remove(pull: LongPoll): void {
     if (!this.#woken.delete(pull)) this.#leaveQueue(pull);
     removeFrom(this.#byConnection, pull.connection, pull);
+    removeFrom(this.#bySecond, secondOf(pull.deadline), pull);
     this.#count -= 1;
     this.#shares.give(pull.owner);
     this.#giveMemory(pull);
@@ -270,6 +272,10 @@ export class LongPolls {
       this.#timer = null;
     }
   }
+}
+
+function secondOf(ms: number): number {
+  return Math.floor(ms / 1_000);
 }
 
 function addTo<K>(sets: Map<K, Set<LongPoll>>, key: K, pull: LongPoll): void {
