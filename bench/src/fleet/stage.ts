@@ -22,6 +22,7 @@ import {
 } from './fleet-member.ts';
 import { JavaConnections, NO_EVENTS } from './java-connections.ts';
 import type { MembersOrder } from './members-program.ts';
+import { sendFields } from './requests.ts';
 import { probeServers } from './server-readings.ts';
 
 export const GROUP_SIZE = 10;
@@ -195,17 +196,7 @@ export class Stage implements AsyncDisposable {
       (number * 7_919) % this.#queues.length
     ] as MessageQueue;
     const key = `${this.#keyPrefix}${number.toString(16).toUpperCase().padStart(12, '0')}`;
-    const fields = {
-      a: 'fleet_sender',
-      b: topic,
-      c: 'TBW102',
-      d: '4',
-      e: String(queueId),
-      f: '0',
-      g: String(Date.now()),
-      h: '0',
-      i: `UNIQ_KEY\u0001${key}\u0002WAIT\u0001true\u0002`,
-    };
+    const fields = { ...sendFields(topic, queueId), i: `UNIQ_KEY\u0001${key}\u0002WAIT\u0001true\u0002` };
     const address = this.#masters.get(brokerName) ?? '';
     const body = timedBody(number);
     const response = await this.#sender.request(address, RequestCode.SEND_MESSAGE_V2, fields, { body });
