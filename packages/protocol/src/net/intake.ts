@@ -51,6 +51,8 @@ export class Intake implements Resumable, Reader {
   #scheduled = false;
   /** Whether part of the waiting work has run. */
   #begun = false;
+  /** Whether the waiting work included a send when it was first postponed. */
+  #hasSends = false;
   #paused = false;
   #restTimer: TimerHandle | null = null;
   /** The last iteration with a read, and the size of the data read for an incomplete frame. */
@@ -197,7 +199,8 @@ export class Intake implements Resumable, Reader {
       return;
     if (this.hasWork) {
       this.#scheduled = true;
-      this.#net.turn.later(this, this.#begun, !this.#begun && this.#postponed.some(isSend));
+      if (!this.#begun) this.#hasSends = this.#postponed.some(isSend);
+      this.#net.turn.later(this, this.#begun, this.#hasSends);
       return;
     }
     this.#begun = false;

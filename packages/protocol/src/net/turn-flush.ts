@@ -1,28 +1,16 @@
 import type { Clock } from '@ledgermq/platform';
+import { Backlog, type Resumable } from './backlog.ts';
+
+export type { Resumable };
 
 export interface Flushable {
   flush(): void;
-}
-
-/** Has requests that were postponed to a later event-loop iteration. */
-export interface Resumable {
-  continueRequests(): void;
 }
 
 /** Has unread data from its peer. */
 export interface Reader {
   continueReading(): void;
 }
-
-/**
- * Where postponed work waits.
- *
- * - `sends`: it includes a send, and has not had a turn. These have a time budget of their own, so that thousands of other clients do
- *   not delay them, and they delay nobody.
- * - `new`: other work that has not had a turn.
- * - `begun`: a part of it has had its turn, so `new` work comes first.
- */
-type Lane = 'sends' | 'new' | 'begun';
 
 type TurnClock = Pick<Clock, 'immediate' | 'monotonic'>;
 
@@ -65,7 +53,9 @@ const REST_MS_MAX = 1_000;
 export class TurnFlush {
   readonly #clock: TurnClock;
   #waiting: Flushable[] = [];
-  readonly #lanes: Record<Lane, Resumable[]> = { sends: [], new: [], begun: [] };
+  /** Peers with postponed sends have a budget of their own, so that thousands of other clients do not delay them, nor they the others. */
+  readonly #senders = new Backlog();
+  readonly #others = new Backlog();
   #readers: { readonly reader: Reader; readonly frameBytes: number }[] = [];
   #unreadBytes = 0;
   #discarders: Reader[] = [];
@@ -142,10 +132,9 @@ export class TurnFlush {
    * Calls `target.continueRequests()` in a later iteration, when there is time. The caller must register only once.
    *
    * @param begun part of the waiting work has already had its turn, so all others come first.
-   * @param hasSends see `Lane`
    */
   later(target: Resumable, begun: boolean, hasSends: boolean = false): void {
-    this.#lanes[begun ? 'begun' : hasSends ? 'sends' : 'new'].push(target);
+    (hasSends ? this.#senders : this.#others).add(target, begun);
     this.#schedule();
   }
 
@@ -183,11 +172,6 @@ export class TurnFlush {
     for (const target of targets) target.flush();
   }
 
-  get #postponed(): number {
-    const lanes = this.#lanes;
-    return lanes.sends.length + lanes.new.length + lanes.begun.length;
-  }
-
   get #haste(): number {
     return this.#number - this.#connectedIn <= 1 ? ACCEPTING_FACTOR : 1;
   }
@@ -217,29 +201,16 @@ export class TurnFlush {
   };
 
   #resume(): void {
-    const waiting = this.#postponed;
+    const waiting = this.#senders.size + this.#others.size;
     if (waiting === 0) return;
-    const lanes = this.#lanes;
     const budgetMs = BACKLOG_MS_MAX / this.#haste;
     this.#limitMs = Math.max(BACKLOG_MS_MAX / waiting, PEER_MS_MIN);
-    lanes.sends = this.#resumeSome(lanes.sends, this.#clock.monotonic() + budgetMs);
-    const until = this.#clock.monotonic() + budgetMs;
-    lanes.new = this.#resumeSome(lanes.new, until);
-    lanes.begun = this.#resumeSome(lanes.begun, until);
-    if (this.#postponed > 0) this.#schedule();
+    this.#senders.resume(this.#clock.monotonic() + budgetMs, this.#beginTurn);
+    this.#others.resume(this.#clock.monotonic() + budgetMs, this.#beginTurn);
+    if (this.#senders.size + this.#others.size > 0) this.#schedule();
   }
 
-  /** Resumes at least one target. Unfinished ones go to the end of the queue. Returns the remaining ones. */
-  #resumeSome(targets: Resumable[], untilMs: number): Resumable[] {
-    let resumed = 0;
-    while (resumed < targets.length) {
-      this.#since = this.#clock.monotonic();
-      if (resumed > 0 && this.#since >= untilMs) break;
-      targets[resumed]?.continueRequests();
-      resumed += 1;
-    }
-    return targets.slice(resumed);
-  }
+  readonly #beginTurn = (): number => (this.#since = this.#clock.monotonic());
 
   #readOn(): void {
     const count = Math.ceil(READERS_MAX / this.#haste);

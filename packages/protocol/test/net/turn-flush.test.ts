@@ -71,24 +71,26 @@ test('a waiting request starts before other peers get a second share', (t) => {
   t.true(begun >= from && begun < from + 14, `${begun - from} ms`);
 });
 
-/** The time until a request with this code starts, after each of 2,000 other peers has made one with the other code. */
-function waitMs(code: number, otherCode: number): number {
+/** The time until the last request of a peer starts, after each of 2,000 other peers has made one with the other code. */
+function waitMs(codes: readonly number[], otherCode: number): number {
   const world = new TurnWorld();
   const frame = (of: number): Buffer => encodeCommand(createRequest(of, {}, Buffer.alloc(0), 1));
   for (let i = 0; i < 2_000; i += 1) world.connect(() => 0.5).unread = frame(otherCode);
-  let begun = -1;
+  const starts: number[] = [];
   world.connect(
-    () => 0.5,
-    (now) => (begun = now),
-  ).unread = frame(code);
-  while (begun < 0) world.turn();
-  return begun;
+    () => 1.5,
+    (now) => starts.push(now),
+  ).unread = Buffer.concat(codes.map(frame));
+  while (starts.length < codes.length) world.turn();
+  return Math.max(...starts);
 }
 
 test('a send does not wait for the heartbeats of thousands of peers, nor a pull for their sends', (t) => {
-  t.true(waitMs(RequestCode.SEND_MESSAGE_V2, RequestCode.HEART_BEAT) < 30);
-  t.true(waitMs(RequestCode.PULL_MESSAGE, RequestCode.SEND_MESSAGE_V2) < 30);
-  t.true(waitMs(RequestCode.PULL_MESSAGE, RequestCode.HEART_BEAT) >= 1_000, 'equals keep their order');
+  const { SEND_MESSAGE_V2: send, HEART_BEAT: heartbeat, PULL_MESSAGE: pull } = RequestCode;
+  t.true(waitMs([send], heartbeat) < 30);
+  t.true(waitMs([heartbeat, send, send], heartbeat) < 30, 'as on a new link of a gateway');
+  t.true(waitMs([pull], send) < 30);
+  t.true(waitMs([pull], heartbeat) >= 1_000, 'equals keep their order');
 });
 
 test('each waiting peer gets a share before the first one gets another', (t) => {
