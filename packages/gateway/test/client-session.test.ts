@@ -9,6 +9,7 @@ import {
 } from '@ledgermq/protocol';
 import { writeProxyHeader, type Connection } from '@ledgermq/protocol/net';
 import { ClientSession } from '../src/relay/client-session.ts';
+import { LinkQueue, Urgency } from '../src/relay/link-queue.ts';
 import { answer, FakeNode } from './fake-node.ts';
 import { TestClock } from './test-clock.ts';
 
@@ -112,4 +113,38 @@ test('a send goes to a new master while the former one, which closed the connect
   session.followMaster();
   const responses = framesOf(await clock.advanceUntil(send())).map(decodeCommand);
   t.is(responses[0]?.remark, 'second');
+});
+
+test('only a heartbeat that repeats the last one lets the long polls of others go first', (t) => {
+  const urgencies = (bodies: readonly string[], awaitsHeartbeats = false): Urgency[] => {
+    const clock = new TestClock();
+    const client = { remoteHost: '127.0.0.1', remotePort: 1, localAddress: '127.0.0.1:2', awaitsHeartbeats };
+    const seen: Urgency[] = [];
+    let target: { host: string; port: number } | null = null;
+    const session = new ClientSession({ ...client, write: () => undefined } as unknown as Connection, {
+      net: clock.net,
+      memory: { take: () => true, give: () => undefined },
+      backlog: { add: () => undefined, remove: () => undefined },
+      target: () => target,
+      stillAnswers: () => Promise.resolve(true),
+      isFollower: () => false,
+      headerWriter: () => null,
+      whenThereIsTime: (task) => task(),
+      queueOf: () =>
+        Object.assign(new LinkQueue(), { add: (_: unknown, urgency: Urgency) => seen.push(urgency) }),
+    });
+    for (const [opaque, body] of bodies.entries()) {
+      // The heartbeat before is refused for want of a master.
+      clock.advance(3_000);
+      const beat = encodeCommand(createRequest(RequestCode.HEART_BEAT, {}, Buffer.from(body), opaque));
+      session.onFrames(new FrameDecoder({ frameBytesMax: 1_000 }).push(beat));
+    }
+    target = { host: '127.0.0.1', port: 1 };
+    session.followMaster();
+    return seen;
+  };
+  t.deepEqual(urgencies(['a', 'a']), [Urgency.routine]);
+  t.deepEqual(urgencies(['a']), [Urgency.request]);
+  t.deepEqual(urgencies(['a', 'b']), [Urgency.request]);
+  t.deepEqual(urgencies(['a', 'a'], true), [Urgency.request]);
 });

@@ -48,7 +48,10 @@ export type SessionClient = Pick<
   Connection,
   'remoteHost' | 'remotePort' | 'localAddress' | 'write' | 'postponeFor' | 'close'
 > &
-  Partial<Pick<Connection, 'allocate'>>;
+  Partial<Pick<Connection, 'allocate'>> & {
+    /** Even a repeated heartbeat may be what the client waits for. */
+    readonly awaitsHeartbeats?: boolean;
+  };
 
 export interface SessionPorts extends NodeLinkPorts {
   /** The memory budget for the pending requests of all clients. */
@@ -210,6 +213,9 @@ export class ClientSession {
       this.#pausedSince = null;
       const bytes =
         rules?.place === 'proposals' && mayStayInChunk(received) ? received : Buffer.from(received);
+      const isAwaited =
+        code === RequestCode.HEART_BEAT &&
+        (this.#client.awaitsHeartbeats === true || this.#introduction.isNews(frame.body));
       this.#remember(code, bytes);
       if (mustFollow) this.#follow(true);
       mustFollow = false;
@@ -218,6 +224,7 @@ export class ClientSession {
         opaque,
         oneway,
         isSend,
+        isAwaited,
         heldBack: isSend && this.#sendLimit.tellsMaster(arrivedAt),
         mayRetry: isSend && !this.#failedSends.isEmpty ? this.#failedSends.at(arrivedAt) : undefined,
         bytes,

@@ -17,6 +17,8 @@ export interface HeldRequest {
   readonly isSend?: boolean;
   /** See `HELD_BACK_FLAG`. */
   readonly heldBack?: boolean;
+  /** A heartbeat for which its client may be waiting, as at its start. */
+  readonly isAwaited?: boolean;
   /** The whole frame, as the client sent it. */
   readonly bytes: Buffer;
   /** Monotonic milliseconds. */

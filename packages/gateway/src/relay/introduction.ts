@@ -22,6 +22,13 @@ export class Introduction {
     return this.#frames;
   }
 
+  /** Whether a heartbeat with this body says something else than the last one. */
+  isNews(body: Buffer): boolean {
+    const [last] = this.#frames;
+    if (last === undefined || this.#frames.length > 1) return true;
+    return !last.subarray(-body.length).equals(body) && !body.includes(WITHOUT_SUBSCRIPTIONS);
+  }
+
   /** Records a request if it is part of the client state. */
   note(code: number, bytes: Buffer): void {
     if (code === RequestCode.HEART_BEAT) {

@@ -5,7 +5,7 @@ import { BROKER_REQUESTS, isSendCode } from '@ledgermq/protocol/internal';
  * What the client of a link waits for, the most urgent first.
  *
  * - `listens`: it has a long poll, a one-way request or leases, so deliveries wait for its link.
- * - `routine`: it has made one of the `ROUTINE_REQUESTS`.
+ * - `routine`: it has repeated one of the `ROUTINE_REQUESTS`. A client that starts waits for its first heartbeat.
  * - `idle`: the node only has to learn of it.
  */
 export const Urgency = { send: 0, request: 1, listens: 2, routine: 3, idle: 4 } as const;
@@ -18,9 +18,14 @@ const ROUTINE_REQUESTS: ReadonlySet<number> = new Set([
   RequestCode.LEDGERMQ_WATCH_MASTER,
 ]);
 
-export function urgencyOf({ code, oneway }: { readonly code: number; readonly oneway: boolean }): Urgency {
+export function urgencyOf(request: {
+  readonly code: number;
+  readonly oneway: boolean;
+  readonly isAwaited?: boolean;
+}): Urgency {
+  const { code, oneway, isAwaited = false } = request;
   if (isSendCode(code)) return Urgency.send;
-  if (ROUTINE_REQUESTS.has(code)) return Urgency.routine;
+  if (ROUTINE_REQUESTS.has(code) && !isAwaited) return Urgency.routine;
   return oneway || BROKER_REQUESTS.get(code)?.longPoll === true ? Urgency.listens : Urgency.request;
 }
 

@@ -39,6 +39,8 @@ export class LocalClient implements SessionClient {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly localAddress: string;
+  /** They have the signatures of gRPC calls checked. */
+  readonly awaitsHeartbeats = true;
   readonly #events: LocalClientEvents;
   readonly #session: ClientSession;
   readonly #waiting = new PendingTable<(response: Frame) => void>();
