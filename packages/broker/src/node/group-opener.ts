@@ -207,6 +207,7 @@ export class GroupOpener {
         ...address,
         ...connectionOptions,
         connectionsMax,
+        countsProxiedApart: true,
         sharedPlaces: this.#node.clientPlaces,
         peerLimits: { ...limits, memory },
         isProxy: this.#isProxy,

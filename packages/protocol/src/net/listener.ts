@@ -23,6 +23,11 @@ export interface ListenerOptions extends ConnectionOptions {
    * are accepted.
    */
   readonly connectionsMax: number;
+  /**
+   * Gives connections with a client's address in a PROXY header another `connectionsMax`. A consumer is connected to a follower, and
+   * reaches it through a gateway too once it has become master. Default false.
+   */
+  readonly countsProxiedApart?: boolean;
   /** A further limit for all listeners of a process together, which has only so many file descriptors. Default: none. */
   readonly sharedPlaces?: ClientPlaces;
   /**
@@ -51,6 +56,10 @@ export interface ListenerHandler extends ConnectionHandler {
   onAcceptError?(error: Error): void;
 }
 
+interface Client extends PlacedClient {
+  readonly places: ClientPlaces;
+}
+
 /** Number of checks for stalled frames per frame timeout. */
 const STALL_CHECKS = 12;
 const NO_BYTES = Buffer.alloc(0);
@@ -65,8 +74,9 @@ export class Listener {
   /** Connections whose PROXY header or TLS handshake is not complete, with the function that ends the wait. */
   readonly #opening = new Map<SocketPort, () => void>();
   readonly #places: ClientPlaces;
+  readonly #proxiedPlaces: ClientPlaces;
   /** Clients that have not sent a request yet. */
-  readonly #silent = new Map<Connection, PlacedClient>();
+  readonly #silent = new Map<Connection, Client>();
   readonly #byToken: Map<string, PingedConnection> | undefined;
   readonly #events: ConnectionHandler;
   readonly #vipChannel: VipChannel | null;
@@ -81,6 +91,10 @@ export class Listener {
     this.#net = net;
     this.#byToken = options.keepsAbandoned === true ? undefined : new Map();
     this.#places = new ClientPlaces(options.connectionsMax, options.sharedPlaces);
+    this.#proxiedPlaces =
+      options.countsProxiedApart === true
+        ? new ClientPlaces(options.connectionsMax, options.sharedPlaces)
+        : this.#places;
     this.#vipChannel = options.vipChannel ? new VipChannel(options.vipChannel) : null;
     this.#events = {
       onFrames: (frames, connection) => {
@@ -165,7 +179,7 @@ export class Listener {
     const isProxy = this.#options.isProxy?.(address) === true;
     const tls = this.#net.tlsAcceptor;
     if (isProxy || this.#options.gateways?.expected === true) this.#acceptProxied(socket, address, isProxy);
-    else if (tls === undefined) this.#open(socket, address);
+    else if (tls === undefined) this.#open(socket, address, null);
     else this.#acceptTls(tls, socket, null, NO_BYTES);
   }
 
@@ -180,11 +194,16 @@ export class Listener {
    *
    * @param cancel called if this listener closes the connection
    */
-  #reserve(socket: SocketPort, address: string, cancel?: () => void): (() => void) | null {
+  #reserve(
+    socket: SocketPort,
+    address: string,
+    ends: ProxiedConnection | null,
+    cancel?: () => void,
+  ): (() => void) | null {
     const free = (): void => {
       socket.off('close', free);
       this.#opening.delete(socket);
-      this.#places.leave(client);
+      client.places.leave(client);
     };
     const end = (): void => {
       cancel?.();
@@ -192,6 +211,7 @@ export class Listener {
     };
     const client = {
       address,
+      places: this.#placesFor(ends),
       giveWay: () => {
         end();
         this.#refuse(socket, 'silent', address);
@@ -205,7 +225,7 @@ export class Listener {
 
   /** Until its header has arrived, the connection counts against the proxy's address. */
   #acceptProxied(socket: SocketPort, address: string, isProxy: boolean): void {
-    const free = this.#reserve(socket, address);
+    const free = this.#reserve(socket, address, null);
     if (free === null) return;
     acceptProxied(socket, this.#net.clock, this.#openingMsMax, {
       onStart: (ends, rest) => {
@@ -216,7 +236,7 @@ export class Listener {
           return;
         }
         const proxied = new ProxiedSocket(socket, ends);
-        this.#open(proxied, plainHost(proxied.remoteAddress ?? address));
+        this.#open(proxied, plainHost(proxied.remoteAddress ?? address), ends);
         if (rest.length > 0) proxied.replay(rest);
       },
       accepts: (signature) =>
@@ -231,11 +251,11 @@ export class Listener {
   /** @param ends the addresses in the PROXY header, if there was one */
   #acceptTls(tls: TlsAcceptor, socket: SocketPort, ends: ProxiedConnection | null, start: Buffer): void {
     const address = plainHost((ends ?? socket).remoteAddress ?? '');
-    const free = this.#reserve(socket, address, () => cancel());
+    const free = this.#reserve(socket, address, ends, () => cancel());
     if (free === null) return;
     const open = (ready: SocketPort, events: ConnectionHandler): void => {
       free();
-      this.#open(ends === null ? ready : new ProxiedSocket(ready, ends), address, events);
+      this.#open(ends === null ? ready : new ProxiedSocket(ready, ends), address, ends, events);
     };
     const cancel = tls.accept(socket, start, this.#openingMsMax, {
       onSecure: (secure) => open(secure, this.#events),
@@ -263,9 +283,19 @@ export class Listener {
     onClose: (connection, error) => this.#events.onClose(connection, error),
   };
 
-  #open(socket: SocketPort, address: string, events: ConnectionHandler = this.#events): void {
+  #placesFor(ends: ProxiedConnection | null): ClientPlaces {
+    return ends === null ? this.#places : this.#proxiedPlaces;
+  }
+
+  #open(
+    socket: SocketPort,
+    address: string,
+    ends: ProxiedConnection | null,
+    events: ConnectionHandler = this.#events,
+  ): void {
     const client = {
       address,
+      places: this.#placesFor(ends),
       giveWay: () => {
         connection.close(new ConnectionError('REFUSED', `${address} had not sent a request`, false));
         this.#handler.onRefused?.('silent', address);
@@ -277,7 +307,7 @@ export class Listener {
     this.#silent.set(connection, client);
     socket.on('close', () => {
       this.#connections.delete(socket);
-      this.#places.leave(client);
+      client.places.leave(client);
     });
     try {
       this.#handler.onOpen?.(connection);
@@ -286,8 +316,8 @@ export class Listener {
     }
   }
 
-  #enter(client: PlacedClient, socket: SocketPort): boolean {
-    const refusal = this.#places.enter(client);
+  #enter(client: Client, socket: SocketPort): boolean {
+    const refusal = client.places.enter(client);
     if (refusal !== null) this.#refuse(socket, refusal, client.address);
     return refusal === null;
   }
@@ -298,7 +328,7 @@ export class Listener {
     if (client === undefined || first === undefined || !isReadable(first)) return true;
     if (this.#vipChannel?.takesRequest(first, connection) === true) return false;
     this.#silent.delete(connection);
-    const refusal = this.#places.settle(client);
+    const refusal = client.places.settle(client);
     if (refusal === null) return true;
     connection.close(
       new ConnectionError('REFUSED', `no place for another client of ${client.address}`, false),

@@ -82,6 +82,22 @@ test.serial('a connection beyond the limit is closed at once, and the others sta
   await server.listener.stop();
 });
 
+test.serial('a client can come through a proxy too, without taking the place of another', async (t) => {
+  const options = { connectionsMax: 20, isProxy: () => true, countsProxiedApart: true };
+  const { recorder, port } = await serve(t, new Recorder(echo), options);
+  const speak = async (header: string): Promise<void> => {
+    const before = recorder.requests.length + recorder.refused.length;
+    const socket = await dialRaw(port);
+    socket.resume();
+    socket.write(Buffer.concat([Buffer.from(header), encodeCommand(request('hello'))]));
+    await recorder.until(() => recorder.requests.length + recorder.refused.length > before);
+  };
+  for (let i = 0; i < 15; i += 1) await speak('');
+  for (let i = 0; i < 19; i += 1) await speak('PROXY TCP4 127.0.0.1 127.0.0.1 1000 2000\r\n');
+  t.is(recorder.requests.length, 15 + 18);
+  t.deepEqual(recorder.refused, [['address', '127.0.0.1']]);
+});
+
 test.serial('silent connections give way to a client of the same address, and are reported', async (t) => {
   const server = await serve(t, new Recorder(echo), { connectionsMax: 10 });
   const silent = await Promise.all(Array.from({ length: 10 }, () => dialRaw(server.port)));
