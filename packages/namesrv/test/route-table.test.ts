@@ -307,6 +307,24 @@ test('limits reject everything that could grow without bound', (t) => {
   t.is(register(routes, registration({ brokerAddr: 'x'.repeat(100) }), 0).type, 'refused');
 });
 
+test('retry topics that fill the table leave a tenth for other topics, and no more', (t) => {
+  const named = (prefix: string) => Array.from({ length: 20 }, (_, i) => plainTopic(`${prefix}${i}`, 1, 6));
+  for (const [first, routed] of [
+    ['%RETRY%g', 2],
+    ['U', 0],
+  ] as const) {
+    const table = new RouteTable({ ...noLimits, topicsMax: 20, routesMax: 100 });
+    register(table, registration({ topics: named(first) }), 0);
+    for (const [brokerName, prefix] of [
+      ['broker-b', '%RETRY%h'],
+      ['broker-c', 'T'],
+    ] as const)
+      register(table, registration({ brokerName, brokerAddr: `${brokerName}:1`, topics: named(prefix) }), 0);
+    t.is(named('T').filter(({ topicName }) => table.lookup(topicName) !== null).length, routed);
+    t.is(table.lookup('%RETRY%h0'), null);
+  }
+});
+
 test('after any events an address has one id and every route leads to a connected broker', (t) => {
   const step = fc.record({
     brokerName: fc.constantFrom('broker-a', 'broker-b'),

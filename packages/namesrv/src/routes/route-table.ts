@@ -1,4 +1,4 @@
-import { MASTER_ID, sameDataVersion, TopicPerm, type DataVersion } from '@ledgermq/protocol';
+import { isRetryTopic, MASTER_ID, sameDataVersion, TopicPerm, type DataVersion } from '@ledgermq/protocol';
 import {
   decodeActiveGroups,
   laterMasterRefusal,
@@ -23,6 +23,8 @@ import type { BrokerView, QueueView, RouteView, TopicQueues } from './route-view
 const ORPHANED = Number.NEGATIVE_INFINITY;
 /** Number of topics added or removed per step. */
 const TOPICS_PER_STEP = 2_000;
+/** By this share, other topics may exceed a limit that retry topics have filled. Abandoned consumer groups leave so many behind. */
+const RESERVE_SHARE = 0.1;
 
 interface Broker {
   readonly brokerName: string;
@@ -67,6 +69,7 @@ export class RouteTable {
   /** Removed brokers that still have topics. */
   readonly #leftovers: Broker[] = [];
   #routes = 0;
+  #retryRoutes = 0;
   #topicsVersion = 0;
 
   constructor(limits: RouteTableLimits = routeTableLimits) {
@@ -434,7 +437,8 @@ export class RouteTable {
       if (isOvertaken()) return;
     }
     for (const queues of topics) {
-      const fits = this.#routes < routesMax || broker.topics.has(queues.topicName);
+      const fits =
+        this.#routes < this.#limitFor(queues.topicName, routesMax) || broker.topics.has(queues.topicName);
       if (!fits || !this.#addQueue(broker, queues)) broker.lacksRoutes = true;
       listed?.add(queues.topicName);
       if (!isPause()) continue;
@@ -458,6 +462,10 @@ export class RouteTable {
     broker.routed = true;
   }
 
+  #limitFor(topic: string, max: number): number {
+    return isRetryTopic(topic) ? max : max + Math.min(this.#retryRoutes, Math.floor(max * RESERVE_SHARE));
+  }
+
   /** False if the table is full. */
   #addQueue(
     broker: Broker,
@@ -465,13 +473,14 @@ export class RouteTable {
   ): boolean {
     let byBroker = this.#topics.get(topicName);
     if (byBroker === undefined) {
-      if (this.#topics.size >= this.#limits.topicsMax) return false;
+      if (this.#topics.size >= this.#limitFor(topicName, this.#limits.topicsMax)) return false;
       byBroker = new Map();
       this.#topics.set(topicName, byBroker);
     }
     if (!byBroker.has(broker)) {
       broker.topics.add(topicName);
       this.#routes += 1;
+      if (isRetryTopic(topicName)) this.#retryRoutes += 1;
     }
     const { brokerName } = broker;
     byBroker.set(broker, { brokerName, readQueueNums, writeQueueNums, perm, topicSysFlag });
@@ -485,6 +494,7 @@ export class RouteTable {
     const byBroker = this.#topics.get(topic);
     if (byBroker?.delete(broker) !== true) return;
     this.#routes -= 1;
+    if (isRetryTopic(topic)) this.#retryRoutes -= 1;
     this.#topicsVersion += 1;
     if (byBroker.size === 0) this.#topics.delete(topic);
   }
