@@ -56,7 +56,7 @@ export async function assertChangesDuring(
     });
   }
   const lateness = new Map(cases.map(({ group }) => [group, 0]));
-  while (world.now < failoverAt + Math.max(...offsets) + 10_000) {
+  while (world.now < failoverAt + Math.max(...offsets) + Math.max(10_000, limitMs + 1_000)) {
     await cluster.pass(STEP_MS);
     const wrong = new Set(fleet.misallocated());
     for (const { group, offset } of cases)

@@ -23,11 +23,12 @@ for (const [failover, offsets, limitMs] of [
   ['takeover', [0, 5, 20, 100, 3_000], 2_000],
   ['outage', [-4, 500, 1_500, 4_000], 9_000],
 ] as const) {
-  // Without a master, a consumer cannot release the lock of a queue, so the next owner waits for `handoverTimeout` despite its notice.
-  for (const kind of failover === 'outage' ? (['reversed'] as const) : (['reversed', 'consumer'] as const)) {
+  for (const kind of ['reversed', 'consumer'] as const) {
+    // Without a master, a consumer cannot release the lock of a queue, so the next owner waits for `handoverTimeout` despite its notice.
+    const handoverMs = failover === 'outage' && kind === 'consumer' ? 5_000 : 0;
     test(`members of the kind ${kind} learn at once of changes during: ${failover}`, (t) =>
       SmallFleet.run({ gateway: true }, (fleet) =>
-        assertChangesDuring(t, fleet, failover, [kind], offsets, limitMs),
+        assertChangesDuring(t, fleet, failover, [kind], offsets, limitMs + handoverMs),
       ));
   }
 }
