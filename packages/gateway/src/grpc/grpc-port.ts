@@ -181,7 +181,7 @@ export class GrpcPort {
       onStart: open,
       accepts: () => true,
       onInvalid: () => refuse('proxy-header'),
-      onTimeout: () => refuse('proxy-header'),
+      onTimeout: refuse,
     });
   }
 

@@ -10,7 +10,7 @@ export type Refusal =
   | 'silent'
   /** It sent no request in time. */
   | 'stalled'
-  /** It began with a PROXY header that is invalid or not believed, or a proxy sent none in time. */
+  /** It began with a PROXY header that is invalid, incomplete or not believed. */
   | 'proxy-header'
   /** It began a TLS handshake on a port without TLS. */
   | 'tls-disabled'

@@ -244,7 +244,7 @@ export class Listener {
         (signature !== undefined &&
           this.#options.gateways?.accepts(signature.addresses, signature.text) === true),
       onInvalid: () => this.#refuse(socket, 'proxy-header', address),
-      onTimeout: () => this.#refuse(socket, isProxy ? 'proxy-header' : 'stalled', address),
+      onTimeout: (why, reason) => this.#refuse(socket, why, address, reason),
     });
   }
 

@@ -14,8 +14,12 @@ export interface ProxiedSocketEvents {
   accepts(signature: ProxySignature | undefined): boolean;
   /** The header is invalid or not believed. */
   onInvalid(): void;
-  /** Neither a header nor other data arrived in time. Not called if the connection was closed before. */
-  onTimeout(): void;
+  /**
+   * Neither a whole header nor other data arrived in time. Not called if the connection was closed before.
+   *
+   * @param why `stalled` if nothing arrived: a header is optional, so the client may just be slow
+   */
+  onTimeout(why: 'proxy-header' | 'stalled', reason: string): void;
 }
 
 /** Waits for the first data of a connection that comes from a proxy, and reads the client's address from it. */
@@ -55,7 +59,8 @@ export function acceptProxied(
   };
   const timer = clock.setTimer(timeoutMs, () => {
     stop();
-    events.onTimeout();
+    if (start.length === 0) events.onTimeout('stalled', `it sent nothing within ${timeoutMs} ms`);
+    else events.onTimeout('proxy-header', `it was not complete after ${timeoutMs} ms`);
   });
   socket.on('data', onData);
   socket.on('close', stop);
