@@ -5,11 +5,12 @@ import { Connection } from './connection.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import type { ConnectionHandler } from './connection.ts';
 import { nodeNet } from './node-net.ts';
+import { Patience } from './patience.ts';
 import type { NetPorts } from './ports.ts';
 import { TlsError } from './tls/tls-error.ts';
 
-/** A server that is reachable may have many handshakes waiting, as after a failover. Giving up early would add to them. */
-const HANDSHAKE_MS_MAX = 5_000;
+/** The time for a handshake, ms. A server that is reachable may have thousands waiting, and a client that begins again goes to their end. */
+const handshakeMs = new Patience(5_000, 40_000);
 /** Time to read the socket when a timer has fired late. */
 const READ_MS = 50;
 
@@ -27,6 +28,21 @@ export function connect(
   signal?: AbortSignal | null,
   net: NetPorts = nodeNet,
 ): Promise<Connection> {
+  const open = (): Promise<Connection> =>
+    connectNow(host, port, options, handler, connectTimeoutMs, signal, net);
+  // The wait precedes the connection, so that it counts against no time limit of either side.
+  return net.tlsConnector?.awaitTurn?.().then(open) ?? open();
+}
+
+function connectNow(
+  host: string,
+  port: number,
+  options: ConnectionOptions,
+  handler: ConnectionHandler,
+  connectTimeoutMs: number,
+  signal: AbortSignal | null | undefined,
+  net: NetPorts,
+): Promise<Connection> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {
       reject(new ConnectionError('ABORTED', 'The connection attempt was cancelled', false, signal.reason));
@@ -37,7 +53,8 @@ export function connect(
     const { tlsConnector } = net;
     const onReached = (): void => {
       net.clock.clearTimer(timer);
-      timer = failAfter(HANDSHAKE_MS_MAX, 'complete the TLS handshake');
+      const ms = handshakeMs.allowanceFor(address, net);
+      timer = failAfter(ms, 'complete the TLS handshake', () => handshakeMs.ranOut(address, ms, net));
     };
     const socket =
       tlsConnector?.connect(host, port, { preamble, onReached }) ??
@@ -55,10 +72,12 @@ export function connect(
     const onAbort = (): void => {
       fail(new ConnectionError('ABORTED', `Cancelled connecting to ${address}`, false, signal?.reason));
     };
-    const failAfter = (ms: number, what: string): TimerHandle => {
+    const failAfter = (ms: number, what: string, onTimeout?: () => void): TimerHandle => {
       const dueAt = net.clock.monotonic() + ms;
-      const giveUp = (): void =>
+      const giveUp = (): void => {
+        onTimeout?.();
         fail(new ConnectionError('CONNECT_FAILED', `${address} did not ${what} within ${ms} ms`, false));
+      };
       return net.clock.setTimer(ms, () => {
         // After a stall of this process, the peer's answer may still be unread.
         if (net.clock.monotonic() > dueAt + READ_MS) timer = net.clock.setTimer(READ_MS, giveUp);

@@ -91,6 +91,8 @@ export interface TlsDialing {
 export interface TlsConnector {
   /** Like `Network.connect`; `connect` follows the handshake. */
   connect(host: string, port: number, dialing?: TlsDialing): SocketPort;
+  /** Resolves when this process has time for a further handshake. For connections that may be opened in waves. Default: it always has. */
+  awaitTurn?(): Promise<void>;
 }
 
 /** At most one is called, and none if the connection closes before its handshake. Each must attach its listeners before it returns. */

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -356,4 +357,101 @@ test('an HTTP port follows the mode', async (t) => {
     ...['page', 'page'],
     ...['tls-required', 'This port requires TLS: use https.', 'page'],
   ]);
+});
+
+/** A clock whose timers only fire when a test calls them. */
+function heldClock(): Clock & { readonly timers: (readonly [number, () => void])[] } {
+  const timers: (readonly [number, () => void])[] = [];
+  return {
+    ...nodeNet.clock,
+    timers,
+    setTimer: (ms, fn) => timers.push([ms, fn]),
+    clearTimer: () => undefined,
+  };
+}
+
+/** A server that accepts connections and never answers. */
+async function muteServer(t: ExecutionContext, onSocket: (socket: Socket) => void): Promise<number> {
+  const server = createServer((socket) => onSocket(socket.on('error', () => undefined).resume()));
+  await once(server.listen(0, HOST), 'listening');
+  t.teardown(() => server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+test('a client that gave up before it was accepted costs no handshake', async (t) => {
+  const hello = await new Promise<Buffer>((resolve) => {
+    void muteServer(t, (socket) => socket.once('data', resolve).once('data', () => socket.destroy())).then(
+      (port) => outcome(port, clientNet({ ca: CA })),
+    );
+  });
+  const server = new Side('enforcing');
+  const { port, events } = await server.listen(t);
+  // Hello and end are both in the kernel before this process accepts.
+  const script = `net.connect(${port}, '${HOST}').end(Buffer.from('${hello.toString('hex')}', 'hex'), process.exit)`;
+  execFileSync(process.execPath, ['-e', script]);
+  await events.until(() => events.refused.length === 1);
+  t.regex(server.lines.join(), /gave up waiting for its turn/);
+});
+
+test('the time for a handshake doubles at a server that has let it pass, and is short again a minute later', async (t) => {
+  const port = await muteServer(t, () => undefined);
+  let now = 0;
+  const clock = { ...heldClock(), monotonic: () => now };
+  const net = { ...clientNet({ ca: CA }), clock };
+  const limits: number[] = [];
+  for (const pauseMs of [0, 0, 0, 0, 59_000, 60_000]) {
+    now += pauseMs;
+    clock.timers.length = 0;
+    const opening = open(port, net);
+    while (clock.timers.length < 2) await turn();
+    const [ms = 0, expire] = clock.timers[1] ?? [];
+    limits.push(ms);
+    expire?.();
+    await t.throwsAsync(opening, { message: /did not complete the TLS handshake/ });
+  }
+  t.deepEqual(limits, [5_000, 10_000, 20_000, 40_000, 40_000, 5_000]);
+});
+
+test('a wave of outgoing handshakes is spread over turns of the event loop', async (t) => {
+  const port = await muteServer(t, () => undefined);
+  const { connector } = new ClientTls({ ca: CA });
+  const stop = new AbortController();
+  let begun = 0;
+  const counted: typeof connector.connect = (...target) => {
+    begun += 1;
+    return connector.connect(...target);
+  };
+  const net = { ...nodeNet, tlsConnector: { ...connector, connect: counted } };
+  const wave = Array.from({ length: 9 }, () =>
+    connect(HOST, port, SMALL, new Recorder(), 5_000, stop.signal, net),
+  );
+  let most = 0;
+  for (let before = 0; before < wave.length; before = begun) {
+    await turn();
+    most = Math.max(most, begun - before);
+  }
+  stop.abort();
+  await Promise.allSettled(wave);
+  t.true(most <= 4, `${most}`);
+});
+
+test('a silent client of a proxy has stalled, and only a part of a header is blamed on the header', async (t) => {
+  const clock = heldClock();
+  const events = new Recorder();
+  const options = { ...SMALL, host: HOST, port: 0, connectionsMax: 10, isProxy: () => true };
+  const listener = new Listener(options, events, { ...nodeNet, clock });
+  t.teardown(() => listener.stop());
+  const port = await listener.start();
+  for (const bytes of ['', 'PROXY TCP4 ']) {
+    clock.timers.length = 0;
+    const socket = rawClient(t, port, bytes);
+    while (clock.timers.length === 0 || socket.connecting || socket.writableLength > 0) await turn();
+    await turn();
+    await turn();
+    clock.timers[0]?.[1]();
+  }
+  t.deepEqual(
+    events.refused.map(([why]) => why),
+    ['stalled', 'proxy-header'],
+  );
 });

@@ -4,6 +4,7 @@ import { createServer, type SecureContextOptions, type Server, type TLSSocket } 
 import type { Clock } from '@ledgermq/platform';
 import { TLS_HANDSHAKE } from '../../frame/frame.ts';
 import type { SocketPort, TlsAcceptEvents, TlsAcceptor } from '../ports.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { reasonOf } from './tls-error.ts';
 import { TlsSocket } from './tls-socket.ts';
 
@@ -20,61 +21,82 @@ export interface AcceptorOptions {
   onPlain?(): void;
 }
 
-/** The first step of a handshake takes milliseconds with a large RSA key, and cannot be interrupted. */
-const HANDSHAKES_PER_TURN = 4;
+/** A connection that waits for its handshake is read up to this, which is more than the first message of any client. */
+const WAITING_BYTES_MAX = 32 * 1024;
+const GAVE_UP = 'the client gave up waiting for its turn; this server may be overloaded';
 
 /** Tells TLS from plain connections by their first byte, and performs the handshakes. Takes sockets of `node:net` only. */
 export class NodeTlsAcceptor implements TlsAcceptor {
   readonly enforcing: boolean;
   readonly #options: AcceptorOptions;
   readonly #clock: Clock;
-  /** Connections whose handshake has not begun, oldest first. */
-  readonly #queue = new Set<Socket>();
+  readonly #queue: HandshakeQueue;
+  /** Of the handshakes that have begun. */
   readonly #outcomes = new WeakMap<Socket, (outcome: TLSSocket | string) => void>();
   #current: { readonly identity: SecureContextOptions; readonly server: Server };
-  #scheduled = false;
 
   /** Throws if the certificates cannot be used. */
   constructor(options: AcceptorOptions, clock: Clock) {
     this.enforcing = options.enforcing;
     this.#options = options;
     this.#clock = clock;
+    this.#queue = new HandshakeQueue(clock);
     const identity = options.identity();
     this.#current = { identity, server: this.#createServer(identity) };
   }
 
   accept(socket: SocketPort, start: Buffer, timeoutMs: number, events: TlsAcceptEvents): () => void {
     const tcp = socket as Socket;
+    /** What a client that waits for its handshake has sent. */
+    let hello: Buffer | null = null;
     const stop = (): void => {
       this.#clock.clearTimer(timer);
-      this.#queue.delete(tcp);
+      this.#queue.delete(begin);
       this.#outcomes.delete(tcp);
-      tcp.off('data', onStart).off('end', onEnd).off('close', onClose);
+      hello = null;
+      tcp.off('data', onStart).off('data', onMore).off('end', onEnd).off('close', onClose);
     };
     // An HTTP server keeps half-open connections.
     const onEnd = (): void => void tcp.destroy();
     const onClose = (): void => {
       // A handshake that has begun reports its own end, later and with the reason.
-      if (this.#queue.has(tcp) || !this.#outcomes.has(tcp)) stop();
+      if (hello !== null) onOutcome(GAVE_UP);
+      else if (!this.#outcomes.has(tcp)) stop();
     };
     const onOutcome = (outcome: TLSSocket | string): void => {
       stop();
       if (typeof outcome === 'string') events.onFailure('tls-handshake', outcome);
       else events.onSecure(new TlsSocket(outcome, tcp));
     };
+    const begin = (): void => {
+      if (tcp.destroyed) return;
+      tcp.off('data', onMore).pause().unshift(hello);
+      hello = null;
+      this.#outcomes.set(tcp, onOutcome);
+      this.#server().emit('connection', tcp);
+    };
+    const onMore = (chunk: Buffer): void => {
+      hello = hello === null ? chunk : Buffer.concat([hello, chunk]);
+      if (hello.length > WAITING_BYTES_MAX) tcp.pause();
+    };
     const onStart = (chunk: Buffer): void => {
-      tcp.off('data', onStart).pause().unshift(chunk);
+      tcp.off('data', onStart);
       if (chunk[0] === TLS_HANDSHAKE) {
-        this.#enqueue(tcp, onOutcome);
+        // The client may have given up while it was in the accept queue, which shows at the next read. An overloaded server that still
+        // made these handshakes would reach every further client too late as well.
+        tcp.on('data', onMore).resume();
+        onMore(chunk);
+        this.#clock.immediate(() => hello === null || this.#queue.add(begin));
         return;
       }
+      tcp.pause().unshift(chunk);
       stop();
       if (!this.enforcing) this.#options.onPlain?.();
       events.onPlain();
       tcp.resume();
     };
     const timer = this.#clock.setTimer(timeoutMs, () => {
-      const hasBegun = this.#outcomes.has(tcp);
+      const hasBegun = hello !== null || this.#outcomes.has(tcp);
       stop();
       if (hasBegun) events.onFailure('tls-handshake', `it was not complete after ${timeoutMs} ms`);
       else events.onFailure('stalled', `it sent nothing within ${timeoutMs} ms`);
@@ -87,27 +109,6 @@ export class NodeTlsAcceptor implements TlsAcceptor {
     if (start.length > 0) onStart(start);
     else tcp.on('data', onStart);
     return stop;
-  }
-
-  #enqueue(tcp: Socket, onOutcome: (outcome: TLSSocket | string) => void): void {
-    this.#outcomes.set(tcp, onOutcome);
-    this.#queue.add(tcp);
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#scheduled || this.#queue.size === 0) return;
-    this.#scheduled = true;
-    this.#clock.immediate(() => {
-      this.#scheduled = false;
-      let left = HANDSHAKES_PER_TURN;
-      for (const tcp of this.#queue) {
-        if (left-- === 0) break;
-        this.#queue.delete(tcp);
-        if (!tcp.destroyed) this.#server().emit('connection', tcp);
-      }
-      this.#schedule();
-    });
   }
 
   /** New certificates get a new server, which resumes no session that the old authorities admitted. */

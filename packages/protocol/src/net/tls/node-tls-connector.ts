@@ -2,8 +2,9 @@ import { EventEmitter } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type SecureContext } from 'node:tls';
 import { joinHostPort } from '@ledgermq/platform/internal';
-import { connectTcp } from '../node-net.ts';
+import { connectTcp, nodeNet } from '../node-net.ts';
 import type { SocketPort, TlsConnector, TlsDialing } from '../ports.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { handshakeError, type TlsError } from './tls-error.ts';
 import { reset } from './tls-socket.ts';
 
@@ -19,9 +20,15 @@ export interface ConnectorOptions {
   onFailure?(address: string, error: TlsError): void;
 }
 
+/** The outgoing handshakes of this thread. */
+const handshakes = new HandshakeQueue(nodeNet.clock);
+
 /** Opens TLS connections over the TCP of the operating system. */
 export function nodeTlsConnector(options: ConnectorOptions): TlsConnector {
-  return { connect: (host, port, dialing = {}) => new OutgoingSocket(host, port, dialing, options) };
+  return {
+    connect: (host, port, dialing = {}) => new OutgoingSocket(host, port, dialing, options),
+    awaitTurn: () => new Promise((resolve) => handshakes.add(resolve)),
+  };
 }
 
 /** The options of `tls.connect` and `https.request` for a host. */

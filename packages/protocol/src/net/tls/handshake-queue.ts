@@ -1,0 +1,39 @@
+import type { Clock } from '@ledgermq/platform';
+
+/** The first step of a handshake takes milliseconds, and cannot be interrupted. */
+const HANDSHAKES_PER_TURN = 4;
+
+/** Begins a few TLS handshakes in each turn of the event loop, oldest first, so that a wave of them does not stall open connections. */
+export class HandshakeQueue {
+  readonly #clock: Pick<Clock, 'immediate'>;
+  readonly #waiting = new Set<() => void>();
+  #scheduled = false;
+
+  constructor(clock: Pick<Clock, 'immediate'>) {
+    this.#clock = clock;
+  }
+
+  add(begin: () => void): void {
+    this.#waiting.add(begin);
+    this.#schedule();
+  }
+
+  delete(begin: () => void): void {
+    this.#waiting.delete(begin);
+  }
+
+  #schedule(): void {
+    if (this.#scheduled || this.#waiting.size === 0) return;
+    this.#scheduled = true;
+    this.#clock.immediate(() => {
+      this.#scheduled = false;
+      let left = HANDSHAKES_PER_TURN;
+      for (const begin of this.#waiting) {
+        if (left-- === 0) break;
+        this.#waiting.delete(begin);
+        begin();
+      }
+      this.#schedule();
+    });
+  }
+}
