@@ -36,6 +36,9 @@ import { metricsPage } from './metrics-page.ts';
 import { nameServerProof, readProxies, readSecret } from './trust.ts';
 import { hostPortsOf, wantedGroups } from './wanted-groups.ts';
 
+/** More than a gateway with few clients collects at once, also under full load. */
+const GARBAGE_BYTES_MAX = 160 * 1024 * 1024;
+
 interface Configuration {
   readonly settings: BrokerSettings;
   /** Client ports of nodes, besides those in the file. */
@@ -132,6 +135,7 @@ function create(): Server {
     secret === null ? undefined : nameServerProof(secret, settings.brokerClusterName, new SystemRandom());
   const follower = new ClusterFollower(gateway, { groups, join, nameServers, introduce, bind, net, logger });
   return {
+    garbageBytesMax: GARBAGE_BYTES_MAX,
     async start() {
       if (metrics !== null) {
         const ofTls = tlsMetrics(tls === null ? [] : [tls]);

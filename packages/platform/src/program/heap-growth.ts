@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { untilBeat } from '../time/beat.ts';
 
 /** How far the heap may grow beyond its live objects before they are collected. */
@@ -25,20 +25,61 @@ export class EarlyCollection {
   }
 }
 
-/** The growth itself stays the same, because V8 reads it only after a full collection. A growth that was given to Node is kept. */
-export function growHeapUnderLoad(growthPercent: number = GROWTH_PERCENT): void {
+/**
+ * Limits the garbage of a large heap. The room that a small heap needs for its buffers would otherwise multiply the memory of each of
+ * thousands of connections. The garbage may always be as much as the live objects, so that collections stay in proportion to the work.
+ */
+export class GarbageLimit {
+  readonly #bytesMax: number;
+  readonly #growthPercent: number;
+  #usedBytes = Infinity;
+  #liveBytes = 0;
+
+  constructor(bytesMax: number, growthPercent: number) {
+    this.#bytesMax = bytesMax;
+    this.#growthPercent = growthPercent;
+  }
+
+  /**
+   * Returns the value for `--incremental-marking-soft-trigger`; 0 is off.
+   *
+   * @param usedBytes the size of the old generation, which only a collection reduces
+   */
+  afterSecond(usedBytes: number): number {
+    if (usedBytes < this.#usedBytes) this.#liveBytes = usedBytes;
+    this.#usedBytes = usedBytes;
+    const roomBytes = (this.#liveBytes * this.#growthPercent) / 100;
+    const allowedBytes = Math.max(this.#bytesMax, this.#liveBytes);
+    return allowedBytes < roomBytes ? Math.floor((100 * allowedBytes) / roomBytes) : 0;
+  }
+}
+
+/**
+ * The growth itself stays the same, because V8 reads it only after a full collection. A growth that was given to Node is kept.
+ *
+ * @param garbageBytesMax see `GarbageLimit`. Default: no limit.
+ */
+export function growHeapUnderLoad(growthPercent: number = GROWTH_PERCENT, garbageBytesMax?: number): void {
   if (process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag))) return;
   setFlagsFromString(`--heap-growing-percent=${growthPercent}`);
   const early = new EarlyCollection();
+  const limit = garbageBytesMax === undefined ? null : new GarbageLimit(garbageBytesMax, growthPercent);
   const watch = (trigger: number): void => {
     const before = process.cpuUsage();
     const sample = (): void => {
       const { user, system } = process.cpuUsage(before);
-      const next = early.afterSecond((user + system) / 1_000 / SAMPLE_MS);
+      const whenBusy = limit?.afterSecond(oldGenerationBytes()) ?? 0;
+      const next = early.afterSecond((user + system) / 1_000 / SAMPLE_MS) || whenBusy;
       if (next !== trigger) setFlagsFromString(`--incremental-marking-soft-trigger=${next}`);
       watch(next);
     };
     setTimeout(sample, untilBeat(Date, SAMPLE_MS)).unref();
   };
   watch(0);
+}
+
+function oldGenerationBytes(): number {
+  return getHeapSpaceStatistics()
+    .filter(({ space_name }) => !space_name.startsWith('new_'))
+    .reduce((sum, { space_used_size }) => sum + space_used_size, 0);
 }

@@ -16,6 +16,7 @@ const STOP_MS_MAX = 10_000;
 export interface Server {
   /** See `growHeapUnderLoad`. */
   readonly heapGrowthPercent?: number;
+  readonly garbageBytesMax?: number;
   /** Resolves with the fields of the supervisor's "ready" message. `stopping` is aborted when `stop` is called. */
   start(stopping: AbortSignal): Promise<object>;
   /** Called at most once, possibly while the server starts. */
@@ -49,7 +50,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
   } catch (error) {
     fail('invalid configuration', error, ExitCode.CONFIG);
   }
-  growHeapUnderLoad(server.heapGrowthPercent);
+  growHeapUnderLoad(server.heapGrowthPercent, server.garbageBytesMax);
   const stopping = new AbortController();
   const stop = (why: string): void => {
     if (stopping.signal.aborted) return;
