@@ -8,7 +8,8 @@ import {
   isResponse,
   type RemotingCommand,
 } from '@ledgermq/protocol';
-import { connect, type Socket } from 'node:net';
+import { connect, type LookupFunction, type Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 
 export type Fields = Readonly<Record<string, string>>;
@@ -37,8 +38,27 @@ export const NO_EVENTS: ConnectionEvents = {
   onClosed: () => undefined,
   onReopened: () => undefined,
 };
+/** Netty's limit for a handshake. */
+const HANDSHAKE_MS_MAX = 10_000;
 /** Java does not check the certificate by default, so all clients can share one context. */
 let secureContext: SecureContext | undefined;
+let lastTurn: Promise<void> = Promise.resolve();
+
+/** Real clients have processors of their own. These take turns, or one turn with thousands of handshakes would stall them all. */
+function connectSecurely(host: string, port: number): Socket {
+  const lookup: LookupFunction = (_name, { all }, done) => {
+    lastTurn = lastTurn
+      .then(() => nextTurn())
+      .then(() => (all === true ? done(null, [{ address: host, family: 4 }]) : done(null, host, 4)));
+  };
+  // Java offers this key exchange first.
+  secureContext ??= createSecureContext({ ecdhCurve: 'X25519' });
+  const socket = connectTls({ host: 'localhost', port, lookup, secureContext, rejectUnauthorized: false });
+  return socket.once('connect', () => {
+    const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS_MAX).unref();
+    socket.once('secureConnect', () => clearTimeout(timer));
+  });
+}
 
 /** The connections of one imitated Java client. As there, the first request opens a connection, and nothing pings or repeats. */
 export class JavaConnections {
@@ -95,14 +115,7 @@ export class JavaConnections {
 
   #open(address: string): Channel {
     const [host = '', port] = address.split(':');
-    const target = { host, port: Number(port) };
-    const socket: Socket = this.#tls
-      ? connectTls({
-          ...target,
-          secureContext: (secureContext ??= createSecureContext()),
-          rejectUnauthorized: false,
-        })
-      : connect(target);
+    const socket = this.#tls ? connectSecurely(host, Number(port)) : connect(Number(port), host);
     socket.setNoDelay(true);
     const channel: Channel = { socket, waiting: new Map() };
     const decoder = new FrameDecoder({ frameBytesMax: FRAME_BYTES_MAX });
