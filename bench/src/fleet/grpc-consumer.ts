@@ -2,7 +2,7 @@ import { messaging } from '@ledgermq/gateway/internal/messaging';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { FleetMember, MemberSpec, Tally } from './fleet-member.ts';
 
 interface Encoded {
@@ -73,6 +73,8 @@ export class GrpcConsumer implements FleetMember {
     this.#stopped = true;
     for (const timer of this.#timers) clearInterval(timer);
     await this.#call('NotifyClientTermination', messaging.ClientRequest.encode({ group: this.#group }));
+    // The call may end within a callback of the session, and Node 20 can crash if the session is destroyed there.
+    await nextTurn();
     this.#session.destroy();
   }
 

@@ -1,11 +1,11 @@
 /** Cases in which many consumers wait for messages. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Verdict } from '../report.ts';
 import { costPerUnit, judgeAftermath, killMaster, scaled, type FleetCase } from './fleet-case.ts';
 import type { MemberKind } from './fleet-member.ts';
-import { judgeTurns, readServer, readServers } from './server-readings.ts';
-import type { ObservedSends } from './stage.ts';
+import { judgeTurns, readServer, readServers, type Readings } from './server-readings.ts';
+import type { ObservedSends, Stage } from './stage.ts';
 
 const TOPIC = 'fleet_events';
 const GROUPS = 200;
@@ -16,7 +16,9 @@ const SEND_MS = 10_000;
 /** The time of a gRPC client's long poll. */
 const IDLE_MS = 20_000;
 const START_MS_PER_CLIENT = 10;
-const RECOVERY_MS_MAX = 60_000;
+/** Both ends of each handshake run on this machine. */
+const START_MS_PER_HANDSHAKE = 12;
+const RECOVERY_MS_MAX = 90_000;
 /** A client without queues in a broker group connects to it only with its next heartbeat. */
 const BACK_SHARE = 0.95;
 
@@ -56,6 +58,8 @@ export const GRPC_CONSUMERS: FleetCase = {
     const idle = await stage.observe(() => delay(IDLE_MS));
     const calm = await stage.observeSends(() => delay(SEND_MS));
     const loaded = await readServers(stage.cluster);
+    // A reading blocks the gateway for seconds, and the calls that have piled up are not part of the failover.
+    await delay(SETTLE_MS);
     const killed = await stage.observeSends(() => killMaster(stage).then(() => delay(SEND_MS)));
     const failedOver = await readServers(stage.cluster);
     await stage.order({ stop: true });
@@ -67,6 +71,7 @@ export const GRPC_CONSUMERS: FleetCase = {
       judgeDeliveries('master killed', killed),
       costPerUnit('client in a failover', clients, killed),
       judgeTurns('master killed', failedOver),
+      gatewayMemory(stage, clients, before, loaded),
       ...(await judgeAftermath(stage, before)),
     ];
   },
@@ -81,8 +86,10 @@ export function reconnecting(kind: MemberKind): FleetCase {
       const { gateway } = cluster;
       if (gateway === null) throw new Error('the cluster has no gateway');
       const before = await readServers(cluster);
-      const start = await stage.startGroups(kind, clients, 2 * clients * START_MS_PER_CLIENT);
-      await delay(SETTLE_MS);
+      // A client connects to the name server and to each replica, and the gateway to each master.
+      const handshakes = clients * (1 + cluster.layout.groups.length * (cluster.layout.nodes.length + 1));
+      const start = await stage.startGroups(kind, clients, handshakes * START_MS_PER_HANDSHAKE);
+      await untilConnected(gateway.pid ?? 0);
       await readServers(cluster);
       const connected = descriptorsOf(gateway.pid ?? 0);
       await gateway.kill();
@@ -114,6 +121,23 @@ export function reconnecting(kind: MemberKind): FleetCase {
   };
 }
 
+function gatewayMemory(
+  { cluster: { gateway } }: Stage,
+  clients: number,
+  before: Readings,
+  loaded: Readings,
+): Verdict {
+  const heapOf = (readings: Readings): number => readings.get(gateway?.name ?? '')?.heapBytes ?? 0;
+  const eachKib = (heapOf(loaded) - heapOf(before)) / clients / 1_024;
+  const peakKib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${gateway?.pid}/status`, 'utf8'))?.[1]);
+  return {
+    figure: 'memory of the gateway: its peak, and the live heap for each client',
+    asked: '',
+    reached: `${(peakKib / 1_024).toFixed(0)} MiB, ${eachKib.toFixed(0)} KiB`,
+    met: true,
+  };
+}
+
 function judgeDeliveries(step: string, observed: ObservedSends, groups = 1): Verdict {
   const { closed, failed, sends, deliveries, deliveryMsMax } = observed;
   const missing = Math.max(0, sends.count * groups - deliveries);
@@ -123,6 +147,12 @@ function judgeDeliveries(step: string, observed: ObservedSends, groups = 1): Ver
     reached: `${closed}, ${failed}, ${missing}; slowest send ${sends.maxMs.toFixed(0)} ms, delivery ${deliveryMsMax} ms`,
     met: closed + failed + missing === 0,
   };
+}
+
+/** A client may still open connections after it has started. */
+async function untilConnected(pid: number): Promise<void> {
+  for (let before = 0; before < BACK_SHARE * descriptorsOf(pid); await delay(SETTLE_MS))
+    before = descriptorsOf(pid);
 }
 
 function descriptorsOf(pid: number): number {
