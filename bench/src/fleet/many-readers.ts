@@ -90,8 +90,10 @@ export function reconnecting(kind: MemberKind): FleetCase {
       const handshakes = clients * (1 + cluster.layout.groups.length * (cluster.layout.nodes.length + 1));
       const start = await stage.startGroups(kind, clients, handshakes * START_MS_PER_HANDSHAKE);
       await untilConnected(gateway.pid ?? 0);
-      await readServers(cluster);
       const connected = descriptorsOf(gateway.pid ?? 0);
+      await readServers(cluster);
+      // A reading can cause an election, after which the gateway opens its links again.
+      await untilConnected(gateway.pid ?? 0);
       await gateway.kill();
       await gateway.start();
       await readServer(gateway);
