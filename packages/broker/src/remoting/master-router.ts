@@ -322,8 +322,10 @@ export class MasterRouter {
       this.#park(request, need === 'proposals' ? this.#deadlineOf(request) : deadline, notBefore);
     } else if (request.repeatable) {
       if (need === 'proposals') context.loseAttempt();
-      // The time that a long poll has waited at its master does not count.
-      this.#park(request, need === 'proposals' ? deadline : deadline + now - since, notBefore);
+      // The time spent at a master that is gone does not count, nor does the wait of a long poll. The time at a slow master does:
+      // otherwise it would get each request again and again, long after the client has given up.
+      const counts = need === 'proposals' || (error.code === 'TIMEOUT' && !request.mayWait);
+      this.#park(request, counts ? deadline : deadline + now - since, notBefore);
     } else {
       context.respond(ResponseCode.SYSTEM_ERROR, {
         remark: unknownOutcomeRemark(`the master failed before it responded: ${text}`),

@@ -392,6 +392,17 @@ test('a read that fails at each master is not repeated forever', async (t) => {
   t.is(fixture.connection.answer(opaque)?.code, 14);
 });
 
+test('a master that is too slow for a read does not get it again', async (t) => {
+  const fixture = follower();
+  const opaque = fixture.request(30, { topic: 'T', queueId: '0' });
+  fixture.clock.advance(3_000);
+  fixture.master.forwarded[0]?.fail(new ConnectionError('TIMEOUT', 'no response', true));
+  await settled();
+  fixture.clock.advance(100);
+  t.is(fixture.master.forwarded.length, 1);
+  t.is(fixture.connection.answer(opaque)?.code, 14);
+});
+
 const LONG_POLL = pullFields({ sysFlag: '6', subscription: '*' });
 
 test('forwarded long polls leave room for other clients and for sends', async (t) => {
