@@ -8,6 +8,7 @@ import { DutyLoop } from '../replica/duties/duty-loop.ts';
 import type { SetAsideStatus } from '../replica/duties/set-aside.ts';
 import { hourInUtc } from '../replica/retention/retention-policy.ts';
 import { ClientRegistry } from './clients/client-registry.ts';
+import { ClosedConnections } from './clients/closed-connections.ts';
 import type { OtherReplicas } from './clients/other-replicas.ts';
 import { Requesters } from './clients/requesters.ts';
 import type { ClientConnection } from './common/caller.ts';
@@ -187,6 +188,7 @@ export class GroupService {
   readonly testControls: TestControls;
 
   readonly #ports: GroupServicePorts;
+  readonly #closedConnections: ClosedConnections;
   readonly #notices: MemberNotices;
   readonly #queueLocks: QueueLocks;
   readonly #levels: DelayLevels;
@@ -222,6 +224,7 @@ export class GroupService {
       onGroupChanged: (members) => this.commitRules.membersChanged(members),
       onMemberChanged: (change) => this.memberLists.changed(change),
     }));
+    this.#closedConnections = new ClosedConnections(clients, clock);
     const sharedIds = (this.sharedIds = new SharedClientIds(logger));
     const conflicts = (this.conflicts = new SubscriptionConflicts((name) => {
       const members = clients.consumerGroup(name);
@@ -423,6 +426,7 @@ export class GroupService {
     this.survey.stop();
     this.lastHour.stop();
     this.#userTable.stop();
+    this.#closedConnections.stop();
     this.memberLists.stop();
     this.#notices.stop();
     this.leases.stop();
@@ -435,7 +439,7 @@ export class GroupService {
   connectionClosed(connection: ClientConnection, ended: boolean): void {
     this.retried.origins.closed(connection, ended, this.context.clock.monotonic());
     // Gateways also reset the connections of living clients, but only at a replica that is not master.
-    this.clients.connectionClosed(connection, !ended && this.context.leadership.current().leading);
+    this.#closedConnections.add(connection, !ended && this.context.leadership.current().leading);
     this.requesters.connectionClosed(connection);
     this.longPolls.connectionClosed(connection);
     this.cold.connectionClosed(connection);

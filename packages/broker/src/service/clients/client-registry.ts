@@ -161,6 +161,11 @@ export class ClientRegistry {
     return most;
   }
 
+  /** The number of memberships whose last heartbeat came over this connection. */
+  membershipsOn(connection: ClientConnection): number {
+    return this.#byConnection.get(connection)?.size ?? 0;
+  }
+
   consumerGroup(group: string): ConsumerGroupView | undefined {
     return this.#consumers.get(group);
   }
@@ -367,8 +372,7 @@ export class ClientRegistry {
   #hasRoomFor({ connection, owner }: ClientEntry): boolean {
     const free = this.#options.clientsMax - this.#memberships;
     const ofOwner = this.#byOwner.get(owner) ?? 0;
-    const ofConnection = this.#byConnection.get(connection)?.size ?? 0;
-    return ofOwner + ofConnection < free;
+    return ofOwner + this.membershipsOn(connection) < free;
   }
 
   #place(members: Map<string, Member>, joining: Omit<Member, 'number'>): Member {
