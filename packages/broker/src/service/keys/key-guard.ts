@@ -102,11 +102,13 @@ export class KeyGuard implements Duty {
     const hasTopic = replica.topics.get(topic) !== undefined;
     return {
       ...answer,
-      ...(question.isMoving && {
-        consumers: hasTopic ? consumersOf(replica, topic) : null,
-        takesSchedules: true,
-        retentionMs: reserveTimeMs(replica.topics.get(topic)?.attributes ?? {}),
-      }),
+      // A question for filters comes for each consumer group of the topic. It sets `isMoving` only for release 0.3.0.
+      ...(question.isMoving &&
+        question.filtersOf === undefined && {
+          consumers: hasTopic ? consumersOf(replica, topic) : null,
+          takesSchedules: true,
+          retentionMs: reserveTimeMs(replica.topics.get(topic)?.attributes ?? {}),
+        }),
       ...(from !== undefined && { deduplication: deduplicationPage(replica, topic, from) }),
     };
   }

@@ -63,7 +63,7 @@ export interface KeyQuestion {
   readonly group: string | null;
   /** Asks for the deduplication keys that were stored from this log address on. */
   readonly deduplicationFrom?: number;
-  /** Asks for `consumers`. */
+  /** Asks for `consumers`. With `filtersOf`, only release 0.3.0 lists them. */
   readonly isMoving?: boolean;
   /** Asks the broker group into which the topic is moving for `shares`. */
   readonly claims?: LimitClaims;
