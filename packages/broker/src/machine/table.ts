@@ -97,7 +97,7 @@ export abstract class RowTable<Row extends object> {
   #encoded: StateChanges = { puts: [], deletes: [] };
 
   /** @param rowsPerTurn rows encoded for a checkpoint in one event-loop iteration */
-  protected constructor(prefix: string, type: MessageType<Row>, rowsPerTurn = 2_000) {
+  protected constructor(prefix: string, type: MessageType<Row>, rowsPerTurn = 500) {
     this.prefix = prefix;
     this.#type = type;
     this.#rowsPerTurn = rowsPerTurn;

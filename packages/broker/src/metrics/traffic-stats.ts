@@ -29,8 +29,8 @@ export interface TrafficStatsPorts {
  * has been idle for a day, or its topic has been deleted.
  */
 const PAIRS_MAX = 20_000;
-/** Topics sampled in one event-loop iteration. */
-const TOPICS_PER_TURN = 5_000;
+/** Topics and pairs sampled in one event-loop iteration. The broker groups of a node take their samples at the same time. */
+export const SAMPLED_PER_TURN = 500;
 
 /** Counts what was sent to clients. */
 class TrafficCounter implements Traffic {
@@ -90,11 +90,11 @@ class PairTable {
     this.#size += 1;
   }
 
-  sample(places: readonly number[], now: number): void {
-    this.#history.store(this.total.samples, places, this.total);
+  /** Yields after each pair. */
+  *sample(places: readonly number[], now: number): Generator<void, void> {
     for (const [topic, groups] of this.#counters) {
-      const isDeleted = this.#ports.received(topic) === undefined;
       for (const [group, counter] of groups) {
+        const isDeleted = this.#ports.received(topic) === undefined;
         const isGone = isDeleted || counter.incarnation !== this.#ports.incarnationOf(topic, group);
         if (isGone || this.#history.since(counter.samples, counter, now, 'day').requests === 0) {
           groups.delete(group);
@@ -102,8 +102,9 @@ class PairTable {
         } else {
           this.#history.store(counter.samples, places, counter);
         }
+        if (groups.size === 0) this.#counters.delete(topic);
+        yield;
       }
-      if (groups.size === 0) this.#counters.delete(topic);
     }
   }
 }
@@ -179,10 +180,9 @@ export class TrafficStats {
     if (places.length === 0) return;
     this.#history.store(this.#allReceived, places, this.#ports.allReceived());
     this.#history.store(this.#delivered, places, this.#deliveredNow());
-    this.#history.store(this.#missed.samples, places, this.#missed);
-    this.#pulled.sample(places, now);
-    this.#sentBack.sample(places, now);
-    this.#sampleTopics(places, this.#ports.topics()[Symbol.iterator]());
+    for (const total of [this.#missed, this.#pulled.total, this.#sentBack.total])
+      this.#history.store(total.samples, places, total);
+    this.#runInTurns(this.#sampleEach(places, now));
   }
 
   /** Messages that a topic has received; null for an unknown topic. */
@@ -212,20 +212,23 @@ export class TrafficStats {
     this.#dailyPulled.update(this.#pulled.total.messages, hour);
   }
 
-  #sampleTopics(places: readonly number[], topics: Iterator<{ readonly topicName: string }>): void {
-    for (let i = 0; i < TOPICS_PER_TURN; i += 1) {
-      const next = topics.next();
-      if (next.done === true) return;
-      const traffic = this.#ports.received(next.value.topicName);
-      if (traffic === undefined || traffic.messages === 0) continue;
-      let samples = this.#received.get(traffic);
-      if (samples === undefined) {
-        samples = this.#history.newSamples();
+  *#sampleEach(places: readonly number[], now: number): Generator<void, void> {
+    yield* this.#pulled.sample(places, now);
+    yield* this.#sentBack.sample(places, now);
+    for (const { topicName } of this.#ports.topics()) {
+      const traffic = this.#ports.received(topicName);
+      if (traffic !== undefined && traffic.messages > 0) {
+        const samples = this.#received.get(traffic) ?? this.#history.newSamples();
         this.#received.set(traffic, samples);
+        this.#history.store(samples, places, traffic);
       }
-      this.#history.store(samples, places, traffic);
+      yield;
     }
-    this.#ports.immediate(() => this.#sampleTopics(places, topics));
+  }
+
+  #runInTurns(steps: Iterator<void, void>): void {
+    for (let i = 0; i < SAMPLED_PER_TURN; i += 1) if (steps.next().done === true) return;
+    this.#ports.immediate(() => this.#runInTurns(steps));
   }
 
   #sinceOf(counter: TrafficCounter, window: WindowName, ms?: number): TrafficPeriod {

@@ -72,5 +72,5 @@ test('the offsets of all groups in a deleted topic are gone at once, and leave t
     batches.reduce((sum, count) => sum + count),
     subscriptionGroupsMax + 1,
   );
-  t.true(Math.max(...batches) <= 2_000);
+  t.true(Math.max(...batches) <= 500);
 });

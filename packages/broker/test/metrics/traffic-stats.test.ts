@@ -1,6 +1,6 @@
 import test from 'ava';
 import { perSecond } from '../../src/metrics/traffic-history.ts';
-import { TrafficStats, type TrafficWithin } from '../../src/metrics/traffic-stats.ts';
+import { SAMPLED_PER_TURN, TrafficStats, type TrafficWithin } from '../../src/metrics/traffic-stats.ts';
 
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
@@ -71,8 +71,22 @@ test('many topics are sampled in several turns', (t) => {
     world.pass(10 * SECOND);
     for (; world.laterTurns.length > 0; turns += 1) world.laterTurns.shift()?.();
   }
-  t.is(turns, 8 * 2);
+  t.is(turns, (8 * 12_000) / SAMPLED_PER_TURN);
   t.is(rate(world.stats.receivedBy('T11999')), 0);
+});
+
+test('the consumer groups of a topic are sampled in several turns too', (t) => {
+  const world = new World();
+  const groups = Array.from({ length: 3 * SAMPLED_PER_TURN }, (_, at) => `group_${at}`);
+  world.receive('T', 1);
+  for (const group of groups) world.stats.addPulled('T', group, 1, 100);
+  world.now = 10 * SECOND;
+  world.stats.sample();
+  let turns = 0;
+  for (; world.laterTurns.length > 0; turns += 1) world.laterTurns.shift()?.();
+  t.is(turns, 3);
+  world.now = 20 * SECOND;
+  t.true(groups.every((group) => world.stats.pulledBy('T', group)('minute', 10 * SECOND).messages === 0));
 });
 
 test('each window covers its own time', (t) => {
@@ -134,6 +148,7 @@ for (const [what, change] of [
     for (const topic of ['old', 'new']) world.receive(topic, 1);
     const pullNew = (): number => {
       world.pass(10 * SECOND);
+      while (world.laterTurns.length > 0) world.laterTurns.shift()?.();
       world.stats.addPulled('new', 'g', 1, 1);
       return world.stats.pulledBy('new', 'g')('minute').messages;
     };

@@ -106,7 +106,7 @@ export class TopicTable extends RowTable<Row> {
   };
 
   constructor(limits: LimitTable = new LimitTable()) {
-    super('topic/', ledgermq.machine.TopicRow, 500);
+    super('topic/', ledgermq.machine.TopicRow);
     this.#limits = limits;
   }
 
