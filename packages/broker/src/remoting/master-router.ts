@@ -49,6 +49,8 @@ interface Parked {
   readonly notBefore: number;
 }
 
+/** A read that times out at the master is repeated until it is this old. That outlasts the default timeouts of RocketMQ's clients and tools. */
+const REPEAT_MS_MAX = 10_000;
 /** Waiting requests executed in one event-loop iteration. */
 const TRIED_PER_TURN = 1_000;
 const BINARY_CODE_MAX = 32_767;
@@ -322,9 +324,10 @@ export class MasterRouter {
       this.#park(request, need === 'proposals' ? this.#deadlineOf(request) : deadline, notBefore);
     } else if (request.repeatable) {
       if (need === 'proposals') context.loseAttempt();
-      // The time spent at a master that is gone does not count, nor does the wait of a long poll. The time at a slow master does:
-      // otherwise it would get each request again and again, long after the client has given up.
-      const counts = need === 'proposals' || (error.code === 'TIMEOUT' && !request.mayWait);
+      // The time spent at a master that is gone does not count, nor does the wait of a long poll. The time at a slow master does
+      // in the end: otherwise it would get each request again and again, long after the client has given up.
+      const isOld = !request.mayWait && now - context.arrivedAt >= REPEAT_MS_MAX;
+      const counts = need === 'proposals' || (error.code === 'TIMEOUT' && isOld);
       this.#park(request, counts ? deadline : deadline + now - since, notBefore);
     } else {
       context.respond(ResponseCode.SYSTEM_ERROR, {

@@ -392,14 +392,17 @@ test('a read that fails at each master is not repeated forever', async (t) => {
   t.is(fixture.connection.answer(opaque)?.code, 14);
 });
 
-test('a master that is too slow for a read does not get it again', async (t) => {
+test('a master that is too slow for a read gets it again for ten seconds, and no longer', async (t) => {
   const fixture = follower();
   const opaque = fixture.request(30, { topic: 'T', queueId: '0' });
-  fixture.clock.advance(3_000);
-  fixture.master.forwarded[0]?.fail(new ConnectionError('TIMEOUT', 'no response', true));
-  await settled();
-  fixture.clock.advance(100);
-  t.is(fixture.master.forwarded.length, 1);
+  for (let attempt = 0; attempt < 4; attempt += 1) {
+    t.is(fixture.connection.answer(opaque), undefined);
+    fixture.clock.advance(3_000);
+    fixture.master.forwarded[attempt]?.fail(new ConnectionError('TIMEOUT', 'no response', true));
+    await settled();
+    fixture.clock.advance(100);
+  }
+  t.is(fixture.master.forwarded.length, 4);
   t.is(fixture.connection.answer(opaque)?.code, 14);
 });
 
