@@ -41,6 +41,7 @@ export * from './admin/command-line.ts';
 export { Users } from './admin/users.ts';
 export { validOriginOf } from './admin/dead-letters/letter-origin.ts';
 export * from './admin/topics/moving-schedules.ts';
+export * from './admin/through-retirement.ts';
 export * from './admin/topics/placement.ts';
 export * from './admin/topics/topic-plan.ts';
 export * from './admin/topics/topic-settings.ts';

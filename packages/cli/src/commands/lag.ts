@@ -1,5 +1,5 @@
 import { withPriorities } from '@ledgermq/admin/internal';
-import { mapConcurrently } from '@ledgermq/client/internal';
+import { mapConcurrently, throughRetirement } from '@ledgermq/client/internal';
 import type { Administration, QueueProgress, TopicProgress } from '@ledgermq/client/internal';
 import { countText, durationText } from '@ledgermq/platform/internal';
 import { groupOption, topicOption } from '../options/common-options.ts';
@@ -75,7 +75,12 @@ export function addLag(program: ClusterCommand): void {
     .administer(lag);
 }
 
-async function lag(admin: Administration, argument: string | undefined, options: LagOptions): Promise<void> {
+function lag(admin: Administration, argument: string | undefined, options: LagOptions): Promise<void> {
+  return throughRetirement(admin.cluster, () => printLag(admin, argument, options));
+}
+
+/** Prints nothing until it has all results. */
+async function printLag(admin: Administration, argument: string | undefined, options: LagOptions): Promise<void> {
   const { groups, offsets } = admin;
   const { topic, min, json } = options;
   const group = argument ?? options.group;

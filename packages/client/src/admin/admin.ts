@@ -18,7 +18,7 @@ import {
 import { nameOf, type Topic } from '../message/topic.ts';
 import { parseClientOptions, requireNoFaults, START_TIMEOUT_MS } from '../options/config.ts';
 import type { ClientConfig, ClientOptions } from '../options/config.ts';
-import { badOptions, MQBrokerException, RemotingConnectException, shutDownError } from '../errors.ts';
+import { badOptions, shutDownError } from '../errors.ts';
 import { checkOptionNames, requireNames, type Names } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { loggedSearches, type Search } from '../network/search.ts';
@@ -26,7 +26,7 @@ import { Administration } from './administration.ts';
 import { Gaps } from './gaps.ts';
 import { brokersOf, Cluster } from './cluster.ts';
 import { NotFoundError } from './errors.ts';
-import { hasRetiredSince } from './topics/placement.ts';
+import { throughRetirement } from './through-retirement.ts';
 import type { Explanation } from './explain/explanation.ts';
 import { divideLimits, type LimitsDivision } from './groups/group-limits.ts';
 import { setAsideIn } from './groups/offsets.ts';
@@ -149,8 +149,6 @@ const ENSURE_GROUP_OPTIONS: Names<EnsureGroupOptions> = {
   ...GROUP_OPTIONS,
 };
 const EXPLAIN_OPTIONS: Names<ExplainOptions> = { topic: true };
-/** Attempts at one declaration. */
-const DECLARATIONS_MAX = 4;
 
 /**
  * A client that declares topics, consumer groups and schedules, and reports how far a group has read. It is
@@ -200,8 +198,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
 
   /** The application topics, sorted; excludes the brokers' internal, retry and dead-letter topics. */
   async topics(): Promise<string[]> {
-    await this.#brokers();
-    return this.#admin.topics.names();
+    return this.#askAll(() => this.#admin.topics.names());
   }
 
   /**
@@ -209,8 +206,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
    * not exist.
    */
   async describeTopic(topic: string | Topic<unknown>): Promise<TopicDescription | null> {
-    await this.#brokers();
-    return describeTopic(this.#cluster, this.#admin.topics, nameOf(topic));
+    return this.#askAll(() => describeTopic(this.#cluster, this.#admin.topics, nameOf(topic)));
   }
 
   /**
@@ -230,7 +226,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
       name,
       options,
     );
-    const found = await this.#declare((brokers) => growth.run(brokers));
+    const found = await this.#askAll((brokers) => growth.run(brokers));
     if (found.length > (options.queues ?? Infinity)) {
       const details = { topic: name, queues: found.length, wanted: options.queues };
       logger.warn(details, 'a topic has more queues than wanted, and keeps them');
@@ -297,10 +293,8 @@ export class DefaultMQAdmin implements AsyncDisposable {
 
   /** The schedules of a topic, or of all topics, sorted. Those of a broker group that is down are missing. */
   async schedules(topic?: string | Topic<unknown>): Promise<ScheduleDescription[]> {
-    await this.#brokers();
-    return (await this.#admin.schedules.list(topic === undefined ? undefined : nameOf(topic))).map(
-      describeSchedule,
-    );
+    const only = topic === undefined ? undefined : nameOf(topic);
+    return (await this.#askAll(() => this.#admin.schedules.list(only))).map(describeSchedule);
   }
 
   /**
@@ -324,7 +318,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
 
   /** The consumer groups, sorted by name. */
   async groups(): Promise<GroupDescription[]> {
-    const groups = await this.#admin.groups.list('all', await this.#brokers());
+    const groups = await this.#askAll((brokers) => this.#admin.groups.list('all', brokers));
     return [...groups.values()]
       .flatMap((places) => places.slice(0, 1))
       .map(({ config }) => describeGroup(config))
@@ -340,7 +334,7 @@ export class DefaultMQAdmin implements AsyncDisposable {
     requireNoFaults(faultsOf(options));
     const { maxReconsumeTimes: retryMaxTimes, retryPolicy } = options;
     const attributes = collectOptions(GROUP_OPTIONS, (_row, name) => options[name]);
-    await this.#declare(async (brokers) => {
+    await this.#askAll(async (brokers) => {
       const limits = new Map<string, LimitsDivision | null>();
       for (const [topic, wanted] of Object.entries(options.limits ?? {})) {
         const division = wanted === null ? null : await divideLimits(this.#cluster, topic, wanted);
@@ -361,13 +355,12 @@ export class DefaultMQAdmin implements AsyncDisposable {
    * @throws MQClientException if the group does not exist.
    */
   async lag(consumerGroup: string, topic?: string | Topic<unknown>): Promise<GroupLag> {
-    const brokers = await this.#brokers();
-    const progress = await this.#admin.offsets.byQueue(
-      consumerGroup,
-      topic === undefined ? undefined : nameOf(topic),
-      brokers,
-    );
-    if (progress.length === 0) await this.#admin.groups.require(consumerGroup, brokers);
+    const only = topic === undefined ? undefined : nameOf(topic);
+    const progress = await this.#askAll(async (brokers) => {
+      const found = await this.#admin.offsets.byQueue(consumerGroup, only, brokers);
+      if (found.length === 0) await this.#admin.groups.require(consumerGroup, brokers);
+      return found;
+    });
     const queues = progress.map(({ topic: name, brokerName, queueId, consumerOffset, brokerOffset, lag }) => {
       return { messageQueue: { topic: name, brokerName, queueId }, consumerOffset, brokerOffset, lag };
     });
@@ -432,23 +425,9 @@ export class DefaultMQAdmin implements AsyncDisposable {
     return describeSchedule(await this.#admin.schedules.put(nameOf(topic), name, change));
   }
 
-  /**
-   * The end of a retirement must not fail the start of an application. The replicas stop one by one: the master leaves the outcome of
-   * its last requests unknown, and the broker group is gone only when all have stopped.
-   */
-  async #declare<T>(declare: (brokers: string[]) => Promise<T>): Promise<T> {
-    let brokers = await this.#brokers();
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await declare(brokers);
-      } catch (error) {
-        if (attempt === DECLARATIONS_MAX || this.#stop.signal.aborted) throw error;
-        const isInDoubt = error instanceof MQBrokerException && error.outcome === 'unknown';
-        if (!isInDoubt && !(error instanceof RemotingConnectException)) throw error;
-        if (await hasRetiredSince(this.#cluster, brokers).catch(() => false)) brokers = await this.#brokers();
-        else if (!isInDoubt) throw error;
-      }
-    }
+  /** Makes a call that asks all broker groups, and that may be repeated. */
+  #askAll<T>(call: (brokers: string[]) => Promise<T>): Promise<T> {
+    return throughRetirement(this.#cluster, call, () => this.#brokers());
   }
 
   /** The current brokers. Waits for a cluster that is starting. */

@@ -90,6 +90,10 @@ export class Cluster implements Disposable {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#stop.signal.aborted;
+  }
+
   /** The brokers and their addresses. Cached until `forgetInfo`. */
   info(): Promise<ClusterInfo> {
     this.#info ??= this.#fetchInfo().catch((error: unknown) => {

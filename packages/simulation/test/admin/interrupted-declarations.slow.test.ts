@@ -53,6 +53,34 @@ for (const founders of [1, 3]) {
   );
 }
 
+test.serial('lag and lists succeed while a retired broker group is removed', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      const failures = new Set<string>();
+      let isOver = false;
+      await cluster.command(({ options, client }) => createAdmin(options, client).ensureGroup('billing'));
+      const monitors = cluster.begin(({ options, client }) => {
+        const keepCalling = async (call: 'lag' | 'groups' | 'topics' | 'schedules'): Promise<void> => {
+          const admin = createAdmin(options, client);
+          for (;;) {
+            if (isOver) return;
+            await (call === 'lag' ? admin.lag('billing') : admin[call]()).catch((error) =>
+              failures.add(`${call}: ${String(error)}`),
+            );
+          }
+        };
+        const calls = ['lag', 'groups', 'topics', 'schedules'] as const;
+        return Promise.all([...calls, ...calls].map(keepCalling));
+      });
+      await cluster.command(retire('broker-b'));
+      isOver = true;
+      await cluster.finish(monitors);
+      t.deepEqual([...failures], []);
+    },
+    { groups: 2, latencyMs: 40, syncMs: 300 },
+  ),
+);
+
 for (const way of ['stopped', 'killed']) {
   test.serial(`declarations succeed while one node after the other is ${way}`, (t) =>
     AdminCluster.run(async (cluster) => {

@@ -48,17 +48,3 @@ export async function homesOf(
 export function mayBeDown(topic: string, down: Brokers): NoResponseError {
   return groupsAreDown(`${topic} may be in a broker group that is down: ${down.join(', ')}`, down);
 }
-
-/** Whether some of these broker groups have left, and no other takes them for active. One that has crashed may return with what it was told. */
-export async function hasRetiredSince(cluster: Cluster, before: Brokers): Promise<boolean> {
-  cluster.forgetInfo();
-  const remaining = await cluster.brokers();
-  const gone = before.filter((name) => !remaining.includes(name));
-  if (gone.length === 0) return false;
-  const views = await Promise.all(remaining.map((name) => cluster.viewOf(name)));
-  return views.every(
-    (view) =>
-      view !== null &&
-      !view.groups.some(({ brokerName, state }) => state === 'active' && gone.includes(brokerName)),
-  );
-}
