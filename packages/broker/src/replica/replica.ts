@@ -186,7 +186,8 @@ export class GroupReplica implements HostedReplica {
     const groupCommitIndex = (): number => peers.horizon.committedIn(consensus.term);
     const stalls = new StallWatch(config.raft, { consensus, groupCommitIndex, clock, logger });
     this.#stalls = stalls;
-    const others = new OtherMembers({ memberId, consensus, log, isOpen, stalls });
+    const hasHungDisk = (id: string): boolean => peers.hasHungDisk(id);
+    const others = new OtherMembers({ memberId, consensus, log, isOpen, hasHungDisk, stalls });
     this.upgrade = new VersionUpgrade(config.upgrade ?? versionUpgradeDefaults, {
       machine,
       proposer,
@@ -204,6 +205,7 @@ export class GroupReplica implements HostedReplica {
       slowestWall: this.#retention.slowestWall,
       membersWall: this.#retention.membersWall,
       retention: this.#retention.group,
+      stalls,
       clock,
     });
     const copyPolicies = new CopyPolicies(membership, machine);

@@ -107,10 +107,10 @@ function fieldsOf(message: Message): Proto {
       return { type: PeerMessageType.HEARTBEAT_REQUEST, term, commit, round, repairTo };
     }
     case 'heartbeat-response': {
-      const { round, repairing = false, declinesLeadership = false } = message;
+      const { round, repairing = false, declinesLeadership = false, diskHangs = false } = message;
       const disconnectedVoters = [...(message.disconnectedVoters ?? [])];
       const type = PeerMessageType.HEARTBEAT_RESPONSE;
-      return { type, term, round, repairing, declinesLeadership, disconnectedVoters };
+      return { type, term, round, repairing, declinesLeadership, disconnectedVoters, diskHangs };
     }
     case 'timeout-now':
       return { type: PeerMessageType.TIMEOUT_NOW, term };
@@ -235,6 +235,7 @@ function messageWithoutNote(
         round: safeInteger(proto.round),
         repairing: proto.repairing ?? false,
         ...(proto.declinesLeadership === true ? { declinesLeadership: true } : {}),
+        ...(proto.diskHangs === true ? { diskHangs: true } : {}),
         ...(proto.disconnectedVoters?.[0] === undefined
           ? {}
           : { disconnectedVoters: proto.disconnectedVoters }),

@@ -137,6 +137,8 @@ export interface HeartbeatResponse extends Envelope {
   readonly declinesLeadership?: boolean;
   /** The voters to which the sender has no connection. Omitted means none, or that the sender's release does not report them. */
   readonly disconnectedVoters?: readonly string[];
+  /** True if the sender's disk hangs. Omitted means false. As with `note`, only the program that hosts the member sets and reads it. */
+  readonly diskHangs?: boolean;
 }
 
 /** Tells the receiver, whose log is complete, to campaign: the sender transfers its leadership (thesis §3.10). */

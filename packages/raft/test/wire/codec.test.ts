@@ -145,6 +145,7 @@ const plainMessage: fc.Arbitrary<Message> = fc.oneof(
     round: n,
     repairing: fc.boolean(),
     declinesLeadership: fc.constant(true),
+    diskHangs: fc.constant(true),
     disconnectedVoters: fc.subarray(['n1', 'n2', 'n3'], { minLength: 1 }),
   }),
   fc.record({ type: fc.constant('timeout-now' as const), ...base }),

@@ -15,6 +15,11 @@ async function heal(cluster: AdminCluster, id: string): Promise<void> {
   await cluster.pass(2_000);
 }
 
+/** According to the master, as in `ledgermq_follower_in_sync`. */
+function outOfSync(cluster: AdminCluster): string[] {
+  return cluster.master()!.monitor.followers().flatMap(({ id, inSync }) => (inSync ? [] : id));
+}
+
 /** According to `nodes list`, as of the last call of `reports`. */
 let hungNodes: string[] = [];
 
@@ -39,12 +44,14 @@ for (const flushDiskType of ['SYNC_FLUSH', 'ASYNC_FLUSH'] as const) {
         await hang(cluster, id);
         t.deepEqual(await reports(cluster), [2, 2, `warning: the disk of ${id} hangs`]);
         t.deepEqual(hungNodes, [id]);
+        t.deepEqual(outOfSync(cluster), [id]);
         await t.throwsAsync(
           cluster.command(async ({ ports }) => transferMaster(ports, 'broker-a', id).plan()),
           { message: /makes no progress/ },
         );
         await heal(cluster, id);
         t.deepEqual(await reports(cluster), [3, 3]);
+        t.deepEqual(outOfSync(cluster), []);
       },
       { flushDiskType },
     ),
@@ -64,5 +71,16 @@ test.serial('a hung slave is not in sync, and a hung fixed master says so', (t) 
       t.deepEqual(await reports(cluster), [2, 2]);
     },
     { founders: 2, masters: 'sync', minInSyncReplicas: 2, flushDiskType: 'SYNC_FLUSH' },
+  ),
+);
+
+test.serial('with ASYNC_FLUSH, a slave with a hung disk is not in sync, but suffices for sends', (t) =>
+  AdminCluster.run(
+    async (cluster) => {
+      await hang(cluster, 'n2');
+      t.deepEqual(outOfSync(cluster), ['n2']);
+      t.true(cluster.master()?.replication.enoughInSync);
+    },
+    { founders: 2, masters: 'sync', minInSyncReplicas: 2, flushDiskType: 'ASYNC_FLUSH' },
   ),
 );

@@ -1,4 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
+import { isStalled } from '@ledgermq/protocol/internal';
 import type { RaftDriver } from '@ledgermq/raft';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
 import type { GroupClock } from '../group-clock.ts';
@@ -6,6 +7,7 @@ import type { MemberReport } from '../peers/member-report.ts';
 import type { Reporting } from '../peers/peer-link.ts';
 import type { GroupRetention } from '../retention/group-retention.ts';
 import type { SlowestWallClock } from '../retention/slowest-wall-clock.ts';
+import type { StallWatch } from './stall-watch.ts';
 import type { VersionUpgrade } from './version-upgrade.ts';
 
 export interface MemberReportsPorts {
@@ -15,6 +17,7 @@ export interface MemberReportsPorts {
   readonly membersWall: Pick<SlowestWallClock, 'saw'>;
   readonly retention: Pick<GroupRetention, 'own' | 'heard'>;
   readonly upgrade: Pick<VersionUpgrade, 'heard'>;
+  readonly stalls: Pick<StallWatch, 'own'>;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -47,6 +50,10 @@ export class MemberReports implements Reporting {
       leasesMissingBefore,
       supportedVersion: ClusterVersion.CURRENT,
     };
+  }
+
+  diskHangs(): boolean {
+    return isStalled(this.#ports.stalls.own().diskStalledMs);
   }
 
   heard(from: string, report: MemberReport): void {

@@ -18,6 +18,8 @@ export interface OtherMembersPorts {
   readonly log: Pick<SegmentLog, 'positionAt' | 'startAddress' | 'endAddress'>;
   /** Whether messages can be sent to this member now. */
   readonly isOpen: (id: string) => boolean;
+  /** Whether this member reports that its disk hangs. With ASYNC_FLUSH, its acknowledgements do not show that. */
+  readonly hasHungDisk: (id: string) => boolean;
 }
 
 /** The other members of a group as one replica sees them. */
@@ -51,19 +53,22 @@ export class OtherMembers {
     );
   }
 
-  /** Members that have responded recently, are nearly caught up and are not stalled; 0 unless this replica is leader. */
+  /**
+   * Members that have responded recently, are nearly caught up and go on acknowledging entries; 0 unless this replica is leader. With
+   * ASYNC_FLUSH a send needs no disk, so a member whose disk hangs counts for as long as it acknowledges.
+   */
   get inSync(): number {
     return this.progress().filter(({ id, acknowledgedEnd }) => this.#keepsUp(id, acknowledgedEnd)).length;
   }
 
   /** Replication progress of each member; empty unless this replica is leader. */
   progress(): readonly FollowerProgress[] {
-    const { memberId, consensus, log, stalls } = this.#ports;
+    const { memberId, consensus, log, stalls, hasHungDisk } = this.#ports;
     return Object.entries(consensus.status().progress)
       .filter(([id]) => id !== memberId)
       .map(([id, { match, state }]) => {
         const acknowledgedEnd = log.positionAt(match)?.address ?? log.startAddress();
-        const inSync = state === 'replicate' && this.#keepsUp(id, acknowledgedEnd);
+        const inSync = state === 'replicate' && this.#keepsUp(id, acknowledgedEnd) && !hasHungDisk(id);
         return { id, acknowledgedEnd, inSync, stalledMs: stalls.stalledMsOf(id) };
       });
   }

@@ -15,6 +15,8 @@ const REPORTING: ReadonlySet<MessageType> = new Set<MessageType>([
 /** Creates the reports of this member, and receives those of the others. */
 export interface Reporting {
   own(): MemberReport;
+  /** Whether this member's disk hangs. A `MemberReport` has no room for that, so it is a field of the response to a heartbeat. */
+  diskHangs(): boolean;
   heard(from: string, report: MemberReport): void;
 }
 
@@ -26,6 +28,7 @@ export class PeerLink {
   readonly transport: Transport;
   readonly horizon: GroupHorizon = new GroupHorizon();
   readonly #open: Set<string> = new Set();
+  readonly #hungDisks: Set<string> = new Set();
   #target: PeerEvents | null = null;
   #reporting: Reporting | null = null;
 
@@ -42,6 +45,7 @@ export class PeerLink {
       },
       peerClosed: (peer) => {
         this.#open.delete(peer);
+        this.#hungDisks.delete(peer);
         this.#target?.peerClosed(peer);
       },
     });
@@ -54,6 +58,11 @@ export class PeerLink {
 
   isOpen(peer: string): boolean {
     return this.#open.has(peer);
+  }
+
+  /** Whether the disk of a follower hangs, according to its last response to a heartbeat. */
+  hasHungDisk(peer: string): boolean {
+    return this.#hungDisks.has(peer);
   }
 
   /** Makes `target` the receiver, and reports the open connections to it. */
@@ -76,11 +85,20 @@ export class PeerLink {
     const reporting = this.#reporting;
     if (reporting === null || !messages.some(({ type }) => REPORTING.has(type))) return messages;
     const note = encodeReport(reporting.own());
-    return messages.map((message) => (REPORTING.has(message.type) ? { note, ...message } : message));
+    return messages.map((message) => {
+      if (message.type === 'heartbeat-response' && reporting.diskHangs())
+        return { note, ...message, diskHangs: true };
+      return REPORTING.has(message.type) ? { note, ...message } : message;
+    });
   }
 
   #hear(from: string, messages: readonly Message[]): void {
-    for (const { note } of messages) {
+    for (const message of messages) {
+      if (message.type === 'heartbeat-response') {
+        if (message.diskHangs === true) this.#hungDisks.add(from);
+        else this.#hungDisks.delete(from);
+      }
+      const { note } = message;
       const report = note === undefined ? null : decodeReport(note);
       if (report !== null) this.#reporting?.heard(from, report);
     }
