@@ -142,6 +142,8 @@ testRoles('a send whose connection broke before the response is stored once', as
   // The Go client writes the properties in a different order each time.
   const reordered = { properties: `WAIT\u0001true\u0002UNIQ_KEY\u0001${KEY}\u0002` };
   t.is(await served.send(second, reordered), 0);
+  // With this, the connection would report a close that crosses the response as a break.
+  t.is(second.connection.lastAnsweredCode, RequestCode.SEND_MESSAGE_V2);
   t.deepEqual(await served.stored(), ['hello']);
   // The previous send was answered, so this one is new.
   t.is(await served.send(second, { properties }), 1);

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { ADDRCONFIG, lookup } from 'node:dns';
 import { connect, createServer, type LookupFunction, Socket } from 'node:net';
 import { sharedReadBuffer } from '../frame/read-buffer.ts';
+import { DelegatingSocket } from './delegating-socket.ts';
 import { NameResolver } from './name-resolver.ts';
 import type { NetPorts, Network, ServerPort, SocketPort } from './ports.ts';
 import { TurnFlush } from './turn-flush.ts';
@@ -27,12 +28,18 @@ function connectWithSharedBuffer(host: string, port: number): Socket {
   return socket;
 }
 
-/** To be called at `end`. libuv reports a reset that arrives together with data as a normal end. An empty write reveals it, unless TLS is used. */
-export function hiddenReset(socket: SocketPort): Error | null {
+/**
+ * To be called at `end`. A reset that has arrived together with data, or after the peer's normal close, is reported as a normal end. An
+ * empty write reveals it, unless TLS is used.
+ *
+ * @param countsAfterClose whether to report a reset after a normal close. It shows that the last data was written too late for the peer.
+ */
+export function hiddenReset(port: SocketPort, countsAfterClose: boolean): Error | null {
+  const socket = DelegatingSocket.unwrap(port);
   if (!(socket instanceof Socket) || 'encrypted' in socket || !socket.writable) return null;
   socket.write(Buffer.alloc(0));
   const error: NodeJS.ErrnoException | null = socket.errored;
-  return error?.code === 'ECONNRESET' ? error : null;
+  return error?.code === 'ECONNRESET' || (countsAfterClose && error?.code === 'EPIPE') ? error : null;
 }
 
 /** A fleet connects at once after a failover, and a connection beyond the queue waits a second or more. The system may allow fewer. */

@@ -372,7 +372,7 @@ export class RequestContext implements Caller {
     const frame = this.oneway || this.#gaveUp || this.connection.closed ? null : build();
     this.#answered = true;
     if (frame !== null) {
-      this.connection.write(frame);
+      this.connection.write(frame, this.identity.code);
     }
   }
 }

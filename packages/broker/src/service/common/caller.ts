@@ -37,8 +37,12 @@ export interface ClientConnection extends CallerConnection {
   readonly congested?: boolean;
   /** See `Connection.allocate`. */
   allocate?(bytes: number): Buffer;
-  /** Sends one frame, or a piece of one whose other pieces follow at once. Ignored if the connection is closed. */
-  write(frame: Buffer): void;
+  /**
+   * Sends one frame, or a piece of one whose other pieces follow at once. Ignored if the connection is closed.
+   *
+   * @param requestCode see `Connection.write`
+   */
+  write(frame: Buffer, requestCode?: number): void;
   /** Sends a request to the client and waits for its response, whatever its code. Rejects with a `ConnectionError`. */
   request(command: RemotingCommand, timeoutMs: number): Promise<RemotingCommand>;
 }
