@@ -423,15 +423,15 @@ export class ClientSession {
   }
 
   /** Only whole frames are passed on: after a failover, nobody could complete a part. */
-  #passOn(frame: Frame): void {
+  #passOn(frame: Frame, requestCode?: number): void {
     const bytes = frameBytes(frame);
     if (!isInReadBuffer(bytes)) {
-      this.#client.write(bytes);
+      this.#client.write(bytes, requestCode);
       return;
     }
     const copy = this.#client.allocate?.(bytes.length) ?? Buffer.allocUnsafe(bytes.length);
     copy.set(bytes);
-    this.#client.write(copy);
+    this.#client.write(copy, requestCode);
   }
 
   #onNodeResponse(frame: Frame, code: number, opaque: number, link: NodeLink, now: number): void {
@@ -451,7 +451,7 @@ export class ClientSession {
       this.#forget(this.#requests.take(opaque), now);
       if (code === ResponseCode.SYSTEM_ERROR && isUnknownOutcome(commandOf(frame)?.remark))
         this.#noteFailure(request);
-      if (this.#isPassedOn(request, code)) this.#passOn(frame);
+      if (this.#isPassedOn(request, code)) this.#passOn(frame, request.code);
     }
     this.#leaveWhenDone(link);
   }
