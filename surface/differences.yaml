@@ -113,3 +113,13 @@ fcb995a4:
   - { <<: *lookup, file: client/producer/producer.io }
   - { <<: *plural, file: cli/commands/up.slow }
   - { <<: *mode, file: cli/commands/up.slow }
+  - &warning
+    file: client/consumer/push-consumer.io
+    test: pulls that keep failing are one warning
+    fails: "'pull failed'"
+    reason: A consumer warned of failures that it overcame at once. It now warns of a fault that has lasted for 6 s. The messages arrive as before.
+
+'08230166':
+  - *clock
+  - { <<: *scan, file: console/messages.slow }
+  - *warning
