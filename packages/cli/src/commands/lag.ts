@@ -80,7 +80,11 @@ function lag(admin: Administration, argument: string | undefined, options: LagOp
 }
 
 /** Prints nothing until it has all results. */
-async function printLag(admin: Administration, argument: string | undefined, options: LagOptions): Promise<void> {
+async function printLag(
+  admin: Administration,
+  argument: string | undefined,
+  options: LagOptions,
+): Promise<void> {
   const { groups, offsets } = admin;
   const { topic, min, json } = options;
   const group = argument ?? options.group;

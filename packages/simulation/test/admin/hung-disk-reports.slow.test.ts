@@ -17,7 +17,10 @@ async function heal(cluster: AdminCluster, id: string): Promise<void> {
 
 /** According to the master, as in `ledgermq_follower_in_sync`. */
 function outOfSync(cluster: AdminCluster): string[] {
-  return cluster.master()!.monitor.followers().flatMap(({ id, inSync }) => (inSync ? [] : id));
+  return cluster
+    .master()!
+    .monitor.followers()
+    .flatMap(({ id, inSync }) => (inSync ? [] : id));
 }
 
 /** According to `nodes list`, as of the last call of `reports`. */
