@@ -122,4 +122,5 @@ fcb995a4:
 '08230166':
   - *clock
   - { <<: *scan, file: console/messages.slow }
+  - { <<: *backup, file: jepsen-tests/features/group-threads.slow }
   - *warning
