@@ -406,7 +406,7 @@ const limits = {
     minimum: 1,
     maximum: 1_000_000,
     description:
-      'Maximum number of client connections of one replica, and of one broker group at a gateway. A replica accepts as many again through gateways. All clients of one address get at most nine tenths of them.',
+      'Maximum number of client connections of one broker group at a gateway, and of one replica, which accepts as many again through gateways. One address gets at most nine tenths of them.',
   }),
   memoryBytesMax: integer({
     default: 0,
