@@ -19,11 +19,14 @@ export class Backlog {
   /**
    * Resumes at least one newcomer and one of the others. Unfinished ones add themselves again.
    *
+   * @param budgetMs for all of them
+   * @param begunMs the part of that time in which those that have had a turn may get another
    * @param beginTurn called before each target; returns the monotonic time
    */
-  resume(untilMs: number, beginTurn: () => number): void {
-    this.#newcomers = resumeSome(this.#newcomers, untilMs, beginTurn);
-    this.#begun = resumeSome(this.#begun, untilMs, beginTurn);
+  resume(budgetMs: number, begunMs: number, beginTurn: () => number): void {
+    const from = beginTurn();
+    this.#newcomers = resumeSome(this.#newcomers, from + budgetMs, beginTurn);
+    this.#begun = resumeSome(this.#begun, from + begunMs, beginTurn);
   }
 }
 

@@ -203,10 +203,11 @@ export class TurnFlush {
   #resume(): void {
     const waiting = this.#senders.size + this.#others.size;
     if (waiting === 0) return;
-    const budgetMs = BACKLOG_MS_MAX / this.#haste;
-    this.#limitMs = Math.max(BACKLOG_MS_MAX / waiting, PEER_MS_MIN);
-    this.#senders.resume(this.#clock.monotonic() + budgetMs, this.#beginTurn);
-    this.#others.resume(this.#clock.monotonic() + budgetMs, this.#beginTurn);
+    const haste = this.#haste;
+    // Haste shortens neither a peer's turn nor the time for first turns. Otherwise connections would be accepted faster than they are served.
+    this.#limitMs = Math.max(BACKLOG_MS_MAX / waiting, PEER_MS_MIN * haste);
+    this.#senders.resume(BACKLOG_MS_MAX, BACKLOG_MS_MAX / haste, this.#beginTurn);
+    this.#others.resume(BACKLOG_MS_MAX, BACKLOG_MS_MAX / haste, this.#beginTurn);
     if (this.#senders.size + this.#others.size > 0) this.#schedule();
   }
 

@@ -118,14 +118,37 @@ test('iterations are short while connections are being accepted, because each ac
   const sockets = Array.from({ length: PEERS }, () => world.connect(() => 0.25));
   for (const socket of sockets) socket.unread = requests(1_000);
   for (let i = 0; i < 5; i += 1) world.turn();
-  let longest = 0;
-  for (let i = 0; i < 100; i += 1) {
-    world.connect(() => 0);
-    longest = Math.max(longest, world.turn().ms);
-  }
+  const longestOf = (turns: number): number => {
+    let longest = 0;
+    for (let i = 0; i < turns; i += 1) {
+      world.connect(() => 0);
+      longest = Math.max(longest, world.turn().ms);
+    }
+    return longest;
+  };
+  t.true(longestOf(10) <= 6, 'while peers wait for their first turn');
+  const longest = longestOf(100);
   t.true(longest < 4, `${longest} ms`);
   world.turn();
   t.true(world.turn().ms >= 5);
+});
+
+test('new connections are served as fast as they are accepted, also beside other requests', (t) => {
+  const world = new TurnWorld();
+  const waits: number[] = [];
+  const others = Array.from({ length: 5_000 }, () => world.connect(() => 0.3));
+  for (let i = 0; i < 250; i += 1) {
+    // More than an iteration starts while connections arrive.
+    for (const other of others.splice(0, 20)) other.unread = requests(1);
+    const acceptedAt = world.now;
+    world.connect(
+      () => 0.3,
+      (now) => waits.push(now - acceptedAt),
+    ).unread = requests(4);
+    world.turn();
+  }
+  t.true(waits.length >= 4 * 245, `${waits.length} requests were started`);
+  t.true(Math.max(...waits) < 50);
 });
 
 test('expensive requests get a quarter of the time, regardless of the number of peers', (t) => {
