@@ -56,6 +56,10 @@ export class ClientPlaces {
     this.#max = max;
   }
 
+  hasRoomFor(address: string): boolean {
+    return this.#refuse(address) === null;
+  }
+
   /** A client connected. Returns why it is refused, or null. May close the connection of another client. */
   enter(client: PlacedClient): Refusal | null {
     const refusal = this.#refuse(client.address);

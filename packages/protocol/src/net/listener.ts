@@ -197,7 +197,7 @@ export class Listener {
   #reserve(
     socket: SocketPort,
     address: string,
-    ends: ProxiedConnection | null,
+    places: ClientPlaces,
     cancel?: () => void,
   ): (() => void) | null {
     const free = (): void => {
@@ -211,7 +211,7 @@ export class Listener {
     };
     const client = {
       address,
-      places: this.#placesFor(ends),
+      places,
       giveWay: () => {
         end();
         this.#refuse(socket, 'silent', address);
@@ -225,7 +225,9 @@ export class Listener {
 
   /** Until its header has arrived, the connection counts against the proxy's address. */
   #acceptProxied(socket: SocketPort, address: string, isProxy: boolean): void {
-    const free = this.#reserve(socket, address, null);
+    // Whether there is a header is not known yet, so either kind of place will do.
+    const places = this.#places.hasRoomFor(address) ? this.#places : this.#proxiedPlaces;
+    const free = this.#reserve(socket, address, places);
     if (free === null) return;
     acceptProxied(socket, this.#net.clock, this.#openingMsMax, {
       onStart: (ends, rest) => {
@@ -251,7 +253,7 @@ export class Listener {
   /** @param ends the addresses in the PROXY header, if there was one */
   #acceptTls(tls: TlsAcceptor, socket: SocketPort, ends: ProxiedConnection | null, start: Buffer): void {
     const address = plainHost((ends ?? socket).remoteAddress ?? '');
-    const free = this.#reserve(socket, address, ends, () => cancel());
+    const free = this.#reserve(socket, address, this.#placesFor(ends), () => cancel());
     if (free === null) return;
     const open = (ready: SocketPort, events: ConnectionHandler): void => {
       free();

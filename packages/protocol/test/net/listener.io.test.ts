@@ -92,10 +92,10 @@ test.serial('a client can come through a proxy too, without taking the place of 
     socket.write(Buffer.concat([Buffer.from(header), encodeCommand(request('hello'))]));
     await recorder.until(() => recorder.requests.length + recorder.refused.length > before);
   };
-  for (let i = 0; i < 15; i += 1) await speak('');
+  for (let i = 0; i < 19; i += 1) await speak('');
   for (let i = 0; i < 19; i += 1) await speak('PROXY TCP4 127.0.0.1 127.0.0.1 1000 2000\r\n');
-  t.is(recorder.requests.length, 15 + 18);
-  t.deepEqual(recorder.refused, [['address', '127.0.0.1']]);
+  t.is(recorder.requests.length, 18 + 18);
+  t.deepEqual(recorder.refused, Array(2).fill(['address', '127.0.0.1']));
 });
 
 test.serial('silent connections give way to a client of the same address, and are reported', async (t) => {
