@@ -35,7 +35,8 @@ function connectWithSharedBuffer(host: string, port: number): Socket {
  * @param countsAfterClose whether to report a reset after a normal close. It shows that the last data was written too late for the peer.
  */
 export function hiddenReset(port: SocketPort, countsAfterClose: boolean): Error | null {
-  const socket = DelegatingSocket.unwrap(port);
+  // A reset of a wrapped socket counts only as evidence of an unanswered send. Any other would make more equal sends look like retries.
+  const socket = countsAfterClose ? DelegatingSocket.unwrap(port) : port;
   if (!(socket instanceof Socket) || 'encrypted' in socket || !socket.writable) return null;
   socket.write(Buffer.alloc(0));
   const error: NodeJS.ErrnoException | null = socket.errored;
