@@ -5,12 +5,11 @@ import { Connection } from './connection.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import type { ConnectionHandler } from './connection.ts';
 import { nodeNet } from './node-net.ts';
-import { Patience } from './patience.ts';
 import type { NetPorts } from './ports.ts';
 import { TlsError } from './tls/tls-error.ts';
 
-/** The time for a handshake, ms. A server that is reachable may have thousands waiting, and a client that begins again goes to their end. */
-const handshakeMs = new Patience(5_000, 40_000);
+/** A server that is reachable may have many handshakes waiting, as after a failover. Giving up early would add to them. */
+const HANDSHAKE_MS_MAX = 5_000;
 /** Time to read the socket when a timer has fired late. */
 const READ_MS = 50;
 
@@ -53,8 +52,7 @@ function connectNow(
     const { tlsConnector } = net;
     const onReached = (): void => {
       net.clock.clearTimer(timer);
-      const ms = handshakeMs.allowanceFor(address, net);
-      timer = failAfter(ms, 'complete the TLS handshake', () => handshakeMs.ranOut(address, ms, net));
+      timer = failAfter(HANDSHAKE_MS_MAX, 'complete the TLS handshake');
     };
     const socket =
       tlsConnector?.connect(host, port, { preamble, onReached }) ??
@@ -72,12 +70,10 @@ function connectNow(
     const onAbort = (): void => {
       fail(new ConnectionError('ABORTED', `Cancelled connecting to ${address}`, false, signal?.reason));
     };
-    const failAfter = (ms: number, what: string, onTimeout?: () => void): TimerHandle => {
+    const failAfter = (ms: number, what: string): TimerHandle => {
       const dueAt = net.clock.monotonic() + ms;
-      const giveUp = (): void => {
-        onTimeout?.();
+      const giveUp = (): void =>
         fail(new ConnectionError('CONNECT_FAILED', `${address} did not ${what} within ${ms} ms`, false));
-      };
       return net.clock.setTimer(ms, () => {
         // After a stall of this process, the peer's answer may still be unread.
         if (net.clock.monotonic() > dueAt + READ_MS) timer = net.clock.setTimer(READ_MS, giveUp);

@@ -3,9 +3,9 @@ import type { Frame } from '../frame/frame.ts';
 import { AbandonedConnections } from './abandoned-connections.ts';
 import { ConnectionError } from './connection-error.ts';
 import type { ConnectionOptions } from './connection-options.ts';
+import { EarlyLosses } from './early-losses.ts';
 import type { Intake } from './intake.ts';
 import { ANSWERS_MIN, CHECK_INTERVAL_MS, Liveness } from './liveness.ts';
-import { Patience } from './patience.ts';
 import { decodePong, encodePing } from './ping-frames.ts';
 import type { NetPorts } from './ports.ts';
 import { probe, type ProbeEvents } from './probe.ts';
@@ -31,8 +31,6 @@ type PingerOptions = NonNullable<ConnectionOptions['liveness']> &
 const REST_MS = CHECK_INTERVAL_MS + 300;
 /** Rests end at multiples of this, so that thousands of connections wake their process only ten times a second. */
 const REST_BEAT_MS = 100;
-/** The answers to probes after which a connection is taken for forgotten. A new one that was lost in this way may only have been slow. */
-const answersNeeded = new Patience(ANSWERS_MIN);
 
 /**
  * Applies `Liveness` to a connection that carries commands. Its first frame is a ping. A server that does not answer pings may be silent on
@@ -72,7 +70,8 @@ export class Pinger {
     this.#net = net;
     this.#heardAt = net.clock.monotonic();
     this.#token = net.newToken?.() ?? `${connection.localAddress}/${connection.id}`;
-    const answers = answersNeeded.allowanceFor(connection.remoteAddress, net);
+    const losses = EarlyLosses.of(net);
+    const answers = losses.answersNeeded(connection.remoteAddress, net.clock.monotonic());
     const watched = {
       answersNeeded: () => (this.#maySeemSilent ? answers : ANSWERS_MIN),
       timeoutMs: options.timeoutMs,
@@ -84,7 +83,8 @@ export class Pinger {
       ping: () => this.#pingIfDue(),
       probe: (events: ProbeEvents) => this.#probe(events),
       onLost: (reason: string, isEarly: boolean) => {
-        if (isEarly && this.#maySeemSilent) answersNeeded.ranOut(connection.remoteAddress, answers, net);
+        if (isEarly && this.#maySeemSilent)
+          losses.add(connection.remoteAddress, answers, net.clock.monotonic());
         // A reset discards unsent requests, which would otherwise arrive long after they were given up.
         connection.reset(new ConnectionError('STALLED', `${connection.remoteAddress} ${reason}`, true));
       },

@@ -393,25 +393,6 @@ test('a client that gave up before it was accepted costs no handshake', async (t
   t.regex(server.lines.join(), /gave up waiting for its turn/);
 });
 
-test('the time for a handshake doubles at a server that has let it pass, and is short again a minute later', async (t) => {
-  const port = await muteServer(t, () => undefined);
-  let now = 0;
-  const clock = { ...heldClock(), monotonic: () => now };
-  const net = { ...clientNet({ ca: CA }), clock };
-  const limits: number[] = [];
-  for (const pauseMs of [0, 0, 0, 0, 59_000, 60_000]) {
-    now += pauseMs;
-    clock.timers.length = 0;
-    const opening = open(port, net);
-    while (clock.timers.length < 2) await turn();
-    const [ms = 0, expire] = clock.timers[1] ?? [];
-    limits.push(ms);
-    expire?.();
-    await t.throwsAsync(opening, { message: /did not complete the TLS handshake/ });
-  }
-  t.deepEqual(limits, [5_000, 10_000, 20_000, 40_000, 40_000, 5_000]);
-});
-
 test('a wave of outgoing handshakes is spread over turns of the event loop', async (t) => {
   const port = await muteServer(t, () => undefined);
   const { connector } = new ClientTls({ ca: CA });
