@@ -2,10 +2,13 @@ import test from 'ava';
 import { assertChangesDuring } from './changes-in-failover.ts';
 import { assertQuietFailover } from './idle-failover.ts';
 import { assertCosts, countChanges } from './one-change.ts';
-import { SETTLE_MS, SmallFleet } from './small-fleet.ts';
+import { KINDS, SETTLE_MS, SmallFleet } from './small-fleet.ts';
 
-test('in a group of 200, a client that starts or stops causes the stated requests', (t) =>
-  assertCosts(t, 200));
+// Together, they would exceed the events that one simulation may have.
+for (const kind of KINDS) {
+  test(`in a group of 200, a client that starts or stops causes the stated requests: ${kind}`, (t) =>
+    assertCosts(t, 200, [kind]));
+}
 
 for (const [groups, awayMs] of [
   [3, 10_000],

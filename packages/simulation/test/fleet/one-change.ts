@@ -37,10 +37,14 @@ const QUIET_AGE_MS = 16_000;
  * Checks what one client of each kind causes in a group of this size. There are three broker groups, and 12 queues in the topic and 3 in
  * the retry topic. The notices must be exact. The requests are limits, because a member may answer two notices with one rebalance.
  */
-export async function assertCosts(t: ExecutionContext, size: number): Promise<void> {
+export async function assertCosts(
+  t: ExecutionContext,
+  size: number,
+  kinds: readonly Kind[] = KINDS,
+): Promise<void> {
   await SmallFleet.run({ gateway: true, groups: 3, preferredLeader: false }, async (fleet) => {
     await fleet.cluster.pass(SETTLE_MS);
-    for (const kind of KINDS) {
+    for (const kind of kinds) {
       await fleet.populate([kind], size);
       // Each broker group must have been asked for the assignments of each member.
       await fleet.cluster.pass(QUIET_AGE_MS - 1_000 + (kind === 'pop' ? 60_000 : 0));
