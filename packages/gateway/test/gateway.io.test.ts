@@ -67,9 +67,8 @@ async function world(t: ExecutionContext, proxyProtocol = true): Promise<World> 
   return { gateway, port, clock, nodes, client, asked, clientClosed };
 }
 
-/** Its timeout is real time. Each 10 ms of the gateway's clock take a turn of the event loop, which all tests of this file share. */
 function send(client: Connection, text: string): Promise<RemotingCommand> {
-  return client.request(createRequest(RequestCode.SEND_MESSAGE, { topic: text }, Buffer.from(text)), 60_000);
+  return client.request(createRequest(RequestCode.SEND_MESSAGE, { topic: text }, Buffer.from(text)), 10_000);
 }
 
 test('the master gets the requests as they are, and the address of the client', async (t) => {

@@ -39,7 +39,7 @@ export class LocalClient implements SessionClient {
   readonly remoteHost: string;
   readonly remotePort: number;
   readonly localAddress: string;
-  /** They have the signatures of gRPC calls checked. */
+  /** A gRPC call waits for a heartbeat, with which the node checks its signature. */
   readonly awaitsHeartbeats = true;
   readonly #events: LocalClientEvents;
   readonly #session: ClientSession;
