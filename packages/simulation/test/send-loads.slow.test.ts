@@ -18,4 +18,13 @@ for (const gateway of [false, true]) {
       await assertLoads(t, gateway, [load], { fault: { kind: 'stall-disks', atMs: 1_000 } });
     },
   );
+
+  test.serial(
+    `a later Go build with a long timeout outlasts a stall of the disks, ${gateway ? 'with' : 'without'} a gateway`,
+    async (t) => {
+      const habits = { language: 'GO', brokerName: 'broker-a', timeoutMs: 10_000 } as const;
+      const load = { seconds: 1, factor: 0.2, ...habits, expects: 'stored' } as const;
+      await assertLoads(t, gateway, [load], { fault: { kind: 'stall-disks', atMs: 1_000 } });
+    },
+  );
 }

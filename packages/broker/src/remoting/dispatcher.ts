@@ -22,7 +22,6 @@ import {
   brokerRequest,
   canGoStale,
   RELAY_NOTE_FLAG,
-  hasFixedTimeout,
   PAST_DEADLINE,
   SendDeadlines,
   STALE_EPOCH,
@@ -446,9 +445,9 @@ export class Dispatcher {
       return;
     }
     context.traceSend();
-    if (hasFixedTimeout(context.identity) && context.clientWaits && context.forwardedFor === null)
-      this.#deadlines.add(context);
     const request = new SendRequest(this.#ports, header, source, bytes, context, answerMs);
+    if (request.hasFixedTimeout && context.clientWaits && context.forwardedFor === null)
+      this.#deadlines.add(context);
     if (context.quota === null) router.submit(request);
     else this.#submitWithinQuota(request, header, source);
   }

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { SysFlag, type RemotingCommand, type SendHeader } from '@ledgermq/protocol';
-import { withRelayNote, type MasterNeed } from '@ledgermq/protocol/internal';
+import { hasFixedTimeout, withRelayNote, type MasterNeed } from '@ledgermq/protocol/internal';
 import type { StaleRequests } from './stale-requests.ts';
 import { NOT_REPEATED } from '../service/common/refusal.ts';
 import { answer } from './request/reply.ts';
@@ -68,6 +68,10 @@ export class SendRequest implements MasterRequest, QueuedSend {
   /** A replica that forwards a send has a short timeout of its own. */
   get failsIfRefused(): boolean {
     return (this.#header.sysFlag & SysFlag.UNIQ_KEY_PER_SEND) === 0 && this.context.forwardedFor === null;
+  }
+
+  get hasFixedTimeout(): boolean {
+    return hasFixedTimeout(this.context.identity, this.#header.brokerName);
   }
 
   /** The master does not detect duplicates of one-way sends, because clients do not retry them. */

@@ -77,6 +77,7 @@ class Master {
         context,
         bytes: SIZE,
         failsIfRefused,
+        hasFixedTimeout: language === 'GO',
         execute: () => (reachesLog ? this.#append(send) : (this.#group.proposalCount += 1)),
       };
       if (!this.queue.tryAdmit(queued)) this.queue.push(queued);

@@ -254,7 +254,9 @@ export class ClientSession {
   }
 
   #deadlinesFor(firstSend: Frame): SendDeadlines<HeldRequest> | null {
-    if (!hasFixedTimeout(commandOf(firstSend) ?? { language: '' })) return null;
+    const command = commandOf(firstSend);
+    const brokerName = command?.extFields['bname'] ?? command?.extFields['n'] ?? null;
+    if (command === undefined || !hasFixedTimeout(command, brokerName)) return null;
     return new SendDeadlines(this.#ports.net.clock, {
       isPending: (send) => this.#requests.get(send.opaque) === send,
       expire: (send) => {

@@ -10,10 +10,13 @@ export const PAST_DEADLINE: string = 'the send was not stored within the 3 s tha
 
 /**
  * Whether the client must get the response to a send within 3 s. The timeout of RocketMQ's Go client 2.1.2 is fixed, and its process
- * panics when that of an asynchronous send passes. Its requests do not tell its release.
+ * panics when that of an asynchronous send passes. Later builds have neither fault, and differ by naming the broker in their sends.
  */
-export function hasFixedTimeout({ language }: Pick<CommandHeader, 'language'>): boolean {
-  return language === 'GO';
+export function hasFixedTimeout(
+  { language }: Pick<CommandHeader, 'language'>,
+  brokerName: string | null,
+): boolean {
+  return language === 'GO' && brokerName === null;
 }
 
 export interface DeadlineHandler<Send> {

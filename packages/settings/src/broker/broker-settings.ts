@@ -311,7 +311,7 @@ const messages = {
     maximum: 120_000,
     unit: 'ms',
     description:
-      "Time for which a send of RocketMQ's clients may [wait for an overloaded master](limits.md#overload) before it is refused. Keep it a second below their timeout. A value below the default has no effect, and the node warns of it. Go clients never wait longer. Gateways learn it from the master.",
+      "Time for which a send of RocketMQ's clients may [wait for an overloaded master](limits.md#overload) before it is refused. Keep it a second below their timeout. A value below the default has no effect, and the node warns of it. The Go client 2.1.2 never waits longer. Gateways learn it from the master.",
   }),
   brokerPermission: integer({
     default: 6,

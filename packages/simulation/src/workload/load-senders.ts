@@ -49,6 +49,8 @@ export function productionSender(ports: ClientPorts, queue: QueuePlace, keys: nu
 export interface StockHabits {
   readonly timeoutMs?: number;
   readonly language?: 'GO';
+  /** Builds of the Go client after 2.1.2 name the broker in their sends. */
+  readonly brokerName?: string;
   /** A timeout closes the connection, as after a synchronous send of Java. */
   readonly closesAtTimeout?: boolean;
   /** Its pending sends may be stored in any order, as when a former master forwards some of them. */
@@ -60,7 +62,13 @@ export function stockSender(
   ports: ClientPorts,
   queue: QueuePlace,
   route: () => string,
-  { timeoutMs = STOCK_TIMEOUT_MS, language, closesAtTimeout = false, isUnordered = false }: StockHabits = {},
+  {
+    timeoutMs = STOCK_TIMEOUT_MS,
+    language,
+    brokerName,
+    closesAtTimeout = false,
+    isUnordered = false,
+  }: StockHabits = {},
 ): LoadSender {
   let closes = 0;
   const connections = new RawConnections(ports.net);
@@ -74,6 +82,7 @@ export function stockSender(
       topic: queue.topic,
       bornTimestamp: ports.clock.now(),
       properties,
+      brokerName: brokerName ?? null,
     };
     const plain = sendRequest(header, Buffer.from(messageText(id, bytes)));
     const request = language === undefined ? plain : { ...plain, language };

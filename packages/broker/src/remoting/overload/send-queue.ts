@@ -1,5 +1,5 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { hasFixedTimeout, HELD_BACK_FLAG, SEND_WAIT_ADVICE, SEND_WAIT_MS } from '@ledgermq/protocol/internal';
+import { HELD_BACK_FLAG, SEND_WAIT_ADVICE, SEND_WAIT_MS } from '@ledgermq/protocol/internal';
 import type { MessageCounters } from '../../metrics/message-counters.ts';
 import type { ClientConnection } from '../../service/common/caller.ts';
 import { finalRefusal, refused, type Refusal } from '../../service/common/refusal.ts';
@@ -15,6 +15,8 @@ export interface QueuedSend {
   readonly bytes: number;
   /** A refusal may reach the application, whose timeout is unknown. `@ledgermq/client` retries until its deadline instead. */
   readonly failsIfRefused?: boolean;
+  /** Its client cannot wait for longer than 3 s. */
+  readonly hasFixedTimeout?: boolean;
   execute(): void;
 }
 
@@ -350,8 +352,8 @@ function senderOf({ forwardedFor, connection }: RequestContext): Sender {
   return forwardedFor ?? connection;
 }
 
-function mayHaveLongTimeout({ failsIfRefused, context }: QueuedSend): boolean {
-  return failsIfRefused === true && !hasFixedTimeout(context.identity);
+function mayHaveLongTimeout({ failsIfRefused, hasFixedTimeout }: QueuedSend): boolean {
+  return failsIfRefused === true && hasFixedTimeout !== true;
 }
 
 /** A replica that forwards a send repeats it too, but gives up sooner. */
