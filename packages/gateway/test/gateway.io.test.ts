@@ -67,6 +67,8 @@ async function world(t: ExecutionContext, proxyProtocol = true): Promise<World> 
   return { gateway, port, clock, nodes, client, asked, clientClosed };
 }
 
+// Tests that call `advanceUntil` are serial. Each of its steps takes an event-loop iteration, which the large sends of other tests make long.
+
 function send(client: Connection, text: string): Promise<RemotingCommand> {
   return client.request(createRequest(RequestCode.SEND_MESSAGE, { topic: text }, Buffer.from(text)), 10_000);
 }
@@ -255,7 +257,7 @@ test('a long poll for leases that is repeated late is marked, and its empty resp
   );
 });
 
-test('a send whose master died is not reported as rejected if no other is elected', async (t) => {
+test.serial('a send whose master died is not reported as rejected if no other is elected', async (t) => {
   const { clock, nodes, client } = await world(t);
   const sent = send(client, 'a');
   await nodes[0].until(() => nodes[0].received.length === 1);
@@ -263,7 +265,7 @@ test('a send whose master died is not reported as rejected if no other is electe
   t.regex((await clock.advanceUntil(sent)).remark ?? '', /^\[UNKNOWN_OUTCOME\]/);
 });
 
-test('a Go client gets no error for a send-back, which it would take for success', async (t) => {
+test.serial('a Go client gets no error for a send-back, which it would take for success', async (t) => {
   const { clock, nodes, client } = await world(t);
   const answered: string[] = [];
   const sendBack = (language: string): Promise<unknown> =>
@@ -293,7 +295,7 @@ test('a client that connects while there is no master waits for it', async (t) =
   await nodes[1].until(() => nodes[1].of(RequestCode.UPDATE_CONSUMER_OFFSET).length === 1);
 });
 
-test('without any node a request is refused before its client gives up', async (t) => {
+test.serial('without any node a request is refused before its client gives up', async (t) => {
   const { clock, nodes, client } = await world(t);
   await Promise.all(nodes.map((node) => node.kill()));
   const { code, remark } = await clock.advanceUntil(send(client, 'in vain'));
@@ -301,7 +303,7 @@ test('without any node a request is refused before its client gives up', async (
   t.is(remark, 'no master in time');
 });
 
-test('a send that a follower has held in vain is refused before its client gives up', async (t) => {
+test.serial('a send that a follower has held in vain is refused before its client gives up', async (t) => {
   const { clock, nodes, client } = await world(t);
   const notLeader = { extFields: { [NOT_LEADER]: 'true' }, remark: 'no master in time' };
   nodes[0].onRequest = (received) =>
@@ -310,7 +312,7 @@ test('a send that a follower has held in vain is refused before its client gives
   t.deepEqual([code, nodes[0].of(RequestCode.SEND_MESSAGE).length], [ResponseCode.SERVICE_NOT_AVAILABLE, 1]);
 });
 
-test('the sends of a Go client are refused if its master has stopped reading', async (t) => {
+test.serial('the sends of a Go client are refused if its master has stopped reading', async (t) => {
   const { clock, nodes, client } = await world(t);
   const request = (bytes: number): Promise<RemotingCommand> =>
     client.request(
@@ -389,7 +391,7 @@ test('idle consumers move to a new master as it serves them, and a sender overta
   await second.until(() => second.of(RequestCode.PULL_MESSAGE).length === count);
 });
 
-test('clients that get no response from a new master do not keep the others from it', async (t) => {
+test.serial('clients that get no response from a new master do not keep the others from it', async (t) => {
   const setting = await world(t);
   const [first, second] = setting.nodes;
   const count = await addIdleConsumers(t, setting);
@@ -400,33 +402,39 @@ test('clients that get no response from a new master do not keep the others from
   t.is(second.clients, count);
 });
 
-test('a master that an operator has replaced gets no client, not even while its successor is down', async (t) => {
-  const { clock, nodes, client } = await world(t);
-  const [lost, survivor] = nodes;
-  lost.onRequest = survivor.onRequest = (received) => answer(received);
-  t.is((await send(client, 'before')).code, ResponseCode.SUCCESS);
-  survivor.lead(2 ** 28 + 1);
-  await survivor.roleKnown();
-  t.is((await send(client, 'after')).code, ResponseCode.SUCCESS);
-  await survivor.kill();
-  t.not((await clock.advanceUntil(send(client, 'in vain'))).code, ResponseCode.SUCCESS);
-  t.is(lost.of(RequestCode.SEND_MESSAGE).length, 1);
-});
+test.serial(
+  'a master that an operator has replaced gets no client, not even while its successor is down',
+  async (t) => {
+    const { clock, nodes, client } = await world(t);
+    const [lost, survivor] = nodes;
+    lost.onRequest = survivor.onRequest = (received) => answer(received);
+    t.is((await send(client, 'before')).code, ResponseCode.SUCCESS);
+    survivor.lead(2 ** 28 + 1);
+    await survivor.roleKnown();
+    t.is((await send(client, 'after')).code, ResponseCode.SUCCESS);
+    await survivor.kill();
+    t.not((await clock.advanceUntil(send(client, 'in vain'))).code, ResponseCode.SUCCESS);
+    t.is(lost.of(RequestCode.SEND_MESSAGE).length, 1);
+  },
+);
 
-test('a restored copy at the address of a member gets clients only when the original is gone', async (t) => {
-  const { clock, nodes, client } = await world(t);
-  const [original, copy] = nodes;
-  original.onRequest = (received) => answer(received, 0, { remark: 'original' });
-  copy.onRequest = (received) => answer(received, 0, { remark: 'copy' });
-  await send(client, 'before');
-  copy.lead(2 ** 36 + 2);
-  await copy.roleKnown();
-  t.is((await send(client, 'beside')).remark, 'original');
-  await original.kill();
-  t.is((await clock.advanceUntil(send(client, 'instead'))).remark, 'copy');
-});
+test.serial(
+  'a restored copy at the address of a member gets clients only when the original is gone',
+  async (t) => {
+    const { clock, nodes, client } = await world(t);
+    const [original, copy] = nodes;
+    original.onRequest = (received) => answer(received, 0, { remark: 'original' });
+    copy.onRequest = (received) => answer(received, 0, { remark: 'copy' });
+    await send(client, 'before');
+    copy.lead(2 ** 36 + 2);
+    await copy.roleKnown();
+    t.is((await send(client, 'beside')).remark, 'original');
+    await original.kill();
+    t.is((await clock.advanceUntil(send(client, 'instead'))).remark, 'copy');
+  },
+);
 
-test('a former master may answer what it has, and then loses the rest to the new one', async (t) => {
+test.serial('a former master may answer what it has, and then loses the rest to the new one', async (t) => {
   const { clock, nodes, client } = await world(t);
   const [first, second] = nodes;
   const [quick, slow] = [send(client, 'quick'), send(client, 'slow')];
@@ -460,7 +468,7 @@ test('sends that a former master forwards are not repeated, but pulls are', asyn
   t.deepEqual(second.of(RequestCode.SEND_MESSAGE), []);
 });
 
-test('a replica that says it is not master is asked again, or the next master is', async (t) => {
+test.serial('a replica that says it is not master is asked again, or the next master is', async (t) => {
   const { clock, nodes, client } = await world(t);
   const [first, second] = nodes;
   const notLeader = { extFields: { notLeader: 'true' } };
@@ -495,7 +503,7 @@ test('requests of the master reach the client, and its responses the master', as
   t.is(asked[0]?.extFields['clientId'], 'c');
 });
 
-test('a master that closes the connection of one client closes it for the client too', async (t) => {
+test.serial('a master that closes the connection of one client closes it for the client too', async (t) => {
   const { clock, nodes, client, clientClosed } = await world(t);
   nodes[0].onRequest = ({ connection }) => connection.close(new Error('this client misbehaves'));
   const sent = send(client, 'x');
@@ -504,22 +512,25 @@ test('a master that closes the connection of one client closes it for the client
   t.is(nodes[0].received.length, 1);
 });
 
-test('a client keeps its connection if that of a killed master ends long before the one that watches it', async (t) => {
-  const { clock, nodes, client } = await world(t);
-  const [first, second] = nodes;
-  first.onRequest = ({ connection }) => {
-    first.isDying = true;
-    connection.close(new Error('killed'));
-  };
-  second.onRequest = (received) => answer(received, 0, { remark: 'second' });
-  const sent = send(client, 'x');
-  await first.until(() => first.closed.length === 1);
-  await clock.advanceUntil(new Promise<void>((resolve) => clock.setTimer(1_000, resolve)));
-  await first.kill();
-  second.lead(2);
-  t.is((await clock.advanceUntil(sent)).remark, 'second');
-  t.false(client.closed);
-});
+test.serial(
+  'a client keeps its connection if that of a killed master ends long before the one that watches it',
+  async (t) => {
+    const { clock, nodes, client } = await world(t);
+    const [first, second] = nodes;
+    first.onRequest = ({ connection }) => {
+      first.isDying = true;
+      connection.close(new Error('killed'));
+    };
+    second.onRequest = (received) => answer(received, 0, { remark: 'second' });
+    const sent = send(client, 'x');
+    await first.until(() => first.closed.length === 1);
+    await clock.advanceUntil(new Promise<void>((resolve) => clock.setTimer(1_000, resolve)));
+    await first.kill();
+    second.lead(2);
+    t.is((await clock.advanceUntil(sent)).remark, 'second');
+    t.false(client.closed);
+  },
+);
 
 test('no node sees a client before its first complete request', async (t) => {
   const { nodes, client, port } = await world(t);

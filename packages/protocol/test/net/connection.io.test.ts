@@ -350,3 +350,19 @@ onLinux(
     t.true(await isNormal([SEND_MESSAGE], [undefined]));
   },
 );
+
+onLinux('a reset that arrives with data is no normal close, unless the socket is wrapped', async (t) => {
+  const isNormal = async (isWrapped: boolean): Promise<boolean> => {
+    const { port, recorder } = await serve(t, new Recorder(), { isProxy: () => isWrapped });
+    const socket = await dialRaw(port);
+    const frame = encodeCommand(request('any'));
+    socket.write(frame);
+    await recorder.until(() => recorder.requests.length === 1);
+    socket.write(frame);
+    socket.resetAndDestroy();
+    await recorder.until(() => recorder.closed.length === 1);
+    return recorder.closed[0]?.error === null;
+  };
+  t.false(await isNormal(false));
+  t.true(await isNormal(true));
+});
