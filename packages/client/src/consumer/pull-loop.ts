@@ -181,10 +181,8 @@ export class PullLoop implements MessageSource {
 
   /** A pull held by a replica that is no longer master would never receive messages, so it is aborted. */
   routesChanged(): void {
-    const { connections, routes } = this.#ports;
-    const master = routes.masterOf(this.queue.brokerName);
-    if (master === null || connections.isSilent(master)) return;
-    if (this.#request?.mayBeHeld === true && this.#request.address !== master) this.#request.abort.abort();
+    if (this.#request?.mayBeHeld === true && this.#replicas.shouldLeave(this.#request.address))
+      this.#request.abort.abort();
   }
 
   /** The next pull goes to another replica, which forwards it to the master as soon as there is one. */

@@ -13,6 +13,8 @@ const OVERDUE_MS = 2_000;
 interface Outage {
   /** On the clock of the caller of `tick`. */
   since: number;
+  /** Whether a tick has sent probes. */
+  isProbed: boolean;
   readonly pending: Set<string>;
   /** Why the last probe of each address failed. */
   readonly errors: Map<string, string>;
@@ -22,12 +24,18 @@ interface Outage {
  * Finds out whether a broker group serves. Requests for messages cannot tell: a busy consumer sends none, and a long poll looks the same
  * at an idle master as at a frozen one. While the connections to the master and to a majority work, it sends nothing. Otherwise it asks all
  * replicas every second for something that only a master answers, until one does.
+ *
+ * Connections can look wrong for long although the group serves, as while its gateway is down. The probes of a fleet must not overload the
+ * master then. So a success counts for one more tick, and the next first probe goes only to the same replica and to the master's address.
  */
 export class BrokerWatch {
   readonly #core: ClientCore;
   readonly #brokerName: string;
   #overdue: ReadonlySet<string> = new Set();
   #outage: Outage | null = null;
+  /** The address whose probe has ended the last outage. */
+  #servedBy: string | null = null;
+  #hasServedSinceTick = false;
   #wasReached = false;
 
   constructor(core: ClientCore, brokerName: string) {
@@ -60,13 +68,17 @@ export class BrokerWatch {
     this.#overdue = overdue;
     const live = addresses.filter((one) => this.#isLive(one) && !silent.includes(one));
     const master = this.#core.routes.masterOf(this.#brokerName) ?? '';
-    if (isSuspect || !live.includes(master) || 2 * live.length <= addresses.length)
+    const looksWrong = !live.includes(master) || 2 * live.length <= addresses.length;
+    if (isSuspect || (looksWrong && !this.#hasServedSinceTick))
       this.#begin(silent.length === addresses.length ? now - OVERDUE_MS : now);
+    this.#hasServedSinceTick = false;
     const outage = this.#outage;
     if (outage === null) return;
     for (const address of outage.errors.keys())
       if (!addresses.includes(address)) outage.errors.delete(address);
-    for (const address of addresses)
+    const asksAll = outage.isProbed || !live.includes(this.#servedBy ?? '');
+    outage.isProbed = true;
+    for (const address of addresses.filter((one) => asksAll || one === master || one === this.#servedBy))
       if (!outage.pending.has(address)) void this.#probe(outage, address, topic);
   }
 
@@ -89,7 +101,7 @@ export class BrokerWatch {
 
   /** Begins an outage, or dates the current one back. */
   #begin(since: number): void {
-    this.#outage ??= { since, pending: new Set(), errors: new Map() };
+    this.#outage ??= { since, isProbed: false, pending: new Set(), errors: new Map() };
     this.#outage.since = Math.min(this.#outage.since, since);
   }
 
@@ -132,7 +144,11 @@ export class BrokerWatch {
       const request = createRequest(RequestCode.GET_MAX_OFFSET, { topic, queueId: '0' });
       const response = await connection.request(request, PROBE_TIMEOUT_MS);
       if (mustRepeat(response)) throw unexpectedAnswer(response);
-      if (this.#outage === outage) this.#outage = null;
+      if (this.#outage === outage) {
+        this.#outage = null;
+        this.#servedBy = address;
+        this.#hasServedSinceTick = true;
+      }
     } catch (error) {
       outage.errors.set(address, attemptReason(error));
     }

@@ -241,10 +241,8 @@ export class LeaseSource {
 
   /** Repeats the requests that wait at a replica which is no longer master, because they may never get messages there. */
   routesChanged(): void {
-    const { connections, routes } = this.#ports.core;
-    const master = routes.masterOf(this.brokerName);
-    if (master === null || connections.isSilent(master)) return;
-    for (const { address, step } of this.#pending) if (address !== null && address !== master) step?.abort();
+    for (const { address, step } of this.#pending)
+      if (address !== null && this.#replicas.shouldLeave(address)) step?.abort();
   }
 
   /**

@@ -154,6 +154,29 @@ export function testOutages(gateway: boolean): void {
   );
 }
 
+export function testLostGateway(): void {
+  test.serial(
+    'idle consumers ask little while their gateway is down, and report a further outage in time',
+    (t) =>
+      IdleConsumers.run({ gateway: true }, async (idle) => {
+        const { cluster, world } = idle;
+        await idle.start(['worker', 'consumer', 'resting']);
+        world.gateway?.kill('kill');
+        await cluster.pass(SETTLE_MS);
+        const counter = idle.count(idle.sockets());
+        await cluster.pass(20_000);
+        const frames = counter().frames / idle.all.length;
+        t.true(frames <= 2, `${frames} frames a second`);
+        t.true((await idle.deliveryMs()) < 1_000);
+        t.deepEqual(idle.changes(), []);
+        for (const node of world.usedNodes) node.pause();
+        const { first, last } = await idle.reportMs();
+        t.log(frames, first, last);
+        t.true(first >= 4_900 && last <= REPORTED_MS, `${first} to ${last} ms`);
+      }),
+  );
+}
+
 export function testSlowNetwork(gateway: boolean): void {
   test.serial(`idle consumers ${wayOf(gateway)} keep their connections on a slow network`, (t) =>
     IdleConsumers.run({ gateway }, async (idle) => {
