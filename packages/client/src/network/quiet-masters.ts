@@ -20,7 +20,9 @@ export const QUIET_LOOK_MS = 250;
 const QUIET_MS_MIN = 500;
 /** A little more than a multiple of the looks' interval, so that their jitter does not decide which look checks. */
 const QUIET_MS_MAX = CHECK_INTERVAL_MS - QUIET_LOOK_MS + 25;
+/** The time for the response to a check. A broker that has been slow twice in a row gets twice its quicker time, up to the maximum. */
 const ANSWER_MS = 400;
+const ANSWER_MS_MAX = 2_000;
 /**
  * The outage of a broker that misses a check counts from that check, or from this long after it last served if that is earlier. With more,
  * the health would not show every outage within 10 s; with less, it would show shorter ones.
@@ -40,6 +42,8 @@ export class QuietMasters {
   /** The monotonic time since which each connection has held requests for messages. */
   readonly #holdsSince: Map<Connection, number> = new Map();
   readonly #asking: Set<string> = new Set();
+  /** The times that the last two answered checks have taken, the latest first. */
+  readonly #roundTrips: WeakMap<Connection, readonly [number, number]> = new WeakMap();
 
   constructor(ports: QuietMastersPorts) {
     this.#ports = ports;
@@ -92,11 +96,15 @@ export class QuietMasters {
     const answered = connection.request(ROLE_REQUEST, CHECK_INTERVAL_MS).then(
       (late) => {
         connections.noteResponse(connection, late);
+        this.#roundTrips.set(connection, [
+          clock.monotonic() - sentAt,
+          this.#roundTrips.get(connection)?.[0] ?? 0,
+        ]);
         return late;
       },
       () => null,
     );
-    const response = await atMost(clock, ANSWER_MS, answered);
+    const response = await atMost(clock, this.#answerMs(connection), answered);
     if (response === null && !isSilent()) return;
     const { leading, [MASTERLESS_FIELD]: masterlessMs } = response?.extFields ?? {};
     if (leading === 'false') {
@@ -106,5 +114,11 @@ export class QuietMasters {
       onDoubt(address, Math.min(sentAt, servedAt + TRUSTED_MS));
     }
     if (response === null) connections.noteSilence(address);
+  }
+
+  /** A missed check moves polls, and causes probes and route lookups. A fleet would add all that to the load of a master that is only slow. */
+  #answerMs(connection: Connection): number {
+    const quickerMs = Math.min(...(this.#roundTrips.get(connection) ?? [0]));
+    return quickerMs < ANSWER_MS ? ANSWER_MS : Math.min(2 * quickerMs, ANSWER_MS_MAX);
   }
 }

@@ -205,7 +205,12 @@ export function testSlowNetwork(gateway: boolean): void {
             network.slow(server, consumer, roundTripMs / 2);
           }
         }
+        const counter = idle.count(idle.sockets());
         await keeps(`round trips of ${roundTripMs} ms`);
+        const frames = counter().frames / consumers.length;
+        t.log(roundTripMs, frames);
+        // By now the consumers have learned that the master is slow, and do not add to its load.
+        if (roundTripMs === 700) t.true(frames <= 2, `${frames} frames a second`);
       }
       t.true((await idle.deliveryMs()) <= RESUMED_MS);
     }),
