@@ -211,6 +211,7 @@ export class Liveness {
   #probe(): void {
     const round = this.#round;
     const end = this.#watched.probe({
+      isNeeded: () => round === this.#round,
       onReached: () => {
         if (round === this.#round) this.#silentTicks = 0;
       },

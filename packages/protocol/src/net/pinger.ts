@@ -201,6 +201,7 @@ export class Pinger {
     const start = tls === undefined && preamble !== undefined ? [preamble] : [];
     const question = this.#hasHeard && !this.#getsPongs ? null : Buffer.concat([...start, encodePing([])]);
     const connectSecurely = tls && (() => tls.connect(dialedHost, port, { preamble }));
-    return probe(network, { host, port, question, connectSecurely }, events);
+    const turn = tls?.awaitTurn?.bind(tls);
+    return probe(network, { host, port, question, connectSecurely, turn }, events);
   }
 }

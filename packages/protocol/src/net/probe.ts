@@ -6,6 +6,8 @@ export interface ProbeEvents {
   readonly onReached: () => void;
   /** Its process has answered, after `onReached`. */
   readonly onAnswer: () => void;
+  /** Whether the silence still lasts. Default: true. */
+  readonly isNeeded?: () => boolean;
 }
 
 export interface ProbeTarget {
@@ -16,6 +18,8 @@ export interface ProbeTarget {
   readonly question: Buffer | null;
   /** Opens the connection for the question, if that needs TLS. */
   readonly connectSecurely?: (() => SocketPort) | undefined;
+  /** See `TlsConnector.awaitTurn`. */
+  readonly turn?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -24,8 +28,9 @@ export interface ProbeTarget {
  * @param tcp without TLS, because a handshake needs the peer's process
  */
 export function probe(tcp: Pick<Network, 'connect'>, target: ProbeTarget, events: ProbeEvents): () => void {
-  const { question, connectSecurely } = target;
+  const { question, connectSecurely, turn } = target;
   let socket = tcp.connect(target.host, target.port);
+  let hasEnded = false;
   socket.on('error', () => undefined);
   socket.once('connect', () => {
     events.onReached();
@@ -33,12 +38,22 @@ export function probe(tcp: Pick<Network, 'connect'>, target: ProbeTarget, events
     if (question === null) return;
     if (connectSecurely === undefined) {
       socket.write(question);
-    } else {
+      socket.once('data', events.onAnswer);
+      return;
+    }
+    const askSecurely = (): void => {
+      if (hasEnded || events.isNeeded?.() === false) return;
       socket = connectSecurely();
       socket.on('error', () => undefined);
       socket.once('connect', () => socket.write(question));
-    }
-    socket.once('data', events.onAnswer);
+      socket.once('data', events.onAnswer);
+    };
+    // The handshakes of many connections would keep this process from reading the answers that make them needless.
+    if (turn === undefined) askSecurely();
+    else void turn().then(askSecurely);
   });
-  return () => void socket.destroy();
+  return () => {
+    hasEnded = true;
+    socket.destroy();
+  };
 }
