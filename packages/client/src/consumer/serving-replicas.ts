@@ -4,8 +4,8 @@ import { ReplicaChoice } from '../network/replica-choice.ts';
 import type { RouteCache } from '../network/route-cache.ts';
 
 /**
- * Also avoids the replicas that could not serve, while the route has no master. The route may stay so, although the other
- * replicas reach the master.
+ * Also avoids the replicas that could not serve, while the route has no master, or one without a connection. That may stay so,
+ * as while a gateway is down, although the other replicas reach the master.
  */
 export class ServingReplicas extends ReplicaChoice {
   readonly #master: () => string | null;
@@ -19,7 +19,8 @@ export class ServingReplicas extends ReplicaChoice {
   }
 
   override next(): string | null {
-    if (this.#unavailable.size > 0 && this.#master() !== null) this.#unavailable.clear();
+    if (this.#unavailable.size > 0 && this.#connections.peek(this.#master() ?? '') !== null)
+      this.#unavailable.clear();
     for (let address = super.next(); address !== null; address = super.next()) {
       if (!this.#unavailable.has(address)) return address;
       this.failed(address);

@@ -52,7 +52,10 @@ export class BrokerWatch {
   /** The replica at this address has probably not served since this time, on the clock of `tick`. It counts unless another is master. */
   doubt(address: string, since: number): void {
     const master = this.#core.routes.masterOf(this.#brokerName);
-    if (master === null ? this.#addresses().includes(address) : master === address) this.#begin(since);
+    if (master === null ? !this.#addresses().includes(address) : master !== address) return;
+    // An outage that is dated back has no time for a round that asks only some replicas.
+    this.#servedBy = null;
+    this.#begin(since);
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { createRequest, RequestCode } from '@ledgermq/protocol';
+import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { CHECK_INTERVAL_MS, MASTERLESS_FIELD } from '@ledgermq/protocol/internal';
 import type { Connection } from '@ledgermq/protocol/net';
 import type { BrokerConnections } from './broker-connections.ts';
@@ -12,6 +12,15 @@ export interface QuietMastersPorts {
   readonly isAlive: (address: string, timeoutMs: number) => Promise<boolean>;
   /** The replica at this address has probably not served as master since this monotonic time. */
   readonly onDoubt: (address: string, since: number) => void;
+}
+
+/** The last answered check of a connection. */
+interface RoundTrip {
+  /** The monotonic time of the response. */
+  readonly at: number;
+  readonly ms: number;
+  /** The shorter of `ms` and the time of the check before. */
+  readonly quickerMs: number;
 }
 
 /** The interval at which `QuietMasters.check` must be called. */
@@ -42,8 +51,7 @@ export class QuietMasters {
   /** The monotonic time since which each connection has held requests for messages. */
   readonly #holdsSince: Map<Connection, number> = new Map();
   readonly #asking: Set<string> = new Set();
-  /** The times that the last two answered checks have taken, the latest first. */
-  readonly #roundTrips: WeakMap<Connection, readonly [number, number]> = new WeakMap();
+  readonly #roundTrips: WeakMap<Connection, RoundTrip> = new WeakMap();
 
   constructor(ports: QuietMastersPorts) {
     this.#ports = ports;
@@ -64,14 +72,18 @@ export class QuietMasters {
       const since = this.#holdsSince.get(connection) ?? now;
       this.#holdsSince.set(connection, since);
       const idleMs = connection.lastReceivedMs - Math.max(since, connections.messagesAt(connection));
-      const quietMs = Math.min(QUIET_MS_MAX, QUIET_MS_MIN + Math.max(0, idleMs));
+      const quietMs = Math.min(
+        QUIET_MS_MAX - this.#extraMs(connection, now),
+        QUIET_MS_MIN + Math.max(0, idleMs),
+      );
       if (now - connection.lastReceivedMs >= quietMs) this.#ask(address, connection, now);
     }
     for (const connection of this.#holdsSince.keys())
       if (!held.has(connection)) this.#holdsSince.delete(connection);
     for (const address of resting) {
       const connection = connections.peek(address);
-      if (connection?.pinger?.getsPongs === true && now - connections.servedAt(connection) >= QUIET_MS_MAX)
+      if (connection?.pinger?.getsPongs !== true) continue;
+      if (now - connections.servedAt(connection) >= QUIET_MS_MAX - this.#extraMs(connection, now))
         this.#ask(address, connection, now);
     }
   }
@@ -96,15 +108,12 @@ export class QuietMasters {
     const answered = connection.request(ROLE_REQUEST, CHECK_INTERVAL_MS).then(
       (late) => {
         connections.noteResponse(connection, late);
-        this.#roundTrips.set(connection, [
-          clock.monotonic() - sentAt,
-          this.#roundTrips.get(connection)?.[0] ?? 0,
-        ]);
+        if (late.code === ResponseCode.SUCCESS) this.#noteRoundTrip(connection, sentAt);
         return late;
       },
       () => null,
     );
-    const response = await atMost(clock, this.#answerMs(connection), answered);
+    const response = await atMost(clock, ANSWER_MS + this.#extraMs(connection, sentAt), answered);
     if (response === null && !isSilent()) return;
     const { leading, [MASTERLESS_FIELD]: masterlessMs } = response?.extFields ?? {};
     if (leading === 'false') {
@@ -116,9 +125,23 @@ export class QuietMasters {
     if (response === null) connections.noteSilence(address);
   }
 
-  /** A missed check moves polls, and causes probes and route lookups. A fleet would add all that to the load of a master that is only slow. */
-  #answerMs(connection: Connection): number {
-    const quickerMs = Math.min(...(this.#roundTrips.get(connection) ?? [0]));
-    return quickerMs < ANSWER_MS ? ANSWER_MS : Math.min(2 * quickerMs, ANSWER_MS_MAX);
+  #noteRoundTrip(connection: Connection, sentAt: number): void {
+    const at = this.#ports.clock.monotonic();
+    const previousMs = this.#latest(connection, sentAt)?.ms ?? 0;
+    this.#roundTrips.set(connection, { at, ms: at - sentAt, quickerMs: Math.min(at - sentAt, previousMs) });
+  }
+
+  #latest(connection: Connection, now: number): RoundTrip | undefined {
+    const latest = this.#roundTrips.get(connection);
+    return latest !== undefined && now - latest.at <= 2 * CHECK_INTERVAL_MS ? latest : undefined;
+  }
+
+  /**
+   * The further time that a slow broker gets for a check. A missed check moves polls, and causes probes and route lookups, which a fleet
+   * would add to the load of that broker. An idle consumer checks earlier by the same time, so that it notices a failure no later.
+   */
+  #extraMs(connection: Connection, now: number): number {
+    const quickerMs = this.#latest(connection, now)?.quickerMs ?? 0;
+    return quickerMs < ANSWER_MS ? 0 : Math.min(2 * quickerMs, ANSWER_MS_MAX) - ANSWER_MS;
   }
 }

@@ -91,8 +91,12 @@ export interface TlsDialing {
 export interface TlsConnector {
   /** Like `Network.connect`; `connect` follows the handshake. */
   connect(host: string, port: number, dialing?: TlsDialing): SocketPort;
-  /** Resolves when this process has time for a further handshake. For connections that may be opened in waves. Default: it always has. */
-  awaitTurn?(): Promise<void>;
+  /**
+   * Resolves when this process has time for a further handshake. For connections that may be opened in waves. Default: it always has.
+   *
+   * @param isNeeded a caller for which this returns false by then takes no time from the others
+   */
+  awaitTurn?(isNeeded?: () => boolean): Promise<void>;
 }
 
 /** At most one is called, and none if the connection closes before its handshake. Each must attach its listeners before it returns. */

@@ -19,7 +19,7 @@ export interface ProbeTarget {
   /** Opens the connection for the question, if that needs TLS. */
   readonly connectSecurely?: (() => SocketPort) | undefined;
   /** See `TlsConnector.awaitTurn`. */
-  readonly turn?: (() => Promise<void>) | undefined;
+  readonly turn?: ((isNeeded: () => boolean) => Promise<void>) | undefined;
 }
 
 /**
@@ -41,8 +41,9 @@ export function probe(tcp: Pick<Network, 'connect'>, target: ProbeTarget, events
       socket.once('data', events.onAnswer);
       return;
     }
+    const isNeeded = (): boolean => !hasEnded && events.isNeeded?.() !== false;
     const askSecurely = (): void => {
-      if (hasEnded || events.isNeeded?.() === false) return;
+      if (!isNeeded()) return;
       socket = connectSecurely();
       socket.on('error', () => undefined);
       socket.once('connect', () => socket.write(question));
@@ -50,7 +51,7 @@ export function probe(tcp: Pick<Network, 'connect'>, target: ProbeTarget, events
     };
     // The handshakes of many connections would keep this process from reading the answers that make them needless.
     if (turn === undefined) askSecurely();
-    else void turn().then(askSecurely);
+    else void turn(isNeeded).then(askSecurely);
   });
   return () => {
     hasEnded = true;

@@ -10,7 +10,7 @@ export const PAST_DEADLINE: string = 'the send was not stored within the 3 s tha
 
 /**
  * Whether the client must get the response to a send within 3 s. The timeout of RocketMQ's Go client 2.1.2 is fixed, and its process
- * panics when that of an asynchronous send passes. Later builds have neither fault, and differ by naming the broker in their sends.
+ * panics when that of an asynchronous send passes. The build of December 2025 has neither fault, and names the broker in its sends.
  */
 export function hasFixedTimeout(
   { language }: Pick<CommandHeader, 'language'>,

@@ -177,6 +177,39 @@ export function testLostGateway(): void {
   );
 }
 
+export function testSecondFaults(): void {
+  test.serial(
+    'idle consumers without their gateway leave a follower that is cut off from the other nodes',
+    (t) =>
+      IdleConsumers.run({ gateway: true }, async (idle) => {
+        const { cluster, world } = idle;
+        await idle.start(['worker', 'consumer']);
+        world.gateway?.kill('kill');
+        for (const { id } of idle.followers) {
+          const others = world.usedNodes.map((node) => node.id).filter((other) => other !== id);
+          world.network.separate([id], others);
+          await cluster.pass(SETTLE_MS);
+          t.true((await idle.deliveryMs()) <= RESUMED_MS, id);
+          world.network.heal();
+          await cluster.pass(2_000);
+        }
+      }),
+  );
+
+  test.serial('idle consumers replace a forgotten connection in time after their master has been slow', (t) =>
+    IdleConsumers.run({ gateway: true }, async (idle) => {
+      const { cluster, world } = idle;
+      await idle.start(SWEEP);
+      world.network.slow(idle.master.id, GATEWAY, 1_000);
+      await cluster.pass(2 * SETTLE_MS);
+      const ms = await idle.forgottenMs(
+        ({ from, to, port }) => idle.isConsumer(from) && to === GATEWAY && port === idle.port,
+      );
+      t.true(ms <= REPLACED_MS, `${ms} ms`);
+    }),
+  );
+}
+
 export function testSlowNetwork(gateway: boolean): void {
   test.serial(`idle consumers ${wayOf(gateway)} keep their connections on a slow network`, (t) =>
     IdleConsumers.run({ gateway }, async (idle) => {

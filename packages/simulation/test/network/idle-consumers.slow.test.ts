@@ -3,6 +3,7 @@ import {
   testForgotten,
   testFrames,
   testLostGateway,
+  testSecondFaults,
   testOutages,
   testSlowNetwork,
 } from './idle-cases.ts';
@@ -13,3 +14,4 @@ testFailover(false);
 testOutages(true);
 testSlowNetwork(false);
 testLostGateway();
+testSecondFaults();

@@ -27,7 +27,7 @@ const handshakes = new HandshakeQueue(nodeNet.clock);
 export function nodeTlsConnector(options: ConnectorOptions): TlsConnector {
   return {
     connect: (host, port, dialing = {}) => new OutgoingSocket(host, port, dialing, options),
-    awaitTurn: () => new Promise((resolve) => handshakes.add(resolve)),
+    awaitTurn: (isNeeded) => new Promise((resolve) => handshakes.add(resolve, isNeeded)),
   };
 }
 
