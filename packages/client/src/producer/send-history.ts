@@ -30,6 +30,8 @@ export class SendHistory {
   /** The replicas with which TLS has failed. */
   readonly #untrusted: Set<string> = new Set();
   #attempts: SendAttempt[] = [];
+  /** The last failure before the messages came to this queue, and where it happened. */
+  #earlier: { readonly failure: SendAnswer | Error; readonly queue: MessageQueue } | null = null;
 
   constructor(maybeStored: boolean = false) {
     this.maybeStored = maybeStored;
@@ -39,13 +41,14 @@ export class SendHistory {
     return this.#lastAnswer?.code === ResponseCode.SYSTEM_BUSY;
   }
 
-  /** The history of a part of the frame that goes to another queue. */
-  rerouted(): SendHistory {
+  /** The history of a part of the frame that leaves this queue for another one. */
+  rerouted(from: MessageQueue): SendHistory {
     const next = new SendHistory(this.maybeStored);
     next.wasRerouted = true;
     next.failures = this.failures;
     next.lastFailure = this.lastFailure;
     next.#attempts = this.#attempts.slice();
+    if (this.lastFailure !== null) next.#earlier = { failure: this.lastFailure, queue: this.#failedAt(from) };
     return next;
   }
 
@@ -78,7 +81,17 @@ export class SendHistory {
     const refused = this.#lastAnswer?.type === 'rejected';
     const outcome: SendOutcome = this.maybeStored ? 'unknown' : refused ? 'rejected' : 'unavailable';
     const { lastFailure, failures } = this;
-    return sendError(lastFailure, queue, { outcome, attempts: this.#attempts, failures, shutDown });
+    return sendError(lastFailure, this.#failedAt(queue), {
+      outcome,
+      attempts: this.#attempts,
+      failures,
+      shutDown,
+    });
+  }
+
+  /** The queue of the last failure. The deadline may pass before the present queue is tried. */
+  #failedAt(present: MessageQueue): MessageQueue {
+    return this.#earlier?.failure === this.lastFailure ? this.#earlier.queue : present;
   }
 
   get #lastAnswer(): Exclude<SendAnswer, { type: 'stored' }> | null {

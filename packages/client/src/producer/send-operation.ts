@@ -397,7 +397,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
   #reroute(rerouting: Rerouting): void {
     this.#history.maybeStored ||= this.hasOpenAttempts;
     for (const { queue, sends } of framesFor(this.#sends, rerouting)) {
-      const next = new SendOperation(this.#ports, queue, sends, null, this.#history.rerouted());
+      const next = new SendOperation(this.#ports, queue, sends, null, this.#history.rerouted(this.#queue));
       next.#run((isCurrent) => next.#backOff(isCurrent));
     }
   }
