@@ -3,7 +3,7 @@ import type { ClusterFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 
 const OF_GROUPS = 'delete unused consumer groups, or raise memoryBudgetBytes or limits.subscriptionGroupsMax';
-const OF_MEMBERSHIPS = 'raise memoryBudgetBytes or limits.membershipsMax';
+const OF_MEMBERSHIPS = 'raise limits.membershipsMax, or memoryBudgetBytes if that setting is 0';
 const OF_ROUTES = 'delete unused topics and consumer groups, or raise its memory or --topics-max';
 
 const WORDING: Readonly<Record<Capacity['kind'], readonly [what: string, remedy: string]>> = {
@@ -15,7 +15,10 @@ const WORDING: Readonly<Record<Capacity['kind'], readonly [what: string, remedy:
   'lease-owners': ['consumers with leases', OF_GROUPS],
   queues: ['queues that have received a message', 'delete unused topics, or add broker groups'],
   memberships: ['memberships of clients in groups', OF_MEMBERSHIPS],
-  'owner-memberships': ['memberships of the clients of one user or address', OF_MEMBERSHIPS],
+  'owner-memberships': [
+    'memberships of the clients of one user or address',
+    `${OF_MEMBERSHIPS}; one user or address gets half of what the others leave free`,
+  ],
   'routed-topics': ['topics', OF_ROUTES],
   routes: ['pairs of topic and broker group', OF_ROUTES],
 };
