@@ -366,6 +366,22 @@ test.serial('a read-only console refuses every change, and shows its effect', as
   t.like(await readOnly.ok('DELETE /topics/mail?dryRun=true'), { messages: 1 });
 });
 
+test.serial(
+  'a receive accepts the longest tag expression, and names the limit for a longer one',
+  async (t) => {
+    await fill('tagged', 0);
+    await api.ok('POST /topics/tagged/messages', { body: 'x', tag: 'paid' });
+    for (const [group, letter] of Object.entries({ latin: 'a', chinese: '付' })) {
+      const tags = 'paid'.padEnd(65_536, `||${letter.repeat(30)}`);
+      t.is((await receive(group, 'tagged', { tags, waitMs: 20_000 })).length, 1);
+      const longer = await api.ask(`POST /groups/${group}/topics/tagged/receive`, { tags: tags + letter });
+      t.is(longer.status, 400);
+      t.regex(longer.json.detail, /body.tags .*65,?536/);
+    }
+    await api.ok('DELETE /topics/tagged');
+  },
+);
+
 test.serial('slow and idle clients lock nobody out', async (t) => {
   await fill('quiet', 0);
   const waiting = receive('patient', 'quiet', { waitMs: 20_000 });

@@ -7,6 +7,7 @@ import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import {
   JobProperty,
   RateHintsByName,
+  TAG_EXPRESSION_LENGTH_MAX,
   type RateHints,
   type Lease,
   type ReceivedMessage,
@@ -129,6 +130,8 @@ export const messagingRoutes: readonly Route[] = [
     params: SubscriptionPath,
     ...TRAFFIC,
     body: Receive,
+    // JSON may write a character as an escape of six bytes.
+    bodyBytesMax: 8 * TAG_EXPRESSION_LENGTH_MAX,
     answer: ReceivedMessages,
     async handle(call) {
       const { params, query, body, signal } = call;
