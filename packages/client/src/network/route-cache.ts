@@ -49,6 +49,7 @@ export class RouteCache {
   readonly #looking: Map<string, Promise<RouteLookup>> = new Map();
   readonly #creating: Map<string, Promise<TopicRoute | null>> = new Map();
   readonly #brokers: Map<string, ReadonlyMap<number, string>> = new Map();
+  readonly #forwarders: Map<string, string> = new Map();
   /** By topic, as of its last lookup. */
   readonly #absent: Map<string, readonly string[]> = new Map();
   #isFollowed: (topic: string) => boolean = () => false;
@@ -89,6 +90,18 @@ export class RouteCache {
 
   masterOf(brokerName: string): string | null {
     return this.addressesOf(brokerName).get(MASTER_ID) ?? null;
+  }
+
+  /**
+   * The replica other than the route's master through which a send was last stored. A route does not say which replicas reach the master,
+   * and one that does not holds each send for seconds.
+   */
+  forwarderOf(brokerName: string): string | null {
+    return this.#forwarders.get(brokerName) ?? null;
+  }
+
+  noteForwarder(brokerName: string, address: string): void {
+    this.#forwarders.set(brokerName, address);
   }
 
   /** The address of each broker group's master, or those of all its replicas while it has none. */

@@ -171,7 +171,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
       this.#takeResponse(decoded ?? decodeCommand(frame), attempt, now);
       return;
     }
-    this.#stored(now);
+    this.#stored(attempt, now);
     resolveOne(first, scanned, this.#queue, this.#attemptsMade());
   }
 
@@ -411,7 +411,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
       return;
     }
     if (answer.type === 'stored') {
-      this.#stored(now);
+      this.#stored(attempt, now);
       resolveAll(this.#sends, answer, this.#queue, this.#attemptsMade(), this.#ports.keyIgnored);
     } else {
       this.#takeRefusal(answer, attempt, now);
@@ -477,7 +477,8 @@ export class SendOperation implements AttemptOwner, SendFacts {
     return { brokerName: this.#queue.brokerName, address, ms, error };
   }
 
-  #stored(now: number): void {
+  #stored({ brokerName, address, master }: Attempt, now: number): void {
+    if (address !== master) this.#ports.routes.noteForwarder(brokerName, address);
     this.#share?.window.stored(this.#share, now);
     this.#on('finished');
   }

@@ -34,6 +34,7 @@ function startSend(source: TimeLimit['source'] = 'default', hasProgress: boolean
     connections: { peek: () => connection, isSilent: () => false, noteSilence: () => undefined },
     routes: {
       masterOf: () => 'm',
+      forwarderOf: () => null,
       addressesOf: () => new Map(['m', 'f'].entries()),
       peek: () => null,
       refresh: async () => null,

@@ -48,3 +48,41 @@ test.serial('pulls and leases go on while the route has no master and its first 
     t.true((await cluster.timeUntil(() => received === 2)) < 2_000);
   }),
 );
+
+for (const [cutOff, other] of [
+  ['n2', 'n3'],
+  ['n3', 'n2'],
+] as const) {
+  test.serial(`sends stay quick while the route has no master and ${cutOff} does not reach it`, (t) =>
+    NamedCluster.run({}, async (cluster) => {
+      const slowAmong = async (sends: number): Promise<number> => {
+        let slow = 0;
+        for (let sent = 0; sent < sends; sent += 1) {
+          const from = cluster.now;
+          t.true(await cluster.send());
+          if (cluster.now - from > 100) slow += 1;
+          await cluster.pass(2_000);
+        }
+        return slow;
+      };
+      cluster.network.separate(['n1'], ['ns', cutOff]);
+      // The registration of n1 expires, and the producer refreshes its route.
+      await cluster.pass(165_000);
+      t.is(await cluster.registeredCount(), 2);
+      t.true((await slowAmong(20)) <= 1);
+      // The follower that forwards loses the master too, after the other has found it again.
+      cluster.network.unblock('n1', cutOff);
+      cluster.network.unblock(cutOff, 'n1');
+      await cluster.until('all follow n1', () => cluster.masterOf() === 'n1');
+      cluster.network.separate(['n1'], [other]);
+      await cluster.pass(5_000);
+      t.is(await slowAmong(10), 1);
+      // It hangs, and the other one reaches the master.
+      cluster.network.unblock('n1', other);
+      cluster.network.unblock(other, 'n1');
+      await cluster.until('all follow n1', () => cluster.masterOf() === 'n1');
+      cluster.host(cutOff).pause();
+      t.is(await slowAmong(10), 1);
+    }),
+  );
+}
