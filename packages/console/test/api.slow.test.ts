@@ -378,6 +378,11 @@ test.serial(
       t.is(longer.status, 400);
       t.regex(longer.json.detail, /body.tags .*65,?536/);
     }
+    for (const tags of ['😀'.repeat(65_000), '\u0001'.repeat(43_000)]) {
+      const { status, json } = await api.ask('POST /groups/latin/topics/tagged/receive', { tags });
+      t.is(status, 400);
+      t.regex(json.detail, /body.tags exceeds 65536/);
+    }
     await api.ok('DELETE /topics/tagged');
   },
 );

@@ -31,6 +31,10 @@ type ReceiveCall = Call<Static<typeof SubscriptionPath>, unknown, Receive>;
 const LEASE_MS = 30_000;
 /** A body of 4 MiB in base64, and its properties. */
 const SEND_BYTES_MAX = 6 * 1024 * 1024;
+/** The longest tag expression in UTF-8. With more, the header of a request to a broker could exceed its limit. */
+const TAG_BYTES_MAX = 3 * TAG_EXPRESSION_LENGTH_MAX;
+/** As bytes, as text, parsed, and in a request to a broker. */
+const TAG_COPIES = 4;
 /** A response ends with the message that reaches this size. */
 const RECEIVED_BYTES_MAX = 4 * 1024 * 1024;
 /** Before a message is offered again for which there was no memory. Those behind it are delivered meanwhile. */
@@ -130,11 +134,12 @@ export const messagingRoutes: readonly Route[] = [
     params: SubscriptionPath,
     ...TRAFFIC,
     body: Receive,
-    // JSON may write a character as an escape of six bytes.
-    bodyBytesMax: 8 * TAG_EXPRESSION_LENGTH_MAX,
+    bodyBytesMax: TAG_BYTES_MAX + TAG_EXPRESSION_LENGTH_MAX,
     answer: ReceivedMessages,
     async handle(call) {
-      const { params, query, body, signal } = call;
+      const { params, query, body, memory, signal } = call;
+      // A request without a length has reserved memory for the largest body, which it must not hold while it waits.
+      await memory.begin(TAG_COPIES * checkedBytesOf(body.tags ?? '*'), 0);
       let brokers = await sourcesOf(call);
       const { dryRun = false } = query;
       const effect = (messages: string): string =>
@@ -239,6 +244,17 @@ async function takeRound(
     for (const [brokerName, leases] of groupBy(unread, (lease) => lease.brokerName))
       void releaseAt(call.caller.cluster, { brokerName, ...call.params }, leases);
   }
+}
+
+/** The size of a tag expression in JSON. The schema counts an emoji or an escape as one character, but brokers do not. @throws Problem */
+function checkedBytesOf(tags: string): number {
+  const bytes = Buffer.byteLength(JSON.stringify(tags)) - '""'.length;
+  if (tags.length <= TAG_EXPRESSION_LENGTH_MAX && bytes <= TAG_BYTES_MAX) return bytes;
+  const limit = `${TAG_EXPRESSION_LENGTH_MAX} characters`;
+  throw new Problem(
+    'invalid-request',
+    `body.tags exceeds ${limit}; an emoji or a control character counts twice`,
+  );
 }
 
 /** Asks one broker group after the other, from a random one, so that none is starved. */
