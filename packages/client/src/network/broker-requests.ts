@@ -1,6 +1,6 @@
 import { RequestCode, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { sleep } from '@ledgermq/platform/internal';
-import { STALE_EPOCH } from '@ledgermq/protocol/internal';
+import { BROKER_REQUESTS, STALE_EPOCH } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { ClientPorts } from '../options/client-ports.ts';
 import { ClientEpochs } from './client-epochs.ts';
@@ -223,6 +223,8 @@ export class BrokerRequests {
       throw error;
     }
     if (isInDoubt(response)) lose();
+    if (response.code === ResponseCode.SUCCESS && isWrite(command))
+      this.#routes.noteForwarder(brokerName, address);
     // Another request has raised the epoch and overtaken this one.
     const isOvertaken = response.extFields[STALE_EPOCH] !== undefined && epoch < this.#epochs.of(brokerName);
     return isOvertaken && isCurrent() ? this.#attempt(call, address, isCurrent) : response;
@@ -236,6 +238,12 @@ export class BrokerRequests {
       (this.#connections.peek(address)?.lastReceivedMs ?? Number.POSITIVE_INFINITY);
     if (quietMs >= this.#hedging.limitMs(timeoutMs)) this.#connections.noteSilence(address);
   }
+}
+
+/** Whether only a master executes the request. */
+function isWrite({ code }: RemotingCommand): boolean {
+  const place = BROKER_REQUESTS.get(code)?.place;
+  return place === 'proposals' || place === 'leases';
 }
 
 /** The error for an unexpected response code. */

@@ -93,15 +93,15 @@ export class RouteCache {
   }
 
   /**
-   * The replica other than the route's master through which a send was last stored. A route does not say which replicas reach the master,
-   * and one that does not holds each send for seconds.
+   * The replica other than the route's master through which a write last succeeded. A route does not say which replicas reach the master,
+   * and one that does not holds each request for seconds.
    */
   forwarderOf(brokerName: string): string | null {
     return this.#forwarders.get(brokerName) ?? null;
   }
 
   noteForwarder(brokerName: string, address: string): void {
-    this.#forwarders.set(brokerName, address);
+    if (address !== this.masterOf(brokerName)) this.#forwarders.set(brokerName, address);
   }
 
   /** The address of each broker group's master, or those of all its replicas while it has none. */
@@ -158,7 +158,12 @@ export class RouteCache {
 
   /** Requests to these broker groups use their new addresses. */
   learnAddresses(brokers: Iterable<BrokerData>): void {
-    for (const { brokerName, brokerAddrs } of brokers) this.#brokers.set(brokerName, brokerAddrs);
+    for (const { brokerName, brokerAddrs } of brokers) {
+      this.#brokers.set(brokerName, brokerAddrs);
+      // When a route next lacks a master, this one is the least likely to reach it.
+      if (this.#forwarders.get(brokerName) === brokerAddrs.get(MASTER_ID))
+        this.#forwarders.delete(brokerName);
+    }
   }
 
   async #lookForCreation(topic: string): Promise<TopicRoute | null> {

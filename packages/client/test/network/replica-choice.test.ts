@@ -1,7 +1,7 @@
 import test from 'ava';
 import type { BrokerConnections } from '../../src/network/broker-connections.ts';
 import type { NameServers } from '../../src/network/name-servers.ts';
-import { ReplicaChoice } from '../../src/network/replica-choice.ts';
+import { ReplicaChoice, replicasInOrder } from '../../src/network/replica-choice.ts';
 import { RouteCache } from '../../src/network/route-cache.ts';
 
 test('a master that is cut off is doubted, and avoided until it is connected or no other replica is', (t) => {
@@ -26,4 +26,20 @@ test('a master that is cut off is doubted, and avoided until it is connected or 
   choice.failed('master');
   connected.clear();
   t.is(afterRefresh(), 'master');
+});
+
+test('the last forwarder comes first among the followers, until a route names it as master', (t) => {
+  const routes = new RouteCache({} as NameServers);
+  const connections = { isSilent: () => false } as unknown as BrokerConnections;
+  const orderWith = (addresses: Record<number, string>): readonly string[] => {
+    const brokerAddrs = new Map(Object.entries(addresses).map(([id, address]) => [Number(id), address]));
+    routes.learnAddresses([{ cluster: 'c', brokerName: 'a', brokerAddrs } as never]);
+    return replicasInOrder(routes, connections, 'a');
+  };
+  routes.noteForwarder('a', 'n3');
+  t.deepEqual(orderWith({ 0: 'n1', 2: 'n2', 3: 'n3' }), ['n1', 'n3', 'n2']);
+  t.deepEqual(orderWith({ 2: 'n2', 3: 'n3' }), ['n3', 'n2']);
+  t.deepEqual(orderWith({ 0: 'n3', 1: 'n1', 2: 'n2' }), ['n3', 'n1', 'n2']);
+  routes.noteForwarder('a', 'n3');
+  t.deepEqual(orderWith({ 1: 'n1', 2: 'n2', 3: 'n3' }), ['n1', 'n2', 'n3']);
 });

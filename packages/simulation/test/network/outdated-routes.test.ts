@@ -86,3 +86,27 @@ for (const [cutOff, other] of [
     }),
   );
 }
+
+test.serial('ordered jobs keep their pace while the route has no master and n2 does not reach it', (t) =>
+  NamedCluster.run({}, async (cluster) => {
+    const options = { namesrvAddr: 'ns:9876', logger: false } as const;
+    let received = 0;
+    await cluster.inApp((ports) => {
+      const worker = createWorker('workers', options, ports);
+      worker.subscribe('orders', { order: 'key' }, () => void (received += 1));
+      return worker.start();
+    });
+    const producer = await cluster.inApp((ports) => Promise.resolve(createProducer('keys', options, ports)));
+    cluster.network.separate(['n1'], ['ns', 'n2']);
+    await cluster.pass(165_000);
+    received = 0;
+    // Each job waits for the acknowledgement of the one before.
+    const times: number[] = [];
+    while (times.length < 30) {
+      await cluster.inApp(() => producer.send({ topic: 'orders', body: 'x', shardingKey: 'k' }));
+      times.push(await cluster.timeUntil(() => received > times.length));
+      await cluster.pass(50);
+    }
+    t.true(times.slice(2).every((ms) => ms < 100));
+  }),
+);
