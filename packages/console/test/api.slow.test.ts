@@ -480,7 +480,7 @@ test.serial('a receive whose client leaves between two messages gives all of the
   const call = {
     ...{ params: { group: 'leaver', topic: 'deserted' }, query: {}, body: { max: 4, leaseMs: 600_000 } },
     ...{ caller, gaps: caller.newGaps(), display: displayOf({}), signal: client.signal },
-    memory: { add: () => true, bodyOf },
+    memory: { begin: () => Promise.resolve(), add: () => true, bodyOf },
   };
   await messagingRoutes.find(({ id }) => id === 'receiveMessages')?.handle(call as unknown as Call);
   const again: Api.ReceivedMessage[] = [];
