@@ -1,16 +1,14 @@
-import { MASTER_ID } from '@ledgermq/protocol';
 import type { BrokerConnections } from './broker-connections.ts';
 import type { RouteCache } from './route-cache.ts';
 
-/** The replicas of a broker group in order of preference: the master, the last forwarder, the others, and unresponsive ones last. */
+/** The replicas of a broker group in order of preference: the master or the last forwarder, the others, and unresponsive ones last. */
 export function replicasInOrder(
   routes: RouteCache,
   connections: BrokerConnections,
   brokerName: string,
 ): readonly string[] {
   const forwarder = routes.forwarderOf(brokerName);
-  const rankOf = ([id, address]: readonly [number, string]): number =>
-    id === MASTER_ID ? -2 : address === forwarder ? -1 : id;
+  const rankOf = ([id, address]: readonly [number, string]): number => (address === forwarder ? -1 : id);
   const ranked = [...routes.addressesOf(brokerName)].sort((a, b) => rankOf(a) - rankOf(b));
   const addresses = ranked.map(([, address]) => address);
   const silent = addresses.filter((address) => connections.isSilent(address));

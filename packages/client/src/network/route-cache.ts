@@ -93,15 +93,15 @@ export class RouteCache {
   }
 
   /**
-   * The replica other than the route's master through which a write last succeeded. A route does not say which replicas reach the master,
-   * and one that does not holds each request for seconds.
+   * While the route has no master: the replica through which a write last succeeded. A route does not say which replicas reach the
+   * master, and one that does not holds each request for seconds.
    */
   forwarderOf(brokerName: string): string | null {
     return this.#forwarders.get(brokerName) ?? null;
   }
 
   noteForwarder(brokerName: string, address: string): void {
-    if (address !== this.masterOf(brokerName)) this.#forwarders.set(brokerName, address);
+    if (this.masterOf(brokerName) === null) this.#forwarders.set(brokerName, address);
   }
 
   /** The address of each broker group's master, or those of all its replicas while it has none. */
@@ -160,9 +160,7 @@ export class RouteCache {
   learnAddresses(brokers: Iterable<BrokerData>): void {
     for (const { brokerName, brokerAddrs } of brokers) {
       this.#brokers.set(brokerName, brokerAddrs);
-      // When a route next lacks a master, this one is the least likely to reach it.
-      if (this.#forwarders.get(brokerName) === brokerAddrs.get(MASTER_ID))
-        this.#forwarders.delete(brokerName);
+      if (brokerAddrs.has(MASTER_ID)) this.#forwarders.delete(brokerName);
     }
   }
 

@@ -478,7 +478,7 @@ export class SendOperation implements AttemptOwner, SendFacts {
   }
 
   #stored({ brokerName, address, master }: Attempt, now: number): void {
-    if (address !== master) this.#ports.routes.noteForwarder(brokerName, address);
+    if (master === null) this.#ports.routes.noteForwarder(brokerName, address);
     this.#share?.window.stored(this.#share, now);
     this.#on('finished');
   }

@@ -28,7 +28,7 @@ test('a master that is cut off is doubted, and avoided until it is connected or 
   t.is(afterRefresh(), 'master');
 });
 
-test('the last forwarder comes first among the followers, until a route names it as master', (t) => {
+test('the last forwarder comes first only while the route has no master', (t) => {
   const routes = new RouteCache({} as NameServers);
   const connections = { isSilent: () => false } as unknown as BrokerConnections;
   const orderWith = (addresses: Record<number, string>): readonly string[] => {
@@ -37,9 +37,8 @@ test('the last forwarder comes first among the followers, until a route names it
     return replicasInOrder(routes, connections, 'a');
   };
   routes.noteForwarder('a', 'n3');
-  t.deepEqual(orderWith({ 0: 'n1', 2: 'n2', 3: 'n3' }), ['n1', 'n3', 'n2']);
   t.deepEqual(orderWith({ 2: 'n2', 3: 'n3' }), ['n3', 'n2']);
-  t.deepEqual(orderWith({ 0: 'n3', 1: 'n1', 2: 'n2' }), ['n3', 'n1', 'n2']);
+  t.deepEqual(orderWith({ 0: 'n1', 2: 'n2', 3: 'n3' }), ['n1', 'n2', 'n3']);
   routes.noteForwarder('a', 'n3');
   t.deepEqual(orderWith({ 1: 'n1', 2: 'n2', 3: 'n3' }), ['n1', 'n2', 'n3']);
 });
