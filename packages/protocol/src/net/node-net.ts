@@ -29,7 +29,7 @@ function connectWithSharedBuffer(host: string, port: number): Socket {
 }
 
 /**
- * To be called at `end`. A reset that has arrived together with data, or after the peer's normal close, is reported as a normal end. An
+ * To be called at `end`. A reset that has arrived together with data, or after the peer's normal close, may be reported as a normal end. An
  * empty write reveals it, unless TLS is used.
  *
  * @param countsAfterClose whether to report a reset after a normal close. It shows that the last data was written too late for the peer.
