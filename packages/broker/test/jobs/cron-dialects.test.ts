@@ -46,6 +46,10 @@ test('what has no spelling here is explained', (t) => {
   t.regex(faultOf('CRON_TZ=UTC 0 9 * * *'), /time zone apart/);
   for (const day of ['15W', 'LW', 'L-2']) t.regex(faultOf(`0 0 9 ${day} * ?`), /has no W/);
   t.regex(faultOf('0 0 9 ? * L'), /write SAT/);
+  t.regex(faultOf('0 9 * * 5-SUN'), /"0 9 \* \* FRI-SUN"/);
+  t.regex(faultOf('0 9 * * MON-SUN/2'), /write 7 for Sunday/);
+  for (const days of ['SUN-SUN', '0-SUN', '3,00-sun'])
+    t.deepEqual(timesOf(`0 9 * * ${days}`), timesOf(`0 9 * * ${days.startsWith('3') ? '3,0' : '0'}`), days);
 });
 
 test('spellings with one meaning work, once every node knows them', (t) => {

@@ -2,7 +2,9 @@ import { KeyObject, webcrypto } from 'node:crypto';
 import { silentLogger, type Clock } from '@ledgermq/platform';
 import { ServerTls } from '@ledgermq/protocol/internal/tls';
 import type { TlsAcceptor } from '@ledgermq/protocol/net';
-import x509 from '@peculiar/x509';
+// @peculiar/x509 expects the metadata functions of `Reflect`.
+import 'reflect-metadata';
+import { X509CertificateGenerator } from '@peculiar/x509';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
@@ -14,7 +16,7 @@ const VALID_DAYS = 3_650;
  */
 export async function ownTls(clock: Clock): Promise<TlsAcceptor> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+  const certificate = await X509CertificateGenerator.createSelfSigned({
     name: 'CN=LedgerMQ gateway',
     notBefore: new Date(clock.now() - DAY_MS),
     notAfter: new Date(clock.now() + VALID_DAYS * DAY_MS),

@@ -43,6 +43,15 @@ export function plainSpelling(cron: string): string {
   return [...fields, unwrapped(month, MONTHS), unwrapped(weekday, DAYS)].join(' ');
 }
 
+/**
+ * Whether the pattern has `LW`, or a range that ends the week with `SUN`. The parser accepts these, but a master of 0.4.0 could not run
+ * them.
+ */
+export function hasNewerSyntax(plain: string): boolean {
+  const [day = '', , weekday = ''] = plain.split(' ').slice(-3);
+  return !plain.startsWith('@') && (/W/i.test(day) || /(?<!(^|,)(0+|SUN))-SUN/i.test(weekday));
+}
+
 /** Why the parser would certainly run the pattern at other times than are meant, and what to write instead. Otherwise null. */
 export function misreading(cron: string): string | null {
   const fields = (/^cron\((.*)\)$/i.exec(cron)?.[1] ?? cron).split(' ');

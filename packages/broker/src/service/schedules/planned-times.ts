@@ -1,7 +1,14 @@
 import { CronExpressionParser } from 'cron-parser';
 import { SCHEDULE_EVERY_MS } from '@ledgermq/protocol/internal';
 import type { Schedule } from '../../machine/tables/schedules.ts';
-import { misreading, patternDoubts, plainSpelling, remedyFor, zoneDoubt } from './cron-dialects.ts';
+import {
+  hasNewerSyntax,
+  misreading,
+  patternDoubts,
+  plainSpelling,
+  remedyFor,
+  zoneDoubt,
+} from './cron-dialects.ts';
 import { changeBetween, offsetIn } from './time-zone.ts';
 
 export type Timing = Pick<Schedule, 'cron' | 'everyMs' | 'timeZone'>;
@@ -34,6 +41,7 @@ export function timingFault(timing: Timing, now: number): string | null {
   if (!/^(@[a-z]+|\S+( \S+){4,5})$/.test(plain))
     return invalid('it needs five fields, or six with seconds first');
   if (/h/i.test(plain.replace(/^@.*|thu/gi, ''))) return invalid('H is not supported');
+  if (hasNewerSyntax(plain)) return invalid('a range of weekdays must ascend; write 7 for Sunday at its end');
   try {
     plannedAfter(timing, now);
     return null;
