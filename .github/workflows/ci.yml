@@ -54,22 +54,29 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version-file: .node-version
           cache: npm
       # .ci/run installs other missing tools with apt-get; the runner has no micromamba.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - name: Install Maven
+        run: |
+          curl -fsS https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xz -C "$RUNNER_TEMP"
+          echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
       # Other builds of Node come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-        if: startsWith(matrix.part, 'systems-wine') || startsWith(matrix.part, 'platforms')
+        if: startsWith(matrix.part, 'systems-wine') || startsWith(matrix.part, 'platforms') || matrix.part == 'imitations'
         with:
           init-shell: none
       # Tests with namespaces need root, because Ubuntu 24.04 restricts user namespaces.
@@ -110,7 +117,7 @@ jobs:
           path: My Clone
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version-file: My Clone/.node-version
       - run: npm run setup
       - run: node scripts/platforms/quick-start.mjs
       - run: npm test

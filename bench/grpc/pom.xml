@@ -3,9 +3,13 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>org.ledgermq</groupId>
+  <parent>
+    <groupId>org.ledgermq</groupId>
+    <artifactId>parent</artifactId>
+    <version>0.1.0</version>
+    <relativePath>../../scripts/maven/pom.xml</relativePath>
+  </parent>
   <artifactId>bench-grpc</artifactId>
-  <version>0.1.0</version>
   <packaging>pom</packaging>
   <dependencyManagement>
     <dependencies>
@@ -36,7 +40,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
         <executions>
           <execution>
             <id>lib</id>

@@ -3,9 +3,13 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>org.ledgermq</groupId>
+  <parent>
+    <groupId>org.ledgermq</groupId>
+    <artifactId>parent</artifactId>
+    <version>0.1.0</version>
+    <relativePath>../../scripts/maven/pom.xml</relativePath>
+  </parent>
   <artifactId>interop-java</artifactId>
-  <version>0.1.0</version>
   <packaging>jar</packaging>
   <properties>
     <rocketmq.version>4.9.8</rocketmq.version>
@@ -14,9 +18,6 @@
     <only.5.x>none</only.5.x>
     <only.openmessaging>**/OpenMessaging.java</only.openmessaging>
     <only.priorities>**/Priorities.java</only.priorities>
-    <maven.compiler.source>11</maven.compiler.source>
-    <maven.compiler.target>11</maven.compiler.target>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <profiles>
     <profile>
@@ -85,7 +86,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.1</version>
         <configuration>
           <includes><include>**/${programs}.java</include><include>**/Refusals.java</include></includes>
           <excludes><exclude>${left.out}</exclude><exclude>${only.5.x}</exclude><exclude>${only.openmessaging}</exclude><exclude>${only.priorities}</exclude></excludes>
@@ -94,7 +94,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
         <executions>
           <execution>
             <id>classpath</id>

@@ -46,7 +46,7 @@ export interface Disk {
 export function buildVolume(directory: string): string {
   const source = fileURLToPath(new URL('../../../cold/volume.c', import.meta.url));
   const library = join(directory, 'volume.so');
-  execFileSync('cc', ['-O2', '-shared', '-fPIC', '-o', library, source, '-lpthread']);
+  execFileSync('cc', ['-std=gnu23', '-O2', '-shared', '-fPIC', '-o', library, source, '-lpthread']);
   return library;
 }
 

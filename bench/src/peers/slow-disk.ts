@@ -11,6 +11,7 @@ export class SlowDisk {
   constructor(directory: string) {
     const library = join(directory, 'slow-disk.so');
     execFileSync('cc', [
+      '-std=gnu23',
       '-O2',
       '-shared',
       '-fPIC',

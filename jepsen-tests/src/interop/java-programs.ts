@@ -12,7 +12,7 @@ export const JVM_OPTIONS: readonly string[] = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
   '-XX:-UsePerfData',
-  // The Netty of client 4.4.0 needs this on Java 17.
+  // The Netty of client 4.4.0 needs this since Java 17.
   '--add-opens=java.base/java.nio=ALL-UNNAMED',
   '-Drocketmq.client.logUseSlf4j=true',
   '-Drocketmq.home.dir=.',
@@ -70,8 +70,7 @@ export function compileJava(
 }
 
 /**
- * Stores the classes that a send loads, which halves the processor time of each start. The send goes to a closed port. Java
- * before 13 cannot do this, and runs the programs without an archive.
+ * Stores the classes that a send loads, which halves the processor time of each start. The send goes to a closed port.
  */
 function archiveClasses(version: string): void {
   rmSync(archiveOf(version), { force: true });

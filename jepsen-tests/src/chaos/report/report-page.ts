@@ -21,7 +21,7 @@ The verdicts above come from [our own checker](checker.md). Two checkers of othe
 ### Porcupine
 
 [Porcupine](https://github.com/anishathalye/porcupine) searches for an order of the operations that agrees with real time and with a model.
-The models in \`jepsen-tests/porcupine\` share no code with our checker. They need Go 1.22 or later.
+The models in \`jepsen-tests/porcupine\` share no code with our checker. They need Go 1.27.
 
 \`\`\`sh
 npm run chaos -- --workload log,registers --single-attempts --out my-run
