@@ -40,7 +40,11 @@
     <profile>
       <id>spring</id>
       <activation><property><name>spring</name></property></activation>
-      <properties><left.out>none</left.out></properties>
+      <properties>
+        <left.out>none</left.out>
+        <!-- The starter brings Spring 5.3, which cannot read the class files of Java 25. -->
+        <maven.compiler.release>17</maven.compiler.release>
+      </properties>
       <dependencies>
         <dependency>
           <groupId>org.apache.rocketmq</groupId>
