@@ -27,7 +27,9 @@ export class Arrangement implements AsyncDisposable {
   start(sdk: Sdk, credentials: Credentials | undefined = this.cluster.credentials): Application {
     const { layout, tlsFiles } = this.cluster;
     const proxied = sdk.usesTls === true ? this.proxy?.tlsAddress : this.proxy?.plainAddress;
-    return new Application(sdk, proxied ?? layout.grpcAddress ?? '', credentials, tlsFiles?.ca);
+    const address = proxied ?? layout.grpcAddress ?? '';
+    const endpoint = sdk.needsHostName === true ? address.replace('127.0.0.1', 'localhost') : address;
+    return new Application(sdk, endpoint, credentials, tlsFiles?.ca);
   }
 
   /** Runs the command line as the first user. Rejects if it fails. */

@@ -16,6 +16,8 @@ export interface Sdk {
   readonly language: string;
   /** Whether it uses TLS by default. */
   readonly usesTls?: boolean;
+  /** Whether its TLS refuses an IP address as the endpoint. */
+  readonly needsHostName?: boolean;
   readonly isAvailable: () => boolean;
   /** Commands that download it and compile the program. */
   readonly install: readonly (readonly string[])[];
@@ -44,6 +46,7 @@ export const SDKS: readonly Sdk[] = [
     name: 'node',
     version: '1.0.8',
     language: 'NODE_JS',
+    needsHostName: true,
     isAvailable: () => true,
     install: [
       [
