@@ -8,7 +8,7 @@ chmod 755 "$scratch"
 trap 'for log in $(cat "$scratch"/running.* 2>/dev/null); do tail -v -n 40 "$log"; done; rm -rf "$scratch"' EXIT
 commit=$(git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 export CI=true
-export PATH="$PATH:/usr/sbin:$scratch/tools/bin"
+export PATH="$scratch/tools/bin:$PATH:/usr/sbin"
 # The deadline of a step, unless its part sets another.
 minutes=60
 
