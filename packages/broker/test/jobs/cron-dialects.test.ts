@@ -52,6 +52,12 @@ test('what has no spelling here is explained', (t) => {
     t.deepEqual(timesOf(`0 9 * * ${days}`), timesOf(`0 9 * * ${days.startsWith('3') ? '3,0' : '0'}`), days);
 });
 
+test('the week of the month may be written as any number', (t) => {
+  for (const week of ['2.0', '+2', '02', '2e0'])
+    t.deepEqual(timesOf(`0 9 * * MON#${week}`), timesOf('0 9 * * MON#2'), week);
+  for (const week of ['L', '6', '1#2']) t.not(faultOf(`0 9 * * MON#${week}`), '', week);
+});
+
 test('spellings with one meaning work, once every node knows them', (t) => {
   const same = {
     '@midnight': '0 0 * * *',

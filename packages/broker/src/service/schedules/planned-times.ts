@@ -107,7 +107,9 @@ export function plannedAfter({ cron, everyMs, timeZone }: Timing, time: number):
  * failover.
  */
 function matchInZone(cron: string, timeZone: string, after: number): number {
-  const pattern = CronExpressionParser.parse(cron, { tz: 'UTC', currentDate: after });
+  // A stored pattern may give the week of the month as `#1.0` or `#+1`, which the parser refuses.
+  const parsed = cron.replace(/(?<=#)[^#\s]+$/, (week) => String(Number(week)));
+  const pattern = CronExpressionParser.parse(parsed, { tz: 'UTC', currentDate: after });
   const isHourly = pattern.fields.hour.values.length === 24;
   const matchWith = (offset: number, from: number): number => {
     pattern.reset(new Date(from + offset));
