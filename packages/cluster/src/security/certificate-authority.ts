@@ -1,7 +1,7 @@
 import { createPublicKey, generateKeyPairSync, randomBytes, webcrypto } from 'node:crypto';
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import type * as X509 from '@peculiar/x509';
+import type X509 from '@peculiar/x509';
 import type { Extension } from '@peculiar/x509';
 
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '::1'];
@@ -27,7 +27,7 @@ export class CertificateAuthority {
   static async open(key: KeyObject, certificate?: string): Promise<CertificateAuthority> {
     // Few clusters need it, and it takes long to load. It expects the metadata functions of `Reflect`.
     await import('reflect-metadata');
-    const x509 = await import('@peculiar/x509');
+    const { default: x509 } = await import('@peculiar/x509');
     const name =
       certificate === undefined
         ? `CN=LedgerMQ local CA ${randomBytes(4).toString('hex')}`
