@@ -1,4 +1,4 @@
-import type { InitializeHook, LoadHook } from 'node:module';
+import type { InitializeHook, LoadFnOutput, LoadHook } from 'node:module';
 import type { Mutant } from './mutant.ts';
 import { mutatedSource } from './mutated-source.ts';
 
@@ -19,9 +19,14 @@ export const initialize: InitializeHook<Planted> = (data) => {
 /** Called by Node for each loaded module. */
 export const load: LoadHook = async (url, context, nextLoad) => {
   const loaded = await nextLoad(url, context);
-  const module = planted?.modules.get(url);
-  if (planted === null || module === undefined) return loaded;
+  return planted === null ? loaded : withMutant(planted, url, loaded);
+};
+
+/** Returns a loaded module with the changes that the mutant makes to it. */
+export function withMutant({ mutant, modules }: Planted, url: string, loaded: LoadFnOutput): LoadFnOutput {
+  const module = modules.get(url);
+  if (module === undefined) return loaded;
   const { source } = loaded;
   const text = typeof source === 'string' ? source : Buffer.from(source as Uint8Array).toString('utf8');
-  return { ...loaded, source: mutatedSource(text, planted.mutant, module) };
-};
+  return { ...loaded, source: mutatedSource(text, mutant, module) };
+}
