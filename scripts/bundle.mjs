@@ -29,8 +29,8 @@ const PROGRAMS = [
   { folder: 'packages/cli', external: ['@ledgermq/broker', '@ledgermq/checker'] },
   { folder: 'jepsen-tests', main: 'chaos/nodes/faulty-node.js', external: NOT_IN_BROKER },
 ];
-/** Bundled CommonJS modules call `require` for the modules of Node. */
-const BANNER = `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
+/** Bundled CommonJS modules call `require` for the modules of Node. esbuild does not know this import, so its name must be unique. */
+const BANNER = `import { createRequire as createBundleRequire } from 'node:module'; const require = createBundleRequire(import.meta.url);`;
 
 const outputOf = (folder) => join(root, folder, 'dist', 'program');
 const commonJsOf = (folder) => join(root, folder, 'dist', 'commonjs');

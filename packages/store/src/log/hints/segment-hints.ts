@@ -1,5 +1,5 @@
-import { crc32 } from 'node:zlib';
 import type { Entry } from '@ledgermq/raft';
+import { crc32 } from '@ledgermq/raft/internal';
 import type { SegmentLogConfig } from '../config.ts';
 import type { KnownPlace } from '../entry-table.ts';
 import { SEGMENT_HEADER_BYTES } from '../segment-header.ts';

@@ -1,0 +1,31 @@
+import { createRequire } from 'node:module';
+import { crc32 as zlibCrc32 } from 'node:zlib';
+
+type Crc32 = (bytes: Uint8Array, before: number) => number;
+
+/** A call of the native library costs more than one of zlib, which only longer inputs make up for. */
+export const NATIVE_BYTES_MIN: number = 256;
+
+/**
+ * Returns the CRC-32 of `@node-rs/crc32`, which uses the processor's instructions for it, or zlib's on a platform for which that
+ * library has no binary. Node's zlib does not use these instructions on x64, and takes three times as long.
+ */
+export function fastestCrc32(load: (name: string) => unknown): Crc32 {
+  try {
+    return (load('@node-rs/crc32') as { readonly crc32: Crc32 }).crc32;
+  } catch {
+    return zlibCrc32;
+  }
+}
+
+// Unlike an import, this may fail. A bundled program finds the library among the dependencies of its own package.
+const longCrc32 = fastestCrc32(createRequire(import.meta.url));
+
+/**
+ * The same checksum as zlib's `crc32`, for the bytes of the log. Each replica sums every byte twice: for its entry, and for its page.
+ *
+ * @param before the checksum of the preceding bytes
+ */
+export function crc32(bytes: Uint8Array, before: number = 0): number {
+  return bytes.length < NATIVE_BYTES_MIN ? zlibCrc32(bytes, before) : longCrc32(bytes, before);
+}
