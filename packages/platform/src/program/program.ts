@@ -4,6 +4,7 @@ import { printable, printableLines } from '../text/printable.ts';
 import { growHeapUnderLoad } from './heap-growth.ts';
 import { standardLog } from './log-output.ts';
 import { optimizeSoonerUnderLightLoad } from './optimize-sooner.ts';
+import { disablePretenuring } from './pretenuring.ts';
 import { sourceStack } from './source-stack.ts';
 
 /** Exit codes, by which a supervisor can distinguish an invalid configuration from a disk failure. */
@@ -44,6 +45,7 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     process.exit(exitCode);
   }
   optimizeSoonerUnderLightLoad();
+  disablePretenuring();
   let server: Server;
   try {
     server = create(fail);
