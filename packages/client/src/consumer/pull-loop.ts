@@ -48,8 +48,6 @@ export interface PullPorts {
 /** Time for which a broker may hold a pull without messages, and the request timeout. */
 const SUSPEND_MS = 15_000;
 const PULL_TIMEOUT_MS = 30_000;
-/** A slave is asked only for messages that exist, so it holds no pull. */
-const SLAVE_TIMEOUT_MS = 5_000;
 
 /**
  * Pulls from one assigned queue, one request at a time, and passes the messages to the listeners. It continues to pull
@@ -244,8 +242,9 @@ export class PullLoop implements MessageSource {
     const response = await this.#ask(address);
     if (response === null || !this.#pulling) return;
     this.#replicas.answered(address, response);
-    this.#slave.answered(response);
-    if (response.code === ResponseCode.PULL_NOT_FOUND && clock.monotonic() - startedAt < PAUSE_MS_MIN) {
+    const tookMs = clock.monotonic() - startedAt;
+    this.#slave.masterAnswered(response, tookMs);
+    if (response.code === ResponseCode.PULL_NOT_FOUND && tookMs < PAUSE_MS_MIN) {
       // Normally the broker holds such a pull. If it does not, this avoids a busy loop.
       await this.#sleep(PAUSE_MS_MIN);
     }
@@ -255,15 +254,17 @@ export class PullLoop implements MessageSource {
 
   /** Whatever goes wrong here is no fault of the consumer, because the master has the same messages. */
   async #pullFromSlave(address: string): Promise<void> {
+    const { clock, connections } = this.#ports;
+    const startedAt = clock.monotonic();
     const askedFor = this.#processQueue;
     const abort = new AbortController();
     this.#request = { address, abort, mayBeHeld: false };
-    const connection = this.#ports.connections.peek(address);
-    const response = await connection
-      ?.request(this.#pullCommand(0), SLAVE_TIMEOUT_MS, abort.signal)
+    const response = await connections
+      .peek(address)
+      ?.request(this.#pullCommand(0), this.#slave.timeoutMs, abort.signal)
       .catch(() => null);
     this.#request = null;
-    if (!response || !this.#slave.answered(response)) {
+    if (!response || !this.#slave.answered(response, clock.monotonic() - startedAt)) {
       if (!abort.signal.aborted) this.#slave.failed();
     } else if (this.#pulling && askedFor === this.#processQueue) {
       await this.#take(response);

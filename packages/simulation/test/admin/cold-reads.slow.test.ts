@@ -226,6 +226,8 @@ const SLAVE_FAULTS: Readonly<Record<string, (node: ReturnType<AdminCluster['worl
   freezes: (node) => node.pause(),
   'has a disk whose reads hang': ({ disk }) =>
     disk.addDelay({ operation: 'read', pathEnd: '.log', ms: 600_000 }),
+  'has a disk whose reads are slow': ({ disk }) =>
+    disk.addDelay({ operation: 'read', pathEnd: '.log', ms: 300 }),
 };
 
 for (const [name, strike] of Object.entries(SLAVE_FAULTS))
@@ -235,7 +237,7 @@ for (const [name, strike] of Object.entries(SLAVE_FAULTS))
         const { cluster } = backlog;
         await backlog.restart();
         const got: number[] = [];
-        const startedAt = cluster.world.now;
+        let [struckAt, lastAt] = [0, 0];
         const before = NODES.map((id) => backlog.caches.get(id)!.missedBytes);
         await backlog.shop(async (shop) => {
           const { options, client } = shop.session;
@@ -246,7 +248,10 @@ for (const [name, strike] of Object.entries(SLAVE_FAULTS))
           } as const;
           const consumer = createPushConsumer('billing', { ...options, ...own }, client);
           consumer.subscribe('common', ({ body }) => {
-            if (got.push(Number(body.toString())) === 700) strike(cluster.world.node('n2'));
+            lastAt = cluster.world.now;
+            if (got.push(Number(body.toString())) !== 700) return;
+            struckAt = lastAt;
+            strike(cluster.world.node('n2'));
           });
           await consumer.start();
           await shop.until('all have come', () => got.length >= COUNT - RARE.length);
@@ -259,7 +264,7 @@ for (const [name, strike] of Object.entries(SLAVE_FAULTS))
         const [master = 0, slave = 0, other = 0] = NODES.map(
           (id, at) => backlog.caches.get(id)!.missedBytes - before[at]!,
         );
-        t.true(cluster.world.now - startedAt < 10_000);
+        t.true(lastAt - struckAt < 3_000, `${lastAt - struckAt} ms`);
         t.true(slave > 2 * MIB);
         t.is(master + other < 2 * MIB, name === 'stays healthy');
       },
