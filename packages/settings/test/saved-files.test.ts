@@ -184,6 +184,14 @@ test('any waitTimeMillsInSendQueue of RocketMQ is accepted', (t) => {
   t.deepEqual(values, [0, 200, 5_000, 120_000]);
 });
 
+test('a waitTimeMillsInSendQueue that is no whole number does not stop the start', (t) => {
+  for (const word of ['', '5s', '2.5', '5000 # ms']) {
+    const { settings, remarks } = read(`waitTimeMillsInSendQueue=${word}`);
+    t.is(settings?.waitTimeMillsInSendQueue, 2_000, word);
+    t.true(remarks.includes('b.conf:2: waitTimeMillsInSendQueue has no effect: it is no whole number'), word);
+  }
+});
+
 test('a waitTimeMillsInSendQueue without effect is named', (t) => {
   const remarksOn = (ms: number): string => read(`waitTimeMillsInSendQueue=${ms}`).remarks.join();
   t.regex(remarksOn(200), /waitTimeMillsInSendQueue=200 has no effect: only a value above 2000/);

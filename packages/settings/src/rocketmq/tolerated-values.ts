@@ -2,7 +2,7 @@ import type { TSchema } from 'typebox';
 
 /** RocketMQ uses the nearest bound for a ratio outside its range. */
 const RATIO = /Ratio$/;
-/** RocketMQ accepts any number, and a negative one means no wait. */
+/** RocketMQ accepts any number, and a negative one means no wait. Files for 0.4.0 and earlier, which ignore it, may have any text. */
 const SEND_WAIT = 'waitTimeMillsInSendQueue';
 /** Limits for which RocketMQ accepts larger values than LedgerMQ can apply. */
 const CAPPED: ReadonlySet<string> = new Set([
@@ -20,6 +20,10 @@ export function tolerated(
   remark: (text: string) => void,
 ): unknown {
   if (typeof value === 'string') {
+    if (path === SEND_WAIT) {
+      remark('has no effect: it is no whole number');
+      return (schema as { readonly default?: number }).default;
+    }
     if (HOSTS.has(path)) return value.replace(/^\[(.*:.*)\]$/, '$1');
     return path === 'store.retention.deleteWhen' ? value.replace(/;$/, '') : value;
   }
