@@ -19,7 +19,7 @@ import { buildCommonJs, COMMONJS_PACKAGES } from './commonjs.mjs';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /**
  * What is not bundled: LevelDB loads a native library, the checker reads files beside it, and Fastify's compilers of schemas are not
- * used.
+ * used. `@node-rs/crc32` is loaded at run time, so the broker's package lists it too.
  */
 const NOT_IN_BROKER = ['level', '@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler'];
 const PROGRAMS = [

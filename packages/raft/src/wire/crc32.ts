@@ -18,8 +18,8 @@ export function fastestCrc32(load: (name: string) => unknown): Crc32 {
   }
 }
 
-// Unlike an import, this may fail. A bundled program finds the library among the dependencies of its own package.
-const longCrc32 = fastestCrc32(createRequire(import.meta.url));
+// Unlike an import, this may fail. The mark lets the bundler drop it from programs that have no log.
+const longCrc32 = /* @__PURE__ */ fastestCrc32((name) => createRequire(import.meta.url)(name));
 
 /**
  * The same checksum as zlib's `crc32`, for the bytes of the log. Each replica sums every byte twice: for its entry, and for its page.
