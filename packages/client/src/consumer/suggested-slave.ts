@@ -13,9 +13,10 @@ export interface SlavePorts {
 const DISTRUST_MS = 60_000;
 /** Only a master notices that a consumer's position is from before a promotion, so a consumer that has paused asks it first. */
 const SUGGESTION_MS = 2_000;
-/** A pull at a slave may take this multiple of the last pull at the master, and this time besides, ms. */
+/** A pull at a slave may take this multiple of the last pull at the master. */
 const SLOWER_FACTOR = 2;
-const SLOWER_MS = 20;
+/** The time that it may take besides, ms. Later pulls are larger than the one at the master, and those of all queues share the slave's disk. */
+const SLOWER_MS = 200;
 /** The time by which successive pulls may exceed that together, ms. Faster pulls earn it back. */
 const RESERVE_MS = 1_000;
 /** A slave is asked only for messages that exist, so it holds no pull. */
@@ -32,7 +33,7 @@ const PULL_RESULTS: ReadonlySet<number> = new Set([
  * next pull. A client may be unable to reach a slave, so no pull waits for a connection to it.
  *
  * A master suggests any slave that is in sync, and does not know how fast it reads. So a slave is used only while it keeps up with the
- * master. If the master took 10 ms for a pull and the slave takes 500 ms, the third pull times out, and the queue returns to the master.
+ * master. If the master took 10 ms for a pull and the slave takes 500 ms, the fourth pull times out, and the queue returns to the master.
  */
 export class SuggestedSlave {
   readonly #ports: SlavePorts;

@@ -227,7 +227,7 @@ const SLAVE_FAULTS: Readonly<Record<string, (node: ReturnType<AdminCluster['worl
   'has a disk whose reads hang': ({ disk }) =>
     disk.addDelay({ operation: 'read', pathEnd: '.log', ms: 600_000 }),
   'has a disk whose reads are slow': ({ disk }) =>
-    disk.addDelay({ operation: 'read', pathEnd: '.log', ms: 300 }),
+    disk.addDelay({ operation: 'read', pathEnd: '.log', ms: 500 }),
 };
 
 for (const [name, strike] of Object.entries(SLAVE_FAULTS))
