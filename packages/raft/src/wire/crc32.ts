@@ -3,8 +3,8 @@ import { crc32 as zlibCrc32 } from 'node:zlib';
 
 type Crc32 = (bytes: Uint8Array, before: number) => number;
 
-/** A call of the native library costs more than one of zlib, which only longer inputs make up for. */
-export const NATIVE_BYTES_MIN: number = 256;
+/** The size of a page of the log. With cold caches, as for a lone send, calling the native library costs more than zlib needs for less. */
+export const NATIVE_BYTES_MIN: number = 4_096;
 
 /**
  * Returns the CRC-32 of `@node-rs/crc32`, which uses the processor's instructions for it, or zlib's on a platform for which that
