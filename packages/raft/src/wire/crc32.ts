@@ -3,7 +3,7 @@ import { crc32 as zlibCrc32 } from 'node:zlib';
 
 type Crc32 = (bytes: Uint8Array, before: number) => number;
 
-/** The size of a page of the log. With cold caches, as for a lone send, calling the native library costs more than zlib needs for less. */
+/** The size of a page of the log. For shorter inputs, zlib is faster than a call of the native library with cold caches, as in a lone send. */
 export const NATIVE_BYTES_MIN: number = 4_096;
 
 /**
