@@ -29,6 +29,8 @@ if [ ! "$3" -ef /usr/bin/node ]; then
   mount --bind "$(dirname "$3")/../lib" /opt/tested-node/lib || true
   ln -sf /opt/tested-node/bin/node /usr/bin/node
 fi
+# Another Node here would come first in the PATH, and its set-up would install all dependencies again.
+[ "$3" -ef /usr/local/bin/node ] || rm -f /usr/local/bin/node
 install -D "$2/jepsen-tests/test/docs/systemctl.sh" /usr/local/sbin/systemctl
 mkdir -p /etc/systemd/system /var/backups`;
 
