@@ -237,6 +237,7 @@ for (const [name, strike] of Object.entries(SLAVE_FAULTS))
         const { cluster } = backlog;
         await backlog.restart();
         const got: number[] = [];
+        const startedAt = cluster.world.now;
         let [struckAt, lastAt] = [0, 0];
         const before = NODES.map((id) => backlog.caches.get(id)!.missedBytes);
         await backlog.shop(async (shop) => {
@@ -264,6 +265,7 @@ for (const [name, strike] of Object.entries(SLAVE_FAULTS))
         const [master = 0, slave = 0, other = 0] = NODES.map(
           (id, at) => backlog.caches.get(id)!.missedBytes - before[at]!,
         );
+        t.true(cluster.world.now - startedAt < 10_000);
         t.true(lastAt - struckAt < 3_000, `${lastAt - struckAt} ms`);
         t.true(slave > 2 * MIB);
         t.is(master + other < 2 * MIB, name === 'stays healthy');
