@@ -14,6 +14,8 @@ final class Clients {
   static {
     // The client reads it when the first producer or consumer starts. The default is 20 s.
     System.setProperty("rocketmq.client.rebalance.waitInterval", Integer.toString(INTERVAL_MS));
+    // The client reads it when it first needs a connection. It also applies to mqadmin. The default is 3 s.
+    System.setProperty("com.rocketmq.remoting.client.connect.timeout", Integer.toString(TIMEOUT_MS));
   }
 
   private Clients() {}

@@ -14,8 +14,10 @@ import org.apache.commons.cli.PosixParser;
 import org.apache.rocketmq.acl.common.AclUtils;
 import org.apache.rocketmq.common.MQVersion;
 import org.apache.rocketmq.common.MixAll;
+import org.apache.rocketmq.remoting.exception.RemotingTimeoutException;
 import org.apache.rocketmq.tools.command.MQAdminStartup;
 import org.apache.rocketmq.tools.command.SubCommand;
+import org.apache.rocketmq.tools.command.SubCommandException;
 
 /** Runs commands of mqadmin in this process, with a hook that records their requests. */
 final class Mqadmin {
@@ -32,6 +34,30 @@ final class Mqadmin {
     this.requests = requests;
     // As MQAdminStartup does.
     if (Users.SECURED) requests.signWith(AclUtils.getAclRPCHook(System.getProperty(MixAll.ROCKETMQ_HOME_PROPERTY) + "/conf/tools.yml"));
+  }
+
+  /**
+   * Runs a command that may be executed twice, and throws its error. The request timeout of mqadmin cannot be set, so the command is
+   * repeated after one, for as long as the other clients wait for a response.
+   */
+  static void runRepeatable(String namesrvAddr, SubCommand command, String... arguments) throws Exception {
+    System.setProperty(MixAll.NAMESRV_ADDR_PROPERTY, namesrvAddr);
+    Options options = command.buildCommandlineOptions(new Options());
+    CommandLine line = new PosixParser().parse(options, arguments);
+    long deadline = System.currentTimeMillis() + Clients.TIMEOUT_MS;
+    while (true) {
+      try {
+        command.execute(line, options, null);
+        return;
+      } catch (SubCommandException error) {
+        if (!isTimeout(error) || System.currentTimeMillis() > deadline) throw error;
+        error.printStackTrace();
+      }
+    }
+  }
+
+  private static boolean isTimeout(Throwable error) {
+    return error != null && (error instanceof RemotingTimeoutException || isTimeout(error.getCause()));
   }
 
   List<String> names() {

@@ -22,7 +22,7 @@ import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.remoting.RPCHook;
 import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
-import org.apache.rocketmq.tools.command.MQAdminStartup;
+import org.apache.rocketmq.tools.command.offset.ResetOffsetByTimeCommand;
 
 /**
  * Tests the start offsets of new consumer groups, and offsets that an operator or the group itself has reset. Each case has
@@ -203,9 +203,7 @@ public final class Offsets {
   private void resetWhileAway() throws Exception {
     send("again", 0, MESSAGES);
     readAll();
-    MQAdminStartup.main(
-        new String[] {"resetOffsetByTime", "-n", namesrvAddr, "-g", group, "-t", topic, "-s", "0"});
-    // mqadmin only prints its errors.
+    Mqadmin.runRepeatable(namesrvAddr, new ResetOffsetByTimeCommand(), "-g", group, "-t", topic, "-s", "0");
     long offset = committed();
     if (offset != 0) throw new IllegalStateException("the offset is " + offset + " after the reset");
     expect("again", 0, MESSAGES);
