@@ -7,8 +7,8 @@ const bugs: readonly Omit<Mutant, 'masters'>[] = [
     name: 'purge-ignores-its-mark',
     breaks: 'a purge that is repeated or late also removes what was sent meanwhile',
     module: broker('service/purge/topic-purges'),
-    find: 'const ends = [];',
-    replace: 'const ends = []; before = replica.appliedEnd;',
+    find: 'const { topic, before } = header;',
+    replace: 'const { topic } = header; const before = this.#context.replica.appliedEnd;',
     expectedCheckers: ['purged-too-much'],
   },
   {
