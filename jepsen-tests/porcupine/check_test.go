@@ -217,7 +217,11 @@ func TestOnlyAVerdictPasses(t *testing.T) {
 		{"", "0 passed, 2 failed", 1},
 		{strings.ReplaceAll(valid, "final-log", "other"), "has no final log", 2},
 		{strings.Replace(valid, `"offset":9`, `"offset":9,"force":true`, 1), "the model does not cover", 2},
-		{valid[:len(valid)-9], "unexpected EOF", 2},
+		{valid[:len(valid)-9], "the history is incomplete", 2},
+		{valid, "final logs of b/T/0: n1, n2\n", 0},
+		{valid[:strings.LastIndex(valid, `{"index"`)], "final logs of b/T/0: n1\n", 0},
+		{byteOrderMark + strings.ReplaceAll(valid, "\n", "\r\n"), "2 passed, 0 failed", 0},
+		{"\xff\xfe{\x00", "is in UTF-16", 2},
 	} {
 		folder := t.TempDir()
 		if err := os.WriteFile(filepath.Join(folder, historyFile), []byte(c.history), 0o600); err != nil {
@@ -226,6 +230,25 @@ func TestOnlyAVerdictPasses(t *testing.T) {
 		var out strings.Builder
 		if code := run([]string{"--timeout", "1s", folder}, &out); code != c.code || !strings.Contains(out.String(), c.printed) {
 			t.Errorf("wanted code %d and %q, got code %d and:\n%s", c.code, c.printed, code, &out)
+		}
+	}
+}
+
+func TestArguments(t *testing.T) {
+	folder, _ := filepath.Abs("testdata")
+	for _, c := range []struct {
+		args []string
+		code int
+	}{
+		{[]string{filepath.Join(folder, historyFile)}, 0},
+		{[]string{folder, "--timeout", "10m"}, 0},
+		{[]string{"--timeout", "10", folder}, 2},
+		{[]string{folder, folder}, 2},
+		{nil, 2},
+	} {
+		var out strings.Builder
+		if code := run(c.args, &out); code != c.code {
+			t.Errorf("%v: wanted code %d, got code %d and:\n%s", c.args, c.code, code, &out)
 		}
 	}
 }

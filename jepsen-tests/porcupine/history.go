@@ -1,7 +1,10 @@
 package main
 
 import (
+	"bufio"
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -14,6 +17,8 @@ const (
 	refused   = "fail"
 	unknown   = "info"
 )
+
+const byteOrderMark = "\ufeff"
 
 // An operation with an unknown outcome may take effect at any later time, so it returns after all others.
 const never = math.MaxInt64
@@ -51,9 +56,16 @@ func readHistory(path string) (*history, error) {
 		return nil, err
 	}
 	defer file.Close()
+	text := bufio.NewReader(file)
+	switch start, _ := text.Peek(len(byteOrderMark)); {
+	case string(start) == byteOrderMark:
+		text.Discard(len(byteOrderMark))
+	case bytes.HasPrefix(start, []byte{0xff, 0xfe}), bytes.HasPrefix(start, []byte{0xfe, 0xff}):
+		return nil, fmt.Errorf("%s is in UTF-16: save it as UTF-8", path)
+	}
 	h := &history{finalLogs: map[string]map[string][]entry{}}
 	pending := map[float64]int{}
-	for decoder := json.NewDecoder(file); ; {
+	for decoder := json.NewDecoder(text); ; {
 		var record struct {
 			Process       any
 			Type, F, Node string
@@ -67,6 +79,8 @@ func readHistory(path string) (*history, error) {
 		process, isClient := record.Process.(float64)
 		at, isPending := pending[process]
 		switch {
+		case err == io.ErrUnexpectedEOF:
+			err = errors.New("the history is incomplete: it ends within this line")
 		case err != nil:
 		case record.F == "final-log":
 			err = h.addFinalLog(record.Node, record.Value)

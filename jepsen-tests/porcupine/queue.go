@@ -109,7 +109,7 @@ func addFinalLogs(h *history, queues objects) (map[message]int, error) {
 	stored := map[message]int{}
 	for name := range queues {
 		if len(h.finalLogs[name]) == 0 {
-			return nil, fmt.Errorf("the queue %s has no final log", name)
+			return nil, fmt.Errorf("the history is incomplete: the queue %s has no final log", name)
 		}
 		for node, entries := range h.finalLogs[name] {
 			queues[name] = append(queues[name], porcupine.Operation{

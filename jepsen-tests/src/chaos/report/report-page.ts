@@ -24,13 +24,13 @@ The verdicts above come from [our own checker](checker.md). Two checkers of othe
 The models in \`jepsen-tests/porcupine\` share no code with our checker. They need Go 1.27.
 
 \`\`\`sh
-npm run chaos -- --workload log,registers --single-attempts --out my-run
-npm run chaos:porcupine -- my-run
+npm run chaos -- --workload log,registers --single-attempts --time 3m --out .ledgermq/my-run
+npm run chaos:porcupine -- .ledgermq/my-run
 \`\`\`
 
 \`--single-attempts\` adds clients that send to every node without retries, so that faults cause refused sends and unknown outcomes.
 The check fails if there is no valid order, or if a model has no operations. It also fails if Porcupine has no verdict on a queue or a consumer offset
-after one minute; \`--timeout 10m\` before the directory allows more.
+after one minute; \`--timeout 10m\` allows more.
 
 | model | workload | rules |
 |---|---|---|
@@ -42,7 +42,7 @@ So may PULL_RETRY_IMMEDIATELY (20), which only tells the client to ask again.
 
 The models do not cover:
 
-- the other workloads, the configuration of topics and groups, availability, or whether every replica was read at the end;
+- the other workloads, the configuration of topics and groups, availability, or whether every replica was read at the end (the output lists those that were);
 - retention, resets of offsets, or consumers that seek back;
 - the [anomalies that some runs allow](checker.md#anomalies), such as those of fixed masters or official clients. Porcupine reports them as failures;
 - errors in the recording, because both checkers read the same history.
@@ -56,7 +56,7 @@ The part then doctors the history, for example with a lost message, a stored ref
 Export the sends, the pulls and the final logs for the analysis of Jepsen's Kafka workload:
 
 \`\`\`sh
-npx ledgermq check --jepsen history.edn my-run/history.ndjson
+npx ledgermq check --jepsen history.edn .ledgermq/my-run/history.ndjson
 \`\`\`
 
 The file has one operation per line, after comments that name the queue of each key. Load it in a Clojure project that depends on \`[jepsen "0.3.13"]\`:
