@@ -18,6 +18,8 @@ const REFUSE_HOOKS = fileURLToPath(new URL('refuse-hooks.mjs', import.meta.url))
 const WITH_PROCESSES = ['cli', 'jepsen-tests', 'typescript', 'console', 'cluster', 'testing', 'harness'];
 /** Started first, so that none of them runs alone at the end. */
 const LONGEST = ['simulation', 'broker', 'store', 'jepsen-tests', 'cli'];
+/** The number of runs into which these are divided. A single one would go on for minutes after all others, on one processor. */
+const PARTS = { 'simulation slow': 3 };
 
 /** The words of the command line that select other tests than those of a workspace. */
 export const SELECTORS = {
@@ -59,12 +61,19 @@ export function planRuns(tests) {
     const title = titleOf(test);
     runs.set(title, [...(runs.get(title) ?? []), test]);
   }
-  return [...runs].map(([title, members]) => {
+  return [...runs].flatMap(divide).map(([title, members]) => {
     const shared = members.filter((test) => test.isShared);
     const own = members.filter((test) => !test.isShared).map((test) => test.file);
     const files = shared.length === 0 ? own : [combine(title, shared), ...own];
     return { title, lane: members[0].lane, files, usesRegistry: members.some(mayInstall) };
   });
+}
+
+function divide([title, members]) {
+  const parts = Math.min(PARTS[title] ?? 1, members.length);
+  if (parts === 1) return [[title, members]];
+  const part = (at) => members.filter((_, index) => index % parts === at);
+  return Array.from({ length: parts }, (_, at) => [`${title} ${at + 1}`, part(at)]);
 }
 
 const mayInstall = (test) => SELECTORS.nightly(test) || SELECTORS.installation(test);

@@ -35,7 +35,7 @@ export const unobservableMutants: readonly UnobservableMutant[] = [
     find: 'isFar ? hintIndex : ',
     replace: '',
     because: 'the segments of a run are too small for a long walk',
-    test: 'packages/simulation/test/admin/cold-reads.slow.test.ts: a follower that is far behind does not block a cold master whose hints are still missing',
+    test: 'packages/simulation/test/admin/cold-reads.nightly.test.ts: a follower that is far behind does not block a cold master whose hints are still missing',
   },
   {
     name: 'feed-reads-on-event-loop',
@@ -44,7 +44,7 @@ export const unobservableMutants: readonly UnobservableMutant[] = [
     find: 'this.#log.entriesInMemory(',
     replace: 'this.#log.entries(',
     because: 'the log of a run is too small for a long read',
-    test: 'packages/simulation/test/admin/cold-reads.slow.test.ts: a key index that is made again does not read the log on the event loop',
+    test: 'packages/simulation/test/admin/cold-reads.nightly.test.ts: a key index that is made again does not read the log on the event loop',
   },
   {
     name: 'small-read-not-verified',
