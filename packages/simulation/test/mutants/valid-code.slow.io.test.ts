@@ -9,6 +9,7 @@ import { mutants } from '../../src/mutants/catalogue.ts';
 import { editsOf } from '../../src/mutants/mutant.ts';
 import { mutatedSource } from '../../src/mutants/mutated-source.ts';
 import { moduleUrl } from '../../src/mutants/plant.ts';
+import { unobservableMutants } from '../../src/mutants/unobservable.ts';
 
 const OXLINT = fileURLToPath(new URL('bin/oxlint', import.meta.resolve('oxlint/package.json')));
 const CONFIG = {
@@ -21,7 +22,8 @@ test('mutated modules have valid syntax, use only declared names, and assign to 
   const folder = mkdtempSync(join(tmpdir(), 'mutants-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, '.oxlintrc.json'), JSON.stringify(CONFIG));
-  for (const mutant of mutants) {
+  const unobservable = unobservableMutants.map((mutant) => ({ ...mutant, expectedCheckers: [] }));
+  for (const mutant of [...mutants, ...unobservable]) {
     for (const [at, edit] of editsOf(mutant).entries()) {
       const source = mutatedSource(readFileSync(moduleUrl(edit), 'utf8'), mutant, edit.module);
       writeFileSync(join(folder, `${mutant.name}.${at}.mjs`), source);

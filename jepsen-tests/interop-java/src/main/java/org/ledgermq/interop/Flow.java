@@ -20,7 +20,7 @@ import org.apache.rocketmq.common.message.MessageExt;
  *
  * <p>Arguments: name server address, topic, pause between sends in milliseconds. Sends until the standard input ends,
  * and then waits until the consumer has received all acknowledged messages. System properties: "flow.drainMs" limits that wait;
- * "flow.tuned=true" gives the consumer the settings of {@link Clients}.
+ * "flow.tuned=true" gives the consumer the settings of {@link Clients}, whose connect timeout also applies to the producer.
  */
 public final class Flow {
   private static final long DRAIN_MS = Long.getLong("flow.drainMs", 60_000);
