@@ -53,7 +53,9 @@ async function plan(
     facts: { messages, groups },
     warnings: [
       ...reach.warnings,
-      ...(groups.length === 0 ? [] : [`${listed(groups)} will not get the messages that still wait`]),
+      ...(groups.length === 0
+        ? []
+        : [`if messages still wait for ${listed(groups)}, they are not delivered`]),
       ...(hasKeys
         ? ['it forgets its deduplication keys, so a message with a known key is stored again']
         : []),
