@@ -91,6 +91,11 @@ export function printCells(rows: readonly (readonly string[])[], textColumns: nu
   }
 }
 
+/** The verdict on a case that has ended with an error. */
+export function notMeasured({ message }: Error): Omit<Verdict, 'figure'> {
+  return { asked: 'a measurement', reached: message, met: false };
+}
+
 export function printVerdicts(verdicts: readonly Verdict[]): void {
   for (const { figure, asked, reached, met } of verdicts) {
     console.log(`${met ? 'met   ' : 'MISSED'}  ${figure}: ${reached} (asked: ${asked})`);

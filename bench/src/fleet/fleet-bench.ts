@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { placeProgram } from '../compare/checkout.ts';
 import { downloadLibraries, LineProgram } from '../java/processes.ts';
 import { missingTool } from '../overload/other-clients.ts';
-import type { Verdict } from '../report.ts';
+import { notMeasured, printVerdicts, type Verdict } from '../report.ts';
 import { FLEET_CASES } from './cases.ts';
 import type { FleetOrder } from './fleet-program.ts';
 
@@ -20,7 +20,7 @@ export interface FleetOptions {
 
 const BENCH_ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** Runs each case on a new cluster with thousands of clients. bench/README.md describes the method. */
+/** Runs each case on a new cluster with thousands of clients, and prints its verdicts at once. bench/README.md describes the method. */
 export async function benchFleet({ cases, checkout, ...options }: FleetOptions): Promise<Verdict[]> {
   const directory = mkdtempSync(join(options.directory, 'fleet-'));
   const program =
@@ -37,8 +37,12 @@ export async function benchFleet({ cases, checkout, ...options }: FleetOptions):
     if (name === 'imitation') downloadLibraries(join(BENCH_ROOT, 'grpc'));
     const order: FleetOrder = { ...options, directory, name, benchRoot: BENCH_ROOT };
     await using running = new LineProgram(process.execPath, [program]);
-    const { verdicts } = await running.ask<{ readonly verdicts: Verdict[] }>(JSON.stringify(order));
-    all.push(...verdicts.map((verdict) => ({ ...verdict, figure: `fleet, ${name}, ${verdict.figure}` })));
+    const verdicts = await running.ask<{ readonly verdicts: Verdict[] }>(JSON.stringify(order)).then(
+      (answer) => answer.verdicts.map((one) => ({ ...one, figure: `fleet, ${name}, ${one.figure}` })),
+      (error: Error) => [{ figure: `fleet, ${name}`, ...notMeasured(error) }],
+    );
+    printVerdicts(verdicts);
+    all.push(...verdicts);
   }
   return all;
 }

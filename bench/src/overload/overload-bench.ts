@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { placeProgram } from '../compare/checkout.ts';
 import { LineProgram } from '../java/processes.ts';
-import { printVerdicts, type Verdict } from '../report.ts';
+import { notMeasured, printVerdicts, type Verdict } from '../report.ts';
 import type { CaseOrder, CaseResult } from './case-program.ts';
 import { OVERLOAD_CASES, type LastingLoad, type OverloadCase } from './cases.ts';
 import { ended } from './generator.ts';
@@ -55,10 +55,6 @@ export async function benchOverload({
     printVerdicts(verdicts.slice(-1));
   }
   return verdicts;
-}
-
-function notMeasured({ message }: Error): Judgement {
-  return { asked: 'a measurement', reached: message, met: false };
 }
 
 function judge({ lasting, mayBeRefused }: OverloadCase, result: CaseResult): Judgement {
