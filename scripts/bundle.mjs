@@ -113,7 +113,7 @@ async function bundle({ folder: source, main = 'main.js', external }) {
     external,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     banner: { js: BANNER },
     sourcemap: 'linked',
     sourcesContent: false,

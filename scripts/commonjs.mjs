@@ -50,7 +50,7 @@ export async function buildCommonJs(root, source, output) {
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     banner: { js: `'use strict';` },
     plugins: [importMeta(root, source, output)],
     legalComments: 'none',

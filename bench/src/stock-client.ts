@@ -68,7 +68,7 @@ class StockClient {
   }
 
   start(): void {
-    this.#socket.on('data', (chunk) => this.#onData(chunk));
+    this.#socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     setTimeout(() => this.#begin(), this.#load.warmupMs);
     for (let i = 0; i < this.#load.inFlight; i++) this.#send();
     this.#flush();

@@ -127,7 +127,7 @@ export class JavaConnections {
       if (this.#everOpen.has(address)) this.#events.onReopened(address);
       this.#everOpen.add(address);
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       for (const command of decoder.push(chunk).map(decodeCommand)) {
         if (isResponse(command)) channel.waiting.get(command.opaque)?.(command);
         else this.#events.onNotice();

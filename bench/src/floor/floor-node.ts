@@ -39,7 +39,7 @@ function startSync(): void {
 function serveFollower(socket: Socket): void {
   let rest: Buffer | null = null;
   socket.setNoDelay(true);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     const input = rest === null ? chunk : Buffer.concat([rest, chunk]);
     let at = 0;
     let last = -1;
@@ -106,7 +106,7 @@ function serveClient(socket: Socket): void {
   let rest: Buffer | null = null;
   socket.setNoDelay(true);
   socket.on('error', () => socket.destroy());
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     const taken = takeFrames(rest === null ? chunk : Buffer.concat([rest, chunk]));
     rest = taken.rest;
     if (taken.frames.length === 0) return;
@@ -157,7 +157,7 @@ function connectFollower(port: number, copy: number): Promise<void> {
     const socket = connect({ host: '127.0.0.1', port }, resolve);
     socket.setNoDelay(true);
     socket.once('error', reject);
-    socket.on('data', (chunk) => acknowledged(copy, chunk.readUInt32BE(chunk.length - 4)));
+    socket.on('data', (chunk: Buffer) => acknowledged(copy, chunk.readUInt32BE(chunk.length - 4)));
     followers.push(socket);
   });
 }

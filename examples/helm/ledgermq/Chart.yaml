@@ -2,4 +2,4 @@ apiVersion: v2
 name: ledgermq
 description: A LedgerMQ cluster with TLS and access control, which grows and shrinks with its number of replicas
 type: application
-version: 0.5.0
+version: 0.6.0

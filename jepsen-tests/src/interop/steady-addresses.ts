@@ -86,7 +86,7 @@ class Passage {
       else this.#broker?.destroy();
       onClose();
     });
-    client.on('data', (bytes) => {
+    client.on('data', (bytes: Buffer) => {
       this.#requests.take(bytes);
       this.#broker?.write(bytes);
     });
@@ -121,7 +121,7 @@ class Passage {
       broker.off('error', onRefused);
       broker.on('error', () => broker.destroy());
       broker.on('close', () => this.#client.resetAndDestroy());
-      broker.on('data', (bytes) => {
+      broker.on('data', (bytes: Buffer) => {
         this.#answers.take(bytes);
         if (this.#answersAreLost) return;
         this.#forwarded.take(bytes);

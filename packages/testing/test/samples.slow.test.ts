@@ -61,7 +61,7 @@ async function run(sample: string, names: Readonly<Record<string, unknown>>): Pr
 function start(t: ExecutionContext, { file, code }: Sample): Program {
   const path = fileURLToPath(new URL(`${file}.mjs`, PROGRAMS));
   mkdirSync(PROGRAMS, { recursive: true });
-  writeFileSync(path, transformSync(code, { loader: 'ts', target: 'node20' }).code);
+  writeFileSync(path, transformSync(code, { loader: 'ts', target: 'node26' }).code);
   const env = {
     NAMESRV_ADDR: mq.namesrvAddr,
     LEDGERMQ_TLS_CA: undefined,

@@ -1,2 +1,2 @@
 /** The version of this package. A constant, because the program is also run from bundles. */
-export const RELEASE = '0.5.0';
+export const RELEASE = '0.6.0';

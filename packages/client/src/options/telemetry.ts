@@ -18,7 +18,7 @@ export interface OpenTelemetry {
 type Channel = 'send' | 'process';
 
 /** The tracing channels of `node:diagnostics_channel`: one event for each send, and one for each handler call. */
-const channels: Readonly<Record<Channel, TracingChannel<unknown, object>>> = {
+const channels: Readonly<Record<Channel, TracingChannel>> = {
   send: tracingChannel('ledgermq:send'),
   process: tracingChannel('ledgermq:process'),
 };

@@ -242,7 +242,7 @@ test('header and handshake may arrive byte by byte, or in one piece', async (t) 
     const relay = createServer((near) => {
       const far = connectTcp({ port, host: HOST, noDelay: true }).on('error', () => undefined);
       near.on('error', () => undefined);
-      near.once('data', (hello) => {
+      near.once('data', (hello: Buffer) => {
         const bytes = Buffer.concat([HEADER, hello]);
         const send = (at: number): void => {
           if (at < singleBytes)

@@ -19,8 +19,8 @@ export function threadPorts(
     let arrival = 0;
     const queue: unknown[] = [];
     return {
-      postMessage(message, transfer = []) {
-        queue.push(structuredClone(message, { transfer: [...transfer] }));
+      postMessage(message: unknown, transfer: ArrayBuffer[] = []) {
+        queue.push(structuredClone(message, { transfer }));
         const delay = random.chance(BUSY_CHANCE) ? random.between(1, BUSY_MS_MAX) : WAKE_MS;
         arrival = Math.max(arrival, scheduler.now + delay);
         scheduler.after(arrival - scheduler.now, process, 'thread', () =>

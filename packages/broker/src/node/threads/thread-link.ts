@@ -6,7 +6,8 @@ import { FramePipe } from './frame-pipe.ts';
 
 /** A `Worker`, or the port of a worker to its parent. Messages keep their order. */
 export interface ThreadPort {
-  postMessage(message: unknown, transfer?: readonly ArrayBuffer[]): void;
+  postMessage(message: unknown): void;
+  postMessage(message: unknown, transfer: ArrayBuffer[]): void;
   on(event: 'message', listener: (message: unknown) => void): unknown;
 }
 

@@ -76,7 +76,7 @@ async function startAdmin(
   const status: BrokerStatus = {
     nodeId: 'n1',
     brokerClusterName: 'C',
-    release: '0.5.0',
+    release: '0.6.0',
     supportedClusterVersion: 4,
     startedAt: 0,
     started: true,

@@ -22,7 +22,7 @@ async function introduce(port: number, from: Id, to: Id, secret: string | null):
   socket.on('error', () => undefined);
   return new Promise((resolve) => {
     socket.on('close', () => resolve(null));
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       const { send, rest } = handshake.push(chunk);
       if (send !== null) socket.write(send);
       if (rest !== null) resolve(socket);

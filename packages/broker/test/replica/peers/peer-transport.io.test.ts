@@ -336,7 +336,7 @@ test('a small relayed frame that must wait does not refer to the batch that it c
   const large = Buffer.alloc(2 ** 25);
   let tail = Buffer.alloc(0);
   const server = new RawServer(t, (socket) =>
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       tail = Buffer.concat([tail, chunk.subarray(-5)]).subarray(-5);
       if (/small|xxxxx/.test(tail.toString())) events.add('arrived');
     }),
@@ -363,7 +363,7 @@ test('all messages of an iteration are sent together and completely', async (t) 
   const server = new RawServer(t, (socket) => {
     const decoder = new PeerFrameDecoder();
     let hello = encodeHello('c', 'n1', 'n2', { supports: ClusterVersion.CURRENT, acks: true }).length;
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       const skipped = Math.min(hello, chunk.length);
       hello -= skipped;
       for (const frame of decoder.push(Buffer.from(chunk).subarray(skipped))) {

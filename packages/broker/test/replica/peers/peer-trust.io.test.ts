@@ -136,7 +136,7 @@ test('a recorded proof cannot be used again', async (t) => {
     socket.write(bytes);
   };
   const proven = new Promise<void>((resolve) => {
-    first.on('data', (chunk) => {
+    first.on('data', (chunk: Buffer) => {
       const { send, rest } = caller.push(chunk);
       if (send !== null) say(first, send);
       if (rest !== null) resolve();
@@ -159,7 +159,7 @@ test('a node does not send its proof to a node without one', async (t) => {
   const socket = await dial(t, node.port);
   const answers: HelloReader[] = [];
   const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()));
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     const reader = new HelloReader('c', 'n2');
     reader.push(chunk);
     answers.push(reader);
