@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { Command, Option } from 'commander';
 import { readFileSync } from 'node:fs';
 import { ClusterCommand } from '../src/commands/cluster-command.ts';
@@ -25,8 +24,8 @@ const SAME_FIELDS_MIN = 10;
 
 const TOP_COMMANDS = subcommandsOf(buildProgram());
 const LEAVES = TOP_COMMANDS.flatMap(leavesOf);
-const SHARED_OPTIONS = [...groupBy(LEAVES.flatMap(ownOptionsOf), textOf).values()]
-  .map(([option]) => option)
+const SHARED_OPTIONS = [...Map.groupBy(LEAVES.flatMap(ownOptionsOf), textOf).values()]
+  .map(([option]) => option!)
   .filter(
     (option) =>
       TOP_COMMANDS.filter((top) => leavesOf(top).some((one) => takes(one, option))).length >= SHARED_FROM,
@@ -34,7 +33,7 @@ const SHARED_OPTIONS = [...groupBy(LEAVES.flatMap(ownOptionsOf), textOf).values(
 
 /** The text of docs/reference/commands.md. */
 export function commandsPage(): string {
-  const sections = [...groupBy(TOP_COMMANDS, (one) => one.helpGroup().replace(/:$/, ''))];
+  const sections = [...Map.groupBy(TOP_COMMANDS, (one) => one.helpGroup().replace(/:$/, ''))];
   const unconnected = LEAVES.filter((one) => !connects(one));
   const blocks = [
     INTRODUCTION,

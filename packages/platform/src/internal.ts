@@ -11,7 +11,6 @@ export { startTimer, stopTimer } from './ports/timers.ts';
 export { certificatesIn, pemOf, privateKeyIn, requirePair } from './text/pem.ts';
 export { isObject } from './is-object.ts';
 export { ThrottledWarnings } from './throttled-warnings.ts';
-export { groupBy } from './group-by.ts';
 export * from './text/words.ts';
 export * from './time/turns.ts';
 export * from './time/waiting.ts';

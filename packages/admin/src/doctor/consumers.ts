@@ -1,5 +1,5 @@
 import { ledgermq, operand, type BrokerState, type GroupLetters } from '@ledgermq/client/internal';
-import { countOf, groupBy, roughly } from '@ledgermq/platform/internal';
+import { countOf, roughly } from '@ledgermq/platform/internal';
 import { missedInQueues } from '@ledgermq/protocol/internal';
 import {
   blocksKeys,
@@ -61,7 +61,7 @@ export function withoutConsumers({
 
 /** The topics whose workers have stopped while those of other topics go on. */
 function checkUnattendedTopics({ group, queues }: GroupFacts): Finding[] {
-  return [...groupBy(queues, ({ topic }) => topic)].flatMap(([topic, own]): Finding[] => {
+  return [...Map.groupBy(queues, ({ topic }) => topic)].flatMap(([topic, own]): Finding[] => {
     const lag = own.reduce((sum, queue) => sum + queue.lag, 0);
     // A member needs some seconds to reach a broker group that has just got queues.
     if (lag === 0 || own.some(({ unattended }) => unattended !== true)) return [];
@@ -116,9 +116,9 @@ function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
     (queue.leases?.absentFilters ?? []).map((filter) => ({ ...queue, filter })),
   );
   return Array.from(
-    groupBy(awaited, ({ topic, filter }) => `${topic} ${filter}`).values(),
+    Map.groupBy(awaited, ({ topic, filter }) => `${topic} ${filter}`).values(),
     (own): Finding => {
-      const { topic, filter } = own[0];
+      const { topic, filter } = own[0]!;
       const setAside = queues.reduce(
         (sum, one) => sum + (one.topic === topic ? (one.leases?.setAside ?? 0) : 0),
         0,
@@ -149,7 +149,7 @@ function checkBlockedKeys({ group, queues }: GroupFacts): Finding[] {
       leases?.deletedBehindKey !== undefined || (oldestAgeMs >= UNATTENDED_MS && blocksKeys({ leases })),
   );
   return Array.from(
-    groupBy(blocked, ({ topic }) => topic),
+    Map.groupBy(blocked, ({ topic }) => topic),
     ([topic, own]): Finding => {
       const waiting = own.reduce((sum, { leases }) => sum + (leases?.waitingForKey ?? 0), 0);
       const failed = own.reduce((sum, { leases }) => sum + (leases?.waitingForRetry ?? 0), 0);
@@ -171,7 +171,7 @@ function checkIdleMembers(facts: GroupFacts): Finding[] {
   const { group, members } = facts;
   const idle = idleMembers(facts);
   // Each topic is divided by itself, so the largest one sets the number of busy members.
-  const [largest] = [...groupBy(subscribedQueues(facts), ({ topic }) => topic)].sort(
+  const [largest] = [...Map.groupBy(subscribedQueues(facts), ({ topic }) => topic)].sort(
     ([, a], [, b]) => b.length - a.length,
   );
   if (idle.length === 0 || largest === undefined) return [];
@@ -182,7 +182,7 @@ function checkIdleMembers(facts: GroupFacts): Finding[] {
     const remedy = 'if that lasts, give all members the same subscriptions and allocation strategy';
     return [{ ...about, severity: 'info', cause: what, remedy, command: null }];
   }
-  const perBroker = Math.ceil(members.length / groupBy(queues, ({ brokerName }) => brokerName).size);
+  const perBroker = Math.ceil(members.length / Map.groupBy(queues, ({ brokerName }) => brokerName).size);
   return [
     {
       ...about,

@@ -1,5 +1,5 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { groupBy, listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform/internal';
 import { checkAvailability } from './availability.ts';
 import { checkCapacity } from './capacity.ts';
 import { checkDeadLetters, checkDelivery, checkGroup, withoutConsumers } from './consumers.ts';
@@ -114,7 +114,7 @@ function checkCompleteness({ refusals: [refusal], outOfTime, unanswered = [] }: 
 
 /** Joins those that differ only in their subjects: a node is in many brokers, and nodes share their settings. */
 function merged<Item extends Finding | Unchecked>(items: readonly Item[]): Item[] {
-  const alike = groupBy(items, (item) => JSON.stringify({ ...item, subject: '' }));
+  const alike = Map.groupBy(items, (item) => JSON.stringify({ ...item, subject: '' }));
   return [...alike.values()].flatMap((same) => {
     const subject = listed([...new Set(same.map((item) => item.subject))].sort());
     return same.slice(0, 1).map((item) => ({ ...item, subject }));

@@ -1,6 +1,5 @@
 import { refusalBy, type Administration } from '@ledgermq/client/internal';
 import { nearestName } from '@ledgermq/platform';
-import { groupBy } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { decodeMissingTopics, type MissingTopic } from '@ledgermq/protocol/internal';
 import type { Asking } from './asking.ts';
@@ -37,7 +36,8 @@ export async function askMissingTopics(
   const listed = await asking.ask(['missing-topic'], 'topics', () => topics.list('all', names));
   if (listed === null) return [];
   const existing = new Set(listed.map(([topic]) => topic));
-  return [...groupBy(asked, ({ topic }) => topic).values()]
-    .filter(([{ topic }]) => !existing.has(topic))
-    .map(([longest]) => ({ ...longest, similar: nearestName(longest.topic, existing) }));
+  return [...Map.groupBy(asked, ({ topic }) => topic).values()]
+    .map((ofTopic) => ofTopic[0]!)
+    .filter(({ topic }) => !existing.has(topic))
+    .map((longest) => ({ ...longest, similar: nearestName(longest.topic, existing) }));
 }

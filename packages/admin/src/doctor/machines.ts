@@ -1,5 +1,5 @@
 import { ledgermq } from '@ledgermq/client/internal';
-import { bytesText, groupBy, listed, roughly } from '@ledgermq/platform/internal';
+import { bytesText, listed, roughly } from '@ledgermq/platform/internal';
 import { isCompared } from './compared-settings.ts';
 import type { BrokerFacts, MemberReport } from './facts.ts';
 import type { Finding } from './finding.ts';
@@ -14,7 +14,7 @@ const VALUE_LENGTH_MAX = 80;
 
 /** Compares each node with the median, so that the clock of this machine does not matter. */
 export function checkClocks(reports: readonly MemberReport[]): Finding[] {
-  const nodes = [...groupBy(reports, ({ nodeId }) => nodeId).values()]
+  const nodes = [...Map.groupBy(reports, ({ nodeId }) => nodeId).values()]
     .flatMap((ofNode) => ofNode.toSorted((a, b) => a.clockErrorMs - b.clockErrorMs).slice(0, 1))
     .sort((a, b) => a.clockAheadMs - b.clockAheadMs);
   const median = nodes[Math.floor((nodes.length - 1) / 2)];
@@ -94,7 +94,7 @@ function usageInBytes(free: number, limit: number): HighUsage | null {
 export function checkSettings({ reports }: BrokerFacts): Finding[] {
   const names = Object.keys(reports[0]?.settings ?? {});
   return names.flatMap((name): Finding[] => {
-    const values = groupBy(
+    const values = Map.groupBy(
       reports.filter(({ settings }) => isCompared(name, settings[name])),
       ({ settings }) => settings[name] ?? '',
     );

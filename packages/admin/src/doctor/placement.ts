@@ -1,5 +1,5 @@
 import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { countOf, groupBy, listed } from '@ledgermq/platform/internal';
+import { countOf, listed } from '@ledgermq/platform/internal';
 import { isLoopback } from '@ledgermq/protocol';
 import { splitHostPort } from '@ledgermq/protocol/internal';
 import { hasFixedMaster } from './availability.ts';
@@ -59,7 +59,7 @@ function checkHosts(state: BrokerState): Finding[] {
   );
   // A fixed master needs one copy elsewhere, an elected one a majority.
   const spare = isFixed ? members.length - 1 : Math.floor((members.length - 1) / 2);
-  return [...groupBy(members, (replica) => hostOf(replica) ?? '')]
+  return [...Map.groupBy(members, (replica) => hostOf(replica) ?? '')]
     .filter(([host, there]) => host !== '' && there.length > Math.max(1, spare))
     .map(([host, there]) => ({
       severity: isLoopback(host) ? 'info' : 'warning',

@@ -1,5 +1,5 @@
 import { ledgermq, operand, type ScheduleOnBroker } from '@ledgermq/client/internal';
-import { groupBy, listed, roughly } from '@ledgermq/platform/internal';
+import { listed, roughly } from '@ledgermq/platform/internal';
 import type { BrokerFacts, FeatureFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 
@@ -18,12 +18,13 @@ export function checkSchedules(
       return [state.brokerName, askedAt + (ahead[(ahead.length - 1) >> 1] ?? 0)];
     }),
   );
-  return [...groupBy(schedules, ({ topic, name }) => `${name} of ${topic}`)].flatMap(([subject, copies]) =>
-    [
-      ...checkOwners(copies),
-      ...copies.slice(0, 1).flatMap(checkTiming),
-      ...copies.flatMap((one) => checkProgress(one, times.get(one.brokerName) ?? askedAt)),
-    ].map((finding): Finding => ({ ...finding, check: 'schedules', subject })),
+  return [...Map.groupBy(schedules, ({ topic, name }) => `${name} of ${topic}`)].flatMap(
+    ([subject, copies]) =>
+      [
+        ...checkOwners(copies),
+        ...copies.slice(0, 1).flatMap(checkTiming),
+        ...copies.flatMap((one) => checkProgress(one, times.get(one.brokerName) ?? askedAt)),
+      ].map((finding): Finding => ({ ...finding, check: 'schedules', subject })),
   );
 }
 

@@ -1,5 +1,5 @@
 import { ledgermq, operand } from '@ledgermq/client/internal';
-import { editDistance, groupBy, roughly } from '@ledgermq/platform/internal';
+import { editDistance, roughly } from '@ledgermq/platform/internal';
 import type { BrokerFacts, MissingTopicFacts } from './facts.ts';
 import type { Finding } from './finding.ts';
 
@@ -14,9 +14,9 @@ export function checkRefusedSubscriptions(brokers: readonly BrokerFacts[]): Find
     .flatMap(({ reports }) => reports.flatMap(({ refusedSubscriptions = [] }) => refusedSubscriptions))
     .sort((a, b) => a.agoMs - b.agoMs);
   return Array.from(
-    groupBy(refused, ({ group, topic }) => `${group} ${topic}`).values(),
+    Map.groupBy(refused, ({ group, topic }) => `${group} ${topic}`).values(),
     ([latest]): Finding => {
-      const { group, topic, reason, agoMs } = latest;
+      const { group, topic, reason, agoMs } = latest!;
       const what = topic === '' ? 'the heartbeat of a member' : `a subscription to ${topic}`;
       return {
         severity: agoMs < REPEATED_MS ? 'warning' : 'info',

@@ -1,5 +1,5 @@
 import { ledgermq, operand, type TopicOnBroker } from '@ledgermq/client/internal';
-import { countOf, countText, durationText, groupBy, listed } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText, listed } from '@ledgermq/platform/internal';
 import { TopicPerm } from '@ledgermq/protocol';
 import {
   deduplicationWindowMs,
@@ -24,7 +24,7 @@ export function checkForgottenKeys(broker: BrokerFacts): Finding[] {
 function checkShortWindows({ state, reports }: BrokerFacts): Finding[] {
   // A replica that has restarted does not know what it has forgotten.
   const all = reports.flatMap(({ shortWindows = [] }) => shortWindows).sort((a, b) => a.keptMs - b.keptMs);
-  return [...groupBy(all, ({ topic }) => topic).values()].flatMap((own) =>
+  return [...Map.groupBy(all, ({ topic }) => topic).values()].flatMap((own) =>
     own.slice(0, 1).map(({ topic, windowMs, keptMs }) => ({
       severity: 'warning',
       check: 'forgotten-keys',

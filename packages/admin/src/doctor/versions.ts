@@ -1,5 +1,5 @@
 import { ledgermq, type BrokerState, type ReplicaState } from '@ledgermq/client/internal';
-import { groupBy, listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform/internal';
 import { type Finding } from './finding.ts';
 
 export function checkVersions({ brokerName, clusterVersion, replicas }: BrokerState): Finding[] {
@@ -14,7 +14,7 @@ export function checkVersions({ brokerName, clusterVersion, replicas }: BrokerSt
     ];
   }
   const running = members.filter(({ role }) => role !== null);
-  const releases = groupBy(running, ({ release, supportedClusterVersion }) => {
+  const releases = Map.groupBy(running, ({ release, supportedClusterVersion }) => {
     return `${release ?? 'an earlier release'} (v${supportedClusterVersion ?? 0})`;
   });
   if (releases.size > 1) {

@@ -4,7 +4,7 @@ import {
   type GroupOnBroker,
   type LimitsDivision,
 } from '@ledgermq/client/internal';
-import { durationArgument, groupBy, listed } from '@ledgermq/platform/internal';
+import { durationArgument, listed } from '@ledgermq/platform/internal';
 import {
   allLimitsOf,
   GROUP_OPTIONS,
@@ -48,7 +48,7 @@ export function deliverySettingsOf(places: readonly GroupOnBroker[]): DeliverySe
   const topics = [...new Set(places.flatMap(({ config }) => [...allLimitsOf(config).keys()]))].sort();
   const difference = (name: string, textOf: (place: GroupOnBroker) => string): string[] => {
     const values = Array.from(
-      groupBy(places, textOf),
+      Map.groupBy(places, textOf),
       ([text, own]) => `${text} on ${listed(own.map(({ brokerName }) => brokerName))}`,
     );
     return values.length > 1 ? [`${name} is ${values.join(', and ')}`] : [];

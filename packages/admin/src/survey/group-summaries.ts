@@ -1,5 +1,4 @@
 import type { Cluster } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { RequestCode } from '@ledgermq/protocol';
 import {
   decodeGroupSummaries,
@@ -31,7 +30,7 @@ export async function groupSummariesOn(cluster: Cluster, brokerName: string): Pr
 
 /** Joins those of several broker groups. Sorted by name. */
 export function joinedSummaries(parts: readonly BrokerGroupSummary[]): GroupSummary[] {
-  return [...groupBy(parts, ({ group }) => group).values()]
+  return [...Map.groupBy(parts, ({ group }) => group).values()]
     .map((same) => same.reduce(join))
     .sort((a, b) => (a.group < b.group ? -1 : 1));
 }

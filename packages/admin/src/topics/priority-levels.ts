@@ -1,5 +1,4 @@
 import { brokersOf, mapConcurrently, MQError, type Administration } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { isRetryTopic, type MessageQueue } from '@ledgermq/protocol';
 import { hasPriorities, levelOfQueue } from '@ledgermq/protocol/internal';
 
@@ -11,7 +10,7 @@ export async function withPriorities<Queue extends MessageQueue>(
   queues: readonly Queue[],
 ): Promise<(Queue & { readonly priority: number | null })[]> {
   const found = await mapConcurrently(
-    [...groupBy(queues, ({ topic }) => topic)],
+    [...Map.groupBy(queues, ({ topic }) => topic)],
     TOPICS_AT_ONCE,
     async ([topic, own]) => {
       if (isRetryTopic(topic)) return [];

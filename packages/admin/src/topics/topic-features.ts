@@ -6,7 +6,7 @@ import {
   type Administration,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { groupBy, listed } from '@ledgermq/platform/internal';
+import { listed } from '@ledgermq/platform/internal';
 import {
   changedOptions,
   fromFields,
@@ -35,7 +35,7 @@ export async function requireSameFeatures(
   places: readonly TopicOnBroker[],
 ): Promise<void> {
   await requireAllKnown(admin, topic, places, true);
-  const kinds = groupBy(places, ({ config }) => featureWords(featuresOf(config)).join(', '));
+  const kinds = Map.groupBy(places, ({ config }) => featureWords(featuresOf(config)).join(', '));
   if (kinds.size <= 1) return;
   const texts = Array.from(kinds, ([words, own]) => `(${words || 'none'}) on ${listed(brokersOf(own))}`);
   throw new CommandError(

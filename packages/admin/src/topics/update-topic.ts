@@ -16,7 +16,7 @@ import {
   type BrokerSelection,
   type TopicOnBroker,
 } from '@ledgermq/client/internal';
-import { countOf, durationArgument, groupBy, listed, poll } from '@ledgermq/platform/internal';
+import { countOf, durationArgument, listed, poll } from '@ledgermq/platform/internal';
 import type { TopicConfig } from '@ledgermq/protocol';
 import { leavesFor, reserveTimeMs } from '@ledgermq/protocol/internal';
 import { isDeepStrictEqual } from 'node:util';
@@ -74,7 +74,7 @@ async function plan(
     asksForOneGroup(settings) && all.some(({ config }) => leavesFor(config.attributes) !== null);
   const losses = [...(await lossesOf(admin, topic, writes)), ...risks];
   const shapes = Array.from(
-    groupBy(after, ({ config }) => shapeOf(config)),
+    Map.groupBy(after, ({ config }) => shapeOf(config)),
     ([shape, own]) => `(${shape}) on ${brokersOf(own).join(', ')}`,
   ).join(' and ');
   const unchanged = writes.length === 0 ? `${topic} already has ${shapes}` : null;
@@ -125,7 +125,7 @@ async function topicPlan(
 
 function writeStep({ topics }: Administration, topic: string, writes: readonly TopicWrite[]): Step {
   const changes = Array.from(
-    groupBy(
+    Map.groupBy(
       writes,
       ({ before, config }) => `${before ? `from (${shapeOf(before)}) ` : ''}to (${shapeOf(config)})`,
     ),

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { Outcome } from './cell.ts';
 import { damages, type DamageName } from './damages.ts';
 import { allFileKinds, fileKinds, type FileKindName } from './file-kinds.ts';
@@ -181,7 +180,7 @@ const CORRUPTIONS = 'bit flip, truncated to half, empty, last third zeroed';
 export function outcomeTable(): string {
   const lines = [`| file | ${companies.map(([, title]) => title).join(' | ')} |`];
   lines.push(`|---${'|---'.repeat(companies.length)}|`);
-  const rows = groupBy(allFileKinds, (kind) =>
+  const rows = Map.groupBy(allFileKinds, (kind) =>
     companies.map(([company]) => cellText(kind, company)).join(' | '),
   );
   for (const [cells, kinds] of rows)

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
 import { NS_PER_MS } from '../history/time-units.ts';
@@ -32,7 +31,7 @@ export class Appearances {
 
   /** @throws CheckerError OPERATION_INVALID */
   constructor(ids: Iterable<string>, { operations, finalLogs, marks }: History) {
-    this.#copies = groupBy(observationsOf(marks, 'kept'), ({ id }) => id);
+    this.#copies = Map.groupBy(observationsOf(marks, 'kept'), ({ id }) => id);
     this.#waiting = new Set(observationsOf(marks, 'waiting').map(({ id }) => id));
     this.#drops = operations.filter(({ f, outcome }) => f === 'drop' && outcome !== 'fail');
     for (const id of ids) this.#first.set(id, null);

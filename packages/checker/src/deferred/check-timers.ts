@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { History } from '../history/history.ts';
 import { type Operation, invalidValue } from '../history/operation.ts';
 import type { AnomalyList } from '../log/anomaly.ts';
@@ -58,7 +57,7 @@ export function checkTimers(
     history,
   );
   const lateMs: number[] = [];
-  const recalls = groupBy(
+  const recalls = Map.groupBy(
     history.operations.filter(({ f, outcome }) => f === 'recall' && outcome !== 'fail'),
     recalledId,
   );

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { invalidValue, type Operation } from '../history/operation.ts';
 import { isCount } from '../history/record.ts';
 import type { AnomalyList } from '../log/anomaly.ts';
@@ -19,7 +18,7 @@ const FUNCTIONS: ReadonlySet<string> = new Set(['fill', 'take', 'ack-deleted', '
  */
 export function checkDeletions(operations: readonly Operation[], anomalies: AnomalyList): void {
   const own = operations.filter(({ f }) => FUNCTIONS.has(f));
-  for (const ofTopic of groupBy(own, (operation) => textIn(operation, 'topic')).values()) {
+  for (const ofTopic of Map.groupBy(own, (operation) => textIn(operation, 'topic')).values()) {
     const topic = new Incarnations(anomalies);
     for (const operation of ofTopic) topic.apply(operation);
   }

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { History } from '../history/history.ts';
 import { AnomalyList, type Anomaly } from '../log/anomaly.ts';
 import { parseUnplacedSend } from '../log/unplaced-sends.ts';
@@ -55,16 +54,16 @@ export function checkKeyOrder(history: History): Anomaly[] {
     const send = parseUnplacedSend(operation);
     return send?.effect === 'ok' && send.sequence !== null ? { id: send.id, ...send.sequence } : [];
   });
-  const keys = groupBy(
+  const keys = Map.groupBy(
     sends.sort((one, other) => one.seq - other.seq),
     ({ producer }) => producer,
   );
   const keyed = history.operations
     .flatMap((one) => parseDelivery(one) ?? [])
     .filter(({ key }) => key !== null);
-  return [...groupBy(keyed, ({ group }) => group)].flatMap(([group, deliveries]) => {
+  return [...Map.groupBy(keyed, ({ group }) => group)].flatMap(([group, deliveries]) => {
     const anomalies = new AnomalyList(group);
-    const byId = groupBy(deliveries, ({ id }) => id);
+    const byId = Map.groupBy(deliveries, ({ id }) => id);
     const dead = deadLettersOf(history, group);
     for (const series of keys.values())
       checkSeries(

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { countBefore } from '../history/count-before.ts';
 import type { History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
@@ -38,7 +37,7 @@ export function checkLeases(
   const { operations, marks } = history;
   const deliveries = operations.map(parseDelivery).filter((one) => one !== null);
   const leased = operations.map(parseLeaseOperation).filter((one) => one !== null);
-  for (const ofMessage of groupBy(leased, ({ group, id }) => `${group} ${id}`).values())
+  for (const ofMessage of Map.groupBy(leased, ({ group, id }) => `${group} ${id}`).values())
     new MessageLeases(ofMessage, anomalies, toleranceMs).check();
   for (const { group, queue, offset, knownAt } of committedOffsets([], marks, 'changeover')) {
     for (const one of deliveries) {
@@ -50,7 +49,7 @@ export function checkLeases(
   }
   const keyed = deliveries.filter(({ key }) => key !== null);
   const receipts = receiptsByDelivery(leased);
-  for (const ofKey of groupBy(keyed, ({ group, queue, key }) => `${group} ${queue} ${key}`).values()) {
+  for (const ofKey of Map.groupBy(keyed, ({ group, queue, key }) => `${group} ${queue} ${key}`).values()) {
     checkKey(ofKey, deadLettersOf(history, ofKey[0]?.group ?? ''), anomalies);
     checkNoReturn(ofKey, receipts, anomalies);
   }
@@ -174,7 +173,7 @@ function checkKey(
   anomalies: Anomalies,
 ): void {
   const inOrder = deliveries.toSorted((one, other) => one.offset - other.offset);
-  const messages = [...groupBy(inOrder, ({ offset }) => String(offset)).values()];
+  const messages = [...Map.groupBy(inOrder, ({ offset }) => String(offset)).values()];
   checkSeries(
     messages.map((calls) => [calls[0]?.id ?? '', calls]),
     deadLetters,

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { CheckerError } from '../errors.ts';
 import type { History } from '../history/history.ts';
 import type { Period } from '../history/period.ts';
@@ -31,7 +30,7 @@ export function checkPromises(history: History, outages: readonly Period[], anom
     const deliveries = history.operations
       .flatMap((one) => parseDelivery(one) ?? [])
       .filter(({ group }) => group === terms.group);
-    const byId = groupBy(deliveries, ({ id }) => id);
+    const byId = Map.groupBy(deliveries, ({ id }) => id);
     const promise = { ...terms, outages, endedAt: (deliveries.at(-1)?.operation.invokedAt ?? 0) / NS_PER_MS };
     for (const { type, id, text } of checkFates(fatesOf(history, terms, byId), promise))
       anomalies.add(

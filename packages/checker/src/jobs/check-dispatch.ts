@@ -1,5 +1,4 @@
 // The rules for which messages a master leases, and when. Each holds within one broker group.
-import { groupBy } from '@ledgermq/platform/internal';
 import { countBefore } from '../history/count-before.ts';
 import type { Period } from '../history/period.ts';
 import { brokerOf, topicOf } from '../history/queue-name.ts';
@@ -119,8 +118,8 @@ function dispatchesOf(history: JobHistory, { group, topic }: PriorityPromise): D
     .facts('leased')
     .filter((lease) => lease.group === group && topicOf(lease.queue) === topic)
     .sort((one, other) => one.chosen.from - other.chosen.from);
-  return [...groupBy(all, ({ queue }) => brokerOf(queue))].map(([broker, leases]) => {
-    const byId = groupBy(leases, ({ id }) => id);
+  return [...Map.groupBy(all, ({ queue }) => brokerOf(queue))].map(([broker, leases]) => {
+    const byId = Map.groupBy(leases, ({ id }) => id);
     const stored = history.storedIn(topic).filter(({ queue }) => brokerOf(queue) === broker);
     const waits = stored.map(({ id, queue, at }): Wait => {
       const send = sends.get(id);

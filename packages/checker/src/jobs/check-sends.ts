@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { brokerOf } from '../history/queue-name.ts';
 import { NS_PER_MS } from '../history/time-units.ts';
 import type { JobHistory, JobReport } from './job-history.ts';
@@ -7,7 +6,7 @@ import type { JobReceipt, KeyPromise, StoredJob } from './job-values.ts';
 /** Checks that a topic has its acknowledged messages once, and none that was rejected or never sent. */
 export function checkSends(history: JobHistory, topic: string, report: JobReport): void {
   const sends = history.sentTo(topic);
-  const stored = groupBy(history.storedIn(topic), ({ id }) => id);
+  const stored = Map.groupBy(history.storedIn(topic), ({ id }) => id);
   const hasOutputs = history.facts('step-promise').some(({ outputs }) => outputs.includes(topic));
   for (const { id, schedule } of history.storedIn(topic))
     if (!sends.has(id) && schedule === undefined && !hasOutputs)
@@ -30,7 +29,7 @@ export function checkKeys(history: JobHistory, promise: KeyPromise, report: JobR
   const { topic, windowMs, slackMs } = promise;
   const sends = history.sentTo(topic);
   const keyed = history.storedIn(topic).filter(({ key }) => key !== undefined);
-  const byKey = groupBy(
+  const byKey = Map.groupBy(
     keyed.toSorted((one, other) => one.at - other.at),
     ({ key }) => key ?? '',
   );

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { deadLetterTopicOf } from '../history/queue-name.ts';
 import { levelOf, type JobHistory, type JobReport } from './job-history.ts';
 import type { HandledJob, StepPromise, StoredJob } from './job-values.ts';
@@ -35,7 +34,7 @@ export function checkSteps(history: JobHistory, promise: StepPromise, report: Jo
     const outputs = history
       .storedIn(topic)
       .filter(({ id, schedule }) => schedule === undefined && !sends.has(id));
-    const byId = groupBy(outputs, ({ id }) => id);
+    const byId = Map.groupBy(outputs, ({ id }) => id);
     for (const id of stage.inputs.keys()) {
       const count = byId.get(id)?.length ?? 0;
       if (count > 1) report.anomaly('output-twice', `${id} has ${count} outputs in ${topic}`);

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { JobHistory, JobReport } from './job-history.ts';
 import type { VariedPromise } from './job-values.ts';
 
@@ -6,8 +5,8 @@ import type { VariedPromise } from './job-values.ts';
 export function checkVariedOutputs(history: JobHistory, promise: VariedPromise, report: JobReport): void {
   const { topic, atomic, moves = [] } = promise;
   const emitted = history.facts('emitted').filter((one) => one.topic === topic);
-  const attemptsById = groupBy(emitted, ({ id }) => id);
-  const storedById = groupBy(history.storedIn(topic), ({ id }) => id);
+  const attemptsById = Map.groupBy(emitted, ({ id }) => id);
+  const storedById = Map.groupBy(history.storedIn(topic), ({ id }) => id);
   for (const id of new Set([...attemptsById.keys(), ...storedById.keys()])) {
     const attempts = attemptsById.get(id) ?? [];
     const outputs = storedById.get(id) ?? [];

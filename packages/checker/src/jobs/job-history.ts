@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { CheckerError } from '../errors.ts';
 import type { History } from '../history/history.ts';
 import type { Operation } from '../history/operation.ts';
@@ -39,10 +38,13 @@ export class JobHistory {
     const shapes = new Map(Object.entries(FACT_SHAPES));
     const unknown: Shape = () => `f must be one of ${[...shapes.keys()].join(', ')}`;
     for (const { f, value, index } of facts) requireShape(shapes.get(f) ?? unknown, value, f, index);
-    this.#facts = groupBy(facts, ({ f }) => f);
-    this.#stored = groupBy(this.facts('stored'), ({ queue }) => topicOf(queue));
+    this.#facts = Map.groupBy(facts, ({ f }) => f);
+    this.#stored = Map.groupBy(this.facts('stored'), ({ queue }) => topicOf(queue));
     this.#outages = outages;
-    this.sends = groupBy(operations.filter(({ f }) => f === 'send-job').map(parseSend), ({ topic }) => topic);
+    this.sends = Map.groupBy(
+      operations.filter(({ f }) => f === 'send-job').map(parseSend),
+      ({ topic }) => topic,
+    );
     this.isCaughtUp = workloadsCaughtUp(marks).has('jobs');
   }
 

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { Operation } from '../history/operation.ts';
 
 /** An operation and its interpretation by a model. */
@@ -37,5 +36,5 @@ export function partitionBy<Action>(
   steps: readonly Step<Action>[],
   keyOf: (action: Action) => string,
 ): Map<string, Step<Action>[]> {
-  return groupBy(steps, ({ action }) => keyOf(action));
+  return Map.groupBy(steps, ({ action }) => keyOf(action));
 }

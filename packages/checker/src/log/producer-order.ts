@@ -1,11 +1,10 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { AnomalyList } from './anomaly.ts';
 import type { Message } from './message.ts';
 
 /** Checks that messages with sequence numbers of one producer or key are in offset order, each at one offset. */
 export function checkProducerOrder(messages: Iterable<Message>, anomalies: AnomalyList): void {
   const numbered = [...messages].filter(({ sequence, offset }) => sequence !== null && offset !== -1);
-  const producers = groupBy(numbered, ({ sequence }) => sequence?.producer ?? '');
+  const producers = Map.groupBy(numbered, ({ sequence }) => sequence?.producer ?? '');
   for (const [producer, sent] of producers) {
     sent.sort((a, b) => (a.sequence?.seq ?? 0) - (b.sequence?.seq ?? 0));
     let highest: Message | null = null;

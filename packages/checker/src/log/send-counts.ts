@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { Operation } from '../history/operation.ts';
 import { brokerOf } from '../history/queue-name.ts';
 import type { AnomalyList } from './anomaly.ts';
@@ -129,5 +128,5 @@ export class SendCounts {
 
 /** Whether no broker group has more messages than were sent: groups do not know of each other's messages. */
 function isOncePerGroup(places: ReadonlySet<string>, sends: number): boolean {
-  return [...groupBy(places, brokerOf).values()].every(({ length }) => length <= sends);
+  return [...Map.groupBy(places, brokerOf).values()].every(({ length }) => length <= sends);
 }

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { FinalLog } from '../history/final-log.ts';
 import type { Operation } from '../history/operation.ts';
 import { AnomalyList, type AnomalyType, type AnomalyVerdict } from '../log/anomaly.ts';
@@ -46,7 +45,7 @@ export function checkConsumeOrder(
   const starts = new Map<string, number>();
   for (const { queue, logStart } of finalLogs) starts.set(queue, Math.max(starts.get(queue) ?? 0, logStart));
   const parsed = operations.map(parseConsumeCall).filter((call) => call !== null);
-  const calls = groupBy(parsed, ({ group, queue }) => `${group}\n${queue}`);
+  const calls = Map.groupBy(parsed, ({ group, queue }) => `${group}\n${queue}`);
   const queues = [...calls.values()].map((one) => checkQueue(one, starts, options));
   return { valid: queues.every(({ valid }) => valid), queues };
 }

@@ -1,6 +1,5 @@
 import { CommandError, messageJson, UsageError } from '@ledgermq/admin/internal';
 import { FOUND_MAX, Gaps, type Administration, type StoredMessage } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { limitOption, topicOption } from '../options/common-options.ts';
 import { momentOption, requiredName } from '../options/values.ts';
 import { bodyText, printMessage, printMessageJson } from '../screen/message-text.ts';
@@ -106,7 +105,7 @@ async function* withKey(
   if (tag !== undefined) throw new UsageError('give either --key or --tag');
   const found = await messages.findByKey({ topic, key, uniqueKey: false, begin: since, end: until });
   if (
-    [...groupBy(found, ({ brokerName }) => brokerName).values()].some(({ length }) => length >= FOUND_MAX)
+    [...Map.groupBy(found, ({ brokerName }) => brokerName).values()].some(({ length }) => length >= FOUND_MAX)
   ) {
     warn(`a broker group has more than ${FOUND_MAX} messages with this key; --until finds older ones`);
   }

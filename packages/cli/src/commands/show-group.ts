@@ -15,7 +15,7 @@ import {
 } from '@ledgermq/admin/internal';
 import { brokersOf, mapConcurrently, MQError, problemOf } from '@ledgermq/client/internal';
 import type { Administration, Cluster } from '@ledgermq/client/internal';
-import { countOf, countText, durationText, groupBy } from '@ledgermq/platform/internal';
+import { countOf, countText, durationText } from '@ledgermq/platform/internal';
 import type { ClientConnectionInfo, SubscriptionData } from '@ledgermq/protocol';
 import {
   fromFields,
@@ -122,7 +122,7 @@ export async function showGroup(
   const subscriptions = subscribed.map(({ topic, subString }) => ({ topic, expression: subString }));
   const held =
     activity !== null && dividesQueues(activity)
-      ? groupBy(subscribedQueues(activity), ({ holder }) => holder ?? '')
+      ? Map.groupBy(subscribedQueues(activity), ({ holder }) => holder ?? '')
       : null;
   const members = connections.map((one) => ({
     ...one,

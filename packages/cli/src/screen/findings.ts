@@ -1,5 +1,5 @@
 import type { Finding } from '@ledgermq/admin/internal';
-import { countText, groupBy } from '@ledgermq/platform/internal';
+import { countText } from '@ledgermq/platform/internal';
 import { print } from './output.ts';
 
 /** Thousands of consumer groups may have the same problem. */
@@ -8,7 +8,7 @@ const INDENT = ' '.repeat(10);
 
 /** Prints each finding with its remedy. They must be sorted by severity. */
 export function printFindings(findings: readonly Finding[]): void {
-  for (const alike of groupBy(findings, ({ severity, check }) => `${severity} ${check}`).values()) {
+  for (const alike of Map.groupBy(findings, ({ severity, check }) => `${severity} ${check}`).values()) {
     for (const { severity, check, subject, cause, remedy, command } of alike.slice(0, OF_ONE_KIND_MAX)) {
       print(`${severity.padEnd(INDENT.length)}${subject}: ${cause} [${check}]`);
       print(`${INDENT}${remedy}${command === null ? '' : `: \`${command}\``}`);

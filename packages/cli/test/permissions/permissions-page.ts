@@ -1,5 +1,4 @@
 import { TASK_GRANTS, type Grants } from '@ledgermq/admin/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 
 export const PERMISSIONS_PAGE: URL = new URL('../../../../../docs/reference/permissions.md', import.meta.url);
 
@@ -9,7 +8,7 @@ const TABLE = /^\| commands \| grants \|\n(?:\|.*\n)+/m;
 export function withGrantsTable(page: string): string {
   if (!TABLE.test(page)) throw new Error('the page has no table of grants');
   const rows = Array.from(
-    groupBy(Object.entries(TASK_GRANTS), ([, grants]) => grantsText(grants)),
+    Map.groupBy(Object.entries(TASK_GRANTS), ([, grants]) => grantsText(grants)),
     ([grants, tasks]) => `| ${tasks.map(([task]) => `\`${task}\``).join(', ')} | ${grants} |\n`,
   );
   return page.replace(TABLE, `| commands | grants |\n|---|---|\n${rows.join('')}`);

@@ -1,5 +1,4 @@
 import type { Clock } from '@ledgermq/platform';
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   createRequest,
   decodeLockedQueues,
@@ -191,5 +190,5 @@ export class QueueLocks {
 }
 
 function byBroker(queues: readonly MessageQueue[]): Map<string, MessageQueue[]> {
-  return groupBy(queues, ({ brokerName }) => brokerName);
+  return Map.groupBy(queues, ({ brokerName }) => brokerName);
 }

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   createRequest,
   encodeBatch,
@@ -66,12 +65,14 @@ export class OutputFrames {
   }
 
   readonly flush = (): void => {
-    const byQueue = groupBy(this.#waiting, ({ queue }) => queueKey(queue));
+    const byQueue = Map.groupBy(this.#waiting, ({ queue }) => queueKey(queue));
     this.#waiting = [];
     for (const parts of byQueue.values()) {
       for (const frame of framesOf(parts, ({ outputs }) => outputs)) {
         const all = frame.flatMap(({ outputs }) => outputs);
-        void this.#request(parts[0].queue, all).then((error) => frame.forEach(({ settle }) => settle(error)));
+        void this.#request(parts[0]!.queue, all).then((error) =>
+          frame.forEach(({ settle }) => settle(error)),
+        );
       }
     }
   };

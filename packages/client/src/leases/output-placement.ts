@@ -1,4 +1,4 @@
-import { groupBy, sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform/internal';
 import { queueOfShardingKey, ResponseCode, SysFlag, type MessageQueue } from '@ledgermq/protocol';
 import { placeOfKey, type AbsentQueues, type KeyLayout } from '@ledgermq/protocol/internal';
 import { MQClientException, MQError, RemotingConnectException } from '../errors.ts';
@@ -134,14 +134,14 @@ export class OutputPlacement {
     // An input that is leaving this broker group needs no remedy.
     if (isStaying(routes, lease))
       for (const topic of topicsOf(outputs)) this.#report(lease.message.topic, topic);
-    const sequences = groupBy(placed, ({ output, queue }) =>
+    const sequences = Map.groupBy(placed, ({ output, queue }) =>
       output.delayed && output.deduplicated !== true
         ? `${queueKey(queue)} ${keyIn(output) || output.uniqKey}`
         : queueKey(queue),
     );
     const sends = Array.from(sequences.values(), (sequence) => {
       const inOrder = sequence.map(({ output }) => output);
-      return this.#frames.send(sequence[0].queue, inOrder, failures.wasRejected);
+      return this.#frames.send(sequence[0]!.queue, inOrder, failures.wasRejected);
     });
     return (await Promise.all(sends)).filter((unsent) => unsent !== null);
   }

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { LeaseSource } from './lease-source.ts';
 
 /**
@@ -23,7 +22,7 @@ export class Standby {
 
   /** Puts the waiting requests of these sources on standby, or cancels them. */
   begin(waiting: readonly LeaseSource[]): void {
-    for (const sources of groupBy(waiting, ({ brokerName }) => brokerName).values()) {
+    for (const sources of Map.groupBy(waiting, ({ brokerName }) => brokerName).values()) {
       // To cancel a single request costs no more.
       if (sources.length === 1) sources[0]?.cancel();
       else void this.#beginAt(sources);

@@ -1,4 +1,4 @@
-import { groupBy, sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform/internal';
 import { createRequest, RequestCode, ResponseCode, UniqKeyGenerator } from '@ledgermq/protocol';
 import {
   decodeStepResults,
@@ -134,7 +134,7 @@ export class StepSender {
   /** Sends the waiting steps. Access is denied to a request as a whole, so only steps with the same topics share one. */
   readonly flush = (): void => {
     this.#frames.flush();
-    const kinds = groupBy(
+    const kinds = Map.groupBy(
       this.#waiting,
       ({ lease: { queue }, outputTopics }) => `${queue.brokerName} ${queue.topic} ${outputTopics.join()}`,
     );

@@ -1,5 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { groupBy, sleep } from '@ledgermq/platform/internal';
+import { sleep } from '@ledgermq/platform/internal';
 import { findGroupStart, warnOfUnknownStart } from '../consumer/start-offset.ts';
 import { RemotingConnectException } from '../errors.ts';
 import { GRACE_MS } from '../health/fault.ts';
@@ -87,7 +87,7 @@ export class TopicStarts {
 
   async #ask(topic: string): Promise<Answers> {
     const { requests, routes } = this.#core;
-    const byBroker = groupBy(routes.peek(topic)?.subscribeQueues ?? [], ({ brokerName }) => brokerName);
+    const byBroker = Map.groupBy(routes.peek(topic)?.subscribeQueues ?? [], ({ brokerName }) => brokerName);
     const silent = (routes.absentFrom(topic) ?? []).filter((name) => !byBroker.has(name));
     const times: number[] = [];
     const asking = Array.from(byBroker, async ([brokerName, queues]) => {

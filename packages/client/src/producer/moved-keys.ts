@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { decodeProperties, MessageProperty, SysFlag, type MessageQueue } from '@ledgermq/protocol';
 import { JobProperty, placeOfKey, type KeyLayout } from '@ledgermq/protocol/internal';
 import { queueKey } from '../network/message-queue.ts';
@@ -29,7 +28,7 @@ export function layoutWithout(route: TopicRoute | null, queue: MessageQueue): Ke
     queues.some((one) => one.brokerName === queue.brokerName && one.queueId === queue.queueId)
   )
     return null;
-  const byBroker = groupBy(queues, ({ brokerName }) => brokerName);
+  const byBroker = Map.groupBy(queues, ({ brokerName }) => brokerName);
   return Array.from(byBroker, ([brokerName, { length }]) => ({ brokerName, writeQueues: length }));
 }
 

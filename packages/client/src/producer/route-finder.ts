@@ -1,5 +1,4 @@
 import type { Clock } from '@ledgermq/platform';
-import { groupBy } from '@ledgermq/platform/internal';
 import type { BrokerRequests } from '../network/broker-requests.ts';
 import type { ClientCore } from '../network/client-core.ts';
 import { MQClientException, RemotingConnectException } from '../errors.ts';
@@ -84,7 +83,7 @@ export class RouteFinder {
     const { route, absent } = await core.routes.lookUp(topic);
     if (route !== null) return route;
     if (absent.size > 0) throw groupsDown(topic, [...absent.keys()]);
-    const queues = groupBy(planned.publishQueues, ({ brokerName }) => brokerName);
+    const queues = Map.groupBy(planned.publishQueues, ({ brokerName }) => brokerName);
     const create = core.config.credentials === null ? growTopic : createOnFirstUse;
     const creating = [...queues].map(([brokerName, { length: count }]) =>
       create(requests, brokerName, topic, count).catch((error: unknown) => {

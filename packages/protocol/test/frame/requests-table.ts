@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { BROKER_REQUESTS, type BrokerRequest } from '../../src/frame/broker-requests.ts';
 import type { Need, Needs } from '../../src/frame/request-needs.ts';
 
@@ -68,7 +67,7 @@ export function withRequestsTable(page: string): string {
   if (!TABLE.test(page)) throw new Error('the page has no table of requests');
   const requests = [...BROKER_REQUESTS.values()].sort((a, b) => a.code - b.code);
   const rows = Array.from(
-    groupBy(requests, rulesOf),
+    Map.groupBy(requests, rulesOf),
     ([rules, alike]) =>
       `| ${alike.map(({ name, code }) => `\`${name}\` (${code})`).join(', ')} | ${rules} |\n`,
   );

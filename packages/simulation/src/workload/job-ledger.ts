@@ -7,7 +7,6 @@ import {
   type MessageFate,
   type Period,
 } from '@ledgermq/checker/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 
 /** A message for a group of workers, with what it does to a handler. */
 export interface Job {
@@ -86,9 +85,9 @@ export class JobLedger {
         const fate = this.#isRewound(job) ? fateOf(job) : this.#lastFate(job);
         return { ...fate, start: job.calls[0]?.startedAt ?? Infinity, end: finishOf(fate) };
       });
-    for (const [earlier, { id, start }] of [...groupBy(turns, ({ series }) => series ?? '').values()].flatMap(
-      overtakings,
-    ))
+    for (const [earlier, { id, start }] of [
+      ...Map.groupBy(turns, ({ series }) => series ?? '').values(),
+    ].flatMap(overtakings))
       yield {
         type: 'key-overtaken',
         text: `${id} started at ${start.toFixed(0)} ms, before ${earlier.id} was finished`,

@@ -4,7 +4,6 @@ import {
   createSimpleConsumer,
   createWorker,
 } from '@ledgermq/client/ports';
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   createRequest,
   decodeCommand,
@@ -179,7 +178,7 @@ export class SmallFleet {
   misallocated(): string[] {
     const sharing = this.members.filter(({ kind }) => SHARING.includes(kind));
     const queues = QUEUES * this.cluster.world.groups.length;
-    return [...groupBy(sharing, ({ group }) => group)].flatMap(([group, members]) => {
+    return [...Map.groupBy(sharing, ({ group }) => group)].flatMap(([group, members]) => {
       const shares = members.map((one) => [...one.queues].filter((name) => name.startsWith(`${TOPIC}/`)));
       const owners = shares.filter((share) => share.length > 0).length;
       const isRight = shares.flat().length === queues && new Set(shares.flat()).size === queues;

@@ -1,5 +1,5 @@
+import { nextTurn } from '@ledgermq/platform/internal';
 import { StoreError } from '../disk/errors.ts';
-import { turnOf } from './loop-turn.ts';
 import type { DerivedPart, PartChanges } from './derived-part.ts';
 import { listOf, type DerivedParts } from './derived-parts.ts';
 import type { StateDb, StatePut } from '../disk/state-db.ts';
@@ -109,10 +109,10 @@ export class Checkpoint {
     for (let some = more?.() ?? null; some !== null; some = more?.() ?? null) {
       for (const put of some.puts) batch.puts.push(put);
       for (const key of some.deletes) batch.deletes.push(key);
-      await turnOf(immediate);
+      await nextTurn({ immediate });
     }
     do {
-      await turnOf(immediate);
+      await nextTurn({ immediate });
     } while (writeSome(changes));
     await Promise.all([...this.#parts.map((part) => part.sync()), syncedUpTo(appliedIndex)]);
     await stateDb.commit({

@@ -1,10 +1,10 @@
 import { join } from 'node:path/posix';
+import { nextTurn } from '@ledgermq/platform/internal';
 import { Checkpoint } from './checkpoint.ts';
 import type { DerivedStateConfig } from './derived-config.ts';
 import { fillFromSnapshot } from './derived-import.ts';
 import type { Disk } from '../disk/disk.ts';
 import { StoreError } from '../disk/errors.ts';
-import { turnOf } from './loop-turn.ts';
 import { listOf, openParts, type DerivedParts } from './derived-parts.ts';
 import { OwnerRows } from './owner-rows.ts';
 import { StateDb } from '../disk/state-db.ts';
@@ -56,7 +56,7 @@ export async function openFolder(
   try {
     requireDatabase(disk, path);
     const stateDb = await StateDb.open(ports.level(join(path, STATE_DB_DIRECTORY)), config.owner, () =>
-      turnOf(immediate),
+      nextTurn({ immediate }),
     );
     undo.push(() => stateDb.close());
     const restored = await stateDb.load();
@@ -86,7 +86,7 @@ export async function buildFromSnapshot(
   const folder = await openFolder(ports, path, config);
   try {
     const { index, content } = snapshot;
-    await fillFromSnapshot(folder, index, content, () => turnOf(ports.immediate));
+    await fillFromSnapshot(folder, index, content, () => nextTurn(ports));
     return folder;
   } catch (error) {
     await closeFolder(folder);

@@ -1,3 +1,4 @@
+import { nextTurn } from '@ledgermq/platform/internal';
 import type { Checkpoint, CheckpointRequest } from './checkpoint.ts';
 import { derivedStateDefaults } from './derived-config.ts';
 import type { DerivedStateConfig } from './derived-config.ts';
@@ -9,7 +10,6 @@ import type { DerivedPart } from './derived-part.ts';
 import { listOf, sectionsOf } from './derived-parts.ts';
 import type { Disk, DiskLock } from '../disk/disk.ts';
 import { StoreError } from '../disk/errors.ts';
-import { turnOf } from './loop-turn.ts';
 import type { ConsumeQueueStore } from '../consume-queue/consume-queue-store.ts';
 import type { StateEntry } from '../disk/state-db.ts';
 import type { DedupWindow } from '../dedup/dedup-window.ts';
@@ -109,7 +109,7 @@ export class DerivedState {
       content: () => this.#folder.stateDb.contentNow(),
       otherRowsCheck: this.#folder.stateDb.timersCheck,
       owner: this.#opening.config.owner,
-      turn: () => turnOf(immediate),
+      turn: () => nextTurn({ immediate }),
     });
   }
 

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { supports } from '../../machine/cluster-version.ts';
 import type { LockedQueue } from '../../machine/tables/queue-lock-table.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
@@ -19,12 +18,12 @@ export function lockAges({ replica, clock }: ServiceContext, locks: QueueLocks):
       const ageMs = locks.age(lock, now);
       return ageMs === null ? [] : [{ ...lock, ageMs }];
     });
-    const byClient = groupBy(
+    const byClient = Map.groupBy(
       aged,
       (lock) => `${lock.ageMs}/${lock.group.length}/${lock.group}${lock.clientId}`,
     );
     for (const alike of byClient.values()) {
-      const { group, clientId, ageMs } = alike[0];
+      const { group, clientId, ageMs } = alike[0]!;
       // A full disk refuses at once. Renewals then go on without the log.
       let proposed: readonly LockedQueue[] = alike;
       replica.proposer.propose({ ...changeOf('ageLocks', group, clientId, alike), ageMs }, ({ type }) => {

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import type { MessageQueue } from '@ledgermq/protocol';
 import type { QueueLocks } from './queue-locks.ts';
 import { DONE, notDone, refused, type Done, type NotDone } from '../common/refusal.ts';
@@ -64,10 +63,10 @@ export class QueueLockOperations {
   removeEnded(): void {
     const { replica, clock } = this.#context;
     const ended = this.#locks.ended(clock.monotonic());
-    const byClient = groupBy(ended, ({ group, clientId }) => `${group.length}/${group}${clientId}`);
+    const byClient = Map.groupBy(ended, ({ group, clientId }) => `${group.length}/${group}${clientId}`);
     // If one fails, a later call tries again.
     for (const locks of byClient.values())
-      replica.proposer.propose(changeOf('unlockQueues', locks[0].group, locks[0].clientId, locks));
+      replica.proposer.propose(changeOf('unlockQueues', locks[0]!.group, locks[0]!.clientId, locks));
   }
 }
 
@@ -78,7 +77,7 @@ export function changeOf<Type extends string>(
   locks: readonly LockedQueue[],
 ): Omit<QueueLockChange, 'type'> & { readonly type: Type } {
   const queues = Array.from(
-    groupBy(locks, ({ topic }) => topic),
+    Map.groupBy(locks, ({ topic }) => topic),
     ([topic, ofTopic]) => ({ topic, queueIds: [...new Set(ofTopic.map(({ queueId }) => queueId))] }),
   );
   return { type, group, clientId, queues };

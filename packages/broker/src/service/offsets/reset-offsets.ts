@@ -1,4 +1,4 @@
-import { groupBy, Turns } from '@ledgermq/platform/internal';
+import { Turns } from '@ledgermq/platform/internal';
 import type { ResetOffsetHeader, TopicConfig } from '@ledgermq/protocol';
 import type { Caller } from '../common/caller.ts';
 import { authorOf } from '../common/client-address.ts';
@@ -110,9 +110,9 @@ export function* storeOffsets(
 ): Operation<OffsetsReset | NotDone> {
   const targets: ConsumerOffset[] = [];
   const by = authorOf(caller);
-  for (const [topic, ofTopic] of groupBy(offsets, (offset) => offset.topic)) {
+  for (const [topic, ofTopic] of Map.groupBy(offsets, (offset) => offset.topic)) {
     const queueIds = ofTopic.map(({ queueId }) => queueId);
-    const admission = offsetAdmission.admit(ofTopic[0].group, topic, queueIds, caller);
+    const admission = offsetAdmission.admit(ofTopic[0]!.group, topic, queueIds, caller);
     if (admission.type === 'refused') return admission;
     if (admission.type === 'stored') targets.push(...ofTopic.map((offset) => ({ ...offset, by })));
   }

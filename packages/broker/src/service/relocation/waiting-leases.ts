@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   plainTopic,
   readRecord,
@@ -135,13 +134,11 @@ function exists({ tables }: GroupPort, queue: LeasedQueue): boolean {
 
 function commandsOf(leased: readonly Leased[], copies: readonly number[]): CommandOf<'copyLeases'>[] {
   const copied = leased.map((one, at) => ({ ...one, copy: copies[at] as number }));
-  return [...groupBy(copied, ({ queue }) => rowKey(queue, HEAD)).values()].map((ofQueue) => {
-    const [
-      {
-        queue: { group, topic, queueId },
-        topicIncarnation,
-      },
-    ] = ofQueue;
+  return [...Map.groupBy(copied, ({ queue }) => rowKey(queue, HEAD)).values()].map((ofQueue) => {
+    const {
+      queue: { group, topic, queueId },
+      topicIncarnation,
+    } = ofQueue[0]!;
     const lists = { offsets: ofQueue.map(({ offset }) => offset), copies: ofQueue.map(({ copy }) => copy) };
     return { type: 'copyLeases', group, topic, topicIncarnation, queueId, ...lists };
   });

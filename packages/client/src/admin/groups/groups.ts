@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   decodeConsumerConnections,
   decodeSubscriptionGroup,
@@ -68,7 +67,7 @@ export class Groups {
     const code = RequestCode.GET_ALL_SUBSCRIPTIONGROUP_CONFIG;
     const places = await this.#cluster.table(brokers, code, GROUP_TABLE);
     const wanted = places.filter(({ config }) => which === 'all' || !isSystemGroup(config.groupName));
-    return groupBy(wanted, ({ config }) => config.groupName);
+    return Map.groupBy(wanted, ({ config }) => config.groupName);
   }
 
   /** The group on those of the brokers that have it. LedgerMQ needs only `Get` on the group for this. */

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   decodeConsumeStats,
   decodeResetOffsetBody,
@@ -92,7 +91,7 @@ export class Offsets {
 
   /** Progress in all topics of the group, or in one. The retry topic is omitted if it has no backlog. */
   async byTopic(group: string, only?: string, brokers?: Brokers): Promise<TopicProgress[]> {
-    const topics = groupBy(await this.byQueue(group, only, brokers), ({ topic }) => topic);
+    const topics = Map.groupBy(await this.byQueue(group, only, brokers), ({ topic }) => topic);
     const found = [...topics].map(async ([topic, queues]) => {
       const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
       if (lag === 0 && isRetryTopic(topic)) return [];
@@ -190,7 +189,7 @@ export class Offsets {
       planned.map((one) => [queueKey(one), { ...one, estimated: true }]),
     );
     const subject = encodeConsumeStatsHeader({ consumerGroup, topics: [topic] });
-    await onEach([...groupBy(planned, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
+    await onEach([...Map.groupBy(planned, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
       for (let at = 0; at < own.length; at += RESET_TARGETS_MAX) {
         const header = { ...subject, ...encodeResetTargets(own.slice(at, at + RESET_TARGETS_MAX)) };
         const { body } = await this.#cluster.call(brokerName, RequestCode.LEDGERMQ_GET_GROUP_QUEUES, header);
@@ -232,7 +231,7 @@ export class Offsets {
     }
     const queues = planned ?? (await this.planReset(reset, brokers));
     const offsets: QueueNumber[] = [];
-    await onEach([...groupBy(queues, ({ brokerName }) => brokerName)], async ([name, own]) => {
+    await onEach([...Map.groupBy(queues, ({ brokerName }) => brokerName)], async ([name, own]) => {
       // It would move all queues of the topic to their ends.
       await this.#cluster.requireNewer(name, 'resetting single queues or to an offset');
       for (const one of own) offsets.push(...(await send(name, END_OF_QUEUE, one)));

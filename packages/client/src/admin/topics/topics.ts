@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import {
   asJsonObject,
   createRequest,
@@ -77,7 +76,7 @@ export class Topics {
   async list(which: 'application' | 'all', brokers?: Brokers): Promise<[string, TopicOnBroker[]][]> {
     const info = await this.#cluster.info();
     const places = await this.#cluster.table(brokers, RequestCode.GET_ALL_TOPIC_CONFIG, TOPIC_TABLE);
-    return [...groupBy(places, ({ config }) => config.topicName)]
+    return [...Map.groupBy(places, ({ config }) => config.topicName)]
       .filter(([name]) => which === 'all' || !isInternal(name, info))
       .sort(([a], [b]) => a.localeCompare(b));
   }

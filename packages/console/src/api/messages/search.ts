@@ -5,7 +5,6 @@ import {
   type StoredMessage,
 } from '@ledgermq/client/internal';
 import type { Static } from 'typebox';
-import { groupBy } from '@ledgermq/platform/internal';
 import type { Call } from '../route.ts';
 import type { MessageSummary, SearchQuery } from '../schemas/messages.ts';
 import { summaryOf } from './summary.ts';
@@ -26,7 +25,7 @@ export async function searchMessages(
   if (found.length === 0 && after === '') {
     const waiting = await withKey(call, text, WAITING_TOPICS, false);
     const wanted = waiting.filter((one) => topic === undefined || one.topic === topic);
-    found = [...groupBy(wanted, ({ msgId }) => msgId).values()].flatMap((copies) => copies.slice(0, 1));
+    found = [...Map.groupBy(wanted, ({ msgId }) => msgId).values()].flatMap((copies) => copies.slice(0, 1));
   }
   const unsearchedTopics = Math.max(0, topics.length - TOPICS_PER_SEARCH);
   const next = unsearchedTopics === 0 ? null : (topics[TOPICS_PER_SEARCH - 1] ?? null);

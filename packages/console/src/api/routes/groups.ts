@@ -16,7 +16,6 @@ import {
 import { brokersOf } from '@ledgermq/client/internal';
 import { ledgermq, operand } from '@ledgermq/client/internal';
 import type { GroupOnBroker } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { isRetryTopic } from '@ledgermq/protocol';
 import {
   fromFields,
@@ -188,7 +187,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
   const activity: GroupActivity = found ?? { group, members: [], broadcasting: false, queues: [] };
   const consumeEnable = places.every(({ config }) => config.consumeEnable);
   const held =
-    found && dividesQueues(found) ? groupBy(subscribedQueues(found), ({ holder }) => holder ?? '') : null;
+    found && dividesQueues(found) ? Map.groupBy(subscribedQueues(found), ({ holder }) => holder ?? '') : null;
   const detailsOf = memberDetails(found?.details.values() ?? []);
   const queues = activity.queues.filter(
     ({ topic, lag, missed }) => !isRetryTopic(topic) || lag > 0 || missed !== undefined,
@@ -213,7 +212,7 @@ async function describe(call: Call, group: string): Promise<Result<Group>> {
       .filter(({ topic }) => !isRetryTopic(topic))
       .map(({ topic, subString }) => ({ topic, expression: subString })),
     topics: Array.from(
-      groupBy(queues, ({ topic }) => topic),
+      Map.groupBy(queues, ({ topic }) => topic),
       ([topic, own]) => ({ topic, ...lagOf(own), missed: totalOf(missedInQueues(own)) }),
     ),
     queues: (await withPriorities(caller.admin, worst)).map(

@@ -2,7 +2,6 @@ import { clientsOn, entryOnReplicas } from '@ledgermq/admin/internal';
 import { AccessDeniedException } from '@ledgermq/client/internal';
 import { mapConcurrently, MQError, ownProperties, pullQueue, storedMessage } from '@ledgermq/client/internal';
 import type { MessageFilter, QueueRange, StoredMessage } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { ResponseCode } from '@ledgermq/protocol';
 import { CLIENTS_FOUND_MAX, type AppliedEntry, type EntryPlace } from '@ledgermq/protocol/internal';
 import { createHash } from 'node:crypto';
@@ -119,7 +118,7 @@ export const lookupRoutes: readonly Route[] = [
     answer: Clients,
     async handle({ query: { search }, caller: { cluster }, gaps }) {
       const found = await gaps.fromBrokers((name) => clientsOn(cluster, name, search));
-      const memberships = groupBy(
+      const memberships = Map.groupBy(
         found.flatMap(({ clients }) => clients),
         ({ clientId, role, group }) => JSON.stringify([clientId, role, group]),
       );

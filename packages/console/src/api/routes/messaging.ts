@@ -2,7 +2,7 @@ import { BodyText, withPriorities } from '@ledgermq/admin/internal';
 import type { MessageQueue } from '@ledgermq/client';
 import { brokersOf, ledgermq, operand, onEach, receiveFrom, settleAt } from '@ledgermq/client/internal';
 import { releaseAt, storedMessage } from '@ledgermq/client/internal';
-import { countOf, groupBy } from '@ledgermq/platform/internal';
+import { countOf } from '@ledgermq/platform/internal';
 import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import {
   JobProperty,
@@ -200,7 +200,7 @@ export const messagingRoutes: readonly Route[] = [
       const leases = receipts.map((receipt, at) => ({ ...leaseOf(receipt), at }));
       const time = ms ?? (action === 'extend' ? LEASE_MS : undefined);
       const results: Settled['results'] = [];
-      await onEach([...groupBy(leases, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
+      await onEach([...Map.groupBy(leases, ({ brokerName }) => brokerName)], async ([brokerName, own]) => {
         if (!caller.cluster.hasSeen(brokerName) && !(await caller.cluster.brokers()).includes(brokerName))
           throw new Problem('not-found', 'a receipt names an unknown broker group');
         if (dryRun) return;
@@ -241,7 +241,7 @@ async function takeRound(
     return isDelivered ? items : [];
   } finally {
     const unread = isDelivered ? [] : items.map(({ receipt }) => leaseOf(receipt));
-    for (const [brokerName, leases] of groupBy(unread, (lease) => lease.brokerName))
+    for (const [brokerName, leases] of Map.groupBy(unread, (lease) => lease.brokerName))
       void releaseAt(call.caller.cluster, { brokerName, ...call.params }, leases);
   }
 }

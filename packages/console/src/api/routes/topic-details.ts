@@ -1,5 +1,4 @@
 import { ledgermq, operand, type QueueRange } from '@ledgermq/client/internal';
-import { groupBy } from '@ledgermq/platform/internal';
 import { PRODUCERS } from '../../callers/producers.ts';
 import { SCANNED } from '../messages/body.ts';
 import { jsonFields } from '../messages/json-fields.ts';
@@ -33,7 +32,10 @@ export const topicDetailRoutes: readonly Route[] = [
           ? null
           : await gaps.optional('names of producers', () => caller.figure(PRODUCERS, gaps));
       // A client has a connection to each broker group.
-      const senders = groupBy(sample, ({ bornHost }) => connected?.value.get(bornHost)?.clientId ?? bornHost);
+      const senders = Map.groupBy(
+        sample,
+        ({ bornHost }) => connected?.value.get(bornHost)?.clientId ?? bornHost,
+      );
       const items = Array.from(senders.values(), (own) => {
         const { bornHost: address, storedAt } = own.reduce((a, b) => (b.storedAt > a.storedAt ? b : a));
         const { clientId = null, producerGroups = [] } = connected?.value.get(address) ?? {};

@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { INVISIBLE_MS_MAX, SETTLED_AT_ONCE_MAX, type Settlement } from '@ledgermq/protocol/internal';
 import { acknowledge } from './acknowledgements.ts';
 import type { Call } from '../call.ts';
@@ -31,7 +30,7 @@ export async function ackMessage(
     const receipt = servedReceiptOf(call, entry.receiptHandle ?? '');
     return receipt === null ? [] : [{ entry, receipt }];
   });
-  const byBroker = groupBy(served, ({ receipt }) => receipt.brokerName);
+  const byBroker = Map.groupBy(served, ({ receipt }) => receipt.brokerName);
   await Promise.all(
     Array.from(byBroker, async ([brokerName, some]) => {
       const receipts = some.map(({ receipt }) => receipt);

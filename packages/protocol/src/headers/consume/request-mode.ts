@@ -1,5 +1,4 @@
 import type { Buffer } from 'node:buffer';
-import { groupBy } from '@ledgermq/platform/internal';
 import { ProtocolError } from '../../errors.ts';
 import { parseFastjson } from '../../json/java-json.ts';
 import { encodeJavaJson } from '../../json/java-json-writer.ts';
@@ -42,7 +41,7 @@ export function decodeRequestModeChange(body: Buffer): RequestModeChange {
 /** The response body of GET_ALL_MESSAGE_REQUEST_MODE (402), by topic and then by group. */
 export function encodeRequestModes(changes: readonly RequestModeChange[]): Buffer {
   const topics = Array.from(
-    groupBy(changes, ({ topic }) => topic),
+    Map.groupBy(changes, ({ topic }) => topic),
     ([topic, own]) => {
       const groups = own.map((change) => [change.consumerGroup, { ...change, popShareQueueNum: 0 }] as const);
       return [topic, Object.fromEntries(groups)] as const;

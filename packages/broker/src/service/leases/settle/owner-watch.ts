@@ -1,4 +1,3 @@
-import { groupBy } from '@ledgermq/platform/internal';
 import { pairKey } from '../../../machine/table.ts';
 import type { LeaseOwner } from '../../../machine/tables/leases/lease-owners.ts';
 import type { Duty, DutyRun, Steps } from '../../../replica/duties/duty.ts';
@@ -72,7 +71,7 @@ export class OwnerWatch implements Duty {
         if (this.#isGone(owner)) gone.push(owner);
         if (run.spend()) yield 0;
       }
-      for (const [group, owners] of groupBy(gone, (owner) => owner.group)) {
+      for (const [group, owners] of Map.groupBy(gone, (owner) => owner.group)) {
         // A client may have returned while the duty paused.
         const names = owners.filter((owner) => this.#isGone(owner)).map(({ name }) => name);
         this.release(group, names.slice(0, OWNERS_PER_COMMAND));
