@@ -7,7 +7,7 @@ import { CODE_BLOCK, headingsOf, readPage, ROOT } from './pages.ts';
 const NOT_SOURCE = /^(node_modules|dist|generated|coverage|target|testdata|\.(?!ci$|github$).*)$/;
 const TEXT_FILE = /\.(md|ts|mjs|json|ya?ml|service|conf|cfg|properties|proto|txt|java|go)$/;
 /** The path of a page from the root of the repository, as comments and messages name it. */
-const NAMED_PAGE = /(?<![\w-])(?:docs|packages|examples|docker|surface)\/[\w/-]+\.md(?:#[\w-]+)?/g;
+const NAMED_PAGE = /(?<![\w-])(?:docs|packages|examples|docker)\/[\w/-]+\.md(?:#[\w-]+)?/g;
 
 function filesIn(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {

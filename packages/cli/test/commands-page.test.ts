@@ -10,8 +10,9 @@ function withSubcommands(command: Command): Command[] {
 
 const COMMANDS = buildProgram().commands.flatMap(withSubcommands);
 
-test('the reference of the commands is up to date', (t) => {
-  t.is(readFileSync(COMMANDS_PAGE, 'utf8'), commandsPage(), 'run: node scripts/commands-page.mjs');
+test('the reference of the commands is up to date, apart from the fields of --json', (t) => {
+  const page = readFileSync(COMMANDS_PAGE, 'utf8').replaceAll(/\nFields of `--json`.*\n/g, '');
+  t.is(page, commandsPage(), 'run: node scripts/commands-page.mjs');
 });
 
 test('the reference has every option that the help shows', (t) => {

@@ -1,12 +1,10 @@
 import type { Command, Option } from 'commander';
-import { readFileSync } from 'node:fs';
 import { ClusterCommand } from '../src/commands/cluster-command.ts';
 import { EQUIVALENTS } from '../src/commands/mqadmin-names.ts';
 import { buildProgram } from '../src/program.ts';
+import type { JsonFields } from './json-fields.ts';
 
 export const COMMANDS_PAGE: URL = new URL('../../../../docs/reference/commands.md', import.meta.url);
-
-const SURFACE = readFileSync(new URL('../../../../surface/commands.txt', import.meta.url), 'utf8');
 
 const INTRODUCTION = `# Commands
 
@@ -32,7 +30,7 @@ const SHARED_OPTIONS = [...Map.groupBy(LEAVES.flatMap(ownOptionsOf), textOf).val
   );
 
 /** The text of docs/reference/commands.md. */
-export function commandsPage(): string {
+export function commandsPage(printed: JsonFields = new Map()): string {
   const sections = [...Map.groupBy(TOP_COMMANDS, (one) => one.helpGroup().replace(/:$/, ''))];
   const unconnected = LEAVES.filter((one) => !connects(one));
   const blocks = [
@@ -49,7 +47,7 @@ export function commandsPage(): string {
     table(['option', 'meaning'], SHARED_OPTIONS.map(optionRow)),
     ...sections.flatMap(([title, commands]) => [
       `## ${title}`,
-      ...commands.flatMap((one) => blocksOf(one, 3)),
+      ...commands.flatMap((one) => blocksOf(one, 3, printed)),
     ]),
     '## From mqadmin',
     'mqadmin itself [works too](compatibility.md).',
@@ -107,18 +105,20 @@ function linkTo(command: Command): string {
   return `[\`${nameOf(command).replace('ledgermq ', '')}\`](#${nameOf(command).replaceAll(' ', '-')})`;
 }
 
-function blocksOf(command: Command, level: number): string[] {
+function blocksOf(command: Command, level: number, printed: JsonFields): string[] {
   const description = command.description();
   const sentence = `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
   const subcommands = subcommandsOf(command);
   return [
     `${'#'.repeat(level)} ${nameOf(command)}`,
     prose(sentence),
-    ...(subcommands.length === 0 ? usageOf(command) : subcommands.flatMap((one) => blocksOf(one, level + 1))),
+    ...(subcommands.length === 0
+      ? usageOf(command, printed)
+      : subcommands.flatMap((one) => blocksOf(one, level + 1, printed))),
   ];
 }
 
-function usageOf(command: Command): string[] {
+function usageOf(command: Command, printed: JsonFields): string[] {
   const options = ownOptionsOf(command);
   const shared = options.filter((option) => SHARED_OPTIONS.some((one) => textOf(one) === textOf(option)));
   // These options of the name server are generated from its settings.
@@ -152,21 +152,19 @@ function usageOf(command: Command): string[] {
           ),
         ]),
     ...paragraphsAfterHelp(command).map(blockOf),
-    ...jsonSentenceOf(command, earlier),
+    ...jsonSentenceOf(command, earlier, printed),
   ];
 }
 
-/** The top-level fields that the recorded surface has for this command. */
-function jsonFieldsOf(command: Command): string[] {
-  const lines = SURFACE.matchAll(new RegExp(`^${nameOf(command)} --json prints \\.(\\w+)$`, 'gm'));
-  return Array.from(lines, ([, field]) => `\`${field}\``);
+function jsonFieldsOf(command: Command, printed: JsonFields): string[] {
+  return [...(printed.get(nameOf(command)) ?? [])].sort().map((field) => `\`${field}\``);
 }
 
-function jsonSentenceOf(command: Command, earlier: readonly Command[]): string[] {
-  const fields = jsonFieldsOf(command);
+function jsonSentenceOf(command: Command, earlier: readonly Command[], printed: JsonFields): string[] {
+  const fields = jsonFieldsOf(command, printed);
   if (fields.length === 0) return [];
   for (const other of fields.length < SAME_FIELDS_MIN ? [] : earlier) {
-    const same = jsonFieldsOf(other);
+    const same = jsonFieldsOf(other, printed);
     if (same.length < SAME_FIELDS_MIN || !same.every((field) => fields.includes(field))) continue;
     const further = fields.filter((field) => !same.includes(field)).join(', ');
     return [`Fields of \`--json\`: those of ${linkTo(other)}${further === '' ? '' : `, and ${further}`}.`];

@@ -55,7 +55,7 @@ export const CHAOS_RUNS: readonly PlannedRun[] = [
   {
     name: 'upgrade',
     title: 'rolling upgrade',
-    args: '--from 08230166 --faults rolling-upgrade,kill-master --time 2m --seed 1',
+    args: '--from a87ef161 --faults rolling-upgrade,kill-master --time 2m --seed 1',
   },
 ];
 

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
@@ -40,9 +40,10 @@ for (let version: number = ClusterVersion.LOWEST; version < ClusterVersion.CURRE
   });
 }
 
-test('every release is listed with its cluster version', (t) => {
-  const releases = readFileSync(join(ROOT, 'surface/exports/releases'), 'utf8').match(/^[^#\n].*/gm);
-  t.deepEqual(Object.keys(releasesIn(FOLDER)), releases);
+test('every release with a recorded data directory is listed with its cluster version', (t) => {
+  const beforeFirstRelease = '14dd859';
+  const commits = readdirSync(join(FOLDER, '../releases')).map((name) => name.replace(/[-.].*/, ''));
+  t.deepEqual([beforeFirstRelease, ...Object.keys(releasesIn(FOLDER))].sort(), [...new Set(commits)].sort());
 });
 
 test('only the formats of an unreleased cluster version can be recorded', (t) => {

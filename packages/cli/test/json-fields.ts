@@ -1,84 +1,58 @@
+// Finds the fields of `--json` for the reference of the commands, by running them. They run in this process, because a process for
+// each command would take ten times as long.
 import { DefaultMQPushConsumer } from '@ledgermq/client';
-import type * as Cluster from '@ledgermq/cluster';
+import { fetchNodeStatus, layoutOnFreePorts, LocalCluster } from '@ledgermq/cluster';
 import { scratchFolder, until } from '@ledgermq/harness';
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { CommandLine } from './command-line.ts';
-import { consoleRoutesOf } from './console-api.ts';
-import { metricsOf, reportingRoutes, routesOf } from './http.ts';
-import { moduleOf } from './module-of.ts';
-import { settingsOf } from './settings.ts';
+import { buildProgram } from '../src/program.ts';
 
-/** The items of each file in `surface/`. */
-export type Surface = Readonly<
-  Record<'commands' | 'http' | 'metrics' | 'scripts' | 'settings', readonly string[]>
->;
+/** The top-level fields that each command prints with `--json`, by a name such as `ledgermq topics list`. */
+export type JsonFields = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** What the built clone at `root` offers. Starts its name server, two nodes and a gateway. */
-export async function offeredBy(root: string): Promise<Surface> {
-  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-    readonly scripts: object;
+/** Runs a command with `--json`. Resolves to the number of objects that it has printed. */
+type Run = (name: string, args?: string) => Promise<number>;
+
+/** Starts a name server, two nodes and a gateway, and runs the commands that need no fault and no access control. */
+export async function printedJsonFields(): Promise<JsonFields> {
+  const fields = new Map<string, Set<string>>();
+  const run: Run = async (name, args = '') => {
+    const words = `${name} ${args} --json`.split(/ +/);
+    const printed = await outputOf(() => buildProgram().parseAsync(words, { from: 'user' }));
+    const lines = printed.split('\n').filter((line) => line !== '');
+    const known = fields.getOrInsertComputed(`ledgermq ${name}`, () => new Set());
+    for (const line of lines) for (const field of Object.keys(JSON.parse(line) as object)) known.add(field);
+    return lines.length;
   };
-  const { layoutOnFreePorts, LocalCluster, fetchNodeStatus } = await moduleOf<typeof Cluster>(
-    root,
-    'cluster',
-    'index',
-  );
   const directory = scratchFolder();
-  const [dataDir, routes] = [join(directory, 'data'), join(directory, 'routes')];
-  const layout = await layoutOnFreePorts({
-    nodes: 2,
-    groups: 1,
-    gateway: true,
-    namesrvMetrics: true,
-    dataDir,
-  });
+  const dataDir = join(directory, 'data');
+  const layout = await layoutOnFreePorts({ nodes: 2, groups: 1, gateway: true, dataDir });
   const { adminAddress = '', dataDir: nodeDirectory = '' } = layout.nodes[0] ?? {};
-  // Otherwise the labels of the metrics would depend on the machine. Earlier releases lack the setting.
-  process.env['LEDGERMQ_GROUP_THREADS'] = '1';
   const cluster = new LocalCluster({
     ...{ layout, dataDir, flushDiskType: 'ASYNC_FLUSH' },
-    nodeArguments: reportingRoutes(routes),
     // A busy machine must not cause an election.
     broker: { raft: { electionTimeoutTicks: 200 } },
   });
   try {
     await cluster.start();
-    const cli = await CommandLine.load(root);
     await until(async () => {
       const group = (await fetchNodeStatus(adminAddress, 1_000))?.groups[0];
       return group?.role === 'leader' && group.appliedIndex > 1 && group.followers[0]?.lag === 0;
     }, 'n1 is master');
-    const printed = await printedFields(cli, cluster.namesrvAddr);
-    const http = await routesOf(routes, adminAddress);
-    const metrics = await metricsOf('broker', adminAddress);
-    metrics.push(...(await metricsOf('gateway', layout.gatewayMetricsAddress ?? '')));
-    for (const address of layout.namesrvMetricsAddresses ?? [])
-      metrics.push(...(await metricsOf('namesrv', address)));
+    const { namesrvAddr } = cluster;
+    await administer((name, args = '') => run(name, `${args} -n ${namesrvAddr}`), namesrvAddr);
     await cluster.stop();
-    printed.push(...(await cli.jsonFields('store verify', nodeDirectory)));
-    printed.push(...(await cli.jsonFields('secrets', join(nodeDirectory, 'secrets'))));
-    return {
-      commands: [...cli.usage(), ...printed],
-      http: [...http, ...(await consoleRoutesOf(root))],
-      metrics,
-      scripts: Object.keys(scripts),
-      settings: await settingsOf(root),
-    };
+    await run('store verify', nodeDirectory);
+    await run('secrets', join(nodeDirectory, 'secrets'));
+    return fields;
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** The fields that commands print with `--json` in the life of one topic, one consumer group and one dead letter. */
-async function printedFields(cli: CommandLine, namesrvAddr: string): Promise<string[]> {
-  const fields: string[] = [];
-  const run = async (name: string, args: string = ''): Promise<number> => {
-    const printed = await cli.jsonFields(name, `${args} -n ${namesrvAddr}`);
-    fields.push(...printed);
-    return printed.length;
-  };
+/** The life of one topic, one consumer group and one dead letter. */
+async function administer(run: Run, namesrvAddr: string): Promise<void> {
   await run('topics create', 'orders --queues 1');
   await run('topics update', 'orders --queues 2');
   await run('groups create', 'billing');
@@ -131,5 +105,22 @@ async function printedFields(cli: CommandLine, namesrvAddr: string): Promise<str
     ['upgrade finalize', ''],
   ] as const)
     await run(name, args);
-  return fields;
+}
+
+async function outputOf(run: () => Promise<unknown>): Promise<string> {
+  const write = process.stdout.write.bind(process.stdout);
+  // `doctor` reports its findings with the exit code too.
+  const { exitCode } = process;
+  let text = '';
+  process.stdout.write = (chunk: string | Uint8Array): boolean => {
+    text += Buffer.from(chunk).toString();
+    return true;
+  };
+  try {
+    await run();
+    return text;
+  } finally {
+    process.stdout.write = write;
+    process.exitCode = exitCode;
+  }
 }
