@@ -87,9 +87,7 @@ test.serial('a cluster grows to five nodes and shrinks to three others', async (
 });
 
 test.serial('a drained node gets no master role, even after a restart, until it is resumed', async (t) => {
-  const { cluster, load, run, attempt, listed } = await world(t, {
-    broker: { raft: { preferredReturnMs: 200 } },
-  });
+  const { cluster, load, run, attempt, listed } = await world(t);
   const leads = async (): Promise<boolean> => {
     const status = await fetchNodeStatus(cluster.layout.nodes[0]?.adminAddress ?? '', 3_000);
     return status?.groups.some(({ role }) => role === 'leader') === true;

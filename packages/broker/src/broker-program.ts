@@ -84,9 +84,7 @@ function loadConfig(disk: Disk): LoadedConfig {
     diskFree: (directory) => askFileSystem(directory, (path) => disk.freeBytes(path)),
   });
   const warn = (event: string, settings: readonly string[]): void => warnOfSettings(printed, event, settings);
-  const config = validConfig(configuration, (settings) => {
-    warn('settings that are constants now are ignored', settings);
-  });
+  const config = validConfig(configuration);
   requirePlainNames(config.dataDir, groupsOf(config));
   warn('settings that do not apply as written', configuration.remarks);
   warn('settings that are too large for the disk, which can stay full', configuration.tooLarge ?? []);

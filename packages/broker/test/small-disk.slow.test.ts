@@ -32,7 +32,7 @@ async function start(member: Member, store: object = {}): Promise<ReplicaCluster
     diskSize: (directory) => member.disk.totalBytes(directory),
     diskFree: (directory) => member.disk.freeBytes(directory),
   });
-  const config = validConfig(reading, () => undefined);
+  const config = validConfig(reading);
   const cluster = new ReplicaCluster(
     [member],
     replicaConfigOf(config, groupsOf(config)[0] as GroupConfig, 1),

@@ -98,8 +98,8 @@ testWith('helm', 'version')(
     for (const manifest of manifests) t.deepEqual(await unknownFields(manifest), []);
     const files = manifests.find(({ kind }) => kind === 'ConfigMap')?.data ?? {};
     for (let ordinal = 0; ordinal < 9; ordinal++) {
-      const { settings, faults, ignored } = readBrokerSettings(JSON.parse(files[`mq-${ordinal}.json`] ?? ''));
-      t.deepEqual([faults, ignored], [[], []]);
+      const { settings, faults } = readBrokerSettings(JSON.parse(files[`mq-${ordinal}.json`] ?? ''));
+      t.deepEqual(faults, []);
       t.like(settings, {
         ...{ nodeId: `mq-${ordinal}`, memoryBudgetBytes: 2e9 },
         ...{ authenticationEnabled: true, authorizationEnabled: true },

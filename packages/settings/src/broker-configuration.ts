@@ -65,7 +65,7 @@ export function readBrokerConfiguration({
   const { faults, remarks } = notes;
   const content =
     file === null ? ({ type: 'properties', properties: [] } as const) : readFileContent(file, notes);
-  if (content.type === 'invalid') return { settings: null, faults, ignored: [], remarks };
+  if (content.type === 'invalid') return { settings: null, faults, remarks };
   let reading: Reading<BrokerSettings>;
   let given: unknown;
   if (content.type === 'json') {

@@ -151,7 +151,7 @@ export function readNamesrvSettings(
   const notes = new FileNotes(file?.name ?? '');
   const { faults, remarks } = notes;
   const source = sourceOf(file, notes);
-  if (source === null) return { settings: null, faults, ignored: [], remarks };
+  if (source === null) return { settings: null, faults, remarks };
   const listen = environment[LISTEN_VARIABLE] ?? '';
   const given: Record<string, unknown> = { ...(listen === '' ? {} : { listen }), ...source.value };
   const fromWords = new Set<string>();

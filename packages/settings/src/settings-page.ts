@@ -12,8 +12,8 @@ const INTRODUCTION = `# Configuration
 This page is generated from the schemas in \`packages/settings\` (\`node scripts/configuration-page.mjs\`).
 
 The whole configuration is validated at startup. If it is invalid, the process exits with code 2 and lists every error: the
-setting, its value and the allowed values. An unknown name is an error too. Retired settings are
-ignored and listed in one warning.
+setting, its value and the allowed values. An unknown name is an error too. So is a setting that no longer
+exists: the message names its successor, or says that it has none.
 `;
 
 const BROKER = `## Broker node
@@ -47,7 +47,7 @@ and \`mappedFileSizeCommitLog\` for \`store.segmentBytes\`.
 - The rules are those of Java: ISO-8859-1 (or UTF-8 with a byte order mark), \`\\uXXXX\`, a backslash at the end continues a line,
   the last value of a repeated name is used.
 - Settings of RocketMQ that have no effect here are accepted. One warning lists them and says what happens instead.
-- An unknown name is ignored too. The warning suggests the nearest one.
+- An unknown name is ignored too. The warning suggests the nearest one. A setting that LedgerMQ no longer has stops the start.
 - A security setting takes effect or stops the start. So does an unknown name that resembles one (\`clusterSecretfile\`) or asks for
   protection (\`sslKeyFile\`), and one that is set twice, also in JSON and in the file of a name server.
 - A warning names each value that Java reads otherwise than it looks: one with a comment after it, with quotes, with single

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
+import { removedSettings } from '../src/broker/removed-settings.ts';
 import {
   describeFault,
   printableSettings,
@@ -123,6 +124,23 @@ test('a property that is not known is ignored, with the name of the nearest one'
     'b.conf:2: brokerNmae is not known; did you mean brokerName?',
     'b.conf:3: fileReservdTime is not known; did you mean fileReservedTime?',
     'b.conf:4: x is not known',
+  ]);
+});
+
+test('a property that no longer exists stops the start, unless RocketMQ has it', (t) => {
+  t.deepEqual(faultsOf('brokerName=a\nraft.asyncFlush=true\ntickMs=9\nstore.progress.intervalMs=1'), [
+    'b.conf:2: raft.asyncFlush is no longer a setting: use flushDiskType',
+    'b.conf:3: tickMs is no longer a setting: use raft.electionTimeoutTicks alone, in ticks of 50 ms',
+    'b.conf:4: store.progress.intervalMs is no longer a setting: it has no successor, so remove it',
+  ]);
+  const accepted = [...removedSettings.keys(), 'cleanResourceInterval'].filter(
+    (name) => read(`brokerName=a\n${name}=1`).settings !== null,
+  );
+  t.deepEqual(accepted, [
+    'registerNameServerPeriod',
+    'registerBrokerTimeoutMills',
+    'channelExpiredTimeout',
+    'cleanResourceInterval',
   ]);
 });
 

@@ -1,5 +1,4 @@
 import test from 'ava';
-import { readFileSync } from 'node:fs';
 import { describeFault, readBrokerSettings } from '../src/index.ts';
 
 const required = {
@@ -28,8 +27,8 @@ function faultsOf(change: object): string[] {
 }
 
 test('missing settings get their defaults, and the result is deeply frozen', (t) => {
-  const { settings, faults, ignored } = readBrokerSettings(required);
-  t.deepEqual([faults, ignored], [[], []]);
+  const { settings, faults } = readBrokerSettings(required);
+  t.deepEqual(faults, []);
   t.is(settings?.brokerClusterName, 'DefaultCluster');
   t.is(settings?.bindAddress, null);
   t.is(settings?.groups[0]?.members[1]?.joining, false);
@@ -87,43 +86,34 @@ test('an unknown name is an error that suggests the most similar known one', (t)
   t.is(faultsOf(JSON.parse('{"__proto__": {}, "constructor": 1}') as object).length, 2);
 });
 
-test('obsolete settings are ignored and reported, whatever their value', (t) => {
-  const { settings, ignored } = readBrokerSettings({
-    ...required,
+test('a setting that no longer exists is an error that names its successor, whatever its value', (t) => {
+  const file = {
     sendParkMs: 'long',
     limits: { frameBytesMax: 1, connectionsMax: 7 },
-    store: { derived: { queueCountMax: 5 }, diskSpace: { diskCheckMs: 10 } },
-  });
-  t.is(settings?.limits.connectionsMax, 7);
-  t.deepEqual(ignored, [
-    'sendParkMs',
-    'limits.frameBytesMax',
-    'store.derived',
-    'store.diskSpace.diskCheckMs',
+    raft: { tickMs: 250, electionTimeoutTicks: 4 },
+    store: { derived: { queueCountMax: 5 } },
+  };
+  t.is(readBrokerSettings({ ...required, ...file }).settings, null);
+  t.deepEqual(faultsOf(file), [
+    'sendParkMs is no longer a setting: it has no successor, so remove it',
+    'limits.frameBytesMax is no longer a setting: use maxMessageSize, which may be up to 31 MiB',
+    'raft.tickMs is no longer a setting: use raft.electionTimeoutTicks alone, in ticks of 50 ms',
+    'store.derived is no longer a setting: it has no successor, so remove it',
   ]);
 });
 
-test('a file with the defaults of all settings of c484ee7 is accepted', (t) => {
-  const file = new URL('../../testdata/c484ee7.json', import.meta.url);
-  t.deepEqual(readBrokerSettings(JSON.parse(readFileSync(file, 'utf8'))).faults, []);
-});
-
-test('an election timeout in ticks of another length keeps its duration', (t) => {
-  const timeoutMs = (raft: object): number =>
-    (readBrokerSettings({ ...required, raft }).settings?.raft.electionTimeoutTicks ?? 0) * 50;
-  t.is(timeoutMs({ tickMs: 250, electionTimeoutTicks: 4 }), 1_000);
-  t.is(timeoutMs({ tickMs: 1, electionTimeoutTicks: 2_000 }), 2_000);
-  t.is(timeoutMs({ tickMs: 100 }), 2_000);
-  t.is(timeoutMs({ electionTimeoutTicks: 4 }), 200);
-  t.is(timeoutMs({ tickMs: 30, electionTimeoutTicks: 11 }), 350, 'rounded up');
-  t.is(timeoutMs({ tickMs: 10, electionTimeoutTicks: 4 }), 150, 'the shortest timeout');
-  t.deepEqual(readBrokerSettings({ ...required, raft: { tickMs: 250 } }).ignored, []);
-  t.is(faultsOf({ raft: { tickMs: 250, electionTimeoutTicks: 'four' } }).length, 1);
-});
-
-test('a message size that needed a larger frame limit is lowered to the maximum', (t) => {
-  const large = { ...required, maxMessageSize: 2 ** 26, limits: { frameBytesMax: 2 ** 27 } };
-  t.is(readBrokerSettings(large).settings?.maxMessageSize, 31 * 2 ** 20);
+test('a rate for cold reads applies to an idle event loop too, unless the file says otherwise', (t) => {
+  const percentOf = (limits: object): number | undefined =>
+    readBrokerSettings({ ...required, limits }).settings?.limits.coldReadBusyPercent;
+  t.deepEqual(
+    [
+      {},
+      { coldReadYieldsAt: 9 },
+      { coldReadBytesPerSecond: 9 },
+      { coldReadYieldsAt: 9, coldReadBusyPercent: 50 },
+    ].map(percentOf),
+    [80, 0, 0, 50],
+  );
 });
 
 test('secrets and tokens are validated, given only once, and never shown', (t) => {

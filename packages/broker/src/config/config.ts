@@ -36,29 +36,21 @@ export function membershipOf(group: GroupConfig): MembershipPolicy {
 export type PeerConfig = BrokerSettings['peers'][number];
 
 /**
- * Checks a parsed configuration file and fills in the defaults. `onIgnored` is called with obsolete settings that the
- * file still contains.
+ * Checks a parsed configuration file and fills in the defaults.
  *
  * @throws BrokerError CONFIG_INVALID whose `faults` list all errors
  */
-export function parseConfig(
-  value: unknown,
-  onIgnored: (settings: readonly string[]) => void = () => undefined,
-): BrokerConfig {
-  return validConfig(readBrokerSettings(value), onIgnored);
+export function parseConfig(value: unknown): BrokerConfig {
+  return validConfig(readBrokerSettings(value));
 }
 
 /** Like `parseConfig`, for settings that were read before. */
-export function validConfig(
-  { settings, faults, ignored }: Reading<BrokerSettings>,
-  onIgnored: (settings: readonly string[]) => void,
-): BrokerConfig {
+export function validConfig({ settings, faults }: Reading<BrokerSettings>): BrokerConfig {
   if (settings === null) {
     const lines = faults.map(describeFault);
     throw new BrokerError('CONFIG_INVALID', `configuration is invalid: ${lines.join('; ')}`, {
       faults: lines,
     });
   }
-  if (ignored.length > 0) onIgnored(ignored);
   return settings;
 }

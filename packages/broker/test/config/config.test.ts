@@ -43,21 +43,6 @@ test('all errors of a configuration are reported together', (t) => {
   for (const name of ['nodeId', 'maxMessageSize', 'misspelt']) t.regex(error.message, new RegExp(name));
 });
 
-test('obsolete settings are reported once and ignored', (t) => {
-  const told: (readonly string[])[] = [];
-  const former = {
-    sendParkMs: 1,
-    raft: { heartbeatTicks: 1 },
-    store: { derived: { queueCountMax: 'many' } },
-  };
-  const config = parseConfig({ ...validConfig(), ...former }, (settings) => told.push(settings));
-  t.deepEqual(told, [['sendParkMs', 'raft.heartbeatTicks', 'store.derived']]);
-  t.deepEqual(
-    config,
-    parseConfig(validConfig(), () => t.fail()),
-  );
-});
-
 test('every secret that the configuration accepts can be used', (t) => {
   for (const clusterSecret of ['sixteen letters.', 'sixteen letters.\n\n a second one, longer \n']) {
     t.notThrows(() => secretOf(parseConfig({ ...validConfig(), clusterSecret })));

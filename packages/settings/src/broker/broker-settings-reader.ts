@@ -1,18 +1,26 @@
-import { joinHostPort } from '@ledgermq/platform/internal';
+import { isObject, joinHostPort } from '@ledgermq/platform/internal';
 import { parseHostPort } from '../schema/host-port.ts';
 import { readSettings, type Reading } from '../schema/settings-reader.ts';
 import { brokerRelations } from './broker-relations.ts';
 import { brokerSettings, type BrokerSettings } from './broker-settings.ts';
-import { formerBrokerSettings, withFormerMeanings } from './former-settings.ts';
+import { removedSettings } from './removed-settings.ts';
 import { withUserSettings } from './user-settings.ts';
 
 /** Reads a parsed configuration file. */
 export function readBrokerSettings(value: unknown): Reading<BrokerSettings> {
-  const reading = readSettings(brokerSettings, withUserSettings(withFormerMeanings(value)), {
+  const reading = readSettings(brokerSettings, withUserSettings(withColdReadDefault(value)), {
     relations: brokerRelations,
-    former: formerBrokerSettings,
+    removed: removedSettings,
   });
   return reading.settings === null ? reading : { ...reading, settings: ofJoiningNode(reading.settings) };
+}
+
+/** A rate for reads of older messages applies however idle the event loop is, unless the file also sets `coldReadBusyPercent`. */
+function withColdReadDefault(value: unknown): unknown {
+  if (!isObject(value) || !isObject(value['limits'])) return value;
+  const { limits } = value;
+  if ((limits['coldReadYieldsAt'] ?? limits['coldReadBytesPerSecond']) === undefined) return value;
+  return { ...value, limits: { coldReadBusyPercent: 0, ...limits } };
 }
 
 /** A node that joins is its own only peer and has no groups, also if it shares its file with the first nodes. */

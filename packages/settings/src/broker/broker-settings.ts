@@ -486,7 +486,7 @@ const raft = {
     maximum: 1_000_000,
     unit: 'ticks',
     description:
-      'Time without messages from the master after which a new one is elected, in ticks of 50 ms. It matters when a machine or network fails; the end of a process is detected immediately. The deprecated `raft.tickMs` gives this setting another unit.',
+      'Time without messages from the master after which a new one is elected, in ticks of 50 ms. It matters when a machine or network fails; the end of a process is detected immediately.',
   }),
 };
 

@@ -1,6 +1,7 @@
 import { suggestionOf } from '@ledgermq/platform';
 import type { TSchema } from 'typebox';
 import { brokerSettings } from '../broker/broker-settings.ts';
+import { remedyForProperty } from '../broker/removed-settings.ts';
 import { ACCOUNT_SETTINGS } from '../broker/user-settings.ts';
 import { placeIn, type FileNotes, type FileProperty } from '../files/file-notes.ts';
 import { describeFault, type Fault } from '../schema/fault.ts';
@@ -56,7 +57,16 @@ export function translateBrokerProperties(
     if (property.value.trim() === '' && EMPTY_IF_UNSET.has(name)) continue;
     const setting = settingOf(name);
     if (setting === null) {
+      const remedy = remedyForProperty(name);
       if (unusedKeys.has(name)) notes.remark(line, withoutEffect(name));
+      else if (remedy !== undefined)
+        notes.faults.push({
+          path: name,
+          value: property.value,
+          allowed: null,
+          remedy,
+          at: placeIn(file, line),
+        });
       else notes.unknown(property, KNOWN);
       continue;
     }

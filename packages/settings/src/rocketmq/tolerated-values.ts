@@ -2,7 +2,7 @@ import type { TSchema } from 'typebox';
 
 /** RocketMQ uses the nearest bound for a ratio outside its range. */
 const RATIO = /Ratio$/;
-/** RocketMQ accepts any number, and a negative one means no wait. Files for 0.4.0 and earlier, which ignore it, may have any text. */
+/** RocketMQ accepts any number, and a negative one means no wait. It ignores a value that is no number. */
 const SEND_WAIT = 'waitTimeMillsInSendQueue';
 /** Limits for which RocketMQ accepts larger values than LedgerMQ can apply. */
 const CAPPED: ReadonlySet<string> = new Set([

@@ -11,6 +11,8 @@ export interface Fault {
   readonly allowed: string | null;
   /** The setting that an unknown name probably refers to. */
   readonly nearest?: string;
+  /** What to do about a setting that no longer exists. */
+  readonly remedy?: string;
   /** File and line, such as "broker.conf:12". */
   readonly at?: string;
   /** A syntax error in the file, if it concerns no particular value. */
@@ -32,7 +34,8 @@ export function describeFault(fault: Fault): string {
   return `${fault.at === undefined ? '' : `${fault.at}: `}${fault.problem ?? problemOf(fault)}`;
 }
 
-function problemOf({ path, value, allowed, nearest }: Fault): string {
+function problemOf({ path, value, allowed, nearest, remedy }: Fault): string {
+  if (remedy !== undefined) return `${path} is no longer a setting: ${remedy}`;
   if (allowed === null) {
     return `${path} is not a setting${suggestionOf(nearest)}`;
   }

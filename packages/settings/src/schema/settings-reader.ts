@@ -21,8 +21,6 @@ export interface Reading<Settings> {
   readonly settings: Settings | null;
   /** All faults, so that a configuration can be corrected in one pass. */
   readonly faults: readonly Fault[];
-  /** Settings of an earlier version that were given. They have no effect. */
-  readonly ignored: readonly string[];
 }
 
 /** A rule about several settings. It is applied when these have no faults of their own. */
@@ -33,25 +31,25 @@ export interface Relation<Settings> {
 
 export interface ReadingRules<Settings> {
   readonly relations?: readonly Relation<Settings>[];
-  /** Paths of settings and sections of earlier versions. */
-  readonly former?: ReadonlySet<string>;
+  /** The remedy for each setting or section that no longer exists, by its path. */
+  readonly removed?: ReadonlyMap<string, string>;
 }
 
 /** Validates a value against a schema and fills in the defaults. */
 export function readSettings<Schema extends TObject>(
   schema: Schema,
   value: unknown,
-  { relations = [], former = new Set() }: ReadingRules<SettingsOf<Schema>> = {},
+  { relations = [], removed = new Map() }: ReadingRules<SettingsOf<Schema>> = {},
 ): Reading<SettingsOf<Schema>> {
-  const reader = new SettingsReader(former, settingPaths(schema));
+  const reader = new SettingsReader(removed, settingPaths(schema));
   const settings = reader.read(schema, value, '') as SettingsOf<Schema> | undefined;
-  const { faults, ignored } = reader;
+  const { faults } = reader;
   const faulty = new Set(faults.map(({ path }) => path.split(/[.[]/, 1)[0]));
   for (const { of, check } of relations) {
     if (settings === undefined || of.some((name) => faulty.has(name))) continue;
     check(settings, (fault) => faults.push(fault));
   }
-  return { settings: faults.length === 0 ? (settings ?? null) : null, faults, ignored };
+  return { settings: faults.length === 0 ? (settings ?? null) : null, faults };
 }
 
 /** Paths of all settings outside of lists. */
@@ -72,12 +70,11 @@ function joined(path: string, name: string): string {
 
 class SettingsReader {
   readonly faults: Fault[] = [];
-  readonly ignored: string[] = [];
-  readonly #former: ReadonlySet<string>;
+  readonly #removed: ReadonlyMap<string, string>;
   readonly #known: readonly string[];
 
-  constructor(former: ReadonlySet<string>, known: readonly string[]) {
-    this.#former = former;
+  constructor(removed: ReadonlyMap<string, string>, known: readonly string[]) {
+    this.#removed = removed;
     this.#known = known;
   }
 
@@ -119,8 +116,9 @@ class SettingsReader {
   }
 
   #unknown(path: string, value: unknown, siblings: readonly (readonly [string, TSchema])[]): void {
-    if (this.#former.has(path)) {
-      this.ignored.push(path);
+    const remedy = this.#removed.get(path);
+    if (remedy !== undefined) {
+      this.faults.push({ path, value, allowed: null, remedy });
       return;
     }
     if (this.faults.length >= SUGGESTED_FAULTS_MAX) {
