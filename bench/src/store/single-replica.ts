@@ -106,9 +106,13 @@ export class SingleReplica {
     let pending = 0;
     for (const name of names) {
       pending += 1;
-      this.replica.proposer.putTopic(
-        plainTopic(name, queues, TopicPerm.read | TopicPerm.write),
-        { autoCreate: false, creator: '' },
+      this.replica.proposer.propose(
+        {
+          type: 'putTopic',
+          topic: plainTopic(name, queues, TopicPerm.read | TopicPerm.write),
+          autoCreate: false,
+          creator: '',
+        },
         (outcome) => {
           pending -= 1;
           if (outcome.type !== 'applied') this.#failure = `a topic was not created: ${outcome.reason}`;

@@ -1,6 +1,6 @@
 // Three broker groups, each on a node of its own. The tests follow each other through one outage of broker-b.
 import test from 'ava';
-import { Producer, type MQError } from '@ledgermq/client';
+import { Admin, Producer, type MQError } from '@ledgermq/client';
 import { until } from '@ledgermq/harness';
 import { createCluster } from '@ledgermq/harness/cluster';
 import {
@@ -67,7 +67,8 @@ const DURING_OUTAGE = placesIn(ALL).map((place) => (place.startsWith('broker-b')
 test.before(async () => {
   await cluster.start();
   await untilRouted(3, 'TBW102');
-  await running.createTopic('T', 4);
+  await using admin = new Admin({ namesrvAddr: cluster.namesrvAddr, logger: false });
+  await admin.ensureTopic('T', { queues: 12 });
   await untilRouted(3);
 });
 

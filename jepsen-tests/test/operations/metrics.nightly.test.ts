@@ -230,7 +230,7 @@ async function selectorsOfRules(t: ExecutionContext, prometheus: Prometheus): Pr
   return selectors;
 }
 
-/** What `promtool check metrics` says about a page, except that the deprecated histograms are in milliseconds. */
+/** What `promtool check metrics` says about a page. */
 async function objectionsTo({ clientTls }: LocalCluster, target: string): Promise<string[]> {
   const input = await new Promise<string>((resolve, reject) => {
     get(`https://${target}/metrics`, { ca: clientTls?.ca as string }, (response) =>
@@ -238,7 +238,5 @@ async function objectionsTo({ clientTls }: LocalCluster, target: string): Promis
     ).on('error', reject);
   });
   const { stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
-  return (stdout + stderr)
-    .split('\n')
-    .filter((line) => line !== '' && !/^ledgermq_\w+_milliseconds use base unit/.test(line));
+  return (stdout + stderr).split('\n').filter((line) => line !== '');
 }

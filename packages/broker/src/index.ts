@@ -10,13 +10,11 @@ export type { ServerLimits } from './remoting/server-limits.ts';
 export { GroupServer } from './remoting/group-server.ts';
 export type { GroupServerPorts, GroupServerStatus } from './remoting/group-server.ts';
 export type {
-  ConfigurationProposer,
   ConsumerOffsetsPort,
   GroupPort,
   Leadership,
   LeadershipPort,
   MessageProposer,
-  OffsetProposer,
   QueueBounds,
   QueueRead,
   QueueReader,

@@ -291,12 +291,12 @@ test('the admin port returns status and health', async (t) => {
   t.is(status.nodeId, 'n1');
   t.is(status.groups[0]?.role, 'leader');
   t.deepEqual(status.groups[0]?.followers, [{ id: 'n2', matchIndex: 4, lag: 3, state: 'replicate' }]);
-  t.like(status.groups[0], { standing: 'full', heldPulls: 0 });
-  t.deepEqual(await (await fetch(`${base}/healthz`)).json(), { live: true, healthy: true, leaderless: [] });
+  t.like(status.groups[0], { memberState: 'full', longPolls: 0 });
+  t.deepEqual(await (await fetch(`${base}/livez`)).json(), { live: true });
   host.replica.leadershipNow = { leading: false, leader: null, term: 2 };
-  const health = await fetch(`${base}/healthz`);
+  const health = await fetch(`${base}/livez`);
   t.is(health.status, 200, 'a restart gives no group a master');
-  t.deepEqual(await health.json(), { live: true, healthy: false, leaderless: ['broker-a'] });
+  t.deepEqual(await health.json(), { live: true });
 });
 
 test('the loss of the master role is registered immediately', async (t) => {

@@ -328,16 +328,17 @@ export class ReplicaCluster<M extends ClusterMember = Member> {
     const { live } = await this.leader();
     const told: CommandOutcome[] = [];
     const creation = { autoCreate: false, creator: '' };
-    live.proposer.putTopic(topicConfig(name), creation, (outcome) => told.push(outcome));
+    live.proposer.propose({ type: 'putTopic', topic: topicConfig(name), ...creation }, (outcome) =>
+      told.push(outcome),
+    );
     await this.until('a topic is put', () => told[0]?.type === 'applied');
   }
 
   async commitOffset(offset: number, topic = 'T', queueId = 0): Promise<void> {
     const { live } = await this.leader();
     const told: CommandOutcome[] = [];
-    live.proposer.commitOffsets([{ group: 'g', topic, queueId, offset }], false, (outcome) =>
-      told.push(outcome),
-    );
+    const commits = [{ group: 'g', topic, queueId, offset }];
+    live.proposer.propose({ type: 'commitOffsets', commits, force: false }, (outcome) => told.push(outcome));
     await this.until('an offset is committed', () => told[0]?.type === 'applied');
   }
 

@@ -54,7 +54,6 @@ export { UnrecoverableError } from './consumer/failure.ts';
 export type {
   ConsumeContext,
   ConsumeOrderlyStatus,
-  ConsumeResult,
   ConsumeStatus,
   MessageHandler,
   MessageListenerConcurrently,

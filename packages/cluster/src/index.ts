@@ -33,4 +33,3 @@ export { findPortOwner, type PortOwner } from './processes/port-owner.ts';
 export { cpuSeconds } from './processes/process-stat.ts';
 export { ServerProcess, type ServerProcessOptions } from './processes/server-process.ts';
 export { ClusterError, type ClusterErrorCode } from './errors.ts';
-export * from './deprecated.ts';

@@ -474,4 +474,3 @@ export type {
   KvValueHeader,
   PutKvHeader,
 } from './headers/admin/kv-config.ts';
-export * from './deprecated.ts';

@@ -87,4 +87,3 @@ export type { ReadDone, ReadLoss, ReadResult } from './driver/read-waiters.ts';
 export { LogRepair } from './repair/log-repair.ts';
 export type { Absence, LogHole, LogRepairOptions, LogRepairResult } from './repair/log-repair.ts';
 export type { StateMachine } from './ports/state-machine.ts';
-export * from './deprecated.ts';

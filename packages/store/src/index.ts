@@ -60,4 +60,3 @@ export type {
 } from './disk/store-metrics.ts';
 export { folderUsage } from './disk/folder-usage.ts';
 export type { FolderUsage } from './disk/folder-usage.ts';
-export * from './deprecated.ts';

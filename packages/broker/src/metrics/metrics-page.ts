@@ -133,12 +133,6 @@ const events: readonly (readonly [EventField, string, string, readonly string[]]
     'Files and parts of files moved to quarantine.',
     ['kind', 'reason'],
   ],
-  [
-    'quarantined',
-    'ledgermq_set_aside_total',
-    'Deprecated name of ledgermq_quarantined_total.',
-    ['kind', 'reason'],
-  ],
   ['damageFound', 'ledgermq_damage_found_total', 'Corruptions detected, by kind of file.', ['kind']],
 ];
 
@@ -191,8 +185,6 @@ const usages: readonly (readonly ['files' | 'quarantined', 'files' | 'bytes', st
   ['files', 'bytes', 'ledgermq_store_file_bytes', 'Total size of files, by kind.'],
   ['quarantined', 'files', 'ledgermq_quarantined_files', 'Number of files in quarantine, by kind.'],
   ['quarantined', 'bytes', 'ledgermq_quarantined_bytes', 'Total size of files in quarantine, by kind.'],
-  ['quarantined', 'files', 'ledgermq_set_aside_files', 'Deprecated name of ledgermq_quarantined_files.'],
-  ['quarantined', 'bytes', 'ledgermq_set_aside_bytes', 'Deprecated name of ledgermq_quarantined_bytes.'],
 ];
 
 /** Maximum number of samples whose labels are supplied by clients. */
@@ -268,14 +260,7 @@ export class MetricsPage {
     }
     for (const [field, name, help] of histograms) {
       const samples = byGroup(replicas, ({ storeCounters }) => [[{}, storeCounters[field]]]);
-      const inSeconds = name.endsWith('_seconds');
-      metrics.addHistogram(name, help, samples, inSeconds ? 1_000 : 1);
-      if (inSeconds)
-        metrics.addHistogram(
-          name.replace(/seconds$/, 'milliseconds'),
-          `Deprecated: ${name} in milliseconds.`,
-          samples,
-        );
+      metrics.addHistogram(name, help, samples, name.endsWith('_seconds') ? 1_000 : 1);
     }
     for (const [field, name, help] of gauges) {
       const samples = byGroup(figures, (all) => [[{}, all[field]]]);

@@ -151,8 +151,6 @@ export class RunningGroup {
       logEndAddress: end,
       longWork: monitor.longWork(),
       ...served,
-      standing: raft.memberState,
-      heldPulls: served.longPolls,
     };
   }
 }

@@ -18,10 +18,8 @@ import type {
   TimersPort,
 } from './state-ports.ts';
 import type { QueueReader, TimeReader, RecordReader, KeyReader } from './read-ports.ts';
-import type { DeprecatedProposer } from './propose/deprecated-proposer.ts';
 import type { GroupProposer } from './proposer-ports.ts';
 
-export type { ConfigurationProposer, OffsetProposer } from './propose/deprecated-proposer.ts';
 export type * from './proposer-ports.ts';
 export type * from './read-ports.ts';
 export type * from './state-ports.ts';
@@ -175,7 +173,7 @@ export interface GroupPort {
   readonly records: RecordReader;
   readonly keys: KeyReader;
   readonly timers: TimersPort;
-  readonly proposer: GroupProposer & DeprecatedProposer & { readonly latency: Pick<PutLatency, 'times'> };
+  readonly proposer: GroupProposer & { readonly latency: Pick<PutLatency, 'times'> };
   /** Rises with each proposal that is not rejected at once. */
   readonly proposalCount: number;
   readonly faults: Faults;

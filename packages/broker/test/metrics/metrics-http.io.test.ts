@@ -69,17 +69,17 @@ test('requests of clients change the metrics', async (t) => {
   for (const name of [
     'ledgermq_log_appended_bytes_total',
     'ledgermq_log_appended_entries_total',
-    'ledgermq_log_append_milliseconds_count',
-    'ledgermq_log_sync_milliseconds_count',
+    'ledgermq_log_append_seconds_count',
+    'ledgermq_log_sync_seconds_count',
     'ledgermq_applied_entries_total',
-    'ledgermq_apply_milliseconds_count',
+    'ledgermq_apply_seconds_count',
     'rocketmq_storage_size',
   ]) {
     t.true(sent.value(name) > before.value(name), name);
   }
   t.true(
-    sent.value('ledgermq_log_sync_milliseconds_sum') <=
-      performance.now() - startedAt + before.value('ledgermq_log_sync_milliseconds_sum'),
+    sent.value('ledgermq_log_sync_seconds_sum') <=
+      (performance.now() - startedAt) / 1_000 + before.value('ledgermq_log_sync_seconds_sum'),
   );
   const hits = sent.value('ledgermq_tail_cache_hits_total');
   t.is((await node.pullAll()).length, 11);

@@ -34,22 +34,15 @@ test('the page contains counters, histograms and gauges of each replica', async 
     const lines = (await page.text()).split('\n');
     for (const line of [
       `ledgermq_log_appended_bytes_total{${labels}} 15`,
-      `ledgermq_log_sync_milliseconds_bucket{${labels},le="0.25"} 1`,
-      `ledgermq_log_sync_milliseconds_bucket{${labels},le="0.5"} 2`,
-      `ledgermq_log_sync_milliseconds_bucket{${labels},le="+Inf"} 3`,
-      `ledgermq_log_sync_milliseconds_count{${labels}} 3`,
-      `ledgermq_log_sync_milliseconds_sum{${labels}} 9000.55`,
+      `ledgermq_log_sync_seconds_bucket{${labels},le="+Inf"} 3`,
       `ledgermq_log_sync_seconds_bucket{${labels},le="0.00025"} 1`,
       `ledgermq_log_sync_seconds_bucket{${labels},le="0.0005"} 2`,
       `ledgermq_log_sync_seconds_count{${labels}} 3`,
       `ledgermq_log_sync_seconds_sum{${labels}} ${9000.55 / 1_000}`,
-      '# TYPE ledgermq_log_sync_milliseconds histogram',
+      '# TYPE ledgermq_log_sync_seconds histogram',
       `ledgermq_repeated_sends_total{${labels},topic="T"} 3`,
       `rocketmq_storage_size{${labels}} 500`,
       `ledgermq_quarantined_files{${labels},kind="log"} 2`,
-      `ledgermq_set_aside_files{${labels},kind="log"} 2`,
-      `ledgermq_set_aside_bytes{${labels},kind="log"} 30`,
-      `ledgermq_set_aside_total{${labels},kind="log",reason="torn"} 1`,
       'ledgermq_clients_memory_bytes{cluster="c",node_type="broker",node_id="n1"} 10',
       'ledgermq_clients_cut_off_total{cluster="c",node_type="broker",node_id="n1",reason="stalled"} 0',
     ]) {
@@ -100,7 +93,7 @@ test('docs/reference/metrics.md lists exactly the exposed metrics, with their ty
   t.true(exposed.length > 20);
   t.deepEqual(listed.sort(), exposed.sort());
   // Prometheus expects base units.
-  for (const line of exposed) t.true(exposed.includes(line.replace('_milliseconds', '_seconds')), line);
+  for (const line of exposed) t.notRegex(line, /_milliseconds/);
 });
 
 test('a slow disk changes only the sync times, and requests change all other metrics', async (t) => {

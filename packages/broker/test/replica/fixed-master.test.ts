@@ -13,7 +13,8 @@ function start(inSyncReplicas = 1, minInSyncReplicas = 1): Promise<ReplicaCluste
 function sendToSlaves(cluster: ReplicaCluster, master: Member): ReplicationStatus[] {
   const statuses: ReplicationStatus[] = [];
   const { proposer, replication } = master.live;
-  proposer.commitOffsets([{ group: 'g', topic: 'T', queueId: 0, offset: cluster.clock.now() }], true, () => {
+  const commits = [{ group: 'g', topic: 'T', queueId: 0, offset: cluster.clock.now() }];
+  proposer.propose({ type: 'commitOffsets', commits, force: true }, () => {
     replication.whenReplicated((status) => statuses.push(status));
   });
   return statuses;

@@ -100,7 +100,10 @@ const offsetChanges = {
 const deletions = {
   topic: recreateTopic,
   group: (fixture: ServerFixture): void => {
-    fixture.group.proposer.deleteSubscriptionGroup('g', true, () => undefined);
+    fixture.group.proposer.propose(
+      { type: 'deleteSubscriptionGroup', groupName: 'g', cleanOffset: true },
+      () => undefined,
+    );
     fixture.group.addGroup('g');
   },
 };

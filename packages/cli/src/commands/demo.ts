@@ -1,11 +1,9 @@
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import process from 'node:process';
-import { examples } from '../options/common-options.ts';
+import { examples, jsonOption } from '../options/common-options.ts';
 import { positiveNumber, wholeNumber } from '../options/values.ts';
 import type { DemoFailoverOptions } from './demo-failover.ts';
 import { flushOption } from './up.ts';
-
-type DemoOptions = Omit<DemoFailoverOptions, 'json'> & { readonly json: boolean | string };
 
 export function addDemo(program: Command): void {
   const demo = program.command('demo').description('show a failover on a separate cluster');
@@ -18,17 +16,10 @@ export function addDemo(program: Command): void {
     .option('--groups <n>', 'broker groups', positiveNumber, 3)
     .option('--summary <file>', 'also write the result as JSON to this file')
     .addOption(flushOption())
-    .addOption(
-      new Option('--json [file]', 'print JSON; with a file it is a deprecated name of --summary').default(
-        false,
-        'off',
-      ),
-    )
+    .addOption(jsonOption())
     .addHelpText('after', examples('ledgermq demo failover --kills 20'))
-    .action(async ({ json, ...options }: DemoOptions) => {
+    .action(async (options: DemoFailoverOptions) => {
       const { demoFailover } = await import('./demo-failover.ts');
-      process.exitCode = await demoFailover(
-        typeof json === 'string' ? { summary: json, ...options, json: false } : { ...options, json },
-      );
+      process.exitCode = await demoFailover(options);
     });
 }

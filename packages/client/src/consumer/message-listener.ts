@@ -4,13 +4,6 @@ import type { MessageExt } from '../message/message-ext.ts';
 /** Result of a listener for several messages. */
 export type ConsumeStatus = 'CONSUME_SUCCESS' | 'RECONSUME_LATER';
 
-/**
- * Result of a handler or listener.
- *
- * @deprecated A handler may return anything: see `MessageHandler`.
- */
-export type ConsumeResult = ConsumeStatus | void;
-
 /** Result of an orderly listener for several messages. */
 export type ConsumeOrderlyStatus = 'SUCCESS' | 'SUSPEND_CURRENT_QUEUE_A_MOMENT';
 

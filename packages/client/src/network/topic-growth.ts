@@ -12,7 +12,6 @@ import { requireSuccess, type BrokerRequests } from './broker-requests.ts';
 const TIMEOUT_MS = 5000;
 
 interface GrowthOptions {
-  readonly mayShrink?: boolean;
   /** Default: as many as are writable. */
   readonly readQueues?: number;
   /** Those to set. Others stay as they are. */
@@ -20,7 +19,7 @@ interface GrowthOptions {
 }
 
 /**
- * Creates a topic on a broker group, or adds queues to it. Without `mayShrink`, LedgerMQ brokers never remove queues
+ * Creates a topic on a broker group, or adds queues to it. LedgerMQ brokers never remove queues
  * with this request, so a concurrent change is safe.
  */
 export async function growTopic(
@@ -28,7 +27,7 @@ export async function growTopic(
   brokerName: string,
   topic: string,
   queues: number,
-  { mayShrink = false, readQueues = queues, attributes = {} }: GrowthOptions = {},
+  { readQueues = queues, attributes = {} }: GrowthOptions = {},
 ): Promise<void> {
   const header = encodeCreateTopicHeader({
     topic,
@@ -44,7 +43,7 @@ export async function growTopic(
         .map(([name, value]) => `+${name}=${value}`)
         .join(',') || null,
     force: null,
-    growOnly: !mayShrink,
+    growOnly: true,
   });
   const command = createRequest(RequestCode.UPDATE_AND_CREATE_TOPIC, header);
   requireSuccess(await requests.request(brokerName, command, { timeoutMs: TIMEOUT_MS }));

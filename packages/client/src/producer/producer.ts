@@ -162,15 +162,6 @@ export class DefaultMQProducer implements AsyncDisposable {
   }
 
   /**
-   * Creates or changes a topic, so that it has exactly `queueNums` queues in each broker group.
-   *
-   * @deprecated Use `DefaultMQAdmin.ensureTopic`, which never removes queues.
-   */
-  createTopic(topic: string, queueNums: number): Promise<void> {
-    return this.#sender.createTopic(topic, queueNums);
-  }
-
-  /**
    * Waits for pending sends, unregisters and closes all connections. If no broker can be reached, pending sends fail after a
    * second instead of `grace`. Never rejects.
    */

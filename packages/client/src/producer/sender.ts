@@ -21,7 +21,6 @@ import type { ShutdownOptions, StartOptions } from '../options/config.ts';
 import { asError, RemotingTooMuchRequestException, shutDownError } from '../errors.ts';
 import { OpenAttempts } from '../network/open-attempts.ts';
 import { HedgePolicy } from '../network/hedge-policy.ts';
-import { growTopic, unlessRetiring } from '../network/topic-growth.ts';
 import { NameCheck, requireNames } from '../options/option-names.ts';
 import { portsOf } from '../options/ports-option.ts';
 import { replicasInOrder } from '../network/replica-choice.ts';
@@ -369,17 +368,6 @@ export class Sender {
     this.#ensureStarted();
     const deadline = this.clock.monotonic() + (timeout ?? this.config.retryDeadline);
     return this.#routes.find(topic, deadline, signal ?? null);
-  }
-
-  async createTopic(topic: string, queuesPerGroup: number): Promise<void> {
-    await this.start({ timeout: this.config.retryDeadline });
-    const brokers = await this.core.requireBrokers();
-    this.core.routes.learnAddresses(brokers);
-    await unlessRetiring(
-      brokers.map(({ brokerName }) => brokerName),
-      (brokerName) => growTopic(this.requests, brokerName, topic, queuesPerGroup, { mayShrink: true }),
-    );
-    await this.core.routes.refresh(topic);
   }
 
   shutdown({ grace = SHUTDOWN_GRACE_MS }: ShutdownOptions): Promise<void> {

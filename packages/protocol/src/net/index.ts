@@ -36,9 +36,3 @@ export type { TlsIdentity } from './tls/tls-network.ts';
 export type { TlsOptions } from './tls/client-tls.ts';
 export { TurnFlush } from './turn-flush.ts';
 export type { Flushable, Resumable } from './turn-flush.ts';
-export type {
-  /** @deprecated Use `Clock` of `@ledgermq/platform`. */
-  Clock as NetClock,
-  /** @deprecated Import it from `@ledgermq/platform`. */
-  TimerHandle,
-} from '@ledgermq/platform';

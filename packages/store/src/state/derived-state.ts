@@ -150,16 +150,6 @@ export class DerivedState {
     this.#opening.directory.markDamaged();
   }
 
-  /** @deprecated Use `markDamaged`. */
-  condemn(): void {
-    this.markDamaged();
-  }
-
-  /** @deprecated Use `consumeQueues`. */
-  get queueIndex(): ConsumeQueueStore {
-    return this.consumeQueues;
-  }
-
   /** Resolves when obsolete states have been deleted. Optional. */
   settled(): Promise<void> {
     return this.#cleaning;

@@ -13,10 +13,6 @@ export interface FollowerStatus extends FollowerLag {
 export interface GroupStatus extends ReplicaStatus, GroupServerStatus, ReplicaHealth, GroupView {
   readonly memberId: string;
   readonly leaseValid: boolean;
-  /** @deprecated Use `memberState`. */
-  readonly standing: string;
-  /** @deprecated Use `longPolls`. */
-  readonly heldPulls: number;
   readonly followers: readonly FollowerStatus[];
   /** The cluster version in force. */
   readonly clusterVersion: number;

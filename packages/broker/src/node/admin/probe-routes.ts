@@ -36,17 +36,9 @@ export function addProbes(server: FastifyInstance, ports: ProbePorts): void {
     });
   };
   // A response proves that the event loop is running. After a disk failure the process exits.
-  const live = (): { well: boolean; body: object } => {
+  probe('/livez', () => {
     const well = !ports.failed();
     return { well, body: { live: well } };
-  };
-  probe('/livez', live);
-  // Deprecated. The status code must not depend on a master, because orchestrators may use it to restart nodes.
-  probe('/healthz', () => {
-    const { well, body } = live();
-    const { started, groups } = ports.status();
-    const leaderless = groups.filter(({ leader }) => leader === null).map(({ brokerName }) => brokerName);
-    return { well, body: { ...body, healthy: well && started && leaderless.length === 0, leaderless } };
   });
   probe('/readyz', () => {
     const readiness = readinessOf(ports.status());

@@ -6,7 +6,6 @@ import type { AtomicCommand } from '../../machine/atomic-entry.ts';
 import { encodeCommandBatch, encodeTime, type Command } from '../../machine/command.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
 import type { GroupProposer, Proposal, RecordWriter } from '../proposer-ports.ts';
-import { DeprecatedProposer } from './deprecated-proposer.ts';
 import { EntryBatch } from './entry-batch.ts';
 import { EntryPacing, type EntryWait } from './entry-pacing.ts';
 import type { CommandSettled, Refused, RefusalReason, SendSettled, SendsSettled } from '../outcome.ts';
@@ -93,7 +92,7 @@ const ignore = (): void => undefined;
  * (see EntryPacing). Each callback is called exactly once: immediately if the request is rejected, otherwise when its entry
  * has been applied or replaced, or has timed out.
  */
-export class Proposer extends DeprecatedProposer implements GroupProposer {
+export class Proposer implements GroupProposer {
   readonly pending: PendingEntries = new PendingEntries(
     (deadline, { count, recordCount }) => {
       const proposedAt = deadline - this.#config.proposalTimeoutMs;
@@ -129,7 +128,6 @@ export class Proposer extends DeprecatedProposer implements GroupProposer {
   readonly #entryListeners: (() => void)[] = [];
 
   constructor(config: ProposerConfig, ports: ProposerPorts) {
-    super();
     this.#config = config;
     this.#ports = ports;
     this.latency = new PutLatency(ports.clock);

@@ -202,7 +202,7 @@ test('the status requires a known Host header; probes and metrics do not', async
   t.is(await codeFor('/status', 'evil.example'), 403);
   t.is(await codeFor('/status', 'broker-1.example:18081'), 200);
   t.is(await codeFor('/status', '127.0.0.1'), 200);
-  for (const path of ['/metrics', '/livez', '/healthz', '/readyz'])
+  for (const path of ['/metrics', '/livez', '/readyz'])
     t.is(await codeFor(path, '10.1.2.3:18081'), 200, path);
 });
 
@@ -322,7 +322,7 @@ const BODIES: Readonly<Record<string, object>> = {
   mode: { mode: 'raft' },
   members: { voters: ['n1'] },
 };
-const OPEN_PATHS = ['/metrics', '/livez', '/healthz', '/readyz', '/leader'];
+const OPEN_PATHS = ['/metrics', '/livez', '/readyz', '/leader'];
 
 /** The responses to a change and to the status, and the reason of a refusal in the audit log. */
 const SENDERS: readonly {

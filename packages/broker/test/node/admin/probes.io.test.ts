@@ -40,7 +40,6 @@ test('only the master responds as leader; a node without a quorum is live, but n
   t.is((await codes(cluster, '/leader')).get(master), 503);
   await until(async () => (await codes(cluster, '/readyz')).get(master) === 503, 'the master is not ready');
   t.is((await codes(cluster, '/livez')).get(master), 200);
-  t.is((await codes(cluster, '/healthz')).get(master), 200);
 });
 
 test('a node that is still opening its replicas is live, but not ready', async (t) => {
