@@ -29,7 +29,6 @@ export async function upgradedFrom(root: string, options: ClusterOptions): Promi
       await using producer = new DefaultMQProducer(TOPIC, clientOptions(cluster));
       await producer.send({ topic: TOPIC, body: BODY });
     }
-    const before = await highestVersion(cluster);
     program = fileURLToPath(import.meta.resolve('@ledgermq/broker/main'));
     for (const { id } of cluster.layout.nodes) {
       await cluster.node(id).stop();
@@ -38,7 +37,7 @@ export async function upgradedFrom(root: string, options: ClusterOptions): Promi
       await waitForCatchUp(cluster);
     }
     await arrangement.ledgermq('upgrade', 'finalize');
-    assert.ok((await highestVersion(cluster)) > before, 'the earlier build needs no upgrade');
+    assert.ok(await isFinalized(cluster), 'a master lacks the cluster version of this build');
     return arrangement;
   } catch (error) {
     await arrangement[Symbol.asyncDispose]();
@@ -46,9 +45,13 @@ export async function upgradedFrom(root: string, options: ClusterOptions): Promi
   }
 }
 
-async function highestVersion({ layout }: LocalCluster): Promise<number> {
-  const replicas = [...(await fetchClusterStatus(layout)).values()].flatMap((node) => node?.groups ?? []);
-  return Math.max(...replicas.map(({ clusterVersion = 0 }) => clusterVersion));
+async function isFinalized({ layout }: LocalCluster): Promise<boolean> {
+  const nodes = [...(await fetchClusterStatus(layout)).values()];
+  return nodes.every((node) =>
+    node?.groups.every(
+      ({ role, clusterVersion }) => role !== 'leader' || clusterVersion === node.supportedClusterVersion,
+    ),
+  );
 }
 
 /** For the cluster of `upgradedFrom`. */

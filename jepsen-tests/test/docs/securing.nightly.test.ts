@@ -1,4 +1,4 @@
-// Follows docs/operating/upgrade.md under load: from servers of e2a4339b without any secret to enforced TLS and access control.
+// Follows docs/operating/upgrade.md under load: from servers of a87ef161 without any secret to enforced TLS and access control.
 // It builds that release, unless UPGRADE_FROM names a checkout of it that is built already.
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import test from 'ava';
 import { earlierBuild } from '../../src/chaos/nodes/earlier-build.ts';
 import { ROOT, Steps } from './pages.ts';
 
-const RELEASE = 'e2a4339b';
+const RELEASE = 'a87ef161';
 const TEST_MS_MAX = 1_200_000;
 const WAIT_MS_MAX = 60_000;
 /** The only gateway is restarted too, which takes seconds on a busy machine. */

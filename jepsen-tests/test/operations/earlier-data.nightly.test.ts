@@ -5,7 +5,7 @@ import { freePortOfUp } from '@ledgermq/harness/cluster';
 import test from 'ava';
 import { earlierBuild } from '../../src/chaos/nodes/earlier-build.ts';
 
-test('up gives the data of an earlier release the new features, whose command still continues a backup', async (t) => {
+test('up gives the data of an earlier release the new features, and its backup is continued', async (t) => {
   t.timeout(600_000);
   using earlier = earlierBuild(process.env['UPGRADE_FROM'] ?? '383c0dd2');
   const earlierCommand = join(earlier.root, 'packages/cli/bin/ledgermq.mjs');
@@ -47,7 +47,7 @@ test('up gives the data of an earlier release the new features, whose command st
       await t.notThrowsAsync(admin.ensureTopic('orders', { priorityLevels: 2 }));
     }
     await run(LEDGERMQ, 'send', 'orders', 'later');
-    t.regex(await run(earlierCommand, 'backup', backup, '--json'), /"kind":"incremental"/);
+    t.regex(await run(LEDGERMQ, 'backup', backup, '--json'), /"kind":"incremental"/);
     await run(LEDGERMQ, 'backup', 'verify', backup);
     await after.stop('SIGTERM');
   }

@@ -87,6 +87,7 @@ class MemoryReplica extends MemoryGroup implements HostedReplica {
         inSyncReplicas: 1,
         groupCommitIndex: 0,
         masterHeardAt: null,
+        lastMessageAt: null,
         masterAway: false,
       }),
       disk: () => ({ diskFreeBytes: 0, diskTotalBytes: 0 }),

@@ -34,7 +34,7 @@ export class FakeNode {
         response.end(JSON.stringify(request.url === '/cluster' ? VIEW : this.#status()));
         return;
       }
-      // Like a release without locks.
+      // It takes no part in locks.
       if (request.method === 'PUT') return void response.writeHead(404).end('{}');
       this.tokens.push(request.headers.authorization);
       void json(request).then((body) =>
@@ -89,6 +89,10 @@ export class FakeNode {
       .map((id) => ({ id, lag: this.#lagOf(id), state: stage ?? 'replicate' }));
     const role = stage === 'no master' ? 'candidate' : 'leader';
     const group = { brokerName: 'broker-a', role, term: this.term, leader: this.leader, mode: this.mode };
-    return { nodeId: this.leader, groups: [{ ...group, lastIndex: 5_000, voters, learners, followers }] };
+    const versions = { clusterVersion: 7, memberVersions: {} };
+    return {
+      nodeId: this.leader,
+      groups: [{ ...group, ...versions, lastIndex: 5_000, voters, learners, followers }],
+    };
   }
 }

@@ -79,10 +79,9 @@ export type MQErrorCode =
    */
   | 'ERR_MQ_TOO_MANY'
   /**
-   * A `Worker` or `SimpleConsumer` was started with a cluster that has no leases: Apache RocketMQ, or
-   * LedgerMQ below cluster version 3.
+   * A `Worker` or `SimpleConsumer` was started with a cluster that has no leases, such as Apache RocketMQ.
    *
-   * Upgrade all nodes and run `ledgermq upgrade finalize`, or use `Consumer`.
+   * Use `Consumer`.
    */
   | 'ERR_MQ_NOT_SUPPORTED'
   /**

@@ -8,7 +8,7 @@ export interface DiskReport {
   readonly refusesSends: boolean;
 }
 
-/** Reads the message with which a node reports that it is ready. Earlier releases leave fields out. */
+/** Reads the message with which a node reports that it is ready. Without that message, it reports nothing. */
 export function diskReportOf(ready: unknown, dataDir: string): DiskReport {
   const { diskWarnings = [], diskRefusesSends = false } = (ready ?? {}) as {
     readonly diskWarnings?: readonly string[];

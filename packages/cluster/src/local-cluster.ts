@@ -322,7 +322,7 @@ export class LocalCluster {
     const { nodeArguments = [], nodeModulePath } = this.#options;
     return new ServerProcess({
       name: node.id,
-      // These are not in the file, because an earlier release may read that and does not know the settings.
+      // These are defaults, which an edit of the node's file replaces.
       env: {
         // Threads cost memory and start-up time that a local cluster rarely earns back.
         LEDGERMQ_GROUP_THREADS: process.env['LEDGERMQ_GROUP_THREADS'] || '1',

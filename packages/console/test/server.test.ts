@@ -129,7 +129,7 @@ test('the percentile of syncs forgets slow ones after two minutes, and begins an
   });
   const restarted = at(61_000, { bootTimestamp: '1', logSyncCounts: '[[0,1]]' });
   t.deepEqual(restarted?.syncs, { count: 1, p99MsMax: null, since: null });
-  t.deepEqual(at(62_000, {}), { logBytes: null, operations: null, syncs: null }, 'an earlier release');
+  t.deepEqual(at(62_000, {}), { logBytes: null, operations: null, syncs: null }, 'a broker of RocketMQ');
 });
 
 test('a member has the version of its gRPC library, or that of its remoting protocol', (t) => {

@@ -48,7 +48,7 @@ test('the current step appears when all broker groups have sampled it, and old s
 test('broker groups that are old, silent or unregistered are named, and those without the topic are left out', async (t) => {
   const replicas = {
     mixed: ['old', 'silent', 'new'],
-    earlier: ['old'],
+    rocketmq: ['old'],
     hanging: ['silent'],
     without: ['lacking'],
   };
@@ -82,7 +82,7 @@ test('broker groups that are old, silent or unregistered are named, and those wi
   const points = await trafficOnReplicas(cluster, question, { add: (...more) => gaps.push(...more) });
   t.deepEqual(points, [[point(0, 1)], [], [], []]);
   t.deepEqual(Object.fromEntries(gaps.map(({ source, reason }) => [source, reason])), {
-    earlier: 'its nodes run an earlier release, which keeps no history',
+    rocketmq: 'it runs RocketMQ, which does not report this',
     hanging: 'no replica responds',
     down: 'it is not registered at the name servers',
   });

@@ -37,7 +37,7 @@ const GET_BROKERS = createRequest(RequestCode.GET_BROKER_CLUSTER_INFO, {});
 
 /**
  * Keeps the groups and members of a gateway equal to the cluster's. It asks the replicas in turn, because any one of them may be
- * cut off, and keeps the latest answer. Nodes of a release without this request leave the gateway with its file.
+ * cut off, and keeps the latest answer. Until one answers, the gateway uses its file.
  */
 export class ClusterFollower {
   readonly #gateway: Pick<Gateway, 'watchConnections' | 'setGroups'>;

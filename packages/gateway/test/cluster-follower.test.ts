@@ -103,7 +103,7 @@ test('a client keeps its connection when a member that the file does not name be
   const { rounds } = await follow(t, [group('a', port, { n1: n1.port })]);
   const client = await clientOf(t, port);
   await rounds(1);
-  t.is(await servedBy(client), 'n1', 'a node of an earlier release leaves the file in force');
+  t.is(await servedBy(client), 'n1', 'a node without a view leaves the file in force');
   n1.view = viewOf(1, group('a', port, { n1: n1.port, n2: n2.port }));
   await rounds(1);
   await n2.roleKnown();

@@ -32,7 +32,7 @@ export class LeaseClients {
     return this.#leasing;
   }
 
-  /** False for nodes of an earlier build, and until their cluster version is raised. */
+  /** Whether a consumer of another group gets a lease now. */
   async hasLeases(topic: string): Promise<boolean> {
     await using probe = new SimpleConsumer('chaos_lease_probe', this.#options('probe')).subscribe(topic);
     try {

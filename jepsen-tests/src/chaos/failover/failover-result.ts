@@ -14,7 +14,7 @@ export interface FailoverFigures {
   readonly acknowledged: Distribution | null;
   /** The first message that was sent after the loss reached the consumer. */
   readonly delivered: Distribution | null;
-  /** The duration of the slowest acknowledged send. Missing in the results of releases up to 0.3.0. */
+  /** The duration of the slowest acknowledged send. Some stored results lack it. */
   readonly slowest?: Distribution | null;
 }
 

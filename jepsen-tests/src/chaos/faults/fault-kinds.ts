@@ -146,9 +146,6 @@ const NEEDS_PROXIES: ReadonlySet<FaultKind> = new Set([
   'forgotten-connections',
 ]);
 
-/** Releases up to 0.3.0 do not recover from these. */
-const NEEDS_THIS_BUILD: ReadonlySet<FaultKind> = new Set(['hung-disk', 'forgotten-connections']);
-
 /** Only in namespaces do processes have addresses of their own. */
 const NEEDS_NAMESPACES: ReadonlySet<FaultKind> = new Set(['new-address']);
 
@@ -187,7 +184,7 @@ export function faultsFor({
     !(network === 'proxies' ? NEEDS_NAMESPACES : NEEDS_PROXIES).has(kind) &&
     (lengthy || kind !== 'sleep-master') &&
     (gateway || kind !== 'pause-gateway') &&
-    (hasEarlierBuild ? !NEEDS_THIS_BUILD.has(kind) : kind !== 'rolling-upgrade');
+    (hasEarlierBuild || kind !== 'rolling-upgrade');
   return [...FAULT_KINDS, ...COMBINATIONS].filter((name) => kindsOf(name).every(isPossible));
 }
 

@@ -197,7 +197,7 @@ export class ChaosCluster {
         if (master !== undefined) await this.#ask(master, `/groups/${group}/upgrade`, {});
       }
       return [...statuses.values()].every((status) =>
-        status?.groups.every(({ clusterVersion = 0 }) => clusterVersion === status.supportedClusterVersion),
+        status?.groups.every(({ clusterVersion }) => clusterVersion === status.supportedClusterVersion),
       );
     });
   }

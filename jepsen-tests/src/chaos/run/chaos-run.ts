@@ -92,7 +92,6 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
       recorder,
       random: new SeededRandom(options.seed).stream('workloads'),
       isAlone,
-      hasEarlierBuild: earlier !== null,
       singleAttempts: options.singleAttempts,
       pace: options.pace * (isAlone ? 1 : SHARED_PACE),
       onError: (error: unknown) => errors.push(error),

@@ -108,7 +108,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
   if (faults.length === 0 && wanted.length > 0) throw new Error(`${CANNOT_PAUSE}; choose other faults`);
   return {
     command: commandOf(args, values.seed === undefined ? seed : null),
-    workloads: selectWorkloads(values.workload, values.from !== undefined),
+    workloads: selectWorkloads(values.workload),
     faults,
     impossibleFaults,
     eachFault: values.faults !== undefined,
@@ -153,10 +153,8 @@ function selectFaults(text: string | undefined, conditions: FaultConditions): re
   });
 }
 
-/** An earlier build may lack jobs, so with one they run only if they are named. */
-function selectWorkloads(text: string | undefined, hasEarlierBuild: boolean): readonly WorkloadName[] {
-  if (text === undefined || text === 'all')
-    return WORKLOAD_NAMES.filter((name) => name !== 'jobs' || !hasEarlierBuild);
+function selectWorkloads(text: string | undefined): readonly WorkloadName[] {
+  if (text === undefined || text === 'all') return WORKLOAD_NAMES;
   return text.split(',').map((name) => {
     if (isWorkloadName(name)) return name;
     throw new Error(`there is no workload ${name}; choose from ${WORKLOAD_NAMES.join(' ')}`);

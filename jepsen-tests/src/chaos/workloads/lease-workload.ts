@@ -26,8 +26,8 @@ const MEMBER_STAYS_MS = 10_000;
 
 /**
  * A group with more members than queues consumes keyed, delayed and transactional messages. It pulls at first, and changes over to
- * leases as soon as the cluster has them, which may be after an upgrade. It always uses our client. If no other workload runs,
- * each broker group also has a `DeletedTopic` from then on, and a cluster of this build has `JobGroups`.
+ * leases as soon as a probe gets one. It always uses our client. If no other workload runs,
+ * each broker group also has a `DeletedTopic` from then on, and the cluster has `JobGroups`.
  */
 export class LeaseWorkload implements Workload {
   readonly topics: readonly string[];
@@ -54,7 +54,7 @@ export class LeaseWorkload implements Workload {
     this.#transactions = new RecordedTransactions({ recorder, clients: library }, `${GROUP}_producers`);
     this.#clients = new LeaseClients({ namesrvAddr, recorder, onError });
     this.#deleted = ports.isAlone ? cluster.groups.map((name) => new DeletedTopic(ports, name)) : [];
-    this.#jobs = ports.isAlone && !ports.hasEarlierBuild ? new JobGroups(ports, this.#producer) : null;
+    this.#jobs = ports.isAlone ? new JobGroups(ports, this.#producer) : null;
     this.topics = [TOPIC, ...(this.#jobs?.topics ?? [])];
     this.#members = new RecordedConsumers({
       ...{ recorder, clients: this.#clients, group: GROUP, topic: TOPIC, members: MEMBERS },

@@ -14,8 +14,6 @@ export interface WorkloadPorts {
   readonly pace: number;
   /** Whether no other workload runs. */
   readonly isAlone: boolean;
-  /** Whether the nodes start with an earlier build. */
-  readonly hasEarlierBuild: boolean;
   /** Whether the workload `log` also sends to every node without retries. */
   readonly singleAttempts: boolean;
   /** Called when an error shows a defect of the workload itself. */

@@ -194,7 +194,7 @@ export class AdminPorts {
     this.#session.locks.push(lock);
   }
 
-  /** Null if the node does not respond, accepts no changes from this caller, or has no such lock. */
+  /** Null if the node does not respond, or accepts no changes from this caller. */
   async lockMembers(address: string, holder: string, release: boolean): Promise<TaskLockAnswer | null> {
     const answer = (await this.#send(address, 'PUT', '/locks/members', { holder, release })
       .then(json)

@@ -75,7 +75,5 @@ export async function preferLeader(ports: AdminPorts, brokerName: string, node: 
 function latest(views: readonly ReportedView[]): ReportedView {
   const [first] = [...views].sort((a, b) => b.view.version - a.view.version);
   if (first !== undefined) return first;
-  throw new CommandError(
-    "no node reports the cluster's state; upgrade nodes of an earlier release, or name the admin ports with --admin",
-  );
+  throw new CommandError("no node reports the cluster's state; name the admin ports with --admin");
 }

@@ -175,7 +175,7 @@ async function waitForLearner(
   await ports.poll(Infinity, async () => {
     const { status } = await waitForMaster(ports, brokerName);
     check?.(status);
-    if ((status.memberVersions?.[id] ?? Infinity) < (status.clusterVersion ?? 0))
+    if ((status.memberVersions[id] ?? Infinity) < status.clusterVersion)
       throw refusalOf(brokerName, 'node-outdated');
     const lag = lagOf(status, id);
     if (lag !== null && lag <= CAUGHT_UP_LAG_MAX && (await mayVote(ports, brokerName, id))) return true;

@@ -119,10 +119,7 @@ class BackupRun {
   #withCluster(forget: string | undefined): Manifest {
     const { groups } = this.#remote;
     const offers = groups.flatMap(({ replicas }) => replicas.map(({ offer }) => offer));
-    if (offers.length === 0)
-      throw new CommandError(
-        'no node offers a backup: the nodes are starting, or run a release without this command',
-      );
+    if (offers.length === 0) throw new CommandError('no node offers a backup: the nodes are starting');
     const known = withCluster(this.#directory.manifest, offers, this.#directory.path);
     const names = groups.map(({ brokerName }) => brokerName);
     if (forget !== undefined && names.includes(forget))

@@ -85,7 +85,7 @@ export async function remoteCluster(ports: AdminPorts, clusterName?: string): Pr
   };
 }
 
-/** None if the node does not respond, is starting, or runs a release without backups. */
+/** None if the node does not respond, or is starting. */
 async function replicaAt(ports: AdminPorts, address: string, brokerName: string): Promise<RemoteReplica[]> {
   const path = `/groups/${encodeURIComponent(brokerName)}/backup`;
   const response = await ports.get(address, path, OFFER_MS_MAX).catch(() => null);

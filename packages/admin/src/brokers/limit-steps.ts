@@ -1,14 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { guardStatus, mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
+import { mapConcurrently, type TopicOnBroker } from '@ledgermq/client/internal';
 import { countOf, listed, sleep, within } from '@ledgermq/platform/internal';
 import { retryTopicOf } from '@ledgermq/protocol';
-import {
-  encodeLimits,
-  LIMITS_PREFIX,
-  MOVING_TO,
-  shareOf,
-  type DividedLimits,
-} from '@ledgermq/protocol/internal';
+import { encodeLimits, LIMITS_PREFIX, shareOf, type DividedLimits } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import type { Progress, Step } from '../task/task.ts';
 import {
@@ -158,15 +152,9 @@ async function allDivisions({ admin, state }: Scaling, intended: Intended): Prom
     return name;
   };
   const drained = await mapConcurrently(limited, AT_ONCE, drainedFor);
-  // While a topic moves, its brokers divide the limits themselves. A home of 0.3.0 stops that when it retires.
-  const areLent = await mapConcurrently(limited, AT_ONCE, async ({ topic }) => {
-    const own = stored.get(topic) ?? [];
-    const home = own.find(({ brokerName, config }) => config.attributes[MOVING_TO] === brokerName);
-    if (home === undefined) return isMoving(own);
-    return (await guardStatus(admin.cluster, home.brokerName, topic)).isLimited !== undefined;
-  });
   return limited.flatMap((one, at) => {
-    if (areLent[at] === true) return [];
+    // While a topic moves, its brokers divide the limits themselves.
+    if (isMoving(stored.get(one.topic) ?? [])) return [];
     const planned = places.filter(({ config }) => config.topicName === one.topic);
     const byBroker = new Map(
       [...(stored.get(one.topic) ?? []), ...planned].map((place) => [place.brokerName, place]),

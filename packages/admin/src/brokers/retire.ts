@@ -119,7 +119,7 @@ async function retireTask(
   const order = await keepKeyOrderOf(admin, name, otherGroups(state, name));
   const steps = [...spreading.steps];
   const moving: Step = {
-    description: `move schedules (now: ${countText(status.schedules ?? 0)})`,
+    description: `move schedules (now: ${countText(status.schedules)})`,
     async run(progress) {
       await schedules.finishBegun(progress);
       await schedules.empty(name, progress);
@@ -334,7 +334,7 @@ async function drain(
     for (;;) {
       await sleep(ports.clock, CHECK_MS);
       const status = await admin.brokers.retirement(name);
-      if (!status.closed || status.timers + (status.schedules ?? 0) > 0) return;
+      if (!status.closed || status.timers + status.schedules > 0) return;
       const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
       losses.note(backlog);
       const pending = pendingText(status, backlog, ignored);
@@ -347,7 +347,7 @@ async function drain(
     await evacuation.moveTimers(progress);
     const status = await admin.brokers.retirement(name);
     requireClosed(name, status);
-    if ((status.schedules ?? 0) > 0) await schedules.empty(name, progress);
+    if (status.schedules > 0) await schedules.empty(name, progress);
     const backlog = await backlogOf(admin, name, [name, ...otherGroups(state, name)]);
     losses.note(backlog);
     const pending = pendingText(status, backlog, ignored);
@@ -387,7 +387,7 @@ function removalStep(scaling: Scaling, name: string, losses: AcceptedLosses): St
           `${listed(unforeseen)} got messages that no consumer group reads, so ${name} was not removed; ` +
             'consume them, or run the command again to give them up',
         );
-      // RocketMQ's tools and the commands of earlier releases take no locks.
+      // RocketMQ's tools take no locks.
       const now = await readScaling(scaling);
       successorOf(now.state, name);
       await requireNoOtherMove(now, name);
@@ -402,7 +402,7 @@ function removalStep(scaling: Scaling, name: string, losses: AcceptedLosses): St
 /** An ignored consumer group may still add retries and dead letters, and a slave may have served fewer letters than there are. */
 export function requireEmpty(
   name: string,
-  { timers, schedules = 0 }: Pick<RetirementStatus, 'timers' | 'schedules'>,
+  { timers, schedules }: Pick<RetirementStatus, 'timers' | 'schedules'>,
   { deadLetters }: Pick<Backlog, 'deadLetters'>,
 ): void {
   if (schedules > 0)
@@ -422,7 +422,7 @@ function requireClosed(name: string, { closed }: RetirementStatus): void {
 
 /** Null if nothing is left. */
 function pendingText(
-  { timers, openTransactions, parkedTransactions, schedules = 0 }: RetirementStatus,
+  { timers, openTransactions, parkedTransactions, schedules }: RetirementStatus,
   { lags }: Backlog,
   ignored: readonly string[],
 ): string | null {
@@ -476,6 +476,6 @@ function keyWarnings(topics: Topics, name: string, { movesDeduplicationKeys }: K
   return [
     movesDeduplicationKeys
       ? `the deduplication keys of ${listed(deduplicating)} move, except those that RocketMQ's remoting producers send to ${name} before they renew their routes`
-      : `the deduplication keys of ${listed(deduplicating)} do not move below cluster version 5: a message that ${name} has stored is stored again if it is sent again`,
+      : `the deduplication keys of ${listed(deduplicating)} do not move among these broker groups: a message that ${name} has stored is stored again if it is sent again`,
   ];
 }

@@ -44,7 +44,7 @@ export function deleteLetters(
   return { ...change, locks: [topicLock(cluster, [topic])], plan };
 }
 
-/** Deletes the topic, which also works on RocketMQ and on earlier releases. */
+/** Deletes the topic, which also works on RocketMQ. */
 export async function deletionOfAll(
   { topics, messages }: Administration,
   group: string,

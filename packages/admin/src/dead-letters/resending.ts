@@ -47,7 +47,7 @@ const COUNTED_AS: Readonly<Record<ResendResult['result'], keyof ResendCounts>> =
   failed: 'failed',
 };
 
-/** The step locks the queues of the letters, in the way in which the commands of earlier releases do. */
+/** The step locks the queues of the letters. */
 export function resendLetters(
   admin: Administration,
   group: string,

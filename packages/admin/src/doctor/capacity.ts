@@ -29,7 +29,7 @@ export function checkCapacity({ brokers, nameServers }: ClusterFacts): Finding[]
     ...brokers.flatMap(({ state, reports }) =>
       findingsOf(
         state.brokerName,
-        reports.flatMap(({ capacities = [] }) => capacities),
+        reports.flatMap(({ capacities }) => capacities),
       ),
     ),
     ...nameServers.flatMap(({ address, capacities = [] }) => findingsOf(address, capacities)),

@@ -34,7 +34,7 @@ export interface ClusterFacts {
   readonly certificates: readonly ServerCertificate[];
   /** What access control has refused. */
   readonly refusals: readonly string[];
-  /** The subjects of questions that failed, other than by access control, the time limit or an earlier release. */
+  /** The subjects of questions that failed, other than by access control, the time limit or a request that RocketMQ does not know. */
   readonly unanswered?: readonly string[];
   /** Whether the time limit has cut questions off. */
   readonly outOfTime: boolean;

@@ -22,9 +22,7 @@ export async function askMissingTopics(
     running.map(({ address }) => asking.ask(['missing-topic'], address, () => ofNameServer(address))),
   );
   // gRPC clients ask a gateway, which asks the brokers.
-  const reported = brokers.flatMap(({ reports }) =>
-    reports.flatMap(({ missingTopics = [] }) => missingTopics),
-  );
+  const reported = brokers.flatMap(({ reports }) => reports.flatMap(({ missingTopics }) => missingTopics));
   const asked = [...told.flatMap((some) => some ?? []), ...reported].sort((a, b) => b.askedMs - a.askedMs);
   if (asked.length === 0) return [];
   const silent = brokers.find(({ state }) => state.master === null);

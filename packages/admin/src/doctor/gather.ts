@@ -173,7 +173,7 @@ async function askBroker(admin: Administration, asking: Asking, state: BrokerSta
       asking.skip(OF_NODES, nodeId, problem === STARTING ? 'it is starting' : 'it does not respond');
       return [];
     }
-    // A node that does not report its links gives no report either.
+    // A broker of RocketMQ reports no links, and gives no report either.
     const checks: readonly Check[] = disconnectedFrom === null ? ['peer-link', ...OF_REPORTS] : OF_REPORTS;
     return (await asking.ask(checks, nodeId, () => reportOf(admin.cluster, nodeId, address))) ?? [];
   });

@@ -12,7 +12,7 @@ interface Wording extends Pick<Finding, 'subject' | 'remedy' | 'command'> {
 /** Who is near the limit for messages that retention must keep. */
 export function checkHeldBytes({ state, reports }: BrokerFacts): Finding[] {
   return reports
-    .flatMap(({ holdings = [] }) => holdings)
+    .flatMap(({ holdings }) => holdings)
     .map((holding): Finding => {
       const { subject, what, atLimit, remedy, command } = wordingOf(holding);
       const isFull = holding.bytes >= holding.bytesMax;

@@ -13,7 +13,7 @@ const MOVE_MS = 600_000;
 /** Sends and consumers that wait because sharding keys have moved to other queues. */
 export function checkMovedKeys({ state, reports }: BrokerFacts): Finding[] {
   return reports
-    .flatMap(({ keyWaits = [] }) => keyWaits)
+    .flatMap(({ keyWaits }) => keyWaits)
     .filter(({ group, waitedMs }) => group !== null || waitedMs >= SWITCH_MS)
     .map((wait) => findingOf(state.brokerName, wait));
 }
@@ -48,7 +48,7 @@ function findingOf(brokerName: string, { topic, group, waitedMs, behind, silent,
 /** Topics whose move into one broker group has not ended. */
 export function checkLeavingTopics({ state, reports }: BrokerFacts): Finding[] {
   return reports
-    .flatMap(({ leavingTopics = [] }) => leavingTopics)
+    .flatMap(({ leavingTopics }) => leavingTopics)
     .map(({ topic, to, waitsFor, waitedMs }) => ({
       check: 'topic-placement',
       subject: topic,

@@ -11,7 +11,7 @@ const TYPO_LETTERS_MAX = 2;
 
 export function checkRefusedSubscriptions(brokers: readonly BrokerFacts[]): Finding[] {
   const refused = brokers
-    .flatMap(({ reports }) => reports.flatMap(({ refusedSubscriptions = [] }) => refusedSubscriptions))
+    .flatMap(({ reports }) => reports.flatMap(({ refusedSubscriptions }) => refusedSubscriptions))
     .sort((a, b) => a.agoMs - b.agoMs);
   return Array.from(
     Map.groupBy(refused, ({ group, topic }) => `${group} ${topic}`).values(),

@@ -23,7 +23,7 @@ export function checkForgottenKeys(broker: BrokerFacts): Finding[] {
 
 function checkShortWindows({ state, reports }: BrokerFacts): Finding[] {
   // A replica that has restarted does not know what it has forgotten.
-  const all = reports.flatMap(({ shortWindows = [] }) => shortWindows).sort((a, b) => a.keptMs - b.keptMs);
+  const all = reports.flatMap(({ shortWindows }) => shortWindows).sort((a, b) => a.keptMs - b.keptMs);
   return [...Map.groupBy(all, ({ topic }) => topic).values()].flatMap((own) =>
     own.slice(0, 1).map(({ topic, windowMs, keptMs }) => ({
       severity: 'warning',

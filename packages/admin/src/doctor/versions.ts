@@ -15,7 +15,7 @@ export function checkVersions({ brokerName, clusterVersion, replicas }: BrokerSt
   }
   const running = members.filter(({ role }) => role !== null);
   const releases = Map.groupBy(running, ({ release, supportedClusterVersion }) => {
-    return `${release ?? 'an earlier release'} (v${supportedClusterVersion ?? 0})`;
+    return `${release ?? 'an unknown release'} (v${supportedClusterVersion ?? 0})`;
   });
   if (releases.size > 1) {
     const cause = `the nodes differ: ${Array.from(releases, ([name, nodes]) => `${name} on ${idsOf(nodes)}`).join('; ')}`;

@@ -51,15 +51,7 @@ async function plan(
   const skipped = waiting === 0 ? '' : `, where it has not consumed ${countOf(waiting, 'message')}`;
   const effect = `${group} forgets its position in ${topic}${skipped}`;
   const drop = (name: string): Promise<unknown> =>
-    cluster
-      .call(name, RequestCode.LEDGERMQ_DROP_FILTER, { group, topic, wholeTopic: 'true' })
-      .catch((error: unknown) => {
-        // Earlier releases can only drop a filter, and miss its expression.
-        if (!String(error).includes('expression is missing')) throw error;
-        throw new UsageError(
-          `${name} runs an earlier release; upgrade the cluster to drop a topic from a group`,
-        );
-      });
+    cluster.call(name, RequestCode.LEDGERMQ_DROP_FILTER, { group, topic, wholeTopic: 'true' });
   return {
     title: `drop the topic ${topic} from ${group}`,
     effect,

@@ -1,5 +1,5 @@
 import {
-  canMoveAmong,
+  arePartners,
   guardStatus,
   GUARD_PATIENCE_MS,
   laggingRisks,
@@ -50,7 +50,7 @@ export async function keepKeyOrder(
   const lost = topics.filter((topic) => !isKept(topic));
   return {
     kept: lost.length === 0,
-    movesDeduplicationKeys: canMoveAmong([...statuses.keys()], [...statuses.values()]),
+    movesDeduplicationKeys: arePartners([...statuses.keys()], [...statuses.values()]),
     warnings: [...(await lagWarnings(cluster, kept)), ...warningsOf(kept, lost)],
     question: topics.some(({ ordered }) => ordered) ? 'Change the queues of ordered topics?' : null,
     around: (steps) =>
@@ -99,11 +99,11 @@ function warningsOf(kept: readonly MovingTopic[], lost: readonly MovingTopic[]):
   return [
     kept.length > 0 &&
       `sharding keys of ${namesOf(kept)} move to other queues. They keep their order with @ledgermq/client and the gRPC SDKs, ` +
-        'but not with producers that choose the queue themselves, as with a MessageQueueSelector or a release before 0.2.0: ' +
+        'but not with producers that choose the queue themselves, as with a MessageQueueSelector: ' +
         'stop those until the consumers have no lag',
     lost.length > 0 &&
       `sharding keys of ${namesOf(lost)} move to other queues, so new messages can overtake older ones: only broker groups of one ` +
-        'cluster with cluster version 4 keep their order. Stop the producers until the consumers have no lag',
+        'LedgerMQ cluster keep their order. Stop the producers until the consumers have no lag',
   ].filter((warning) => warning !== false);
 }
 

@@ -6,7 +6,7 @@ import { BusyError, IncompleteError } from '../errors.ts';
 import type { HeldLock } from '../task/execute.ts';
 import type { Progress } from '../task/task.ts';
 
-/** Asks one broker group or node. Null means that it takes no part, as a release without locks does. */
+/** Asks one broker group or node. Null means that it takes no part, as a broker of RocketMQ does. */
 export type LockServer = (
   holder: string,
   action: 'take' | 'renew' | 'release',

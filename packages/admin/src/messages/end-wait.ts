@@ -131,7 +131,7 @@ async function plan(
 }
 
 /**
- * True also if the broker tells no journey of the message, because its topic was deleted or it runs RocketMQ or release e2a4339b. Then
+ * True also if the broker tells no journey of the message, because its topic was deleted or it runs RocketMQ. Then
  * only its response to the change decides.
  */
 async function mayBeIn(

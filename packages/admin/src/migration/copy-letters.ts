@@ -66,7 +66,7 @@ export async function copyLetters(migration: Migration, progress: Progress): Pro
           progress(`${countText(copied)} of ${countText(total)}`);
         }
         // Only in LedgerMQ can single letters be deleted.
-        if (origin.clusterVersion === 0 && copied < expected) throw tooFew(range);
+        if (origin.isRocketMQ && copied < expected) throw tooFew(range);
         migration.state = withRangeRead(migration.state, range);
       } finally {
         migration.save();

@@ -6,7 +6,6 @@ import {
   priorityFactorOf,
   reservedHours,
   reserveTimeMs,
-  supports,
 } from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import { storedIn } from './account.ts';
@@ -23,7 +22,7 @@ import {
   type Place,
 } from './moves.ts';
 import type { MigrationState } from './state.ts';
-import { endsOf, knowsPriorities, namesIn, type BrokerSurvey, type Survey } from './survey.ts';
+import { endsOf, namesIn, type BrokerSurvey, type Survey } from './survey.ts';
 
 /** A problem stops the migration; a warning is something that the operator must know. */
 export interface Findings {
@@ -80,7 +79,6 @@ export function findingsOf(state: MigrationState, survey: Survey): Findings {
       ...missingFeatures(survey),
       ...setUpProblems(state, survey, moves),
       ...retentionProblems(moves),
-      ...priorityProblems(moves),
       ...both.problems,
     ],
     warnings: [...both.warnings, ...differences(state, survey), ...accessWarnings(survey)],
@@ -133,7 +131,6 @@ function brokersWith(brokers: readonly BrokerSurvey[], flag: string): string[] {
 function setUpProblems(state: MigrationState, survey: Survey, moves: readonly Move[]): string[] {
   const { rocketmq, ledgermq } = survey;
   const named = (brokers: readonly BrokerSurvey[]): string[] => brokers.map(({ name }) => name);
-  const old = ledgermq.brokers.filter((broker) => !supports(broker, 'migration'));
   const sealed = new Map(state.brokerPermissions);
   const closed = ledgermq.brokers.filter((broker) => !isWritable(broker) && !sealed.has(broker.name));
   const inUse = isRouted(ledgermq)
@@ -143,7 +140,10 @@ function setUpProblems(state: MigrationState, survey: Survey, moves: readonly Mo
       );
   const lists = namesIn(rocketmq, ({ settings }) => [settings.get('namesrvAddr') ?? '']);
   return [
-    ...about(named(old), 'upgrade all nodes to this release first'),
+    ...about(
+      named(ledgermq.brokers.filter(({ isRocketMQ }) => isRocketMQ)),
+      'runs RocketMQ, but is registered at the name servers of LedgerMQ',
+    ),
     ...about(named(closed), 'brokerPermission allows no sends'),
     ...about(
       inUse.map(({ topic }) => topic),
@@ -238,16 +238,6 @@ function retentionWarnings({ direction }: MigrationState, moves: readonly Move[]
       'LedgerMQ has these topics already, and keeps their reserve.time',
     ),
   ];
-}
-
-function priorityProblems(moves: readonly Move[]): string[] {
-  const refused = moves.filter(
-    ({ from, to }) => levelsIn(from) > 0 && !to.every(({ broker }) => knowsPriorities(broker)),
-  );
-  return about(
-    refused.map(({ topic }) => topic),
-    'priorities need cluster version 4; upgrade all nodes, and run `ledgermq upgrade finalize`',
-  );
 }
 
 function priorityWarnings({ rocketmq }: Survey, moves: readonly Move[]): string[] {

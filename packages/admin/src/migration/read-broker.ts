@@ -25,7 +25,6 @@ import {
   decodeUserInfos,
   GROUP_TABLE,
   RETIREMENT_STATUS,
-  Since,
 } from '@ledgermq/protocol/internal';
 import { CommandError } from '../errors.ts';
 import { AT_ONCE, succeeded, type Side } from './side.ts';
@@ -47,9 +46,10 @@ export async function readBroker(side: Side, name: string, options: ReadOptions)
   const settings = decodePropertiesText(await broker.body(RequestCode.GET_BROKER_CONFIG));
   const offsets = await broker.offsets();
   const facts = decodeKvTable(await broker.body(RequestCode.GET_BROKER_RUNTIME_INFO));
-  const clusterVersion = facts.has('nodeId') ? Number(facts.get('clusterVersion') ?? 1) : 0;
-  const waiting =
-    clusterVersion > 0 ? waitingInLedgerMQ(facts) : await waitingInRocketMQ(broker, settings, facts, offsets);
+  const isRocketMQ = !facts.has('nodeId');
+  const waiting = isRocketMQ
+    ? await waitingInRocketMQ(broker, settings, facts, offsets)
+    : waitingInLedgerMQ(facts);
   const table = await broker.json(RequestCode.GET_ALL_TOPIC_CONFIG);
   const topics = jsonMembers(table, 'topicConfigTable')
     .filter(([topic]) => !isSystemTopic(topic) && !options.isInternal(topic))
@@ -70,12 +70,11 @@ export async function readBroker(side: Side, name: string, options: ReadOptions)
     AT_ONCE,
     async ([topic]) => [topic, await broker.queues(topic)] as const,
   );
-  const mayHaveUsers =
-    options.thorough && (clusterVersion > 0 || settings.get('authenticationEnabled') === 'true');
+  const mayHaveUsers = options.thorough && (!isRocketMQ || settings.get('authenticationEnabled') === 'true');
   return {
     name,
     settings,
-    clusterVersion,
+    isRocketMQ,
     topics: new Map(topics),
     staticTopics: jsonMembers(table, 'topicQueueMappingDetailMap').map(([topic]) => topic),
     queues: new Map(queues),
@@ -83,10 +82,12 @@ export async function readBroker(side: Side, name: string, options: ReadOptions)
     offsets,
     members: new Map(members.flat()),
     ...waiting,
-    ...(options.thorough && clusterVersion >= Since.jobs && { schedules: await broker.schedules() }),
     ...(options.thorough &&
-      clusterVersion > 0 && { leasing: await broker.leasing(groups.map(({ groupName }) => groupName)) }),
-    ...(mayHaveUsers ? await broker.access(clusterVersion > 0, settings) : { users: null, acls: [] }),
+      !isRocketMQ && {
+        schedules: await broker.schedules(),
+        leasing: await broker.leasing(groups.map(({ groupName }) => groupName)),
+      }),
+    ...(mayHaveUsers ? await broker.access(!isRocketMQ, settings) : { users: null, acls: [] }),
   };
 }
 
@@ -159,7 +160,7 @@ class BrokerReader {
 
   async schedules(): Promise<number> {
     const { extFields } = await this.#side.call(this.#name, RequestCode.LEDGERMQ_GET_RETIREMENT);
-    return RETIREMENT_STATUS.decode(extFields).schedules ?? 0;
+    return RETIREMENT_STATUS.decode(extFields).schedules;
   }
 
   async leasing(groups: readonly string[]): Promise<string[]> {

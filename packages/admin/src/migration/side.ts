@@ -69,7 +69,7 @@ export class Side {
     const before = broker.topics.get(config.topicName);
     const wasDraining = before?.attributes['draining'] === 'true';
     const acceptedSends = wasDraining || can(before?.perm ?? null, TopicPerm.write);
-    const draining = broker.clusterVersion > 0 && acceptedSends && !can(config.perm, TopicPerm.write);
+    const draining = !broker.isRocketMQ && acceptedSends && !can(config.perm, TopicPerm.write);
     const attributes = [
       ...(before === undefined ? Object.entries(config.attributes) : []),
       ...(draining || wasDraining ? [['draining', String(draining)]] : []),
@@ -102,7 +102,7 @@ export class Side {
     const body = encodePropertiesText(new Map([[name, value]]));
     const code = RequestCode.UPDATE_BROKER_CONFIG;
     const replicas = (await this.cluster.info()).brokerAddrTable.get(broker.name)?.brokerAddrs ?? [];
-    for (const [id, address] of broker.clusterVersion > 0 ? [] : replicas) {
+    for (const [id, address] of broker.isRocketMQ ? replicas : []) {
       if (id !== MASTER_ID) succeeded(address, await this.cluster.askServer(address, code, {}, body));
     }
     await this.call(broker.name, code, {}, body);

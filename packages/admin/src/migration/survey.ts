@@ -1,6 +1,6 @@
 import { isSystemGroup, retryTopicOf, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { SubscriptionGroupConfig, TopicConfig } from '@ledgermq/protocol';
-import { Since, type AclInfo, type UserInfo } from '@ledgermq/protocol/internal';
+import type { AclInfo, UserInfo } from '@ledgermq/protocol/internal';
 import type { Direction, MigrationState } from './state.ts';
 
 export type SideName = 'RocketMQ' | 'LedgerMQ';
@@ -30,8 +30,7 @@ export interface Members {
 export interface BrokerSurvey {
   readonly name: string;
   readonly settings: ReadonlyMap<string, string>;
-  /** The cluster version of a LedgerMQ broker; 0 for RocketMQ. */
-  readonly clusterVersion: number;
+  readonly isRocketMQ: boolean;
   /** Those of applications, retries and dead letters, with the permissions that routes show. */
   readonly topics: ReadonlyMap<string, TopicConfig>;
   readonly staticTopics: readonly string[];
@@ -99,8 +98,8 @@ export function isAttached({ settings }: BrokerSurvey): boolean {
 }
 
 /** RocketMQ has them from 5.4, together with this setting. */
-export function knowsPriorities({ clusterVersion, settings }: BrokerSurvey): boolean {
-  return clusterVersion >= Since.jobs || settings.has('priorityOrderAsc');
+export function knowsPriorities({ isRocketMQ, settings }: BrokerSurvey): boolean {
+  return !isRocketMQ || settings.has('priorityOrderAsc');
 }
 
 export interface Reader {

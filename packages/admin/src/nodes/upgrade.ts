@@ -42,7 +42,7 @@ function raise(ports: AdminPorts, brokerName: string): Promise<number> {
     const { address, status, node } = await ports.masterOf(brokerName);
     const { clusterVersion } = status;
     const behind = nodesToUpgrade(status, await ports.statuses());
-    const isRaised = clusterVersion !== undefined && clusterVersion === node.supportedClusterVersion;
+    const isRaised = clusterVersion === node.supportedClusterVersion;
     if (isRaised && !behind.includes(node.nodeId)) return clusterVersion;
     if (behind.length > 0) throw new CommandError(`${brokerName}: upgrade ${behind.join(', ')} first`);
     const { accepted, reason } = await ports.order(address, brokerName, 'upgrade', {});

@@ -85,8 +85,6 @@ function unfitness(own: Member, replaced: boolean): string | null {
   if (own.lastIndex === 0) return `no node that responds has any entry of ${brokerName}; restore a backup`;
   if (votersOf(own).length === 1)
     return `${brokerName} has a single voter, ${own.voters.join()}; \`ledgermq promote\` replaces it`;
-  if (own.lastMessageAt === undefined)
-    return `${id} runs a release without this command: upgrade it first, which needs no master`;
   if (replaced && own.memberState !== 'full')
     return `${brokerName} was recovered before, on a node that does not respond: start that one. If it is lost too, name ${id} with --node`;
   return null;
@@ -94,7 +92,7 @@ function unfitness(own: Member, replaced: boolean): string | null {
 
 /** `own` has the longest log of all members that respond. */
 function risksOf(own: Member, members: readonly Sighting[], replaced: boolean): string[] {
-  const { id, lastIndex, masterHeardAt, lastMessageAt = null } = own;
+  const { id, lastIndex, masterHeardAt, lastMessageAt } = own;
   const heard =
     masterHeardAt === null
       ? 'has heard no master since it started'

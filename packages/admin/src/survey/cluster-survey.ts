@@ -15,7 +15,7 @@ export type KnownCluster = Pick<ClusterView, 'nodes' | 'groups'>;
 type OnFailure = (address: string, error: Error) => void;
 
 /**
- * Empty if no node can tell, as in release e2a4339b.
+ * Empty if no node can tell, as in a cluster of RocketMQ.
  *
  * @param onFailure called for a node that should be able to tell, but does not
  */

@@ -30,7 +30,7 @@ export const STUCK_MS = 60_000;
 
 /**
  * @param topics default: all in which the group has offsets
- * @throws MQBrokerException if a broker cannot tell, such as one of RocketMQ or of release e2a4339b.
+ * @throws MQBrokerException if a broker cannot tell, such as one of RocketMQ.
  */
 export async function groupActivity(
   cluster: Cluster,
@@ -90,7 +90,7 @@ export function isStuck({ stalledMs }: HeldQueue): boolean {
 
 /** Whether the queue has retries, and messages that wait for their keys. */
 export function blocksKeys({ leases }: Pick<HeldQueue, 'leases'>): boolean {
-  return leases !== null && leases.waitingForRetry > 0 && (leases.waitingForKey ?? 0) > 0;
+  return leases !== null && leases.waitingForRetry > 0 && leases.waitingForKey > 0;
 }
 
 /** The queues without those of retries, which every group has. */

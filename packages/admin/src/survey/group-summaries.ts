@@ -13,7 +13,7 @@ export type GroupSummary = BrokerGroupSummary;
 /**
  * All consumer groups of one broker group, in one request for each thousand.
  *
- * @throws MQBrokerException if it cannot tell, such as a broker of RocketMQ or of release e2a4339b.
+ * @throws MQBrokerException if it cannot tell, such as a broker of RocketMQ.
  */
 export async function groupSummariesOn(cluster: Cluster, brokerName: string): Promise<BrokerGroupSummary[]> {
   const found: BrokerGroupSummary[] = [];

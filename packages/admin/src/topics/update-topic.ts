@@ -1,7 +1,7 @@
 import {
   asksForOneGroup,
   brokersOf,
-  canMoveAmong,
+  arePartners,
   featuresOf,
   guardStatus,
   homesOf,
@@ -113,7 +113,7 @@ async function topicPlan(
   const brokers = [...new Set([...brokersOf(places), home ?? []].flat())];
   const open = mayMove ? await withoutRetiring(cluster, brokers) : brokers;
   if (home !== undefined && !open.includes(home)) throw new CommandError(`${home} is retiring`);
-  const canMove = canMoveAmong(
+  const canMove = arePartners(
     brokers,
     await Promise.all(brokers.map((name) => guardStatus(cluster, name, topic))),
   );
@@ -154,7 +154,7 @@ function schedulesStep(
         const left = await schedules.list(topic, leaving);
         if (left.length === 0 || !last) return left.length === 0;
         throw new IncompleteError(
-          `${topic} is moving, but ${listed(brokersOf(left))} still has ${countOf(left.length, 'schedule')} of it; with nodes of 0.3.0, only a Super user can move those`,
+          `${topic} is moving, but ${listed(brokersOf(left))} still has ${countOf(left.length, 'schedule')} of it; run the command again`,
         );
       });
     },

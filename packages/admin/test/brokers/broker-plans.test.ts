@@ -100,9 +100,13 @@ test('a topic depends on the only broker at which it can be written', (t) => {
 });
 
 test('a retiring group is not removed while it has a delayed message or a dead letter', (t) => {
-  t.notThrows(() => requireEmpty('b', { timers: 0 }, { deadLetters: 0 }));
-  t.throws(() => requireEmpty('b', { timers: 1 }, { deadLetters: 0 }), { message: /has 1 delayed message/ });
-  t.throws(() => requireEmpty('b', { timers: 0 }, { deadLetters: 2 }), { message: /2 dead letters/ });
+  t.notThrows(() => requireEmpty('b', { timers: 0, schedules: 0 }, { deadLetters: 0 }));
+  t.throws(() => requireEmpty('b', { timers: 1, schedules: 0 }, { deadLetters: 0 }), {
+    message: /has 1 delayed message/,
+  });
+  t.throws(() => requireEmpty('b', { timers: 0, schedules: 0 }, { deadLetters: 2 }), {
+    message: /2 dead letters/,
+  });
 });
 
 test('a retiring group is not removed while it has a schedule', (t) => {

@@ -62,7 +62,8 @@ function state(
 function reports(nodes: Readonly<Record<string, Partial<MemberReport>>> = {}): MemberReport[] {
   return IDS.map((nodeId) => ({
     ...{ nodeId, time: NOW, clockAheadMs: 0, clockErrorMs: 1, certificates: [], adminAddresses: {} },
-    ...{ clientPortExposed: true, peerPortExposed: false },
+    ...{ clientPortExposed: true, peerPortExposed: false, holdings: [], keyWaits: [], leavingTopics: [] },
+    ...{ shortWindows: [], capacities: [], refusedSubscriptions: [], missingTopics: [] },
     ...nodes['all'],
     ...nodes[nodeId],
     settings: { ...SECURE, ...nodes['all']?.settings, ...nodes[nodeId]?.settings },
@@ -366,6 +367,7 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
           active: true,
           inFlight: 0,
           waitingForRetry: 0,
+          waitingForKey: 0,
           absentFilters: ['pdf'],
           setAside: 9,
           skipsSetAside: true,
@@ -479,13 +481,17 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     /^info idle-members g: 16 of 20 members have no queue, .* topics update T --queues 20$/,
   ],
   '20 members share a queue by leases': [
-    group(20, [{ leases: { active: true, inFlight: 20, waitingForRetry: 0 } }]),
+    group(20, [{ leases: { active: true, inFlight: 20, waitingForRetry: 0, waitingForKey: 0 } }]),
   ],
   'consumers take leases through a proxy': [
-    group(0, [{ lag: 5, holder: null, leases: { active: true, inFlight: 0, waitingForRetry: 5 } }]),
+    group(0, [
+      { lag: 5, holder: null, leases: { active: true, inFlight: 0, waitingForRetry: 5, waitingForKey: 0 } },
+    ]),
   ],
   'nobody takes the retries of leases': [
-    group(0, [{ lag: 5, holder: null, leases: { active: false, inFlight: 0, waitingForRetry: 5 } }]),
+    group(0, [
+      { lag: 5, holder: null, leases: { active: false, inFlight: 0, waitingForRetry: 5, waitingForKey: 0 } },
+    ]),
     /^info no-consumers g/,
   ],
   'the holder of a queue is unknown': [group(2, [{}, { holder: null }])],
@@ -536,7 +542,7 @@ test('a silent address is attributed to the member that has it', (t) => {
   );
 });
 
-test('a question without an answer is a warning, unless an earlier release does not know it', async (t) => {
+test('a question without an answer is a warning, unless RocketMQ does not know it', async (t) => {
   const asking = new Asking(nodeNet.clock, Infinity);
   const refused = (code: number) => () => Promise.reject(refusalBy('a', { code } as RemotingCommand));
   await asking.ask(['clock'], 'n1', refused(ResponseCode.REQUEST_CODE_NOT_SUPPORTED));

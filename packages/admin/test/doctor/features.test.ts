@@ -20,7 +20,11 @@ function place(brokerName: string, attributes: Record<string, string> = {}, queu
 }
 
 function brokerWith(report: Partial<MemberReport>): BrokerFacts {
-  return { state: { brokerName: 'a' } as BrokerState, reports: [report as MemberReport], transactions: null };
+  return {
+    state: { brokerName: 'a' } as BrokerState,
+    reports: [{ shortWindows: [], ...report } as MemberReport],
+    transactions: null,
+  };
 }
 
 test('a topic is reported if it is in more broker groups than its features allow, or differs among them', (t) => {

@@ -45,10 +45,9 @@ function broker(name: string, parts: Partial<BrokerSurvey> = {}): BrokerSurvey {
     members: new Map(),
   };
   const counts = { timers: 0, openTransactions: 0, parkedTransactions: 0 };
-  const clusterVersion = name.startsWith('new') ? 3 : 0;
   return {
     name,
-    clusterVersion,
+    isRocketMQ: !name.startsWith('new'),
     staticTopics: [],
     groups: BILLING,
     users: null,
@@ -377,7 +376,7 @@ test('what would break applications is a problem', (t) => {
   );
   t.regex(problems({ ...orders({ order: true }), ...online({ broadcasting: true }) }), /would skip/);
   t.regex(problems({}, { ...orders(), ...stored('orders', 0, 1) }), /in use in both/);
-  t.regex(problems({}, { clusterVersion: 2 }), /upgrade/);
+  t.regex(problems({}, { isRocketMQ: true }), /runs RocketMQ/);
   t.regex(problems(setting('namesrvAddr', 'a:1;b:1')), /give all of them/);
   t.regex(
     problems(setting('messageDelayLevel', '1s'), setting('messageDelayLevel', '2s')),
@@ -431,8 +430,6 @@ test('the state survives its file, and a command stops when another one has writ
 });
 
 const PRIORITIES = { attributes: { 'message.type': 'PRIORITY' } };
-const current = (name: string, parts: Partial<BrokerSurvey> = {}): BrokerSurvey =>
-  broker(name, { clusterVersion: 4, ...parts });
 const billingWith = (attributes: Record<string, string>): Pick<BrokerSurvey, 'groups'> => ({
   groups: new Map([['billing', { ...defaultSubscriptionGroup('billing'), attributes }]]),
 });
@@ -444,7 +441,7 @@ test('a topic with priorities gets all its levels in each broker group, and a gr
   });
   const survey = surveyOf(
     [old],
-    ['new-a', 'new-b'].map((name) => current(name, { groups: new Map() })),
+    ['new-a', 'new-b'].map((name) => broker(name, { groups: new Map() })),
   );
   const config = { readQueueNums: 3, writeQueueNums: 3, ...PRIORITIES };
   t.like(moveIn(survey).to, [{ config }, { config }]);
@@ -455,16 +452,15 @@ test('a topic with priorities gets all its levels in each broker group, and a gr
   t.deepEqual(findingsOf(remember(START, survey), survey), { problems: [], warnings: [] });
 });
 
-test('the plan names lite topics, and priorities that would be lost or reversed', (t) => {
+test('the plan names lite topics, and priorities that would be reversed', (t) => {
   const findings = (survey: Survey): string => JSON.stringify(findingsOf(remember(START, survey), survey));
   t.regex(
     findings(twoBrokers({ attributes: { 'message.type': 'LITE' } })),
     /"problems":\["orders: LedgerMQ has no lite topics/,
   );
-  t.regex(findings(twoBrokers(PRIORITIES)), /"problems":\["orders: priorities need cluster version 4/);
   const old = broker('old-a', { ...orders(PRIORITIES), settings: new Map([['priorityOrderAsc', 'false']]) });
   t.regex(
-    findings(surveyOf([old], [current('new-a', orders())])),
+    findings(surveyOf([old], [broker('new-a', orders())])),
     /fewer priority levels.*priorityOrderAsc=false/,
   );
 });
@@ -477,7 +473,7 @@ test('a rollback says what it leaves behind, and gives an older RocketMQ no attr
   };
   const survey = surveyOf(
     [broker('old-a', { groups: new Map() })],
-    [current('new-a', { ...ours, schedules: 2 })],
+    [broker('new-a', { ...ours, schedules: 2 })],
   );
   const state = remember({ ...START, direction: 'back' }, survey);
   t.regex(

@@ -18,14 +18,23 @@ const slave: ReplicaStatus = {
   followers: [],
   groupCommitIndex: 100,
   masterHeardAt: 0,
+  lastMessageAt: null,
   inSyncReplicas: 2,
   mode: 'classic-sync',
   stalls: 0,
   longestStallMs: 0,
+  clusterVersion: 7,
+  memberVersions: {},
 };
 
 function node(nodeId: string, change: Partial<ReplicaStatus> = {}): NodeStatus {
-  return { nodeId, heapUsedBytes: 0, groups: [{ ...slave, ...change }] };
+  return {
+    nodeId,
+    heapUsedBytes: 0,
+    release: '0.6.0',
+    supportedClusterVersion: 7,
+    groups: [{ ...slave, ...change }],
+  };
 }
 
 function risks(plan: PromotionPlan): string {

@@ -25,10 +25,18 @@ const follower: ReplicaStatus = {
   mode: 'raft',
   stalls: 0,
   longestStallMs: 0,
+  clusterVersion: 7,
+  memberVersions: {},
 };
 
 function node(nodeId: string, change: Partial<ReplicaStatus> = {}): NodeStatus {
-  return { nodeId, heapUsedBytes: 0, groups: [{ ...follower, ...change }] };
+  return {
+    nodeId,
+    heapUsedBytes: 0,
+    release: '0.6.0',
+    supportedClusterVersion: 7,
+    groups: [{ ...follower, ...change }],
+  };
 }
 
 /** The kind of the plan, and its survivor and risks or its reason. */
@@ -50,7 +58,7 @@ test('the plan says where the log ends, and what is missing or uncommitted', (t)
 test('a master or a majority that responds prevents a recovery', (t) => {
   t.regex(planned([node('n1', { role: 'leader' })]), /^healthy: n1 is master/);
   t.regex(planned([node('n1'), node('n3')]), /^healthy: a majority/);
-  const opening = { nodeId: 'n1', heapUsedBytes: 0, groups: [], started: false };
+  const opening = { ...node('n1'), groups: [], started: false };
   t.regex(planned([opening, node('n3')]), /^refused: n1 is still opening/);
 });
 
@@ -84,11 +92,8 @@ test('a fenced member replaces the survivor only if the operator names it', (t) 
   t.regex(planned(fenced, 'n1'), /^recovery n1: .*all that was sent since is given up/);
 });
 
-test('a fixed master and a node of an earlier release are refused with the remedy', (t) => {
+test('a fixed master is refused with the remedy', (t) => {
   t.regex(planned([node('n2', { voters: ['n1'], learners: ['n2'] })]), /ledgermq promote/);
-  const earlier = { ...follower };
-  delete earlier.lastMessageAt;
-  t.regex(planned([{ nodeId: 'n3', heapUsedBytes: 0, groups: [earlier] }]), /upgrade it first/);
 });
 
 test('a group whose majority has hung disks is not called healthy', (t) => {

@@ -1,7 +1,6 @@
 import {
   createRequest,
   decodeClusterInfo,
-  decodeKvTable,
   RequestCode,
   ResponseCode,
   type RemotingCommand,
@@ -74,31 +73,20 @@ async function replicasAt(
 ): Promise<ReadonlyMap<number, string>> {
   const command = createRequest(RequestCode.GET_BROKER_CLUSTER_INFO, {});
   const answer = await ask(() => connectNamesrv(node, namesrv, () => undefined), command);
-  const { brokerAddrTable } = answer === null ? { brokerAddrTable: null } : decodeClusterInfo(answer.body);
-  return brokerAddrTable?.get(brokerName)?.brokerAddrs ?? new Map<number, string>();
+  if (answer?.code !== ResponseCode.SUCCESS) return new Map();
+  return decodeClusterInfo(answer.body).brokerAddrTable.get(brokerName)?.brokerAddrs ?? new Map();
 }
 
 async function stateAt(node: NodeParts, address: string): Promise<RegisteredReplica['state']> {
-  const table = await factsAt(node, address);
-  if (table === null) return null;
-  // A RocketMQ broker reports none of these fields and cannot be a member.
-  return {
-    nodeId: table.get('nodeId') ?? '',
-    lastIndex: Number(table.get('raftLastIndex') ?? 0),
-    isMaster: table.get('raftRole') === 'leader',
-  };
-}
-
-/** The first request needs no user. Earlier releases answer only the second with these facts. */
-async function factsAt(node: NodeParts, address: string): Promise<ReadonlyMap<string, string> | null> {
-  const open = (): Promise<Connection> => connectReplica(node, address);
-  const watched = await ask(
-    open,
-    createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, { [ASKS_FOR_LOG]: 'true' }),
-  );
-  if (watched?.extFields['nodeId'] !== undefined) return new Map(Object.entries(watched.extFields));
-  const answer = await ask(open, createRequest(RequestCode.GET_BROKER_RUNTIME_INFO, {}));
-  return answer === null ? null : decodeKvTable(answer.body);
+  // This request needs no user.
+  const request = createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, { [ASKS_FOR_LOG]: 'true' });
+  const answer = await ask(() => connectReplica(node, address), request);
+  // A RocketMQ broker does not know it, and cannot be a member.
+  if (answer?.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
+    return { nodeId: '', lastIndex: 0, isMaster: false };
+  const { nodeId, raftLastIndex, raftRole } = answer?.extFields ?? {};
+  if (nodeId === undefined) return null;
+  return { nodeId, lastIndex: Number(raftLastIndex), isMaster: raftRole === 'leader' };
 }
 
 function connectReplica({ connectionOptions, net }: NodeParts, address: string): Promise<Connection> {
@@ -108,7 +96,7 @@ function connectReplica({ connectionOptions, net }: NodeParts, address: string):
   return connect(target.host, target.port, connectionOptions, handler, REQUEST_MS_MAX, null, net);
 }
 
-/** Null without a successful response. */
+/** Null without a response. */
 async function ask(
   open: () => Promise<Pick<Connection, 'request' | 'close'>>,
   command: RemotingCommand,
@@ -116,8 +104,7 @@ async function ask(
   try {
     const connection = await open();
     try {
-      const answer = await connection.request(command, REQUEST_MS_MAX);
-      return answer.code === ResponseCode.SUCCESS ? answer : null;
+      return await connection.request(command, REQUEST_MS_MAX);
     } finally {
       connection.close();
     }

@@ -179,7 +179,6 @@ export class GroupServer {
       pendingBytes: () => group.proposer.pendingBytes,
       memoryUsage: (unreadBytes) => backlog.usage(this.backlogBytes, unreadBytes),
       waitMs: config.waitTimeMillsInSendQueue,
-      hasSilentGateway: () => masterWatches.hasSilentGateway,
       counters: service.counters,
       clock,
       logger,

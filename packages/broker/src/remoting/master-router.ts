@@ -23,7 +23,6 @@ import { ClosedClientNotifier } from './closed-client-notifier.ts';
 import { ForwardedRequests, type Forwarded } from './forwarded-requests.ts';
 import type { MasterClient } from './master-client.ts';
 import type { MasterRequest } from './master-request.ts';
-import { RelayConfirmer } from './relay-confirmer.ts';
 
 export interface MasterRouterOptions {
   /** Maximum time for which a proposal waits for a master after its arrival, ms. */
@@ -72,7 +71,6 @@ export class MasterRouter {
   readonly #clock: Clock;
   readonly #options: MasterRouterOptions;
   readonly #closedClients: ClosedClientNotifier;
-  readonly #confirmer: RelayConfirmer;
   readonly #forwarded: ForwardedRequests;
   /** Called when no more proposals are being forwarded. */
   #onSettled: (() => void) | null = null;
@@ -92,7 +90,6 @@ export class MasterRouter {
     this.#clock = clock;
     this.#options = options;
     this.#forwarded = new ForwardedRequests(clock, options.forwardedPullsMax);
-    this.#confirmer = new RelayConfirmer(client, clock);
     this.#closedClients = new ClosedClientNotifier(client, clock, () => this.#masterElsewhere());
   }
 
@@ -136,7 +133,6 @@ export class MasterRouter {
   /** Tries all waiting requests again, in order of arrival. */
   leadershipChanged(): void {
     this.#leadershipNow = this.#leadership.current();
-    this.#confirmer.masterChanged();
     if (this.#leadershipNow.leader !== null) this.#forwarded.abortElsewhere(this.leaderAddress());
     this.#parked.sort((a, b) => a.request.context.sequence - b.request.context.sequence);
     this.#retry(() => true);
@@ -277,8 +273,6 @@ export class MasterRouter {
         (response) => {
           this.#forwardEnded(forwarded);
           this.#forwardAnswered(request, response, deadline);
-          if (request.need === 'proposals' && !context.oneway && response.extFields[NOT_LEADER] === undefined)
-            this.#confirmer.passedOn(address);
           this.#checkSettled();
         },
         (error: unknown) => {

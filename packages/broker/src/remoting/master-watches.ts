@@ -11,8 +11,6 @@ const WATCHES_MAX = 1_000;
 
 interface Watch {
   readonly context: RequestContext;
-  /** The requester is a gateway that does not set `HELD_BACK_FLAG`. */
-  readonly isSilent: boolean;
   /** The state that the requester knows, in the form of `textOf`. */
   readonly known: string;
   /** A fresh challenge for a gateway that has the cluster secret, otherwise null. */
@@ -52,27 +50,15 @@ export class MasterWatches {
     this.#sendWaitMs = sendWaitMs;
   }
 
-  /** Whether a gateway of an earlier release is connected, which holds back sends without saying so. */
-  get hasSilentGateway(): boolean {
-    for (const { isSilent, context } of this.#watches) if (isSilent && !context.abandoned) return true;
-    return false;
-  }
-
   watch(
     context: RequestContext,
-    { term = '', leading = '', greeting = '', [SEND_WAIT_FIELD]: sendWait }: ExtFields,
+    { term = '', leading = '', greeting = '' }: ExtFields,
     gateways?: ClusterProofs['gateways'],
   ): void {
     const known = `${term} ${leading}`;
     const newChallenge = (): string | null =>
       greeting === '' ? null : (gateways?.challengeFor(greeting) ?? null);
-    const watch: Watch = {
-      context,
-      known,
-      newChallenge,
-      timer: null,
-      isSilent: term !== '' && sendWait === undefined,
-    };
+    const watch: Watch = { context, known, newChallenge, timer: null };
     if (known !== textOf(this.#current()) || this.#stopped) {
       this.#answer(watch);
       return;

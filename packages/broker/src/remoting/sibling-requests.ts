@@ -55,18 +55,10 @@ export class SiblingRequests implements SiblingGroups {
 
   async #readGroups(address: string): Promise<SubscriptionGroupConfig[]> {
     const rows: SubscriptionGroupConfig[] = [];
-    let code: number = RequestCode.LEDGERMQ_INHERIT_GROUPS;
     for (let dataVersion: DataVersion | null = null; ;) {
       const header = encodePageRequest(GROUP_TABLE, { from: rows.length, countMax: null, dataVersion });
-      const response = await this.#client.forward(address, createRequest(code, header), TIMEOUT_MS);
-      if (
-        response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED &&
-        code === RequestCode.LEDGERMQ_INHERIT_GROUPS
-      ) {
-        // An earlier release answers this one, unless it has access control.
-        code = RequestCode.GET_ALL_SUBSCRIPTIONGROUP_CONFIG;
-        continue;
-      }
+      const request = createRequest(RequestCode.LEDGERMQ_INHERIT_GROUPS, header);
+      const response = await this.#client.forward(address, request, TIMEOUT_MS);
       if (response.code !== ResponseCode.SUCCESS)
         throw new Error(`${address} refuses: ${response.remark ?? response.code}`);
       const page = decodePage(GROUP_TABLE, response.extFields, response.body);

@@ -377,14 +377,14 @@ test('no-evidence: a retry over another connection is stored again while the fir
   t.is(await served.send(served.connect('n1'), KEYED), 1);
 });
 
-test('a node stops confirming responses when its master needs no confirmations', async (t) => {
+test('a node forwards each send once, and nothing besides', async (t) => {
   const served = await ServedCluster.start();
   const client = served.connect('n2');
   for (let i = 0; i < 3; i += 1) {
     await served.send(client, KEYED);
     await served.cluster.pass(100);
   }
-  t.is(served.forwarded, 3 + 1);
+  t.is(served.forwarded, 3);
 });
 
 test('at cluster version 5 the log has neither stamps nor claims, so only the same master recognises a retry', async (t) => {

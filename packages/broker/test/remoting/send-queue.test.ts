@@ -39,7 +39,6 @@ class Master {
   syncMs: (bytes: number) => number;
   memoryBytes = 128 * MIB;
   stored = 0;
-  hasSilentGateway = false;
   readonly #group = { faults: new MemoryGroup().faults, proposalCount: 0, appliedEnd: 0 };
   #syncing = false;
 
@@ -52,7 +51,6 @@ class Master {
       pendingBytes,
       memoryUsage,
       waitMs,
-      hasSilentGateway: () => this.hasSilentGateway,
       logger: silentLogger,
     });
   }
@@ -243,14 +241,12 @@ test('an import survives a pause of its own, and one of the disk', (t) => {
   t.is(count(client, 'stored'), 4_000);
 });
 
-for (const [cause, options, prepare] of [
-  ['a gateway holds back more', { flag: HELD_BACK_FLAG }, () => undefined],
-  ['a gateway of an earlier release may do so', {}, (master: Master) => (master.hasSilentGateway = true)],
-  ['they are those of a Go client', { language: 'GO' }, () => undefined],
+for (const [cause, options] of [
+  ['a gateway holds back more', { flag: HELD_BACK_FLAG }],
+  ['they are those of a Go client', { language: 'GO' }],
 ] as const) {
   test(`a constant number of pending sends is refused in time if ${cause}`, (t) => {
     const [master, client] = [new Master(SLOW_DISK), new Client()];
-    prepare(master);
     master.run(8_000, () => topUp(master, client, 1_000, Infinity, options));
     t.true(slowest(client) < 3_000, `${slowest(client)}`);
   });

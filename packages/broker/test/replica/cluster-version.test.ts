@@ -54,7 +54,7 @@ async function mixedGroup(
     const note = Buffer.from(message.note);
     note.writeUInt16BE(supported, VERSION_AT);
     Object.assign(message, {
-      note: supported === ClusterVersion.LOWEST ? note.subarray(0, VERSION_AT) : note,
+      note,
     });
   };
   for (const { id } of members) await cluster.open(id);

@@ -50,7 +50,7 @@ export function localStateOf(
       .sort((a, b) => b.term - a.term);
     const isLocal = ids.some((id) => nodes.includes(id));
     const supportedBy = (id: string): number =>
-      statuses.get(id)?.supportedClusterVersion ?? witness?.memberVersions?.[id] ?? 0;
+      statuses.get(id)?.supportedClusterVersion ?? witness?.memberVersions[id] ?? 0;
     const mayUpgrade = ids.every((id) => supportedBy(id) > (witness?.clusterVersion ?? Infinity));
     return { brokerName, advertisedAddress, members: ids, isLocal, replicas, witness, mayUpgrade };
   });

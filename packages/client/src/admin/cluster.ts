@@ -213,7 +213,7 @@ export class Cluster implements Disposable {
     if (await this.#isRocketMQ4(brokerName)) throw notPossible(notInRocketMQ4(brokerName, feature));
   }
 
-  /** The nodes and groups that a broker knows, which needs no permission. Null for RocketMQ and for release e2a4339b. */
+  /** The nodes and groups that a broker knows, which needs no permission. Null for RocketMQ. */
   async viewOf(brokerName: string): Promise<ClusterView | null> {
     // RocketMQ 4.x is recognised without a request that it does not know.
     if (await this.#isRocketMQ4(brokerName)) return null;

@@ -69,7 +69,5 @@ export function isUnknownRequest(error: unknown): boolean {
 
 /** Why a question was not answered, for an operator. */
 export function problemOf(error: unknown): string {
-  return isUnknownRequest(error)
-    ? 'it runs an earlier release, which does not report this'
-    : asError(error).message;
+  return isUnknownRequest(error) ? 'it runs RocketMQ, which does not report this' : asError(error).message;
 }

@@ -43,7 +43,7 @@ export function failureOfResult(result: unknown): Failure | null {
 
 export function failureOfError(error: unknown): Failure {
   const isBadBody = error instanceof MQError && error.code === 'ERR_MQ_BAD_BODY';
-  // An earlier release of this package may have created it.
+  // Another copy of this package may have created it.
   const hasItsName = isError(error) && error.name === 'UnrecoverableError';
   const final = isBadBody || hasItsName || error instanceof UnrecoverableError;
   return { error, retryAfterMs: null, final };

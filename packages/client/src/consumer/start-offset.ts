@@ -97,7 +97,7 @@ export function findOffsetAt(
 }
 
 /**
- * The offset of the first message that was stored within this time, by the broker's own clock. Brokers of RocketMQ and of release 0.4.0
+ * The offset of the first message that was stored within this time, by the broker's own clock. Brokers of RocketMQ
  * return the first offset of the queue.
  */
 export function findOffsetAgo(requests: BrokerRequests, queue: MessageQueue, ms: number): Promise<number> {

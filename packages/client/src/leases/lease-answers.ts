@@ -19,7 +19,7 @@ export function refusalOf(brokerName: string, response: RemotingCommand): MQErro
   if (code !== ResponseCode.REQUEST_CODE_NOT_SUPPORTED && code !== ResponseCode.VERSION_NOT_SUPPORTED)
     return unexpectedAnswer(response);
   const text =
-    `${brokerName} has no leases, which Worker and SimpleConsumer need: upgrade all nodes and run \`ledgermq upgrade finalize\`, ` +
-    'or use Consumer, which works with every LedgerMQ and RocketMQ broker';
+    `${brokerName} has no leases, which Worker and SimpleConsumer need: it runs RocketMQ, or its upgrade awaits \`ledgermq upgrade finalize\`; ` +
+    'use Consumer, which works with every LedgerMQ and RocketMQ broker';
   return new MQClientException('ERR_MQ_NOT_SUPPORTED', text, { outcome: 'rejected', responseCode: code });
 }

@@ -222,7 +222,7 @@ export class LeaseSource {
    */
   async setStandby(standby: boolean): Promise<boolean> {
     const { core, newAttemptId, startOf } = this.#ports;
-    // A broker without standby takes this for a check, which stores where a new group starts.
+    // To the broker this is also a check, which stores where a new group starts.
     const start = await startOf(this.topic);
     if (start === null) return false;
     const command = this.#command({ count: 0, waitMs: 0, attemptId: newAttemptId(), start, standby });

@@ -23,8 +23,8 @@ const SILENT_MS = 3_000;
 const PROBE_MS = 10_000;
 
 /**
- * What a probe has shown of a master. A master of an earlier release is `responsive`, because it does not say
- * whether it can write.
+ * What a probe has shown of a master. It is `responsive` if it does not say whether it can write, as when it refuses
+ * the probe or runs RocketMQ.
  */
 type MasterState = 'healthy' | 'responsive' | 'slow' | 'silent';
 

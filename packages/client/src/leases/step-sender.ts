@@ -43,10 +43,6 @@ const REQUEST_BYTES_MAX = 1024 * 1024;
 /** The encoding of outputs, which is that of a producer with default options. */
 const ENCODING = { maxMessageSize: MAX_MESSAGE_SIZE, compressOver: 4_096 };
 const PASSING: readonly number[] = [ResponseCode.SYSTEM_BUSY, ResponseCode.SERVICE_NOT_AVAILABLE];
-const TOO_OLD: readonly number[] = [
-  ResponseCode.REQUEST_CODE_NOT_SUPPORTED,
-  ResponseCode.VERSION_NOT_SUPPORTED,
-];
 
 /**
  * Sends steps. A step is the acknowledgement of a message together with the outputs that its handler has
@@ -169,7 +165,7 @@ export class StepSender {
     );
     const response = await this.#ports.core.requests.request(queue.brokerName, command, PERSISTENT);
     if (response.code === ResponseCode.SUCCESS) return decodeStepResults(response.body, batch.length);
-    if (!TOO_OLD.includes(response.code)) throw unexpectedAnswer(response);
+    if (response.code !== ResponseCode.VERSION_NOT_SUPPORTED) throw unexpectedAnswer(response);
     const text = `${queue.brokerName} cannot store what handlers emit: upgrade all nodes and run \`ledgermq upgrade finalize\``;
     throw new MQClientException('ERR_MQ_NOT_SUPPORTED', text, {
       outcome: 'rejected',
@@ -182,7 +178,11 @@ export class StepSender {
 export function causeOfStep(error: Error): FailureCause | null {
   if (!(error instanceof MQError)) return null;
   const code = error.responseCode ?? -1;
-  if (error.code === 'ERR_MQ_NO_ROUTE' || code === ResponseCode.TOPIC_NOT_EXIST || TOO_OLD.includes(code))
+  if (
+    error.code === 'ERR_MQ_NO_ROUTE' ||
+    code === ResponseCode.TOPIC_NOT_EXIST ||
+    code === ResponseCode.VERSION_NOT_SUPPORTED
+  )
     return 'transient';
   return isTransient(error) || error.outcome === 'unknown' ? 'outage' : null;
 }

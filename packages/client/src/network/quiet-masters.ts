@@ -117,8 +117,7 @@ export class QuietMasters {
     if (response === null && !isSilent()) return;
     const { leading, [MASTERLESS_FIELD]: masterlessMs } = response?.extFields ?? {};
     if (leading === 'false') {
-      // A node of release 0.4.0 does not tell since when.
-      onDoubt(address, Number(masterlessMs) >= 0 ? clock.monotonic() - Number(masterlessMs) : servedAt);
+      onDoubt(address, clock.monotonic() - Number(masterlessMs));
     } else if (leading === undefined) {
       onDoubt(address, Math.min(sentAt, servedAt + TRUSTED_MS));
     }

@@ -190,7 +190,7 @@ export class Sender {
       isStopped: () => stopped.aborted,
       nameServers: this.core.nameServers,
       keyIgnored: (brokerName) => {
-        const text = 'a broker ignores deduplication keys: it is RocketMQ, or a release before 0.2.0';
+        const text = 'a broker ignores deduplication keys: it is RocketMQ';
         if (!this.#warnedOfDeduplicationKey) this.config.logger.warn({ brokerName }, text);
         this.#warnedOfDeduplicationKey = true;
       },

@@ -14,7 +14,7 @@ const COPY: MessageCopy = {
   ...{ place: 'topic', id: 'A1', address: 100, queueId: 0, queueOffset: 5, storedAt: 1, failures: 0 },
   ...{ originId: null, resent: false, failure: null, removed: null, wait: null, reading: READING },
 };
-const OLD = { source: 'broker-b', reason: 'it runs an earlier release, which does not report this' };
+const OLD = { source: 'broker-b', reason: 'it runs RocketMQ, which does not report this' };
 
 function journey(copies: readonly Partial<MessageCopy>[], more: Partial<BrokerJourney> = {}): BrokerJourney {
   return {

@@ -110,7 +110,7 @@ test('a change waits for a schedule that is moving', async (t) => {
   t.is(group.count(PUT), 2);
 });
 
-test('a broker of an earlier release has no schedules, and says what to do', async (t) => {
+test('a broker of RocketMQ has no schedules, and says what to do', async (t) => {
   const { namesrvAddr } = await startFakeCluster(t, { topics: { ticks: 1 } });
   await using admin = new Admin({ namesrvAddr });
   t.deepEqual(await admin.schedules(), []);

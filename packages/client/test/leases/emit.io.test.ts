@@ -241,7 +241,7 @@ test('a refused output fails the attempt, and the rest of the run goes back', as
   t.regex(logger.lines.join(), /an output was refused: too large/);
 });
 
-test('an output whose topic is missing is a release, which a broker of 0.3.0 does not count', async (t) => {
+test('an output whose topic is missing is a release', async (t) => {
   const answer = (): StepResult => ({ code: ResponseCode.TOPIC_NOT_EXIST, remark: 'no queues here' });
   const { start, settled, logger } = await world(t, { answer });
   await start((_, { emit }) => emit({ ...output, topic: 'missing' }));
@@ -250,7 +250,7 @@ test('an output whose topic is missing is a release, which a broker of 0.3.0 doe
 });
 
 test('a broker without steps costs the message no attempt', async (t) => {
-  const answer = (): Intervention => ({ type: 'answer', code: ResponseCode.REQUEST_CODE_NOT_SUPPORTED });
+  const answer = (): Intervention => ({ type: 'answer', code: ResponseCode.VERSION_NOT_SUPPORTED });
   const { start, settled, logger } = await world(t, { count: 2, isRun: true, answer });
   await start((_, { emit }) => emit(output));
   t.deepEqual(await settled(2), ['release 0', 'release 1']);

@@ -33,7 +33,7 @@ test('a broker group is told once about all waiting requests, and a single one i
   t.deepEqual(sent, ['a on', 'b cancel', 'a off']);
 });
 
-test('requests are cancelled if their broker does not confirm the standby, as in release 0.4.0', async (t) => {
+test('requests are cancelled if their broker does not confirm the standby', async (t) => {
   const sent: string[] = [];
   const standby = new Standby();
   standby.begin(sourcesIn(['a', 'a'], false, sent));

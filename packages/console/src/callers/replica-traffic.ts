@@ -71,7 +71,5 @@ async function brokerGroupsKnownTo(cluster: Servers, address: string): Promise<s
 
 function reasonOf(brokerName: string, response: RemotingCommand | undefined): string {
   if (response === undefined) return 'no replica responds';
-  return response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED
-    ? 'its nodes run an earlier release, which keeps no history'
-    : problemOf(refusalBy(brokerName, response));
+  return problemOf(refusalBy(brokerName, response));
 }

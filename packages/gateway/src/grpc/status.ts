@@ -81,10 +81,6 @@ const CODES: ReadonlyMap<number, Code> = new Map<number, Code>([
 export function statusOf(response: RemotingCommand): Status {
   const { code, remark } = response;
   if (code === ResponseCode.SUCCESS) return OK;
-  if (code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED) {
-    const message = 'the master runs a release that does not serve gRPC clients: upgrade all nodes';
-    return { code: Code.VERSION_UNSUPPORTED, message };
-  }
   const message = remark ?? `the broker responded with code ${code}`;
   if (isUnknownOutcome(remark)) return { code: Code.PROXY_TIMEOUT, message };
   if (decodeAccessRefusal(response)?.kind === 'identity') return { code: Code.UNAUTHORIZED, message };

@@ -6,8 +6,8 @@ import { writeProxyHeader, type ProxiedConnection } from '@ledgermq/protocol/net
 export type HeaderWriter = (client: ProxiedConnection) => Buffer;
 
 /**
- * The kind of header that a node accepts, by its response to LEDGERMQ_WATCH_MASTER; null if it accepts none. A node of e2a4339b,
- * or one with another secret, gives no challenge.
+ * The kind of header that a node accepts, by its response to LEDGERMQ_WATCH_MASTER; null if it accepts none. A node without the
+ * same secret gives no challenge.
  */
 export function headerWriterFor(
   { challenge, proxyProtocol }: Readonly<Record<string, string>>,

@@ -15,7 +15,7 @@ import { headerWriterFor, type HeaderWriter } from './client-address.ts';
 export interface MemberRole {
   readonly leading: boolean;
   readonly term: number;
-  /** Its `waitTimeMillsInSendQueue`; 0 for an earlier release. */
+  /** Its `waitTimeMillsInSendQueue`. */
   readonly sendWaitMs: number;
   /** Null if it accepts no PROXY header from this gateway. */
   readonly writeHeader: HeaderWriter | null;
@@ -141,7 +141,7 @@ export class MemberWatch {
       if (code !== ResponseCode.SUCCESS) return disconnect();
       const { term = '0', leading = 'false' } = extFields;
       const writeHeader = headerWriterFor(extFields, this.#secret);
-      const sendWaitMs = Number(extFields[SEND_WAIT_FIELD] ?? 0);
+      const sendWaitMs = Number(extFields[SEND_WAIT_FIELD]);
       this.#learn({ term: Number(term), leading: leading === 'true', sendWaitMs, writeHeader });
       this.#ask(connection, { term, leading, [SEND_WAIT_FIELD]: String(sendWaitMs) });
     }, disconnect);

@@ -26,7 +26,7 @@ export interface BrokerRegistration {
   readonly raftTerm: number | null;
   /** The restore from which its data comes. Absent if there was none, or if it has no data yet. */
   readonly restoreId?: string | undefined;
-  /** See `ACTIVE_GROUPS`. Absent for RocketMQ and for releases up to 383c0dd2. */
+  /** See `ACTIVE_GROUPS`. Absent for RocketMQ. */
   readonly activeGroups?: string | undefined;
   /** See `TOPIC_DIGESTS`. */
   readonly topicDigests?: string | undefined;

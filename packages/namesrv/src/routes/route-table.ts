@@ -538,7 +538,7 @@ export class RouteTable {
     this.#brokers.delete(broker.brokerName);
     broker.gone = true;
     const { brokerName, cluster, writable } = broker;
-    // Nothing would tell whether a broker of RocketMQ or of an earlier release is to return.
+    // Nothing would tell whether a broker of RocketMQ is to return.
     const { activeGroups = '', restoreId } = registrant;
     if (broker.routed && activeGroups !== '')
       this.absent.remember({

@@ -1,5 +1,5 @@
 // Bits 10 to 17 of the `flag` of a send count its earlier attempts, if one of them may still arrive. No signature covers them, and
-// RocketMQ and earlier releases ignore them.
+// RocketMQ ignores them.
 
 const SHIFT = 10;
 const ATTEMPTS_MAX = 0xff;

@@ -23,6 +23,6 @@ export function isExecuted(code: number): boolean {
   );
 }
 
-/** Why a master has not executed a request with `CommandFlag.repeated`. Clients recognise this text, which earlier releases have too. */
+/** Why a master has not executed a request with `CommandFlag.repeated`. Clients recognise this text. */
 export const NOT_REPEATABLE =
   'the response to an earlier attempt was lost, and this request cannot be repeated safely';

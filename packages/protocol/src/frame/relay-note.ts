@@ -19,7 +19,7 @@ const FAILED_MAX = 256;
 /** Clients retry at once after an error response, a few times. */
 const FAILED_MS = 15_000;
 
-/** The note is the remark of the request, which no signature covers and earlier releases ignore. */
+/** The note is the remark of the request, which no signature covers. */
 export function withRelayNote(
   command: RemotingCommand,
   failed: readonly number[],

@@ -14,7 +14,7 @@ export const shape = {
     (other: Shape): Shape =>
     (value) =>
       value === null || other(value),
-  /** For a field that earlier releases lack. */
+  /** For a field that may be absent. */
   optional:
     (other: Shape): Shape =>
     (value) =>

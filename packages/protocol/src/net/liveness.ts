@@ -32,7 +32,7 @@ export const GROUP_LIVENESS_MS = 2_000;
 export const REMOTE_LIVENESS_MS = 5_000;
 /** The longest time between two requests with which an idle consumer checks a master, ms. They make pings needless on their whole way. */
 export const CHECK_INTERVAL_MS = 4_000;
-/** In the response to LEDGERMQ_WATCH_MASTER: for how long the replica has known no master, ms. 0 if it knows one. Missing in release 0.4.0. */
+/** In the response to LEDGERMQ_WATCH_MASTER: for how long the replica has known no master, ms. 0 if it knows one. */
 export const MASTERLESS_FIELD = 'masterlessMs';
 /** One answer proves nothing: a peer that wakes from a stall may read the probe first. */
 export const ANSWERS_MIN = 2;

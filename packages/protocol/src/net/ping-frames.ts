@@ -2,8 +2,8 @@ import { createResponse, encodeCommand } from '../frame/command.ts';
 import { FRAME_PREFIX_BYTES, type Frame } from '../frame/frame.ts';
 
 /*
- * The side that opened a connection sends pings, and the server sends pongs. Both look like a response to no request, which RocketMQ and
- * release 0.3.0 discard before they check any permission.
+ * The side that opened a connection sends pings, and the server sends pongs. Both look like a response to no request, which RocketMQ
+ * discards before it checks any permission.
  *
  * The body of a ping is the token of its connection, and then those of connections that the sender has abandoned. The body of a pong is a
  * u32: the number of pings up to which the server has started all requests.

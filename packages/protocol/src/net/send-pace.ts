@@ -4,7 +4,7 @@ export const SEND_WAIT_MS: number = 2_000;
 export const SEND_WAIT_ADVICE: string = 'For senders with a long timeout, raise waitTimeMillsInSendQueue';
 /** The size of the sends that may wait for longer because their senders are steady. */
 export const LONG_WAIT_BYTES_MAX: number = 32 * 1024 * 1024;
-/** In the `flag` of a send: a gateway holds back other sends of this client, or knows that its timeout is short. Earlier releases ignore it. */
+/** In the `flag` of a send: a gateway holds back other sends of this client, or knows that its timeout is short. */
 export const HELD_BACK_FLAG: number = 1 << 18;
 /**
  * In LEDGERMQ_WATCH_MASTER. In a response: the replica's `waitTimeMillsInSendQueue`. In a request, with any value: the gateway sets

@@ -309,7 +309,7 @@ function appendRequest(
   const prevTerm = safeInteger(proto.prevTerm);
   const commit = safeInteger(proto.commit);
   const { prevHash } = proto;
-  // Older releases send no hash.
+  // Protobuf decodes an omitted hash as 0.
   return prevHash
     ? { type: 'append-request', from, to, term, prevIndex, prevTerm, prevHash, commit, entries }
     : { type: 'append-request', from, to, term, prevIndex, prevTerm, commit, entries };

@@ -13,7 +13,7 @@ interface Envelope {
   readonly note?: Uint8Array;
   /**
    * The sender's term, if it follows a promotion. It fences a receiver whose own term precedes that promotion; see
-   * `Raft.fence`. Release e2a4339b ignores it, and so does not learn the term.
+   * `Raft.fence`.
    */
   readonly promotedTerm?: number;
 }
@@ -71,7 +71,7 @@ export interface VoteRequest extends Envelope {
 export interface VoteResponse extends Envelope {
   readonly type: 'vote-response';
   readonly granted: boolean;
-  /** The round of the request. Omitted means 0, which releases before 0.5.0 answer to all rounds. */
+  /** The round of the request. Omitted means 0. */
   readonly round?: number;
 }
 
@@ -135,7 +135,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly repairing?: boolean;
   /** True if the sender does not want leadership, for example because its disk is full or slow. Omitted means false. */
   readonly declinesLeadership?: boolean;
-  /** The voters to which the sender has no connection. Omitted means none, or that the sender's release does not report them. */
+  /** The voters to which the sender has no connection. Omitted means none. */
   readonly disconnectedVoters?: readonly string[];
   /** True if the sender's disk hangs. Omitted means false. As with `note`, only the program that hosts the member sets and reads it. */
   readonly diskHangs?: boolean;

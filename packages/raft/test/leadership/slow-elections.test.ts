@@ -62,15 +62,6 @@ for (const [n2, n3] of [
   });
 }
 
-test('a candidate with a slow disk wins with the vote of an earlier release, which names no round', async (t) => {
-  const cluster = await ledByN1(QUICK);
-  cluster.weather.alter = (message) =>
-    message.type === 'vote-response' ? { ...message, round: 0 } : message;
-  cluster.member('n2').mood.saveMs = 1_000;
-  cluster.kill('n1');
-  t.like(await cluster.awaitLeader(1_300), { id: 'n2' });
-});
-
 test('members that vote quickly learn to wait for a slow vote, and the next failover is as quick as ever', async (t) => {
   const cluster = await ledByN1(QUICK, FIVE);
   cluster.member('n4').mood.saveMs = 1_000;

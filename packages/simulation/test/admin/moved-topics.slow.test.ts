@@ -81,7 +81,7 @@ healthy(
   async (t, shop) => {
     await shop.send('orders', 24);
     const members = await pullWithEight(shop, 'billing');
-    // This member divides the queues as those of RocketMQ and of release 0.4.0 do, so all others must too.
+    // This member divides the queues as those of RocketMQ do, so all others must too.
     const mixed = await pullWithEight(shop, 'mixed', {
       allocateMessageQueueStrategy: (...parts: Parameters<typeof allocateQueuesAveragely<MessageQueue>>) =>
         allocateQueuesAveragely(...parts),
@@ -230,7 +230,7 @@ for (const successor of [LEAVER, 'broker-d'])
 
 for (const [name, reopen] of Object.entries<(shop: Shop) => Promise<unknown>>({
   'the undo': ({ admin }) => admin.ensureTopic('orders', UNDO),
-  'a client of 0.3.0': async ({ session: { admin } }) => {
+  'a change of their attributes': async ({ session: { admin } }) => {
     const attributes = { draining: 'false', placement: 'spread', 'moving.to': '' };
     for (const { brokerName, config } of await admin.topics.find('orders'))
       await admin.topics.put([{ brokerName, config: { ...config, attributes } }], Object.keys(attributes));

@@ -101,7 +101,7 @@ test('vote-durable: a pre-vote may contain a future term', (t) => {
 
 /** The note of a heartbeat or its response. */
 function timeNote(deliveryTime: number): Uint8Array {
-  const note = new Uint8Array(32);
+  const note = new Uint8Array(64);
   new DataView(note.buffer).setFloat64(0, deliveryTime);
   return note;
 }

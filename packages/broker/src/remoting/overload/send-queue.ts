@@ -30,8 +30,6 @@ export interface SendQueuePorts {
   readonly memoryUsage: (unreadBytes: number) => number;
   /** The setting `waitTimeMillsInSendQueue`. */
   readonly waitMs: number;
-  /** See `Circumstances`. */
-  readonly hasSilentGateway: () => boolean;
   readonly counters: Pick<MessageCounters, 'sendFailed' | 'sendWaits'>;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info'>;
@@ -155,7 +153,7 @@ export class SendQueue {
       !context.clientWaits &&
       (this.#stopping || this.#ports.memoryUsage(0) >= 2 * USAGE_WITH_RESERVE)
     ) {
-      // Replicas of 0.3.0 may forward more than fits here. The log has its own limit.
+      // No client would learn of a refusal, so it passes the queue. The log has its own limit.
       this.#admit(send, now);
     } else {
       const load = bytes + REQUEST_LOAD;
@@ -290,10 +288,10 @@ export class SendQueue {
   };
 
   readonly #scan = (): void => {
-    const { clock, counters, hasSilentGateway } = this.#ports;
+    const { clock, counters } = this.#ports;
     const now = clock.monotonic();
     const isStalled = now - this.#admittedAt >= SEND_WAIT_MS;
-    this.#senders.judge(now, { isStalled, hasSilentGateway: hasSilentGateway() });
+    this.#senders.judge(now, isStalled);
     const shortMs = this.#shortWaitMs(now);
     const overdue = this.#waiting.takeWhile((one) => this.#isOverdue(one, shortMs, now), REFUSED_PER_SCAN);
     for (const waiter of overdue) {

@@ -35,13 +35,6 @@ export class SenderRecord {
   }
 }
 
-export interface Circumstances {
-  /** The log has admitted nothing for the usual wait. */
-  readonly isStalled: boolean;
-  /** A gateway of an earlier release may hold back sends without saying so. */
-  readonly hasSilentGateway: boolean;
-}
-
 /**
  * Decides whose sends may wait long before the log: those of steady senders, as `SendPace` defines them, within `LONG_WAIT_BYTES_MAX` together.
  *
@@ -86,9 +79,13 @@ export class SteadySenders<Sender> {
     this.#abandonedAt = now;
   }
 
-  /** Renews the verdicts, and forgets the senders that no longer wait. */
-  judge(now: number, circumstances: Circumstances): void {
-    const areAllSteady = qualifies(this.#common, now, circumstances);
+  /**
+   * Renews the verdicts, and forgets the senders that no longer wait.
+   *
+   * @param isStalled whether the log has admitted nothing for the usual wait
+   */
+  judge(now: number, isStalled: boolean): void {
+    const areAllSteady = qualifies(this.#common, now, isStalled);
     let bytes = 0;
     for (const [sender, record] of this.#records) {
       const { pace } = record;
@@ -96,7 +93,7 @@ export class SteadySenders<Sender> {
       else if (now - record.waitedAt >= REMEMBERED_MS) this.#records.delete(sender);
       if (Math.abs(record.since - this.#abandonedAt) < RECONNECT_MS) pace.timedOut();
       const withAll = areAllSteady && (!this.#common.replacesSends || pace.isSteady(now));
-      const alone = pace.isEstablished && qualifies(pace, now, circumstances);
+      const alone = pace.isEstablished && qualifies(pace, now, isStalled);
       record.mayWaitLong = !pace.timesOut && (withAll || alone);
       if (record.mayWaitLong) bytes += record.waitingBytes;
     }
@@ -110,7 +107,6 @@ export class SteadySenders<Sender> {
   }
 }
 
-function qualifies(pace: SendPace, now: number, { isStalled, hasSilentGateway }: Circumstances): boolean {
-  if (hasSilentGateway && pace.replacesSends) return false;
+function qualifies(pace: SendPace, now: number, isStalled: boolean): boolean {
   return pace.isSteady(now) && (!isStalled || pace.hasLongTimeout);
 }

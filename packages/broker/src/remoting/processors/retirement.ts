@@ -30,19 +30,17 @@ export function retirementProcessors({ service, group }: ProcessorParts): Proces
     service.leases.departing,
   );
   return {
-    LEDGERMQ_GET_RETIREMENT: ({ extFields }) => ({
-      extFields: RETIREMENT_STATUS.encode(departures.status(extFields['withSchedules'] === 'true')),
-    }),
+    LEDGERMQ_GET_RETIREMENT: () => ({ extFields: RETIREMENT_STATUS.encode(departures.status()) }),
     LEDGERMQ_CLOSE_BROKER({ extFields }, context) {
       service.leases.handOverFilters();
       perform(departures.setClosed(readBoolean(extFields, 'closed')), answering(context));
     },
-    LEDGERMQ_TAKE_TIMERS({ extFields }, context) {
+    LEDGERMQ_TAKE_TIMERS(_request, context) {
       const settle = answering<Taken>(context, ({ now, timers, records }) => ({
         extFields: TAKEN_TIMERS.encode({ now, timers }),
         body: Buffer.concat(records),
       }));
-      perform(departures.take(context, extFields['withLeases'] === 'true'), settle);
+      perform(departures.take(context), settle);
     },
     LEDGERMQ_FIND_MOVED({ extFields }) {
       const found = MOVED_KEYS.decode(extFields).filter((key) => group.tables.retirement.hasAccepted(key));

@@ -1,5 +1,5 @@
 import type { Clock, Logger, TimerHandle } from '@ledgermq/platform';
-import { ACCEPTS_CHANGES, ALL_TOPICS_NEEDED, MASTER_NODE_ID, ResponseCode } from '@ledgermq/protocol';
+import { ALL_TOPICS_NEEDED, MASTER_NODE_ID, ResponseCode } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
 import { ACCEPTS_PAGES, isOtherClusterRefusal, laterMasterTerm } from '@ledgermq/protocol/internal';
 import type { NamesrvKind, RegisteredState, Registration } from './registration-command.ts';
@@ -35,7 +35,7 @@ export interface NamesrvLinkPorts {
   onProgress(): void;
 }
 
-/** A full name server of release 0.4.0 asks for all topics after every page that does not fit. */
+/** How often one registration begins again because the name server asks for all topics. Then it waits for the periodic one. */
 const RESTARTS_MAX = 2;
 
 type State =
@@ -172,7 +172,7 @@ export class NamesrvLink {
         if (master !== '') this.#ports.onMaster(master, response.extFields[MASTER_NODE_ID] ?? null);
       }
       if (this.#isCurrent(connection)) {
-        this.#known = response.extFields[ACCEPTS_CHANGES] === undefined ? null : registration.result;
+        this.#known = kindOf(response) === 'pages' ? registration.result : null;
         if (response.code === ResponseCode.SUCCESS) this.#kind = kindOf(response);
       }
       return { response, complete: registration.complete };
@@ -271,6 +271,5 @@ export class NamesrvLink {
 }
 
 function kindOf({ extFields }: RemotingCommand): NamesrvKind {
-  if (extFields[ACCEPTS_PAGES] !== undefined) return 'pages';
-  return extFields[ACCEPTS_CHANGES] === undefined ? 'lists' : 'changes';
+  return extFields[ACCEPTS_PAGES] === undefined ? 'lists' : 'pages';
 }

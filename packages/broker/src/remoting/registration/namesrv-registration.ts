@@ -6,7 +6,6 @@ import {
   ResponseCode,
   type TopicRouteData,
 } from '@ledgermq/protocol';
-import { isRestoredTerm } from '@ledgermq/protocol/internal';
 import { NamesrvLink } from './namesrv-link.ts';
 import type { NamesrvConnector } from './namesrv-link.ts';
 import { RegistrationCommand } from './registration-command.ts';
@@ -168,10 +167,7 @@ export class NamesrvRegistration implements TopicAnnouncer {
         clock: ports.clock,
         logger: ports.logger,
         onMaster: (master, nodeId) => trusted?.onMaster(master, nodeId),
-        onLaterMaster: (term, source) => {
-          // A name server of release e2a4339b ignores restore ids, and takes a restored copy for a successor.
-          if (!isRestoredTerm(ports.snapshot().term, term)) trusted?.onLaterMaster?.(term, source);
-        },
+        onLaterMaster: (term, source) => trusted?.onLaterMaster?.(term, source),
         registration: (known, kind) => this.#command.of(ports.snapshot(), known, kind),
         onProgress: () => {
           this.#settle();

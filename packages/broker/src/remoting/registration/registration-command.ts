@@ -82,10 +82,9 @@ export interface RegisteredState {
  * How a name server takes topics, as its responses show:
  *
  * - `lists`: RocketMQ's. Each registration lists the topics, because some configurations remove those that it omits.
- * - `changes`: LedgerMQ's up to 0.4.0. A list replaces all topics, and later registrations may have only changes.
- * - `pages`: it also keeps the former topics until the last page of the new ones has arrived.
+ * - `pages`: LedgerMQ's. It keeps the former topics until the last page of the new ones has arrived. Later registrations have only changes.
  */
-export type NamesrvKind = 'unknown' | 'lists' | 'changes' | 'pages';
+export type NamesrvKind = 'unknown' | 'lists' | 'pages';
 
 /** The topics of one registration. */
 interface Content {
@@ -154,7 +153,7 @@ function contentWithoutList(
   const { topics } = snapshot;
   const permMask = permMaskOf(snapshot);
   if (snapshot.brokerId !== MASTER_ID) {
-    if (snapshot.masterAway || kind === 'unknown' || kind === 'lists') return null;
+    if (snapshot.masterAway || kind !== 'pages') return null;
     const body = new RegistrationBody(permMask).encode(topics.dataVersion);
     return { body, fields: {}, cursor: null, complete: true };
   }

@@ -4,7 +4,7 @@ import { SharedEncoding } from '../../service/common/shared-encoding.ts';
 import { RegistrationBody, type EncodedBody } from './registration-body.ts';
 import type { RoutedTopics } from './routed-topics.ts';
 
-/** Name servers of release 0.4.0 refuse a registration with more topics. */
+/** Bounds the first registration, whose response shows whether the name server takes pages. */
 const SHORT_LIST_TOPICS = 20_000;
 /** Room in a long list beside the stored topics. */
 const RETRY_TOPICS_MIN = 5_000;

@@ -107,7 +107,7 @@ export class UserLink {
       // It can learn to exchange users only by a restart, which closes the connection.
       if (isOpen()) this.#progress(proof === 'refused' ? 'nothing' : 'no-users', Infinity);
       while (isOpen()) {
-        if (feed.pending) this.#warn('it lacks the cluster secret, or is of RocketMQ or an earlier release');
+        if (feed.pending) this.#warn('it lacks the cluster secret, or is of RocketMQ');
         await this.#pause(Infinity);
       }
     } finally {

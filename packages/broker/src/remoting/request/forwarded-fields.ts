@@ -19,7 +19,7 @@ export { NOT_LEADER } from '@ledgermq/protocol/internal';
 export const LEADER_ADDRESS = 'leaderAddress';
 /** In a notification of closed clients: they had received all responses and closed their connections normally. */
 export const CLIENTS_ENDED = 'ended';
-/** In such a notification without clients: `mark` or `confirm`; see `RelayConfirmer`. In the response: the master needs neither. */
+/** In such a notification without clients: a replica offers to confirm that it has passed on responses. In the response: it need not. */
 export const RELAYED = 'relayed';
 /**
  * Who has sent a forwarded request: `USER_PREFIX` and the name of an authenticated user, or `ANONYMOUS_USER`. Valid only from a node

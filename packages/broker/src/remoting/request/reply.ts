@@ -23,7 +23,7 @@ const CODES: Readonly<Record<RefusalReason, number>> = {
   starting: ResponseCode.SERVICE_NOT_AVAILABLE,
   stopping: ResponseCode.SERVICE_NOT_AVAILABLE,
   'topic-missing': ResponseCode.TOPIC_NOT_EXIST,
-  // With this code, gateways of earlier releases renew their route too.
+  // With this code, a sender that does not read the remark renews its route too.
   'key-moved': ResponseCode.TOPIC_NOT_EXIST,
   'keys-switching': ResponseCode.SERVICE_NOT_AVAILABLE,
   'held-up': ResponseCode.SERVICE_NOT_AVAILABLE,

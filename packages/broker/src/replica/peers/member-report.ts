@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { ClusterVersion } from '../../machine/cluster-version.ts';
 
 /** Information that members exchange with votes and heartbeats, independent of consensus. */
 export interface MemberReport {
@@ -16,11 +15,11 @@ export interface MemberReport {
   readonly logNeededFrom: number;
   /** The highest `ClusterVersion` that the sender can apply. */
   readonly supportedVersion: number;
-  /** The sender cannot read messages that wait before this log address; 0 if it does not say. */
+  /** The sender cannot read messages that wait before this log address. */
   readonly logKeptFrom: number;
   /** Term of the master whose clock `deliveryTime` continues; null if that is unknown. */
   readonly timeTerm: number | null;
-  /** The sender has deleted its log before this address, or is doing so; 0 if it does not say. */
+  /** The sender has deleted its log before this address, or is doing so. */
   readonly logDeletedTo: number;
   /** The sender lacks leased messages, which precede this log address; 0 if it lacks none. */
   readonly leasesMissingBefore: number;
@@ -28,8 +27,7 @@ export interface MemberReport {
 
 /*
  * Four big-endian float64 values in the order of the interface, where NaN encodes null, the version as u16, two more float64,
- * and two u56. Members that support only the lowest version send only the first four values. These 64 bytes are the most that
- * the releases accept: they close the connection over a longer note.
+ * and two u56. These 64 bytes are the most that members accept: they close the connection over a longer note.
  */
 const VERSION_AT = 32;
 const KEPT_FROM_AT = 34;
@@ -53,22 +51,22 @@ export function encodeReport(report: MemberReport): Uint8Array {
   return bytes;
 }
 
-/** Null if the bytes are not a report. Fields added by later releases are ignored. */
+/** Null if the bytes are not a report. Further bytes are ignored. */
 export function decodeReport(bytes: Uint8Array): MemberReport | null {
-  if (bytes.length < VERSION_AT) return null;
+  if (bytes.length < REPORT_BYTES) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const [time = 0, wallTime = 0, logHeldTo = 0, logNeededFrom = 0] = [0, 8, 16, 24].map((at) =>
     view.getFloat64(at),
   );
-  const logKeptFrom = bytes.length < TIME_TERM_AT ? 0 : view.getFloat64(KEPT_FROM_AT);
-  const logDeletedTo = bytes.length < REPORT_BYTES ? 0 : getUint56(view, DELETED_TO_AT);
-  const leasesMissingBefore = bytes.length < REPORT_BYTES ? 0 : getUint56(view, MISSING_BEFORE_AT);
+  const logKeptFrom = view.getFloat64(KEPT_FROM_AT);
+  const logDeletedTo = getUint56(view, DELETED_TO_AT);
+  const leasesMissingBefore = getUint56(view, MISSING_BEFORE_AT);
   if (![wallTime, logHeldTo, logNeededFrom, logKeptFrom, logDeletedTo, leasesMissingBefore].every(isNatural))
     return null;
   if (!Number.isNaN(time) && !isNatural(time)) return null;
   const deliveryTime = Number.isNaN(time) ? null : time;
-  const supportedVersion = bytes.length < KEPT_FROM_AT ? ClusterVersion.LOWEST : view.getUint16(VERSION_AT);
-  const term = bytes.length < DELETED_TO_AT ? Number.NaN : view.getFloat64(TIME_TERM_AT);
+  const supportedVersion = view.getUint16(VERSION_AT);
+  const term = view.getFloat64(TIME_TERM_AT);
   const timeTerm = isNatural(term) ? term : null;
   return {
     deliveryTime,

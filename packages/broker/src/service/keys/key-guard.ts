@@ -84,7 +84,7 @@ export class KeyGuard implements Duty {
     return resultOf(await this.#change({ type: 'guardKeys', topic, partners, epoch, share, layout }));
   }
 
-  status(topic: string): Omit<KeyGuardStatus, 'unread'> {
+  status(topic: string): Omit<KeyGuardStatus, 'unread' | 'lagging' | 'isLimited'> {
     const { tables, brokerName, clusterVersion } = this.#context.replica;
     const row = tables.keyEpochs.get(topic);
     return {

@@ -6,7 +6,6 @@ import {
   type RetirementStatus,
   type TakenTimers,
 } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
@@ -15,15 +14,7 @@ import type { CommandOutcome } from '../../replica/outcome.ts';
 import type { Caller } from '../common/caller.ts';
 import { proposed, resultOf, waitFor, type Operation } from '../common/operation.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
-import {
-  DONE,
-  needsUpgrade,
-  notDone,
-  refused,
-  type Done,
-  type NotDone,
-  type Refusal,
-} from '../common/refusal.ts';
+import { DONE, notDone, refused, type Done, type NotDone, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
 import { dropsMessage } from '../delay/destinations.ts';
@@ -69,14 +60,13 @@ export class Departures {
     this.#retries = retries;
   }
 
-  /** @param knowsSchedules false for the commands of earlier releases, which must wait instead of removing a group that has any */
-  status(knowsSchedules: boolean): RetirementStatus {
+  status(): RetirementStatus {
     const { tables, timers } = this.#context.replica;
     return {
       retiring: this.#context.retiring(),
       closed: tables.retirement.closed,
       foundedAt: tables.configuration.foundedAt,
-      timers: timers.size + (knowsSchedules ? 0 : tables.schedules.size),
+      timers: timers.size,
       openTransactions: tables.transactions.openCount,
       parkedTransactions: tables.transactions.parkedCount,
       schedules: tables.schedules.size,
@@ -85,23 +75,18 @@ export class Departures {
 
   *setClosed(closed: boolean): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (!supports(replica, 'retirement')) return this.#needsUpgrade();
     const first = yield* proposed(replica, { type: 'setClosed', closed });
     if (first.type !== 'applied') return notDone(first);
     // Sends were accepted until the first entry was applied. They precede the second one.
     return yield* announcedChange(this.#announcer, yield* proposed(replica, { type: 'setClosed', closed }));
   }
 
-  /**
-   * Returns held messages until they are released. If there are none, a closed group holds the next ones first.
-   *
-   * @param withLeases false for the commands of earlier releases, which may move a retry to where no take finds it
-   */
-  *take(caller: Caller, withLeases: boolean): Operation<Taken | NotDone> {
+  /** Returns held messages until they are released. If there are none, a closed group holds the next ones first. */
+  *take(caller: Caller): Operation<Taken | NotDone> {
     const { tables, timers } = this.#context.replica;
     if (tables.retirement.closed && this.#timers(HELD, Infinity).length === 0) {
       // The entry that ends a lease must find room for its timer, so a crowded index is emptied first.
-      if (withLeases && timers.size < machineLimits.timersMax / 2)
+      if (timers.size < machineLimits.timersMax / 2)
         yield* this.#retries.convert(timers.now() + DUE_SOON_MS, quotaOwnerOf(caller));
       const result = yield* this.#hold(caller);
       if (result.type !== 'done') return result;
@@ -125,7 +110,6 @@ export class Departures {
   /** A message that was relocated since it was taken stays held, and is taken again. */
   *release({ timers, letters }: ReleasedMessages): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (!supports(replica, 'retirement')) return this.#needsUpgrade();
     if (timers.some(({ due }) => due >= HELD))
       return refused('parameter-illegal', 'no message has such a due time');
     if (letters !== null) {
@@ -185,9 +169,5 @@ export class Departures {
       waiting.push({ timer, record: found.record, message: readRecord(found.record, 0) });
     }
     return waiting;
-  }
-
-  #needsUpgrade(): Refusal {
-    return needsUpgrade('retiring a broker group', Since.retirement, this.#context.replica);
   }
 }

@@ -61,7 +61,7 @@ export class MemberInquiries {
     this.#clock = clock;
   }
 
-  /** The reports of the replicas that respond in time. Those of earlier releases give none. Never rejects. */
+  /** The reports of the replicas that respond in time. Never rejects. */
   about(group: string, clientId: string): Promise<readonly MemberReport[]> {
     return this.#enqueue([group, clientId]);
   }

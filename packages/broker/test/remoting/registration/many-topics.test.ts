@@ -142,28 +142,19 @@ function namesIn({ body }: RemotingCommand): string[] {
   return [...decodeRegisterBrokerBody(body).topicConfigTable.keys()];
 }
 
-function without(command: RemotingCommand, field: string): RemotingCommand {
-  const extFields = Object.fromEntries(Object.entries(command.extFields).filter(([name]) => name !== field));
-  return { ...command, extFields };
-}
-
-for (const release of ['this release', '0.4.0']) {
-  test(`after 21,000 groups a name server of ${release} gets each retry topic, and then only what changes`, async (t) => {
-    const world = new World();
-    if (release === '0.4.0')
-      world.serve = (request) => without(world.answer(without(request, 'moreTopics')), 'acceptsPages');
-    world.addGroups('abandoned-', 21_000);
-    world.elect();
-    await world.turns();
-    t.deepEqual(world.wrongRoutes(), []);
-    t.is(namesIn(world.requests.splice(0)[0] as RemotingCommand).length, 20_000);
-    world.addGroups('new', 1);
-    await world.turns();
-    await world.repeat();
-    t.deepEqual(world.requests.map(namesIn), [['%RETRY%new0'], []]);
-    t.deepEqual(world.wrongRoutes(), []);
-  });
-}
+test('after 21,000 groups a name server gets each retry topic, and then only what changes', async (t) => {
+  const world = new World();
+  world.addGroups('abandoned-', 21_000);
+  world.elect();
+  await world.turns();
+  t.deepEqual(world.wrongRoutes(), []);
+  t.is(namesIn(world.requests.splice(0)[0] as RemotingCommand).length, 20_000);
+  world.addGroups('new', 1);
+  await world.turns();
+  await world.repeat();
+  t.deepEqual(world.requests.map(namesIn), [['%RETRY%new0'], []]);
+  t.deepEqual(world.wrongRoutes(), []);
+});
 
 test("RocketMQ's name servers get all stored topics, and the retry topics of the groups that were used last", async (t) => {
   const world = new World();

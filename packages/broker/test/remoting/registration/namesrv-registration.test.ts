@@ -8,7 +8,7 @@ import {
   checkRegistrationBodyCrc,
 } from '@ledgermq/protocol';
 import type { RemotingCommand } from '@ledgermq/protocol';
-import { laterMasterRefusal, otherClusterRefusal, TERMS_OF_RESTORE } from '@ledgermq/protocol/internal';
+import { laterMasterRefusal, otherClusterRefusal } from '@ledgermq/protocol/internal';
 import { NamesrvRegistration } from '../../../src/remoting/registration/namesrv-registration.ts';
 import { RAFT_TERM_FIELD } from '../../../src/remoting/registration/registration-command.ts';
 import { RoutedTopics } from '../../../src/remoting/registration/routed-topics.ts';
@@ -46,7 +46,7 @@ class FakeNamesrv {
           this.received.push(command);
           const answer = (): void => {
             const lost = this.forgetful && command.extFields['changesSince'] !== undefined;
-            const field = lost ? 'allTopicsNeeded' : 'acceptsChanges';
+            const field = lost ? 'allTopicsNeeded' : 'acceptsPages';
             const extFields = this.acceptsChanges ? { [field]: 'true' } : {};
             const { refusal: remark } = this;
             resolve(
@@ -173,10 +173,9 @@ test('a replica registers with all name servers at startup, with all its topics 
   }
 });
 
-test('a master is fenced by its successor, but not by a restored copy that an earlier name server takes for one', async (t) => {
+test('a master is fenced by its successor', async (t) => {
   const made = fixture();
   made.role = { brokerId: 0, term: 900 };
-  made.servers[0].refusal = laterMasterRefusal(5 + TERMS_OF_RESTORE, 900);
   made.servers[1].refusal = laterMasterRefusal(5 + 2 ** 28, 900);
   made.registration.start();
   await made.turn();

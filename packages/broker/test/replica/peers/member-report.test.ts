@@ -22,21 +22,10 @@ test('a report fits into the note of a message, as the releases limit it', (t) =
   t.true(encodeReport(report).length <= 64);
 });
 
-test('a member that reports no version supports the lowest', (t) => {
-  t.deepEqual(decodeReport(encodeReport(report).subarray(0, 32)), {
-    ...report,
-    supportedVersion: 2,
-    timeTerm: null,
-    logKeptFrom: 0,
-    logDeletedTo: 0,
-    leasesMissingBefore: 0,
-  });
-});
-
 test('what a later release adds is ignored, and anything else is no report', (t) => {
   const bytes = encodeReport(report);
   t.deepEqual(decodeReport(Buffer.concat([bytes, Buffer.from('more')])), report);
-  t.is(decodeReport(bytes.subarray(0, 31)), null);
+  t.is(decodeReport(bytes.subarray(0, 63)), null);
   t.is(decodeReport(new Uint8Array()), null);
   for (const wrong of [
     { logHeldTo: -1 },

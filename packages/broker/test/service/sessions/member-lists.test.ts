@@ -26,7 +26,7 @@ const ARRIVAL_MS = 65_000;
 /** The replica n1 with the consumer group g. The test says what the two other replicas report. */
 class Replica {
   readonly fixture = new ServerFixture();
-  /** The members that the others know, with their ages in ms; null if they are of an earlier release. */
+  /** The members that the others know, with their ages in ms; null if they give no report. */
   known: Record<string, number> | null = {};
   /** What n2 reports; null unless it vouches for the notices. */
   backlogMs: number | null = null;
@@ -135,7 +135,7 @@ test('a follower notifies if the master fails before it has seen the change', as
   t.deepEqual(await follower.pass(500, a), [1]);
 });
 
-test('beside replicas of an earlier release, every change counts', async (t) => {
+test('beside replicas that give no report, every change counts', async (t) => {
   for (const master of ['n1', 'n2']) {
     const replica = new Replica(master, 0);
     replica.known = null;

@@ -26,7 +26,6 @@ import { LetterSender } from './letter-sender.ts';
 import { FOUND_MAX, type Messages } from '../messages/messages.ts';
 import { paced } from '../paced.ts';
 import type { QueueRange, ReadOptions } from '../messages/queue-reader.ts';
-import { brokerState } from '../replicas/replica-states.ts';
 import { ResendLock } from './resend-lock.ts';
 import { originTopicOf, type StoredMessage } from '../messages/stored-message.ts';
 import type { TopicOnBroker, Topics } from '../topics/topics.ts';
@@ -253,9 +252,7 @@ export class DeadLetters {
       options,
     );
     if (answer.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
-      throw notPossible(
-        `${brokerName} can only delete all dead letters of a group; it runs RocketMQ or an earlier release`,
-      );
+      throw notPossible(`${brokerName} can only delete all dead letters of a group; it runs RocketMQ `);
     if (answer.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, answer);
     return batch.letters.length;
   }
@@ -291,8 +288,8 @@ export class DeadLetters {
     const answer = await this.#cluster.askBroker(brokerName, RequestCode.LEDGERMQ_GET_JOURNEY, query);
     if (answer.code === ResponseCode.SUCCESS) return decodeJourney(answer.body).complete;
     if (answer.code !== ResponseCode.REQUEST_CODE_NOT_SUPPORTED) throw refusalBy(brokerName, answer);
-    const { replicas } = await brokerState(this.#cluster, brokerName);
-    return !replicas.some(({ role, work }) => role === 'master' && work.includes('key-index'));
+    // RocketMQ does not tell.
+    return true;
   }
 
   /**

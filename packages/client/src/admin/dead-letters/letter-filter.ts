@@ -3,7 +3,7 @@ import type { StoredMessage } from '../messages/stored-message.ts';
 
 /** Why a message became a dead letter. */
 export interface LetterFailure {
-  /** A `DeadLetterReason`; `unknown` for a letter that a producer, RocketMQ or an earlier release has stored. */
+  /** A `DeadLetterReason`; `unknown` for a letter that was stored without one, as by a producer or RocketMQ. */
   readonly reason: string;
   /** What the consumer said about its last attempt; null if it said nothing. */
   readonly error: string | null;

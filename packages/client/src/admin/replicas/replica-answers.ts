@@ -1,13 +1,4 @@
-import {
-  asJsonObject,
-  decodeKvTable,
-  isAnyAddress,
-  isLoopback,
-  MASTER_ID,
-  parseFastjson,
-  RequestCode,
-  ResponseCode,
-} from '@ledgermq/protocol';
+import { decodeKvTable, isAnyAddress, isLoopback, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { BRIEF, isHostPort, splitHostPort, type BrokerGroupView } from '@ledgermq/protocol/internal';
 import { ConnectionError } from '@ledgermq/protocol/net';
 import type { Cluster } from '../cluster.ts';
@@ -67,15 +58,7 @@ export async function askReplicas(
       .filter((address) => isMeaningfulHere(address, address)),
   ]);
   const memberAddresses = new Map(first.flatMap(membersKnownTo));
-  let groupAddress = first.map(({ facts }) => facts.get('groupAddress')).find(Boolean) ?? null;
-  const older = first.find(({ facts }) => !facts.has('groupAddress') && facts.get('raftLeader'));
-  if (older !== undefined && !first.some(leads)) {
-    const address = await masterAddressAt(cluster, older.address);
-    if (address !== null && !registered.includes(address)) {
-      memberAddresses.set(older.facts.get('raftLeader') ?? '', address);
-      groupAddress ??= data?.brokerAddrs.get(MASTER_ID) ?? null;
-    }
-  }
+  const groupAddress = first.map(({ facts }) => facts.get('groupAddress')).find(Boolean) ?? null;
   const found = new Set(first.map(({ facts }) => facts.get('nodeId')));
   const members = new Set(
     first.flatMap(({ facts }) => [...idsOf(facts, 'raftVoters'), ...idsOf(facts, 'raftLearners')]),
@@ -129,13 +112,4 @@ async function factsOf(cluster: Cluster, brokerName: string, address: string): P
     if (error instanceof ConnectionError) return { address, problem: 'no response' };
     throw error;
   }
-}
-
-/** A replica of release e2a4339b names only the address of its master, and only in this response. */
-async function masterAddressAt(cluster: Cluster, source: string): Promise<string | null> {
-  const response = await cluster.askServer(source, RequestCode.GET_BROKER_HA_STATUS).catch(() => null);
-  if (response?.code !== ResponseCode.SUCCESS) return null;
-  const status = asJsonObject(parseFastjson(response.body), 'HARuntimeInfo');
-  const address = asJsonObject(status['haClientRuntimeInfo'] ?? {}, 'haClientRuntimeInfo')['masterAddr'];
-  return typeof address === 'string' && isMeaningfulHere(address, source) ? address : null;
 }

@@ -8,7 +8,7 @@ import {
   type Facts,
   type ReplicaAnswers,
 } from './replica-answers.ts';
-import { LOWEST_CLUSTER_VERSION, upgradeWarnings } from './upgrade-state.ts';
+import { upgradeWarnings } from './upgrade-state.ts';
 
 /** `none`: the node is configured, but not a member of the broker now. */
 export type ReplicaRole = 'master' | 'slave' | 'learner' | 'candidate' | 'none';
@@ -53,7 +53,7 @@ export interface ReplicaState {
   readonly disconnectedFrom: readonly string[] | null;
   /** Long operations in progress, as text; empty if there are none. */
   readonly work: string;
-  /** Null if the node does not say, like the next two. */
+  /** Null for RocketMQ and for a node that does not respond, like the next two. */
   readonly release: string | null;
   /** The number of threads among which its node divides its groups. */
   readonly groupThreads: number | null;
@@ -73,7 +73,7 @@ export interface BrokerState {
   readonly master: string | null;
   /** `raft`, `classic-sync` or `classic-async`; null if no replica reports it. */
   readonly mode: string | null;
-  /** The cluster version in force; null if no replica responds. */
+  /** The cluster version in force; null if no replica responds, and for RocketMQ. */
   readonly clusterVersion: number | null;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
@@ -210,7 +210,7 @@ function replicaOf(
   const lag = Math.max(0, group.end - lastIndex);
   const memberState = facts.get('raftMemberState') ?? null;
   const diskUsedRatio = facts.has('commitLogDiskRatio') ? numberOf(facts, 'commitLogDiskRatio') : null;
-  // Release e2a4339b reports only the ratio.
+  // RocketMQ reports only the ratio.
   const diskState = facts.get('diskState') ?? ((diskUsedRatio ?? 0) >= 0.999 ? 'full' : null);
   const followsMaster = group.master === null || (facts.get('raftLeader') ?? group.master) === group.master;
   const own = JSON.parse(facts.get('ownProgress') ?? '{}') as OwnProgress;
@@ -270,7 +270,7 @@ function silentReplicas(ids: readonly string[], answers: ReplicaAnswers, source?
   const { registered, groupAddress, memberAddresses } = answers;
   const heard = JSON.parse(source?.get('memberVersions') ?? '{}') as Readonly<Record<string, number>>;
   const own = new Set([groupAddress, ...memberAddresses.values()]);
-  // Of earlier releases, or for clients in another network. Whose it is can be told only if there is no choice.
+  // An address for clients in another network. Whose it is can be told only if there is no choice.
   const unclaimed = answers.silent.filter(({ address }) => !own.has(address));
   const unmatched = ids.filter((id) => !registered.includes(memberAddresses.get(id) ?? ''));
   return ids.map((nodeId) => {
@@ -334,8 +334,9 @@ function setAsideOf(text: string): SetAsideMessage[] {
   }
 }
 
-function versionOf(facts: Facts, name: string): number {
-  return Number(facts.get(name) ?? LOWEST_CLUSTER_VERSION);
+/** Null for RocketMQ. */
+function versionOf(facts: Facts, name: string): number | null {
+  return facts.has(name) ? numberOf(facts, name) : null;
 }
 
 function numberOf(facts: Facts, name: string): number {

@@ -1,6 +1,3 @@
-/** The version of a node that reports none. */
-export const LOWEST_CLUSTER_VERSION = 2;
-
 interface Member {
   readonly nodeId: string;
   /** Null if unknown. */

@@ -19,7 +19,7 @@ import { growTopic, isRetiring } from '../../network/topic-growth.ts';
 import type { Logger } from '../../options/config.ts';
 import { requireNames, type Names } from '../../options/option-names.ts';
 import { brokersOf, type Brokers, type Cluster } from '../cluster.ts';
-import { arePartners, canMoveAmong, guardStatus, laggingRisks, putGuard } from './key-guards.ts';
+import { arePartners, guardStatus, laggingRisks, putGuard } from './key-guards.ts';
 import { moveSchedules } from './moving-schedules.ts';
 import { homesOf, mayBeDown } from './placement.ts';
 import type { Schedules } from './schedules.ts';
@@ -181,9 +181,9 @@ export class TopicGrowth {
     let plan = planTopic(state, wish);
     if (places.length > 0 && plan.stages.length > 0) {
       const statuses = await this.#statuses(brokers);
-      state.canMove = canMoveAmong(brokers, statuses);
+      state.canMove = arePartners(brokers, statuses);
       // A further broker group would deliver on top of the limits that are divided among the present ones.
-      if (statuses.some(({ isLimited }) => isLimited === true) && brokers.some((name) => open.includes(name)))
+      if (statuses.some(({ isLimited }) => isLimited) && brokers.some((name) => open.includes(name)))
         state.open = open.filter((name) => brokers.includes(name));
       plan = planTopic(state, state.canMove ? wish : { ...wish, oneBrokerGroup: this.#placementIn(places) });
     }
@@ -340,7 +340,7 @@ export class TopicGrowth {
       );
     } catch (error) {
       if (!(error instanceof AccessDeniedException) || this.#namesFeatures) throw error;
-      // Brokers of earlier releases, whose topics have none of the features, show a topic only to a user with `Get`.
+      // RocketMQ, whose topics have none of the features, shows a topic only to a user with `Get`.
       return writable.map((brokerName) => {
         const { length } = publishQueues.filter((queue) => queue.brokerName === brokerName);
         return { brokerName, config: plainTopic(this.#topic, length, TopicPerm.read | TopicPerm.write) };

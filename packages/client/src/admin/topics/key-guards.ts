@@ -1,13 +1,20 @@
 import { poll } from '@ledgermq/platform/internal';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
-import { KEY_GUARD_STATUS, KEY_PARTNERS, Since, type KeyGuardStatus } from '@ledgermq/protocol/internal';
+import { KEY_GUARD_STATUS, KEY_PARTNERS, type KeyGuardStatus } from '@ledgermq/protocol/internal';
 import type { Cluster } from '../cluster.ts';
 import { refusalBy } from '../errors.ts';
 
 /** Longer than an election takes, or the news of a new broker group. */
 export const GUARD_PATIENCE_MS = 30_000;
 
-const UNSUPPORTED: KeyGuardStatus = { partners: [], switching: false, unread: null };
+const OF_ROCKETMQ: KeyGuardStatus = {
+  partners: [],
+  switching: false,
+  unread: null,
+  lagging: [],
+  clusterVersion: 0,
+  isLimited: false,
+};
 
 /** @param readQueues asks for `unread` */
 export async function guardStatus(
@@ -20,14 +27,14 @@ export async function guardStatus(
   const response = await cluster.askBroker(brokerName, RequestCode.LEDGERMQ_GET_KEY_GUARD, header, {
     retryMs: GUARD_PATIENCE_MS,
   });
-  if (response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED) return UNSUPPORTED;
+  if (response.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED) return OF_ROCKETMQ;
   if (response.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, response);
   return KEY_GUARD_STATUS.decode(response.extFields);
 }
 
 /** What a move of the topic's keys means for the consumer groups that its broker groups report as lagging. */
 export function laggingRisks(topic: string, statuses: readonly KeyGuardStatus[]): string[] {
-  return [...new Set(statuses.flatMap(({ lagging = [] }) => lagging))].map(
+  return [...new Set(statuses.flatMap(({ lagging }) => lagging))].map(
     (group) =>
       `${group} consumes ${topic} in order, and is stuck or far behind. Newer messages wait for the older ones of their key, ` +
       'which can stop the whole group unless it consumes by key and is at most 10,000 messages behind',
@@ -52,14 +59,7 @@ export async function putGuard(
   });
 }
 
-/** Whether these broker groups can add levels to a topic, and move it among themselves. */
-export function canMoveAmong(brokers: readonly string[], statuses: readonly KeyGuardStatus[]): boolean {
-  return (
-    statuses.every(({ clusterVersion = 0 }) => clusterVersion >= Since.topicMoves) &&
-    arePartners(brokers, statuses)
-  );
-}
-
+/** Whether these broker groups can keep the order of keys, add levels to a topic, and move it among themselves. */
 export function arePartners(brokers: readonly string[], statuses: readonly KeyGuardStatus[]): boolean {
   return statuses.every(({ partners }) => brokers.every((name) => partners.includes(name)));
 }

@@ -5,7 +5,7 @@ import type { TopicOnBroker } from './topics.ts';
 
 /**
  * Moves the schedules of a topic into its one broker group at once. Returns false unless the user is a Super user. The brokers then do it
- * within seconds, except those of 0.3.0.
+ * within seconds.
  */
 export async function moveSchedules(
   schedules: Schedules,

@@ -101,7 +101,7 @@ export class Purges {
       return PURGE_STATUS.decode(response.extFields);
     } catch (error) {
       if (!isUnknownRequest(error)) throw error;
-      throw notPossible(`${brokerName} cannot purge a topic: that needs LedgerMQ 0.5.0 on all its nodes`);
+      throw notPossible(`${brokerName} cannot purge a topic: it runs RocketMQ`);
     }
   }
 }

@@ -32,7 +32,7 @@ interface Holders {
 }
 
 const PAUSE_MS = 200;
-const TOO_OLD: readonly number[] = [
+const WITHOUT_SCHEDULES: readonly number[] = [
   ResponseCode.REQUEST_CODE_NOT_SUPPORTED,
   ResponseCode.VERSION_NOT_SUPPORTED,
 ];
@@ -45,7 +45,7 @@ export class Schedules {
     this.#cluster = cluster;
   }
 
-  /** Sorted by topic and name. A broker of an earlier release has none. @param brokers default: those of the topic, or all */
+  /** Sorted by topic and name. A broker of RocketMQ has none. @param brokers default: those of the topic, or all */
   async list(topic?: string, brokers?: Brokers): Promise<ScheduleOnBroker[]> {
     const asked =
       brokers ??
@@ -67,7 +67,7 @@ export class Schedules {
   }
 
   /**
-   * The warning that a schedule would get with this pattern, or null. A broker of an earlier release does not check it.
+   * The warning that a schedule would get with this pattern, or null. A broker of RocketMQ does not check it.
    *
    * @throws MQBrokerException if `put` would refuse it
    */
@@ -205,8 +205,8 @@ export class Schedules {
   ): Promise<ScheduleOnBroker[]> {
     const options = { retryMs: ELECTION_MS, ...(body && { body }) };
     const response = await this.#cluster.askBroker(brokerName, code, { topic, name }, options);
-    if (TOO_OLD.includes(response.code)) {
-      const text = `${brokerName} has no schedules: upgrade all nodes and run \`ledgermq upgrade finalize\``;
+    if (WITHOUT_SCHEDULES.includes(response.code)) {
+      const text = `${brokerName} has no schedules: it runs RocketMQ, or its upgrade awaits \`ledgermq upgrade finalize\``;
       throw new MQClientException('ERR_MQ_NOT_SUPPORTED', text, {
         outcome: 'rejected',
         responseCode: response.code,

@@ -38,7 +38,7 @@ export interface TopicState {
   readonly places: readonly TopicOnBroker[];
   /** The broker groups that may get queues. The others are retiring, so nothing moves to or from them. */
   readonly open: Brokers;
-  /** Whether the brokers can add levels and move topics, which needs cluster version 5. */
+  /** Whether the brokers can add levels and move topics. RocketMQ cannot, nor can broker groups of different clusters. */
   readonly canMove: boolean;
 }
 
@@ -110,7 +110,7 @@ export function planTopic(state: TopicState, wish: TopicWish): TopicPlan {
       ...new Set(writes.flatMap(risksOf)),
       ...(losesKeys
         ? [
-            `"${state.topic}" will forget most of its deduplication keys, which move only with cluster version 5`,
+            `"${state.topic}" will forget most of its deduplication keys, which move only within one LedgerMQ cluster`,
           ]
         : []),
     ],
@@ -167,8 +167,8 @@ function withPlacement(state: TopicState, wish: TopicWish, places: Places): Plac
   if (isThere && others.every(({ config }) => routedWriteQueues(config) === 0)) return places;
   if (!state.canMove)
     throw notPossible(
-      `${state.topic} has queues in ${brokersOf(state.places).join(', ')}, and cannot move to ${wish.home ?? 'one broker group'} ` +
-        'below cluster version 5: upgrade all nodes, and run `ledgermq upgrade finalize`',
+      `${state.topic} has queues in ${brokersOf(state.places).join(', ')}, and cannot move to ${wish.home ?? 'one broker group'}: ` +
+        'a topic moves only among the broker groups of one LedgerMQ cluster',
     );
   const model =
     own !== undefined && own.writeQueueNums > 0 ? reopened(state, own) : copyOf(state.places, home);
@@ -202,7 +202,7 @@ function copyOf(places: readonly TopicOnBroker[], except: string): TopicConfig {
   return withoutFixedAttributes(config);
 }
 
-/** Another broker group may refuse them: it has the topic without them, or runs an earlier release. */
+/** Another broker group may refuse them: it has the topic without them, or runs RocketMQ. */
 export function withoutFixedAttributes(config: TopicConfig): TopicConfig {
   const copied = Object.entries(config.attributes).filter(
     ([name]) => attributeNamed(TOPIC_ATTRIBUTES, name)?.isFixed !== true,
@@ -283,7 +283,7 @@ function risksOf({ before, config }: TopicWrite): string[] {
     old.priorityLevels === null &&
       now.priorityLevels !== null &&
       !hasAddedLevels &&
-      `the stored messages of ${topic} get the priority of their queue, and before release 0.3.0 it will refuse messages with a sharding key`,
+      `the stored messages of ${topic} get the priority of their queue`,
     old.priorityLevels !== null &&
       hasAddedLevels &&
       before.writeQueueNums !== config.writeQueueNums &&

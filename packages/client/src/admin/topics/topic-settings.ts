@@ -71,8 +71,8 @@ export function requireValidSettings(settings: TopicSettings): void {
 }
 
 /**
- * The topic in one broker group after a change. An attribute is written only if its meaning changes, because brokers of earlier
- * releases refuse it whatever its value.
+ * The topic in one broker group after a change. An attribute is written only if its meaning changes, because RocketMQ refuses one
+ * that it does not know, whatever its value.
  *
  * @param addsLevels whether new priority levels come on top of the present queues; otherwise those become the levels
  */

@@ -267,7 +267,7 @@ function detailsOf(
   if (told.length < all.length)
     gaps.add({
       source: 'size, oldest message and type',
-      reason: 'a node of an earlier release does not tell them',
+      reason: 'a broker of RocketMQ does not tell them',
     });
   if (told.length === 0 || told.length < all.length) return { size: null, oldestMessageAt: null, type: null };
   const times = told.flatMap(({ oldestAt }) => oldestAt ?? []);

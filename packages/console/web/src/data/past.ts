@@ -21,7 +21,7 @@ export function usePast(...path: readonly string[]): Traffic | null {
   return stale ? null : data;
 }
 
-/** Nodes of an earlier release remember nothing, and those that have just started no rate. */
+/** Brokers of RocketMQ remember nothing, and nodes that have just started no rate. */
 export function hasPast(past: Traffic | null): past is Traffic {
   return past?.steps.some(({ stored }) => stored !== null) === true;
 }

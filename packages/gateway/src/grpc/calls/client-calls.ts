@@ -115,7 +115,7 @@ async function policyOf(call: Call, consumerGroup: string): Promise<DeliveryPoli
   return policies.find(({ ordered }) => ordered) ?? policies[0] ?? call.client.toldPolicy ?? DEFAULT_POLICY;
 }
 
-/** The SDKs insist on a policy. Only a push consumer that an earlier release has told `fifo` retries by it. */
+/** The SDKs insist on a policy. They would retry by it only with `fifo`. */
 function backoffOf(
   { retries, retryPolicy }: DeliveryPolicy,
   language: string,

@@ -17,7 +17,7 @@ export interface NodeView {
   readonly id: string;
   /** Null in a `publicView`. */
   readonly peerAddress: string | null;
-  /** Null in a `publicView`, and until the node has reported it, which nodes of e2a4339b never do. */
+  /** Null in a `publicView`, and until the node has reported it. */
   readonly adminAddress: string | null;
   readonly drained: boolean;
 }

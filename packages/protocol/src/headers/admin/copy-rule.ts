@@ -3,7 +3,7 @@ export const COPY_LAG_MAX = 1_000;
 /** A replica that is behind and has stored nothing for this long is stalled. */
 export const STALL_MS = 10_000;
 
-/** What a replica says about its own progress. Nodes of release 0.3.0 and earlier say none of it. */
+/** What a replica says about its own progress. A broker of RocketMQ says none of it. */
 export interface OwnProgress {
   /** For how long it has been behind without storing an entry durably. */
   readonly stalledMs?: number;

@@ -29,13 +29,13 @@ export interface ReplicaStatus extends OwnProgress {
   /** When the replica last heard from a master, by its wall clock; null if it has not since it started. */
   readonly masterHeardAt: number | null;
   /** While it hears no master: the store time of the last message near the end of its log. Otherwise null. */
-  readonly lastMessageAt?: number | null;
+  readonly lastMessageAt: number | null;
   /** During a change of several voters: those before it, of which a majority is needed too. */
   readonly votersOutgoing?: readonly string[];
-  /** The cluster version in force. Like the next field, absent on nodes that support only the lowest. */
-  readonly clusterVersion?: number;
+  /** The cluster version in force. */
+  readonly clusterVersion: number;
   /** The highest cluster version of each other member, as far as it is known. */
-  readonly memberVersions?: Readonly<Record<string, number>>;
+  readonly memberVersions: Readonly<Record<string, number>>;
   /** Number of event-loop stalls longer than half an election timeout, and the longest one. */
   readonly stalls: number;
   readonly longestStallMs: number;
@@ -47,7 +47,7 @@ export interface FollowerLag {
   /** Entries that it has not acknowledged yet. */
   readonly lag: number;
   readonly state: string;
-  /** For how long it has lacked entries without acknowledging one. Absent up to release 0.3.0. */
+  /** For how long it has lacked entries without acknowledging one. Absent if that is unknown. */
   readonly stalledMs?: number;
 }
 
@@ -55,8 +55,8 @@ export interface FollowerLag {
 export interface NodeStatus {
   readonly heapUsedBytes: number;
   readonly nodeId: string;
-  /** Like the next field, absent on nodes that support only the lowest cluster version. */
-  readonly release?: string;
-  readonly supportedClusterVersion?: number;
+  readonly release: string;
+  /** The highest cluster version that the node can apply. */
+  readonly supportedClusterVersion: number;
   readonly groups: readonly ReplicaStatus[];
 }

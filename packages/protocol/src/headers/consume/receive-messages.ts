@@ -126,7 +126,7 @@ export function decodeReceiveHeader(ext: ExtFields): ReceiveHeader {
   };
 }
 
-/** A field of the response to a request with `ReceiveHeader.standby`. A broker of release 0.4.0 has no standby, and omits it. */
+/** A field of the response to a request with `ReceiveHeader.standby`. It confirms that the broker has noted it. */
 export const STANDBY_NOTED = 'standbyNoted';
 
 /*

@@ -25,7 +25,7 @@ export const IF_RECEIVING = 'ifReceiving';
 
 /**
  * A further field of the request. With it, a `release` that has an `error` backs off, and is a `retry` once its message has failed like
- * that for a minute. Release 0.3.0 ignores the field.
+ * that for a minute.
  */
 export const WITH_GRACE = 'withGrace';
 
@@ -39,9 +39,9 @@ const ACTIONS = ['acknowledge', 'extend', 'retry', 'release', 'dead-letter', 'st
  * - `release`: the same, but the attempt does not count.
  * - `dead-letter`: no further attempt is wanted.
  * - `start`: like `extend`, but from now on this attempt counts, even if it ends unsettled. For a suspect that is about to run alone,
- *   and for a lease that a living consumer is about to let run out. From cluster version 5 on it never shortens the lease.
+ *   and for a lease that a living consumer is about to let run out. It never shortens the lease.
  * - `silence`: like `start`, from a gateway that no longer sees the consumer, and with `IF_RECEIVING`. It has no effect on a lease that was
- *   extended meanwhile. Release 0.2.0 refuses it.
+ *   extended meanwhile.
  */
 export type SettleAction = (typeof ACTIONS)[number];
 

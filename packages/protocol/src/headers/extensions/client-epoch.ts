@@ -1,5 +1,5 @@
 // A client raises its epoch whenever it abandons an attempt that may still be on its way. A master that has seen the higher epoch refuses
-// that attempt. RocketMQ and releases up to 0.2.0 ignore the field.
+// that attempt. RocketMQ ignores the field.
 
 /** Extension field of a request. */
 export const CLIENT_EPOCH = 'clientEpoch';

@@ -26,12 +26,12 @@ export interface NodeReport {
   readonly certificates: readonly CertificateState[];
   /** Of the nodes of the cluster that have reported theirs, by id. */
   readonly adminAddresses: Readonly<Record<string, string>>;
-  /** Those that have used half of their limit. Only a master knows them; releases up to 383c0dd2 have no such limits. */
-  readonly holdings?: readonly Holding[];
-  /** Those that have lasted longest. Only a master of cluster version 4 has any. */
-  readonly keyWaits?: readonly KeyWait[];
+  /** The holders that have used half of their limit. Only a master knows them. */
+  readonly holdings: readonly Holding[];
+  /** The waits that have lasted longest. Only a master has any. */
+  readonly keyWaits: readonly KeyWait[];
   /** Topics that are moving into another broker group, and what keeps their queues in this one. */
-  readonly leavingTopics?: readonly {
+  readonly leavingTopics: readonly {
     readonly topic: string;
     readonly to: string;
     readonly waitsFor: string;
@@ -42,16 +42,16 @@ export interface NodeReport {
   readonly delaysLateMs?: number | undefined;
   /** Absent if the replica has forgotten none since its start. */
   readonly forgottenKeys?: ForgottenKeys | undefined;
-  /** The shortest ones. Absent before 0.3.0. */
-  readonly shortWindows?: readonly ShortWindow[];
+  /** The deduplication windows that fall shortest. */
+  readonly shortWindows: readonly ShortWindow[];
   /** Absent unless the replica is overloaded now. */
   readonly overload?: Overload | undefined;
-  /** The limits that are nearly reached. Absent before 0.5.0. */
-  readonly capacities?: readonly Capacity[];
-  /** Those of the last minutes. Absent before 0.5.0, like the next. */
-  readonly refusedSubscriptions?: readonly RefusedSubscription[];
+  /** The limits that are nearly reached. */
+  readonly capacities: readonly Capacity[];
+  /** The refusals of the last minutes. */
+  readonly refusedSubscriptions: readonly RefusedSubscription[];
   /** Those that gateways have asked for on behalf of gRPC clients. */
-  readonly missingTopics?: readonly MissingTopic[];
+  readonly missingTopics: readonly MissingTopic[];
 }
 
 /** A consumer that a replica refuses to serve. */
@@ -125,7 +125,7 @@ export interface GroupQueues {
   readonly members: readonly string[];
   readonly broadcasting: boolean;
   readonly queues: readonly HeldQueue[];
-  /** Of the topics that the request names, those in which a consumer may still be running. Absent if there is none, and before 0.5.0. */
+  /** Of the topics that the request names, those in which a consumer may still be running. Absent if there is none. */
   readonly readTopics?: readonly string[];
 }
 
@@ -164,8 +164,8 @@ export interface QueueLeases {
   readonly active: boolean;
   readonly inFlight: number;
   readonly waitingForRetry: number;
-  /** Passed over until an earlier message of their sharding key is done. Release 383c0dd2 does not tell. */
-  readonly waitingForKey?: number;
+  /** Passed over until an earlier message of their sharding key is done. */
+  readonly waitingForKey: number;
   /** An estimate of those that retention has deleted meanwhile; absent if there are none. */
   readonly deletedBehindKey?: number;
   /** Messages that are kept for filters which are set aside, and are no lag; absent if there are none. */
@@ -226,17 +226,15 @@ export const decodeNodeReport: (body: Buffer) => NodeReport = jsonDecoder('a nod
   forgottenKeys: optional(
     object({ count: natural, topic: text, remembered: natural, rememberedMax: natural }),
   ),
-  shortWindows: optional(
-    list(object({ topic: text, windowMs: natural, keptMs: natural, isForgetting: flag })),
-  ),
+  shortWindows: list(object({ topic: text, windowMs: natural, keptMs: natural, isForgetting: flag })),
   delaysLateMs: optional(natural),
-  capacities: optional(areCapacities),
+  capacities: areCapacities,
   overload: optional(object({ lastedMs: natural, waitMs: natural, refused: natural })),
-  refusedSubscriptions: optional(list(object({ group: text, topic: text, reason: text, agoMs: natural }))),
-  missingTopics: optional(list(isMissingTopic)),
-  keyWaits: optional(list(isKeyWait)),
-  leavingTopics: optional(list(object({ topic: text, to: text, waitsFor: text, waitedMs: natural }))),
-  holdings: optional(list(object({ kind: text, name: text, bytes: natural, bytesMax: natural }))),
+  refusedSubscriptions: list(object({ group: text, topic: text, reason: text, agoMs: natural })),
+  missingTopics: list(isMissingTopic),
+  keyWaits: list(isKeyWait),
+  leavingTopics: list(object({ topic: text, to: text, waitsFor: text, waitedMs: natural })),
+  holdings: list(object({ kind: text, name: text, bytes: natural, bytesMax: natural })),
 });
 
 export const decodeMissingTopics: (body: Buffer) => MissingTopicList = jsonDecoder('a list of topics', {
@@ -258,7 +256,7 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           active: flag,
           inFlight: natural,
           waitingForRetry: natural,
-          waitingForKey: optional(natural),
+          waitingForKey: natural,
           deletedBehindKey: optional(natural),
           setAside: optional(natural),
           skipsSetAside: optional(flag),

@@ -48,7 +48,7 @@ const { text, natural, orNull, oneOf, list, object } = shape;
 const optionalText: Shape = (value) => value === undefined || text(value);
 const isSightings = list(object({ at: natural, term: natural, master: text }));
 
-/** Empty for a replica of an earlier release. */
+/** Empty for a broker of RocketMQ. */
 export function decodeLeaderSightings(fact: string | undefined): readonly LeaderSighting[] {
   const value = parsedJson(fact ?? '');
   return isSightings(value) ? (value as LeaderSighting[]) : [];

@@ -148,7 +148,7 @@ export interface CopyLease {
   readonly attempts: number;
   /** `behind-key`: takes have passed over it. It waits for `ahead` or, without that, for a member whose filter accepts it. */
   readonly state: 'held' | 'released' | 'timed-out' | 'behind-key';
-  /** Its last attempt is not settled, or it is a suspect. Release 383c0dd2 does not tell. */
+  /** Its last attempt is not settled, or it is a suspect. Absent behind a key. */
   readonly unsettled?: boolean;
   readonly visibleAt: number;
   readonly owner: string | null;

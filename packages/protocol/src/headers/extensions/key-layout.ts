@@ -41,17 +41,17 @@ export function layoutInRemark(remark: string | null): KeyLayout | null {
 
 /** The result of LEDGERMQ_GET_KEY_GUARD. */
 export interface KeyGuardStatus {
-  /** The broker groups with which this one can move keys, and itself. Empty below cluster version 4. */
+  /** The broker groups with which this one can move keys, and itself. */
   readonly partners: readonly string[];
   /** Sends with a key wait until the broker groups agree on the layout. */
   readonly switching: boolean;
   /** With the field `readQueueNums`: what is not consumed in the queues beyond these, in words. */
   readonly unread: string | null;
-  /** Some consumer groups that consume in order, and are stuck or far behind. Absent before 0.3.0, as is the version. */
-  readonly lagging?: readonly string[];
-  readonly clusterVersion?: number;
-  /** Whether a consumer group has limits in the topic. Absent up to 0.3.0. */
-  readonly isLimited?: boolean;
+  /** Some consumer groups that consume in order, and are stuck or far behind. */
+  readonly lagging: readonly string[];
+  readonly clusterVersion: number;
+  /** Whether a consumer group has limits in the topic. */
+  readonly isLimited: boolean;
 }
 
 /** LEDGERMQ_COMPARE_KEYS: what a master asks those of other broker groups. */
@@ -63,7 +63,7 @@ export interface KeyQuestion {
   readonly group: string | null;
   /** Asks for the deduplication keys that were stored from this log address on. */
   readonly deduplicationFrom?: number;
-  /** Asks for `consumers`. With `filtersOf`, only release 0.3.0 lists them. */
+  /** Asks for `consumers`. It has no effect with `filtersOf`. */
   readonly isMoving?: boolean;
   /** Asks the broker group into which the topic is moving for `shares`. */
   readonly claims?: LimitClaims;
@@ -122,17 +122,17 @@ export interface KeyAnswer {
   /** Whether it still stores messages of earlier epochs. */
   readonly keepsEarlier: boolean;
   readonly progress: KeyProgress | null;
-  /** Absent before 0.3.0. */
+  /** The answer to `deduplicationFrom`. */
   readonly deduplication?: DeduplicationPage;
   /** The consumer groups with offsets in the topic; null if it lacks the topic. */
   readonly consumers?: readonly string[] | null;
-  /** With `consumers`: it serves LEDGERMQ_HAND_OVER_SCHEDULE. Absent up to 0.3.0. */
+  /** With `consumers`: it serves LEDGERMQ_HAND_OVER_SCHEDULE. */
   readonly takesSchedules?: boolean;
   /** Likewise: the retention of the topic; null for that of the broker group. */
   readonly retentionMs?: number | null;
   /** Absent if the stored parts of the limits apply. */
   readonly shares?: readonly LimitShare[] | undefined;
-  /** Absent up to 0.3.0. */
+  /** The answer to `filtersOf`. */
   readonly filters?: readonly ToldFilter[] | undefined;
 }
 
@@ -177,9 +177,9 @@ export const KEY_GUARD_STATUS: FieldCodec<KeyGuardStatus> = codec(
     partners: list(text),
     switching: flag,
     unread: orNull(text),
-    lagging: optional(list(text)),
-    clusterVersion: optional(natural),
-    isLimited: optional(flag),
+    lagging: list(text),
+    clusterVersion: natural,
+    isLimited: flag,
   }),
 );
 export const KEY_QUESTION: FieldCodec<KeyQuestion> = codec(

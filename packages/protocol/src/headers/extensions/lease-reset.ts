@@ -3,7 +3,7 @@ import { shape } from '../../json/shape.ts';
 import type { ExtFields } from '../../value/field.ts';
 import { jsonDecoder } from './diagnostics.ts';
 
-// With the field `resetTo`, LEDGERMQ_GET_GROUP_QUEUES previews a reset in one topic. Release 383c0dd2 ignores the field.
+// With the field `resetTo`, LEDGERMQ_GET_GROUP_QUEUES previews a reset in one topic.
 
 export const RESET_TARGETS_MAX = 256;
 

@@ -25,7 +25,7 @@ export function isReplacedTerm(term: number, latest: number): boolean {
   return latest - term >= TERMS_OF_PROMOTION;
 }
 
-/** Why a name server refuses a master of the term `own`. Release e2a4339b has the same text. */
+/** Why a name server refuses a master of the term `own`. */
 export function laterMasterRefusal(registered: number, own: number | null): string {
   const which = own === null ? 'without a term' : `of term ${own}`;
   return `a master of term ${registered} is registered; this registration is ${which}`;

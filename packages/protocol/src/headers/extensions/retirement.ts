@@ -17,15 +17,14 @@ export interface RetirementStatus {
   readonly retiring: boolean;
   /** It refuses sends. */
   readonly closed: boolean;
-  /** Tells it from other groups that had its name. 0 or absent if it was founded below cluster version 4. */
-  readonly foundedAt?: number;
+  /** Tells it from other groups that had its name. 0 if it was founded below cluster version 4. */
+  readonly foundedAt: number;
   /** Delayed messages and retries, including those that are held. */
   readonly timers: number;
   readonly openTransactions: number;
   /** Transactions that wait for an operator. */
   readonly parkedTransactions: number;
-  /** Absent in releases without schedules. */
-  readonly schedules?: number;
+  readonly schedules: number;
 }
 
 /** A delayed message that its broker group will not deliver any more. */
@@ -89,11 +88,11 @@ export const RETIREMENT_STATUS: FieldCodec<RetirementStatus> = codec(
   object({
     retiring: flag,
     closed: flag,
-    foundedAt: shape.optional(natural),
+    foundedAt: natural,
     timers: natural,
     openTransactions: natural,
     parkedTransactions: natural,
-    schedules: shape.optional(natural),
+    schedules: natural,
   }),
 );
 export const TAKEN_TIMERS: FieldCodec<TakenTimers> = codec(object({ now: natural, timers }));

@@ -49,7 +49,7 @@ export interface StoredSchedule extends ScheduleDefinition {
   readonly movingTo: string | null;
   /** Why the master cannot send its message now. */
   readonly problem: string | null;
-  /** Why its pattern or zone may be meant otherwise than it is read. Absent if there is no doubt, and before 0.3.0. */
+  /** Why its pattern or zone may be meant otherwise than it is read. Absent if there is no doubt. */
   readonly warning?: string | undefined;
 }
 
@@ -68,7 +68,7 @@ export interface SchedulePage {
   readonly schedules: readonly StoredSchedule[];
   /** Null on the last page. */
   readonly after: string | null;
-  /** From 0.3.0 on, if LEDGERMQ_GET_SCHEDULES has the fields `name`, `cron` and `timeZone`. */
+  /** Present if LEDGERMQ_GET_SCHEDULES has the fields `name`, `cron` and `timeZone`. */
   readonly check?: TimingCheck | undefined;
 }
 

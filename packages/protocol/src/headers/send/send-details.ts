@@ -2,8 +2,7 @@ import { ProtocolError } from '../../errors.ts';
 import type { ExtFields } from '../../value/field.ts';
 
 /**
- * The queue offset of a duplicate whose key was copied from another broker group, which has its first message. It is not negative,
- * because clients of 0.2.0 would refuse that.
+ * The queue offset of a duplicate whose key was copied from another broker group, which has its first message.
  */
 export const OFFSET_ELSEWHERE: number = 2 ** 48 - 1;
 

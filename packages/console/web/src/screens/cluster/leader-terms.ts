@@ -31,7 +31,7 @@ export class LeaderTerms {
     const last = leaderTerms.at(-1);
     if (master !== (last?.master ?? null) && now > (last?.from ?? 0)) {
       const term = replicas.find(({ nodeId }) => nodeId === master)?.term ?? null;
-      // Nodes of an earlier release do not say when the first master that this page sees was elected.
+      // No replica has said when this master was elected. The first one that this page sees may be much older.
       leaderTerms.push({ from: now, master, term: last === undefined ? null : term });
     }
     return leaderTerms.slice(-KEPT);
