@@ -2,13 +2,14 @@
  * Runs the broker of a built checkout of another commit, fills it as clients would, and records its directory in
  * testdata/releases for releases.slow.io.test.ts:
  *
- *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside]
+ *   node dist/test/recorded/record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside] [--three]
  *
  * --plain is for commits that have no delayed messages, transactions, stored locks or administration of groups,
  * --no-leases for those that have no leases or backups, and --no-jobs for those below cluster version 4. --set-aside adds
  * messages for a filter that is set aside, takes over a minute, and names the recording COMMIT-set-aside.
+ * --three records a group of three as COMMIT-three, without a backup. Its node n3 is killed halfway, and so lacks the later entries.
  */
-import { execFileSync, fork } from 'node:child_process';
+import { execFileSync, fork, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -40,10 +41,11 @@ const [checkout, commit, ...flags] = process.argv.slice(2);
 const plain = flags.includes('--plain');
 const withLeases = !plain && !flags.includes('--no-leases');
 const withJobs = withLeases && !flags.includes('--no-jobs');
+const ids = flags.includes('--three') ? ['n1', 'n2', 'n3'] : ['n1'];
 const withSetAside = flags.includes('--set-aside');
 if (checkout === undefined || commit === undefined)
   throw new Error(
-    'usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside]',
+    'usage: record-release.js CHECKOUT COMMIT [--plain] [--no-snapshots] [--no-leases] [--no-jobs] [--set-aside] [--three]',
   );
 
 class Client {
@@ -210,7 +212,7 @@ class Client {
   }
 }
 
-async function fill(client: Client): Promise<void> {
+async function fill(client: Client, halfway: () => Promise<void>): Promise<void> {
   const queues = { readQueueNums: '2', writeQueueNums: '2', perm: '6', topicFilterType: 'SINGLE_TAG' };
   const settings = { defaultTopic: 'TBW102', topicSysFlag: '0', order: 'false', ...queues };
   for (const topic of withLeases ? ['T', 'L'] : ['T']) await client.ask(17, { topic, ...settings });
@@ -238,6 +240,7 @@ async function fill(client: Client): Promise<void> {
     await client.ask(207, { groupName: 'deleted', cleanOffset: 'false' });
     await client.leaveWaiting('early', 0);
   }
+  await halfway();
   await client.sendOrdinary(110);
   await client.ask(15, { consumerGroup: 'g', topic: 'T', queueId: '1', commitOffset: '40' });
   if (!plain) await client.leaveWaiting('late', 1);
@@ -251,50 +254,59 @@ const root = mkdtempSync(join(tmpdir(), 'ledgermq-'));
 // The broker needs the address of a name server, but no answer from it.
 const namesrv = createServer((socket) => socket.destroy()).listen(0, HOST);
 await once(namesrv, 'listening');
-const [port = 0, peerPort, adminPort] = await freePorts(HOST, 3);
-const config = {
-  nodeId: 'n1',
-  dataDir: join(root, 'data'),
-  brokerIP1: HOST,
-  namesrvAddr: `${HOST}:${(namesrv.address() as AddressInfo).port}`,
-  peerListen: `${HOST}:${peerPort}`,
-  adminListen: `${HOST}:${adminPort}`,
-  peers: [{ id: 'n1', peerAddress: `${HOST}:${peerPort}` }],
-  groups: [{ brokerName: 'broker-a', members: [{ id: 'n1', listenAddress: `${HOST}:${port}` }] }],
-  store: flags.includes('--no-snapshots')
-    ? {}
-    : { segmentBytes: 16_384, snapshots: { intervalBytes: 16_384 } },
-};
-writeFileSync(join(root, 'n1.json'), JSON.stringify(config));
-const broker = fork(join(checkout, 'packages/broker/dist/src/main.js'), ['--config', join(root, 'n1.json')]);
+const ports = await freePorts(HOST, 3 * ids.length);
+const addressOf = (at: number, kind: 0 | 1 | 2): string => `${HOST}:${ports[3 * at + kind]}`;
+const namesrvAddr = `${HOST}:${(namesrv.address() as AddressInfo).port}`;
+const members = ids.map((id, at) => ({ id, listenAddress: addressOf(at, 0) }));
+const brokers = ids.map((nodeId, at) => {
+  const config = {
+    nodeId,
+    dataDir: join(root, nodeId),
+    brokerIP1: HOST,
+    namesrvAddr,
+    peerListen: addressOf(at, 1),
+    adminListen: addressOf(at, 2),
+    peers: ids.map((id, other) => ({ id, peerAddress: addressOf(other, 1) })),
+    groups: [{ brokerName: 'broker-a', members, ...(ids.length > 1 && { preferredLeader: 'n1' }) }],
+    store: flags.includes('--no-snapshots')
+      ? {}
+      : { segmentBytes: 16_384, snapshots: { intervalBytes: 16_384 } },
+  };
+  const file = join(root, `${nodeId}.json`);
+  writeFileSync(file, JSON.stringify(config));
+  return fork(join(checkout, 'packages/broker/dist/src/main.js'), ['--config', file]);
+});
+
+async function end(broker: ChildProcess | undefined, signal: NodeJS.Signals): Promise<void> {
+  if (broker?.kill(signal) === true) await once(broker, 'exit');
+}
+
 try {
-  await once(broker, 'message');
-  await delay(3_000);
+  await Promise.all(brokers.map((broker) => once(broker, 'message')));
+  // Three nodes hand the master's role to n1 first.
+  await delay(ids.length > 1 ? 15_000 : 3_000);
   const handler = { onFrames: () => undefined, onClose: () => undefined };
-  const client = new Client(await connect(HOST, port, CONNECTION_DEFAULTS, handler, 2_000));
-  await fill(client);
+  const client = new Client(await connect(HOST, ports[0] ?? 0, CONNECTION_DEFAULTS, handler, 2_000));
+  await fill(client, () => end(brokers[2], 'SIGKILL'));
   await delay(1_000);
   const backup = join(root, 'backup');
+  const withBackup = withLeases && ids.length === 1;
   const command = [join(checkout, 'packages/cli/bin/ledgermq.mjs'), 'backup', backup, '--yes'];
-  if (withLeases)
-    execFileSync(process.execPath, [
-      ...command,
-      '--admin',
-      config.adminListen,
-      '--namesrv',
-      config.namesrvAddr,
-    ]);
-  broker.kill('SIGTERM');
-  await once(broker, 'exit');
-  const files = filesIn(join(config.dataDir, 'broker-a'));
-  writeRelease(withSetAside ? `${commit}-set-aside` : commit, {
+  if (withBackup)
+    execFileSync(process.execPath, [...command, '--admin', addressOf(0, 2), '--namesrv', namesrvAddr]);
+  await end(brokers[1], 'SIGTERM');
+  await end(brokers[0], 'SIGTERM');
+  const [files = {}, ...others] = ids.map((id) => filesIn(join(root, id, 'broker-a')));
+  writeRelease(commit + (withSetAside ? '-set-aside' : '') + (ids.length > 1 ? '-three' : ''), {
     recordedAt: Date.now(),
     queues: client.queues,
     files,
-    ...(withLeases ? { held: client.held, backup: filesIn(backup) } : {}),
+    ...(others.length > 0 && { others }),
+    ...(withLeases && { held: client.held }),
+    ...(withBackup && { backup: filesIn(backup) }),
   });
 } finally {
-  broker.kill('SIGKILL');
+  for (const broker of brokers) broker.kill('SIGKILL');
   namesrv.close();
   rmSync(root, { recursive: true });
 }

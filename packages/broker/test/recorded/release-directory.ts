@@ -17,6 +17,8 @@ export interface RecordedRelease {
   readonly queues: readonly (readonly string[])[];
   /** Content in base64, by path. */
   readonly files: Readonly<Record<string, string>>;
+  /** The files of the members n2 and n3, in a recording of three. */
+  readonly others?: readonly Readonly<Record<string, string>>[];
   /** The same for a backup of that state. Like `held`, only of releases that have leases. */
   readonly backup?: Readonly<Record<string, string>>;
   /** What the client c1 of the group g holds in the topic L. */
@@ -36,14 +38,19 @@ export function writeRelease(commit: string, release: RecordedRelease): void {
   writeFileSync(join(RELEASES, `${commit}.json.gz`), gzipSync(JSON.stringify(release), { level: 9 }));
 }
 
-/** Unpacks a recording as the member n1 of a temporary root, and its backup into the folder `backup`. */
+export function readRelease(commit: string): RecordedRelease {
+  return JSON.parse(
+    gunzipSync(readFileSync(join(RELEASES, `${commit}.json.gz`))).toString(),
+  ) as RecordedRelease;
+}
+
+/** Unpacks a recording as the members n1, n2 and so on of a temporary root, and its backup into the folder `backup`. */
 export function unpackRelease(
   t: ExecutionContext,
   commit: string,
   wanted: (path: string) => boolean = () => true,
 ): RecordedRelease & { readonly root: string; readonly directory: string } {
-  const packed = readFileSync(join(RELEASES, `${commit}.json.gz`));
-  const release = JSON.parse(gunzipSync(packed).toString()) as RecordedRelease;
+  const release = readRelease(commit);
   const root = scratchFolder(t);
   const directory = join(root, 'n1');
   const unpack = (target: string, files: readonly (readonly [string, string])[]): void => {
@@ -52,10 +59,11 @@ export function unpackRelease(
       writeFileSync(join(target, path), content, 'base64');
     }
   };
-  unpack(
-    directory,
-    Object.entries(release.files).filter(([path]) => wanted(path)),
-  );
+  for (const [at, files] of [release.files, ...(release.others ?? [])].entries())
+    unpack(
+      join(root, `n${at + 1}`),
+      Object.entries(files).filter(([path]) => wanted(path)),
+    );
   unpack(join(root, 'backup'), Object.entries(release.backup ?? {}));
   return { ...release, root, directory };
 }
