@@ -129,7 +129,6 @@ export class Broker {
       clock,
       random,
       logger: loggers.component('cluster'),
-      outdatedGroups: () => this.#groups.outdated(),
       onRemovedEarlier: options.onRemovedEarlier,
       onChange: () => this.#groups.follow(),
     });

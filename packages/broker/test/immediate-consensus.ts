@@ -51,7 +51,7 @@ export class ImmediateConsensus {
         clearTimer: () => undefined,
       },
       complete: ports.complete,
-      time: () => null,
+      time: () => 0,
       propose: (_, frame) => {
         this.#frame = frame;
         return { type: 'appended', index: 0, term: ports.term() };

@@ -3,7 +3,6 @@ import { ManualClock } from '@ledgermq/harness';
 import { SysFlag } from '@ledgermq/protocol';
 import { raftConfigDefaults, type LogIndex, type Message, type RaftConfig } from '@ledgermq/raft';
 import { segmentLogDefaults } from '@ledgermq/store';
-import { ClusterVersion } from '../src/machine/cluster-version.ts';
 import type { DiskSpaceConfig } from '../src/replica/replica-options.ts';
 import { GroupReplica, type ReplicaConfig } from '../src/replica/replica.ts';
 import { electedMaster, type MembershipPolicy } from '../src/replica/membership/membership-policy.ts';
@@ -29,7 +28,7 @@ export type ClusterConfig = Omit<ReplicaConfig, 'bootstrap'>;
 export function clusterConfig(
   raft: Partial<RaftConfig>,
   retained: number = 0,
-  { retention = {}, progress = progressWatchDefaults, diskSpace, clusterVersion }: ClusterShape = {},
+  { retention = {}, progress = progressWatchDefaults, diskSpace }: ClusterShape = {},
 ): ClusterConfig {
   return {
     raft: { ...raftConfigDefaults, ...raft },
@@ -45,7 +44,6 @@ export function clusterConfig(
     retention: { ...logRetentionDefaults, logBytesMax: retained, ...retention },
     progress,
     ...(diskSpace === undefined ? {} : { diskSpace }),
-    ...(clusterVersion === undefined ? {} : { upgrade: { settleMs: null, raisesNewGroup: false } }),
   };
 }
 
@@ -57,8 +55,6 @@ export interface ClusterShape {
   readonly retention?: Partial<LogRetentionConfig>;
   readonly progress?: ProgressWatchConfig;
   readonly diskSpace?: DiskSpaceConfig;
-  /** Keeps the group at the lowest cluster version until `finalizeUpgrade`. Default: the current version. */
-  readonly clusterVersion?: typeof ClusterVersion.LOWEST;
   /** Default: all initial members vote. */
   readonly membership?: MembershipPolicy;
 }
@@ -278,25 +274,6 @@ export class ReplicaCluster<M extends ClusterMember = Member> {
         return applied && appliedIndex === live.status().lastIndex && lastIndex === appliedIndex;
       }),
     );
-  }
-
-  /** Raises the cluster version, and waits until all running members have it. */
-  async finalizeUpgrade(): Promise<void> {
-    const { live } = await this.leader();
-    await this.until('all members have reported', () => live.upgrade.finalize() === null);
-    await this.until('the cluster version is raised', () =>
-      this.members.every(
-        ({ replica }) => replica === null || replica.clusterVersion === ClusterVersion.CURRENT,
-      ),
-    );
-  }
-
-  /** Takes a group that was started with the lowest version to one below the current. */
-  async raiseTo(version: number): Promise<void> {
-    const { live } = await this.leader();
-    await this.level();
-    live.proposer.propose({ type: 'raiseClusterVersion', version }, () => undefined);
-    await this.until('the cluster version is raised', () => live.clusterVersion === version);
   }
 
   /** Proposes a message at a member. The outcome is added to the list. */

@@ -24,7 +24,6 @@ export {
   RESTORE_ID,
   TERMS_OF_RESTORE,
 } from './headers/extensions/master-term.ts';
-export { Since, supports, type Capability } from './value/capabilities.ts';
 export { countBatch } from './message/message-batch.ts';
 export { splitFrame } from './frame/frame.ts';
 export { isInReadBuffer } from './frame/read-buffer.ts';
@@ -151,8 +150,8 @@ export * from './headers/consume/pop.ts';
 export * from './headers/consume/request-mode.ts';
 export * from './headers/extensions/task-lock.ts';
 export * from './topic/topic-features.ts';
-export { attributeFault, attributeNamed, isInRange, newestFeature } from './topic/attribute.ts';
-export type { OptionAttribute, VersionNeed } from './topic/attribute.ts';
+export { attributeFault, attributeNamed, isInRange } from './topic/attribute.ts';
+export type { OptionAttribute } from './topic/attribute.ts';
 export * from './topic/attribute-table.ts';
 export * from './topic/attribute-options.ts';
 export * from './message/job-properties.ts';

@@ -10,19 +10,13 @@ test('leases keep their promises among all features', async (t) => {
     t.true((coverage[mark] ?? 0) > 0, mark);
 });
 
-test('no message, key or member harms the others, from an upgrade with leases in flight on', async (t) => {
+test('no message, key or member harms the others', async (t) => {
   const { violations, coverage } = await runWorkers(1, {
-    parameters: { keepsClusterVersion: true, gateway: true },
-    schedule: episodeSteps(['upgrade', 'poison', 'hot key', 'deploy', 'reset']),
+    parameters: { gateway: true },
+    schedule: episodeSteps(['poison', 'hot key', 'deploy', 'reset']),
   });
   t.deepEqual(violations, []);
-  for (const mark of [
-    'leases at the upgrade',
-    'log: cluster version raised',
-    'worker crashed',
-    'dead letter',
-  ])
-    t.true((coverage[mark] ?? 0) > 0, mark);
+  for (const mark of ['worker crashed', 'dead letter']) t.true((coverage[mark] ?? 0) > 0, mark);
 });
 
 test('a filter that is set aside holds up nobody, and its member returns to all its jobs', async (t) => {

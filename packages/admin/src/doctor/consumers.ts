@@ -123,17 +123,15 @@ function checkAbsentFilters({ group, queues }: GroupFacts): Finding[] {
         (sum, one) => sum + (one.topic === topic ? (one.leases?.setAside ?? 0) : 0),
         0,
       );
-      const skips = own.some(({ leases }) => leases?.skipsSetAside === true);
       const kept =
         setAside === 0 ? '' : `; the group has set aside ${countOf(setAside, 'message')} of this topic`;
       return {
-        severity:
-          skips || own.some((one) => waitsForFilter(one) && one.oldestAgeMs >= UNATTENDED_MS)
-            ? 'warning'
-            : 'info',
+        severity: own.some((one) => waitsForFilter(one) && one.oldestAgeMs >= UNATTENDED_MS)
+          ? 'warning'
+          : 'info',
         check: 'absent-filter',
         subject: group,
-        cause: `messages of ${topic} wait for the filter "${filter}", which has no member${kept}${skips ? ', and skips further ones for lack of room' : ''}`,
+        cause: `messages of ${topic} wait for the filter "${filter}", which has no member${kept}`,
         remedy:
           'start a member with this filter. If none will return, drop the filter, which skips these messages',
         command: ledgermq('groups', 'drop-filter', operand(group), '--topic', topic, '--filter', filter),

@@ -360,22 +360,6 @@ const CASES: Readonly<Record<string, readonly [Partial<ClusterFacts>, ...RegExp[
     ]),
     /^critical blocked-keys g: .*; retention has deleted about 70 more/,
   ],
-  'set-aside messages are skipped': [
-    group(1, [
-      {
-        leases: {
-          active: true,
-          inFlight: 0,
-          waitingForRetry: 0,
-          waitingForKey: 0,
-          absentFilters: ['pdf'],
-          setAside: 9,
-          skipsSetAside: true,
-        },
-      },
-    ]),
-    /^warning absent-filter g: .*"pdf".* 9 messages .* skips further ones/,
-  ],
   'releases differ': [
     replicas({ n3: { release: '1.1.0' } }),
     /^warning release a: .* on n1, n2; 1\.1\.0 .* on n3/,

@@ -9,8 +9,6 @@ export interface Callee {
   readonly identity: string;
   /** False while it has not joined, and after its removal. */
   readonly isMember: boolean;
-  /** Why a new node cannot be accepted before an upgrade; null if it can. */
-  readonly upgradeFault: string | null;
 }
 
 export type Admission = { readonly refusal: PeerRefusal } | { readonly statements: readonly Statement[] };
@@ -54,13 +52,9 @@ export function admissionOf(callee: Callee, caller: Caller): Admission {
   return newcomerAdmission(callee, caller);
 }
 
-function newcomerAdmission({ topology, upgradeFault }: Callee, caller: Caller): Admission {
+function newcomerAdmission({ topology }: Callee, caller: Caller): Admission {
   const { id, self, isNewSlave } = caller;
-  if (!isNewSlave) {
-    if (caller.lacksProof) return refuse('secret', 'a new node must prove the cluster secret');
-    // A node that does not join was admitted by others while this one was away, or has this one in its file.
-    if (self.joins && upgradeFault !== null) return refuse('needs-upgrade', upgradeFault);
-  }
+  if (!isNewSlave && caller.lacksProof) return refuse('secret', 'a new node must prove the cluster secret');
   if (topology.nodes.length >= clusterLimits.nodesMax || topology.facts.size >= clusterLimits.factsMax / 2)
     return refuse('full', `the cluster has no room for another node; it may have ${clusterLimits.nodesMax}`);
   const standing = topology.facts.get('standing', id);

@@ -17,8 +17,6 @@ import { rivalriesIn } from './founding.ts';
 export interface FactExchangePorts {
   readonly state: ClusterState;
   readonly links: PeerLinks;
-  /** See `Callee`. */
-  readonly upgradeFault: () => string | null;
   /** Whether this node waits to be admitted. */
   readonly isJoining: () => boolean;
   readonly onVerdict: (verdict: Verdict) => void;
@@ -106,9 +104,9 @@ export class FactExchange implements PeerDirectory {
   }
 
   admit(caller: Caller): Verdict {
-    const { state, upgradeFault, isJoining } = this.#ports;
+    const { state, isJoining } = this.#ports;
     const { topology, identity, removed } = state;
-    const callee = { topology, identity, isMember: !removed && !isJoining(), upgradeFault: upgradeFault() };
+    const callee = { topology, identity, isMember: !removed && !isJoining() };
     const admission = admissionOf(callee, caller);
     const { facts, file } = topology;
     if ('refusal' in admission) {

@@ -101,7 +101,7 @@ export interface ReplicaFact extends OfGroup {
   readonly brokerId: number;
 }
 
-/** Stated by a master, since cluster version 5. */
+/** Stated by a master. */
 export interface TopicsFact extends OfGroup {
   readonly kind: 'topics';
   /** See `encodeTopicDigest`. Null if the group has too many topics. */

@@ -11,8 +11,6 @@ export interface JoiningPorts {
 }
 
 const RETRY_MS = 500;
-/** They end without a change of this node's settings. */
-const PASSING: ReadonlySet<PeerRefusal['reason']> = new Set(['not-a-member', 'needs-upgrade']);
 
 /** Asks the addresses in `join` for a node of the cluster, until one of the cluster's nodes has connected. */
 export class Joining {
@@ -43,7 +41,8 @@ export class Joining {
   }
 
   refused({ reason, message }: PeerRefusal): void {
-    if (!PASSING.has(reason))
+    // That one ends without a change of this node's settings.
+    if (reason !== 'not-a-member')
       this.end(new BrokerError('JOIN_REFUSED', `cannot join the cluster: ${message}`));
   }
 

@@ -1,5 +1,4 @@
 import { promotedBetween } from '@ledgermq/raft';
-import { supports } from '../machine/cluster-version.ts';
 import type { AppliedMembers, HostedReplica } from '../replica/hosted-replica.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { hasMembers, isOtherHistory, membersStatements } from './own-facts.ts';
@@ -34,8 +33,7 @@ export class MemberReporter {
   look(): void {
     const applied = this.#applied;
     const group = this.#group();
-    // A member of an earlier release would not open its replica again. A replica that recovers replays members of the past.
-    if (applied === null || group === null || !supports(this.#replica, 'clusterState')) return;
+    if (applied === null || group === null) return;
     if (isOtherHistory(group, applied)) {
       this.#state.yieldTo(group.brokerName);
       return;

@@ -3,7 +3,6 @@ import type { ClusterView } from '@ledgermq/protocol/internal';
 import { addressesIn } from '@ledgermq/settings';
 import type { BrokerConfig } from '../config/config.ts';
 import { BrokerError } from '../errors.ts';
-import { Since } from '../machine/cluster-version.ts';
 import type { PeerLinks } from '../replica/peers/peer-directory.ts';
 import { removalMessage } from './admission.ts';
 import type { Change, ChangeRefusal } from './changes.ts';
@@ -29,8 +28,6 @@ export interface NodeClusterPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The groups of this node that have entries and are below the current cluster version. */
-  readonly outdatedGroups: () => readonly string[];
   /** This very data directory was removed from the cluster, and no node has accepted it since the start. */
   readonly onRemovedEarlier?: (() => void) | undefined;
   /** The state has changed. Called from the event loop, once for several changes. */
@@ -83,7 +80,6 @@ export class NodeCluster {
     this.#exchange = new FactExchange({
       state: this.state,
       links,
-      upgradeFault: () => this.upgradeFault(),
       isJoining: () => this.#isJoining || this.state.estrangement !== null,
       onVerdict: ({ refusal }) => {
         if (refusal === null) this.#refreshSoon(0);
@@ -201,16 +197,6 @@ export class NodeCluster {
     await this.state.stop();
   }
 
-  /** Why the state cannot be relied on yet; null if it can. A node of an earlier release has none, and may still return. */
-  upgradeFault(): string | null {
-    const isOld = (id: string): boolean => (this.#links.versionOf(id) ?? Infinity) < Since.clusterState;
-    const nodes = this.topology.nodes.map(({ id }) => id).filter(isOld);
-    if (nodes.length > 0) return `this needs an upgrade of the nodes ${nodes.join(', ')}`;
-    const groups = this.#ports.outdatedGroups();
-    if (groups.length === 0) return null;
-    return `this needs cluster version ${Since.clusterState} in ${groups.join(', ')}; upgrade all nodes, then run \`ledgermq upgrade finalize\``;
-  }
-
   /** Executes an operator's request. Resolves with null when it is on the disk of this node and on its way to the others. */
   async change(plan: (topology: Topology) => Change): Promise<ChangeRefusal | null> {
     if (this.#own === null) return { reason: 'starting', message: 'this node is still starting' };
@@ -218,8 +204,6 @@ export class NodeCluster {
     const isRepeated = !('reason' in change) && change.length === 0;
     const [obstacle] = this.obstacles;
     if (!isRepeated && obstacle !== undefined) return { reason: 'not-a-member', message: obstacle };
-    const upgradeFault = isRepeated ? null : this.upgradeFault();
-    if (upgradeFault !== null) return { reason: 'needs-upgrade', message: upgradeFault };
     if ('reason' in change) return change;
     this.state.state(change);
     if (await this.state.save()) return null;

@@ -8,7 +8,6 @@ import {
   staysInOneBrokerGroup,
   type TopicShare,
 } from '@ledgermq/protocol/internal';
-import { supports } from '../machine/cluster-version.ts';
 import type { HostedReplica } from '../replica/hosted-replica.ts';
 import type { ClusterState } from './cluster-state.ts';
 
@@ -48,7 +47,7 @@ export class TopicsReporter {
     const { state, replica, incarnation, clock } = this.#ports;
     const name = replica.brokerName;
     if (this.#changesLeft === 0 || this.#stopped) return;
-    if (!replica.leadership.current().leading || !supports(replica, 'topicFacts')) return;
+    if (!replica.leadership.current().leading) return;
     const { topology } = state;
     if (topology.group(name)?.incarnation !== incarnation) return;
     const known = this.#latest;

@@ -19,7 +19,6 @@ export interface ReplicaConfigChange {
   readonly derived?: Partial<DerivedStateConfig>;
   readonly applier?: Partial<ApplierConfig>;
   readonly diskSpace?: Partial<DiskSpaceConfig>;
-  readonly upgrade?: { readonly raisesNewGroup: boolean };
 }
 
 /** Memory for the position of one log entry. */
@@ -75,11 +74,7 @@ export function replicaConfigOf(
       deleteWhen: store.retention.deleteWhen.split(';').map(Number),
     },
     diskSpace: { ...diskGuardDefaults, ...store.diskSpace, ...change.diskSpace },
-    upgrade: {
-      settleMs: config.upgradeSettleMs === 0 ? null : config.upgradeSettleMs,
-      raisesNewGroup: true,
-      ...change.upgrade,
-    },
+    upgrade: { settleMs: config.upgradeSettleMs === 0 ? null : config.upgradeSettleMs },
     bootstrap: {
       brokerClusterName,
       brokerName,

@@ -1,7 +1,7 @@
 import { recordQueueId, type TopicConfig } from '@ledgermq/protocol';
 import { BrokerError } from '../errors.ts';
-import { supports } from './cluster-version.ts';
 import type { Command, CommandBatch, CommandOf } from './command.ts';
+import type { EntryRules } from './earlier-rules.ts';
 import { partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import type { LeaseTable } from './tables/leases/lease-table.ts';
@@ -27,7 +27,7 @@ export interface AtomicRefusal {
 
 /** The tables that may reject a part of an atomic entry. */
 export interface JudgingTables {
-  readonly clusterVersion: number;
+  readonly configuration: { readonly rules: Pick<EntryRules, 'incarnations'> };
   readonly topics: Pick<TopicTable, 'judge' | 'topic' | 'incarnationOf'>;
   readonly transactions: Pick<TransactionTable, 'stepOf' | 'refusalOf'>;
   readonly waiting: Pick<WaitingRecords, 'has' | 'full' | 'size'>;
@@ -94,7 +94,7 @@ export function recordsRefusal(
     const destination = destinationOf(name, frame, parts);
     const origin = origins.next().value ?? step?.ends ?? step?.moves ?? NO_ORIGIN;
     const belongs = destination === changed?.topicName || stillExists(state.topics, destination, origin);
-    if (!belongs && supports(state, 'incarnations'))
+    if (!belongs && state.configuration.rules.incarnations)
       return { reply: 'invalid', fate: RecordFate.TOPIC_MISSING };
     // Two records of one new queue are counted twice. That only rejects an entry slightly too early.
     if (held?.queues.get(queueId) === undefined) queuesMax += 1;

@@ -1,22 +1,21 @@
 import { BrokerError } from '../errors.ts';
-
-export { Since, supports, type Capability } from '@ledgermq/protocol/internal';
+import { FIRST_VERSION, SERVED_VERSION } from './earlier-rules.ts';
 
 /**
  * The rules by which a broker group applies and writes its log. The version in force is part of the replicated state, so
  * all replicas change their rules at the same entry. See docs/decisions/0015-cluster-version.md.
  */
-export const ClusterVersion = {
-  /** The version of a group that was never raised, and of a member that reports none. */
-  LOWEST: 2,
-  V3: 3,
-  V4: 4,
-  V5: 5,
-  V6: 6,
-  V7: 7,
+export const ClusterVersion: {
+  /** The version of a group that was never raised. */
+  readonly LOWEST: number;
+  /** The version to which a leader raises its group before it serves. */
+  readonly SERVED: number;
   /** The highest version that this release can apply. */
-  CURRENT: 7,
-} as const;
+  readonly CURRENT: number;
+} = { LOWEST: FIRST_VERSION, SERVED: SERVED_VERSION, CURRENT: 7 };
+
+/** The cluster version from which a broker group has each capability that the previous release lacks. */
+export const Since = {} as const;
 
 /**
  * Version of the entry that puts a cluster version in force, and of the machine's row from then on. Releases that know no

@@ -2,7 +2,7 @@ import type { RetryPolicy, SubscriptionGroupConfig, TopicConfig } from '@ledgerm
 import { ledgermq } from '#generated/command.js';
 import { BrokerError } from '../errors.ts';
 import { normalizeAttributes } from './attributes.ts';
-import { clusterVersionOf, formatVersionOf, requireSupported, Since } from './cluster-version.ts';
+import { clusterVersionOf, formatVersionOf, requireSupported } from './cluster-version.ts';
 import { keysToProto, readKeys, type RecordKey } from './entry-keys.ts';
 import { EntryTimers, timersToProto, type RecordTimer } from './entry-timers.ts';
 import { readSettings, type MachineSettings } from './machine-settings.ts';
@@ -31,7 +31,7 @@ const ATOMIC_VERSION = 3;
  */
 const WAITING_VERSION = 4;
 /** Version of entries with records that depend on a deduplication key or a command. An older program would store them all. */
-const CONDITIONAL_VERSION: number = formatVersionOf(Since.jobs);
+const CONDITIONAL_VERSION = 6;
 
 /** A delayed record in the log. */
 export interface TimerPlace {

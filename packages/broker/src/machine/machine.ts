@@ -13,8 +13,7 @@ import type { RecordKey } from './entry-keys.ts';
 import { machineLimits } from './machine-limits.ts';
 import type { Arrivals } from './tables/arrivals.ts';
 import { atomicRefusal, recordsRefusal } from './atomic-entry.ts';
-import { supports } from './cluster-version.ts';
-import { decodeCommandBatch, type Command, type CommandType, type Condition } from './command.ts';
+import { decodeCommandBatch, type Command, type Condition } from './command.ts';
 import { locateBody, partsOfRecord, recordSizeAt, type EntryBody } from './entry-body.ts';
 import { destinationOf, NO_ORIGIN, stillExists } from './incarnation.ts';
 import type { MachineSettings } from './machine-settings.ts';
@@ -109,9 +108,9 @@ export class BrokerMachine extends Tables {
     return this.configuration.settings;
   }
 
-  /** Queues that have received a message; below cluster version 7, including those of deleted topics. */
+  /** Queues that have received a message; without the rule `queueReuse`, including those of deleted topics. */
   get queueCount(): number {
-    return this.topics.queueCount(supports(this, 'queueReuse'));
+    return this.topics.queueCount(this.configuration.rules.queueReuse);
   }
 
   /** Messages stored since this object was created. */
@@ -214,11 +213,6 @@ export class BrokerMachine extends Tables {
     return this.#rowTables.find(({ prefix }) => key.startsWith(prefix));
   }
 
-  /** Whether the cluster version allows this command. Members of an earlier release would stop at it. */
-  allows(type: CommandType): boolean {
-    return this.commands[type].since <= this.clusterVersion;
-  }
-
   /** The queue with this id; undefined if it has never received a message. */
   queue(topicName: string, queueId: number): Queue | undefined {
     return this.topics.topic(topicName)?.queues.get(queueId);
@@ -266,7 +260,7 @@ export class BrokerMachine extends Tables {
   }
 
   #applyCommand(command: Command, { term, address }: Entry): CommandReply {
-    const incarnation = supports(this, 'incarnations') ? address : 0;
+    const incarnation = this.configuration.rules.incarnations ? address : 0;
     // The compiler does not see that the rule and the command are of the same type.
     return this.commands[command.type].apply(command as never, this, { term, incarnation });
   }
@@ -363,14 +357,14 @@ export class BrokerMachine extends Tables {
   }
 
   #openQueue(topic: Topic, queueId: number): Queue | null {
-    const queue = this.topics.openQueue(topic, queueId, supports(this, 'queueReuse'));
+    const queue = this.topics.openQueue(topic, queueId, this.configuration.rules.queueReuse);
     if (queue !== null) this.deletedLetters.forget(queue.number);
     return queue;
   }
 
-  /** Null if the cluster version has no incarnations. */
+  /** Null for an entry from before incarnations. */
   #destinationOf(topicName: string, frame: Buffer, parts: RecordParts): string | null {
-    return supports(this, 'incarnations') ? destinationOf(topicName, frame, parts) : null;
+    return this.configuration.rules.incarnations ? destinationOf(topicName, frame, parts) : null;
   }
 
   #belongsTo(destination: string | null, origin: number): boolean {
@@ -380,7 +374,7 @@ export class BrokerMachine extends Tables {
   /** Whether the current record is a dead letter with the key of its send-back. Retries wait in deduplicated topics. */
   #isSentBack(topicName: string): boolean {
     return (
-      supports(this, 'receipts') &&
+      this.configuration.rules.receipts &&
       this.#repeated.hasContentKey(this.outcomes.count) &&
       topicName.startsWith(DLQ_TOPIC_PREFIX)
     );

@@ -19,8 +19,6 @@ export interface CommandEntry {
 /** How a table applies its commands. `Needs` are the other tables that it uses, by their names in `Tables`. */
 export type Commands<Type extends CommandType, Needs = unknown> = {
   readonly [T in Type]: {
-    /** The first `ClusterVersion` at which the command may be proposed. */
-    readonly since: number;
     readonly apply: (command: CommandOf<T>, tables: Needs, entry: CommandEntry) => CommandReply;
   };
 };

@@ -1,5 +1,4 @@
 import type { ConsumeQueueStore, DedupWindow, TimerIndex } from '@ledgermq/store';
-import { supports } from './cluster-version.ts';
 import { ConfigurationTable } from './tables/configuration.ts';
 import { ConsumerOffsetTable } from './tables/consumer-offsets.ts';
 import { DeduplicationKeyTable } from './tables/deduplication/key-table.ts';
@@ -39,16 +38,11 @@ export class Tables {
   readonly limits: LimitTable = new LimitTable();
   readonly topics: TopicTable = new TopicTable(this.limits);
   readonly groups: SubscriptionGroupTable = new SubscriptionGroupTable(this.limits);
-  readonly transactions: TransactionTable = new TransactionTable(() =>
-    supports(this.configuration, 'receipts'),
-  );
+  readonly transactions: TransactionTable = new TransactionTable(() => this.configuration.rules.receipts);
   readonly endedTransactions: Receipts = this.transactions.receipts;
   readonly queueLocks: QueueLockTable = new QueueLockTable(this.limits);
   readonly deletedLetters: DeletedLetterTable = new DeletedLetterTable();
-  readonly leases: LeaseTable = new LeaseTable(
-    (capability) => supports(this.configuration, capability),
-    this.limits,
-  );
+  readonly leases: LeaseTable = new LeaseTable(() => this.configuration.rules, this.limits);
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly leaseAttempts: Receipts = this.leases.attempts;
   readonly users: UserTable = new UserTable();

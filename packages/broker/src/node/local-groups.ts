@@ -4,7 +4,6 @@ import { groupsOf } from '../config/config.ts';
 import { clientsOfThread, descriptorBudget } from '../config/descriptor-budget.ts';
 import { memoryPlanOf } from '../config/memory-plan.ts';
 import { announcementOf } from '../config/node-announcement.ts';
-import { supports } from '../machine/cluster-version.ts';
 import { ClientCounters } from '../metrics/client-counters.ts';
 import type { DiskFigures } from '../metrics/measured-group.ts';
 import type { GroupSources } from '../metrics/metrics-page.ts';
@@ -136,12 +135,6 @@ export class LocalGroups implements NodeGroups {
   disks(): DiskFigures[] {
     const { cleanBelowBytes } = this.parts.cluster.state.config.store.diskSpace;
     return this.#running.flatMap(({ replica }) => diskOf(replica, cleanBelowBytes) ?? []);
-  }
-
-  outdated(): string[] {
-    return this.#running
-      .filter(({ replica }) => !supports(replica, 'clusterState') && replica.status().lastIndex > 0)
-      .map(({ replica }) => replica.brokerName);
   }
 
   isMaster(brokerName: string): Promise<boolean> | null {

@@ -82,8 +82,6 @@ export class NodeAdministration implements GroupAdministration {
     const wished = [...wish.voters, ...wish.learners];
     const unlisted = wished.filter((id) => !known.has(id));
     if (unlisted.some((id) => topology.node(id) === undefined)) return 'unknown-node';
-    if (this.#cluster.upgradeFault() !== null)
-      return unlisted.length > 0 ? 'needs-upgrade' : admissionFault(topology.file, known, wish);
     const added = wished.filter((id) => !voters.includes(id) && !learners.includes(id));
     if (added.some((id) => topology.isRemoved(id))) return 'unknown-node';
     // One more than the limit, for the time in which a member replaces another.

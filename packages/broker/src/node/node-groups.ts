@@ -28,8 +28,6 @@ export interface NodeGroups {
   stop(): Promise<void>;
   report(): GroupsReport;
   disks(): readonly DiskFigures[];
-  /** The groups that have entries and are below the current cluster version. */
-  outdated(): readonly string[];
   /** See `ProbePorts`. */
   isMaster(brokerName: string): Promise<boolean> | null;
   give(order: GroupOrder): AdministrationAnswer | Promise<AdministrationAnswer>;

@@ -1,9 +1,8 @@
 import { isRestoredTerm } from '@ledgermq/protocol/internal';
 import { join } from 'node:path/posix';
-import { RaftDriver, type Entry, type Placement, type RaftStatus } from '@ledgermq/raft';
+import { EntryKind, RaftDriver, type Entry, type Placement, type RaftStatus } from '@ledgermq/raft';
 import type { ConsumeQueueStore } from '@ledgermq/store';
 import { firstCommands } from '../machine/bootstrap.ts';
-import { supports } from '../machine/cluster-version.ts';
 import type { MemberAddresses } from '../machine/machine-settings.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { Faults } from '../metrics/faults.ts';
@@ -94,7 +93,6 @@ export class GroupReplica implements HostedReplica {
   readonly #slaves: SlaveAcknowledgements;
   #addressesTold: MemberAddresses | null = null;
   #membersTold: Buffer | null = null;
-  #versionTold = 0;
   #stopping: Promise<void> | null = null;
 
   private constructor(options: ReplicaOptions, { store, machine, peers, counters }: ReplicaParts) {
@@ -120,7 +118,7 @@ export class GroupReplica implements HostedReplica {
       clock,
       complete: (proposal, records) =>
         completeCommand(proposal, records, { machine, clock, time: this.#time }),
-      time: () => (supports(machine, 'exactRestore') ? clock.now() : null),
+      time: () => clock.now(),
       propose: (kind, frame) => this.#driver.propose(kind, frame),
       startWork: (propose) => this.#driver.flush(propose),
       report: (error) => this.faults.report('callback', 'a callback threw an exception', error),
@@ -191,6 +189,10 @@ export class GroupReplica implements HostedReplica {
     this.upgrade = new VersionUpgrade(config.upgrade ?? versionUpgradeDefaults, {
       machine,
       proposer,
+      append: (command) => {
+        const frame = proposer.entryOf([command]);
+        return frame !== null && consensus.propose(EntryKind.Data, frame).type === 'appended';
+      },
       others: otherIds,
       isOpen,
       peerVersion: options.peerVersion ?? ((): null => null),
@@ -398,17 +400,15 @@ export class GroupReplica implements HostedReplica {
   }
 
   #tellMembers(): void {
-    const { membership, clusterVersion } = this.#machine;
+    const { membership } = this.#machine;
     const { bootstrapped, foundedAt } = this.#machine.configuration;
     if (!bootstrapped) return;
-    if (membership === null || (membership === this.#membersTold && clusterVersion === this.#versionTold))
-      return;
+    if (membership === null || membership === this.#membersTold) return;
     const position = this.#store.log.positionAt(this.#applier.appliedIndex);
     if (position === null) return;
     // A restored group that replays its log passes the members of the original.
     if (isRestoredTerm(position.term, this.#store.hardState.load().term)) return;
     this.#membersTold = membership;
-    this.#versionTold = clusterVersion;
     const { term, index } = position;
     const configuration = membersOf(this.#machine, this.#options);
     this.#options.events.onMembers?.({ foundedAt, term, index, configuration });
@@ -559,6 +559,7 @@ export class GroupReplica implements HostedReplica {
   /** Becomes master if this replica is the new leader and has applied all the entries it needs. */
   #becomeMaster(): void {
     if (!this.#masterRole.mayOpen(this.#applier.appliedTerm)) return;
+    if (!this.upgrade.mayServe(this.#driver.term)) return;
     if (!this.#retention.group.mayServe() || !this.#time.begin(this.#driver.term)) return;
     this.#masterRole.open();
     this.#options.logger.info('became master', { term: this.#applier.appliedTerm });

@@ -1,5 +1,4 @@
 import type { Clock } from '@ledgermq/platform';
-import { supports } from '../machine/cluster-version.ts';
 import type { RemoveTimers } from '../machine/command.ts';
 import type { BrokerMachine } from '../machine/machine.ts';
 import { GroupClock } from './group-clock.ts';
@@ -11,10 +10,7 @@ const RECORD_MS = 5_000;
 const WALL_JUMP_MS = 100;
 
 export interface TimeKeeperPorts {
-  readonly machine: Pick<
-    BrokerMachine,
-    'clusterVersion' | 'waiting' | 'transactions' | 'leases' | 'deduplicationKeys'
-  >;
+  readonly machine: Pick<BrokerMachine, 'waiting' | 'transactions' | 'leases' | 'deduplicationKeys'>;
   readonly proposer: Pick<Proposer, 'propose'>;
   /** Ids of the other members. */
   readonly others: () => readonly string[];
@@ -82,8 +78,7 @@ export class TimeKeeper {
     const { clock } = this;
     const { wallOffset } = clock;
     const state = { now: clock.now(), wallAhead: clock.wallAhead() };
-    const known = wallOffset !== null && supports(this.#ports.machine, 'wallOffset');
-    return known ? { ...state, wallOffset } : state;
+    return wallOffset === null ? state : { ...state, wallOffset };
   }
 
   get #waiting(): boolean {

@@ -1,5 +1,4 @@
 import { nearlyFull, type Capacity } from '@ledgermq/protocol/internal';
-import { supports } from '../machine/cluster-version.ts';
 import { machineLimits } from '../machine/machine-limits.ts';
 import { tableCapacities } from './common/table-sizing.ts';
 import type { GroupService } from './group-service.ts';
@@ -16,7 +15,7 @@ export function nearlyFullCapacities({ context, clients, limits }: GroupService)
     },
   ];
   if (!context.leadership.current().leading) return nearlyFull(ofReplica);
-  const queues = context.replica.tables.topics.queueCount(supports(context.replica, 'queueReuse'));
+  const queues = context.replica.tables.topics.queueCount(true);
   return nearlyFull([
     ...tableCapacities(context),
     { kind: 'queues', used: queues, max: machineLimits.queuesMax },

@@ -22,7 +22,7 @@ const RETAINED_BYTES = 16_384;
 const faultsOf = (world: BackupWorld): Promise<string[]> => verifyBackup(world.directory, () => undefined);
 
 test('a second backup copies only what is new from a follower, and other members continue with all of it', async (t) => {
-  const world = await BackupWorld.start(0, { clusterVersion: ClusterVersion.LOWEST });
+  const world = await BackupWorld.start();
   await world.send(30);
   const first = await world.backUp();
   await world.send(3);

@@ -1,58 +1,86 @@
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path/posix';
+import { gunzipSync } from 'node:zlib';
 import { EntryKind } from '@ledgermq/raft';
 import test from 'ava';
 import { timeOf } from '../../src/backup/entry-time.ts';
 import { cutOf } from '../../src/backup/log-cut.ts';
 import { restorePointOf } from '../../src/backup/restore-point.ts';
-import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import { ACK, LeaseCluster, numbered, REJECT } from '../service/leases/lease-cluster.ts';
 import { BackupWorld, GROUP, must } from './backup-world.ts';
 
-for (const version of [ClusterVersion.V3, ClusterVersion.CURRENT]) {
-  test(`a restore to a time has no later acknowledgement or change, at cluster version ${version}`, async (t) => {
-    const leases = await LeaseCluster.atVersion(version);
-    const { cluster } = leases;
-    const world = new BackupWorld(cluster);
-    const moment = async (): Promise<number> => {
-      await cluster.pass(200);
-      const time = cluster.clock.now();
-      await cluster.pass(200);
-      return time;
-    };
-    await leases.send(numbered(6));
-    const received = await leases.receive();
-    await world.backUp();
-    await leases.settle(received.slice(0, 2), ACK);
-    const first = await moment();
-    await leases.settle(received.slice(2), ACK);
-    const second = await moment();
-    await leases.change({
-      type: 'putSettings',
-      settings: { enableSendDeduplication: true, changed: { deleteWhen: '05' } },
-    });
-    const third = await moment();
-    const { point } = await world.backUp();
-
-    const { directory } = world;
-    const stateAt = async (time: number): Promise<unknown> => {
-      const { live } = await (await world.restore({ time })).leader();
-      const { undatedChanges } = await cutOf(
-        directory,
-        must(restorePointOf(directory.manifest, GROUP, time)),
-      );
-      return [live.tables.leases.count, 'deleteWhen' in live.settings.changed, undatedChanges];
-    };
-    const isOld = version < ClusterVersion.V4;
-    t.deepEqual(await stateAt(first), [4, false, 0]);
-    t.deepEqual(await stateAt(second), [0, false, isOld ? 1 : 0]);
-    t.deepEqual(await stateAt(third), isOld ? [0, false, 1] : [0, true, 0]);
-    t.deepEqual(await stateAt(point.time), [0, true, 0]);
-
-    const entries = (await cluster.leader()).live.inspect().log.entries(1, point.applied.index + 1, 1 << 20);
-    const data = entries.filter(({ kind }) => kind === EntryKind.Data).map(timeOf);
-    // The entry that raises the version is written by the rules before it.
-    t.is(data.filter((time) => time === null).length > 1, isOld);
-  });
+/** The leases of a restore to each time, whether it has the changed setting, and the changes without a time that it leaves out. */
+async function statesAt(world: BackupWorld, times: readonly number[]): Promise<unknown[]> {
+  const { directory } = world;
+  const states = [];
+  for (const time of times) {
+    const { live } = await (await world.restore({ time })).leader();
+    const { undatedChanges } = await cutOf(directory, must(restorePointOf(directory.manifest, GROUP, time)));
+    states.push([live.tables.leases.count, 'deleteWhen' in live.settings.changed, undatedChanges]);
+  }
+  return states;
 }
+
+test('a restore to a time has no later acknowledgement or change', async (t) => {
+  const leases = await LeaseCluster.start();
+  const { cluster } = leases;
+  const world = new BackupWorld(cluster);
+  const moment = async (): Promise<number> => {
+    await cluster.pass(200);
+    const time = cluster.clock.now();
+    await cluster.pass(200);
+    return time;
+  };
+  await leases.send(numbered(6));
+  const received = await leases.receive();
+  await world.backUp();
+  await leases.settle(received.slice(0, 2), ACK);
+  const first = await moment();
+  await leases.settle(received.slice(2), ACK);
+  const second = await moment();
+  await leases.change({
+    type: 'putSettings',
+    settings: { enableSendDeduplication: true, changed: { deleteWhen: '05' } },
+  });
+  const third = await moment();
+  const { point } = await world.backUp();
+
+  t.deepEqual(await statesAt(world, [first, second, third, point.time]), [
+    [4, false, 0],
+    [0, false, 0],
+    [0, true, 0],
+    [0, true, 0],
+  ]);
+  const entries = (await cluster.leader()).live.inspect().log.entries(1, point.applied.index + 1, 1 << 20);
+  t.false(
+    entries
+      .filter(({ kind }) => kind === EntryKind.Data)
+      .map(timeOf)
+      .includes(null),
+  );
+});
+
+// The recording has the steps of the test above at cluster version 3, whose commands have no times.
+test('a restore of an old log to a time leaves out, and counts, what may be later', async (t) => {
+  const packed = readFileSync(new URL('../../../testdata/undated-backup.json.gz', import.meta.url));
+  const { moments, files } = JSON.parse(gunzipSync(packed).toString()) as {
+    moments: number[];
+    files: Record<string, string>;
+  };
+  const world = await BackupWorld.start();
+  for (const [path, content] of Object.entries(files)) {
+    world.disk.mkdir(dirname(path));
+    const file = world.disk.open(path, 'create');
+    file.write(Buffer.from(content, 'base64'), 0);
+    file.close();
+  }
+  t.deepEqual(await statesAt(world, moments), [
+    [4, false, 0],
+    [0, false, 1],
+    [0, false, 1],
+    [0, true, 0],
+  ]);
+});
 
 test('a restore to a time has the dead letters that were deleted later', async (t) => {
   const leases = await LeaseCluster.start();

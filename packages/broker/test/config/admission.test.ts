@@ -7,7 +7,7 @@ import { brokerConfig } from '../broker-config.ts';
 
 test('a node refuses itself, but not another node that shares its identity', (t) => {
   const topology = new Topology(brokerConfig({}), new FactTable());
-  const callee = { topology, identity: 'x', isMember: true, upgradeFault: null };
+  const callee = { topology, identity: 'x', isMember: true };
   const self = { identity: 'x', peerAddress: '127.0.0.1:1' };
   t.like(admissionOf(callee, { id: topology.file.nodeId, self } as Caller), {
     refusal: { reason: 'not-a-member' },

@@ -17,7 +17,7 @@ test('a restored replica does not report the members of the original cluster', (
     yieldTo: () => t.fail(),
   };
   const status = (): object => ({ memberState: 'full', lastTerm: RESTORED_TERM });
-  const replica = { brokerName: 'broker-a', clusterVersion: 4, status } as unknown as HostedReplica;
+  const replica = { brokerName: 'broker-a', status } as unknown as HostedReplica;
   const reporter = new MemberReporter(state, replica, 0);
   reporter.applied({ term: 3, index: 10, configuration: configurationOf(['original']) });
   reporter.look();

@@ -164,14 +164,9 @@ test('a new master continues the immunity instead of starting it again', async (
   t.not(other.checks().length, 0);
 });
 
-test('below cluster version 3 a delayed half message is refused, and others are still checked', async (t) => {
-  const { served, producer } = await begin(QUICK_CHECKS, 0, 'elected', { clusterVersion: 2 });
-  const answer = await served.answer(producer.client, producer.post('K'.repeat(32), 'm', IN_TEN_SECONDS));
-  t.regex(answer.remark ?? '', /needs cluster version 3/);
-  const half = await producer.send('m', { CHECK_IMMUNITY_TIME_IN_SECONDS: '4' });
-  const { transactions, timers } = served.cluster.member('n1').live;
-  t.deepEqual([transactions.get(half.commitLogOffset)?.timer, timers.size], [undefined, 0]);
-  await served.cluster.finalizeUpgrade();
+test('a half message is not checked within its immunity time', async (t) => {
+  const { served, producer } = await begin(QUICK_CHECKS);
+  await producer.send('m', { CHECK_IMMUNITY_TIME_IN_SECONDS: '4' });
   await served.cluster.pass(3_500);
   t.is(producer.checks().length, 0);
   await served.cluster.pass(3_000);

@@ -286,12 +286,6 @@ test('request modes are replicated, and survive simultaneous changes of their gr
   t.is((await served.cluster.leader()).live.groups.get('g')?.retryMaxTimes, 3);
 });
 
-test('before the upgrade is finalized, every way to leases is refused with the same code', async (t) => {
-  const served = await ServedCluster.start({}, 0, 'elected', { clusterVersion: 2 });
-  for (const request of [receive(), pop(), ack({}, 0), requestMode('POP')])
-    t.is((await ask(served, request)).code, 15);
-});
-
 test('tools learn what is in flight, and that what is acknowledged behind it is no lag', async (t) => {
   const served = await withMessages(8);
   const member = served.connect('n1');

@@ -10,7 +10,6 @@ import {
 } from '@ledgermq/protocol';
 import type { RemotingCommand, SendHeader } from '@ledgermq/protocol';
 import { isUnknownOutcome, RELAY_NOTE_FLAG, withRelayNote } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import { sendHeader } from '../server-fixture.ts';
 import { ServedCluster, type TestClient } from './served-cluster.ts';
 
@@ -52,12 +51,6 @@ async function failOverAgain(served: ServedCluster): Promise<string> {
   served.kill(id);
   await served.open('n1');
   return (await served.cluster.leader()).id;
-}
-
-async function atVersion5(): Promise<ServedCluster> {
-  const served = await ServedCluster.start({}, 0, 'elected', { clusterVersion: ClusterVersion.LOWEST });
-  await served.cluster.raiseTo(ClusterVersion.V5);
-  return served;
 }
 
 /** The ways in which a client of n1 can lose a response. Each returns its next connection. */
@@ -385,36 +378,4 @@ test('a node forwards each send once, and nothing besides', async (t) => {
     await served.cluster.pass(100);
   }
   t.is(served.forwarded, 3);
-});
-
-test('at cluster version 5 the log has neither stamps nor claims, so only the same master recognises a retry', async (t) => {
-  const served = await atVersion5();
-  const first = served.connect('n1');
-  await offsetOf(served, first, repeated(request(1, KEYED)));
-  served.disconnect(first);
-  const client = served.connect('n1');
-  t.is(await offsetOf(served, client, request(2, KEYED)), 0);
-  t.is(await offsetOf(served, served.relink(client, await failOver(served)), request(3, KEYED)), 1);
-  const { records, tables } = (await served.cluster.leader()).live;
-  for (const { physicalOffset } of await served.records('T'))
-    t.deepEqual(
-      [records.readStamp?.(physicalOffset), tables.claimedCopies.of(physicalOffset)],
-      [0, undefined],
-    );
-  t.false(tables.latestAttempts.born.has(sendHeader().bornTimestamp));
-});
-
-test('at cluster version 5 a repeated request is stored once, and a reused object again', async (t) => {
-  for (const [stored, again, offset] of [
-    [[request(1, KEYED)], request(1, KEYED), 0],
-    [[request(1, KEYLESS)], request(1, KEYLESS), 0],
-    [[request(1, KEYLESS)], request(2, KEYLESS), 1],
-    [[request(1, KEYED), request(2, KEYED)], request(3, KEYED), 2],
-    [[request(1, KEYLESS), request(2, { ...KEYED, queueId: 1 })], request(3, KEYED), 1],
-  ] as const) {
-    const served = await atVersion5();
-    const client = served.connect('n1');
-    for (const one of stored) await offsetOf(served, client, one);
-    t.is(await offsetOf(served, served.relink(client, await failOver(served)), repeated(again)), offset);
-  }
 });

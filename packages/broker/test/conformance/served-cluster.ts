@@ -19,7 +19,7 @@ import {
 import { brokerConfig } from '../broker-config.ts';
 import { pullFields, sendHeader } from '../server-fixture.ts';
 import { RecordingConnection, framesOf } from '../recording-connection.ts';
-import { ReplicaCluster, type ClusterShape, type Member } from '../replica-cluster.ts';
+import { ReplicaCluster, type Member } from '../replica-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 
@@ -93,14 +93,13 @@ export class ServedCluster {
     {
       nodeSettings = {},
       siblings,
-      ...shape
-    }: Pick<ClusterShape, 'clusterVersion'> & {
+    }: {
       readonly siblings?: SiblingGroups;
       readonly nodeSettings?: Readonly<Record<string, Settings>>;
     } = {},
   ): Promise<ServedCluster> {
     const raft = role === 'elected' ? { preferredLeader: 'n1' } : {};
-    const cluster = await ReplicaCluster.start(raft, retained, { ...shape, membership: MEMBERSHIPS[role] });
+    const cluster = await ReplicaCluster.start(raft, retained, { membership: MEMBERSHIPS[role] });
     const served = new ServedCluster(cluster, (node) => ({ ...settings, ...nodeSettings[node] }), role);
     served.#siblings = siblings;
     for (const member of served.cluster.members) served.#serve(member);

@@ -43,16 +43,11 @@ test("all replicas have the limits of the master's budget, and a master with les
   for (const { live } of served.cluster.members) t.truthy(live.topics.get('t20000'));
 });
 
-test('the limits stay while a member may run the previous release, and a setting overrides the budget', async (t) => {
+test('a setting overrides the budget', async (t) => {
   const settings = { ...LARGE, limits: { topicsMax: 30_000 } };
-  const served = await ServedCluster.start(settings, 0, 'elected', { clusterVersion: 2 });
-  await served.cluster.raiseTo(6);
-  await createTopics(served, 0, 10_000);
-  t.deepEqual(limitsOf(served), [20_000, 20_000, 20_000]);
+  const served = await ServedCluster.start(settings);
   const master = served.cluster.member('n1').live;
-  t.is(master.upgrade.finalize(), null);
-  await served.cluster.pass(1_000);
-  await createTopics(served, 10_000, 10_001);
+  await createTopics(served, 0, 10_001);
   t.deepEqual(limitsOf(served), [30_000, 30_000, 30_000]);
   master.proposer.propose(resize(90_000, 90_000));
   await createTopics(served, 10_001, 10_002);

@@ -121,8 +121,3 @@ test('no topic promises more than its broker group keeps', async (t) => {
   );
   t.is((await ask(served, 25, {}, 'fileReservedTime=73')).code, 0);
 });
-
-test('a retention per topic needs cluster version 3', async (t) => {
-  const served = await ServedCluster.start({}, 0, 'elected', { clusterVersion: 2 });
-  t.regex((await retain(served, '1')).remark ?? '', /needs cluster version 3/);
-});

@@ -125,16 +125,6 @@ test('a refused change changes nothing, and of two creations at once one is refu
   t.deepEqual([...records.all()], before);
 });
 
-test('below cluster version 3 the initial users exist, nothing is written, and a change names the upgrade', async (t) => {
-  const served = await ServedCluster.start(SETTINGS, 0, 'elected', { clusterVersion: 2 });
-  t.like(await read(served, 'AUTH_GET_USER', { username: 'admin' }), { userType: 'Super', secrets: 1 });
-  const { code, remark } = await ask(served, create({ password: 'one' }));
-  t.is(code, ResponseCode.VERSION_NOT_SUPPORTED);
-  t.regex(remark ?? '', /ledgermq upgrade finalize/);
-  await served.cluster.pass(1_000);
-  t.is(served.cluster.member('n1').live.tables.users.records.size, 0);
-});
-
 test('a new group creates its initial user only after a name server has answered, and lets nobody in before', (t) => {
   const stateAfter = (hearing: Hearing, isMaster: boolean): [ready: boolean, seeded: boolean] => {
     const ports = { clock: { now: () => 1 }, random: new SystemRandom(), logger: silentLogger };

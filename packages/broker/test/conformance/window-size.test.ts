@@ -26,17 +26,6 @@ test('all replicas have the deduplication window of the master, whatever their o
   t.is((await served.cluster.leader()).live.tables.windowSize.messages, 524_288);
 });
 
-test('the window keeps its size while a member may run the previous release', async (t) => {
-  const served = await ServedCluster.start({ memoryBudgetBytes: 256 * MIB }, 0, 'elected', {
-    clusterVersion: 2,
-  });
-  await served.cluster.pass(5_000);
-  t.deepEqual(sizesOf(served), [1_048_576, 1_048_576, 1_048_576]);
-  t.is(served.cluster.member('n1').live.upgrade.finalize(), null);
-  await served.cluster.pass(5_000);
-  t.deepEqual(sizesOf(served), [16_384, 16_384, 16_384]);
-});
-
 test('a smaller window forgets the oldest sends at once, and stays as small after a restart', async (t) => {
   const subject = await Subject.start(putTopic('T'), { type: 'raiseClusterVersion', version: 3 });
   const offsetOf = (uniqKey: string): number => subject.sent({ topic: 'T', uniqKey })[1];

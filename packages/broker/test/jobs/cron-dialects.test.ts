@@ -9,8 +9,7 @@ import {
 /** A Friday. */
 const NOW = Date.parse('2027-01-01T00:00:01Z');
 const timingOf = (cron: string, timeZone = 'UTC') => ({ cron, everyMs: 0, timeZone });
-const faultOf = (cron: string): string =>
-  timingFault(timingOf(cron), NOW) ?? newPatternFault(cron, true) ?? '';
+const faultOf = (cron: string): string => timingFault(timingOf(cron), NOW) ?? newPatternFault(cron) ?? '';
 const warningOf = (cron: string, timeZone?: string): string =>
   timingWarning(timingOf(cron, timeZone), NOW) ?? '';
 
@@ -71,9 +70,6 @@ test('spellings with one meaning work, once every node knows them', (t) => {
   for (const [typed, plain] of Object.entries(same)) {
     t.is(faultOf(typed) + warningOf(typed), '');
     t.deepEqual(timesOf(typed), timesOf(plain), typed);
-    const [, spelling = ''] = /finalized, write "(.*)"/.exec(newPatternFault(typed, false) ?? '') ?? [];
-    t.is(newPatternFault(spelling, false), null);
-    t.deepEqual(timesOf(spelling), timesOf(plain), typed);
   }
 });
 
@@ -109,5 +105,5 @@ test('what all dialects read alike gets no warning', (t) => {
 });
 
 test('a pattern that is valid only with the seconds first is not taken for one of EventBridge', (t) => {
-  for (const cron of ['0 30 9 * ? *', '0 0 0 * ? *']) t.is(newPatternFault(cron, true), null, cron);
+  for (const cron of ['0 30 9 * ? *', '0 0 0 * ? *']) t.is(newPatternFault(cron), null, cron);
 });

@@ -149,7 +149,7 @@ test('an entry that exceeds a limit is rejected as a whole', (t) => {
   t.true(batch.atomic);
   const topics = new TopicTable();
   const state = {
-    clusterVersion: 3,
+    configuration: { rules: { incarnations: true } },
     topics,
     transactions: new TransactionTable(),
     waiting: { has: () => false, full: false, size: 0 },

@@ -5,7 +5,6 @@ import { encodeConditions, type Command, type Condition } from '../../src/machin
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { RecordFate } from '../../src/machine/record-outcomes.ts';
 import { ScheduleTable, type Schedule } from '../../src/machine/tables/schedules.ts';
-import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import { recordOf } from './entry-chain.ts';
 import { Subject } from './machine-subject.ts';
 import { fatesOf, MachineWorld, putTopic } from './machine-world.ts';
@@ -41,7 +40,7 @@ const part = fc.record({
 test('a command and its records take effect together or not at all, whatever their neighbours do, and again in a replay', async (t) => {
   const entries = fc.array(fc.array(part, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 6 });
   const property = fc.asyncProperty(entries, async (all) => {
-    const subject = await Subject.start({ type: 'raiseClusterVersion', version: ClusterVersion.V4 });
+    const subject = await Subject.start({ type: 'raiseClusterVersion', version: 4 });
     const { machine, log } = subject;
     subject.run(putTopic('T'));
     subject.run(put({}, machine.topics.incarnationOf('T') ?? 0));

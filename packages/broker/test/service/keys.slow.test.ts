@@ -1,7 +1,6 @@
 import test from 'ava';
 import { plainTopic, SysFlag } from '@ledgermq/protocol';
 import { layoutInRemark, type KeyAnswer } from '@ledgermq/protocol/internal';
-import { ClusterVersion } from '../../src/machine/cluster-version.ts';
 import type { KeyEpochs } from '../../src/machine/tables/key-epochs.ts';
 import { GUARD_MS } from '../../src/service/keys/key-guard.ts';
 import { GONE } from '../../src/service/keys/other-groups.ts';
@@ -141,13 +140,10 @@ test('a guard ends by itself, and the epochs are forgotten when their messages h
   t.is(await guarded.row(), undefined);
 });
 
-test('a guard needs a partner that responds, and cluster version 4', async (t) => {
+test('a guard needs a partner that responds', async (t) => {
   const guarded = await Guarded.start();
   guarded.partner = null;
   t.like(await guarded.guard(), { type: 'refused', remark: 'broker-a gets no response from broker-z' });
-  const { keyGuard } = await (await LeaseCluster.atVersion(ClusterVersion.V3)).master();
-  t.like(await keyGuard.guard('T', []), { reason: 'needs-upgrade' });
-  t.deepEqual(keyGuard.status('T').partners, []);
 });
 
 test('a group that is restored in the middle of a switch takes sends without its partner', async (t) => {

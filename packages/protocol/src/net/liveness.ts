@@ -10,8 +10,6 @@ export interface Watched {
   readonly phaseMs?: number;
   /** How many probes the peer must answer while this connection stays silent; at least `ANSWERS_MIN`. */
   answersNeeded(): number;
-  /** False if the peer does not respond to pings, so that only its machine can be checked. */
-  readonly responds: boolean;
   /** Whether a probe costs the peer a TLS handshake. */
   readonly hasTls: boolean;
   /** The time for which no ping will be due, ms. If it is positive, it replaces the ticks before the next ping. */
@@ -172,7 +170,7 @@ export class Liveness {
   }
 
   #tick(ticks: number): void {
-    const { timeoutMs, responds } = this.#watched;
+    const { timeoutMs } = this.#watched;
     this.#ticks += ticks;
     this.#endProbes(this.#ticks);
     this.#unansweredTicks += ticks;
@@ -183,7 +181,7 @@ export class Liveness {
       this.#loseForgotten();
     } else if (this.#silentTicks >= TICKS_PER_TIMEOUT) {
       this.#lose(`was unreachable for ${timeoutMs} ms`);
-    } else if (responds && (this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
+    } else if ((this.#unansweredTicks * timeoutMs) / TICKS_PER_TIMEOUT >= UNANSWERED_MS_MAX) {
       this.#lose(`did not respond for ${UNANSWERED_MS_MAX} ms`);
     } else if (this.#silentTicks === PING_TICKS) {
       if (!this.#watched.ping() && this.#unansweredTicks === PING_TICKS) this.heard();

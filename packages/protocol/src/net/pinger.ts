@@ -77,7 +77,6 @@ export class Pinger {
       timeoutMs: options.timeoutMs,
       // The connections of clients may be thousands, which must not all ping at once.
       phaseMs: options.ping === undefined ? Math.floor(net.clock.monotonic()) + 37 * connection.id : 0,
-      responds: true,
       hasTls: net.tlsConnector !== undefined && options.witness === undefined,
       restMs: () => this.#restMs(),
       ping: () => this.#pingIfDue(),

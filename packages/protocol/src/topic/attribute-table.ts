@@ -3,11 +3,10 @@
 //
 // Only a master checks a change against this table, before it proposes the change. An entry of the log applies whatever it holds.
 import { countOf } from '@ledgermq/platform/internal';
-import { Since } from '../value/capabilities.ts';
 import { isInRange, numberOption, oneOf, rangeText, switchOption } from './attribute.ts';
 import type { Attribute, Attributes, OptionAttribute } from './attribute.ts';
 import { decodeLimits, LIMITS_PREFIX } from './group-limits.ts';
-import { isReserveTime, RESERVE_TIME, reserveTimeMs } from './reserve-time.ts';
+import { isReserveTime, RESERVE_TIME } from './reserve-time.ts';
 import { isRetryTopic } from './system-topics.ts';
 import {
   ADDED_LEVELS,
@@ -41,7 +40,6 @@ export const TOPIC_OPTIONS: {
     minimum: 2,
     maximum: PRIORITY_LEVELS_MAX,
     default: null,
-    since: Since.topicMoves,
     values: `a number up to ${PRIORITY_LEVELS_MAX}`,
     isValid: (text) => /^\d{1,3}$/.test(text) && Number(text) <= PRIORITY_LEVELS_MAX,
     shown: (levels) => countOf(levels, 'priority level'),
@@ -58,9 +56,6 @@ export const TOPIC_OPTIONS: {
     minimum: 1_000,
     maximum: DEDUPLICATION_WINDOW_MS_MAX,
     default: null,
-    since: Since.jobs,
-    feature: 'deduplication by key',
-    isInUse: isWindow,
     values: '0, or a time up to 30 days such as 90s, 30m, 24h or 7d',
     isValid: (text) => text === '0' || isWindow(text),
     read: deduplicationWindowMs,
@@ -87,9 +82,6 @@ export const TOPIC_ATTRIBUTES: readonly Attribute[] = [
       text === 'LITE'
         ? `${MESSAGE_TYPE}=LITE is not supported: there are no lite topics; use sharding keys`
         : null,
-    since: Since.jobs,
-    feature: 'a topic with priorities',
-    isInUse: (text) => text === 'PRIORITY',
   },
   // It has no effect. Clients unpack a batch only if the broker marks it, and each message of a batch is stored singly.
   { name: 'queue.type', ...oneOf('SimpleCQ', 'BatchCQ'), isFixed: true },
@@ -105,14 +97,11 @@ export const TOPIC_ATTRIBUTES: readonly Attribute[] = [
     name: RESERVE_TIME,
     values: '-1, a whole number of hours, or minutes or seconds such as 30m or 90s',
     isValid: isReserveTime,
-    since: Since.topicRetention,
-    feature: 'a retention per topic',
-    isInUse: (text, before = '') => ![null, retentionOf(before)].includes(retentionOf(text)),
   },
   // With `false`, the topic has no retry detection.
   { name: 'deduplication', ...oneOf('true', 'false') },
   { name: DRAINING, ...oneOf('true', 'false') },
-  { name: MOVING_TO, values: 'a broker group', isValid: () => true, since: Since.topicMoves },
+  { name: MOVING_TO, values: 'a broker group', isValid: () => true },
   ...Object.values(TOPIC_OPTIONS),
 ];
 
@@ -131,8 +120,6 @@ export const GROUP_OPTIONS: {
     minimum: 0,
     maximum: 100,
     default: 100,
-    since: Since.jobs,
-    feature: 'priority.factor',
     isValid: (text) => /^(?:\d{1,2}|100)$/.test(text),
     shown: (percent) => `${percent} % of receives begin at the highest level`,
   }),
@@ -144,8 +131,6 @@ export const GROUP_OPTIONS: {
       'for how long the messages of a filter without members stay in the order of their queue and count as lag',
     ...FILTER_WAIT_MS,
     default: FILTER_WAIT_MS.minimum,
-    since: Since.filterWait,
-    feature: 'a longer wait for filters',
     // Releases accept every spelling of a number, such as 1e5.
     isValid: (text) => isInRange(FILTER_WAIT_MS, Number(text)),
     outOfRange: (value, name) => `${name} must be ${rangeText(FILTER_WAIT_MS)}, not ${String(value)} ms`,
@@ -168,8 +153,6 @@ export const GROUP_ATTRIBUTES: readonly Attribute[] = [
     isValid: (text) => text === 'POP' || text === 'PULL',
     refusal: (_text, topic) =>
       isRetryTopic(topic) ? `${topic} is a retry topic, which consumers always pull` : null,
-    since: Since.leases,
-    feature: 'POP consumption',
   },
   {
     name: LIMITS_PREFIX,
@@ -181,8 +164,6 @@ export const GROUP_ATTRIBUTES: readonly Attribute[] = [
       isRetryTopic(topic)
         ? `${topic} is a retry topic, whose messages count towards the limits of their own topic`
         : null,
-    since: Since.jobs,
-    feature: 'a limit of a consumer group',
   },
   ...Object.values(GROUP_OPTIONS),
 ];
@@ -195,8 +176,4 @@ export const filterWaitMsOf: (attributes: Attributes) => number = GROUP_OPTIONS.
 
 function isWindow(text: string): boolean {
   return deduplicationWindowMs({ [DEDUPLICATION_WINDOW]: text }) !== null;
-}
-
-function retentionOf(text: string): number | null {
-  return reserveTimeMs({ [RESERVE_TIME]: text });
 }

@@ -19,12 +19,6 @@ export interface Attribute {
   isValid(text: string): boolean;
   /** Why a valid text is refused nevertheless; null if it is not. */
   refusal?(text: string, topic: string): string | null;
-  /** The first cluster version in which every master follows the attribute. Default: all versions. */
-  readonly since?: number;
-  /** What needs that version, as the subject of a sentence. Default: "the attribute NAME". */
-  readonly feature?: string;
-  /** Whether a text needs that version, given the text before the change. Default: every text does. */
-  isInUse?(text: string, before: string | undefined): boolean;
 }
 
 export type OptionValue = number | boolean | null;
@@ -153,28 +147,4 @@ export function attributeNamed(table: readonly Attribute[], name: string): Attri
 export function attributeFault(row: Attribute, name: string, text: string): string | null {
   if (!row.isValid(text)) return `attribute ${name} must be ${row.values}, not "${text}"`;
   return row.refusal?.(text, name.slice(row.name.length)) ?? null;
-}
-
-/** A feature, as the subject of a sentence, and the cluster version that it needs. */
-export interface VersionNeed {
-  readonly feature: string;
-  readonly since: number;
-}
-
-/** The one of these attributes that needs the highest cluster version; null if none needs one. */
-export function newestFeature(
-  table: readonly Attribute[],
-  attributes: Attributes,
-  before: Attributes = {},
-): VersionNeed | null {
-  let newest: VersionNeed | null = null;
-  for (const row of table) {
-    const { since, feature = `the attribute ${row.name}` } = row;
-    if (since === undefined || since < (newest?.since ?? 0)) continue;
-    const isInUse = Object.entries(attributes).some(
-      ([name, text]) => attributeNamed(table, name) === row && (row.isInUse?.(text, before[name]) ?? true),
-    );
-    if (isInUse) newest = { feature, since };
-  }
-  return newest;
 }

@@ -6,9 +6,8 @@ import {
   TOPIC_ATTRIBUTES,
   TOPIC_OPTIONS,
 } from '../../src/topic/attribute-table.ts';
-import { attributeFault, attributeNamed, newestFeature, numberOption } from '../../src/topic/attribute.ts';
+import { attributeFault, attributeNamed, numberOption } from '../../src/topic/attribute.ts';
 import type { OptionAttribute, OptionValue } from '../../src/topic/attribute.ts';
-import { Since } from '../../src/value/capabilities.ts';
 
 /** A row that overrides nothing, as that of a new attribute. */
 const PLAIN = numberOption<number | null, 'waitMs'>({
@@ -63,16 +62,6 @@ test('each option refuses values beyond its bounds, and values of other types', 
     attributeFault(PLAIN, PLAIN.name, '999'),
     'attribute wait.ms must be 0, or from a second to 2 hours, in milliseconds, not "999"',
   );
-});
-
-test('a topic needs the highest cluster version among the attributes that it uses', (t) => {
-  const needed = (attributes: Record<string, string>, before = {}): number | undefined =>
-    newestFeature(TOPIC_ATTRIBUTES, attributes, before)?.since;
-  t.is(needed({ 'message.type': 'FIFO', 'deduplication.window': '0', 'reserve.time': '-1' }), undefined);
-  t.is(needed({ 'message.type': 'PRIORITY', 'reserve.time': '1' }), Since.jobs);
-  t.is(needed({ 'deduplication.window': '1h', 'moving.to': '' }), Since.topicMoves);
-  t.is(needed({ 'reserve.time': '2' }, { 'reserve.time': '1' }), Since.topicRetention);
-  t.is(needed({ 'reserve.time': '60m' }, { 'reserve.time': '1' }), undefined);
 });
 
 test('changes are written as the flags that make them', (t) => {

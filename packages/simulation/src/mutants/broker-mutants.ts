@@ -198,8 +198,8 @@ export const brokerMutants: readonly Mutant[] = [
     name: 'retry-forgotten-with-its-master',
     breaks: 'the next master stores an attempt that its retry has overtaken',
     module: broker('service/send/retries/held-up-sends'),
-    find: "supports(replica, 'loggedRetries')",
-    replace: 'false',
+    find: 'if (rank > logged)',
+    replace: 'if (false)',
     expectedCheckers: ['duplicate'],
   },
   {

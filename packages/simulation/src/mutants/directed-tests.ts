@@ -56,7 +56,7 @@ const TITLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'run-acknowledges-what-it-has-passed': 'runs pass a retry that is set aside*',
   },
   'broker/service/leases/set-aside.slow': {
-    'set-aside-messages-are-skipped': 'a canary * (TAG, order key, version 6)',
+    'set-aside-messages-are-skipped': 'a canary * (TAG, order key)',
     'new-queues-know-no-filters': 'nothing is skipped while another broker group is silent',
   },
   'broker/remoting/stale-requests': { 'stale-send-forwarded': '*retries at once*' },

@@ -32,8 +32,6 @@ const recovery: Scenario<Step> = {
     ...drawOneGroup(root),
     masters: 'elected',
     nodes: root.stream('members').pick([3, 3, 5]),
-    // Below cluster version 3 a removed replica stays open, so nothing but its fence keeps it from an election.
-    keepsClusterVersion: root.stream('cluster version').chance(0.5),
     // Without a secret, no name server can fence.
     hasClusterSecret: true,
   }),

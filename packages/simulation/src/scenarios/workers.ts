@@ -19,18 +19,13 @@ const OUTAGES = ['master killed', 'master paused', 'all killed', 'gateway paused
 const EPISODES_PER_RUN = 3;
 /** `flooded key` is a hot key with more messages than a queue may have leases in order. */
 export type WorkerStep = EpisodeStep<
-  | (typeof EPISODES | typeof EVERYDAY)[number]
-  | 'flooded key'
-  | 'misspelt topic'
-  | 'narrowed filter'
-  | 'upgrade'
+  (typeof EPISODES | typeof EVERYDAY)[number] | 'flooded key' | 'misspelt topic' | 'narrowed filter'
 >;
 
 /** Far below the lease time, and below the time for which a key is blocked. */
 const BOUND_MS = 3_000;
 const BLOCKED_MS = 9_000;
 const FINISH_MS = 2 * LEASE_MS;
-const COMMIT_MS = 250;
 const FLOOD_CHANCE = 0.1;
 const MISSPELT_CHANCE = 0.25;
 /** One run in this many ends with the long episode `narrowed filter`. */
@@ -55,9 +50,8 @@ const TEAMS = {
 
 const workers: Scenario<WorkerStep> = {
   parameters: drawWorkerParameters,
-  schedule: (random, { keepsClusterVersion }) =>
+  schedule: (random) =>
     episodeSteps([
-      ...(keepsClusterVersion === true ? (['upgrade'] as const) : []),
       ...random
         .shuffle([...EPISODES])
         .slice(0, EPISODES_PER_RUN)
@@ -103,11 +97,6 @@ class WorkerScript implements Script {
   async play(): Promise<void> {
     const run = this.#run;
     await run.settle('the start');
-    // The version is raised by an entry of its own, so the group must be idle.
-    await run.pass(COMMIT_MS);
-    if (this.#schedule[0]?.episode === 'upgrade')
-      run.master()?.proposer.propose({ type: 'raiseClusterVersion', version: 3 });
-    else await this.#finalizeUpgrade();
     await run.pass(1_000);
     await this.#start(this.#teams.map(({ application }) => application));
     await this.#start(this.#teams.flatMap((team) => team.workers));
@@ -141,8 +130,6 @@ class WorkerScript implements Script {
 
   async #playEpisode(episode: WorkerStep['episode'], random: SeededRandom): Promise<void> {
     switch (episode) {
-      case 'upgrade':
-        return this.#upgrade(random);
       case 'poison':
         return this.#poison(random);
       case 'misspelt topic':
@@ -174,22 +161,6 @@ class WorkerScript implements Script {
         for (const team of this.#teams) team.traffic = { ...team.traffic, tags: [] };
         return narrowedFilter(this.#run, this.#team('narrowed'), random, () => this.#outage(random));
     }
-  }
-
-  /** Jobs run, wait for their retries and wait behind their keys while the rules change. */
-  async #upgrade(random: SeededRandom): Promise<void> {
-    const keyed = this.#team('keyed');
-    for (const team of this.#teams) team.send({ workMs: 4_000 }, 3);
-    this.#team('retrying').send({ failures: Infinity, retryMs: 1_500 });
-    keyed.send({ key: 'slow', workMs: 4_000 });
-    keyed.send({ key: 'failing', failures: 1, retryMs: 4_000 });
-    for (const key of ['slow', 'failing']) keyed.send({ key }, 10);
-    await this.#run.pass(random.between(500, 2_500));
-    this.#run.world.count('leases at the upgrade', this.#run.master()?.tables.leases.count ?? 0);
-    await this.#finalizeUpgrade();
-    for (const key of ['slow', 'failing']) keyed.send({ key }, 10);
-    if (random.chance(0.5)) await this.#outage(random);
-    await this.#awaitDeadLetters();
   }
 
   /** A job ends each process that runs it, among healthy ones that are read ahead, run, or have just ended. */
@@ -307,12 +278,6 @@ class WorkerScript implements Script {
     world.heal();
     await run.settle(fault);
     this.#outages.push({ from, to: world.now });
-  }
-
-  async #finalizeUpgrade(): Promise<void> {
-    const run = this.#run;
-    await run.until('the upgrade is accepted', () => run.master()?.administration.finalizeUpgrade() === null);
-    await run.pass(COMMIT_MS);
   }
 
   async #start(hosts: readonly ProgramHost[]): Promise<void> {

@@ -158,7 +158,6 @@ export function drawWorkerParameters(root: SeededRandom): RunParameters {
     masters: 'elected',
     preferredLeader: false,
     gateway: random.chance(0.5),
-    keepsClusterVersion: random.chance(0.3),
     consumers: 0,
     transactionProducers: 0,
     latencyMs: random.pick([0.2, 1, 5]),
@@ -180,7 +179,6 @@ export function drawAdministeredParameters(root: SeededRandom): RunParameters {
     administered: true,
     hasClusterSecret: true,
     gateway: false,
-    keepsClusterVersion: false,
     nodes: random.pick([1, 3, 3]) + spareNodes,
     spareNodes,
     groups: random.pick([1, 2, 3]),
@@ -214,7 +212,6 @@ export function drawOverloadParameters(root: SeededRandom): RunParameters {
   return {
     ...drawWorkerParameters(root),
     masters: root.stream('overload').pick(['elected', 'elected', 'elected', 'sync'] as const),
-    keepsClusterVersion: false,
     topics: 2,
     tickMs: 50,
     heartbeatTicks: 2,

@@ -20,8 +20,6 @@ export interface RunParameters {
   readonly masters: 'elected' | 'sync' | 'async';
   /** Replicas that a SYNC_MASTER needs to accept a message; default: as in a broker. */
   readonly minInSyncReplicas?: number;
-  /** Groups never raise their cluster version, as in an upgrade that is not finalized; default: false. */
-  readonly keepsClusterVersion?: boolean;
   /** Nodes and name servers authenticate each other; default: false. */
   readonly hasClusterSecret?: boolean;
   /** Nodes and name servers enforce access control, which needs the cluster secret; default: false. */

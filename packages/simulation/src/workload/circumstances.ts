@@ -11,6 +11,4 @@ export interface Circumstances {
   readonly forwarderAndMasterLost: boolean;
   /** A master has stepped down and still runs. If it handed over, it has logged all its responses as read. */
   readonly steppedDown?: boolean;
-  /** At the beginning, a broker group had a cluster version whose records do not name their requests. */
-  readonly unstamped?: boolean;
 }

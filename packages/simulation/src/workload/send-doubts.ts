@@ -48,13 +48,11 @@ export class SendDoubts {
     id: string,
     key: string | null,
     { failed, gaveUp, overtaken = false }: SendCourse,
-    { silent, restless, forwarderAndMasterLost, steppedDown = false, unstamped = false }: Circumstances,
+    { silent, forwarderAndMasterLost, steppedDown = false }: Circumstances,
   ): void {
     const hasOwnKey = key !== null && this.#keyUses.get(key) === 1;
-    // Without stamps, what a node repeats is recognised only by its key, and a client's retry only by the same master.
-    if (unstamped && restless && key !== null) this.#repeated(id, 1, hasOwnKey);
     if (failed === 0) return;
-    const lacksEvidence = gaveUp || overtaken || silent || forwarderAndMasterLost || steppedDown || unstamped;
+    const lacksEvidence = gaveUp || overtaken || silent || forwarderAndMasterLost || steppedDown;
     if (hasOwnKey && !lacksEvidence) this.#count(RECOGNISED);
     this.#repeated(id, failed, hasOwnKey && !lacksEvidence);
   }
@@ -71,18 +69,13 @@ export class SendDoubts {
    * One message object was sent several times on purpose, one after the other or concurrently. Sends may share a copy only after a
    * fault, each on a connection of its own, and before a second copy has shown that the object is reused.
    */
-  sentEqual(
-    courses: readonly SendCourse[],
-    atOnce: boolean,
-    { restless, unstamped = false }: Circumstances,
-  ): void {
+  sentEqual(courses: readonly SendCourse[], atOnce: boolean, { restless }: Circumstances): void {
     const acknowledged = courses.filter(({ place }) => place !== null);
     const places = new Set<string | null>();
     for (const course of acknowledged) {
       const others = acknowledged.filter((one) => one !== course && one.place === course.place);
       const hasOwnConnection = others.every(({ connection }) => connection !== course.connection);
-      // Without stamps, equal requests of one millisecond have nothing that tells them apart.
-      const looksLikeRetry = atOnce ? hasOwnConnection || unstamped : hasOwnConnection && places.size < 2;
+      const looksLikeRetry = hasOwnConnection && (atOnce || places.size < 2);
       if (others.length > 0 && restless && looksLikeRetry) this.possibleRetries.add(course.send);
       places.add(course.place);
     }

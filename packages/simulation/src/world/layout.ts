@@ -162,7 +162,6 @@ export class Layout {
         preferredLeader: p.preferredLeader ? (listed[index % listed.length] ?? null) : null,
       })),
       ...(this.isAdministered && !listed.includes(id) ? { peers: undefined, groups: undefined } : {}),
-      ...(p.keepsClusterVersion === true ? { upgradeSettleMs: 0 } : {}),
       ...(p.gateway === true ? { proxyProtocolFrom: [this.addressOf(GATEWAY)] } : {}),
       ...this.accessControl,
       ...(p.secured === true ? { initAuthenticationUser: FIRST_USER } : {}),
@@ -230,7 +229,6 @@ export class Layout {
       },
       derived: { queueCacheBytesMax: 2_097_152, queueDirtyBytesMax: 262_144 },
       applier: { checkpointBytes: p.checkpointBytes, checkpointIntervalMs: p.checkpointIntervalMs },
-      upgrade: { raisesNewGroup: p.keepsClusterVersion !== true },
     };
   }
 

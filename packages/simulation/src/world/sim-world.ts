@@ -1,7 +1,6 @@
 import type { HistoryRecorder, HistoryRecord } from '@ledgermq/checker';
 import { Broker, type GroupReplica } from '@ledgermq/broker';
 import type { LogFields } from '@ledgermq/platform';
-import { supports } from '@ledgermq/protocol/internal';
 import type { Message } from '@ledgermq/raft';
 import { MessageFaults, type MessageFaultRates } from '../machines/message-faults.ts';
 import type { Process } from '../machines/process.ts';
@@ -514,13 +513,6 @@ export class SimWorld implements Reporter {
     const masters = this.members().flatMap(({ replica }) =>
       replica?.status().role === 'leader' ? [replica] : [],
     );
-    const unstamped =
-      this.parameters.keepsClusterVersion === true &&
-      !this.groups.every((group) =>
-        this.members().some(
-          (one) => one.group === group && one.replica !== null && supports(one.replica, 'sendStamps'),
-        ),
-      );
     return () => {
       const steppedDown = this.members().some(({ replica }) =>
         masters.some((one) => one === replica && one.status().role !== 'leader'),
@@ -537,7 +529,6 @@ export class SimWorld implements Reporter {
         restless: silent || changed || !sameMasters,
         forwarderAndMasterLost,
         steppedDown,
-        unstamped,
       };
     };
   }

@@ -187,16 +187,6 @@ test.serial('a purge changes nothing unless it can be done everywhere', (t) =>
   ),
 );
 
-test.serial('a purge waits for the end of an upgrade', (t) =>
-  run(
-    async (shop) => {
-      await shop.admin.ensureTopic('orders');
-      await t.throwsAsync(shop.admin.purgeTopic('orders'), { message: /cluster version 7/ });
-    },
-    { founders: 1, keepsClusterVersion: true },
-  ),
-);
-
 const FROM_FIRST = { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' } as const;
 const SHORT_LOG = { founders: 1, logBytesMax: 131_072 };
 

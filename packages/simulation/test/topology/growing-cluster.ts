@@ -33,19 +33,14 @@ export class GrowingCluster extends TestMachines {
   readonly log: string[] = [];
   readonly #files = new Map<string, Settings>();
   readonly #brokers = new Map<string, Broker>();
-  readonly #raisesNewGroup: boolean;
 
-  private constructor(raisesNewGroup: boolean) {
+  private constructor() {
     super(0.1);
-    this.#raisesNewGroup = raisesNewGroup;
   }
 
   /** Rejects if a process threw an exception. */
-  static run(
-    scenario: (cluster: GrowingCluster) => Promise<void>,
-    { raisesNewGroup = true }: { readonly raisesNewGroup?: boolean } = {},
-  ): Promise<void> {
-    const cluster = new GrowingCluster(raisesNewGroup);
+  static run(scenario: (cluster: GrowingCluster) => Promise<void>): Promise<void> {
+    const cluster = new GrowingCluster();
     return cluster.play(async () => {
       cluster.startNameServer('10.0.1.1', ['host=ns:19876']);
       cluster
@@ -173,8 +168,7 @@ export class GrowingCluster extends TestMachines {
     });
     const loggers = new SimLoggers((_level, text) => void this.log.push(`${id}: ${text}`));
     const level: Life['level'] = (directory) => life.level(directory);
-    const change = { upgrade: { raisesNewGroup: this.#raisesNewGroup } };
-    const replicas = new RaftReplicaHost(config, { change, clock, random, loggers, disk, level, net });
+    const replicas = new RaftReplicaHost(config, { clock, random, loggers, disk, level, net });
     const onFatal = (error: Error): void => life.fail(error);
     const broker = new Broker(config, { loggers, onFatal, clock, random, replicas, net, admin: false });
     this.#brokers.set(id, broker);

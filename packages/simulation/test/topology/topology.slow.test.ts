@@ -282,20 +282,3 @@ test.serial('a drained node gives up the role of master, also if it is the prefe
     });
   }),
 );
-
-test.serial(
-  'below cluster version 3 the state cannot be changed, and a node waits to join until the upgrade',
-  (t) =>
-    GrowingCluster.run(
-      async (cluster) => {
-        t.is(await cluster.order('n1', (admin) => admin.createGroup(NEW_GROUP)), 'needs-upgrade');
-        t.is(await cluster.order('n1', (admin) => admin.drainNode('n2', true)), 'needs-upgrade');
-        cluster.start('n4', { join: `${ipOf('n1')}:20000` });
-        await cluster.pass(1_000);
-        t.regex(cluster.broker('n4').status().notReady?.[0] ?? '', /needs cluster version 3/);
-        for (const id of FOUNDERS) cluster.broker(id).administration.groups.finalizeUpgrade(A);
-        await cluster.until('n4 has joined', () => cluster.host('n4').state === 'up');
-      },
-      { raisesNewGroup: false },
-    ),
-);

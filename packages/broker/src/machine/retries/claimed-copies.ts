@@ -1,5 +1,4 @@
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import { RecentRows } from '../recent-rows.ts';
 import type { Commands } from '../table.ts';
@@ -19,7 +18,6 @@ export interface Claim {
 export class ClaimedCopies extends RecentRows<ledgermq.machine.ClaimRow, Claim> {
   readonly commands: Commands<'claimCopies'> = {
     claimCopies: {
-      since: Since.loggedRetries,
       apply: ({ claims }, _tables, { incarnation: loggedAt }) => {
         for (const { address, port, stamp, bornTimestamp } of claims) {
           const ports = [...(this.of(address)?.ports ?? []), port].slice(-machineLimits.copyClaimsMax);

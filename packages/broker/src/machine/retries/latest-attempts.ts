@@ -1,5 +1,4 @@
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import { RecentRows } from '../recent-rows.ts';
 import type { Commands } from '../table.ts';
@@ -44,7 +43,6 @@ export class LatestAttempts extends RecentRows<ledgermq.machine.AttemptRow, Late
 
   readonly commands: Commands<'noteAttempt'> = {
     noteAttempt: {
-      since: Since.loggedRetries,
       apply: ({ bornTimestamp, send, rank }) => {
         const key = attemptKeyOf(bornTimestamp, send);
         if (rank <= (this.get(key)?.rank ?? 0)) return 'unchanged';

@@ -1,5 +1,4 @@
 import type { ledgermq } from '#generated/command.js';
-import { ClusterVersion } from '../cluster-version.ts';
 import type { Commands, MachineRow } from '../table.ts';
 
 /** Log addresses from `begin` (included) to `end` (excluded). */
@@ -26,7 +25,6 @@ export class UnansweredSends {
 
   readonly commands: Commands<'confirmAnswers'> = {
     confirmAnswers: {
-      since: ClusterVersion.LOWEST,
       apply: ({ storedBefore, earlierTerms }) => {
         this.#answeredTo = Math.max(this.#answeredTo, storedBefore);
         if (earlierTerms) this.#ranges = [];

@@ -1,5 +1,4 @@
 import type { DedupWindow } from '@ledgermq/store';
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Commands, MachineRow, MachineRowFields } from '../table.ts';
 
@@ -20,7 +19,6 @@ export class WindowSize {
 
   readonly commands: Commands<'resizeDedupWindow'> = {
     resizeDedupWindow: {
-      since: Since.windowSizing,
       apply: ({ messages }) => {
         if (messages < 1 || messages > machineLimits.uniqKeyCountMax) return 'invalid';
         if (messages === this.#messages) return 'unchanged';

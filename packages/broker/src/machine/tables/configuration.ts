@@ -1,14 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attributesWithinLimits, normalizeAttributes } from '../attributes.ts';
-import {
-  ClusterVersion,
-  Since,
-  supports,
-  clusterVersionOf,
-  formatVersionOf,
-  requireSupported,
-} from '../cluster-version.ts';
+import { ClusterVersion, clusterVersionOf, formatVersionOf, requireSupported } from '../cluster-version.ts';
 import { MACHINE_VERSION } from '../command.ts';
+import { isStoredVersion, rulesOf, type EntryRules } from '../earlier-rules.ts';
 import type { KeyEpochTable } from './key-epochs.ts';
 import { readSettings, settingsOf, withoutSurroundings, type MachineSettings } from '../machine-settings.ts';
 import { TASK_LOCK_GROUP, type QueueLockTable } from './queue-lock-table.ts';
@@ -33,6 +27,8 @@ interface Needs {
 export class ConfigurationTable {
   /** The `ClusterVersion` whose rules apply to the next command or record. */
   clusterVersion: number = ClusterVersion.LOWEST;
+  /** The rules of `clusterVersion`. */
+  rules: EntryRules = rulesOf(this.clusterVersion);
   /** Whether the system topics and groups have been created. */
   bootstrapped = false;
   /** When that was, ms, which tells two foundings of one group apart. 0 for a group that was founded below version 4. */
@@ -42,21 +38,19 @@ export class ConfigurationTable {
 
   readonly commands: Commands<'raiseClusterVersion' | 'putSettings' | 'bootstrap' | 'restoreGroup', Needs> = {
     raiseClusterVersion: {
-      since: ClusterVersion.LOWEST,
       apply: ({ version }) => {
         requireSupported(version, 'ENTRY_INVALID');
         if (version <= this.clusterVersion) return 'unchanged';
-        this.clusterVersion = version;
+        this.#setVersion(version);
         return 'changed';
       },
     },
-    putSettings: { since: ClusterVersion.LOWEST, apply: ({ settings }) => this.#put(settings) },
+    putSettings: { apply: ({ settings }) => this.#put(settings) },
     restoreGroup: {
-      since: Since.restore,
       apply: (_, { queueLocks, keyEpochs }, { incarnation }) => {
         const ofMembers = { addresses: undefined, fixedMaster: undefined, replicaCounts: undefined };
         this.settings = settingsOf({ ...this.settings, ...ofMembers, restoredAt: 0 });
-        if (!supports(this, 'exactRestore')) return 'changed';
+        if (!this.rules.exactRestore) return 'changed';
         this.settings = settingsOf(withoutSurroundings(this.settings));
         keyEpochs.endGuards(incarnation);
         const ofTasks = [...queueLocks.of(TASK_LOCK_GROUP)];
@@ -71,11 +65,10 @@ export class ConfigurationTable {
       },
     },
     bootstrap: {
-      since: ClusterVersion.LOWEST,
       apply: (command, { topics, groups }, { incarnation }) => {
         if (this.bootstrapped) return 'unchanged';
         this.bootstrapped = true;
-        if (supports(this, 'inheritance')) this.foundedAt = command.timestamp;
+        if (this.rules.inheritance) this.foundedAt = command.timestamp;
         this.settings = command.settings;
         const creation = { autoCreate: true, timestamp: command.timestamp };
         for (const topic of command.topics) topics.put(topic, creation, incarnation);
@@ -88,16 +81,21 @@ export class ConfigurationTable {
   machineRow({ waiting }: Needs): MachineRowFields {
     const { clusterVersion, bootstrapped, settings, foundedAt } = this;
     const lowest = waiting.time.now > 0 ? TIMER_ROW_VERSION : MACHINE_VERSION;
-    const version = clusterVersion > ClusterVersion.LOWEST ? formatVersionOf(clusterVersion) : lowest;
+    const version = isStoredVersion(clusterVersion) ? formatVersionOf(clusterVersion) : lowest;
     return { version, bootstrapped, settings, ...(foundedAt === 0 ? {} : { foundedAt }) };
   }
 
   restored({ version, bootstrapped, settings, foundedAt = 0 }: MachineRow): void {
-    this.clusterVersion = clusterVersionOf(version);
+    this.#setVersion(clusterVersionOf(version));
     requireSupported(this.clusterVersion, 'STORE_FAILED');
     this.bootstrapped = bootstrapped;
     this.foundedAt = foundedAt;
     this.settings = settings === undefined ? INITIAL_SETTINGS : readSettings(settings);
+  }
+
+  #setVersion(clusterVersion: number): void {
+    this.clusterVersion = clusterVersion;
+    this.rules = rulesOf(clusterVersion);
   }
 
   #put(settings: MachineSettings): CommandReply {

@@ -1,6 +1,5 @@
 import { ledgermq } from '#generated/command.js';
 import { nameWithinLimits } from '../attributes.ts';
-import { ClusterVersion, Since } from '../cluster-version.ts';
 import type { CommandOf, ConsumerOffset, OffsetCommit } from '../command.ts';
 import { NO_ORIGIN, stillExists, type Incarnations } from '../incarnation.ts';
 import type { KeyEpochTable } from './key-epochs.ts';
@@ -99,7 +98,6 @@ export class ConsumerOffsetTable extends RowTable<Row> {
     Needs & { keyEpochs: Pick<KeyEpochTable, 'offsetReset'> }
   > = {
     deleteOffsets: {
-      since: Since.groupTopics,
       apply: ({ group, topic }, { leases, keyEpochs }, { incarnation }) => {
         if (this.#row(group, topic) === undefined) return 'unchanged';
         // A later consumer may read the earlier epochs again.
@@ -110,7 +108,6 @@ export class ConsumerOffsetTable extends RowTable<Row> {
       },
     },
     commitOffsets: {
-      since: ClusterVersion.LOWEST,
       apply: ({ commits, force }, tables, { incarnation }) => {
         let reply: CommandReply = 'unchanged';
         for (const commit of commits) {
@@ -126,7 +123,6 @@ export class ConsumerOffsetTable extends RowTable<Row> {
       },
     },
     countMissed: {
-      since: Since.missedMessages,
       apply: (command, { topics }) =>
         changedIf(
           topics.incarnationOf(command.topic) === command.topicIncarnation && this.#countMissed(command),

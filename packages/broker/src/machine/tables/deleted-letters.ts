@@ -1,5 +1,4 @@
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Encodable, Plain } from '../proto-fields.ts';
 import {
@@ -84,7 +83,6 @@ export class DeletedLetterTable extends RowTable<Row> {
 
   readonly commands: Commands<'deleteLetters', { topics: Pick<TopicTable, 'queueByNumber'> }> = {
     deleteLetters: {
-      since: Since.letterDeletion,
       apply: ({ queueNumber, queueIdentity, start, offsets }, { topics }) => {
         for (const number of this.#queues.keys())
           if (topics.queueByNumber(number) === undefined) this.forget(number);

@@ -1,6 +1,5 @@
 import { ledgermq } from '#generated/command.js';
 import { mergedRanges, type OffsetRange } from '@ledgermq/protocol/internal';
-import { Since } from '../cluster-version.ts';
 import type { CommandOf } from '../command.ts';
 import type { Incarnations } from '../incarnation.ts';
 import { machineLimits } from '../machine-limits.ts';
@@ -36,12 +35,10 @@ export class KeyEpochTable extends RowTable<Row> {
 
   readonly commands: Commands<KeyCommand, Needs> = {
     guardKeys: {
-      since: Since.keyEpochs,
       apply: (command, { topics }, { incarnation }) =>
         topics.incarnationOf(command.topic) === undefined ? 'invalid' : this.#guard(command, incarnation),
     },
     enterKeyEpoch: {
-      since: Since.keyEpochs,
       apply: ({ epoch, share, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row?.guarded !== true || epoch <= row.epoch) return 'unchanged';
@@ -49,7 +46,6 @@ export class KeyEpochTable extends RowTable<Row> {
       },
     },
     openKeyEpoch: {
-      since: Since.keyEpochs,
       apply: ({ layout, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row === undefined || !isSwitching(row)) return 'unchanged';
@@ -57,15 +53,12 @@ export class KeyEpochTable extends RowTable<Row> {
       },
     },
     passKeyEpoch: {
-      since: Since.keyEpochs,
       apply: (command, { groups }) => this.#pass(command, groups),
     },
     finishOffsets: {
-      since: Since.finishedOffsets,
       apply: (command, tables) => this.#finish(command, tables),
     },
     endKeyGuard: {
-      since: Since.keyEpochs,
       apply: ({ forget, ...command }, _, { incarnation: revision }) => {
         const row = this.#meantBy(command);
         if (row === undefined || isSwitching(row)) return 'unchanged';

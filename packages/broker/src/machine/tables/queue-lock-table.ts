@@ -1,6 +1,5 @@
 import { ledgermq } from '#generated/command.js';
 import { nameWithinLimits } from '../attributes.ts';
-import { ClusterVersion, Since } from '../cluster-version.ts';
 import type { CommandOf } from '../command.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Encodable, Plain } from '../proto-fields.ts';
@@ -46,9 +45,9 @@ export class QueueLockTable extends RowTable<Row> {
   readonly #limits: LimitTable;
 
   readonly commands: Commands<QueueLockChange['type'] | 'ageLocks'> = {
-    ageLocks: { since: Since.lockAges, apply: (command) => changedIf(this.age(command)) },
-    lockQueues: { since: ClusterVersion.LOWEST, apply: (change) => this.apply(change) },
-    unlockQueues: { since: ClusterVersion.LOWEST, apply: (change) => this.apply(change) },
+    ageLocks: { apply: (command) => changedIf(this.age(command)) },
+    lockQueues: { apply: (change) => this.apply(change) },
+    unlockQueues: { apply: (change) => this.apply(change) },
   };
 
   constructor(limits: LimitTable = new LimitTable()) {

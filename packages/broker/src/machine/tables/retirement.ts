@@ -1,4 +1,3 @@
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import { Ending, Receipts } from './receipts.ts';
 import { changedIf, type Commands, type MachineRow, type MachineRowFields } from '../table.ts';
@@ -16,7 +15,6 @@ export class RetirementTable {
 
   readonly commands: Commands<'setClosed' | 'acceptMoved' | 'endInheritance'> = {
     endInheritance: {
-      since: Since.inheritance,
       apply: () => {
         const changed = !this.hasInherited;
         this.hasInherited = true;
@@ -24,7 +22,6 @@ export class RetirementTable {
       },
     },
     setClosed: {
-      since: Since.retirement,
       apply: ({ closed }) => {
         const changed = closed !== this.closed;
         this.closed = closed;
@@ -33,7 +30,6 @@ export class RetirementTable {
       },
     },
     acceptMoved: {
-      since: Since.retirement,
       apply: ({ keys }) => {
         for (const key of keys)
           this.accepted.add(key, { ending: Ending.CONTINUED, queueOffset: 0, successor: 0 });

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../cluster-version.ts';
 import type { CommandOf } from '../command.ts';
 import type { Incarnations } from '../incarnation.ts';
 import { machineLimits } from '../machine-limits.ts';
@@ -43,11 +42,9 @@ export class ScheduleTable extends RowTable<Row> {
     { topics: Incarnations }
   > = {
     putSchedule: {
-      since: Since.jobs,
       apply: (command, { topics }, { incarnation }) => this.#put(command, topics, incarnation),
     },
     deleteSchedule: {
-      since: Since.jobs,
       apply: (command) => {
         const old = this.get(command);
         if (old?.revision !== command.revision) return 'invalid';
@@ -56,7 +53,6 @@ export class ScheduleTable extends RowTable<Row> {
       },
     },
     advanceSchedule: {
-      since: Since.jobs,
       apply: (command) => {
         const { revision, from, to, sent } = command;
         const old = this.get(command);

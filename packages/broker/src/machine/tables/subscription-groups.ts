@@ -2,7 +2,6 @@ import { ledgermq } from '#generated/command.js';
 import { retryTopicOf, type DataVersion, type SubscriptionGroupConfig } from '@ledgermq/protocol';
 import { attributesWithinLimits, nameWithinLimits } from '../attributes.ts';
 import { ChangedNames } from './changed-names.ts';
-import { ClusterVersion } from '../cluster-version.ts';
 import { readGroupConfig, type Creation } from '../command.ts';
 import type { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { CreatorCounts } from './creator-counts.ts';
@@ -73,20 +72,16 @@ export class SubscriptionGroupTable extends RowTable<Row> {
 
   readonly commands: Commands<GroupCommand, Needs> = {
     putSubscriptionGroup: {
-      since: ClusterVersion.LOWEST,
       apply: (command, _, { incarnation }) => this.put(command.group, command, incarnation),
     },
     deleteSubscriptionGroup: {
-      since: ClusterVersion.LOWEST,
       apply: ({ groupName, cleanOffset, timestamp }, tables) =>
         this.#deleteWithData(groupName, cleanOffset, timestamp, tables),
     },
     passGroupTime: {
-      since: ClusterVersion.LOWEST,
       apply: ({ elapsedMs, used }) => this.passTime(elapsedMs, used),
     },
     expireSubscriptionGroups: {
-      since: ClusterVersion.LOWEST,
       apply: (command, tables) => {
         const expired = command.names.filter((name) => hasExpired(name, command, this, tables.offsets));
         for (const name of expired) this.#deleteWithData(name, true, command.timestamp, tables);

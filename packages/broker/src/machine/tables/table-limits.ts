@@ -1,4 +1,3 @@
-import { Since } from '../cluster-version.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Commands, MachineRow, MachineRowFields } from '../table.ts';
 
@@ -41,7 +40,6 @@ export class LimitTable {
 
   readonly commands: Commands<'resizeTables'> = {
     resizeTables: {
-      since: Since.tableSizing,
       apply: (sizes) => {
         const least = LEAST_TABLE_LIMITS;
         if (sizes.topicsMax < least.topicsMax || sizes.subscriptionGroupsMax < least.subscriptionGroupsMax)

@@ -5,7 +5,6 @@ import type { ConsumeQueueStore } from '@ledgermq/store';
 import { Arrivals } from './arrivals.ts';
 import { attributesWithinLimits, nameWithinLimits } from '../attributes.ts';
 import { ChangedNames } from './changed-names.ts';
-import { ClusterVersion, Since } from '../cluster-version.ts';
 import { readTopicConfig, type CommandOf, type Creation } from '../command.ts';
 import type { ConsumerOffsetTable } from './consumer-offsets.ts';
 import { CreatorCounts } from './creator-counts.ts';
@@ -85,11 +84,9 @@ export class TopicTable extends RowTable<Row> {
     >
   > = {
     putTopic: {
-      since: ClusterVersion.LOWEST,
       apply: (command, _, { incarnation }) => this.put(command.topic, command, incarnation),
     },
     deleteTopic: {
-      since: ClusterVersion.LOWEST,
       apply: ({ topicName, timestamp }, { offsets, leases, keyEpochs, schedules }) => {
         leases.deleteTopic(topicName);
         keyEpochs.deleteTopic(topicName);
@@ -98,11 +95,10 @@ export class TopicTable extends RowTable<Row> {
       },
     },
     expireMessages: {
-      since: Since.topicRetention,
       apply: ({ topicName, before }) => changedIf(this.#expire(topicName, before)),
     },
-    purgeTopic: { since: Since.purge, apply: (command) => changedIf(this.#purge(command)) },
-    endPurge: { since: Since.purge, apply: (command) => changedIf(this.#endPurge(command)) },
+    purgeTopic: { apply: (command) => changedIf(this.#purge(command)) },
+    endPurge: { apply: (command) => changedIf(this.#endPurge(command)) },
   };
 
   constructor(limits: LimitTable = new LimitTable()) {

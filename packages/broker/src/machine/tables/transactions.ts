@@ -11,7 +11,6 @@ import {
   type RecordParts,
 } from '@ledgermq/protocol';
 import { ByteTally } from './byte-tally.ts';
-import { ClusterVersion } from '../cluster-version.ts';
 import type { RecordTimer } from '../entry-timers.ts';
 import { machineLimits } from '../machine-limits.ts';
 import type { Encodable, Plain } from '../proto-fields.ts';
@@ -83,12 +82,10 @@ export class TransactionTable extends RowTable<Row> {
 
   readonly commands: Commands<'endTransactions' | 'countTransactionChecks'> = {
     endTransactions: {
-      since: ClusterVersion.LOWEST,
       apply: ({ addresses, fromCheck }) =>
         changedIf(addresses.filter((address) => this.end(address, fromCheck)).length > 0),
     },
     countTransactionChecks: {
-      since: ClusterVersion.LOWEST,
       apply: ({ addresses }) => changedIf(addresses.filter((address) => this.countCheck(address)).length > 0),
     },
   };

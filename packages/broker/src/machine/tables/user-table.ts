@@ -1,6 +1,5 @@
 import { UserRecords, type UserRecord } from '@ledgermq/access/internal';
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../cluster-version.ts';
 import { changedIf, RowTable, type Commands, type DecodedRow, type Pausing } from '../table.ts';
 
 /**
@@ -11,7 +10,7 @@ export class UserTable extends RowTable<ledgermq.machine.UserRecord> {
   readonly #records = new UserRecords();
 
   readonly commands: Commands<'mergeUsers'> = {
-    mergeUsers: { since: Since.users, apply: ({ users }) => changedIf(this.#merge(users)) },
+    mergeUsers: { apply: ({ users }) => changedIf(this.#merge(users)) },
   };
 
   constructor() {

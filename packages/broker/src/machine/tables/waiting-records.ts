@@ -2,7 +2,6 @@ import type { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import type { Entry } from '@ledgermq/raft';
 import type { TimerIndex } from '@ledgermq/store';
-import { ClusterVersion, Since } from '../cluster-version.ts';
 import type { CommandBatch, CommandOf, RemoveTimers, TimerPlace } from '../command.ts';
 import type { EntryTimers, RecordTimer } from '../entry-timers.ts';
 import { machineLimits } from '../machine-limits.ts';
@@ -36,10 +35,9 @@ export class WaitingRecords {
 
   readonly commands: Commands<'removeTimers' | 'recallTimer'> = {
     removeTimers: {
-      since: ClusterVersion.LOWEST,
       apply: (command, _, entry) => changedIf(this.remove(command, entry)),
     },
-    recallTimer: { since: Since.receipts, apply: (command) => changedIf(this.recall(command)) },
+    recallTimer: { apply: (command) => changedIf(this.recall(command)) },
   };
 
   /** @param stores holds a new index after a snapshot was installed */

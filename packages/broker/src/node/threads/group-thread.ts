@@ -1,7 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
 import { AuditLog, RecentChanges, RefusalLog, type CredentialKeys } from '@ledgermq/access/internal';
-import type { TimerHandle } from '@ledgermq/platform';
 import type { TlsMetric } from '@ledgermq/protocol/internal/tls';
 import type { BirpcReturn } from 'birpc';
 import { credentialKeysOf } from '../../config/user-config.ts';
@@ -34,9 +33,6 @@ export interface GroupThreadPorts extends Omit<ReplicaOpenerPorts, 'loggers' | '
   readonly halt: (error: Error) => void;
 }
 
-/** A group changes its cluster version in the state machine, which raises no event for it. */
-const OUTDATED_CHECK_MS = 500;
-
 /** Runs some broker groups of a node, as the main thread tells it. */
 export class GroupThread {
   readonly #setup: ThreadSetup;
@@ -52,10 +48,6 @@ export class GroupThread {
   readonly #transfers = new Map<number, AsyncIterator<Buffer>>();
   #transfersOpened = 0;
   #restoreId: string | undefined;
-  /** As of the latest order; nothing else reads it. */
-  #upgradeFault: string | null = null;
-  #outdated = '';
-  #outdatedCheck: TimerHandle | null = null;
 
   constructor(setup: ThreadSetup, ports: GroupThreadPorts) {
     const { config, threads, number } = setup;
@@ -98,10 +90,7 @@ export class GroupThread {
   #functions(): GroupThreadCalls {
     return {
       open: () => this.#groups.open(),
-      start: () => {
-        this.#groups.start();
-        this.#checkOutdated();
-      },
+      start: () => this.#groups.start(),
       follow: (news) => {
         this.#cluster.follow(news);
         this.#groups.follow();
@@ -110,12 +99,10 @@ export class GroupThread {
       abort: () => this.#groups.abort(),
       resign: () => this.#groups.resign(),
       stop: async () => {
-        if (this.#outdatedCheck !== null) this.#ports.clock.clearTimer(this.#outdatedCheck);
         await this.#groups.stop();
         this.#groups.parts.audit.flush();
       },
       report: () => {
-        this.#tellOutdated();
         const report = this.#groups.report();
         return {
           ...report,
@@ -126,10 +113,7 @@ export class GroupThread {
       },
       pagePart: () => this.#page.part(),
       isMaster: (brokerName) => this.#groups.isMaster(brokerName) ?? Promise.resolve(false),
-      give: (order, upgradeFault) => {
-        this.#upgradeFault = upgradeFault;
-        return this.#groups.give(order);
-      },
+      give: (order) => this.#groups.give(order),
       backupOffer: async (brokerName) => this.#groups.backupOf(brokerName)?.offer(),
       holdForBackup: async (brokerName, wish) => this.#groups.backupOf(brokerName)?.hold(wish),
       openBackup: (brokerName, range) => this.#openBackup(brokerName, range),
@@ -209,7 +193,6 @@ export class GroupThread {
         return state.heardAll;
       },
       shareOf: (brokerName) => state.shares.get(brokerName),
-      upgradeFault: () => this.#upgradeFault,
     };
   }
 
@@ -219,16 +202,5 @@ export class GroupThread {
     this.#transfersOpened += 1;
     this.#transfers.set(this.#transfersOpened, content[Symbol.asyncIterator]());
     return this.#transfersOpened;
-  }
-
-  #checkOutdated(): void {
-    this.#tellOutdated();
-    this.#outdatedCheck = this.#ports.clock.setTimer(OUTDATED_CHECK_MS, () => this.#checkOutdated());
-  }
-
-  #tellOutdated(): void {
-    const groups = this.#groups.outdated();
-    if (groups.join() !== this.#outdated) void this.#main.outdated(groups);
-    this.#outdated = groups.join();
   }
 }

@@ -52,7 +52,7 @@ export interface GroupThreadCalls {
   report(): ThreadReport;
   pagePart(): Promise<PagePart>;
   isMaster(brokerName: string): Promise<boolean>;
-  give(order: GroupOrder, upgradeFault: string | null): AdministrationAnswer;
+  give(order: GroupOrder): AdministrationAnswer;
   backupOffer(brokerName: string): Promise<BackupOffer | null | undefined>;
   holdForBackup(brokerName: string, wish: HoldWish): Promise<boolean | undefined>;
   /** Returns the number of the transfer, which must be closed. */
@@ -81,8 +81,6 @@ export interface MainThreadCalls {
   /** These two are those of `ClusterState`. */
   learn(facts: readonly Fact[]): void;
   yieldTo(brokerName: string): void;
-  /** See `NodeGroups.outdated`. */
-  outdated(groups: readonly string[]): void;
   /** These four are those of `PeerTransport`. */
   join(channel: string): void;
   leave(channel: string): void;

@@ -39,8 +39,6 @@ export class ThreadHandle {
   readonly calls: BirpcReturn<GroupThreadCalls, MainThreadCalls>;
   readonly users: UserFeed;
   readonly reports: ThreadReports;
-  /** See `NodeGroups.outdated`. */
-  outdated: readonly string[] = [];
   readonly #thread: SpawnedThread;
   readonly #services: ThreadServices;
   readonly #link: ThreadLink<GroupThreadCalls, MainThreadCalls>;
@@ -120,9 +118,6 @@ export class ThreadHandle {
       spreadUsers,
       learn: (facts) => state.learn(facts, null),
       yieldTo: (brokerName) => state.yieldTo(brokerName),
-      outdated: (groups) => {
-        this.outdated = groups;
-      },
       join: (channel) => this.#join(channel),
       leave: (channel) => {
         this.#channels.delete(channel);

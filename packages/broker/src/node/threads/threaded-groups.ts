@@ -156,10 +156,6 @@ export class ThreadedGroups implements NodeGroups {
     return this.#reports.reduce((sum, { heapUsedBytes }) => sum + heapUsedBytes, 0);
   }
 
-  outdated(): string[] {
-    return this.#threads.flatMap(({ outdated }) => outdated);
-  }
-
   pageParts(): Promise<readonly PagePart[]> {
     return this.#all(({ reports }) => reports.pagePart());
   }
@@ -173,8 +169,7 @@ export class ThreadedGroups implements NodeGroups {
     const [, brokerName] = order;
     // The order may name a node that the threads have not heard of yet.
     this.follow();
-    const upgradeFault = this.#ports.cluster.upgradeFault();
-    return this.#threadOf.get(brokerName)?.calls.give(order, upgradeFault) ?? { type: 'unknown-group' };
+    return this.#threadOf.get(brokerName)?.calls.give(order) ?? { type: 'unknown-group' };
   }
 
   backupOf(brokerName: string): BackupReader | null {

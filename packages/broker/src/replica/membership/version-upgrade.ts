@@ -1,19 +1,16 @@
 import type { Clock, Logger } from '@ledgermq/platform';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
+import type { Command } from '../../machine/command.ts';
+import { isEarlierVersion } from '../../machine/earlier-rules.ts';
 import type { BrokerMachine } from '../../machine/machine.ts';
 import type { Proposer } from '../propose/proposer.ts';
 
 export interface VersionUpgradeConfig {
   /** How long all members must have supported a later version before the master raises it, ms; null = never. */
   readonly settleMs: number | null;
-  /** Whether a new group is raised without that wait. Tests turn it off to get a group of the lowest version. */
-  readonly raisesNewGroup: boolean;
 }
 
-export const versionUpgradeDefaults: VersionUpgradeConfig = Object.freeze({
-  settleMs: 600_000,
-  raisesNewGroup: true,
-});
+export const versionUpgradeDefaults: VersionUpgradeConfig = Object.freeze({ settleMs: 600_000 });
 
 /** An older report does not count: the member may have been restarted with an earlier release since. */
 const REPORT_VALID_MS = 5_000;
@@ -21,6 +18,8 @@ const REPORT_VALID_MS = 5_000;
 export interface VersionUpgradePorts {
   readonly machine: Pick<BrokerMachine, 'clusterVersion' | 'bootstrapped'>;
   readonly proposer: Pick<Proposer, 'propose' | 'flush'>;
+  /** Appends a command as a leader that is not master yet, which the proposer would refuse. Returns whether Raft took it. */
+  readonly append: (command: Command) => boolean;
   /** Ids of the other voters and learners. */
   readonly others: () => readonly string[];
   readonly isOpen: (id: string) => boolean;
@@ -31,7 +30,15 @@ export interface VersionUpgradePorts {
   readonly logger: Logger;
 }
 
-/** Knows which cluster version each member supports, and as master raises the version when all support a later one. */
+/**
+ * Raises the cluster version of a broker group, in two ways.
+ *
+ * A leader whose group is below `ClusterVersion.SERVED` raises it before it becomes master, so no other code has to serve the
+ * rules of earlier versions. It waits for nobody, because the handshake admits only peers that support this version.
+ *
+ * The master raises the version further when all members have supported a later one for the settling time, or on request. Until
+ * then each of them can return to the previous release.
+ */
 export class VersionUpgrade {
   readonly #config: VersionUpgradeConfig;
   readonly #ports: VersionUpgradePorts;
@@ -41,6 +48,8 @@ export class VersionUpgrade {
   /** If this replica founded the group: the version of the oldest release that a member has run. None needs to go back further. */
   #foundedWith: number = ClusterVersion.LOWEST;
   #proposing = false;
+  /** The last term in which this replica has appended the raise to `ClusterVersion.SERVED`. */
+  #appendedIn = -1;
   /** The outdated nodes that have been logged. */
   readonly #warned = new Set<string>();
 
@@ -85,6 +94,21 @@ export class VersionUpgrade {
     return supported < clusterVersion;
   }
 
+  /**
+   * Whether a leader that has applied all entries of earlier terms may become master. If not, this begins the raise, and must be
+   * called again. A raise that a crash or an election has lost is repeated by the next leader.
+   */
+  mayServe(term: number): boolean {
+    const { machine, append, logger } = this.#ports;
+    const { clusterVersion: from, bootstrapped } = machine;
+    if (!isEarlierVersion(from)) return true;
+    const version = ClusterVersion.SERVED;
+    if (this.#appendedIn === term || !append({ type: 'raiseClusterVersion', version })) return false;
+    this.#appendedIn = term;
+    if (bootstrapped) logger.info('raising the cluster version before serving', { from, version });
+    return false;
+  }
+
   /** Must be called when this replica becomes master, before it proposes anything else, and then on every tick. */
   look(): void {
     const { machine, leading, others, clock } = this.#ports;
@@ -93,7 +117,7 @@ export class VersionUpgrade {
       this.#agreed = null;
       return;
     }
-    if (!machine.bootstrapped && this.#config.raisesNewGroup) this.#foundedWith = ClusterVersion.CURRENT;
+    if (!machine.bootstrapped) this.#foundedWith = ClusterVersion.CURRENT;
     const supported = others().map((id) => this.supportedBy(id));
     this.#foundedWith = Math.min(this.#foundedWith, ...supported.map((one) => one ?? Infinity));
     const version = Math.min(ClusterVersion.CURRENT, ...supported.map((one) => one ?? ClusterVersion.LOWEST));

@@ -45,8 +45,7 @@ export interface OutgoingEvents {
   self(): NodeIntroduction | null;
   /** The peer has answered that. After a refusal the connection does not open. */
   onVerdict(verdict: Verdict): void;
-  /** @param acks whether the peer acknowledges data, and so watches its own connections too */
-  onOpen(acks: boolean): void;
+  onOpen(): void;
   /** The connection leads nowhere. `onClose` follows. */
   onLost(): void;
   onClose(): void;
@@ -208,11 +207,11 @@ export class OutgoingPeer {
       socket.write(handshake.opening(this.#events.self()));
     });
     socket.on('data', (chunk) => {
-      if (this.#open && handshake.acks) {
+      if (this.#open) {
         this.#liveness?.heard();
         return;
       }
-      const step = this.#open ? null : this.#understood(handshake, chunk);
+      const step = this.#understood(handshake, chunk);
       if (step === null) {
         socket.destroy();
         return;
@@ -228,8 +227,8 @@ export class OutgoingPeer {
       this.#ports.clock.clearTimer(deadline);
       this.#delayMs = this.#config.reconnectMsMin;
       this.#open = true;
-      this.#liveness = this.#watch(socket, handshake.acks);
-      this.#events.onOpen(handshake.acks);
+      this.#liveness = this.#watch(socket);
+      this.#events.onOpen();
     });
     socket.on('end', () => socket.destroy());
     socket.on('error', () => socket.destroy());
@@ -247,7 +246,7 @@ export class OutgoingPeer {
     });
   }
 
-  #watch(socket: SocketPort, responds: boolean): Liveness {
+  #watch(socket: SocketPort): Liveness {
     const { clock, logger, random, network, tcp = network } = this.#ports;
     const { id } = this.#peer;
     const { host, port } = this.#address;
@@ -261,7 +260,6 @@ export class OutgoingPeer {
     const watched = {
       answersNeeded: () => answersNeeded,
       timeoutMs: GROUP_LIVENESS_MS,
-      responds,
       hasTls: network !== tcp,
       ping: () => {
         const from = this.#config.nodeId;
@@ -270,7 +268,7 @@ export class OutgoingPeer {
       },
       probe: (events: ProbeEvents) => {
         // A hello for any node changes nothing there, whereas one for the peer would replace this connection.
-        const self = responds ? this.#events.self() : null;
+        const self = this.#events.self();
         const question = self && new CallerHandshake(this.#config, ANY_NODE, random).opening(self);
         return probe(tcp, { ...target, question }, events);
       },

@@ -1,7 +1,7 @@
 import { shape } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 
-/** What a node says about itself when it calls another. Nodes of e2a4339b say nothing. */
+/** What a node says about itself when it calls another. */
 export interface NodeIntroduction {
   /** Of its data directory. */
   readonly identity: string;
@@ -31,7 +31,7 @@ export interface PeerRefusal {
     | 'duplicate'
     | 'access-control'
     | 'secret'
-    | 'needs-upgrade'
+    | 'too-old'
     | 'full';
   readonly message: string;
 }
@@ -70,7 +70,7 @@ export interface PeerLinks {
     peers: readonly { readonly id: string; readonly peerAddress: string }[],
     dropped: readonly string[],
   ): void;
-  /** Notes arrive in order unless the connection closes. Nodes of e2a4339b ignore them. */
+  /** Notes arrive in order unless the connection closes. */
   tell(peer: string, note: Uint8Array): void;
   contactSeed(address: string): Promise<SeedAnswer>;
   /** The highest cluster version that a node named when it last connected; null if it never has. */

@@ -47,7 +47,6 @@ export class CallerHandshake {
   readonly #nonce: string | null;
   #reader: HelloReader;
   #introduction: Introduction | null = null;
-  #acks = false;
 
   constructor(identity: PeerIdentity, peer: string, random: Random) {
     this.#identity = identity;
@@ -56,12 +55,7 @@ export class CallerHandshake {
     this.#reader = new HelloReader(identity.clusterName, identity.nodeId);
   }
 
-  /** Whether the peer acknowledges data. Valid once a step has returned a `rest`. */
-  get acks(): boolean {
-    return this.#acks;
-  }
-
-  /** Null from a node of e2a4339b. Valid like `acks`. */
+  /** Valid once a step has returned a `rest`. Null if this node did not introduce itself. */
   get verdict(): Verdict | null {
     return this.#reader.verdict;
   }
@@ -90,7 +84,6 @@ export class CallerHandshake {
   #answered(rest: Buffer): HandshakeStep {
     const { secret, secretRequired, clusterName: cluster, nodeId: caller } = this.#identity;
     const calleeNonce = this.#reader.nonce;
-    this.#acks = this.#reader.acks;
     if (secret === null || this.#nonce === null) return { send: null, rest };
     if (calleeNonce === null) {
       if (secretRequired) throw refused('it has no cluster secret');
@@ -126,7 +119,6 @@ export class CalledHandshake {
   #introduction: Introduction | null = null;
   #node: NodeAnnouncement | null = null;
   #supports: number = ClusterVersion.LOWEST;
-  #acks = false;
   #self: NodeIntroduction | null = null;
   #asksWay = false;
   #verdict: Verdict | null = null;
@@ -152,11 +144,6 @@ export class CalledHandshake {
   /** The highest cluster version of the caller. Valid like `peer`. */
   get supports(): number {
     return this.#supports;
-  }
-
-  /** Whether the caller expects acknowledgements. Valid like `peer`. */
-  get acks(): boolean {
-    return this.#acks;
   }
 
   /** Null if the caller did not introduce itself. Valid like `peer`. */
@@ -204,17 +191,15 @@ export class CalledHandshake {
     this.#self = this.#reader.self;
     this.#asksWay = this.#reader.asksWay;
     this.#supports = this.#reader.supports;
-    this.#acks = this.#reader.acks;
-    const agreed = this.#acks ? ({ acks: true } as const) : {};
     if (secret === null || callerNonce === null) {
       if (secret !== null && secretRequired) throw refused('it did not prove the cluster secret');
-      return { send: encodeHello(cluster, callee, caller, { ...agreed, ...this.#judged(false) }), rest };
+      return { send: encodeHello(cluster, callee, caller, { acks: true, ...this.#judged(false) }), rest };
     }
     if (rest.length > 0) throw refused('it sent data before the handshake was complete');
     const calleeNonce = freshNonce(this.#random);
     this.#introduction = { service: 'peer', cluster, caller, callee, callerNonce, calleeNonce };
     this.#reader = new HelloReader(cluster, callee);
-    return { send: encodeHello(cluster, callee, caller, { ...agreed, nonce: calleeNonce }), rest: null };
+    return { send: encodeHello(cluster, callee, caller, { acks: true, nonce: calleeNonce }), rest: null };
   }
 
   #verified(introduction: Introduction, rest: Buffer): HandshakeStep {

@@ -14,8 +14,8 @@ import { readIntroduction, readVerdict, type NodeIntroduction, type Verdict } fr
  * A caller that has "self" in its first hello gets a "verdict" in the last one of the called node; see peer-directory.ts.
  * Only such a caller may leave "to" empty.
  *
- * If the first hellos of both sides have "acks", the called node acknowledges received data: it sends a zero byte, at
- * most every 100 ms. Otherwise it sends nothing after the handshake.
+ * After the handshake, the called node acknowledges received data with a zero byte. Release 0.5.0 does that, and expects it, only if
+ * the first hellos of both sides have "acks".
  *
  * Version 2 added the answer. Without it, any port that accepts connections would look like a working peer.
  */
@@ -26,6 +26,10 @@ const HELLO_BYTES_MAX = 4096;
 
 /** In place of the id of the called node, if the caller does not know it. */
 export const ANY_NODE = '';
+
+/** What to do about a node of a release before the previous one. */
+export const UPGRADE_REMEDY =
+  'a release before 0.5.0 cannot run beside this one: stop all nodes, then start them all with the new release';
 
 /** Additional fields of a hello. */
 export interface HelloFields {
@@ -70,7 +74,6 @@ export class HelloReader {
   #verdict: Verdict | null = null;
   #asksWay = false;
   #supports: number = ClusterVersion.LOWEST;
-  #acks = false;
   #lineage: LineageClaim = {};
 
   constructor(cluster: string, nodeId: string) {
@@ -112,10 +115,6 @@ export class HelloReader {
     return this.#supports;
   }
 
-  get acks(): boolean {
-    return this.#acks;
-  }
-
   get lineage(): LineageClaim {
     return this.#lineage;
   }
@@ -126,8 +125,9 @@ export class HelloReader {
     if (input[0] === TLS_HANDSHAKE) throw refused('it uses TLS, and this node has no peerTls');
     if (input.length >= 4 && input.readUInt32BE(0) !== MAGIC)
       throw refused('it does not use the peer protocol');
-    if (input.length >= 5 && input.readUInt8(4) !== VERSION)
-      throw refused(`it uses protocol version ${input.readUInt8(4)}`);
+    const version = input[4] ?? VERSION;
+    if (version !== VERSION)
+      throw refused(`it uses protocol version ${version}${version < VERSION ? `; ${UPGRADE_REMEDY}` : ''}`);
     if (input.length >= PREFIX_BYTES) {
       const bytes = input.readUInt16BE(5);
       if (bytes > HELLO_BYTES_MAX) throw refused('its handshake message is too long');
@@ -156,7 +156,6 @@ export class HelloReader {
       proof = null,
       node = null,
       supports,
-      acks,
       self,
       verdict,
     } = hello as Record<string, unknown>;
@@ -171,7 +170,6 @@ export class HelloReader {
     this.#node = node === null ? null : readAnnouncement(node);
     if (node !== null && this.#node === null) throw refused('its addresses are not valid');
     if (typeof supports === 'number' && Number.isSafeInteger(supports)) this.#supports = supports;
-    this.#acks = acks === true;
     this.#lineage = lineageOf(hello);
     this.#peer = from;
     this.#nonce = nonce;

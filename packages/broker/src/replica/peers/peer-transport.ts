@@ -1,13 +1,14 @@
-import type { TimerHandle } from '@ledgermq/platform';
 import { listenOnce, withPort } from '@ledgermq/protocol/internal';
 import { parseHostPort } from '@ledgermq/settings';
 import type { ServerPort, SocketPort } from '@ledgermq/protocol/net';
 import { PeerFrameDecoder, type Message, type RawPeerFrame, type Transport } from '@ledgermq/raft';
+import { isEarlierVersion } from '../../machine/earlier-rules.ts';
 import { contactSeed } from './contact-seed.ts';
 import type { NodeIntroduction, PeerDirectory, PeerLinks, Verdict, SeedAnswer } from './peer-directory.ts';
 import { OutgoingPeer, type OutgoingPeerConfig, type PeerAddress, type PeerPorts } from './outgoing-peer.ts';
 import type { NodeListener } from './node-announcement.ts';
 import { CalledHandshake } from './peer-handshake.ts';
+import { UPGRADE_REMEDY } from './peer-hello.ts';
 
 export interface PeerTransportConfig extends OutgoingPeerConfig {
   readonly listenHost: string;
@@ -41,8 +42,6 @@ const NEW_NODES_MAX = 32;
 const ALIVE_MS = 3_000;
 /** Minimum time between acknowledgements. Shorter than the time after which the sender pings. */
 const ACK_INTERVAL_MS = 400;
-/** Time in which a peer that has no connection to this node opens one. */
-const CALL_BACK_MS = 1_000;
 
 /** The connection on which a node sends. */
 interface Inbound {
@@ -52,7 +51,7 @@ interface Inbound {
   readonly self: NodeIntroduction | null;
   /** Monotonic time of the last data. */
   heardAt: number;
-  /** Monotonic time from which data is acknowledged again; infinite if the node does not expect that. */
+  /** Monotonic time from which data is acknowledged again. */
   ackAt: number;
 }
 
@@ -91,8 +90,6 @@ export class PeerTransport implements PeerLinks {
   /** Peers with a connection in at least one direction whose loss has not been reported. */
   readonly #present: Set<string> = new Set();
   readonly #versions: Map<string, number> = new Map();
-  /** Peers for which `#awaitCallBack` has run since they last connected. */
-  readonly #awaited: Map<string, TimerHandle> = new Map();
   /** The address of each node at the last `follow`. */
   readonly #followed: Map<string, string> = new Map();
   #directory: PeerDirectory | null = null;
@@ -139,7 +136,6 @@ export class PeerTransport implements PeerLinks {
     this.#stopped = true;
     this.#groups.clear();
     for (const peer of this.#outgoing.values()) peer.stop();
-    for (const timer of this.#awaited.values()) this.#ports.clock.clearTimer(timer);
     for (const socket of this.#sockets) socket.destroy();
     const server = this.#server;
     if (server !== null) await new Promise<void>((resolve) => server.close(() => resolve()));
@@ -156,7 +152,7 @@ export class PeerTransport implements PeerLinks {
       peerClosed: (peer) => events.peerClosed(peer),
     });
     return {
-      send: (to, messages) => this.#outgoing.get(to)?.send(group, messages),
+      send: (to, messages) => this.#receiver(to, messages.length)?.send(group, messages),
     };
   }
 
@@ -167,7 +163,7 @@ export class PeerTransport implements PeerLinks {
   }
 
   forward(frame: RawPeerFrame): void {
-    this.#outgoing.get(frame.to)?.forward(frame);
+    this.#receiver(frame.to, frame.messageCount)?.forward(frame);
   }
 
   /** Closes the connection on which `peer` sends, because a relayed frame was invalid. */
@@ -232,6 +228,17 @@ export class PeerTransport implements PeerLinks {
     this.#outgoing.get(nodeId)?.locate(target);
   }
 
+  /**
+   * The connection for the Raft messages to a peer, once that peer has called and named a version that is high enough. An older node
+   * would store entries that it cannot apply. The wait costs nothing, because responses come only over the peer's own connection.
+   */
+  #receiver(peer: string, messageCount: number): OutgoingPeer | undefined {
+    const connection = this.#outgoing.get(peer);
+    if (connection === undefined || !isEarlierVersion(this.#versions.get(peer) ?? 0)) return connection;
+    connection.dropped += messageCount;
+    return undefined;
+  }
+
   get #hasRoom(): boolean {
     return this.#outgoing.size - this.#config.peers.length < NEW_NODES_MAX;
   }
@@ -256,25 +263,14 @@ export class PeerTransport implements PeerLinks {
     return new OutgoingPeer(peer, this.#config, this.#ports, {
       self: () => this.#directory?.self() ?? null,
       onVerdict: (verdict) => this.#directory?.judged(peer.id, verdict),
-      onOpen: (acks) => {
+      onOpen: () => {
         this.#directory?.opened(peer.id);
-        if (!acks) this.#awaitCallBack(peer.id);
         this.#present.add(peer.id);
         this.#each((events) => events.peerOpened(peer.id));
       },
       onLost: () => this.#inbound.get(peer.id)?.socket.destroy(),
       onClose: () => this.#gone(peer.id),
     });
-  }
-
-  /**
-   * A node of release e2a4339b keeps a dead connection to this node until a connection from this node closes. If it does not
-   * connect, it gets that sign once.
-   */
-  #awaitCallBack(peer: string): void {
-    if (this.#inbound.has(peer) || this.#awaited.has(peer)) return;
-    const timer = this.#ports.clock.setTimer(CALL_BACK_MS, () => this.#outgoing.get(peer)?.suspect());
-    this.#awaited.set(peer, timer);
   }
 
   #each(tell: (events: RelayEvents) => void): void {
@@ -314,7 +310,9 @@ export class PeerTransport implements PeerLinks {
         }
         if (answered) return;
         const { send, rest } = handshake.push(chunk);
-        if (send !== null && rest !== null && (handshake.asksWay || handshake.verdict?.refusal)) {
+        const isTooOld = rest !== null && isEarlierVersion(handshake.supports);
+        if (isTooOld) this.#noteTooOld(handshake, socket);
+        if (send !== null && rest !== null && (isTooOld || handshake.asksWay || handshake.verdict?.refusal)) {
           answerAndClose(send);
           return;
         }
@@ -348,11 +346,15 @@ export class PeerTransport implements PeerLinks {
   }
 
   #judge(
-    { peer: id, node, asksWay }: CalledHandshake,
+    { peer: id, node, asksWay, supports }: CalledHandshake,
     self: NodeIntroduction,
     proven: boolean,
   ): Verdict | null {
-    const { acceptNewNodes, secret } = this.#config;
+    const { acceptNewNodes, secret, nodeId } = this.#config;
+    if (isEarlierVersion(supports)) {
+      const message = `node ${nodeId} runs a much newer release; ${UPGRADE_REMEDY}`;
+      return { refusal: { reason: 'too-old', message }, facts: [] };
+    }
     const connected = this.#aliveInbound(id)?.self ?? self;
     if (connected.identity !== self.identity && connected.peerAddress !== self.peerAddress) {
       const message = `a node ${id} is running at ${connected.peerAddress}; each node needs its own nodeId or brokerId`;
@@ -366,6 +368,14 @@ export class PeerTransport implements PeerLinks {
     );
   }
 
+  /** Logs a refused node of the cluster once, although it calls again and again. Only its own log tells of any other node. */
+  #noteTooOld({ peer, supports }: CalledHandshake, { remoteAddress: remote = '' }: SocketPort): void {
+    if (!this.#outgoing.has(peer) || this.#versions.get(peer) === supports) return;
+    this.#versions.set(peer, supports);
+    this.#onVersions(this.#versions);
+    this.#ports.logger.error('a node is too old, and is refused', { peer, remote, remedy: UPGRADE_REMEDY });
+  }
+
   #aliveInbound(peer: string): Inbound | null {
     const inbound = this.#inbound.get(peer);
     return inbound !== undefined && this.#ports.clock.monotonic() - inbound.heardAt < ALIVE_MS
@@ -373,7 +383,7 @@ export class PeerTransport implements PeerLinks {
       : null;
   }
 
-  #introduced({ peer, node, self, verdict, supports, acks }: CalledHandshake, socket: SocketPort): void {
+  #introduced({ peer, node, self, verdict, supports }: CalledHandshake, socket: SocketPort): void {
     if (!this.#outgoing.has(peer)) {
       if (verdict === null && (!this.#config.acceptNewNodes || node === null))
         throw new Error(`node ${peer} is not configured here`);
@@ -395,10 +405,7 @@ export class PeerTransport implements PeerLinks {
       this.#onNode(peer, node);
     }
     this.#strangers.delete(socket);
-    this.#inbound.set(peer, { socket, peerAddress, self, heardAt, ackAt: acks ? heardAt : Infinity });
-    const awaited = this.#awaited.get(peer);
-    if (awaited !== undefined) this.#ports.clock.clearTimer(awaited);
-    this.#awaited.delete(peer);
+    this.#inbound.set(peer, { socket, peerAddress, self, heardAt, ackAt: heardAt });
     this.#present.add(peer);
     if (previous !== undefined) this.#directory?.left(peer);
     previous?.socket.destroy();

@@ -1,7 +1,5 @@
 import type { Clock } from '@ledgermq/platform';
-import { BrokerError } from '../../errors.ts';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
-import { supports } from '../../machine/cluster-version.ts';
 import type { Command, OffsetCommit } from '../../machine/command.ts';
 import { NO_ORIGIN } from '../../machine/incarnation.ts';
 import type { BrokerMachine } from '../../machine/machine.ts';
@@ -18,25 +16,21 @@ export interface CommandSources {
  * Adds to a proposal what only the master knows: its clocks, and the incarnations that the names mean now.
  *
  * @param records those that take effect together with the command
- * @throws BrokerError INVARIANT_BROKEN if the caller has not checked that the cluster version allows the command
  */
 export function completeCommand(
   proposal: Proposal,
   records: readonly RecordWriter[],
   { machine, clock, time }: CommandSources,
 ): Command {
-  if (!machine.allows(proposal.type))
-    throw new BrokerError('INVARIANT_BROKEN', `${proposal.type} needs a later cluster version`);
-  const hasIncarnations = supports(machine, 'incarnations');
   if (proposal.type === 'removeTimers') {
-    const origins = hasIncarnations ? records.map(({ origin = NO_ORIGIN }) => origin) : [];
+    const origins = records.map(({ origin = NO_ORIGIN }) => origin);
     return { ...time.state(), ...proposal, origins };
   }
   // The encoder ignores the timestamp of a command that has no such field.
   const command = { timestamp: clock.now(), ...proposal };
   if (command.type === 'putTopic') return { ...command, topic: normalized(command.topic) };
   if (command.type === 'putSubscriptionGroup') return { ...command, group: normalized(command.group) };
-  if (command.type === 'commitOffsets' && hasIncarnations)
+  if (command.type === 'commitOffsets')
     return { ...command, commits: command.commits.map((commit) => identified(commit, machine)) };
   return command;
 }

@@ -48,8 +48,8 @@ export interface ProposerPorts {
   readonly clock: Pick<Clock, 'immediate' | 'monotonic' | 'setTimer' | 'clearTimer'>;
   /** See `completeCommand`. */
   readonly complete: (proposal: Proposal, records: readonly RecordWriter[]) => Command;
-  /** The wall clock, for entries with commands; null if the cluster version has no place for it. */
-  readonly time: () => number | null;
+  /** The wall clock, for entries with commands. */
+  readonly time: () => number;
   /** Proposes a complete frame to Raft. */
   readonly propose: (kind: EntryKind, frame: Buffer) => ProposeResult;
   /** Calls `propose`, and makes Raft process the proposals now instead of at the end of the event-loop iteration. */
@@ -332,8 +332,7 @@ export class Proposer implements GroupProposer {
   }
 
   #finish(batch: EntryBatch): Buffer {
-    const time = batch.commandCount === 0 ? null : this.#ports.time();
-    if (time !== null) batch.addCommand(encodeTime(time));
+    if (batch.commandCount > 0) batch.addCommand(encodeTime(this.#ports.time()));
     return batch.finish();
   }
 

@@ -1,6 +1,5 @@
 import type { Capacity } from '@ledgermq/protocol/internal';
 import { memoryPlanOf } from '../../config/memory-plan.ts';
-import { supports } from '../../machine/cluster-version.ts';
 import { areEqualSizes, tableLimitsOf, type TableLimits } from '../../machine/tables/table-limits.ts';
 import type { ServiceContext } from './service-context.ts';
 
@@ -29,7 +28,6 @@ export function tableCapacities(context: Parts): Capacity[] {
 /** Only a setting lowers a limit, so that a failover to a node with less memory refuses nothing that worked. */
 function wantedLimits({ replica, config }: Parts): TableLimits {
   const { current } = replica.tables.limits;
-  if (!supports(replica, 'tableSizing')) return current;
   const { tableRows } = memoryPlanOf(config);
   return tableLimitsOf({
     topicsMax: config.limits.topicsMax || Math.max(current.topicsMax, tableRows),

@@ -1,10 +1,9 @@
 import type { Buffer } from 'node:buffer';
 import { decodeProperties, MessageProperty, readRecord, SystemTopic } from '@ledgermq/protocol';
 import type { PropertyChanges } from '@ledgermq/protocol/internal';
-import { needsUpgrade, refused, type Refusal } from '../common/refusal.ts';
+import { refused, type Refusal } from '../common/refusal.ts';
 import { RETRY_MS_MAX } from '../common/caller.ts';
 import { SCHEDULE_QUEUES } from '../../machine/bootstrap.ts';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { RecordTimer } from '../../machine/entry-timers.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { initialOf, valueOf } from '../properties/stored-properties.ts';
@@ -78,19 +77,12 @@ export class MessageDelays {
   /** Like `of`, for a half message. Its delay counts from now, but it cannot be delivered before its commit. */
   ofHalf(...args: Parameters<MessageDelays['of']>): Delay | Refusal | null {
     const delay = this.of(...args);
-    const { replica } = this.#context;
-    if (delay?.type !== 'delay') return delay;
-    if (supports(replica, 'delayedTransactions')) return { ...delay, recallable: false };
-    const passed = delay.timer.due <= delay.timer.now + 1;
-    return passed
-      ? null
-      : needsUpgrade('a delayed message in a transaction', Since.delayedTransactions, replica);
+    return delay?.type === 'delay' ? { ...delay, recallable: false } : delay;
   }
 
-  /** The times of a half message without a delay; null if the group cannot keep them. */
-  undelayedHalf(): RecordTimer | null {
-    const { clusterVersion, timers } = this.#context.replica;
-    return clusterVersion >= Since.delayedTransactions ? { due: 0, now: timers.stamp() } : null;
+  /** The times of a half message without a delay. */
+  undelayedHalf(): RecordTimer {
+    return { due: 0, now: this.#context.replica.timers.stamp() };
   }
 
   /** Whether a message of a batch requests a delay, according to its encoded properties. */

@@ -4,7 +4,6 @@ import { decodeProperties, MessageProperty, readRecord } from '@ledgermq/protoco
 import type { Caller } from '../common/caller.ts';
 import { DONE, notDone, refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { SiblingGroups } from '../common/sibling-groups.ts';
-import { supports } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import { hashTimerKey } from '../../machine/tables/waiting-records.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
@@ -134,9 +133,7 @@ export class RecallOperation {
   }
 
   #remove(timer: TimerPlace, keys: readonly string[]): Operation<CommandOutcome> {
-    return supports(this.#replica, 'receipts')
-      ? proposed(this.#replica, { type: 'recallTimer', ...timer, keys })
-      : proposed(this.#replica, { type: 'removeTimers', timers: [timer] });
+    return proposed(this.#replica, { type: 'recallTimer', ...timer, keys });
   }
 }
 

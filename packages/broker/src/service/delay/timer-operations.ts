@@ -12,12 +12,11 @@ import {
   type TimerEnding,
   type TimerList,
 } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import type { Caller } from '../common/caller.ts';
 import { perform, proposed, resultOf, waitFor, type Operation } from '../common/operation.ts';
-import { DONE, needsUpgrade, refused, type Done, type NotDone } from '../common/refusal.ts';
+import { DONE, refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { ColdRecords } from '../pull/cold-records.ts';
 import { delayRequestOf } from './delay-request.ts';
@@ -144,9 +143,6 @@ export class TimerOperations {
 
   /** Delivers a message before its time, or drops it. Cancelling one that was recalled succeeds. */
   *end(address: number, ending: TimerEnding, caller: Caller): Operation<Done | NotDone> {
-    const { replica } = this.#context;
-    if (!supports(replica, 'timerCommands'))
-      return needsUpgrade('ending the wait of a delayed message', Since.timerCommands, replica);
     const found = yield* this.#records.find(address, caller);
     if (found.type === 'refused') return found;
     const message = found.type === 'found' ? readRecord(found.record, 0) : null;

@@ -1,20 +1,9 @@
 import { validateTopic } from '@ledgermq/protocol';
-import {
-  attributeFault,
-  attributeNamed,
-  GROUP_ATTRIBUTES,
-  newestFeature,
-  type VersionNeed,
-} from '@ledgermq/protocol/internal';
+import { attributeFault, attributeNamed, GROUP_ATTRIBUTES } from '@ledgermq/protocol/internal';
 import { normalizeAttributes, type Attributes } from '../../machine/attributes.ts';
 
 export type GroupAttributesChanged =
-  | {
-      readonly type: 'changed';
-      readonly attributes: Attributes;
-      /** The one of them that needs the highest cluster version; null if there are none. */
-      readonly newest: VersionNeed | null;
-    }
+  | { readonly type: 'changed'; readonly attributes: Attributes }
   | { readonly type: 'fault'; readonly fault: string };
 
 /**
@@ -41,6 +30,5 @@ export function changeGroupAttributes(current: Attributes, changes: Attributes):
   }
   // Earlier releases have stored attributes without checking them.
   const known = [...attributes].filter(([name]) => attributeNamed(GROUP_ATTRIBUTES, name) !== undefined);
-  const kept = normalizeAttributes(Object.fromEntries(known));
-  return { type: 'changed', attributes: kept, newest: newestFeature(GROUP_ATTRIBUTES, kept) };
+  return { type: 'changed', attributes: normalizeAttributes(Object.fromEntries(known)) };
 }

@@ -2,7 +2,7 @@ import { defaultSubscriptionGroup, isSystemGroup, retryPolicyFault, validateGrou
 import type { SubscriptionGroupConfig } from '@ledgermq/protocol';
 import { REQUEST_MODE_PREFIX, type RequestModeChange } from '@ledgermq/protocol/internal';
 import type { Caller } from '../common/caller.ts';
-import { needsUpgrade, refused } from '../common/refusal.ts';
+import { refused } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { TopicParts } from '../topics/topic-auto-creation.ts';
@@ -34,10 +34,8 @@ export class SubscriptionGroupOperations {
     if (fault !== null) return refused('parameter-illegal', fault);
     const changed = changeGroupAttributes(this.#latest(groupName)?.attributes ?? {}, wanted.attributes);
     if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
-    const { attributes, newest } = changed;
+    const { attributes } = changed;
     const group = { ...wanted, attributes };
-    if (newest !== null && this.#replica.clusterVersion < newest.since)
-      return needsUpgrade(newest.feature, newest.since, this.#replica);
     if (Object.keys(attributes).length > machineLimits.attributesMax)
       return refused(
         'limit',

@@ -8,7 +8,6 @@ import {
   type HeldQueue,
   type QueueReading,
 } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import { Order } from '../../machine/tables/leases/lease-rows.ts';
 import type { GroupQueue, LeasedQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
@@ -156,7 +155,6 @@ function jumpsOf(
   const stored = offsets.jumpsOf(group, topic, queueId);
   // Leases store the offsets of a retry topic without a time.
   const fromBeginning =
-    supports(replica, 'offsetHistory') &&
     (place === 'retry' || offsets.startedAt(group, topic) !== 0) &&
     stored.length < machineLimits.offsetJumpsMax;
   return {

@@ -4,7 +4,6 @@ import {
   deduplicationWindowMs,
   type DeduplicationPage,
 } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import { KEY_HASH_BYTES } from '../../machine/entry-keys.ts';
 import type { KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Topic } from '../../machine/tables/topics.ts';
@@ -52,7 +51,7 @@ export async function copyDeduplicationKeys(
   row: KeyEpochs,
 ): Promise<boolean> {
   const topic = replica.tables.topics.topic(row.topic);
-  if (topic === undefined || row.share === 0 || !supports(replica, 'topicMoves')) return true;
+  if (topic === undefined || row.share === 0) return true;
   if (deduplicationWindowMs(topic.config.attributes) === null) return true;
   for (const partner of row.partners) {
     // What the partner adds after the first page belongs to the new epoch, or is a copy itself.

@@ -7,13 +7,12 @@ import {
   type KeyQuestion,
   type KeyWait,
 } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import { isSwitching, type KeyEpochs } from '../../machine/tables/key-epochs.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { Proposal } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { resultOf } from '../common/operation.ts';
-import { DONE, needsUpgrade, refused, type Done, type NotDone } from '../common/refusal.ts';
+import { DONE, refused, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { copyDeduplicationKeys, deduplicationPage } from './deduplication-copy.ts';
 import { consumersOf, keyAnswer, writableQueues } from './key-answer.ts';
@@ -64,8 +63,6 @@ export class KeyGuard implements Duty {
   /** Begins or extends the guard. The partners must respond, because sends would otherwise wait for them after the next change. */
   async guard(topic: string, brokerNames: readonly string[]): Promise<Done | NotDone> {
     const { replica } = this.#context;
-    if (!supports(replica, 'keyEpochs'))
-      return needsUpgrade('keeping the order of keys', Since.keyEpochs, replica);
     if (replica.topics.get(topic) === undefined) return DONE;
     const named = new Set(brokerNames.filter((name) => name !== replica.brokerName));
     const known = this.#others.names();
@@ -88,7 +85,7 @@ export class KeyGuard implements Duty {
     const { tables, brokerName, clusterVersion } = this.#context.replica;
     const row = tables.keyEpochs.get(topic);
     return {
-      partners: clusterVersion < Since.keyEpochs ? [] : [brokerName, ...this.#others.names()],
+      partners: [brokerName, ...this.#others.names()],
       switching: row !== undefined && this.stopsSends(row),
       clusterVersion,
     };
@@ -102,7 +99,7 @@ export class KeyGuard implements Duty {
     const hasTopic = replica.topics.get(topic) !== undefined;
     return {
       ...answer,
-      // A question for filters comes for each consumer group of the topic. It sets `isMoving` only for release 0.3.0.
+      // A question for filters comes for each consumer group of the topic, and needs none of this. Release 0.5.0 sets `isMoving` in it.
       ...(question.isMoving &&
         question.filtersOf === undefined && {
           consumers: hasTopic ? consumersOf(replica, topic) : null,

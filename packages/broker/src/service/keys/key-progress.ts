@@ -51,8 +51,7 @@ function unreadRanges(
 ): OffsetRange[] {
   const { topic } = row;
   if (queueId >= (topics.get(topic)?.readQueueNums ?? 0)) return [];
-  const position =
-    tables.leases.of(group, topic, queueId)?.nextAwaited ?? offsets.get(group, topic, queueId) ?? 0;
+  const position = tables.leases.of(group, topic, queueId)?.next ?? offsets.get(group, topic, queueId) ?? 0;
   let from = Math.max(position, queues.bounds(topic, queueId)?.minOffset ?? end);
   const ranges: OffsetRange[] = [];
   for (const finished of [...finishedRanges(row, group, queueId, groups), { from: end, to: end }]) {
@@ -75,7 +74,7 @@ function everyUnacknowledged(
   if (leased.firstAwaitedInBacklogs < end) return false;
   for (let slot = rows.start, last = rows.seek(end); slot < last; slot += 1)
     if (leased.isAwaited(slot) && !visit(rows.key(slot), rows.offset(slot))) return false;
-  for (const { key, kind, first } of leased.awaitedCursors())
+  for (const { key, kind, first } of leased.cursors.all())
     if (kind === CursorKind.KEY && first < end && !visit(key, first)) return false;
   return true;
 }

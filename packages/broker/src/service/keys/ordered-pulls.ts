@@ -6,7 +6,6 @@ import {
   rangesOf,
   type OffsetRange,
 } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import { finishedRanges, lastEnds, passedEpoch } from '../../machine/tables/key-epochs.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { ServiceContext } from '../common/service-context.ts';
@@ -42,8 +41,7 @@ export class OrderedPulls {
     if (hold === null && finished === undefined) return null;
     if (finished !== undefined && finished.from <= offset)
       return { from: finished.to, to: finished.to, heldBefore: () => [] };
-    // A master of an earlier release would never tell the consumer that a message is free.
-    const passesOver = byKey === true && supports(replica, 'finishedOffsets');
+    const passesOver = byKey === true;
     const end = hold?.endOfRead(queueId, offset, passesOver) ?? Infinity;
     return {
       from: offset,
@@ -67,7 +65,7 @@ export class OrderedPulls {
     const { replica } = this.#context;
     const { tables, offsets, groups } = replica;
     const row = tables.keyEpochs.get(topic);
-    if (row === undefined || reported.length === 0 || !supports(replica, 'finishedOffsets')) return;
+    if (row === undefined || reported.length === 0) return;
     // After a reset, the report may be from before it.
     if (offsets.get(group, topic, queueId) !== offset || offsets.wasForced(group, topic, queueId)) return;
     if (passedEpoch(row, group, groups) >= row.openEpoch) return;

@@ -1,7 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { isRetryTopic, RETRY_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { KeyQuestion, ToldFilter } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import { pairKey } from '../../machine/table.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import { JumpKind } from '../../machine/tables/offset-jumps.ts';
@@ -9,7 +8,7 @@ import type { Duty } from '../../replica/duties/duty.ts';
 import type { Caller, CallerConnection } from '../common/caller.ts';
 import { perform, proposed, resultOf, type Operation } from '../common/operation.ts';
 import { quotaOwnerOf } from '../common/quota-owner.ts';
-import { needsUpgrade, NOT_MASTER, refused, settling } from '../common/refusal.ts';
+import { NOT_MASTER, refused, settling } from '../common/refusal.ts';
 import type { Done, NotDone, Refusal, Settle } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { KeyCache } from '../keys/key-cache.ts';
@@ -103,7 +102,7 @@ export class LeaseService implements LeaseOperations {
       ...parts,
       owners,
       subscriptions: new Subscriptions(context, parts),
-      lapsed: new LapsedLeases(context.replica),
+      lapsed: new LapsedLeases(),
       grace: new GracePeriods(() => context.leadership.current().term),
       pendingSteps: new PendingSteps(),
       suspects: new SuspectTurns(context.replica),
@@ -185,7 +184,6 @@ export class LeaseService implements LeaseOperations {
     const { group, topic } = request;
     const fault = this.#fault();
     if (fault !== null) return fault;
-    if (!supports(replica, 'jobs')) return needsUpgrade('emitting messages', Since.jobs, replica);
     this.#heard(group, caller.clientId, caller);
     this.#parts.clients.acknowledged(group, caller);
     const result = yield* performSteps(replica, this.#parts, request, caller);
@@ -195,17 +193,12 @@ export class LeaseService implements LeaseOperations {
 
   /** Ends a filter without members, so that the messages which only it accepts are skipped. */
   *dropFilter(group: string, topic: string, expression: string): Operation<Done | NotDone> {
-    const { replica } = this.#context;
-    if (!supports(replica, 'absentFilters'))
-      return needsUpgrade('dropping a filter', Since.absentFilters, replica);
     return this.#fault() ?? (yield* this.#parts.subscriptions.drop(group, topic, expression));
   }
 
   /** Deletes the offsets, leases and filters of a group in a topic that none of its consumers reads. */
   *dropTopic(group: string, topic: string): Operation<Done | NotDone> {
     const { replica } = this.#context;
-    if (!supports(replica, 'groupTopics'))
-      return needsUpgrade('dropping a topic from a group', Since.groupTopics, replica);
     const fault = this.#fault();
     if (fault !== null) return fault;
     // Its offsets are all that keeps the group from getting its old retries again.
@@ -387,9 +380,7 @@ export class LeaseService implements LeaseOperations {
   }
 
   #fault(): NotDone | null {
-    const { replica, leadership } = this.#context;
-    if (!leadership.current().leading) return NOT_MASTER;
-    return !supports(replica, 'leases') ? needsUpgrade('consuming by leases', Since.leases, replica) : null;
+    return this.#context.leadership.current().leading ? null : NOT_MASTER;
   }
 
   #begin(

@@ -4,8 +4,6 @@ import { backOffMs } from '../../machine/tables/leases/suspect-back-off.ts';
 export interface AttemptPolicy {
   /** Failures after which a message becomes a dead letter. */
   readonly attemptsMax: number;
-  /** The number of first attempts of a message, none of which has to run alone. */
-  readonly sharedAttempts: number;
 }
 
 /** What happens next to a message. `deliver-alone` is for a suspect, and `wait` lasts until `dueAt`. */
@@ -23,7 +21,7 @@ export function verdictOn(rows: LeaseRows, slot: number, policy: AttemptPolicy |
   if (!rows.mayBeSuspect(slot)) return 'deliver';
   if (policy !== null && rows.isUnreported(slot) && wasAlone(rows, slot, policy)) return 'dead-letter';
   if (dueAt(rows, slot) > now) return 'wait';
-  return rows.attempts(slot) >= (policy?.sharedAttempts ?? 0) ? 'deliver-alone' : 'deliver';
+  return policy === null || rows.attempts(slot) > policy.attemptsMax ? 'deliver-alone' : 'deliver';
 }
 
 /** What happens to a message whose consumer reports a failure. `wait` means a retry. */
@@ -46,9 +44,9 @@ export function earlierFailures(rows: LeaseRows, slot: number): number {
 }
 
 /** Whether the last delivery had to run alone. */
-export function wasAlone(rows: LeaseRows, slot: number, { sharedAttempts }: AttemptPolicy): boolean {
+export function wasAlone(rows: LeaseRows, slot: number, { attemptsMax }: AttemptPolicy): boolean {
   const earlier = rows.attempts(slot) - 1;
-  return earlier - earlierFailures(rows, slot) >= SUSPECT_AFTER && earlier >= sharedAttempts;
+  return earlier - earlierFailures(rows, slot) >= SUSPECT_AFTER && earlier > attemptsMax;
 }
 
 /** Whether crashes or expired leases have used up a message's attempts, rather than reported failures. */

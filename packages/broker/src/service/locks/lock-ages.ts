@@ -1,4 +1,3 @@
-import { supports } from '../../machine/cluster-version.ts';
 import type { LockedQueue } from '../../machine/tables/queue-lock-table.ts';
 import type { Duty } from '../../replica/duties/duty.ts';
 import type { ServiceContext } from '../common/service-context.ts';
@@ -37,7 +36,6 @@ export function lockAges({ replica, clock }: ServiceContext, locks: QueueLocks):
     *work(run) {
       for (;;) {
         yield run.untilBeat(PERIOD_MS);
-        if (!supports(replica, 'lockAges')) continue;
         const slice: LockedQueue[] = [];
         for (const lock of replica.queueLocks.all()) {
           if (slice.push(lock) < LOCKS_PER_TURN) continue;

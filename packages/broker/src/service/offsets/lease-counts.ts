@@ -1,5 +1,4 @@
 import { messagesIn } from '../../machine/tables/leases/filter-backlogs.ts';
-import { messagesFrom } from '../../machine/tables/leases/key-cursors.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 
@@ -45,11 +44,6 @@ export function leaseCounts(
   const acknowledgedAhead = Math.max(0, passed - queue.count - queue.waitingFrom(minOffset));
   for (const backlog of queue.backlogs.all)
     if (queue.awaitedFrom(backlog) === Infinity) setAside += messagesIn(backlog, minOffset);
-  if (queue.setAside !== null) {
-    for (const cursor of queue.cursors.all())
-      if (queue.setAside.hasCursor(cursor)) setAside += messagesFrom(cursor, minOffset);
-    setAside += Math.max(0, queue.nextAwaited - Math.max(queue.next, minOffset));
-  }
   return { inFlight, waitingForRetry, acknowledgedAhead, ...(setAside > 0 && { setAside }) };
 }
 

@@ -1,5 +1,4 @@
 import type { LeaseReset } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import { endOf, firstOf } from '../../machine/tables/leases/filter-backlogs.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -13,7 +12,6 @@ export function leaseReset(
   if (queue === undefined) return null;
   const { cursors, backlogs, next } = queue;
   const effect = queue.resetEffect(offset);
-  const kept = supports(replica, 'resetKeepsRetries') ? effect.kept : 0;
   // What retention has removed is lost with or without the reset.
   const start = Math.min(offset, replica.queues.bounds(topic, queueId)?.minOffset ?? 0);
   const removed = queue.waitingCount - queue.waitingFrom(start) + Math.max(0, start - next);
@@ -25,8 +23,8 @@ export function leaseReset(
   return {
     queueId,
     repeated: effect.repeated,
-    skipped: effect.skipped + effect.kept - kept - removed,
-    kept,
+    skipped: effect.skipped - removed,
+    kept: effect.kept,
     estimated,
   };
 }

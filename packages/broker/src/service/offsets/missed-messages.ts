@@ -4,7 +4,6 @@
 // master logs a count when the group crosses that gap. So retention costs nothing per group, however many are abandoned.
 import { DLQ_TOPIC_PREFIX } from '@ledgermq/protocol';
 import type { MissedMessages } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/command.ts';
 import { purgedEnd } from '../../machine/purge.ts';
 import type { GroupQueue } from '../../machine/tables/leases/leased-queue.ts';
@@ -57,7 +56,7 @@ function pendingIn({ context: { replica }, commitRules, longPolls }: MissedParts
   const { group, topic, queueId } = place;
   const stored = replica.offsets.get(group, topic, queueId) ?? Infinity;
   const start = startOf(replica, place);
-  if (stored >= start || !supports(replica, 'missedMessages') || longPolls.isFiltering(place)) return NONE;
+  if (stored >= start || longPolls.isFiltering(place)) return NONE;
   const countedTo = replica.tables.offsets.missedIn(group, topic, queueId)?.countedTo ?? 0;
   const removed = removedByOperator(replica, place);
   const position = Math.max(positionOf(replica, commitRules, place, stored), removed, countedTo);
@@ -141,7 +140,7 @@ function propose(
   missed: Missed,
 ): void {
   const topicIncarnation = replica.topics.incarnationOf(topic);
-  if (topicIncarnation === undefined || !supports(replica, 'missedMessages')) return;
+  if (topicIncarnation === undefined) return;
   const lastAt = replica.tables.offsets.missedIn(group, topic, queueId)?.lastAt ?? 0;
   const count = missed.to - missed.from;
   const command = { type: 'countMissed', group, topic, topicIncarnation, queueId, ...missed } as const;

@@ -9,7 +9,6 @@ import { OffsetStalls } from './offset-stalls.ts';
 import { PacedCommits } from './paced-commits.ts';
 import { QueuePullers, type Puller } from './queue-pullers.ts';
 import { notDone, type NotDone } from '../common/refusal.ts';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { ConsumerOffset } from '../../machine/tables/consumer-offsets.ts';
 import type { CommandSettled } from '../../replica/outcome.ts';
 import type { OffsetAdmission } from './offset-admission.ts';
@@ -119,12 +118,8 @@ export class OffsetCommitRules {
     return stored === undefined ? undefined : Math.min(stored, this.#endOf(topic, queueId));
   }
 
-  /**
-   * Time of the group's first commit in the topic, ms; null if it has none. Below cluster version 3 no time is stored, so a group that
-   * is just starting could not be told from one that has consumed the topic for long.
-   */
+  /** Time of the group's first commit in the topic, ms; null if it has none, and 0 if an earlier release stored no time. */
   startedAt(group: string, topic: string): number | null {
-    if (!supports(this.#replica, 'offsetHistory')) return null;
     return this.#replica.offsets.startedAt(group, topic) ?? null;
   }
 
@@ -309,14 +304,9 @@ export class OffsetCommitRules {
 
   /** Proposes offsets that were judged, or that an administrator has set. */
   propose(commits: readonly ConsumerOffset[], force: boolean, settle?: CommandSettled): void {
-    const { clusterVersion, proposer } = this.#replica;
+    const { proposer } = this.#replica;
     const timestamp = this.#clock.now();
-    const stamped = commits.map((commit) => {
-      const { group, topic, queueId, offset } = commit;
-      return clusterVersion >= Since.offsetHistory
-        ? { ...commit, timestamp }
-        : { group, topic, queueId, offset };
-    });
+    const stamped = commits.map((commit) => ({ ...commit, timestamp }));
     for (const commit of commits) {
       const queue = this.#keyOf(commit);
       this.#stalls.moved(queue);

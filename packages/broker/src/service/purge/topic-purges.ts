@@ -1,13 +1,11 @@
 import { Turns } from '@ledgermq/platform/internal';
 import type { PurgeHeader, PurgeStatus } from '@ledgermq/protocol/internal';
 import { promotedBetween } from '@ledgermq/raft';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { TopicsPort } from '../../replica/group-port.ts';
 import { proposed, resultOf, type Operation } from '../common/operation.ts';
 import {
   DONE,
-  needsUpgrade,
   refused,
   refusedWhileRetiring,
   type Done,
@@ -130,7 +128,6 @@ export class TopicPurges {
       return refused('parameter-illegal', `topic[${topic}] is a system topic and cannot be purged`);
     if (this.#parts.topics.get(topic) === undefined)
       return refused('topic-missing', `topic[${topic}] not exist`);
-    if (!supports(replica, 'purge')) return needsUpgrade('purging a topic', Since.purge, replica);
     // Its delayed messages may be on their way to another broker group.
     return replica.tables.retirement.closed ? refusedWhileRetiring(replica.brokerName, 'purges') : null;
   }

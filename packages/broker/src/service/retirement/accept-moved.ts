@@ -10,19 +10,11 @@ import {
   type MessageRecord,
 } from '@ledgermq/protocol';
 import type { MovedMessages } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import { INTERNAL_SENDER } from '../../machine/retries/senders.ts';
 import type { RecordWriter } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
 import { proposed, resultOf, waitFor, type Operation } from '../common/operation.ts';
-import {
-  DONE,
-  needsUpgrade,
-  refused,
-  refusedWhileRetiring,
-  type Done,
-  type NotDone,
-} from '../common/refusal.ts';
+import { DONE, refused, refusedWhileRetiring, type Done, type NotDone } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { movedRecord } from '../delay/delivered-record.ts';
 import { writerOf } from '../delay/rewrite.ts';
@@ -52,8 +44,6 @@ export function* acceptMoved(
   messages: readonly MessageRecord[],
 ): Operation<Done | NotDone> {
   const { replica } = context;
-  if (!supports(replica, 'retirement'))
-    return needsUpgrade('taking over messages', Since.retirement, replica);
   if ([keys.length, new Set(keys).size, delays.length].some((count) => count !== messages.length))
     return refused('parameter-illegal', 'each message needs a key of its own and a delay');
   const isNew = ({ key }: Moved): boolean => !replica.tables.retirement.hasAccepted(key);

@@ -44,8 +44,8 @@ export function plainSpelling(cron: string): string {
 }
 
 /**
- * Whether the pattern has `LW`, or a range that ends the week with `SUN`. The parser accepts these, but a master of 0.4.0 could not run
- * them.
+ * Whether the pattern has `LW`, or a range that ends the week with `SUN`. The parser accepts these, but not every release that may
+ * become master can run them.
  */
 export function hasNewerSyntax(plain: string): boolean {
   const [day = '', , weekday = ''] = plain.split(' ').slice(-3);

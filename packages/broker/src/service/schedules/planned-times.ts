@@ -51,16 +51,9 @@ export function timingFault(timing: Timing, now: number): string | null {
   }
 }
 
-/**
- * Why a valid pattern is refused all the same, unless its schedule has it already; otherwise null.
- *
- * @param knowsSpellings whether every node that may become master has `plainSpelling`
- */
-export function newPatternFault(cron: string, knowsSpellings: boolean): string | null {
-  const plain = plainSpelling(cron);
-  const why =
-    misreading(cron) ??
-    (knowsSpellings || plain === cron ? null : `until the upgrade is finalized, write "${plain}"`);
+/** Why a valid pattern is refused all the same, unless its schedule has it already; otherwise null. */
+export function newPatternFault(cron: string): string | null {
+  const why = misreading(cron);
   return why === null ? null : invalidPattern(cron, why);
 }
 

@@ -14,7 +14,6 @@ import {
   type StoredSchedule,
   type TimingCheck,
 } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import { scheduleBytes, scheduleKey, type Schedule } from '../../machine/tables/schedules.ts';
 import type { Proposal } from '../../replica/group-port.ts';
@@ -22,7 +21,6 @@ import type { CallerQuota } from '../common/caller.ts';
 import { proposed, type Operation } from '../common/operation.ts';
 import {
   finalRefusal,
-  needsUpgrade,
   NOT_MASTER,
   notDone,
   refused,
@@ -195,7 +193,6 @@ export class ScheduleOperations {
     const { schedules } = replica.tables;
     const fault = scheduleNameFault(named.name);
     if (fault !== null) return refused('parameter-illegal', fault);
-    if (!supports(replica, 'jobs')) return needsUpgrade('a schedule', Since.jobs, replica);
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (!leadership.current().leading) return NOT_MASTER;
       const command = plan(schedules.get(named));
@@ -250,9 +247,7 @@ export class ScheduleOperations {
 
   /** An application declares its schedule again at every start, which must go on working. */
   #newPatternFault(cron: string, old: Schedule | undefined): string | null {
-    return cron === old?.cron
-      ? null
-      : newPatternFault(cron, supports(this.#context.replica, 'cronSpellings'));
+    return cron === old?.cron ? null : newPatternFault(cron);
   }
 
   /** @param isListed leaves the planned times out of the warning, because those of a whole page would take too long */

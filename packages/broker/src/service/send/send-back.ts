@@ -28,7 +28,6 @@ import { countFailure } from './send-counting.ts';
 import { deadLetterTarget } from './send-target.ts';
 import type { SendTarget, SendTargetFound } from './send-target.ts';
 import type { ServiceContext } from '../common/service-context.ts';
-import { supports } from '../../machine/cluster-version.ts';
 import { type Operation, waitFor } from '../common/operation.ts';
 
 /** The message is stored for another delivery, or as a dead letter. */
@@ -98,8 +97,7 @@ export class SendBackOperation {
 
   /** Whether a repeated request stores no second copy: the state machine deduplicates retries and dead letters. */
   get repeatable(): boolean {
-    const { config, replica } = this.#context;
-    return config.enableSendDeduplication && supports(replica, 'receipts');
+    return this.#context.config.enableSendDeduplication;
   }
 
   *sendBack(message: SentBack, caller: Caller): Operation<StoredAgain | NotDone> {

@@ -27,7 +27,7 @@ export function laggingGroups(
       if (!leasesInOrder && locks.holderOf(group, topic, queueId) === null) return false;
       const { minOffset = 0, maxOffset = 0 } = replica.queues.bounds(topic, queueId) ?? {};
       const leased = replica.tables.leases.of(group, topic, queueId);
-      const next = Math.max(minOffset, leased?.nextAwaited ?? commitRules.get(group, topic, queueId) ?? 0);
+      const next = Math.max(minOffset, leased?.next ?? commitRules.get(group, topic, queueId) ?? 0);
       unread += maxOffset - next + (leased?.size ?? 0);
       if (unread > LISTED_KEYS_MAX) return true;
       if (next === maxOffset || commitRules.unmovedMs({ group, topic, queueId }) < STALLED_MS) return false;

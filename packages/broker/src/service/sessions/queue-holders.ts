@@ -123,10 +123,10 @@ function withLeases(
   const leased = replica.tables.leases.of(group, topic, queueId);
   // Messages that wait for their retry, or for one that does, are no sign that a consumer hangs.
   const end = nextOffset + queue.lag;
-  const onlyWaits = inFlight === 0 && waitingForRetry > 0 && leased?.nextAwaited === end;
+  const onlyWaits = inFlight === 0 && waitingForRetry > 0 && leased?.next === end;
   const unmovedMs = setAside > 0 ? leased?.setAside?.unmovedMs(leased.firstAwaited) : undefined;
   let [waitingForKey, deletedBehindKey] = [0, 0];
-  for (const cursor of leased?.awaitedCursors() ?? []) {
+  for (const cursor of leased?.cursors.all() ?? []) {
     if (cursor.kind !== CursorKind.KEY) continue;
     const kept = messagesFrom(cursor, nextOffset);
     waitingForKey += kept;
@@ -144,7 +144,6 @@ function withLeases(
       waitingForKey,
       ...(deletedBehindKey > 0 && { deletedBehindKey }),
       ...(setAside > 0 && { setAside }),
-      ...(setAside > 0 && leased?.setAside?.hasSkipped === true && { skipsSetAside: true }),
       ...(absentFilters.length > 0 && { absentFilters }),
     },
   };

@@ -31,14 +31,13 @@ export function* clientWork(
 function* leasedWork(replica: GroupPort, { group, topic, queueId }: GroupQueue): Generator<ClientWork> {
   const name = `${group} ${topic} ${queueId}`;
   const queue = replica.tables.leases.of(group, topic, queueId);
-  const next = queue?.nextAwaited ?? replica.offsets.get(group, topic, queueId);
+  const next = queue?.next ?? replica.offsets.get(group, topic, queueId);
   if ((next ?? 0) < (replica.queues.bounds(topic, queueId)?.maxOffset ?? 0))
     yield { id: `${name} from ${next}`, kind: next === undefined ? 'discovery' : 'handler' };
   if (queue === undefined) return;
   const { rows } = queue;
   // Messages behind the cursor of a key may be free, or wait for a retry.
-  if (queue.awaitedCursors().next().done !== true)
-    yield { id: `${name} keys ${queue.floor} ${queue.size}`, kind: 'unreported' };
+  if (queue.cursors.size > 0) yield { id: `${name} keys ${queue.floor} ${queue.size}`, kind: 'unreported' };
   if (queue.firstAwaitedInBacklogs < Infinity)
     yield { id: `${name} backlog ${queue.firstAwaitedInBacklogs}`, kind: 'unreported' };
   const now = replica.timers.now();

@@ -1,21 +1,13 @@
 import type { Buffer } from 'node:buffer';
 import { DLQ_TOPIC_PREFIX, readRecord } from '@ledgermq/protocol';
 import { DELETED_AT_ONCE_MAX, type DeleteLettersHeader } from '@ledgermq/protocol/internal';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { Command } from '../../machine/command.ts';
 import { BLOCK_OFFSETS } from '../../machine/tables/deleted-letters.ts';
 import type { Queue } from '../../machine/tables/queues.ts';
 import { machineLimits } from '../../machine/machine-limits.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import { proposed, resultOf, type Operation } from '../common/operation.ts';
-import {
-  DONE,
-  needsUpgrade,
-  refused,
-  refusedWhileRetiring,
-  type Done,
-  type NotDone,
-} from '../common/refusal.ts';
+import { DONE, refused, refusedWhileRetiring, type Done, type NotDone } from '../common/refusal.ts';
 
 const TABLE_FULL = refused(
   'table-full',
@@ -36,8 +28,6 @@ export function* deleteLetters(
     );
   if (letters.length > DELETED_AT_ONCE_MAX)
     return refused('parameter-illegal', `a request deletes at most ${DELETED_AT_ONCE_MAX} dead letters`);
-  if (!supports(replica, 'letterDeletion'))
-    return needsUpgrade('deleting single dead letters', Since.letterDeletion, replica);
   const { queues, tables } = replica;
   // A copy of the letter may be on its way to another broker group.
   if (tables.retirement.closed) return refusedWhileRetiring(replica.brokerName, 'deletions of dead letters');

@@ -1,6 +1,5 @@
 import type { DataVersion } from '@ledgermq/protocol';
 import { reserveTimeMs } from '@ledgermq/protocol/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import { restoredSince } from '../../machine/machine-settings.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
@@ -25,7 +24,6 @@ export class MessageExpiry implements Duty {
     let names: readonly string[] = [];
     for (;;) {
       yield* run.sleep(ROUND_MS);
-      if (!supports(this.#replica, 'topicRetention')) continue;
       if (listed !== topics.dataVersion) {
         listed = topics.dataVersion;
         names = yield* this.#topicsWithRetention(run);

@@ -1,8 +1,8 @@
 import { isSystemTopic, validateTopic, type CreateTopicHeader } from '@ledgermq/protocol';
 import type { TopicConfig } from '@ledgermq/protocol';
-import { newestFeature, TOPIC_ATTRIBUTES, withLevelQueues } from '@ledgermq/protocol/internal';
+import { withLevelQueues } from '@ledgermq/protocol/internal';
 import type { Caller } from '../common/caller.ts';
-import { refused, refusedWhileRetiring, needsUpgrade } from '../common/refusal.ts';
+import { refused, refusedWhileRetiring } from '../common/refusal.ts';
 import type { Done, NotDone } from '../common/refusal.ts';
 import type { TopicParts } from './topic-auto-creation.ts';
 import { changeAttributes } from './topic-attributes.ts';
@@ -63,9 +63,6 @@ export class TopicOperations {
       return refusedWhileRetiring(this.#replica.brokerName, 'new topics');
     const changed = changeAttributes(known?.attributes ?? null, change.attributes);
     if (changed.type === 'fault') return refused('parameter-illegal', changed.fault);
-    const newest = newestFeature(TOPIC_ATTRIBUTES, changed.attributes, known?.attributes);
-    if (newest !== null && this.#replica.clusterVersion < newest.since)
-      return needsUpgrade(newest.feature, newest.since, this.#replica);
     this.#parts.topics.used(change.topic);
     const tooLong = retentionRefusal(this.#context, changed.attributes, known?.attributes);
     if (tooLong !== null) return tooLong;

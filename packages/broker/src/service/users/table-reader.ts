@@ -1,6 +1,5 @@
 import type { RecordFeed } from '@ledgermq/access/internal';
 import type { TimerHandle } from '@ledgermq/platform';
-import { supports } from '../../machine/cluster-version.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupUsers } from './node-users.ts';
 
@@ -46,11 +45,9 @@ export class UserTableReader {
 
   #report(): void {
     if (!this.#node.awaitsTable) return;
-    const { replica, leadership, clock } = this.#context;
+    const { leadership, clock } = this.#context;
     const { leading } = leadership.current();
-    // Below version 3 the table is empty, and the master may be of a release without users.
-    if (leading ? leadership.readsAreCurrent() : this.#followsClosely())
-      this.#node.tableIsCurrent(leading || !supports(replica, 'users'));
+    if (leading ? leadership.readsAreCurrent() : this.#followsClosely()) this.#node.tableIsCurrent(leading);
     this.#timer ??= clock.setTimer(CATCH_UP_CHECK_MS, () => {
       this.#timer = null;
       this.#readSoon();

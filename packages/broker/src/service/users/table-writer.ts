@@ -1,5 +1,4 @@
 import { newsFor, type RecordFeed, type UserRecord, type UserStore } from '@ledgermq/access/internal';
-import { supports } from '../../machine/cluster-version.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
 import type { GroupPort } from '../../replica/group-port.ts';
 import type { CommandOutcome } from '../../replica/outcome.ts';
@@ -24,7 +23,6 @@ export class UserTableWriter implements Duty {
     const resealed = new Set<string>();
     for (;;) {
       while (!feed.pending) yield Infinity;
-      while (!supports(this.#replica, 'users')) yield* run.sleep(RETRY_MS);
       const page = feed.take();
       for (const record of page) this.#reseal(record, resealed);
       const stored = this.#replica.tables.users.records;

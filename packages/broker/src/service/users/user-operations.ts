@@ -1,10 +1,9 @@
 import { AccessError, type User, type UserChange, type UserDirectory } from '@ledgermq/access/internal';
 import { addressList } from '@ledgermq/settings';
-import { Since, supports } from '../../machine/cluster-version.ts';
 import type { Caller } from '../common/caller.ts';
 import { clientAddressOf } from '../common/client-address.ts';
 import { proposed, waitFor, type Operation } from '../common/operation.ts';
-import { needsUpgrade, notDone, refused, type NotDone, type Refusal } from '../common/refusal.ts';
+import { notDone, refused, type NotDone, type Refusal } from '../common/refusal.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import type { GroupUsers } from './node-users.ts';
 
@@ -66,9 +65,7 @@ export class UserOperations {
 
   /** Every requested change of a user passes here. It ends when the connected nodes and name servers have the change. */
   *change(change: UserChange): Operation<UserChanged | NotDone> {
-    const { replica, clock } = this.#context;
-    if (!supports(replica, 'users'))
-      return needsUpgrade('a change of users or policies', Since.users, replica);
+    const { clock } = this.#context;
     const unready = yield* this.whenReady();
     if (unready !== null) return unready;
     const waiting = this.#waiting;

@@ -7,7 +7,8 @@ import { silentLogger, type TimerHandle } from '@ledgermq/platform';
 import { nodeNet, type Network } from '@ledgermq/protocol/net';
 import { PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
 import { RelayedPeers } from '../../../src/node/threads/relayed-peers.ts';
-import { encodeHello } from '../../../src/replica/peers/peer-hello.ts';
+import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
+import { encodeHello, type HelloFields } from '../../../src/replica/peers/peer-hello.ts';
 import {
   PeerTransport,
   peerTransportDefaults,
@@ -16,6 +17,11 @@ import {
   type PeerTransportConfig,
 } from '../../../src/replica/peers/peer-transport.ts';
 import type { PeerAddress } from '../../../src/replica/peers/outgoing-peer.ts';
+
+/** The hello of a node of this release. */
+export function helloOf(cluster: string, from: string, to: string, more: HelloFields = {}): Buffer {
+  return encodeHello(cluster, from, to, { supports: ClusterVersion.CURRENT, ...more });
+}
 
 /** A list of events, and promises for future ones. */
 export class Events {
@@ -67,7 +73,9 @@ export class Node {
   readonly events: Events = new Events();
   readonly received: Message[] = [];
   readonly transport: PeerTransport;
+  readonly errors: string[] = [];
   readonly #id: string;
+  #port = 0;
 
   constructor(
     id: string,
@@ -89,7 +97,10 @@ export class Node {
       {
         clock: this.clock,
         random: { nextInt: () => 0 },
-        logger: silentLogger,
+        logger: {
+          ...silentLogger,
+          error: (text, fields) => void this.errors.push(`${text} ${JSON.stringify(fields)}`),
+        },
         network,
         tcp: nodeNet.network,
       },
@@ -98,7 +109,14 @@ export class Node {
 
   async start(t: ExecutionContext): Promise<number> {
     t.teardown(() => this.transport.stop());
-    return this.transport.start();
+    return (this.#port = await this.transport.start());
+  }
+
+  /** Calls this node in the name of a peer, which then gets its messages. */
+  async calledBy(t: ExecutionContext, peer: string): Promise<void> {
+    const socket = await dial(t, this.#port);
+    socket.write(helloOf('c', peer, this.#id));
+    await once(socket, 'data');
   }
 
   /** The way of a group thread to the connections, without the channel between the threads. */

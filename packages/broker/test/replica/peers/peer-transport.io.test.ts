@@ -5,10 +5,10 @@ import { CA, NODE_CERT, NODE_KEY } from '@ledgermq/harness';
 import { tlsNetwork } from '@ledgermq/protocol/net';
 import { encodePeerFrame, PeerFrameDecoder, type Message, type Transport } from '@ledgermq/raft';
 import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
-import { encodeHello, type HelloFields } from '../../../src/replica/peers/peer-hello.ts';
+import { encodeHello } from '../../../src/replica/peers/peer-hello.ts';
 import { peerTransportDefaults } from '../../../src/replica/peers/peer-transport.ts';
 import { EntryChain } from '../../machine/entry-chain.ts';
-import { at, closed, dial, Events, Node, NOWHERE, RawServer } from './peer-nodes.ts';
+import { at, closed, dial, Events, helloOf, Node, NOWHERE, RawServer } from './peer-nodes.ts';
 
 test('messages of several groups arrive in order at their groups', async (t) => {
   const n1 = new Node('n1', [at('n2', NOWHERE)]);
@@ -18,6 +18,7 @@ test('messages of several groups arrive in order at their groups', async (t) => 
   const n2 = new Node('n2', [at('n1', port)]);
   const [a, b, stranger] = [n2.join('a'), n2.join('b'), n2.join('x')];
   await n2.start(t);
+  await n2.calledBy(t, 'n1');
   await n2.events.until('a opened n1');
   await n2.events.until('b opened n1');
   a.send('n1', [n2.message('n1', 1), n2.message('n1', 2)]);
@@ -53,6 +54,7 @@ for (const way of ['directly', 'relayed']) {
     const n2 = new Node('n2', [at('n1', port)]);
     const transport = join(n2);
     await n2.start(t);
+    await n2.calledBy(t, 'n1');
     await n2.events.until('a opened n1');
     const chain = new EntryChain();
     for (const bytes of [10, 300_000, 20]) chain.body(Buffer.alloc(bytes, 5));
@@ -91,7 +93,7 @@ for (const way of ['directly', 'relayed']) {
       commit: 0,
     } as const;
     const frame = Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [{ ...append, entries: chain.entries }]));
-    socket.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), frame]));
+    socket.write(Buffer.concat([helloOf('c', 'n2', 'n1'), frame]));
     await node.events.until('a n2 9');
     socket.write(frame.fill(6, frame.length - 1));
     await node.events.until('a closed n2');
@@ -111,11 +113,11 @@ test('clients that are not peers are rejected', async (t) => {
     commit: 0,
     round: 0,
   };
-  const hello = encodeHello('c', 'n2', 'n1');
+  const hello = helloOf('c', 'n2', 'n1');
   const openings: [string, Buffer][] = [
-    ['another cluster', encodeHello('d', 'n2', 'n1')],
-    ['another node', encodeHello('c', 'n2', 'n9')],
-    ['a node that is not configured', encodeHello('c', 'n9', 'n1')],
+    ['another cluster', helloOf('d', 'n2', 'n1')],
+    ['another node', helloOf('c', 'n2', 'n9')],
+    ['a node that is not configured', helloOf('c', 'n9', 'n1')],
     ['garbage', Buffer.from('GET / HTTP/1.1\r\n\r\n')],
     ['garbage behind the hello', Buffer.concat([hello, Buffer.alloc(100, 0xff)])],
     ['one in the name of another', Buffer.concat([hello, ...encodePeerFrame('a', 'n3', 'n1', [heartbeat])])],
@@ -131,11 +133,11 @@ test('clients that are not peers are rejected', async (t) => {
 });
 
 test('a listener that is not the peer is never accepted, and called less and less often', async (t) => {
-  const hello = encodeHello('c', 'n2', 'n1');
+  const hello = helloOf('c', 'n2', 'n1');
   const answers: [string, Buffer][] = [
-    ['another cluster', encodeHello('d', 'n2', 'n1')],
-    ['another node', encodeHello('c', 'n3', 'n1')],
-    ['one that looks for another', encodeHello('c', 'n2', 'n3')],
+    ['another cluster', helloOf('d', 'n2', 'n1')],
+    ['another node', helloOf('c', 'n3', 'n1')],
+    ['one that looks for another', helloOf('c', 'n2', 'n3')],
     ['garbage', Buffer.from('HTTP/1.1 400 Bad Request')],
     ['more than an answer', Buffer.concat([hello, Buffer.alloc(1)])],
   ];
@@ -184,7 +186,7 @@ test('the loss of a peer with only an inbound connection is reported', async (t)
   const node = new Node('n1', [at('n2', NOWHERE)]);
   node.join('a');
   const socket = await dial(t, await node.start(t));
-  socket.write(encodeHello('c', 'n2', 'n1'));
+  socket.write(helloOf('c', 'n2', 'n1'));
   await new Promise<void>((resolve) => {
     socket.once('data', () => resolve());
   });
@@ -218,7 +220,7 @@ test('a connection stays open after the timeout if its handshake is complete', a
     encodePeerFrame('a', 'n2', 'n1', [
       { type: 'heartbeat-request', from: 'n2', to: 'n1', term, commit: 0, round: 0 },
     ]);
-  socket.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), ...say(1)]));
+  socket.write(Buffer.concat([helloOf('c', 'n2', 'n1'), ...say(1)]));
   await node.events.until('a n2 1');
   node.clock.advance(10_000);
   socket.write(Buffer.concat(say(2)));
@@ -250,7 +252,7 @@ test('a peer that closes its connection is reported as lost, once', async (t) =>
   const port = await node.start(t);
   await node.events.until('a opened n2');
   const inbound = await dial(t, port);
-  inbound.write(encodeHello('c', 'n2', 'n1'));
+  inbound.write(helloOf('c', 'n2', 'n1'));
   inbound.write(Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', 7)])));
   await node.events.until('a n2 7');
   inbound.destroy();
@@ -268,7 +270,7 @@ test('the loss of a peer is reported again after its last messages', async (t) =
   const say = (term: number): Buffer =>
     Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', term)]));
   await node.events.until('a opened n2');
-  inbound.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), say(7)]));
+  inbound.write(Buffer.concat([helloOf('c', 'n2', 'n1'), say(7)]));
   await node.events.until('a n2 7');
   server.sockets[0]?.destroy();
   await node.events.until('a closed n2');
@@ -288,7 +290,7 @@ test('a peer that reconnects is not reported as lost', async (t) => {
   await node.events.until('a opened n2');
   const say = (term: number): Buffer =>
     Buffer.concat([
-      encodeHello('c', 'n2', 'n1'),
+      helloOf('c', 'n2', 'n1'),
       ...encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', term)]),
     ]);
   const first = await dial(t, port);
@@ -325,6 +327,7 @@ test('messages that a peer does not read are dropped above a limit', async (t) =
   transport.send('n2', [message]);
   t.is(node.transport.dropped, 1, 'nothing waits for a connection');
   await node.start(t);
+  await node.calledBy(t, 'n2');
   await node.events.until('a opened n2');
   transport.send('n2', [{ ...message, entries: [beyondSocketBuffers] }]);
   for (let i = 0; i < 30; i += 1) transport.send('n2', [message]);
@@ -344,6 +347,7 @@ test('a small relayed frame that must wait does not refer to the batch that it c
   const node = new Node('n1', [at('n2', await server.listen())], { sendBytesMax: 2 * large.length });
   node.join('a');
   await node.start(t);
+  await node.calledBy(t, 'n2');
   await node.events.until('a opened n2');
   const frame = { group: 'a', from: 'n1', to: 'n2', messageCount: 1, messages: () => [] };
   node.transport.forward({ ...frame, bytes: large });
@@ -362,7 +366,7 @@ test('all messages of an iteration are sent together and completely', async (t) 
   const events = new Events();
   const server = new RawServer(t, (socket) => {
     const decoder = new PeerFrameDecoder();
-    let hello = encodeHello('c', 'n1', 'n2', { supports: ClusterVersion.CURRENT, acks: true }).length;
+    let hello = helloOf('c', 'n1', 'n2', { supports: ClusterVersion.CURRENT, acks: true }).length;
     socket.on('data', (chunk: Buffer) => {
       const skipped = Math.min(hello, chunk.length);
       hello -= skipped;
@@ -375,6 +379,7 @@ test('all messages of an iteration are sent together and completely', async (t) 
   const node = new Node('n1', [at('n2', await server.listen())]);
   const transport = node.join('a');
   await node.start(t);
+  await node.calledBy(t, 'n2');
   await node.events.until('a opened n2');
   for (let term = 0; term < 100; term += 1) transport.send('n2', [node.message('n2', term)]);
   await events.until('frame a', 100);
@@ -415,7 +420,7 @@ test('a second node with the same id is rejected until the first one is silent',
       .on('error', () => undefined)
       .resume();
     const message = { type: 'timeout-now', from: 'n2', to: 'n1', term } as const;
-    const hello = encodeHello('c', 'n2', 'n1', { node: { peerAddress, replicas: {} } });
+    const hello = helloOf('c', 'n2', 'n1', { node: { peerAddress, replicas: {} } });
     socket.write(Buffer.concat([hello, ...encodePeerFrame('g', 'n2', 'n1', [message])]));
     return socket;
   };
@@ -428,46 +433,57 @@ test('a second node with the same id is rejected until the first one is silent',
   await Promise.all([node.events.until('g n2 3'), closed(first)]);
 });
 
-test('data is acknowledged only to a caller that asks for it', async (t) => {
-  const node = new Node('n1', [at('n2', NOWHERE), at('n3', NOWHERE)]);
+test('data is acknowledged, and the hello says so', async (t) => {
+  const node = new Node('n1', [at('n2', NOWHERE)]);
   node.join('a');
-  const port = await node.start(t);
-  const answerTo = async (from: string, fields: HelloFields): Promise<Buffer> => {
-    const socket = await dial(t, port);
-    const chunks: Buffer[] = [];
-    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
-    socket.write(encodeHello('c', from, 'n1', fields));
-    for (const term of [1, 2]) {
-      socket.write(Buffer.concat(encodePeerFrame('a', from, 'n1', [new Node(from, []).message('n1', term)])));
-      await node.events.until(`a ${from} ${term}`);
-    }
-    await closed(socket.end());
-    return Buffer.concat(chunks);
-  };
-  t.deepEqual(await answerTo('n2', {}), encodeHello('c', 'n1', 'n2'));
-  const hello = encodeHello('c', 'n1', 'n3', { acks: true });
-  t.deepEqual(await answerTo('n3', { acks: true }), Buffer.concat([hello, Buffer.alloc(1)]));
+  const socket = await dial(t, await node.start(t));
+  const chunks: Buffer[] = [];
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk));
+  socket.write(helloOf('c', 'n2', 'n1'));
+  for (const term of [1, 2]) {
+    socket.write(Buffer.concat(encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', term)])));
+    await node.events.until(`a n2 ${term}`);
+  }
+  await closed(socket.end());
+  const hello = encodeHello('c', 'n1', 'n2', { acks: true });
+  t.deepEqual(Buffer.concat(chunks), Buffer.concat([hello, Buffer.alloc(1)]));
 });
 
-test('a peer of release e2a4339b that does not connect sees the connection close, once', async (t) => {
-  const server = new RawServer(t);
-  const node = new Node('n1', [at('n2', await server.listen())]);
-  node.join('a');
-  await node.start(t);
-  await node.events.until('a opened n2');
-  node.clock.advance(1_000);
-  await node.events.until('a closed n2');
-  node.clock.advance(peerTransportDefaults.reconnectMsMin);
-  await node.events.until('a opened n2', 2);
-  // It acknowledges nothing, but its port accepts connections.
-  for (let ms = 0; ms < 70_000; ms += 1_250) {
-    const connections = server.events.count('connected');
-    node.clock.advance(1_250);
-    await server.events.until('connected', connections + 1);
-    await server.gone(connections);
-  }
-  t.is(node.events.count('a closed n2'), 1);
-});
+const SELF = { identity: 'x', peerAddress: '127.0.0.1:1', joins: false, checksUsers: false };
+
+for (const [release, fields] of [
+  ['0.4.0', { supports: 6, acks: true, self: SELF }],
+  ['e2a4339b', {}],
+] as const) {
+  test(`a node of ${release} is refused with the remedy, and no message passes in either direction`, async (t) => {
+    const bytes = new Events();
+    const server = new RawServer(t, (socket) => socket.on('data', () => bytes.add('data')));
+    const node = new Node('n1', [at('n2', await server.listen())]);
+    const transport = node.join('a');
+    const port = await node.start(t);
+    await node.events.until('a opened n2');
+    transport.send('n2', [node.message('n2', 1)]);
+    const frame = encodePeerFrame('a', 'n2', 'n1', [new Node('n2', []).message('n1', 2)]);
+    for (let calls = 0; calls < 2; calls += 1) {
+      const socket = await dial(t, port);
+      let answer = '';
+      socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
+      socket.write(Buffer.concat([encodeHello('c', 'n2', 'n1', fields), ...frame]));
+      await closed(socket);
+      t.is(/"too-old".*stop all nodes/.test(answer), 'self' in fields);
+    }
+    transport.send('n2', [node.message('n2', 3)]);
+    t.deepEqual([node.received, node.transport.dropped], [[], 2]);
+    t.is(node.errors.length, 1);
+    t.regex(node.errors.join(), /too old.*"n2".*stop all nodes/);
+
+    await node.calledBy(t, 'n2');
+    await bytes.until('data');
+    transport.send('n2', [node.message('n2', 4)]);
+    await bytes.until('data', 2);
+    t.is(node.transport.dropped, 2, 'the node is accepted after its upgrade');
+  });
+}
 
 test('with TLS, a stalled peer keeps its connection, and an unreachable one loses it', async (t) => {
   const network = tlsNetwork({ cert: NODE_CERT, key: NODE_KEY, ca: CA });

@@ -8,8 +8,9 @@ import { ClusterSecret } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import { encodePeerFrame, type Message } from '@ledgermq/raft';
 import { CallerHandshake, type PeerIdentity } from '../../../src/replica/peers/peer-handshake.ts';
-import { encodeHello, HelloReader } from '../../../src/replica/peers/peer-hello.ts';
+import { HelloReader } from '../../../src/replica/peers/peer-hello.ts';
 import { PeerTransport, peerTransportDefaults } from '../../../src/replica/peers/peer-transport.ts';
+import { helloOf } from './peer-nodes.ts';
 
 const OLD = 'the secret of yesterday';
 const NEW = 'the secret of tomorrow';
@@ -85,7 +86,7 @@ test('a client that only claims to be a node is rejected', async (t) => {
   const socket = await dial(t, node.port);
   const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()));
   socket.resume();
-  socket.write(Buffer.concat([encodeHello('c', 'n2', 'n1'), frames]));
+  socket.write(Buffer.concat([helloOf('c', 'n2', 'n1'), frames]));
   await closed;
   t.deepEqual(node.heard, []);
   t.deepEqual(node.warnings, ['it did not prove the cluster secret']);
@@ -163,9 +164,9 @@ test('a node does not send its proof to a node without one', async (t) => {
     const reader = new HelloReader('c', 'n2');
     reader.push(chunk);
     answers.push(reader);
-    socket.write(encodeHello('c', 'n2', 'n1', { proof: '00'.repeat(32) }));
+    socket.write(helloOf('c', 'n2', 'n1', { proof: '00'.repeat(32) }));
   });
-  socket.write(encodeHello('c', 'n2', 'n1', { nonce: 'mine' }));
+  socket.write(helloOf('c', 'n2', 'n1', { nonce: 'mine' }));
   await closed;
   t.is(answers.length, 1);
   t.is(answers[0]?.proof, null);

@@ -35,7 +35,7 @@ class Fixture {
       {
         clock: this.clock,
         complete: (proposal) => proposal as Command,
-        time: () => null,
+        time: () => 0,
         propose: (_kind, frame) => this.#propose(frame),
         startWork: (propose) => {
           propose();

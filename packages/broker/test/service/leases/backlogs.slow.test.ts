@@ -36,7 +36,7 @@ for (const [order, type] of [
     await leases.restartAll();
     await leases.send(backlog.slice(-500), { tags: 'b' });
     await leases.drain(stays);
-    t.like(await shown(leases), { lag: 0, leases: { setAside: backlog.length, skipsSetAside: undefined } });
+    t.like(await shown(leases), { lag: 0, leases: { setAside: backlog.length } });
     t.like(await leases.queue(), { size: 1, floor: 0 });
     t.deepEqual(await leases.drain(returns), backlog);
     t.is(await leases.queue(), undefined);
@@ -322,10 +322,9 @@ test('members with overlapping filters come and go, and each message is delivere
   const property = fc.asyncProperty(
     fc.constantFrom('none', 'key', 'key', 'key', 'queue'),
     fc.constantFrom('TAG', 'SQL92'),
-    fc.constantFrom(7, 7, 6),
     fc.array(step, { minLength: 20, maxLength: 40 }),
-    async (order, type, version, steps) => {
-      const leases = await LeaseCluster.atVersion(version);
+    async (order, type, steps) => {
+      const leases = await LeaseCluster.start();
       const ledger = new Ledger(order);
       const members = FILTERS.map((tags) => ({ ...member(tags, order, type), holdMs: 100 }));
       let held: readonly LeasedMessage[] = [];
@@ -354,8 +353,7 @@ test('members with overlapping filters come and go, and each message is delivere
           await acknowledge(received);
       };
       await drain(BYSTANDER);
-      for (const [at, next] of steps.entries()) {
-        if (at === 12 && version === 6) await leases.cluster.raiseTo(7);
+      for (const next of steps) {
         if ('send' in next) {
           const nextKey = (): string | null => (next.keys === 0 ? null : `k${ledger.count % next.keys}`);
           const bodies = Array.from({ length: next.count }, () => ledger.add(next.send, nextKey()));

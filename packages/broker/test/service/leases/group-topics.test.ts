@@ -1,5 +1,4 @@
 import test from 'ava';
-import { Since } from '../../../src/machine/cluster-version.ts';
 import { perform } from '../../../src/service/common/operation.ts';
 import type { Done, NotDone } from '../../../src/service/common/refusal.ts';
 import { AWAITED_TOPICS_MAX } from '../../../src/service/leases/subscriptions/awaited-topics.ts';
@@ -40,17 +39,6 @@ test('only so many subscriptions wait for their topics', async (t) => {
   for (const topic of numbered(AWAITED_TOPICS_MAX + 5, 'missing')) await leases.begin({ topic, countMax: 0 });
   await leases.cluster.pass(1_000);
   t.is((await subscribed(leases)).length, 1 + AWAITED_TOPICS_MAX);
-});
-
-test('below their cluster version, no topic is awaited or dropped', async (t) => {
-  const leases = await LeaseCluster.atVersion(Since.groupTopics - 1);
-  await leases.receive();
-  t.like(await leases.result(await leases.begin({ topic: 'missing', countMax: 0 })), {
-    reason: 'topic-missing',
-  });
-  await leases.cluster.pass(1_000);
-  t.deepEqual(await subscribed(leases), ['T']);
-  t.like(await drop(leases, 'T'), { reason: 'needs-upgrade' });
 });
 
 test('a new filter does not make the master parse the other filters of its group again', async (t) => {

@@ -1,5 +1,4 @@
 import test from 'ava';
-import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
 import { leaseCounts } from '../../../src/service/offsets/lease-counts.ts';
 import { ACK, bodiesOf, extend, LeaseCluster, numbered, release } from './lease-cluster.ts';
@@ -35,20 +34,6 @@ test('the messages behind a failing key do not keep the log', async (t) => {
   await leases.outgrow(0);
   const { start, end } = (await leases.cluster.leader()).live.logRange();
   t.true(end - start < 65_536);
-});
-
-test('below version 4 a blocked key stops others at a limit, and the upgrade frees them', async (t) => {
-  const leases = await LeaseCluster.atVersion(ClusterVersion.V3);
-  const hot = numbered(WAITING_ROWS_MAX + 10, 'a:');
-  await leases.send([...hot, 'b:0']);
-  const first = await leases.receive(RUNS);
-  t.deepEqual(bodiesOf(first), ['a:0']);
-  t.deepEqual(await leases.receive(RUNS), []);
-  t.regex(leases.warnings.join(), /passed over/);
-  await leases.cluster.finalizeUpgrade();
-  t.deepEqual(await leases.drain(RUNS), ['b:0']);
-  t.deepEqual(await leases.settle(first, ACK), ['done']);
-  t.deepEqual(await leases.drain(RUNS), hot.slice(1));
 });
 
 test('a run names its predecessors, also when its receive is repeated, and one acknowledgement covers them', async (t) => {

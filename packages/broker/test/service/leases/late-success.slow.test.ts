@@ -43,9 +43,3 @@ test('a success from before a reset does not end the repetition', async (t) => {
   t.deepEqual(await leases.settle(first, ACK), ['stale']);
   t.deepEqual(await leases.drain(BY_KEY), ['k:1', 'k:2']);
 });
-
-test('below cluster version 5 a late success is stale', async (t) => {
-  const leases = await LeaseCluster.atVersion(4);
-  const [first] = await deliveredTwice(leases);
-  t.deepEqual(await leases.settle(first, ACK), ['stale']);
-});

@@ -2,7 +2,6 @@ import { silentLogger } from '@ledgermq/platform';
 import { defaultSubscriptionGroup, encodeHostAddress, readRecord } from '@ledgermq/protocol';
 import type { MessageRecord, SubscriptionGroupConfig } from '@ledgermq/protocol';
 import { MemoryBudget } from '@ledgermq/protocol/net';
-import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import type { LeasedQueue } from '../../../src/machine/tables/leases/leased-queue.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
 import type { Proposal } from '../../../src/replica/group-port.ts';
@@ -77,13 +76,6 @@ export class LeaseCluster {
   static async start(retained = 0, shape: ClusterShape = {}): Promise<LeaseCluster> {
     const leases = LeaseCluster.serve(await ReplicaCluster.start({}, retained, shape));
     await leases.cluster.createTopic('T');
-    return leases;
-  }
-
-  static async atVersion(version: number, retained = 0): Promise<LeaseCluster> {
-    if (version === ClusterVersion.CURRENT) return LeaseCluster.start(retained);
-    const leases = await LeaseCluster.start(retained, { clusterVersion: ClusterVersion.LOWEST });
-    await leases.cluster.raiseTo(version);
     return leases;
   }
 

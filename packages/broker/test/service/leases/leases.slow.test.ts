@@ -1,7 +1,6 @@
 import test from 'ava';
 import type { PullResult } from '../../../src/service/pull/pull-request.ts';
 import { decodeProperties } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { serverLimits } from '../../../src/remoting/server-limits.ts';
 import { NOT_MASTER, type NotDone } from '../../../src/service/common/refusal.ts';
 import type { LeasedMessage, Watched } from '../../../src/service/leases/lease-requests.ts';
@@ -445,10 +444,8 @@ test('a pull that waited before the first receive gets no message', async (t) =>
   t.like(await leases.result(results), { type: 'refused', reason: 'forbidden' });
 });
 
-test('a paused group, bad numbers and an old cluster version are refused with a sentence', async (t) => {
-  const leases = await LeaseCluster.start(0, { clusterVersion: ClusterVersion.LOWEST });
-  await t.throwsAsync(leases.receive(), { message: /leases needs cluster version 3/ });
-  await leases.cluster.finalizeUpgrade();
+test('a paused group and bad numbers are refused with a sentence', async (t) => {
+  const leases = await LeaseCluster.start();
   await leases.send(['a']);
   const received = await leases.receive();
   await t.throwsAsync(leases.receive({ invisibleMs: -1 }), { message: /invisible time must be/ });

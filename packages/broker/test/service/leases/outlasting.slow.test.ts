@@ -1,6 +1,5 @@
-import test, { type ExecutionContext } from 'ava';
+import test from 'ava';
 import { createOffsetMsgId, readRecord, SystemTopic } from '@ledgermq/protocol';
-import { ClusterVersion } from '../../../src/machine/cluster-version.ts';
 import { TopicTable } from '../../../src/machine/tables/topics.ts';
 import { perform } from '../../../src/service/common/operation.ts';
 import type { Refusal } from '../../../src/service/common/refusal.ts';
@@ -11,85 +10,66 @@ import { BackupWorld } from '../../backup/backup-world.ts';
 import type { Member } from '../../replica-cluster.ts';
 import { ACK, bodiesOf, extend, LeaseCluster, numbered, REJECT, release } from './lease-cluster.ts';
 
-/** Version 3 keeps `k:2` while it waits behind `k:1`. Since version 4 it is ordinary backlog, whose loss is reported. */
-const VERSIONS = [
-  { version: ClusterVersion.V3, behind: ['k:2'], losses: [] },
-  {
-    version: ClusterVersion.V4,
-    behind: [],
-    losses: ['messages were deleted before their consumer group acknowledged them'],
-  },
-];
+/** A message that waits behind its key is ordinary backlog, whose loss is reported. */
+const LOSSES = ['messages were deleted before their consumer group acknowledged them'];
 
-function testVersions(
-  title: string,
-  run: (t: ExecutionContext, rules: (typeof VERSIONS)[number]) => Promise<void>,
-): void {
-  for (const rules of VERSIONS) test(`${title} (version ${rules.version})`, (t) => run(t, rules));
-}
-
-testVersions(
-  'messages in flight and their retries outlast the log, with their handles and order',
-  async (t, { version, behind, losses }) => {
-    const leases = await LeaseCluster.atVersion(version, 32_768);
-    const kept = 4 + behind.length;
-    await leases.send(['k:1', 'k:2', 'slow', 'poison', 'hung']);
-    const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
-    const [first, slow, poison, hung] = (await leases.receive(hour)).map((one) => [one]);
-    await leases.settle(first ?? [], release(3_600_000));
-    await leases.send(['never taken']);
-    for (const fault of ['killMaster', 'restartAll'] as const) {
-      await leases.outgrow(100_000);
-      await leases[fault]();
-    }
-    await leases.cluster.pass(6_000);
-    await leases.cluster.level();
-    for (const { live } of leases.cluster.members) {
-      t.true(live.logRange().end - live.logRange().start < 65_536);
-      t.like(live.queues.bounds(SystemTopic.LEASED, 0), { minOffset: kept, maxOffset: 2 * kept });
-      t.deepEqual(leaseCounts(live, 'g', 'T', 0), {
-        inFlight: 3,
-        waitingForRetry: 1,
-        acknowledgedAhead: 6 - kept,
-      });
-    }
-    const { storeHost, physicalOffset } = readRecord(slow?.[0]?.record as Buffer, 0);
-    const id = createOffsetMsgId(storeHost.host, storeHost.port, physicalOffset);
-    for (const msgId of [id, 'id-3']) {
-      const found: (JourneyFound | Refusal)[] = [];
-      const query = { topic: 'T', msgId, consumerGroup: 'g' };
-      perform(journeyOf(await leases.master(), query, leases.caller()), (one) => found.push(one));
-      const copies = [{ id, place: 'topic', reading: { lease: { state: 'held' } } }];
-      t.like(await leases.result(found), { journey: { copies } }, `${msgId} still explains it`);
-    }
-    await leases.send(['k:3']);
-    t.deepEqual(await leases.receive(hour), []);
-    t.deepEqual(await leases.settle(slow ?? [], ACK), ['done']);
-    t.deepEqual(await leases.settle(poison ?? [], REJECT), ['dead-letter']);
-    t.deepEqual(
-      (await leases.letters()).map(({ body }) => body.toString()),
-      ['poison'],
-    );
-    await leases.settle([...(first ?? []), ...(hung ?? [])], release(0));
-    const again = await leases.receive(hour);
-    t.deepEqual(
-      again.map(({ record, attempt }) => [record, attempt]),
-      [first, hung].map((one) => [one?.[0]?.record, 2]),
-    );
-    await leases.settle(again, ACK);
-    for (const body of [...behind, 'k:3']) {
-      const received = await leases.receive(hour);
-      t.deepEqual(bodiesOf(received), [body]);
-      await leases.settle(received, ACK);
-    }
-    t.deepEqual(leases.warnings, losses);
+test('messages in flight and their retries outlast the log, with their handles and order', async (t) => {
+  const leases = await LeaseCluster.start(32_768);
+  const kept = 4;
+  await leases.send(['k:1', 'k:2', 'slow', 'poison', 'hung']);
+  const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
+  const [first, slow, poison, hung] = (await leases.receive(hour)).map((one) => [one]);
+  await leases.settle(first ?? [], release(3_600_000));
+  await leases.send(['never taken']);
+  for (const fault of ['killMaster', 'restartAll'] as const) {
     await leases.outgrow(100_000);
-    t.like((await leases.cluster.leader()).live.queues.bounds(SystemTopic.LEASED, 0), {
-      minOffset: 2 * kept,
-      maxOffset: 2 * kept,
+    await leases[fault]();
+  }
+  await leases.cluster.pass(6_000);
+  await leases.cluster.level();
+  for (const { live } of leases.cluster.members) {
+    t.true(live.logRange().end - live.logRange().start < 65_536);
+    t.like(live.queues.bounds(SystemTopic.LEASED, 0), { minOffset: kept, maxOffset: 2 * kept });
+    t.deepEqual(leaseCounts(live, 'g', 'T', 0), {
+      inFlight: 3,
+      waitingForRetry: 1,
+      acknowledgedAhead: 6 - kept,
     });
-  },
-);
+  }
+  const { storeHost, physicalOffset } = readRecord(slow?.[0]?.record as Buffer, 0);
+  const id = createOffsetMsgId(storeHost.host, storeHost.port, physicalOffset);
+  for (const msgId of [id, 'id-3']) {
+    const found: (JourneyFound | Refusal)[] = [];
+    const query = { topic: 'T', msgId, consumerGroup: 'g' };
+    perform(journeyOf(await leases.master(), query, leases.caller()), (one) => found.push(one));
+    const copies = [{ id, place: 'topic', reading: { lease: { state: 'held' } } }];
+    t.like(await leases.result(found), { journey: { copies } }, `${msgId} still explains it`);
+  }
+  await leases.send(['k:3']);
+  t.deepEqual(await leases.receive(hour), []);
+  t.deepEqual(await leases.settle(slow ?? [], ACK), ['done']);
+  t.deepEqual(await leases.settle(poison ?? [], REJECT), ['dead-letter']);
+  t.deepEqual(
+    (await leases.letters()).map(({ body }) => body.toString()),
+    ['poison'],
+  );
+  await leases.settle([...(first ?? []), ...(hung ?? [])], release(0));
+  const again = await leases.receive(hour);
+  t.deepEqual(
+    again.map(({ record, attempt }) => [record, attempt]),
+    [first, hung].map((one) => [one?.[0]?.record, 2]),
+  );
+  await leases.settle(again, ACK);
+  const next = await leases.receive(hour);
+  t.deepEqual(bodiesOf(next), ['k:3']);
+  await leases.settle(next, ACK);
+  t.deepEqual(leases.warnings, ['messages expired before their consumer group got them', ...LOSSES]);
+  await leases.outgrow(100_000);
+  t.like((await leases.cluster.leader()).live.queues.bounds(SystemTopic.LEASED, 0), {
+    minOffset: 2 * kept,
+    maxOffset: 2 * kept,
+  });
+});
 
 test('a group that is slower than its producers does not keep the log', async (t) => {
   const leases = await LeaseCluster.start(32_768);
@@ -105,11 +85,8 @@ test('a group that is slower than its producers does not keep the log', async (t
 });
 
 /** The messages precede several snapshots, and nothing is deleted yet. */
-async function withOldMessages(
-  bodies: readonly string[],
-  version: number = ClusterVersion.CURRENT,
-): Promise<LeaseCluster> {
-  const leases = await LeaseCluster.atVersion(version, 2 ** 30);
+async function withOldMessages(bodies: readonly string[]): Promise<LeaseCluster> {
+  const leases = await LeaseCluster.start(2 ** 30);
   await leases.send(bodies);
   await leases.outgrow(24_000);
   await leases.cluster.level();
@@ -140,21 +117,18 @@ async function restOfKey(leases: LeaseCluster): Promise<string[]> {
   return [...bodiesOf(first), ...(await leases.bodies(KEYED))];
 }
 
-testVersions(
-  'a message that is taken from overdue log, just before that is deleted, is kept',
-  async (t, { version, behind }) => {
-    const leases = await withOldMessages(['early', 'k:1', 'k:2'], version);
-    const early = await leases.receive({ countMax: 1 });
-    await deleteOldest(leases, leases.cluster.members);
-    await leases.settle(early, ACK);
-    t.deepEqual(await leases.bodies(KEYED), ['k:1']);
-    await leases.cluster.level();
-    await deleteOldest(leases, leases.cluster.members);
-    t.deepEqual(firstOffsets(leases), [3, 3, 3]);
-    await leases.killMaster();
-    t.deepEqual(await restOfKey(leases), ['k:1', ...behind]);
-  },
-);
+test('a message that is taken from overdue log, just before that is deleted, is kept', async (t) => {
+  const leases = await withOldMessages(['early', 'k:1', 'k:2']);
+  const early = await leases.receive({ countMax: 1 });
+  await deleteOldest(leases, leases.cluster.members);
+  await leases.settle(early, ACK);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  await leases.cluster.level();
+  await deleteOldest(leases, leases.cluster.members);
+  t.deepEqual(firstOffsets(leases), [3, 3, 3]);
+  await leases.killMaster();
+  t.deepEqual(await restOfKey(leases), ['k:1']);
+});
 
 /** The members delete the messages while the entry of their receive is under way. */
 async function takeWhileDeleting(
@@ -174,50 +148,37 @@ async function takeWhileDeleting(
   return result.type === 'received' ? result.messages : [];
 }
 
-testVersions(
-  'a message that all members delete while it is being taken is kept',
-  async (t, { version, behind }) => {
-    const leases = await withOldMessages(['k:1', 'k:2'], version);
-    t.deepEqual(bodiesOf(await takeWhileDeleting(leases, leases.cluster.members)), ['k:1']);
-    t.deepEqual(firstOffsets(leases), [2, 2, 2]);
-    await leases.killMaster();
-    t.deepEqual(await restOfKey(leases), ['k:1', ...behind]);
-  },
-);
+test('a message that all members delete while it is being taken is kept', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  t.deepEqual(bodiesOf(await takeWhileDeleting(leases, leases.cluster.members)), ['k:1']);
+  t.deepEqual(firstOffsets(leases), [2, 2, 2]);
+  await leases.killMaster();
+  t.deepEqual(await restOfKey(leases), ['k:1']);
+});
 
-testVersions(
-  'a receive of a message that the followers have deleted gives it to them',
-  async (t, { version, behind }) => {
-    const leases = await withOldMessages(['k:1', 'k:2'], version);
-    const master = await leases.cluster.leader();
-    await deleteOldest(
-      leases,
-      leases.cluster.members.filter((member) => member !== master),
-    );
-    await leases.cluster.pass(1_000);
-    t.deepEqual(await leases.bodies(KEYED), ['k:1']);
-    await leases.recover();
-    t.deepEqual(await restOfKey(leases), ['k:1', ...behind]);
-  },
-);
+test('a receive of a message that the followers have deleted gives it to them', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  const master = await leases.cluster.leader();
+  await deleteOldest(
+    leases,
+    leases.cluster.members.filter((member) => member !== master),
+  );
+  await leases.cluster.pass(1_000);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  await leases.recover();
+  t.deepEqual(await restOfKey(leases), ['k:1']);
+});
 
-testVersions(
-  'a backlog is not written again for a minority that has deleted it',
-  async (t, { version, behind }) => {
-    const leases = await withOldMessages(['k:1', 'k:2'], version);
-    const master = await leases.cluster.leader();
-    await deleteOldest(leases, leases.cluster.members.filter((member) => member !== master).slice(1));
-    await leases.cluster.pass(1_000);
-    t.deepEqual(await leases.bodies(KEYED), ['k:1']);
-    t.is(master.live.queues.bounds(SystemTopic.LEASED, 0), null);
-    await leases.cluster.pass(6_000);
-    t.is(
-      master.live.queues.bounds(SystemTopic.LEASED, 0)?.maxOffset,
-      1 + behind.length,
-      'it asks for what stays leased',
-    );
-  },
-);
+test('a backlog is not written again for a minority that has deleted it', async (t) => {
+  const leases = await withOldMessages(['k:1', 'k:2']);
+  const master = await leases.cluster.leader();
+  await deleteOldest(leases, leases.cluster.members.filter((member) => member !== master).slice(1));
+  await leases.cluster.pass(1_000);
+  t.deepEqual(await leases.bodies(KEYED), ['k:1']);
+  t.is(master.live.queues.bounds(SystemTopic.LEASED, 0), null);
+  await leases.cluster.pass(6_000);
+  t.is(master.live.queues.bounds(SystemTopic.LEASED, 0)?.maxOffset, 1, 'it asks for what stays leased');
+});
 
 /** A receive of `k:1` needs a copy. */
 async function withEndangeredMessage(): Promise<LeaseCluster> {
@@ -284,10 +245,8 @@ test('a message that has expired in flight outlasts the log too', async (t) => {
 });
 
 /** Only the master has the messages that it has handed out, and does not know that. */
-async function takenFromMasterOnly(
-  version: number,
-): Promise<{ leases: LeaseCluster; received: readonly LeasedMessage[] }> {
-  const leases = await withOldMessages(['k:1', 'k:2'], version);
+async function takenFromMasterOnly(): Promise<{ leases: LeaseCluster; received: readonly LeasedMessage[] }> {
+  const leases = await withOldMessages(['k:1', 'k:2']);
   const master = await leases.cluster.leader();
   Object.defineProperties(master.live.timers, { safeFrom: { value: 0 }, heldLogTo: { value: 0 } });
   await deleteOldest(
@@ -297,41 +256,38 @@ async function takenFromMasterOnly(
   return { leases, received: await leases.receive(KEYED) };
 }
 
-testVersions(
-  'a master that lacks a leased message keeps its lease and its order until a member that has it is back',
-  async (t, { version, behind, losses }) => {
-    const { leases, received } = await takenFromMasterOnly(version);
-    // Only earlier messages of the topic have expired.
-    await leases.change({ type: 'expireMessages', topicName: 'T', before: 1 });
-    await leases.killMaster(async () => {
-      await leases.send(['k:3', 'other']);
-      t.deepEqual(await leases.settle(received, REJECT), ['done']);
-      await leases.cluster.pass(15_000);
-      const { warnings } = await leases.cluster.leader();
-      t.regex(warnings.splice(0).join(), /leased messages wait for members that may have them/);
-      await leases.cluster.pass(10_000);
-      t.deepEqual(warnings, [], 'the warning is not repeated');
-      t.deepEqual(await leases.receive({ order: 'queue', owner: 'c1' }), []);
-      (await leases.master()).leases.ownerLeft('g', 'c1');
-      const others = await leases.receive(KEYED);
-      t.deepEqual(bodiesOf(others), ['other']);
-      await leases.settle(others, ACK);
-    });
+test('a master that lacks a leased message keeps its lease and its order until a member that has it is back', async (t) => {
+  const { leases, received } = await takenFromMasterOnly();
+  // Only earlier messages of the topic have expired.
+  await leases.change({ type: 'expireMessages', topicName: 'T', before: 1 });
+  await leases.killMaster(async () => {
+    await leases.send(['k:3', 'other']);
+    t.deepEqual(await leases.settle(received, REJECT), ['done']);
     await leases.cluster.pass(15_000);
-    await leases.recover();
-    t.deepEqual(await restOfKey(leases), ['k:1', behind[0] ?? 'k:3']);
-    t.deepEqual(leases.warnings, losses);
-  },
-);
+    const { warnings } = await leases.cluster.leader();
+    t.regex(warnings.splice(0).join(), /leased messages wait for members that may have them/);
+    await leases.cluster.pass(10_000);
+    t.deepEqual(warnings, [], 'the warning is not repeated');
+    t.deepEqual(await leases.receive({ order: 'queue', owner: 'c1' }), []);
+    (await leases.master()).leases.ownerLeft('g', 'c1');
+    const others = await leases.receive(KEYED);
+    t.deepEqual(bodiesOf(others), ['other']);
+    await leases.settle(others, ACK);
+  });
+  await leases.cluster.pass(15_000);
+  await leases.recover();
+  t.deepEqual(await restOfKey(leases), ['k:1', 'k:3']);
+  t.deepEqual(leases.warnings, LOSSES);
+});
 
-testVersions('it gives the message up when no member can have it', async (t, { version, losses }) => {
-  const { leases } = await takenFromMasterOnly(version);
+test('it gives the message up when no member can have it', async (t) => {
+  const { leases } = await takenFromMasterOnly();
   await leases.recover();
   await leases.send(['k:3']);
   t.deepEqual(await restOfKey(leases), ['k:3']);
   t.deepEqual(leases.warnings, [
     'messages were deleted before their consumer group acknowledged them',
-    ...losses,
+    ...LOSSES,
   ]);
 });
 
@@ -365,8 +321,8 @@ const RESCUES: Readonly<Record<string, (leases: LeaseCluster) => Promise<LeaseCl
   },
 };
 for (const [what, rescue] of Object.entries(RESCUES)) {
-  testVersions(`handles, times, keys and copies outlast ${what}`, async (t, { version, behind }) => {
-    const before = await LeaseCluster.atVersion(version, 32_768);
+  test(`handles, times, keys and copies outlast ${what}`, async (t) => {
+    const before = await LeaseCluster.start(32_768);
     await before.send(['k:1', 'k:2', 'held', 'done']);
     const hour = { order: 'key', invisibleMs: 3_600_000 } as const;
     const received = await before.receive(hour);
@@ -377,6 +333,6 @@ for (const [what, rescue] of Object.entries(RESCUES)) {
     t.deepEqual(await leases.receive(hour), []);
     t.deepEqual(await leases.settle(received.slice(0, 2), extend(0)), ['done', 'done']);
     await leases.settle(received.slice(0, 1), ACK);
-    t.deepEqual(await leases.bodies(hour), [...behind, 'held']);
+    t.deepEqual(await leases.bodies(hour), ['held']);
   });
 }

@@ -4,7 +4,6 @@ import test from 'ava';
 import fc from 'fast-check';
 import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';
 import { GONE } from '../../../src/service/keys/other-groups.ts';
-import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
 import { ACK, bodiesOf, LeaseCluster, numbered, release, RECEIVE } from './lease-cluster.ts';
 import { leave, member, shown, visit, work } from './members.ts';
@@ -17,17 +16,13 @@ async function sendTags(leases: LeaseCluster, ...all: string[]): Promise<void> {
 const byKey = (bodies: readonly string[]): string[] =>
   bodies.toSorted((a, b) => a.charCodeAt(0) - b.charCodeAt(0));
 
-for (const [type, order, version] of [
-  ['TAG', 'key', 7],
-  ['SQL92', 'key', 7],
-  ['TAG', 'queue', 7],
-  ['TAG', 'key', 6],
-  ['SQL92', 'key', 6],
-  ['TAG', 'queue', 6],
-  ['TAG', 'key', 5],
+for (const [type, order] of [
+  ['TAG', 'key'],
+  ['SQL92', 'key'],
+  ['TAG', 'queue'],
 ] as const) {
-  test(`a canary that is taken back holds up others for a minute, and keeps its messages (${type}, order ${order}, version ${version})`, async (t) => {
-    const leases = await LeaseCluster.atVersion(version);
+  test(`a canary that is taken back holds up others for a minute, and keeps its messages (${type}, order ${order})`, async (t) => {
+    const leases = await LeaseCluster.start();
     const [stable, canary] = [member('a', order, type), member('b', order, type)];
     await leases.receive(stable);
     await leases.receive(canary);
@@ -42,14 +37,10 @@ for (const [type, order, version] of [
     await leave(leases, canary);
     t.deepEqual(await work(leases, stable, 50_000), []);
     await leases.killMaster();
-    // Version 5 does not store when the minute began.
-    t.deepEqual(byKey(await work(leases, stable, version === 5 ? 66_000 : 16_000)), byKey(sent.a));
+    t.deepEqual(byKey(await work(leases, stable, 16_000)), byKey(sent.a));
     const [stored] = (await leases.cluster.leader()).live.tables.subscriptions.all();
-    t.is(
-      stored?.interests.some(({ absentSince, isMissed }) => absentSince > 0 || isMissed),
-      version > 5,
-    );
-    if (version > 5) await leases.restartAll();
+    t.true(stored?.interests.some(({ absentSince, isMissed }) => absentSince > 0 || isMissed));
+    await leases.restartAll();
     await leases.send(['0:x', '0:y'], { tags: 'a' });
     t.deepEqual(await work(leases, stable, 1), ['0:x', '0:y']);
     const absentFilters = [canary.expression?.text];
@@ -85,7 +76,7 @@ test('a group can lengthen the minute', async (t) => {
   t.deepEqual(await work(leases, member('a'), 12_000), ['k:a1']);
   for (const value of ['59999', '2592000001', '1h', ''])
     t.like(changeGroupAttributes({}, { 'filter.wait.ms': value }), { type: 'fault' });
-  t.like(changeGroupAttributes({}, { 'filter.wait.ms': '100000' }), { newest: { since: 6 } });
+  t.like(changeGroupAttributes({}, { 'filter.wait.ms': '100000' }), { type: 'changed' });
 });
 
 test('a stopped group keeps its lag, and its order when its members start one by one', async (t) => {
@@ -141,41 +132,20 @@ test('a filter ends with the retention of its topic, or when its member subscrib
   t.is(await leases.floor(), 3);
 });
 
-for (const order of ['key', 'queue'] as const) {
-  test(`beyond the limit, only set-aside messages that are in the way are skipped (order ${order}, version 6)`, async (t) => {
-    const leases = await LeaseCluster.atVersion(6);
-    const [stays, returns] = [member('a', order), member('b', order)];
-    const backlog = numbered(WAITING_ROWS_MAX + 100, 'k:');
-    await visit(leases, returns);
-    await leases.send(backlog, { tags: 'b' });
-    await work(leases, stays, 68_000);
-    t.like(await shown(leases), { lag: 0, leases: { setAside: backlog.length } });
-    t.deepEqual(leases.warnings, []);
-    await sendTags(leases, 'a', 'a');
-    t.deepEqual(await work(leases, stays, 1), ['k:a0', 'k:a1']);
-    t.regex(leases.warnings.join(), /skipped/);
-    t.like(await shown(leases), { leases: { skipsSetAside: true } });
-    const kept = await leases.drain(returns);
-    t.deepEqual(kept, backlog.slice(0, Math.max(kept.length, WAITING_ROWS_MAX - 1)));
-  });
-}
-
-for (const version of [6, 7]) {
-  test(`set-aside messages leave room for the others, and nothing when they expire (version ${version})`, async (t) => {
-    const leases = await LeaseCluster.atVersion(version);
-    leases.otherLeases = 4_000_000 - 1_000;
-    await visit(leases, member('b'));
-    await leases.send(['first:b'], { tags: 'b' });
-    await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
-    await sendTags(leases, 'a');
-    t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
-    await leases.send(['other:b'], { tags: 'b' });
-    await leases.drain(member('a'));
-    await leases.expireAll();
-    await work(leases, member('a'), 6_000);
-    t.is(await leases.queue(), undefined);
-  });
-}
+test('set-aside messages leave room for the others, and nothing when they expire', async (t) => {
+  const leases = await LeaseCluster.start();
+  leases.otherLeases = 4_000_000 - 1_000;
+  await visit(leases, member('b'));
+  await leases.send(['first:b'], { tags: 'b' });
+  await leases.send(numbered(2_000, 'k:'), { tags: 'b' });
+  await sendTags(leases, 'a');
+  t.deepEqual(await work(leases, member('a'), 66_000), ['k:a0']);
+  await leases.send(['other:b'], { tags: 'b' });
+  await leases.drain(member('a'));
+  await leases.expireAll();
+  await work(leases, member('a'), 6_000);
+  t.is(await leases.queue(), undefined);
+});
 
 test('a watch reports a message behind a set-aside one at once, and that one when its time is over', async (t) => {
   const leases = await LeaseCluster.start();
@@ -195,31 +165,26 @@ test('a watch reports a message behind a set-aside one at once, and that one whe
   t.like(await watch(), [{ available: true }, true]);
 });
 
-for (const [how, answer] of [
-  ['is silent', null],
-  ['runs 0.3.0', { ...GONE, consumers: ['g'] }],
-] as const) {
-  test(`nothing is skipped while another broker group ${how}`, async (t) => {
-    const leases = await LeaseCluster.start();
-    leases.otherGroups.names = () => ['broker-z'];
-    leases.otherGroups.ask = () => Promise.resolve(answer);
-    await sendTags(leases, 'b', 'c', 'a');
-    t.deepEqual(await leases.drain(member('a')), ['k:a2']);
-    await leases.killMaster();
-    const filter = {
-      expressionType: 'TAG',
-      expression: 'b',
-      order: 2,
-      members: [],
-      anonymousMs: 0,
-      missedMs: 70_000,
-    };
-    leases.otherGroups.ask = () => Promise.resolve({ ...GONE, filters: [filter] });
-    await work(leases, member('a'), 8_000);
-    t.like(await shown(leases), { lag: 0, leases: { setAside: 1, absentFilters: ['b'] } });
-    t.deepEqual([await leases.drain(member('b')), await leases.floor()], [['k:b0'], 3]);
-  });
-}
+test('nothing is skipped while another broker group is silent', async (t) => {
+  const leases = await LeaseCluster.start();
+  leases.otherGroups.names = () => ['broker-z'];
+  leases.otherGroups.ask = () => Promise.resolve(null);
+  await sendTags(leases, 'b', 'c', 'a');
+  t.deepEqual(await leases.drain(member('a')), ['k:a2']);
+  await leases.killMaster();
+  const filter = {
+    expressionType: 'TAG',
+    expression: 'b',
+    order: 2,
+    members: [],
+    anonymousMs: 0,
+    missedMs: 70_000,
+  };
+  leases.otherGroups.ask = () => Promise.resolve({ ...GONE, filters: [filter] });
+  await work(leases, member('a'), 8_000);
+  t.like(await shown(leases), { lag: 0, leases: { setAside: 1, absentFilters: ['b'] } });
+  t.deepEqual([await leases.drain(member('b')), await leases.floor()], [['k:b0'], 3]);
+});
 
 const TAGS = ['a', 'b', 'c'];
 const tagOf = fc.constantFrom(...TAGS);
@@ -238,9 +203,8 @@ test('whichever members come and go, each gets all its messages once and in orde
     orders,
     fc.constantFrom('TAG', 'SQL92'),
     phases,
-    fc.constantFrom(7, 6),
-    async (order, type, drawn, version) => {
-      const leases = await LeaseCluster.atVersion(version);
+    async (order, type, drawn) => {
+      const leases = await LeaseCluster.start();
       const members = TAGS.map((tag) => ({
         tag,
         receive: member(tag, order, type),

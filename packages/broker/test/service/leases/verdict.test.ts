@@ -5,8 +5,7 @@ import { dueAt, verdictOn, verdictOnFailure, type Verdict } from '../../../src/s
 
 const ENDS_AT = 1_000;
 const LATER = 20_000;
-const TWO_RETRIES = { attemptsMax: 3, sharedAttempts: 4 };
-const VERSION_4 = { attemptsMax: 3, sharedAttempts: 0 };
+const TWO_RETRIES = { attemptsMax: 3 };
 
 /**
  * A row in slot 0, with one letter for each delivery: `f` has failed, `u` is unsettled, `c` is unsettled and was counted in advance,
@@ -27,29 +26,29 @@ function rowAfter(deliveries: string): LeaseRows {
   return rows;
 }
 
-/** The verdict at the end of the lease or delay, after the back-off, then at cluster version 4, and then without a policy. */
+/** The verdict at the end of the lease or delay, after the back-off, and then without a policy. */
 const VERDICTS: Record<string, Verdict[]> = {
-  '': ['deliver', 'deliver', 'deliver', 'deliver'],
-  ff: ['deliver', 'deliver', 'deliver', 'deliver'],
-  fff: ['dead-letter', 'dead-letter', 'dead-letter', 'deliver'],
-  ffu: ['deliver', 'deliver', 'deliver', 'deliver'],
-  ffc: ['dead-letter', 'dead-letter', 'dead-letter', 'deliver'],
-  uu: ['wait', 'deliver', 'deliver-alone', 'deliver-alone'],
-  uuu: ['wait', 'deliver', 'deliver-alone', 'deliver-alone'],
-  uuuu: ['wait', 'deliver-alone', 'deliver-alone', 'deliver-alone'],
-  uuff: ['deliver-alone', 'deliver-alone', 'deliver-alone', 'deliver-alone'],
-  uuuc: ['wait', 'deliver-alone', 'dead-letter', 'deliver-alone'],
-  uuuuu: ['wait', 'deliver-alone', 'deliver-alone', 'deliver-alone'],
-  uuuuf: ['deliver-alone', 'deliver-alone', 'deliver-alone', 'deliver-alone'],
-  uuuuc: ['dead-letter', 'dead-letter', 'dead-letter', 'deliver-alone'],
-  us: ['discard', 'discard', 'discard', 'discard'],
-  ffcs: ['discard', 'discard', 'discard', 'discard'],
+  '': ['deliver', 'deliver', 'deliver'],
+  ff: ['deliver', 'deliver', 'deliver'],
+  fff: ['dead-letter', 'dead-letter', 'deliver'],
+  ffu: ['deliver', 'deliver', 'deliver'],
+  ffc: ['dead-letter', 'dead-letter', 'deliver'],
+  uu: ['wait', 'deliver', 'deliver-alone'],
+  uuu: ['wait', 'deliver', 'deliver-alone'],
+  uuuu: ['wait', 'deliver-alone', 'deliver-alone'],
+  uuff: ['deliver-alone', 'deliver-alone', 'deliver-alone'],
+  uuuc: ['wait', 'deliver-alone', 'deliver-alone'],
+  uuuuu: ['wait', 'deliver-alone', 'deliver-alone'],
+  uuuuf: ['deliver-alone', 'deliver-alone', 'deliver-alone'],
+  uuuuc: ['dead-letter', 'dead-letter', 'deliver-alone'],
+  us: ['discard', 'discard', 'discard'],
+  ffcs: ['discard', 'discard', 'discard'],
 };
 
 test('the verdict follows from the deliveries, the policy and the time', (t) => {
   for (const [deliveries, expected] of Object.entries(VERDICTS)) {
     const rows = rowAfter(deliveries);
-    const later = [TWO_RETRIES, VERSION_4, null].map((policy) => verdictOn(rows, 0, policy, LATER));
+    const later = [TWO_RETRIES, null].map((policy) => verdictOn(rows, 0, policy, LATER));
     t.deepEqual([verdictOn(rows, 0, TWO_RETRIES, ENDS_AT), ...later], expected, deliveries);
     t.is(verdictOn(rows, 0, TWO_RETRIES, ENDS_AT - 1), 'wait', deliveries);
     t.is(verdictOn(rows, 0, TWO_RETRIES, dueAt(rows, 0)), later[0] as Verdict, deliveries);

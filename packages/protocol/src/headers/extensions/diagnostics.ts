@@ -170,8 +170,6 @@ export interface QueueLeases {
   readonly deletedBehindKey?: number;
   /** Messages that are kept for filters which are set aside, and are no lag; absent if there are none. */
   readonly setAside?: number;
-  /** Present if further ones were skipped for lack of room. */
-  readonly skipsSetAside?: boolean;
   /** The filters without a member for which messages wait; absent if there are none. */
   readonly absentFilters?: readonly string[];
 }
@@ -259,7 +257,6 @@ export const decodeGroupQueues: (body: Buffer) => GroupQueues = jsonDecoder('the
           waitingForKey: natural,
           deletedBehindKey: optional(natural),
           setAside: optional(natural),
-          skipsSetAside: optional(flag),
           absentFilters: optional(list(text)),
         }),
       ),

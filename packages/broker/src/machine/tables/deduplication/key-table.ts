@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { ledgermq } from '#generated/command.js';
 import { OFFSET_ELSEWHERE } from '@ledgermq/protocol/internal';
-import { Since } from '../../cluster-version.ts';
 import { KEY_HASH_BYTES, type RecordKey } from '../../entry-keys.ts';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { changedIf, RowTable, type Commands, type DecodedRow, type Pausing } from '../../table.ts';
@@ -53,7 +52,6 @@ export class DeduplicationKeyTable extends RowTable<Row> {
 
   readonly commands: Commands<'copyDeduplicationKeys' | 'forgetDeduplicationKeys', { topics: Topics }> = {
     copyDeduplicationKeys: {
-      since: Since.topicMoves,
       apply: (
         { topicNumber, time: now, hashes, windows, ...command },
         { topics },
@@ -76,7 +74,6 @@ export class DeduplicationKeyTable extends RowTable<Row> {
       },
     },
     forgetDeduplicationKeys: {
-      since: Since.jobs,
       apply: ({ topicNumber, time }, { topics }) => {
         let dropped = 0;
         for (; dropped < FORGOTTEN_BLOCKS_MAX && this.hasUseless(topicNumber, time, topics); dropped += 1)

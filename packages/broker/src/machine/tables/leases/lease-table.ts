@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { Since, type Capability } from '../../cluster-version.ts';
+import { FIRST_VERSION, rulesOf, type EntryRules } from '../../earlier-rules.ts';
 import type { CommandOf, ConsumerOffset } from '../../command.ts';
 import type { ConsumerOffsetTable } from '../consumer-offsets.ts';
 import type { Incarnations } from '../../incarnation.ts';
@@ -107,7 +107,7 @@ export class LeaseTable extends RowTable<Row> {
   #bytes = 0;
   #queueCount = 0;
   readonly #limits: LimitTable;
-  readonly #supports: (capability: Capability) => boolean;
+  readonly #rules: () => EntryRules;
   /** The block that `#willChange` announced last, which saves building its key for each message. */
   #announced: { readonly queue: LeasedQueue; readonly block: number } | null = null;
 
@@ -115,38 +115,31 @@ export class LeaseTable extends RowTable<Row> {
     'takeLeases' | 'settleLeases' | 'releaseOwners' | 'deadLetterLease' | 'copyLeases' | 'moveBacklogs',
     Needs
   > = {
-    takeLeases: { since: Since.leases, apply: (command, tables) => this.#take(command, tables) },
+    takeLeases: { apply: (command, tables) => this.#take(command, tables) },
     settleLeases: {
-      since: Since.leases,
       apply: ({ group, time, queues }, { offsets }) =>
         changedIf(queues.filter((part) => this.#settle(group, part, time, offsets)).length > 0),
     },
-    releaseOwners: { since: Since.leases, apply: (command) => changedIf(this.#releaseOwners(command)) },
+    releaseOwners: { apply: (command) => changedIf(this.#releaseOwners(command)) },
     deadLetterLease: {
-      since: Since.leases,
       apply: ({ group, topic, queueId, offset, lease }, { offsets }) => {
         const item = { offsets: [offset], leases: [lease], endings: [LeaseEnding.DISCARD], delays: [0] };
         return changedIf(this.#settle(group, { topic, queueId, ...item }, 0, offsets));
       },
     },
     copyLeases: {
-      since: Since.leases,
       apply: (command, { topics }) =>
         changedIf(topics.incarnationOf(command.topic) === command.topicIncarnation && this.#copy(command)),
     },
     moveBacklogs: {
-      since: Since.filterBacklogs,
       apply: (move, { topics, offsets }) =>
         topics.incarnationOf(move.topic) === move.topicIncarnation ? this.#move(move, offsets) : 'unchanged',
     },
   };
 
-  constructor(
-    supports: (capability: Capability) => boolean = () => false,
-    limits: LimitTable = new LimitTable(),
-  ) {
+  constructor(rules: () => EntryRules = () => rulesOf(FIRST_VERSION), limits: LimitTable = new LimitTable()) {
     super('lease/', ledgermq.machine.LeaseRow, BLOCKS_PER_TURN);
-    this.#supports = supports;
+    this.#rules = rules;
     this.#limits = limits;
   }
 
@@ -354,13 +347,13 @@ export class LeaseTable extends RowTable<Row> {
     const owner = this.#owners.retain(group, take.owner, handedOutIn(part));
     for (let i = 0, count = knownCount(part); i < count; i += 1)
       if (attempts[i] !== 0) this.#changeOwner(queue, rows.find(part.offsets[i] as number), 0);
-    const unreported = !excused && this.#supports('lastAttemptAlone');
+    const unreported = !excused && this.#rules().lastAttemptAlone;
     addRows(rows, part, { lease, owner, visibleAt, order, excused, unreported });
     for (const resumed of part.resumed)
       cursors.advance(cursorIdOf(resumed), resumed.to, resumed.offsets.length);
     for (const deferred of part.deferred) cursors.append(deferred);
     for (const kept of backlogs) queue.backlogs.add(kept);
-    if (part.runs && this.#supports('filterBacklogs')) this.#markOvertaken(queue, part, lease);
+    if (part.runs && this.#rules().filterBacklogs) this.#markOvertaken(queue, part, lease);
     this.#storeFloor(queue, offsets);
     return 'changed';
   }
@@ -447,7 +440,7 @@ export class LeaseTable extends RowTable<Row> {
     added: number,
   ): boolean {
     // Backlogs can take the table beyond a limit, and only deliveries bring it back.
-    const isExempt = added === 0 && this.#supports('filterBacklogs');
+    const isExempt = added === 0 && this.#rules().filterBacklogs;
     return (
       (isExempt || added <= this.#roomIn(group, queue)) &&
       (queue !== undefined || this.#queueCount < this.#limits.current.leasedQueuesMax) &&
@@ -499,7 +492,7 @@ export class LeaseTable extends RowTable<Row> {
       if (!isExtension && ending !== LeaseEnding.EXPIRE) rows.setUnreported(slot, false);
       if (ending === LeaseEnding.ACKNOWLEDGE || ending === LeaseEnding.DISCARD) this.#remove(queue, slot);
       else if (!isExtension && rows.hasSucceeded(slot)) this.#remove(queue, slot);
-      else if (ending === LeaseEnding.START && this.#supports('lastAttemptAlone')) {
+      else if (ending === LeaseEnding.START && this.#rules().lastAttemptAlone) {
         rows.setUnreported(slot, true);
         rows.schedule(slot, Math.max(rows.visibleAt(slot), visibleAt));
       } else if (isExtension) rows.schedule(slot, visibleAt);
@@ -580,7 +573,7 @@ export class LeaseTable extends RowTable<Row> {
         if (blockOf(rows.offset(slot)) !== block && (blocks += 1) > RELEASED_BLOCKS_MAX) return true;
         block = blockOf(rows.offset(slot));
         this.#willChange(queue, block);
-        const doublings = this.#supports('lastAttemptAlone')
+        const doublings = this.#rules().lastAttemptAlone
           ? rows.attempts(slot) - SUSPECT_AFTER
           : rows.failures(slot);
         this.#release(queue, slot, time + backOffMs(rows, slot, doublings), true);
@@ -624,11 +617,11 @@ export class LeaseTable extends RowTable<Row> {
 
   #reset(queue: LeasedQueue, offset: number, offsets: Needs['offsets']): void {
     const { group, topic, queueId } = queue;
-    const kept = queue.withRows(this.#supports('resetKeepsRetries') ? queue.slotsKeptBy(offset) : [], offset);
+    const kept = queue.withRows(this.#rules().resetKeepsRetries ? queue.slotsKeptBy(offset) : [], offset);
     this.#drop(queue);
     if (kept.count === 0) return;
     // A move that the master has planned before must fail.
-    if (this.#supports('filterBacklogs')) kept.backlogs.revision = queue.backlogs.revision + 1;
+    if (this.#rules().filterBacklogs) kept.backlogs.revision = queue.backlogs.revision + 1;
     this.willChange(rowKey(kept, HEAD));
     for (const block of kept.blocks()) this.#willChange(kept, block);
     this.#tally(this.#addQueue(kept));

@@ -4,7 +4,7 @@ import type { LeaseReset } from '@ledgermq/protocol/internal';
 import type { Encodable, Plain } from '../../proto-fields.ts';
 import { pairKey, splitPairKey } from '../../table.ts';
 import { FilterBacklogs, firstOf, type FilterBacklog } from './filter-backlogs.ts';
-import { cursorIdOf, KeyCursors, type KeyCursor } from './key-cursors.ts';
+import { cursorIdOf, KeyCursors } from './key-cursors.ts';
 import type { LeaseOwners } from './lease-owners.ts';
 import { LeaseRows, Order } from './lease-rows.ts';
 import type { SetAsideMarks } from './set-aside-marks.ts';
@@ -155,19 +155,13 @@ export class LeasedQueue implements GroupQueue {
     const { rows, setAside } = this;
     if (setAside === null && this.backlogs.all.length === 0) return this.floor;
     const slot = this.firstAwaitedSlot;
-    let first = slot < rows.end ? rows.offset(slot) : this.nextAwaited;
-    for (const cursor of this.awaitedCursors()) first = Math.min(first, cursor.first);
-    return Math.min(first, this.firstAwaitedInBacklogs);
+    const first = slot < rows.end ? rows.offset(slot) : this.next;
+    return Math.min(first, this.cursors.first, this.firstAwaitedInBacklogs);
   }
 
   /** The lowest `awaitedFrom` of any backlog. */
   get firstAwaitedInBacklogs(): number {
     return Math.min(...this.backlogs.all.map((backlog) => this.awaitedFrom(backlog)));
-  }
-
-  /** The next offset to read, skipping messages that are kept for an absent filter. */
-  get nextAwaited(): number {
-    return this.setAside?.tail.from === this.next ? this.setAside.tail.to : this.next;
   }
 
   /** The slot of the first row that is not set aside. */
@@ -182,11 +176,6 @@ export class LeasedQueue implements GroupQueue {
     return this.rows.isUsed(slot) && (this.setAside === null || !this.setAside.hasRow(this.rows, slot));
   }
 
-  /** The cursors that do not wait for an absent filter. */
-  *awaitedCursors(): IterableIterator<KeyCursor> {
-    for (const cursor of this.cursors.all()) if (this.setAside?.hasCursor(cursor) !== true) yield cursor;
-  }
-
   /** Whether a consumer holds a message whose time is not over. */
   hasInFlight(now: number): boolean {
     const { rows } = this;
@@ -196,7 +185,7 @@ export class LeasedQueue implements GroupQueue {
   }
 
   /**
-   * The slots of the rows that outlast a reset to this offset, from cluster version 4 on. With pulling, their
+   * The slots of the rows that outlast a reset to this offset. With pulling, their
    * messages would be in the retry topic. A message that is consumed in order is retried at its offset, so a
    * reset is the way to get past it.
    */

@@ -1,5 +1,4 @@
 import { ledgermq } from '#generated/command.js';
-import { Since } from '../../cluster-version.ts';
 import { machineLimits } from '../../machine-limits.ts';
 import type { Plain } from '../../proto-fields.ts';
 import {
@@ -28,7 +27,6 @@ export class SubscriptionTable extends RowTable<Row> {
 
   readonly commands: Commands<'putSubscription'> = {
     putSubscription: {
-      since: Since.subscriptions,
       apply: ({ group, topic, interests, startsAt }) =>
         this.#put({ group, topic, interests, ...(startsAt !== undefined && { startsAt }) }),
     },

@@ -12,7 +12,6 @@ import type { MessageFilter, ReadLimits } from '../../../replica/group-port.ts';
 import { keyOf, SHARDING_KEY, tagCursorOf } from '../../keys/key-cache.ts';
 import type { QueueView } from './queue-view.ts';
 import type { PlannedQueue, ResumedKey, ReceivePlan } from './receive-plan.ts';
-import type { SetAside } from './set-aside.ts';
 
 /** The number of cached keys whose search takes as long as dispatching one message. */
 const SEARCHED_PER_MESSAGE = 1_024;
@@ -38,9 +37,6 @@ export class CursorDispatcher {
    * lease table accepts another.
    */
   readonly #moved = new Set<KeyCursor>();
-  /** The set-aside messages that leave the cursor which is being moved, and the part that collects such moves. */
-  readonly #passed: number[] = [];
-  #passing: PlannedQueue | null = null;
 
   constructor(queue: QueueView, leased: LeasedQueue) {
     this.#queue = queue;
@@ -49,11 +45,6 @@ export class CursorDispatcher {
 
   get hasFree(): boolean {
     const [first] = this.#free();
-    return first !== undefined;
-  }
-
-  get hasAwaited(): boolean {
-    const [first] = this.#leased.awaitedCursors();
     return first !== undefined;
   }
 
@@ -78,22 +69,12 @@ export class CursorDispatcher {
       const count = Math.min(share, part.countMax, queue.room());
       const isWarm =
         cursor.kind === CursorKind.KEY
-          ? this.#resume(
-              plan,
-              part,
-              resumed,
-              end,
-              queue.mayBeginRun(cursor.key) ? Math.min(count, part.runMax) : 1,
-            )
+          ? this.#resume(plan, part, resumed, end, Math.min(count, part.runMax))
           : this.#resumeTag(plan, part, resumed, end, this.#goesSingly(cursor) ? 1 : count);
       // Another receive of this round may add messages behind the last one.
       resumed.to = Math.min(resumed.to, cursor.last + 1);
-      if (resumed.to > resumed.from) this.#moved.add(cursor);
-      if (this.#passed.length > 0) {
-        if (this.#passing === null)
-          queue.round.results.passedOver.push((this.#passing = queue.newPart(plan, 0)));
-        this.#passing.resumed.push({ ...resumed, offsets: this.#passed.splice(0) });
-      } else if (resumed.to > resumed.from) {
+      if (resumed.to > resumed.from) {
+        this.#moved.add(cursor);
         part.resumed.push(resumed);
         if (cursor.first < queue.minOffset)
           part.lost += messagesFrom(cursor, queue.purgedEnd) - messagesFrom(cursor, queue.minOffset);
@@ -106,15 +87,13 @@ export class CursorDispatcher {
   #free(): Iterable<KeyCursor> {
     const { rows, cursors } = this.#leased;
     const marks = this.#queue.setAside?.marks;
-    if (marks !== undefined && marks.offsets.size + marks.heads.size > 0) return this.#freeBesideSetAside();
+    if (marks !== undefined && marks.offsets.size > 0) return this.#freeBesideSetAside();
     return this.#queue.order === Order.NONE ? cursors.all() : cursors.free(rows);
   }
 
   *#freeBesideSetAside(): IterableIterator<KeyCursor> {
     const queue = this.#queue;
     for (const cursor of this.#leased.cursors.all()) {
-      // Only a receive removes a cursor whose messages have all expired.
-      if (cursor.last >= queue.minOffset && queue.setAside?.marks.hasCursor(cursor) === true) continue;
       if (queue.order === Order.NONE || queue.rowsOf(cursorIdOf(cursor)) === undefined) yield cursor;
     }
   }
@@ -229,34 +208,10 @@ export class CursorDispatcher {
       const recipient = isOwn ? queue.recipientOf(plan, bytes, at) : 'nobody';
       queue.round.budget.spend(1, 0);
       if (recipient === 'nobody') continue;
-      if (recipient === 'set-aside' && queue.mover !== null) queue.mover.sweepSoon(resumed.to);
-      else if (recipient === 'set-aside' && this.#passOver(resumed)) continue;
-      if (
-        recipient !== 'this-receive' ||
-        this.#passed.length > 0 ||
-        !plan.addResumed(part, resumed, resumed.to, bytes, at)
-      )
+      if (recipient === 'set-aside') queue.mover?.sweepSoon(resumed.to);
+      if (recipient !== 'this-receive' || !plan.addResumed(part, resumed, resumed.to, bytes, at))
         return false;
       queue.useRoom(recordTotalSize(bytes, at));
-    }
-    return true;
-  }
-
-  /**
-   * Lets the set-aside message at `resumed.to` leave its cursor, if a wanted message waits behind it. Returns
-   * whether it leaves. Only used below cluster version 7.
-   */
-  #passOver(resumed: ResumedKey): boolean {
-    const queue = this.#queue;
-    const { marks } = queue.setAside as SetAside;
-    marks.heads.set(cursorIdOf(resumed), resumed.to);
-    const isInTheWay = marks.isWantedAfter(cursorIdOf(resumed), resumed.to);
-    if (!isInTheWay || resumed.offsets.length > 0 || queue.room() <= 0) return false;
-    if (queue.isCrowded) queue.round.results.skipped = marks.hasSkipped = true;
-    else {
-      marks.offsets.add(resumed.to);
-      this.#passed.push(resumed.to);
-      queue.useRoom(0);
     }
     return true;
   }

@@ -121,7 +121,7 @@ export class DispatchRound implements Round {
     let hasGotOn = false;
     for (let i = 0; i < all.length && !(hasGotOn && this.budget.spent); i += 1)
       if ((all[(first + i) % all.length] as QueueDispatcher).catchUp(wantsMore)) hasGotOn = true;
-    if (hasGotOn || this.results.passedOver.length > 0) this.budget.spendAll();
+    if (hasGotOn) this.budget.spendAll();
   }
 
   /**

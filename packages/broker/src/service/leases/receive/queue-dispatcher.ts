@@ -58,7 +58,7 @@ export class QueueDispatcher {
     const { leased, round, order } = queue;
     const { group, topic, queueId } = queue.groupQueue;
     const { offsets, queueLocks } = round.inputs.replica;
-    const keepsKeys = order === Order.KEY || (round.inputs.hasKeyCursors && !queue.holdsRetries);
+    const keepsKeys = order === Order.KEY || !queue.holdsRetries;
     this.#queue = queue;
     this.#rows = leased === undefined ? null : new RowDispatcher(queue, leased);
     this.#cursors =
@@ -116,8 +116,7 @@ export class QueueDispatcher {
     // A key that waits for the disk does not hold up the others.
     if (rowsAreDispatched) this.#cursors?.dispatch(plan, part);
     const isBehind = this.#queue.orderedEndFor(plan) < Infinity;
-    const mayAdd =
-      rowsAreDispatched && !isBehind && (order !== Order.QUEUE || this.#cursors?.hasAwaited !== true);
+    const mayAdd = rowsAreDispatched && !isBehind && (order !== Order.QUEUE || this.#cursors === null);
     const hasMore = mayAdd && this.#dispatchNew(plan, part, false);
     const end = (): void => {
       this.#close(plan, part);
@@ -199,7 +198,7 @@ export class QueueDispatcher {
   /** Whether the receive can neither have the next message nor pass over it, as far as that is known without reading it. */
   #mustStop(plan: ReceivePlan): boolean {
     const queue = this.#queue;
-    const needsRows = this.#keyName !== null && (queue.holdsRetries || !queue.round.inputs.hasKeyCursors);
+    const needsRows = this.#keyName !== null && queue.holdsRetries;
     const isCrowded = queue.isCrowded && (needsRows || queue.isLeft(plan, this.#next));
     queue.round.results.crowded ||= isCrowded;
     return isCrowded || (queue.order === Order.QUEUE && queue.isLeft(plan, this.#next));
@@ -214,8 +213,7 @@ export class QueueDispatcher {
     const { round } = queue;
     const keyName = this.#keyName;
     const isFiltered = plan.rules.filter === round.inputs.subscription.filter;
-    const hasCursors =
-      round.inputs.hasKeyCursors && !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
+    const hasCursors = !queue.holdsRetries && (queue.order === Order.KEY || queue.hasKeyCursors);
     for (let at = 0; at < bytes.length; at += recordTotalSize(bytes, at)) {
       const offset = recordQueueOffset(bytes, at);
       const key = keyName === null ? 0 : keyOf(bytes, at, keyName);
@@ -230,17 +228,12 @@ export class QueueDispatcher {
         if (!plan.add(part, offset, key, queue.earlierAttempts(bytes, at) + 1, bytes, at)) return offset;
         queue.useRoom(recordTotalSize(bytes, at));
       } else {
-        const isSetAside = queue.selections === null && queue.setAside?.noteWaiting(bytes, at) === true;
-        if (queue.order === Order.QUEUE && !isSetAside) return offset;
+        if (queue.order === Order.QUEUE) return offset;
         const hasRoom =
-          key !== 0 && hasCursors
-            ? this.#defer(part, key, offset)
-            : this.#passOver(plan, part, key, bytes, at, isSetAside);
+          key !== 0 && hasCursors ? this.#defer(part, key, offset) : this.#passOver(part, key, bytes, at);
         if (!hasRoom) {
-          round.results.crowded ||= !isSetAside;
-          if (!isSetAside || queue.setAside?.isInTheWay(offset) !== true) return offset;
-          round.results.skipped = queue.setAside.marks.hasSkipped = true;
-          continue;
+          round.results.crowded = true;
+          return offset;
         }
       }
       if (key !== 0 && queue.order === Order.KEY) this.#busyKeys.add(key);
@@ -258,9 +251,7 @@ export class QueueDispatcher {
     if (leased?.cursors.get(key) !== undefined && !part.finishedKeys.has(key)) return false;
     if (order !== Order.KEY) return true;
     if (this.#queue.rowsOf(key) !== undefined) return false;
-    return part.runLength(key) > 0
-      ? part.mayContinue(key) && this.#queue.mayBeginRun(key)
-      : !this.#busyKeys.has(key);
+    return part.runLength(key) > 0 ? part.mayContinue(key) : !this.#busyKeys.has(key);
   }
 
   /**
@@ -288,7 +279,6 @@ export class QueueDispatcher {
     const exists =
       this.#deferredTags.has(id) || (cursors?.get(id) !== undefined && !part.finishedKeys.has(id));
     if (exists) this.#deferToTag(part, name, recordQueueOffset(bytes, at));
-    if (exists && this.#queue.selections === null) this.#queue.setAside?.noteWaiting(bytes, at);
     return exists;
   }
 
@@ -298,30 +288,13 @@ export class QueueDispatcher {
   }
 
   /** Leaves a message to a later receive, in a row or at a new cursor of its tag. Returns false if there is no room. */
-  #passOver(
-    plan: ReceivePlan,
-    part: PlannedQueue,
-    key: number,
-    bytes: Buffer,
-    at: number,
-    isSetAside: boolean,
-  ): boolean {
+  #passOver(part: PlannedQueue, key: number, bytes: Buffer, at: number): boolean {
     const queue = this.#queue;
     if (queue.isCrowded) return false;
-    if (isSetAside) queue.setAside?.marks.offsets.add(recordQueueOffset(bytes, at));
-    const beginsCursor = queue.takesTagCursor(key !== 0);
+    const offset = recordQueueOffset(bytes, at);
+    if (queue.takesTagCursor(key !== 0)) this.#deferToTag(part, tagCursorOf(bytes, at), offset);
+    else part.passOver(offset, key);
     queue.useRoom(0);
-    if (beginsCursor) {
-      this.#deferToTag(part, tagCursorOf(bytes, at), recordQueueOffset(bytes, at));
-      return true;
-    }
-    plan.passOver(
-      part,
-      recordQueueOffset(bytes, at),
-      key,
-      queue.round.inputs.hasKeyCursors || part.retry ? null : bytes,
-      at,
-    );
     return true;
   }
 }

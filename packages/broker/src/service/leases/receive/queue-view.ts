@@ -1,7 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { shapeKeeper } from '@ledgermq/platform/internal';
 import { readRecord, recordQueueOffset, retryTopicOf, SystemTopic } from '@ledgermq/protocol';
-import { supports } from '../../../machine/cluster-version.ts';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import { purgedEnd } from '../../../machine/purge.ts';
 import { endOf, isSameSelection, type Selection } from '../../../machine/tables/leases/filter-backlogs.ts';
@@ -24,11 +23,6 @@ const NO_BACKLOGS = [] as const;
  * their predecessor in a run. The limit exists because each round goes through all such rows.
  */
 export const WAITING_ROWS_MAX = 10_000;
-/**
- * The room in the lease table that set-aside messages leave to others below cluster version 7, and the rows
- * that they get in a queue once the room is that scarce.
- */
-const RESERVE = { room: 100_000, rows: 512 };
 const ONE_MESSAGE: ReadLimits = { countMax: 1, bytesMax: 0, filter: null };
 /** The number of rows from which messages for other members wait at the cursors of their tags, if they can. */
 const TAG_CURSORS_FROM = 256;
@@ -66,7 +60,7 @@ export class QueueView {
   readonly topicKey: number | null;
   /** The marks of the messages for absent filters. Null unless a filter of the group is set aside. */
   readonly setAside: SetAside | null;
-  /** The evaluator of backlogs. Null if set-aside messages do not go to backlogs. */
+  /** The evaluator of backlogs. Null for a retry topic, and for a subscription without filters. */
   readonly selections: Selections | null;
   /** The planner of this queue's backlogs. Null unless the queue has backlogs, or may have messages that belong in one. */
   readonly mover: BacklogMover | null = null;
@@ -89,7 +83,7 @@ export class QueueView {
     this.holdsRetries = topic === retryTopicOf(group);
     this.topicKey = topic === round.inputs.topic ? null : hashOf(round.inputs.topic);
     const { wanted } = round.inputs.subscription;
-    this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this, wanted);
+    this.setAside = wanted === null || this.holdsRetries ? null : new SetAside(this);
     this.selections = this.holdsRetries ? null : round.inputs.subscription.setAside.selections;
     if (
       this.selections !== null &&
@@ -105,25 +99,19 @@ export class QueueView {
       leased.awaitedFrom = this.selections.awaitedFrom;
       round.inputs.subscription.noteBacklogs(identity, leased.backlogs.all);
     }
-    // Below version 4 a row cannot say that it has only inherited its order, which would then never end.
-    const inFlight =
-      round.inputs.hasKeyCursors && !this.holdsRetries
-        ? leased && orderOfRows(leased, round.inputs.order)
-        : undefined;
+    const inFlight = this.holdsRetries ? undefined : leased && orderOfRows(leased, round.inputs.order);
     this.order = this.topicKey === null ? Math.max(round.inputs.order, inFlight ?? Order.NONE) : Order.NONE;
     this.#size = leased?.size ?? 0;
   }
 
   /** Whether the queue has so many rows that no further waiting row may be added; see `WAITING_ROWS_MAX`. */
   get isCrowded(): boolean {
-    const isScarce =
-      this.setAside !== null && this.selections === null && this.round.budget.room < RESERVE.room;
-    return this.waitingSize >= (isScarce ? RESERVE.rows : WAITING_ROWS_MAX);
+    return this.waitingSize >= WAITING_ROWS_MAX;
   }
 
-  /** The rows and cursors that count towards `WAITING_ROWS_MAX`. Set-aside retries do so only below cluster version 7. */
+  /** The rows and cursors that count towards `WAITING_ROWS_MAX`. The rows of set-aside messages do not. */
   get waitingSize(): number {
-    return this.#size - (this.selections === null ? 0 : (this.setAside?.marks.offsets.size ?? 0));
+    return this.#size - (this.setAside?.marks.offsets.size ?? 0);
   }
 
   /** The offset from which messages would overtake those that backlogs have for this receive. Infinity without an order. */
@@ -184,27 +172,14 @@ export class QueueView {
     return this.#rowsByKey.get(key);
   }
 
-  /**
-   * Whether a run of this key may begin. Below cluster version 7 the lease table acknowledges a run from the
-   * first row of its key, so no run may begin behind a row that is set aside.
-   */
-  mayBeginRun(key: number): boolean {
-    return (
-      this.setAside === null ||
-      this.selections !== null ||
-      this.order !== Order.KEY ||
-      this.leased?.rows.offsetsOf(key) === undefined
-    );
-  }
-
   /** Whether a message for another member may begin a cursor of its tag. Such a cursor does not keep the order of keys among tags. */
   takesTagCursor(hasKey: boolean): boolean {
-    const { subscription, replica } = this.round.inputs;
+    const { subscription } = this.round.inputs;
     if (this.#size < TAG_CURSORS_FROM || this.isCrowded || this.holdsRetries || this.room() <= 1)
       return false;
     if (this.order === Order.QUEUE) return false;
     const mayKeepOrder = this.order !== Order.NONE || subscription.hadOrder || this.hasKeyCursors;
-    return subscription.isByTags && !(hasKey && mayKeepOrder) && supports(replica, 'absentFilters');
+    return subscription.isByTags && !(hasKey && mayKeepOrder);
   }
 
   get hasKeyCursors(): boolean {
@@ -252,10 +227,10 @@ export class QueueView {
 
   /** An empty plan for this queue. `from` is the next offset to look at. */
   newPart({ rules }: ReceivePlan, from: number): PlannedQueue {
-    const { replica, hasKeyCursors, order } = this.round.inputs;
+    const { replica, order } = this.round.inputs;
     const { topic, queueId } = this.groupQueue;
     const retry = this.topicKey !== null;
-    const hasRuns = hasKeyCursors && this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
+    const hasRuns = this.order === Order.KEY && !this.holdsRetries && !this.isCrowded;
     // Only a consumer that has asked for the order of the queue works through a response in sequence.
     const isSingle =
       this.order === Order.QUEUE && (rules.order !== 'queue' || (this.leased?.cursors.size ?? 0) > 0);

@@ -39,9 +39,9 @@ export function endangeredIn(
     message !== undefined && recordPhysicalOffset(message.records, message.at) < safeFrom;
   for (const plan of plans) {
     for (const queue of plan.queues) {
-      if (!queue.messages.some(isOld) && !isOld(queue.passedOver[0])) continue;
+      if (!queue.messages.some(isOld)) continue;
       const copies = tables.leases.of(group, queue.topic, queue.queueId)?.copies;
-      const messages = [...queue.messages, ...queue.passedOver].filter(
+      const messages = queue.messages.filter(
         (message) => isOld(message) && copies?.has(message.offset) !== true,
       );
       if (messages.length > 0) found.push({ queue, messages });

@@ -3,7 +3,6 @@ import { recordTotalSize } from '@ledgermq/protocol';
 import { abbreviated } from '../../../machine/tables/leases/backlog-digests.ts';
 import type { FilterBacklog } from '../../../machine/tables/leases/filter-backlogs.ts';
 import { CursorKind, cursorIdOf, type CursorName } from '../../../machine/tables/leases/key-cursors.ts';
-import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import type { TakenQueue } from '../../../machine/tables/leases/taken-queue.ts';
 import type { MessageFilter } from '../../../replica/group-port.ts';
 import type { LeasedMessage, LeaseOrder } from '../lease-requests.ts';
@@ -65,8 +64,6 @@ export class PlannedQueue {
   readonly finishedKeys: Set<number> = new Set();
   /** The messages for the receive. The messages of one key are in the order of their offsets. */
   readonly messages: PlannedMessage[] = [];
-  /** The messages that get a row without being delivered, and that retention must keep. */
-  readonly passedOver: LeasedMessage[] = [];
   #kept: KeptMessages | null = null;
   readonly #backlogs: readonly FilterBacklog[];
   readonly #backlogRevision: number;
@@ -131,6 +128,11 @@ export class PlannedQueue {
     this.#sizes.push(size);
   }
 
+  /** Gives a message a row in which it waits for a later receive. */
+  passOver(offset: number, key: number): void {
+    this.addRow(offset, key, 0, 0);
+  }
+
   /** Adds a message to the cursor of its key or tag. */
   defer(name: CursorName, offset: number): void {
     const id = cursorIdOf(name);
@@ -152,16 +154,12 @@ export class PlannedQueue {
     });
   }
 
-  /**
-   * This queue's part of a `takeLeases` command.
-   *
-   * @param hasKeyCursors false leaves out the fields of cluster version 4
-   */
-  toCommand(hasKeyCursors: boolean): TakenQueue {
+  /** This queue's part of a `takeLeases` command. */
+  toCommand(): TakenQueue {
     const { topic, topicIncarnation, queueId, to, offsets, resumed } = this;
     const keys = this.#keys.some((key) => key !== 0) ? this.#keys : [];
     const deferred = [...this.#deferred.values()];
-    const common = {
+    return {
       topic,
       topicIncarnation,
       queueId,
@@ -174,10 +172,10 @@ export class PlannedQueue {
       deferred,
       kept: this.#kept?.toBacklogs().map((one) => abbreviated(one, this.#backlogs)) ?? [],
       backlogRevision: this.#backlogRevision,
+      sizes: this.#sizes,
+      order: this.#askedOrder,
+      runs: this.hasRuns,
     };
-    return hasKeyCursors
-      ? { ...common, sizes: this.#sizes, order: this.#askedOrder, runs: this.hasRuns }
-      : { ...common, sizes: [], order: Order.UNSTATED, runs: false };
   }
 }
 
@@ -272,14 +270,6 @@ export class ReceivePlan {
     resumed.offsets.push(offset);
     resumed.sizes.push(message.size);
     return true;
-  }
-
-  /**
-   * Gives a message a row in which it waits for a later receive. `records` is null unless retention must keep the message.
-   */
-  passOver(queue: PlannedQueue, offset: number, key: number, records: Buffer | null, at: number): void {
-    queue.addRow(offset, key, 0, 0);
-    if (records !== null) queue.passedOver.push(new PlannedMessage(queue, offset, key, 0, 0, records, at));
   }
 
   #fit(queue: PlannedQueue, message: PlannedMessage): boolean {

@@ -1,5 +1,4 @@
 import { priorityFactorOf } from '@ledgermq/protocol/internal';
-import { supports } from '../../../machine/cluster-version.ts';
 import { Order } from '../../../machine/tables/leases/lease-rows.ts';
 import { leaseByteRoom } from '../../common/held-bytes.ts';
 import { quotaOwnerOf } from '../../common/quota-owner.ts';
@@ -100,7 +99,6 @@ export class ReceivePlanner {
       hold: order === Order.NONE ? null : this.#parts.keyHolds.of(group, topic),
       turn: (this.#turn += 1),
       allowance: this.#parts.deliveryLimits.allowance(group, topic),
-      hasKeyCursors: supports(replica, 'keyCursors'),
       now: replica.timers.now(),
       exhausted: (groupQueue, offset, lease) =>
         letters.burySoon({ ...groupQueue, offset, lease }, EXPIRED, quotaOwnerOf(caller), () =>
@@ -163,10 +161,7 @@ export class ReceivePlanner {
     // Only a receive gets past messages that no member wants, and a hold or a key may wait for that.
     const isAwaited = trial.inputs.hold !== null || trial.inputs.subscription.wanted !== null;
     const mustPass = (isAwaited || watch.standby) && plan.queues.length > 0;
-    const available =
-      plan.count + trial.results.discarded.size + trial.results.passedOver.length > 0 ||
-      trial.budget.spent ||
-      mustPass;
+    const available = plan.count + trial.results.discarded.size > 0 || trial.budget.spent || mustPass;
     round.trials.set(key, available);
     return available;
   }
@@ -226,7 +221,6 @@ export class ReceivePlanner {
       ),
       bytesMax: Math.max(1, bytesMax),
       attemptsMax,
-      sharedAttempts: supports(this.#context.replica, 'lastAttemptAlone') ? attemptsMax + 1 : 0,
       order: request.order,
       runMax: Math.min(request.runMax ?? 1, leaseRequestLimits.runMax),
       filter,

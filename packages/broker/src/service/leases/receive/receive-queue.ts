@@ -21,7 +21,6 @@ import { copyLeased, endangeredIn, storeCopies, type Copies } from './receive-co
 import type { ReceivePlan } from './receive-plan.ts';
 import { ReceivePlanner, type PlannerParts } from './receive-planner.ts';
 import { accessFault } from './receive-rules.ts';
-import { passOverCommands } from './set-aside.ts';
 import { AVAILABLE, AVAILABLE_ON_STANDBY, FIRST_ROUND_MS_MAX, NOTHING, type Waiter } from './waiter.ts';
 
 /**
@@ -104,7 +103,6 @@ export class ReceiveQueue {
   /** Whether the previous round has chosen messages. */
   #hasDispatched = false;
   #toldOfCrowd = false;
-  #toldOfSkip = false;
   #limit: string | null = null;
 
   constructor(context: ServiceContext, parts: ReceiveQueueParts, group: string, topic: string) {
@@ -277,7 +275,7 @@ export class ReceiveQueue {
       else if (leftMs > 0) this.#wakeIn(Math.ceil(leftMs));
       else if (!round.results.cold && !round.budget.spent) this.#end(waiter);
     }
-    this.#propose(plans, round.inputs.hasKeyCursors);
+    this.#propose(plans);
     for (const move of round.results.moves) this.#proposeMove(move);
     if (round.budget.spent && plans.size === 0) this.#wakeIn(1);
     this.#wakeIn(Math.max(1, round.results.nextVisibleAt - round.inputs.now));
@@ -319,12 +317,11 @@ export class ReceiveQueue {
 
   /** Acts on what a round has found besides messages. */
   #tidy({ inputs: { allowance }, results }: DispatchRound): void {
-    const { discarded, passedOver, crowded, skipped } = results;
+    const { discarded, crowded } = results;
     const { replica, logger } = this.#context;
     const commands: Command[] = Array.from(discarded, ([groupQueue, rows]) =>
-      discardCommand(replica, groupQueue, rows),
+      discardCommand(groupQueue, rows),
     );
-    for (const part of passedOver) commands.push(...passOverCommands(replica, this.group, part));
     if (allowance !== null && allowance.expired.length > 0)
       commands.push({
         type: 'settleLeases',
@@ -342,10 +339,7 @@ export class ReceiveQueue {
     const fields = { group: this.group, topic: this.topic, waitingRowsMax: WAITING_ROWS_MAX };
     if (crowded && !this.#toldOfCrowd)
       logger.warn('so many messages were passed over that later ones have to wait too', fields);
-    if (skipped && !this.#toldOfSkip)
-      logger.warn('so many messages wait for a filter without members that further ones are skipped', fields);
     this.#toldOfCrowd ||= crowded;
-    this.#toldOfSkip ||= skipped;
   }
 
   /** Whether a receive can be given messages now. If not, another round follows when it can. */
@@ -369,7 +363,7 @@ export class ReceiveQueue {
     return !waiter.paused;
   }
 
-  #propose(plans: ReadonlyMap<Waiter, ReceivePlan>, hasKeyCursors: boolean): void {
+  #propose(plans: ReadonlyMap<Waiter, ReceivePlan>): void {
     const { group } = this;
     const bytes = [...plans.values()].reduce((sum, plan) => sum + plan.bytes, 0);
     if (plans.size === 0) return;
@@ -381,35 +375,26 @@ export class ReceiveQueue {
     const groupIncarnation = this.#context.replica.groups.incarnationOf(group) ?? 0;
     for (const waiter of plans.keys()) this.#proposed.add(waiter);
     if (endangered.length === 0) {
-      this.#proposePlans(plans, groupIncarnation, hasKeyCursors);
+      this.#proposePlans(plans, groupIncarnation);
       return;
     }
     perform<Copies | NotDone>(storeCopies(this.#context, group, endangered), (copies) => {
       if (copies.type === 'copies') {
         for (const [waiter, plan] of plans) if (waiter.orphaned) this.#finish(waiter, plan, null);
-        this.#proposePlans(
-          new Map([...plans].filter(([waiter]) => !waiter.orphaned)),
-          groupIncarnation,
-          hasKeyCursors,
-        );
+        this.#proposePlans(new Map([...plans].filter(([waiter]) => !waiter.orphaned)), groupIncarnation);
         for (const command of copies.commands) this.#context.replica.proposer.propose(command);
       } else for (const [waiter, plan] of plans) this.#finish(waiter, plan, copies);
     });
   }
 
-  #proposePlans(
-    plans: ReadonlyMap<Waiter, ReceivePlan>,
-    groupIncarnation: number,
-    hasKeyCursors: boolean,
-  ): void {
+  #proposePlans(plans: ReadonlyMap<Waiter, ReceivePlan>, groupIncarnation: number): void {
     const { proposer, timers } = this.#context.replica;
     const { group } = this;
     const now = this.#context.clock.monotonic();
     const time = timers.stamp();
     for (const [waiter, plan] of plans) {
       const { owner, invisibleMs, confirms = false } = waiter.request;
-      const queues = plan.queues.map((part) => part.toCommand(hasKeyCursors));
-      const counting = hasKeyCursors ? { excused: confirms || !plan.suspect } : {};
+      const queues = plan.queues.map((part) => part.toCommand());
       plan.waitedMs = Math.floor(now - waiter.caller.arrivedAt);
       if (owner !== null) this.#parts.owners.heard(group, owner, waiter.caller);
       const attemptKey = plan.count > 0 ? waiter.attemptKey : '';
@@ -418,7 +403,7 @@ export class ReceiveQueue {
         {
           type: 'takeLeases',
           ...holder,
-          ...counting,
+          excused: confirms || !plan.suspect,
           ...(plan.limit && { limit: plan.limit }),
           time,
           visibleAt: time + invisibleMs,

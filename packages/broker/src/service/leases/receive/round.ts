@@ -7,7 +7,6 @@ import type { Allowance } from '../limits/delivery-limits.ts';
 import type { LapsedLeases } from '../settle/lapsed-leases.ts';
 import type { GroupSubscription } from '../subscriptions/group-subscription.ts';
 import type { PlannedMove } from './backlog-mover.ts';
-import type { PlannedQueue } from './receive-plan.ts';
 import type { ReceiveReader } from './receive-reader.ts';
 
 /** The messages and bytes that one round reads at most, which takes a few milliseconds. */
@@ -38,8 +37,6 @@ export interface RoundInputs {
   readonly hold: KeyHold | null;
   /** What the group's concurrency and rate allow at the start of the round. Null if the group has no limits in the topic. */
   readonly allowance: Allowance | null;
-  /** Whether the cluster version allows cursors, runs and uncounted attempts. */
-  readonly hasKeyCursors: boolean;
   /** The start of the round by the group clock, ms. */
   readonly now: number;
   /** The number of this round in its `ReceiveQueue`, by which the queues take turns at being first. */
@@ -118,10 +115,6 @@ export class RoundResults {
   limit: string | null = null;
   /** Whether `WAITING_ROWS_MAX` has held back messages. That passes by itself, so no receive is refused. */
   crowded = false;
-  /** Whether a message for an absent filter was skipped at `WAITING_ROWS_MAX`, which happens only below cluster version 7. */
-  skipped = false;
-  /** Set-aside messages that have to leave their cursors; see `passOverCommands`. */
-  readonly passedOver: PlannedQueue[] = [];
   /** Changes of filter backlogs, at most one for each queue. They are proposed after the receives. */
   readonly moves: PlannedMove[] = [];
   /** The rows to remove without a delivery, by queue. */

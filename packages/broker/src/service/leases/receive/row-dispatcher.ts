@@ -117,7 +117,7 @@ export class RowDispatcher {
     const queue = this.#queue;
     const rows = this.#rows;
     const offset = rows.offset(slot);
-    // A master may have ended between the two `passOverCommands`.
+    // Releases before 0.5.0 have stored rows with the lease id 0 and one attempt, whose messages were never delivered.
     const attempts = rows.lease(slot) === 0 ? 0 : rows.attempts(slot);
     if (queue.isLeft(plan, offset)) return 'waits';
     const record = this.#queue.readRow(slot);
@@ -186,8 +186,7 @@ export class RowDispatcher {
     return (
       part.mayContinue(key) &&
       rows.attempts(slot) === 0 &&
-      (queue.selections === null ? rows.offsetsOf(key) : queue.rowsOf(key))?.[part.runLength(key)] ===
-        rows.offset(slot)
+      queue.rowsOf(key)?.[part.runLength(key)] === rows.offset(slot)
     );
   }
 

@@ -137,7 +137,7 @@ export class LeasedLetters {
     const queue = replica.tables.leases.of(group, topic, queueId);
     const slot = queue?.rows.find(offset) ?? -1;
     if (slot < 0 || queue?.rows.hasSucceeded(slot) !== true) return UNCHANGED;
-    const command = discardCommand(replica, queue, { offsets: [offset], leases: [lease] });
+    const command = discardCommand(queue, { offsets: [offset], leases: [lease] });
     const outcome = yield* waitFor<CommandOutcome>((done) => replica.proposer.propose(command, done));
     return outcome.type === 'applied' ? UNCHANGED : notDone(outcome);
   }

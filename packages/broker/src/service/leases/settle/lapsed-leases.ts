@@ -1,7 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { supports } from '../../../machine/cluster-version.ts';
 import type { LeasedQueue } from '../../../machine/tables/leases/leased-queue.ts';
-import type { GroupPort } from '../../../replica/group-port.ts';
 
 /**
  * The lapsed leases that are remembered at most. Beyond that the oldest are forgotten, and their
@@ -18,14 +16,9 @@ const LEASES_MAX = 50_000;
  * leases too.
  */
 export class LapsedLeases {
-  readonly #replica: GroupPort;
   readonly #queueIds = new WeakMap<LeasedQueue, number>();
   readonly #leases = new LRUCache<string, true>({ maxSize: LEASES_MAX, sizeCalculation: () => 1 });
   #lastQueueId = 0;
-
-  constructor(replica: GroupPort) {
-    this.#replica = replica;
-  }
 
   /**
    * Remembers the lease of a message that is about to be dispatched again. A message that follows another in
@@ -42,7 +35,7 @@ export class LapsedLeases {
   has(queue: LeasedQueue, slot: number, lease: number, now: number): boolean {
     const { rows } = queue;
     if ((rows.lease(slot) === lease && rows.isInFlight(slot, now)) || rows.hasSucceeded(slot)) return false;
-    return supports(this.#replica, 'lateSuccess') && this.#leases.has(this.#keyOf(queue, slot, lease));
+    return this.#leases.has(this.#keyOf(queue, slot, lease));
   }
 
   #keyOf(queue: LeasedQueue, slot: number, lease: number): string {

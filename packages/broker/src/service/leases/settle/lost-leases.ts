@@ -1,4 +1,3 @@
-import { Since } from '../../../machine/cluster-version.ts';
 import type { CommandOf } from '../../../machine/command.ts';
 import { isPurgedAt } from '../../../machine/purge.ts';
 import { LeaseEnding, type SettledQueue } from '../../../machine/tables/leases/lease-table.ts';
@@ -60,12 +59,15 @@ export class LostLeases implements Duty {
 
 /** The command that removes these rows and no others, even if they are part of a run. */
 export function discardCommand(
-  { clusterVersion }: GroupPort,
   { group, topic, queueId }: GroupQueue,
   { offsets, leases }: Pick<SettledQueue, 'offsets' | 'leases'>,
 ): CommandOf<'settleLeases'> {
-  const ending = clusterVersion >= Since.keyCursors ? LeaseEnding.DISCARD : LeaseEnding.ACKNOWLEDGE;
-  const lists = { offsets, leases, endings: offsets.map(() => ending), delays: offsets.map(() => 0) };
+  const lists = {
+    offsets,
+    leases,
+    endings: offsets.map(() => LeaseEnding.DISCARD),
+    delays: offsets.map(() => 0),
+  };
   return { type: 'settleLeases', group, queues: [{ topic, queueId, ...lists }], time: 0 };
 }
 
@@ -79,7 +81,7 @@ export function removeLost(
 ): void {
   const { replica } = context;
   const groupQueue = { group, topic, queueId };
-  replica.proposer.propose(discardCommand(replica, groupQueue, { offsets, leases }), (outcome) => {
+  replica.proposer.propose(discardCommand(groupQueue, { offsets, leases }), (outcome) => {
     const lost = offsets.filter((offset) => !isPurgedAt(replica.tables, groupQueue, offset));
     const [firstOffset] = lost;
     if (outcome.type === 'applied' && outcome.changed && firstOffset !== undefined)

@@ -91,7 +91,7 @@ function performStep(
   const queue = replica.tables.leases.of(group, topic, queueId);
   const slot = queue?.rows.find(offset) ?? -1;
   if (slot >= 0 && queue?.rows.hasSucceeded(slot) === true && queue.rows.lease(slot) === lease) {
-    const discard = discardCommand(replica, queue, { offsets: [offset], leases: [lease] });
+    const discard = discardCommand(queue, { offsets: [offset], leases: [lease] });
     replica.proposer.propose(discard, () => settle('done'));
     return;
   }

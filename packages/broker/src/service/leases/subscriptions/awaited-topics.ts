@@ -1,4 +1,3 @@
-import { supports } from '../../../machine/cluster-version.ts';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import { pairKey } from '../../../machine/table.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
@@ -47,7 +46,7 @@ export class AwaitedTopics {
    */
   admits(group: string, topic: string, characters: number): boolean {
     const { replica } = this.#context;
-    if (topic.length > machineLimits.nameBytesMax || !supports(replica, 'groupTopics')) return false;
+    if (topic.length > machineLimits.nameBytesMax) return false;
     const hasRoom = this.#all.size < AWAITED_TOPICS_MAX || this.#all.has(pairKey(group, topic));
     const charactersMax = machineLimits.subscriptionCharactersMax / 2;
     if (hasRoom && characters < charactersMax) return true;

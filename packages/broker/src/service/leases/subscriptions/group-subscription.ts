@@ -22,10 +22,7 @@ const LEFT_MAX = 250_000;
 
 /** What the master has found out about set-aside messages. It lasts until a filter begins, ends, returns or is set aside. */
 export interface SetAsideState {
-  /**
-   * The evaluator of backlogs. Null for a subscription without filters, and below cluster version 7, where
-   * set-aside messages have rows.
-   */
+  /** The evaluator of backlogs. Null for a subscription without filters. */
   readonly selections: Selections | null;
   /** The marks of each queue, by `Queue.identity`. */
   readonly marks: Map<number, SetAsideMarks>;

@@ -1,6 +1,5 @@
 import { ExpressionType, SUBSCRIBE_ALL } from '@ledgermq/protocol';
 import { filterWaitMsOf, reserveTimeMs, type ToldFilter } from '@ledgermq/protocol/internal';
-import { supports } from '../../../machine/cluster-version.ts';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import { pairKey } from '../../../machine/table.ts';
 import { firstOf } from '../../../machine/tables/leases/filter-backlogs.ts';
@@ -332,26 +331,22 @@ export class Subscriptions implements Duty {
 
   /** The filters that count towards `INTERESTS_MAX`: all but the one that `#makeRoom` adds. */
   #counted({ filters }: SubscriptionState): readonly GroupFilter[] {
-    if (!supports(this.#context.replica, 'filterBacklogs')) return filters;
     return filters.filter((one) => hasMembers(one) || !isSameFilter(one, FORGOTTEN_FILTERS));
   }
 
-  /** Ends a filter without members. From cluster version 7 on, a filter for all messages is set aside in its place, so none is skipped. */
+  /** Ends a filter without members. A filter for all messages is set aside in its place, so none is skipped. */
   #makeRoom(subscription: SubscriptionState): void {
     const { replica } = this.#context;
     const absent = this.#counted(subscription).filter((one) => !hasMembers(one));
-    const keepsMessages = supports(replica, 'filterBacklogs');
-    const oldest = (keepsMessages ? absent.find(({ isSetAside }) => isSetAside) : undefined) ?? absent[0];
+    const oldest = absent.find(({ isSetAside }) => isSetAside) ?? absent[0];
     if (oldest === undefined) return;
     this.#end(subscription, oldest, 'the subscription is full');
-    if (keepsMessages) {
-      const known = subscription.filters.find((one) => isSameFilter(one, FORGOTTEN_FILTERS));
-      const successor = known ?? this.#add(subscription, FORGOTTEN_FILTERS);
-      if (known === undefined) this.#noteBeginning(subscription, successor);
-      const absentSince = this.#ago(filterWaitMsOf(replica.groups.get(subscription.group)?.attributes ?? {}));
-      if (known === undefined || known.isSetAside) Object.assign(successor, { absentSince, isMissed: true });
-      successor.isWithdrawn = false;
-    }
+    const known = subscription.filters.find((one) => isSameFilter(one, FORGOTTEN_FILTERS));
+    const successor = known ?? this.#add(subscription, FORGOTTEN_FILTERS);
+    if (known === undefined) this.#noteBeginning(subscription, successor);
+    const absentSince = this.#ago(filterWaitMsOf(replica.groups.get(subscription.group)?.attributes ?? {}));
+    if (known === undefined || known.isSetAside) Object.assign(successor, { absentSince, isMissed: true });
+    successor.isWithdrawn = false;
     this.#changed(subscription);
   }
 
@@ -389,8 +384,7 @@ export class Subscriptions implements Duty {
    * groups, so nothing is skipped until those have told their filters.
    */
   #begin(subscription: SubscriptionState): void {
-    if (!supports(this.#context.replica, 'absentFilters') || this.#parts.otherGroups.names().length === 0)
-      return;
+    if (this.#parts.otherGroups.names().length === 0) return;
     Object.assign(subscription, { isNew: true, hasAsked: false });
     this.#add(subscription, UNKNOWN_FILTERS);
     this.#ask(subscription);
@@ -406,7 +400,7 @@ export class Subscriptions implements Duty {
     if (this.#asking.size >= QUESTIONS_MAX) this.#toAsk.add(subscription);
     if (this.#asking.has(subscription) || this.#asking.size >= QUESTIONS_MAX) return;
     this.#asking.add(subscription);
-    const question = { topic, epoch: 0, group: null, isMoving: true, filtersOf: group, hasFilters };
+    const question = { topic, epoch: 0, group: null, filtersOf: group, hasFilters };
     askAll(otherGroups, otherGroups.names(), question)
       .finally(() => {
         this.#asking.delete(subscription);
@@ -435,10 +429,7 @@ export class Subscriptions implements Duty {
       silent.length === 0 && writable.length > 0 && writable.every((one) => (one.filters?.length ?? 0) > 0);
     const unknown = filters.find(isUnknown);
     if (unknown === undefined || this.#all.get(pairKey(group, topic)) !== subscription) return;
-    // A master of release 0.3.0 tells only whether the group consumes there.
-    unknown.isWithdrawn =
-      silent.length === 0 &&
-      all.every((one) => one.filters !== undefined || one.consumers?.includes(group) !== true);
+    unknown.isWithdrawn = silent.length === 0;
     for (const { missedMs, ...told } of all.flatMap((one) => one.filters ?? [])) {
       if (
         this.#counted(subscription).length > INTERESTS_MAX ||
@@ -501,7 +492,7 @@ export class Subscriptions implements Duty {
     const hasOffsets = replica.offsets.queueCount(group, topic) > 0;
     subscription.isNew &&= isAttended && !hasOffsets;
     const isAwaited = this.startOf(group, topic) !== undefined;
-    const keepsAbsent = (hasOffsets || subscription.isNew || isAwaited) && supports(replica, 'absentFilters');
+    const keepsAbsent = hasOffsets || subscription.isNew || isAwaited;
     for (const one of filters) {
       const { absentSince, isMissed } = one;
       reviewAbsence(one, isAttended ? null : subscription.leftAt, now, waitMs);
@@ -515,16 +506,16 @@ export class Subscriptions implements Duty {
     subscription.filters = kept;
     if (kept.length === 0) this.#awaited.delete(group, topic);
     subscription.isStored &&= kept.length === filters.length;
-    const hasBacklogs = kept.length > 0 && supports(replica, 'filterBacklogs');
     const { setAside } = subscription.current;
     const keepsMarks =
-      hasBacklogs === (setAside.selections !== null) &&
       kept.length === reviewed.length &&
       reviewed.every(({ one, isSetAside }, at) => one === kept[at] && one.isSetAside === isSetAside);
     if (keepsMarks && reviewed.every(({ one, isPresent }) => hasMembers(one) === isPresent)) return;
     if (!keepsMarks) this.#forgetMarks(subscription);
     const selections =
-      hasBacklogs && !keepsMarks ? new Selections([...kept], this.#parts.filters, setAside.selections) : null;
+      kept.length > 0 && !keepsMarks
+        ? new Selections([...kept], this.#parts.filters, setAside.selections)
+        : null;
     subscription.current = new GroupSubscription(
       [...kept],
       keepsMarks ? setAside : newSetAsideState(selections),
@@ -555,8 +546,7 @@ export class Subscriptions implements Duty {
     this.#review(subscription);
     this.#size -= subscription.size;
     this.#size += subscription.size = sizeOfSubscription(this.#rowOf(subscription, Infinity));
-    subscription.isStored = supports(replica, 'subscriptions');
-    if (!subscription.isStored) return;
+    subscription.isStored = true;
     replica.proposer.propose(
       { type: 'putSubscription', ...this.#rowOf(subscription, STORED_MEMBERS_MAX) },
       ({ type }) => {
@@ -567,11 +557,10 @@ export class Subscriptions implements Duty {
 
   #rowOf({ group, topic, filters }: SubscriptionState, membersMax: number): StoredSubscription {
     const startsAt = this.startOf(group, topic);
-    const omitted = supports(this.#context.replica, 'filterWait') ? {} : { absentSince: 0, isMissed: false };
     return {
       group,
       topic,
-      interests: filters.map((one) => ({ ...storedForm(one, membersMax), ...omitted })),
+      interests: filters.map((one) => storedForm(one, membersMax)),
       ...(startsAt !== undefined && { startsAt }),
     };
   }

@@ -1,6 +1,5 @@
 import { decodeProperties, MessageProperty, readRecord, SysFlag, SystemTopic } from '@ledgermq/protocol';
 import type { RecordSpec } from '@ledgermq/protocol';
-import { supports } from '../../../machine/cluster-version.ts';
 import { isDeduplicationDisabled } from '../../../machine/retries/deduplicated-topics.ts';
 import { fateOf } from '../../../machine/tables/transaction-fate.ts';
 import type { GroupPort } from '../../../replica/group-port.ts';
@@ -37,9 +36,6 @@ export function judgeFirstCopy(replica: GroupPort, spec: RecordSpec, address: nu
     // Only a response tells how to recall a message. If the key stands for one send, this is a late attempt of it.
     return !isVouchedFor(spec) && replica.timers.wasRecalled(recallKeyOf(address)) ? VOID : COUNTS;
   }
-  // Without receipts, a copy that was committed or replaced looks like a cancelled one, and each further attempt would begin
-  // another transaction. A key that stands for one send can be cancelled only by a check, which the state machine knows.
-  if (!supports(replica, 'receipts') && isVouchedFor(spec)) return COUNTS;
   const fate = fateOf(replica.transactions, address);
   if (fate.type === 'undecided') return { type: 'undecided', address: fate.transaction.address };
   return fate.type === 'committed' ? COUNTS : VOID;

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { SysFlag } from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
-import { supports } from '../../../machine/cluster-version.ts';
 import { machineLimits } from '../../../machine/machine-limits.ts';
 import {
   attemptKeyOf,
@@ -56,8 +55,7 @@ export class HeldUpSends {
     const key = attemptKeyOf(bornTimestamp, send);
     const logged = replica.tables.latestAttempts.get(key)?.rank ?? 0;
     // The command precedes the records, so a master that has them also knows the rank.
-    if (rank > logged && supports(replica, 'loggedRetries'))
-      replica.proposer.propose({ type: 'noteAttempt', bornTimestamp, send, rank });
+    if (rank > logged) replica.proposer.propose({ type: 'noteAttempt', bornTimestamp, send, rank });
     let retry = this.#retries.get(key);
     if (Math.max(rank, logged) > (retry?.rank ?? 0)) {
       retry = { bornTimestamp, rank: Math.max(rank, logged), overtaken: 0 };

@@ -11,7 +11,6 @@ import type { Caller } from '../../common/caller.ts';
 import { ClientOrigins, type ClientOrigin } from './client-origins.ts';
 import { SendAttempts, type AttemptEnd, type Deferral } from './send-attempts.ts';
 import type { MessageProposer } from '../../../replica/group-port.ts';
-import { supports } from '../../../machine/cluster-version.ts';
 import { NEVER_STORED, VOUCHED_SENDER, type RecordSender } from '../../../machine/retries/senders.ts';
 import type { SendOutcome, SendSettled, SendsSettled } from '../../../replica/outcome.ts';
 import { isVouchedFor, judgeFirstCopy, waits } from './first-copy.ts';
@@ -106,25 +105,24 @@ export class RetriedSends {
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_SEND) !== 0)
       return new TrackedSend(producerGroup, spec, VOUCHED_SENDER, null);
     if ((sysFlag & SysFlag.UNIQ_KEY_PER_CLIENT) !== 0) {
-      const address = this.#namesClient(producerGroup) ? '' : spec.bornHost.host;
+      const address = namesClient(producerGroup) ? '' : spec.bornHost.host;
       const send = new TrackedSend(producerGroup, spec, senderOfClient(sender, address, properties), null);
       const isAmbiguous = this.#sharedIds.has(producerGroup, caller.user, caller.arrivedAt);
       return isAmbiguous ? asNew(send, NEVER_STORED) : send;
     }
     const { replica } = this.#context;
     const { uniqKey } = completed;
-    const isLogged = supports(replica, 'sendStamps');
     const isRepeated = isOvertaken || caller.repeated === true;
     const stamp = stampOf(caller.requestId ?? null, position, isRepeated);
     if (completed.generated) {
       const client = (sender.producerGroup ^ origin.hostHash) >>> 0;
       sender = { producerGroup: client, storedFrom: ANYWHERE, contentKey: requestKeyOf(spec, stamp) };
-      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, isLogged, caller });
+      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, caller });
     }
     // It gets its own copy or a refusal, so it never waits, and is no evidence for later sends.
     if (isOvertaken) {
       sender = { producerGroup: sender.producerGroup, storedFrom: ANYWHERE };
-      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, isLogged, caller });
+      return new TrackedSend(producerGroup, spec, sender, null, { uniqKey, stamp, caller });
     }
     const attempt = this.#attempts.begin(
       {
@@ -145,7 +143,7 @@ export class RetriedSends {
     const followsFailure = isRepeated || (caller.failedRequests?.length ?? 0) > 0;
     const storedFrom = followsFailure ? ANYWHERE : this.#attempts.storedFrom(attempt);
     if (storedFrom !== null) sender = { ...sender, storedFrom };
-    const request = { uniqKey, stamp: this.#attempts.stampOf(attempt), isLogged, caller };
+    const request = { uniqKey, stamp: this.#attempts.stampOf(attempt), caller };
     return new TrackedSend(producerGroup, spec, sender, attempt, request);
   }
 
@@ -319,19 +317,11 @@ export class RetriedSends {
     return copy.type === 'undecided' ? asSuccessor(send, copy.address) : outcome;
   }
 
-  /**
-   * Whether the send names its client, whose retry may then come from any address, such as that of another proxy. Masters of earlier
-   * versions go by the address, and all masters must compute the same checksum for a send.
-   */
-  #namesClient(producerGroup: string): boolean {
-    return producerGroup.startsWith(GRPC_SENDER_PREFIX) && supports(this.#context.replica, 'namedSenders');
-  }
-
   /** Compares the send with the copy at `address`. Returns null for a retry, and otherwise what to propose instead. */
   #unlessRetry(send: TrackedSend, address: number, claims: CopyClaim[]): TrackedSend | null {
     const { producerGroup, spec, sender, attempt, request } = send;
     const copy = this.#copies.read(address);
-    if (copy === null || (copy.bornHost.host !== spec.bornHost.host && !this.#namesClient(producerGroup)))
+    if (copy === null || (copy.bornHost.host !== spec.bornHost.host && !namesClient(producerGroup)))
       return asNew(send, NEVER_STORED);
     if (request === null)
       return hasSameContent(copy, spec, sender.contentKey !== undefined) ? null : asNew(send, NEVER_STORED);
@@ -395,4 +385,9 @@ function requestKeyOf({ bornTimestamp, bornHost }: RecordSpec, stamp: SendStamp)
   key.writeUInt16LE(bornHost.port, 8);
   key.writeUIntLE(requestOf(stamp), 10, 6);
   return key;
+}
+
+/** Whether the producer group of a send names its client, whose retry may then come from any address, such as that of another proxy. */
+function namesClient(producerGroup: string): boolean {
+  return producerGroup.startsWith(GRPC_SENDER_PREFIX);
 }

@@ -1,5 +1,5 @@
 /**
- * What a later master must know about the request that stored a record, as one number. From cluster version 6 on, the log
+ * What a later master must know about the request that stored a record, as one number. The log
  * keeps it in place of the queue offset, which readers overwrite. 0 for a record without one.
  *
  * Bits 0 to 31 are the client's opaque, and 32 to 43 the position in the batch. The flags below follow.
@@ -7,7 +7,6 @@
 export type SendStamp = number;
 
 const POSITION = 2 ** 32;
-/** A node of 0.3.0 does not pass the client's opaque on. */
 const HAS_OPAQUE = 2 ** 44;
 const REPEATED = 2 ** 45;
 const KEY_REUSED = 2 ** 46;

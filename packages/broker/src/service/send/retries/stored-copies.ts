@@ -2,7 +2,6 @@ import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { readRecord, type MessageRecord, type RecordSpec } from '@ledgermq/protocol';
 import { LRUCache } from 'lru-cache';
-import { supports } from '../../../machine/cluster-version.ts';
 import type { CommandOf } from '../../../machine/command.ts';
 import { variantOf } from '../../../machine/retries/send-deduplication.ts';
 import { NEVER_STORED } from '../../../machine/retries/senders.ts';
@@ -106,8 +105,7 @@ export class StoredCopies {
     if (!verdictOn(evidence).isRetry) return false;
     // Without an opaque, the next request could look the same.
     this.#taken.set(address, opaqueOf(stamp) === null ? '' : name);
-    if (!evidence.isSameRequest && supports(this.#replica, 'loggedRetries'))
-      claims.push({ address, port: bornHost.port, stamp, bornTimestamp });
+    if (!evidence.isSameRequest) claims.push({ address, port: bornHost.port, stamp, bornTimestamp });
     return true;
   }
 
@@ -137,7 +135,7 @@ export class StoredCopies {
     if (attempt === null || isSameRequest) return { ...known, key: 'none', response: 'intact' };
     // `SendAttempts` has found that the attempts from some address on have failed, on whatever connection.
     const hasSeenFailure = address >= (this.#attempts.storedFrom(attempt) ?? NEVER_STORED);
-    // Otherwise only the log can tell which sends the copy has answered, and below cluster version 6 it does not.
+    // Otherwise only the log can tell which sends the copy has answered, and for a record without a stamp it cannot.
     const isAccountedFor = hasSeenFailure || (first.stamp !== 0 && claimedCopies.knowsAll(address));
     const isReused = hasReusedKey(request.stamp) || hasReusedKey(first.stamp);
     const key =
@@ -180,7 +178,7 @@ export class StoredCopies {
 }
 
 function isStampedRepeat(request: StampedRequest | null): request is StampedRequest {
-  return request?.isLogged === true && isRepeat(request.stamp);
+  return request !== null && isRepeat(request.stamp);
 }
 
 function isFromConnection({ bornHost }: MessageRecord, spec: RecordSpec): boolean {

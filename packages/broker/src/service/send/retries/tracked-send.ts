@@ -12,8 +12,6 @@ import type { SendStamp } from './send-stamp.ts';
 export interface StampedRequest {
   readonly uniqKey: string;
   readonly stamp: SendStamp;
-  /** Whether the cluster version lets the record carry the stamp. */
-  readonly isLogged: boolean;
   readonly caller: Attempt['caller'];
 }
 
@@ -66,7 +64,7 @@ export class TrackedSend implements RecordWriter {
 
   write(target: Buffer, at: number): number {
     const size = writeRecord(target, at, this.spec, this.#measure);
-    if (this.request?.isLogged === true) patchOffsets(target, at, this.request.stamp, 0);
+    if (this.request !== null) patchOffsets(target, at, this.request.stamp, 0);
     return size;
   }
 }

@@ -1,5 +1,4 @@
 import { memoryPlanOf } from '../../../config/memory-plan.ts';
-import { supports } from '../../../machine/cluster-version.ts';
 import type { Duty } from '../../../replica/duties/duty.ts';
 import type { ServiceContext } from '../../common/service-context.ts';
 
@@ -13,9 +12,7 @@ export function windowSizing({ replica, config, logger }: ServiceContext): Duty 
     name: 'window-sizing',
     *work(run) {
       while (replica.tables.windowSize.messages !== messages) {
-        if (supports(replica, 'windowSizing')) {
-          yield* run.wait((done) => replica.proposer.propose({ type: 'resizeDedupWindow', messages }, done));
-        }
+        yield* run.wait((done) => replica.proposer.propose({ type: 'resizeDedupWindow', messages }, done));
         if (replica.tables.windowSize.messages === messages)
           logger.info('deduplication window resized', { messages });
         else yield* run.sleep(RETRY_MS);
