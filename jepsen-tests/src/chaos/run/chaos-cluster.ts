@@ -35,6 +35,8 @@ export interface ChaosClusterOptions {
   readonly faultyNodes: boolean;
   /** Root of the earlier build that nodes run until they are upgraded; default: none. Needs `faultyNodes`. */
   readonly earlierBuild?: string | null;
+  /** Root of a still earlier build that founds the cluster, before all nodes restart with `earlierBuild`; default: none. */
+  readonly foundingBuild?: string | null;
   readonly broker?: Readonly<Record<string, unknown>>;
   readonly nodeArguments?: readonly string[];
   /** Default: there are no clients to wait for. */
@@ -60,6 +62,7 @@ export class ChaosCluster {
   readonly #controls: ReadonlyMap<string, NodeControl>;
   /** Nodes that a fault keeps down. */
   readonly #down = new Set<string>();
+  #isFounded = false;
   /** Nodes that no longer run the earlier build. */
   readonly #upgraded = new Set<string>();
   readonly #starting = new Map<string, Promise<void>>();
@@ -105,6 +108,7 @@ export class ChaosCluster {
     try {
       await cluster.network.open();
       await cluster.#cluster.start();
+      if (typeof options.foundingBuild === 'string') await cluster.#leaveFoundingBuild();
     } catch (error) {
       await cluster.network.close();
       throw error;
@@ -353,8 +357,19 @@ export class ChaosCluster {
     return member;
   }
 
-  #faultyNode(id: string, { earlierBuild = null, nodeArguments = [] }: ChaosClusterOptions): string {
-    return faultyNodeIn(this.#upgraded.has(id) ? null : earlierBuild, nodeArguments.length > 0);
+  async #leaveFoundingBuild(): Promise<void> {
+    await this.caughtUp();
+    await Promise.all(this.nodes.map((id) => this.shutDown(id)));
+    this.#isFounded = true;
+    await Promise.all(this.nodes.map((id) => this.revive(id)));
+  }
+
+  #faultyNode(
+    id: string,
+    { earlierBuild = null, foundingBuild, nodeArguments = [] }: ChaosClusterOptions,
+  ): string {
+    const build = this.#isFounded ? earlierBuild : (foundingBuild ?? earlierBuild);
+    return faultyNodeIn(this.#upgraded.has(id) ? null : build, nodeArguments.length > 0);
   }
 
   #ask({ adminAddress }: NodeLayout, path: string, body: object): Promise<boolean> {

@@ -63,6 +63,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
   const { officialClient } = options;
   const program = officialClient === null ? null : buildOfficialClient(officialClient);
   using earlier = options.from === null ? null : earlierBuild(options.from);
+  using founder = options.foundedBy === null ? null : earlierBuild(options.foundedBy);
   const overtime = new Overtime();
   const history = new HistoryFile(join(directory, 'history.ndjson'), (record) => overtime.note(record));
   const { recorder } = history;
@@ -75,6 +76,7 @@ export async function runChaos(options: ChaosOptions, report: (line: string) => 
       faultyNodes: true,
       served: history.served,
       earlierBuild: earlier?.root ?? null,
+      foundingBuild: founder?.root ?? null,
       broker: BROKER,
       nodeArguments: options.bug === null ? [] : argumentsWithBug(options.bug),
     },

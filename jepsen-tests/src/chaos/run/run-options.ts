@@ -43,6 +43,8 @@ export interface ChaosOptions {
   readonly singleAttempts: boolean;
   /** Revision or built checkout from which nodes are upgraded during the run; null: none. */
   readonly from: string | null;
+  /** Revision or built checkout that founds the cluster, so that `from` runs at its cluster version, unfinalized; null: none. */
+  readonly foundedBy: string | null;
   /** Directory for the results; null for a new temporary one. */
   readonly out: string | null;
   /** Name of a bug that is injected into the nodes, to show that a run finds it. */
@@ -51,7 +53,8 @@ export interface ChaosOptions {
 
 export const USAGE: string = `npm run chaos -- [--workload LIST] [--faults LIST] [--without LIST] [--time 5m] [--seed N]
   [--nodes 3] [--groups 1] [--namesrvs 2] [--flush SYNC_FLUSH] [--mode raft] [--network proxies] [--client ledgermq]
-  [--pace 1] [--gateway] [--single-attempts] [--from REVISION|CHECKOUT] [--out DIRECTORY] [--bug NAME]
+  [--pace 1] [--gateway] [--single-attempts] [--from REVISION|CHECKOUT [--founded-by REVISION|CHECKOUT]]
+  [--out DIRECTORY] [--bug NAME]
 workloads: all ${WORKLOAD_NAMES.join(' ')}
 faults: all ${FAULT_KINDS.join(' ')}
   or two that strike together: ${COMBINATIONS.join(' ')} or others
@@ -83,11 +86,14 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
       gateway: { type: 'boolean', default: false },
       'single-attempts': { type: 'boolean', default: false },
       from: { type: 'string' },
+      'founded-by': { type: 'string' },
       out: { type: 'string' },
       bug: { type: 'string' },
     },
   });
   const { flush } = values;
+  if (values['founded-by'] !== undefined && values.from === undefined)
+    throw new Error('--founded-by needs --from');
   const mode = oneOf('mode', values.mode, GROUP_MODES);
   const network = oneOf('network', values.network, NETWORK_KINDS);
   if (values.gateway && network !== 'proxies') throw new Error('--gateway needs --network proxies');
@@ -125,6 +131,7 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
     pace: countOf('pace', values.pace),
     singleAttempts: values['single-attempts'],
     from: values.from ?? null,
+    foundedBy: values['founded-by'] ?? null,
     out: values.out ?? null,
     bug: values.bug === undefined ? null : bugNamed(values.bug).name,
   };
