@@ -9,6 +9,7 @@ export { shapeKeeper } from './shape-keeper.ts';
 export { realTime } from './ports/real-time.ts';
 export { startTimer, stopTimer } from './ports/timers.ts';
 export { certificatesIn, pemOf, privateKeyIn, requirePair } from './text/pem.ts';
+export { ownCopy } from './system/own-copy.ts';
 export { isObject } from './is-object.ts';
 export { ThrottledWarnings } from './throttled-warnings.ts';
 export * from './text/words.ts';

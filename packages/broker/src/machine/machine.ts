@@ -1,5 +1,5 @@
 import { ledgermq } from '#generated/command.js';
-import { runAtOnce } from '@ledgermq/platform/internal';
+import { ownCopy, runAtOnce } from '@ledgermq/platform/internal';
 import {
   bytesMatch,
   DLQ_TOPIC_PREFIX,
@@ -123,7 +123,7 @@ export class BrokerMachine extends Tables {
     this.outcomes.clear();
     this.unanswered.entered(entry.term, entry.address);
     this.topics.dropRemovedQueues(this.#stores.consumeQueues);
-    if (entry.kind === EntryKind.Membership) this.#membership = Buffer.from(entryBody(entry));
+    if (entry.kind === EntryKind.Membership) this.#membership = ownCopy(entryBody(entry));
     if (entry.kind !== EntryKind.Data) return NO_REPLIES;
     const { frame } = entry;
     const body = locateBody(frame, ENTRY_HEADER_BYTES);

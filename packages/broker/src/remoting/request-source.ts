@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { decodeCommand } from '@ledgermq/protocol';
 import type { Frame, RemotingCommand } from '@ledgermq/protocol';
 
@@ -9,10 +9,8 @@ export function commandOf(source: RequestSource): RemotingCommand {
   return 'extFields' in source ? source : decodeCommand(source);
 }
 
-/** The same request without references to the received data. */
+/** The same request in memory of its own, for a long wait. */
 export function copyOf(source: RequestSource): RequestSource {
-  const body = Buffer.from(source.body);
-  return 'extFields' in source
-    ? { ...source, body }
-    : { ...source, header: Buffer.from(source.header), body };
+  const body = ownCopy(source.body);
+  return 'extFields' in source ? { ...source, body } : { ...source, header: ownCopy(source.header), body };
 }

@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol/internal';
 import { CallContext } from '../consumer/call-context.ts';
 import type { ConsumeContext } from '../consumer/message-listener.ts';
@@ -84,7 +84,7 @@ export class StepContext extends CallContext implements WorkerContext {
     if ((message.messageQueue ?? null) !== null) throw badMessage('an output cannot have a messageQueue');
     const encoded = this.#encode(message, ignored);
     // The handler may use its buffer again.
-    const outputs = [...(this.#lease.outputs ?? []), { ...encoded, body: Buffer.from(encoded.body) }];
+    const outputs = [...(this.#lease.outputs ?? []), { ...encoded, body: ownCopy(encoded.body) }];
     if (
       outputs.length > STEP_OUTPUTS_MAX ||
       bytesOf(outputs) > STEP_BYTES_MAX ||

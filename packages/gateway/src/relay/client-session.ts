@@ -1,4 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
+import { ownCopy } from '@ledgermq/platform/internal';
 import {
   createResponse,
   decodeCommand,
@@ -211,8 +212,7 @@ export class ClientSession {
         return;
       }
       this.#pausedSince = null;
-      const bytes =
-        rules?.place === 'proposals' && mayStayInChunk(received) ? received : Buffer.from(received);
+      const bytes = rules?.place === 'proposals' ? heldBriefly(received) : ownCopy(received);
       const isAwaited =
         code === RequestCode.HEART_BEAT &&
         (this.#client.awaitsHeartbeats === true || this.#introduction.isNews(frame.body));
@@ -604,11 +604,11 @@ export class ClientSession {
 const UNKNOWN_OUTCOME = unknownOutcomeRemark('the master failed before it responded');
 
 /**
- * Whether a request that is answered soon may stay in the chunk in which it has arrived. It is then copied nowhere, because adjacent frames
- * are written as one. A copy of a small frame would keep a block of Node's pool in memory, which is no better in proportion.
+ * The bytes to hold of a request that is answered soon. If they stay in the chunk in which they have arrived, they are copied nowhere,
+ * because adjacent frames are written as one. A small part of a large chunk is copied to Node's pool, next to the requests of its time.
  */
-function mayStayInChunk(frame: Buffer): boolean {
-  return frame.length * CHUNK_FRAMES_MAX >= frame.buffer.byteLength;
+function heldBriefly(frame: Buffer): Buffer {
+  return frame.length * CHUNK_FRAMES_MAX >= frame.buffer.byteLength ? frame : Buffer.from(frame);
 }
 
 function isPull(code: number): boolean {

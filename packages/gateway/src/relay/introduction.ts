@@ -1,3 +1,4 @@
+import { ownCopy } from '@ledgermq/platform/internal';
 import { RequestCode } from '@ledgermq/protocol';
 
 /** Exceeds the number of groups that a client leaves between two heartbeats, which are 30 s apart. */
@@ -32,9 +33,9 @@ export class Introduction {
   /** Records a request if it is part of the client state. */
   note(code: number, bytes: Buffer): void {
     if (code === RequestCode.HEART_BEAT) {
-      if (!bytes.includes(WITHOUT_SUBSCRIPTIONS)) this.#keep([bytes]);
+      if (!bytes.includes(WITHOUT_SUBSCRIPTIONS)) this.#keep([ownCopy(bytes)]);
     } else if (code === RequestCode.UNREGISTER_CLIENT) {
-      this.#keep([...this.#frames, bytes]);
+      this.#keep([...this.#frames, ownCopy(bytes)]);
     }
   }
 

@@ -1,4 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
+import { ownCopy } from '@ledgermq/platform/internal';
 import type { Frame } from '@ledgermq/protocol';
 import { REMOTE_LIVENESS_MS, type FrameGate } from '@ledgermq/protocol/internal';
 import {
@@ -80,7 +81,7 @@ export class NodeLink {
       relays: true,
       sharesReadBuffer: true,
       frameGate,
-      preamble: header ?? undefined,
+      preamble: header === null ? undefined : ownCopy(header),
       ...(witness()?.getsPongs === true ? { liveness } : {}),
     };
     const handler = {

@@ -1,5 +1,6 @@
 import { writeSync } from 'node:fs';
 import process from 'node:process';
+import { ownCopy } from '../system/own-copy.ts';
 import type { Clock } from '../ports/clock.ts';
 import { SystemClock } from '../ports/system-clock.ts';
 import { printableLines } from '../text/printable.ts';
@@ -70,7 +71,8 @@ export class LogOutput {
 
   /** JSON escapes only the controls of ASCII, and operators read logs in terminals. */
   #add(line: string): void {
-    const bytes = Buffer.from(printableLines(line));
+    const pooled = Buffer.from(printableLines(line));
+    const bytes = this.#waiting.length > 0 ? ownCopy(pooled) : pooled;
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
   }

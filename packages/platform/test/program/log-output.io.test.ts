@@ -67,3 +67,20 @@ onUnix('a process goes on and exits although nobody reads its log (needs non-blo
   t.teardown(() => child.kill('SIGKILL'));
   t.deepEqual(await once(child, 'exit'), [0, null]);
 });
+
+test("lines that wait behind another keep no block of Node's pool", (t) => {
+  let isFull = true;
+  const kept: number[] = [];
+  const output = new LogOutput({
+    write: ({ buffer, length }) => {
+      if (isFull) throw new Error('ENOSPC');
+      kept.push(buffer.byteLength);
+      return length;
+    },
+    clock: { now: () => 7, setTimer: () => ({ at: 0 }) },
+  });
+  for (const line of ['first\n', 'second\n', 'third\n']) output.write(line);
+  isFull = false;
+  output.flush();
+  t.deepEqual(kept.slice(1), [7, 6]);
+});

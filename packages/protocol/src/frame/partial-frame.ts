@@ -78,7 +78,8 @@ export class PartialFrame {
 
   #openBlock(missingBytes: number, isLarge: boolean): void {
     const size = Math.min(BLOCK_BYTES_MAX, Math.max(BLOCK_BYTES_MIN, this.#reservedBytes));
-    this.#block = Buffer.allocUnsafe(Math.min(missingBytes, isLarge ? LARGE_BLOCK_BYTES : size));
+    // Not from Node's pool, because the rest of the frame may never arrive.
+    this.#block = Buffer.allocUnsafeSlow(Math.min(missingBytes, isLarge ? LARGE_BLOCK_BYTES : size));
     this.#blockBytes = 0;
     this.#reservedBytes += this.#block.length;
     this.#pieces.push(this.#block);

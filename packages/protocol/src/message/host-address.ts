@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isIPv4, isIPv6 } from 'node:net';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { ProtocolError } from '../errors.ts';
 
 /** An address as encoded in records and message ids. Create one per connection, not per message. */
@@ -56,7 +57,7 @@ export function decodeHostAddress(source: Buffer, at: number, length: 8 | 20): H
   if (port < 0 || port > PORT_MAX) {
     throw new ProtocolError('ADDRESS_INVALID', `The port ${port} is not between 0 and ${PORT_MAX}.`);
   }
-  const bytes = Buffer.from(source.subarray(at, at + length));
+  const bytes = ownCopy(source.subarray(at, at + length));
   const host =
     length === HOST_V4_BYTES ? `${bytes[0]}.${bytes[1]}.${bytes[2]}.${bytes[3]}` : compressV6(bytes);
   return { host, port, bytes };

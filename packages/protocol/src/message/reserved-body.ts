@@ -1,7 +1,7 @@
 import type { Transform } from 'node:stream';
 import zlib from 'node:zlib';
 import type { Clock } from '@ledgermq/platform';
-import { runInTurns } from '@ledgermq/platform/internal';
+import { ownCopy, runInTurns } from '@ledgermq/platform/internal';
 import { BODY_BYTES_MAX, decompressWithin, tooLarge } from './body-compression.ts';
 import { freeBuffer } from './free-buffer.ts';
 import { lz4Steps, TOO_LARGE } from './lz4-frame.ts';
@@ -66,7 +66,7 @@ async function decompress(
   }
   if (plain.length >= bytesMax / 2) return plain;
   // A small part must not keep the whole chunk.
-  const copy = Buffer.from(plain);
+  const copy = ownCopy(plain);
   freeBuffer(plain);
   return copy;
 }

@@ -1,5 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
-import { joinHostPort, realTime, shapeKeeper } from '@ledgermq/platform/internal';
+import { joinHostPort, ownCopy, realTime, shapeKeeper } from '@ledgermq/platform/internal';
 import { asOneway, decodeCommand, encodeCommand } from '../frame/command.ts';
 import type { RemotingCommand } from '../frame/command.ts';
 import { checkFrameSize, type Frame } from '../frame/frame.ts';
@@ -18,6 +18,10 @@ import { Pinger } from './pinger.ts';
 import type { NetPorts, SocketPort } from './ports.ts';
 import { isSendCode, type OverloadCheck } from './shed-sends.ts';
 import { WriteQueue } from './write-queue.ts';
+
+/** Behind a write that has taken this long, smaller frames are copied: each could keep a block of Node's pool until the peer reads. */
+const STALLED_WRITE_MS = 10;
+const OWN_FRAME_BYTES_MAX = 8 * 1024;
 
 export interface ConnectionHandler {
   /**
@@ -90,6 +94,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
   #flushScheduled = false;
   #writing = false;
   #writingBytes = 0;
+  #writingSinceMs = 0;
   /** The code of the request that the last queued frame answers, if `write` was told. */
   #lastAnsweredCode = NO_REQUEST;
   #lastActivityMs: number;
@@ -215,6 +220,7 @@ export class Connection implements MemoryHolder, IntakeOwner {
     this.#lastActivityMs = this.#net.clock.monotonic();
     this.#responder?.sent();
     this.#writing = true;
+    this.#writingSinceMs = this.#lastActivityMs;
     this.#writingBytes = this.#queue.bytes;
     this.#queue.writeTo(this.#socket, this.#onWritten);
   }
@@ -405,13 +411,19 @@ export class Connection implements MemoryHolder, IntakeOwner {
   }
 
   #push(frame: Buffer): number {
-    const sequence = this.#queue.push(frame);
+    const sequence = this.#queue.push(
+      frame.length < OWN_FRAME_BYTES_MAX && this.#isStalled() ? ownCopy(frame) : frame,
+    );
     this.#lastAnsweredCode = NO_REQUEST;
     if (!this.#flushScheduled && !this.#writing) {
       this.#flushScheduled = true;
       this.#net.turn.atTurnEnd(this);
     }
     return sequence;
+  }
+
+  #isStalled(): boolean {
+    return this.#writing && this.#net.clock.monotonic() - this.#writingSinceMs >= STALLED_WRITE_MS;
   }
 
   #enqueue(frame: Buffer): number {

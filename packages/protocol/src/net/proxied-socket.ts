@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import type { Clock } from '@ledgermq/platform';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { DelegatingSocket } from './delegating-socket.ts';
 import type { SocketEvents, SocketPort } from './ports.ts';
 import { readProxyHeader, type ProxiedConnection, type ProxySignature } from './proxy-header.ts';
@@ -36,7 +37,7 @@ export function acceptProxied(
     socket.off('close', stop);
   };
   const onData = (chunk: Buffer): void => {
-    start = start.length === 0 ? chunk : Buffer.concat([start, chunk]);
+    start = start.length === 0 ? chunk : ownCopy(Buffer.concat([start, chunk]));
     const header = readProxyHeader(start);
     switch (header.type) {
       case 'incomplete':

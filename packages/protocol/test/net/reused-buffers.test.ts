@@ -1,5 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
+import { PartialFrame } from '../../src/frame/partial-frame.ts';
 import { createRequest, createResponse, encodeCommand } from '../../src/frame/command.ts';
 import { FRAME_BYTES_MAX, frameBytes, FrameDecoder } from '../../src/frame/frame.ts';
 import { sharedReadBuffer } from '../../src/frame/read-buffer.ts';
@@ -97,4 +98,25 @@ test('the template of a pull response overwrites used memory with the bytes of t
     );
   });
   fc.assert(property);
+});
+
+test('small frames that wait for a stalled peer keep no other memory', (t) => {
+  const world = new TurnWorld();
+  const socket = world.connect(() => 0);
+  const writes: { bytes: Buffer; done: (() => void) | undefined }[] = [];
+  socket.write = (bytes: Buffer, done?: () => void) => writes.push({ bytes, done }) < 0;
+  const connection = world.connections.at(-1)!;
+  connection.write(Buffer.from('first'));
+  world.turn();
+  world.now += 10;
+  connection.write(Buffer.from('second'));
+  writes[0]?.done?.();
+  t.deepEqual([String(writes[1]?.bytes), writes[1]?.bytes.buffer.byteLength], ['second', 6]);
+});
+
+test('an incomplete frame keeps only the memory that it reports', (t) => {
+  const partial = new PartialFrame(100);
+  partial.add(Buffer.alloc(50), 0);
+  partial.add(Buffer.alloc(50), 0);
+  t.is(partial.join().buffer.byteLength, partial.reservedBytes);
 });

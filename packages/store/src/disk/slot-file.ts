@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { ownCopy } from '@ledgermq/platform/internal';
 import type { Disk, DiskFile } from './disk.ts';
 import { StoreError } from './errors.ts';
 import { type HeaderFormat, hasHeader } from './header-format.ts';
@@ -89,7 +90,7 @@ export class SlotFile {
   /** Writes to the page cache. Until the next sync, further writes replace this one and do not touch the synced slot. */
   write(payload: Buffer): void {
     const sequence = this.#newest.sequence + (this.#synced ? 1 : 2);
-    const slot = { sequence, payload: Buffer.from(payload) };
+    const slot = { sequence, payload: ownCopy(payload) };
     this.#synced = false;
     this.#file.write(encodeSlot(this.#magic, slot), (sequence % 2) * SLOT_DISTANCE_BYTES);
     this.#newest = slot;

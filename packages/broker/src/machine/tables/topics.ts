@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ledgermq } from '#generated/command.js';
+import { ownCopy } from '@ledgermq/platform/internal';
 import type { DataVersion, TopicConfig } from '@ledgermq/protocol';
 import type { ConsumeQueueStore } from '@ledgermq/store';
 import { Arrivals } from './arrivals.ts';
@@ -344,7 +345,7 @@ export class TopicTable extends RowTable<Row> {
     if (!this.#byName.has(topicName)) this.#creators.add(identity.creator);
     this.#byName.set(topicName, {
       config,
-      nameBytes: Buffer.from(topicName),
+      nameBytes: ownCopy(Buffer.from(topicName)),
       queueCount: queueCountOf(config),
       deduplicated: isDeduplicatedTopic(topicName, config.attributes),
       waiting: isWaitingTopic(topicName),

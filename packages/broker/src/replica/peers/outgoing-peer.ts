@@ -1,4 +1,5 @@
 import type { Clock, Logger, Random, TimerHandle } from '@ledgermq/platform';
+import { ownCopy } from '@ledgermq/platform/internal';
 import {
   ANSWERS_MIN,
   GROUP_LIVENESS_MS,
@@ -131,7 +132,7 @@ export class OutgoingPeer {
   forward({ bytes, messageCount }: RawPeerFrame): void {
     // The frame is a view of that thread's whole batch, which a heartbeat for a stalled peer must not keep in memory.
     const waits = (this.#socket?.writableLength ?? 0) > 0;
-    this.#offer([waits && bytes.length <= JOIN_BYTES_MAX ? Buffer.from(bytes) : bytes], messageCount, true);
+    this.#offer([waits && bytes.length <= JOIN_BYTES_MAX ? ownCopy(bytes) : bytes], messageCount, true);
   }
 
   /** Nobody sends a note again, so it is not dropped for lack of room. Far beyond the limit, the connection is closed instead. */

@@ -1,3 +1,4 @@
+import { ownCopy } from '@ledgermq/platform/internal';
 import { TLS_HANDSHAKE } from '@ledgermq/protocol/internal/tls';
 import { BrokerError } from '../../errors.ts';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
@@ -136,7 +137,7 @@ export class HelloReader {
         return input.subarray(PREFIX_BYTES + bytes);
       }
     }
-    this.#gathered = Buffer.from(input);
+    this.#gathered = ownCopy(input);
     return null;
   }
 

@@ -1,3 +1,4 @@
+import { ownCopy } from '@ledgermq/platform/internal';
 import { readRecord, type MessageRecord } from '@ledgermq/protocol';
 import type { TimerPlace } from '../../machine/command.ts';
 import type { Duty, DutyRun, Steps } from '../../replica/duties/duty.ts';
@@ -95,7 +96,7 @@ export class WaitingMessages implements Duty {
     for (const [at, { due, address }] of cold.entries()) {
       const record = records[at] ?? null;
       if (record === null || record === 'cold' || this.#cached.has(address)) continue;
-      this.#cached.set(address, { due, record });
+      this.#cached.set(address, { due, record: ownCopy(record) });
       this.#cachedBytes += record.length;
     }
   }

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { ownCopy } from '@ledgermq/platform/internal';
 import {
   findProperty,
   javaStringHash,
@@ -89,7 +90,9 @@ export class TagFilter implements MessageFilter {
 
   /** Whether a matching tag property is at this place. */
   #standsAt(source: Buffer, from: number, end: number): boolean {
-    this.#wanted ??= this.#tags.map((tag) => Buffer.from(MessageProperty.TAGS + NAME_END + tag + VALUE_END));
+    this.#wanted ??= this.#tags.map((tag) =>
+      ownCopy(Buffer.from(MessageProperty.TAGS + NAME_END + tag + VALUE_END)),
+    );
     for (const property of this.#wanted) {
       // The separator after the last property may be missing.
       const bytes = Math.min(property.length, end - from);

@@ -2,6 +2,7 @@ import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
 import type { Clock } from '@ledgermq/platform';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { TLS_HANDSHAKE } from '../../frame/frame.ts';
 import type { SocketPort, TlsAcceptEvents, TlsAcceptor } from '../ports.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
@@ -76,7 +77,7 @@ export class NodeTlsAcceptor implements TlsAcceptor {
       this.#server().emit('connection', tcp);
     };
     const onMore = (chunk: Buffer): void => {
-      hello = hello === null ? chunk : Buffer.concat([hello, chunk]);
+      hello = hello === null ? chunk : ownCopy(Buffer.concat([hello, chunk]));
       if (hello.length > WAITING_BYTES_MAX) tcp.pause();
     };
     const onStart = (chunk: Buffer): void => {

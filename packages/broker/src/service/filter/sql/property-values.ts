@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { ownCopy } from '@ledgermq/platform/internal';
 import { NAME_END_BYTE, VALUE_END_BYTE } from '@ledgermq/protocol';
 
 interface WantedName {
@@ -23,7 +24,7 @@ export class PropertyValues {
   constructor(names: readonly string[]) {
     const wanted = new Map<number, WantedName[]>();
     for (const [place, text] of names.entries()) {
-      const name = Buffer.from(text);
+      const name = ownCopy(Buffer.from(text));
       let hash = 0;
       for (const byte of name) hash = hashWith(hash, byte);
       const alike = wanted.get(hash);
