@@ -1,5 +1,11 @@
 import { once } from 'node:events';
-import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import {
+  connect,
+  constants,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type Settings,
+} from 'node:http2';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { silentLogger } from '@ledgermq/platform';
@@ -482,4 +488,22 @@ test.serial('a connection without a call is closed after 10 s, be it the first o
     clock.advance(1);
     await closed;
   }
+});
+
+test.serial('a client may cancel all calls of its connection at once', async (t) => {
+  const { sdk } = await world(t);
+  const client = sdk();
+  const { session } = client;
+  const [{ maxConcurrentStreams = 0 }] = (await once(session, 'remoteSettings')) as [Settings];
+  t.is(maxConcurrentStreams, 8_192);
+  session.on('goaway', () => t.fail('the gateway has ended the connection'));
+  const calls: ClientHttp2Stream[] = [];
+  while (calls.length < maxConcurrentStreams) {
+    for (let i = 0; i < 256; i += 1) calls.push(client.open('ReceiveMessage'));
+    await promisify(session.ping.bind(session))();
+  }
+  const closed = calls.map((call) => new Promise((resolve) => call.once('close', resolve)));
+  for (const call of calls) call.close(constants.NGHTTP2_CANCEL);
+  await Promise.all(closed);
+  t.is(await client.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
 });

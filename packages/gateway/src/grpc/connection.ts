@@ -10,7 +10,12 @@ import type { EndpointContext } from './context.ts';
 import { encoded } from './calls/codec.ts';
 import { messaging } from './fields.ts';
 import { ArrivingSends } from './http2/arriving-sends.ts';
-import { cancelDeadline, detachWhenClosed, widenWindow } from './http2/library-internals.ts';
+import {
+  allowCancellations,
+  cancelDeadline,
+  detachWhenClosed,
+  widenWindow,
+} from './http2/library-internals.ts';
 import { CALL_BYTES, MeteredCall } from './http2/metered-call.ts';
 import { RequestMeter } from './http2/request-meter.ts';
 import { FIELD_BYTES_MAX } from './messages/request-size.ts';
@@ -106,6 +111,7 @@ export class GrpcConnection implements MemoryHolder {
         },
       ],
     });
+    allowCancellations(this.#server, CALLS_MAX);
     this.#server.addService(
       SERVICE,
       handlersOf(context, (metadata, deadline) => this.#callOf(metadata, deadline)),

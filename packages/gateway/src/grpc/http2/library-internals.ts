@@ -1,5 +1,5 @@
-import type { Http2Stream } from 'node:http2';
-import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import type { Http2Stream, ServerOptions } from 'node:http2';
+import type { Server, ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import type { Clock } from '@ledgermq/platform';
 
 /**
@@ -46,4 +46,16 @@ const WINDOW_BYTES = 1024 * 1024;
 export function widenWindow(call: ServerInterceptingCallInterface): void {
   const { session } = streamOf(call);
   if (session?.destroyed === false) session.setLocalWindowSize(WINDOW_BYTES);
+}
+
+/**
+ * Lets a client cancel this many calls at once, and as many again each second. By default Node ends a connection after 1,000, and then
+ * allows 33 a second. grpc-js has no option for this. Must be called before the server gets a connection.
+ */
+export function allowCancellations(server: Server, calls: number): void {
+  const { commonServerOptions: options } = server as unknown as {
+    readonly commonServerOptions: ServerOptions;
+  };
+  options.streamResetBurst = calls;
+  options.streamResetRate = calls;
 }
