@@ -1,9 +1,9 @@
 import { UsageError } from '@ledgermq/admin/internal';
-import { UNITS_MS } from '@ledgermq/platform/internal';
+import { readTime, UNITS_MS } from '@ledgermq/platform/internal';
 import { InvalidArgumentError } from 'commander';
 
-/** `2026-12-24`, with an optional time, seconds and zone; `#` and `:SSS` as mqadmin writes them. */
-const DATE = /^(\d{4}-\d\d-\d\d)(?:[T #](\d\d:\d\d(?::\d\d(?:[.:]\d{1,3})?)?))?(Z|[+-]\d\d:?\d\d)?$/;
+/** `202612241800` is meant as a date, but would be milliseconds in 1976. */
+const DATE_AS_NUMBER = /^20\d\d(0[1-9]|1[0-2])\d{6}(\d\d)?$/;
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('expected a whole number.');
@@ -29,21 +29,13 @@ export function duration(text: string): number {
  */
 export function moment(text: string, now: number = Date.now()): number {
   if (text === 'now') return now;
-  if (/^\d{12,14}$/.test(text)) return Number(text);
+  if (/^\d{12,14}$/.test(text) && !DATE_AS_NUMBER.test(text)) return Number(text);
   if (/^\d+(?:\.\d+)?(ms|s|m|h|d)$/.test(text)) return now - duration(text);
-  const match = DATE.exec(text);
-  const [, date = '', time = '00:00', zone = ''] = match ?? [];
-  const at =
-    match === null ? Number.NaN : Date.parse(`${date}T${time.replace(/:(\d{1,3})$/, fraction)}${zone}`);
-  if (Number.isNaN(at)) {
+  const reading = readTime(text);
+  if (reading === null)
     throw new InvalidArgumentError('expected 10m (ago), "2026-12-24 18:00", or milliseconds since 1970.');
-  }
-  return at;
-
-  /** mqadmin separates milliseconds with a colon. */
-  function fraction(part: string, digits: string): string {
-    return time.split(':').length > 3 ? `.${digits.padStart(3, '0')}` : part;
-  }
+  if (reading.type === 'invalid') throw new InvalidArgumentError(`${reading.problem}.`);
+  return reading.ms;
 }
 
 /** The parser of an option cannot use `moment` itself, because commander passes the previous value as second argument. */

@@ -25,6 +25,17 @@ test('a moment is a time ago, a date, or milliseconds since 1970', (t) => {
   }
 });
 
+test('an impossible or ambiguous moment is refused with a right form', (t) => {
+  for (const wrong of [
+    '2026-02-30 10:00',
+    '2026-12-24 25:00',
+    '01/02/2026',
+    '202612241800',
+    '20261224180000',
+  ])
+    t.throws(() => moment(wrong, NOW), { message: /"2026-12-24 18:00"/ }, wrong);
+});
+
 test('a moment may be written as for mqadmin', (t) => {
   t.is(moment('2026-12-24#18:00:05:250', NOW), new Date(2026, 11, 24, 18, 0, 5, 250).getTime());
 });

@@ -1,3 +1,4 @@
+import { readCompactTime } from '@ledgermq/platform/internal';
 import type { MessageModel } from '@ledgermq/protocol';
 import type { ClientPorts } from '../options/client-ports.ts';
 import {
@@ -39,7 +40,7 @@ export interface ConsumerOptions extends ClientOptions {
    */
   readonly allocateMessageQueueStrategy?: AllocateMessageQueueStrategy | undefined;
   /**
-   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time.
+   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time, or as `2026-12-24 18:00+01:00`.
    * Default: half an hour ago.
    */
   readonly consumeTimestamp?: string | undefined;
@@ -227,7 +228,7 @@ export function parseSharedOptions(
     consumeFromWhere: options.consumeFromWhere ?? 'CONSUME_FROM_LAST_OFFSET',
     warnsOfSkipped: options.consumeFromWhere === undefined && options.messageModel !== 'BROADCASTING',
     allocateMessageQueueStrategy: options.allocateMessageQueueStrategy ?? allocateQueuesAveragely,
-    consumeTimestamp: parseConsumeTimestamp(options.consumeTimestamp, ports.clock.now()),
+    consumeTimestamp: parseConsumeTimestamp(options.consumeTimestamp, ports.clock.now(), faults),
     pullThresholdForQueue: options.pullThresholdForQueue ?? 1000,
     pullThresholdBytesForQueue: (options.pullThresholdSizeForQueue ?? 100) * MIB,
     handoverTimeout: options.handoverTimeout ?? 5000,
@@ -239,7 +240,6 @@ export function parseSharedOptions(
   if (!FROM_WHERE.includes(config.consumeFromWhere)) {
     faults.push(`consumeFromWhere must be one of ${FROM_WHERE.join(', ')}`);
   }
-  if (!Number.isFinite(config.consumeTimestamp)) faults.push('consumeTimestamp must be yyyyMMddHHmmss');
   requireWithin(faults, 'handoverTimeout', config.handoverTimeout, 0, 3_600_000);
   requireWithin(faults, 'pullThresholdForQueue', config.pullThresholdForQueue, 1, 65_535);
   if (!(config.pullThresholdBytesForQueue > 0 && config.pullThresholdBytesForQueue <= 1024 * MIB)) {
@@ -257,14 +257,16 @@ export function requireWithin(faults: string[], name: string, value: number, min
   faults.push(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
 }
 
-/** NaN if the text is not a valid time. */
-function parseConsumeTimestamp(text: string | undefined, now: number): number {
+/** Adds to `faults` if the text is not a valid time. */
+function parseConsumeTimestamp(text: unknown, now: number, faults: string[]): number {
   if (text === undefined) return now - DEFAULT_REWIND_MS;
-  const match = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(text);
-  if (match === null) return Number.NaN;
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = match.slice(1).map(Number);
-  const date = new Date(year, month - 1, day, hour, minute, second);
-  // Date would silently convert an invalid day or hour into another one.
-  const exists = date.getMonth() === month - 1 && date.getDate() === day && minute < 60 && second < 60;
-  return exists && hour < 24 ? date.getTime() : Number.NaN;
+  // Programs in JavaScript may pass the digits as a number.
+  const reading = typeof text === 'string' || typeof text === 'number' ? readCompactTime(String(text)) : null;
+  if (reading?.type === 'time') return reading.ms;
+  faults.push(
+    reading === null
+      ? 'consumeTimestamp must be yyyyMMddHHmmss, such as "20261224180000", or a time such as "2026-12-24 18:00Z"'
+      : `consumeTimestamp: ${reading.problem}`,
+  );
+  return Number.NaN;
 }

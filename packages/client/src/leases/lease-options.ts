@@ -19,7 +19,7 @@ export interface LeaseOptions extends ClientOptions {
    */
   readonly consumeFromWhere?: ConsumeFromWhere | undefined;
   /**
-   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time.
+   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time, or as `2026-12-24 18:00+01:00`.
    * Default: half an hour ago.
    */
   readonly consumeTimestamp?: string | undefined;

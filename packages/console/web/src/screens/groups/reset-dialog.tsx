@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { localTimeProblem } from '../../../../src/display/local-time.ts';
 import type { Reset, ResetResult } from '../../data/api.ts';
 import { locate } from '../../data/route.ts';
 import { ChangeDialog } from '../../parts/change.tsx';
@@ -36,13 +37,16 @@ export function ResetDialog({ group, topics, onClose }: ResetProps): VNode {
   const [topic, setTopic] = useState(topics[0] ?? '');
   const [target, setTarget] = useState<keyof typeof TARGETS>('time');
   const [time, setTime] = useState(() => localTime(Date.now() - SUGGESTED_MS).slice(0, 19));
+  const problem = target === 'time' ? localTimeProblem(time) : '';
   const body: Reset = { topic, to: target === 'time' ? new Date(time).getTime() : target };
   return (
     <ChangeDialog<ResetResult>
       title={`Rewind or skip ${group}`}
       confirm="Move the offsets"
       change={
-        Number.isNaN(body.to) ? null : { method: 'POST', path: locate(['groups', group, 'reset']), body }
+        problem !== '' || Number.isNaN(body.to)
+          ? null
+          : { method: 'POST', path: locate(['groups', group, 'reset']), body }
       }
       details={Moves}
       onClose={onClose}
@@ -67,6 +71,11 @@ export function ResetDialog({ group, topics, onClose }: ResetProps): VNode {
           </Field>
         )}
       </div>
+      {problem !== '' && (
+        <div class="notice warning" role="alert">
+          {problem}
+        </div>
+      )}
     </ChangeDialog>
   );
 }

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { localTimeProblem } from '../../../../src/display/local-time.ts';
 import type { Topics } from '../../data/api.ts';
 import { go, href, locate } from '../../data/route.ts';
 import { useResource, useSettled } from '../../data/use-resource.ts';
@@ -57,6 +58,7 @@ export function MessageForm({ query }: { readonly query: URLSearchParams }): VNo
           step={1}
           disabled={topic === ''}
           defaultValue={time > 0 && time < 1e14 ? localTime(time).slice(0, 19) : ''}
+          onInput={({ currentTarget: input }) => input.setCustomValidity(localTimeProblem(input.value))}
         />
       </Field>
     );
