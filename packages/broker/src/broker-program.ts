@@ -18,7 +18,7 @@ import {
 } from '@ledgermq/platform/internal/program';
 import { TEST_CONTROL_FLAG, type TestOrder } from '@ledgermq/protocol/internal';
 import { lockDataDirectory, NodeDisk, nodeLevel, type Disk } from '@ledgermq/store';
-import { Ballast, diskSpaceAt, requireKnownFormats } from '@ledgermq/store/internal';
+import { Ballast, requireKnownFormats } from '@ledgermq/store/internal';
 import {
   launchOptions,
   openConfigurationFile,
@@ -88,9 +88,8 @@ function loadConfig(disk: Disk): LoadedConfig {
   requirePlainNames(config.dataDir, groupsOf(config));
   warn('settings that do not apply as written', configuration.remarks);
   warn('settings that are too large for the disk, which can stay full', configuration.tooLarge ?? []);
-  const diskWarnings = [configuration.diskShortage ?? null, uncertainSpace(config.dataDir)].filter(
-    (text) => text !== null,
-  );
+  const { diskShortage = null } = configuration;
+  const diskWarnings = diskShortage === null ? [] : [diskShortage];
   warn('the disk can fill up', diskWarnings);
   const { lowSpace = null } = configuration;
   const ofFreeSpace = lowSpace === null ? [] : [lowSpace.text];
@@ -130,11 +129,6 @@ function openAuditFile({ auditLogFile }: BrokerConfig, clock: Clock, logger: Log
 function withMemoryBudget(config: BrokerConfig): BrokerConfig {
   if (config.memoryBudgetBytes > 0) return config;
   return { ...config, memoryBudgetBytes: defaultMemoryBudget(totalmem(), memoryLimit()) };
-}
-
-function uncertainSpace(dataDir: string): string | null {
-  if (askFileSystem(dataDir, diskSpaceAt)?.certain !== false) return null;
-  return `the free space of ${dataDir} may be overstated, because its block size is unknown. Install the command stat, or use Node 24.21 or later`;
 }
 
 /** The directory need not exist yet. */

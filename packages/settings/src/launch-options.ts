@@ -1,3 +1,5 @@
+import { parseArgs } from 'node:util';
+
 /** The configuration options of a command line, named as in RocketMQ's brokers and name servers. */
 export interface LaunchOptions {
   readonly file: string | null;
@@ -8,26 +10,26 @@ export interface LaunchOptions {
   readonly rest: readonly string[];
 }
 
-const FILE = ['-c', '--config', '--configFile'];
-const NAME_SERVERS = ['-n', '--namesrvAddr'];
-const PRINT = ['-p', '--printConfigItem'];
+const OPTIONS = {
+  config: { type: 'string', short: 'c' },
+  configFile: { type: 'string' },
+  namesrvAddr: { type: 'string', short: 'n' },
+  printConfigItem: { type: 'boolean', short: 'p' },
+} as const;
 
-/** `--name=value` counts as two words. An option whose value is missing stays in `rest`. */
-export function launchOptions(given: readonly string[]): LaunchOptions {
-  const words = given.flatMap((word) => /^(--[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? word);
+/** In `rest`, `--name=value` counts as two words. An option whose value is missing stays there. */
+export function launchOptions(args: readonly string[]): LaunchOptions {
   let [file, namesrvAddr, print]: [string | null, string | null, boolean] = [null, null, false];
-  const rest: string[] = [];
-  for (let i = 0; i < words.length; i += 1) {
-    const [word = '', value] = words.slice(i, i + 2);
-    if (PRINT.includes(word)) {
-      print = true;
-    } else if (value !== undefined && (FILE.includes(word) || NAME_SERVERS.includes(word))) {
-      if (FILE.includes(word)) file = value;
-      else namesrvAddr = value;
-      i += 1;
-    } else {
-      rest.push(word);
-    }
+  // By their position, because a word such as `-15` has a token for each character.
+  const rest = new Map<number, readonly string[]>();
+  for (const token of parseArgs({ args: [...args], options: OPTIONS, strict: false, tokens: true }).tokens) {
+    const { name = '', value } = token.kind === 'option' ? token : {};
+    if (value === undefined) {
+      if (name === 'printConfigItem') print = true;
+      else rest.set(token.index, args.slice(token.index, token.index + 1));
+    } else if (name === 'config' || name === 'configFile') file = value;
+    else if (name === 'namesrvAddr') namesrvAddr = value;
+    else rest.set(token.index, [`--${name}`, value]);
   }
-  return { file, namesrvAddr, print, rest };
+  return { file, namesrvAddr, print, rest: [...rest.values()].flat() };
 }

@@ -19,11 +19,6 @@ export class CallbackScope {
   }
 
   run<Result>(fn: () => Result): Result {
-    return this.#origin.runInAsyncScope(runInCopy<Result>, undefined, fn);
+    return this.#origin.runInAsyncScope(fn);
   }
-}
-
-/** Before Node 24, `enterWith` changes the current resource for good, so no two calls may share one. */
-function runInCopy<Result>(fn: () => Result): Result {
-  return new AsyncResource(TYPE).runInAsyncScope(fn);
 }

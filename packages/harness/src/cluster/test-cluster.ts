@@ -30,15 +30,6 @@ export const PATIENT_FOLLOWERS = { raft: { electionTimeoutTicks: 200 } } as cons
 /** A node may have a long log to replay while other programs use the processors. */
 const READY_TIMEOUT_MS = 120_000;
 
-/**
- * Under a light load, a node of Node 20 lowers V8's threshold for optimising, which a short-lived one never earns back. With this
- * variable, nodes keep V8's default. Measurements run without it.
- */
-const NODE_ARGUMENTS =
-  process.env['TEST_SHORT_LIVED_NODES'] === '1' && process.versions.v8.startsWith('11.')
-    ? ['--interrupt-budget=67584']
-    : [];
-
 export class TestCluster extends LocalCluster implements AsyncDisposable {
   readonly dataDir: string;
 
@@ -70,7 +61,7 @@ export async function createCluster(options: ClusterOptions, owner?: Owner): Pro
     ...options,
     layout,
     dataDir,
-    nodeArguments: [...NODE_ARGUMENTS, ...(options.nodeArguments ?? [])],
+    nodeArguments: options.nodeArguments ?? [],
     tls: options.tls ?? secured,
     accessControl: options.accessControl ?? secured,
     broker: {

@@ -3,7 +3,6 @@ import process from 'node:process';
 import { printable, printableLines } from '../text/printable.ts';
 import { growHeapUnderLoad } from './heap-growth.ts';
 import { standardLog } from './log-output.ts';
-import { optimizeSoonerUnderLightLoad } from './optimize-sooner.ts';
 import { disablePretenuring } from './pretenuring.ts';
 import { sourceStack } from './source-stack.ts';
 
@@ -44,7 +43,6 @@ export async function runProgram({ create, report }: Program): Promise<void> {
     report({ event, error, exitCode });
     process.exit(exitCode);
   }
-  optimizeSoonerUnderLightLoad();
   disablePretenuring();
   let server: Server;
   try {

@@ -1,21 +1,9 @@
-import Module, { type LoadFnOutput } from 'node:module';
-import { withMutant, type Planted } from './load-hook.ts';
+import { registerHooks } from 'node:module';
 import { editsOf, type Edit, type Mutant } from './mutant.ts';
-import { MUTANT_LOADED } from './mutated-source.ts';
+import { MUTANT_LOADED, mutatedSource } from './mutated-source.ts';
 
 /** The root of the repository, relative to the compiled file. */
 const ROOT = new URL('../../../../..', import.meta.url);
-
-/** The hooks that run in the importing thread. Node has them since 22.15, and warns of the earlier `register` since 26. */
-interface SynchronousHooks {
-  registerHooks?(hooks: {
-    load(
-      url: string,
-      context: object,
-      nextLoad: (url: string, context: object) => LoadFnOutput,
-    ): LoadFnOutput;
-  }): void;
-}
 
 /** URL of the compiled module that a mutant changes. */
 export function moduleUrl(edit: Pick<Edit, 'module'>): URL {
@@ -25,12 +13,16 @@ export function moduleUrl(edit: Pick<Edit, 'module'>): URL {
 /** Makes this process load the changed modules of a mutant. Must be called before they are imported. */
 export function plantMutant(mutant: Mutant): void {
   const modules = new Map(editsOf(mutant).map((edit) => [moduleUrl(edit).href, edit.module]));
-  const data: Planted = { mutant, modules };
-  const hooks = Module as SynchronousHooks;
-  if (hooks.registerHooks === undefined)
-    Module.register<Planted>('./load-hook.js', { parentURL: import.meta.url, data });
-  else
-    hooks.registerHooks({ load: (url, context, nextLoad) => withMutant(data, url, nextLoad(url, context)) });
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      const module = modules.get(url);
+      if (module === undefined) return loaded;
+      const { source } = loaded;
+      const text = typeof source === 'string' ? source : Buffer.from(source as Uint8Array).toString('utf8');
+      return { ...loaded, source: mutatedSource(text, mutant, module) };
+    },
+  });
 }
 
 /** Name of the mutant whose module was loaded; undefined if there is none. */

@@ -1,32 +1,15 @@
-import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { scratchFolder, testIf } from '@ledgermq/harness';
+import { scratchFolder } from '@ledgermq/harness';
 import { Ballast } from '../../src/disk/ballast.ts';
 import { dataLockFolder } from '../../src/disk/data-directory-lock.ts';
 import { syncDirectory, syncDirectoryNow } from '../../src/disk/directory-sync.ts';
-import { fragmentSizeAt, spaceOf } from '../../src/disk/disk-space.ts';
+import { spaceOf } from '../../src/disk/disk-space.ts';
 
-test('space is counted in fragments where the system reports their size', (t) => {
-  const blocks = { blocks: 1_000, bfree: 300, bavail: 200 };
-  const space = { freeBytes: 200 * 4_096, totalBytes: 900 * 4_096, certain: true };
-  const noAnswer = (): null => null;
-  t.deepEqual(spaceOf({ ...blocks, bsize: 1_048_576, frsize: 4_096 }, noAnswer), space);
-  t.deepEqual(spaceOf({ ...blocks, bsize: 4_096 }, noAnswer), space);
-  t.deepEqual(spaceOf({ ...blocks, bsize: 4_096, frsize: 0 }, noAnswer), space);
-  t.deepEqual(
-    spaceOf({ ...blocks, bsize: 1_048_576 }, () => 4_096),
-    space,
-  );
-  t.false(spaceOf({ ...blocks, bsize: 1_048_576 }, noAnswer).certain);
-});
-
-testIf(
-  test,
-  process.platform === 'linux',
-  '/proc',
-)('the system tells the size of a fragment', (t) => {
-  t.is(fragmentSizeAt('/proc'), statfsSync('/proc').bsize);
+test('space is counted in fragments', (t) => {
+  const blocks = { blocks: 1_000, bfree: 300, bavail: 200, bsize: 1_048_576, frsize: 4_096 };
+  t.deepEqual(spaceOf(blocks), { freeBytes: 200 * 4_096, totalBytes: 900 * 4_096 });
 });
 
 test('a directory is opened for a sync everywhere but on Windows', async (t) => {
