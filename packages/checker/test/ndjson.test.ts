@@ -100,7 +100,7 @@ test('a history is read with a byte order mark and CRLF, and other encodings are
   const text = `\ufeff${bytes.toString().replaceAll('\n', '\r\n')}`;
   t.deepEqual(new HistoryReader().push(Buffer.from(text)), records);
   t.throws(() => new HistoryReader().push(Buffer.from(text, 'utf16le')), {
-    message: 'line 1 of the history is in UTF-16; save it in UTF-8',
+    message: 'line 1 of the history is in UTF-16, or has a NUL byte; save it in UTF-8',
   });
   t.throws(() => new HistoryReader().push(Buffer.from(bytes.toString(), 'latin1')), {
     message: 'line 1 of the history is not UTF-8; save it in UTF-8',

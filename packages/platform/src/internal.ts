@@ -1,7 +1,7 @@
 // For the other packages of LedgerMQ; may change in any release.
 export { nearBeat, untilBeat } from './time/beat.ts';
 export { readProperties, type PropertiesReading, type Property } from './text/properties-text.ts';
-export { decodeText, isUtf16, withoutMark } from './text/file-text.ts';
+export { decodeText, HAS_NUL, withoutMark } from './text/file-text.ts';
 export { isHostPort, joinHostPort, normalHostPort, splitHostPort } from './text/host-port.ts';
 export { distance as editDistance } from 'fastest-levenshtein';
 export { printable, printableLines, shellWord } from './text/printable.ts';

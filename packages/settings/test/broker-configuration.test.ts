@@ -148,7 +148,7 @@ test('files that are not configurations of a broker are rejected', (t) => {
   t.deepEqual(faultsOf('[client]\nhost=1'), ['b.conf: it has no setting of a broker']);
   t.regex(faultsOf('{"a": 1\n  "b": 2}')[0] ?? '', /^b\.conf:2: .*JSON/);
   t.deepEqual(faultsOf(Buffer.from('\ufeffbrokerName=a', 'utf16le')), [
-    'b.conf: it is in UTF-16; save it in UTF-8',
+    'b.conf:1: it is in UTF-16, or has a NUL byte; save it in UTF-8',
   ]);
   t.deepEqual(faultsOf(Buffer.alloc(1024 * 1024 + 1)), ['b.conf: it has more than 1048576 bytes']);
   t.deepEqual(faultsOf('a=\\u12'), ['b.conf:1: \\u must be followed by four hexadecimal digits']);

@@ -136,7 +136,7 @@ test('JSON that cannot be read exactly is refused with its line, and is not quot
   ]);
   t.deepEqual(faultsOf(readFile('{\n"nodeId":\n')), ['b.conf:2: Unexpected end of JSON']);
   t.deepEqual(faultsOf(readFile(Buffer.from('{"nodeId": "n1"}', 'utf16le'))), [
-    'b.conf: it is in UTF-16; save it in UTF-8',
+    'b.conf:1: it is in UTF-16, or has a NUL byte; save it in UTF-8',
   ]);
 });
 

@@ -1,8 +1,9 @@
 import { CommandError } from '@ledgermq/admin/internal';
-import { isUtf16, withoutMark } from '@ledgermq/platform/internal';
+import { HAS_NUL, withoutMark } from '@ledgermq/platform/internal';
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
+const UTF16_MARKS = ['fffe', 'feff'];
 
 export interface Line {
   /** From 1. */
@@ -26,7 +27,9 @@ export async function* linesOf(chunks: AsyncIterable<Buffer>, bytesMax: number):
   };
   const take = (): Line => {
     const whole = Buffer.concat(parts);
-    if (number === 1 && isUtf16(whole)) throw new CommandError('line 1 is in UTF-16; save it in UTF-8');
+    // Lines keep their bytes in any other encoding. One line of Chinese in UTF-16 may have no NUL, but has a mark.
+    if (whole.includes(0) || (number === 1 && UTF16_MARKS.includes(whole.toString('hex', 0, 2))))
+      throw new CommandError(`line ${number} ${HAS_NUL}`);
     const line = {
       number,
       bytes: withoutMark(whole.at(-1) === CARRIAGE_RETURN ? whole.subarray(0, -1) : whole),

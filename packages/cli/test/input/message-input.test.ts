@@ -33,9 +33,13 @@ test('line ends, blank lines and byte order marks are not part of messages', asy
 test('a line of text keeps its bytes in any encoding that has the line feed of ASCII', async (t) => {
   t.deepEqual(await read(t, Buffer.from('\xb6\xa9\xb5\xa5\n', 'latin1'), 'text'), ['\xb6\xa9\xb5\xa5']);
   const lines = 'order 1\r\norder 2\r\n';
-  const utf16 = [Buffer.from(`\ufeff${lines}`, 'utf16le'), Buffer.from(lines, 'utf16le')];
+  const utf16 = [
+    Buffer.from('\ufeff订单', 'utf16le'),
+    Buffer.from(`\ufeff${lines}`, 'utf16le'),
+    Buffer.from(lines, 'utf16le'),
+  ];
   for (const content of [...utf16, ...utf16.map((bytes) => Buffer.from(bytes).swap16())])
-    t.deepEqual(await read(t, content, 'text'), ['line 1 is in UTF-16; save it in UTF-8']);
+    t.deepEqual(await read(t, content, 'text'), ['line 1 is in UTF-16, or has a NUL byte; save it in UTF-8']);
   t.regex((await read(t, 'order 1\rorder 2\r', 'text')).join(), /^line 1 ends with a carriage return/);
 });
 

@@ -1,4 +1,4 @@
-import { decodeText, isUtf16, readProperties, withoutMark } from '@ledgermq/platform/internal';
+import { decodeText, readProperties, withoutMark } from '@ledgermq/platform/internal';
 import type { FileNotes, FileProperty } from './file-notes.ts';
 import { readJson } from './json-text.ts';
 
@@ -30,11 +30,10 @@ export function readFileContent({ name, bytes }: ConfigurationFile, notes: FileN
   const plain = withoutMark(bytes);
   let text = plain.toString('latin1');
   const isJson = /\.json$/i.test(name) || /^\s*\{/.test(text);
-  const isDeclared = isJson || plain.length < bytes.length || isUtf16(bytes);
+  const isDeclared = isJson || plain.length < bytes.length || bytes.includes(0);
   if (isDeclared) {
     const decoded = decodeText(bytes);
-    if (decoded.type === 'invalid')
-      return invalid(isUtf16(bytes) ? null : decoded.line, `it ${decoded.problem}`);
+    if (decoded.type === 'invalid') return invalid(decoded.line, `it ${decoded.problem}`);
     ({ text } = decoded);
   }
   if (isJson) {
