@@ -2,7 +2,7 @@ import type { StoredMessage } from '@ledgermq/client/internal';
 import { SysFlag } from '@ledgermq/protocol';
 import test from 'ava';
 import fc from 'fast-check';
-import { deflateSync, gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { bodyOf, PREVIEW, WHOLE } from '../src/api/messages/body.ts';
@@ -16,7 +16,7 @@ const PLAIN = displayOf({});
 const MASK = new Mask(['cardNumber', '卡']);
 const ZLIB = SysFlag.COMPRESSED | SysFlag.COMPRESSION_ZLIB;
 
-test('bodies are recognised, also within two compressions', (t) => {
+test('bodies are recognised, also within two compressions', async (t) => {
   for (const [body, sysFlag, expected] of [
     [JSON_TEXT, 0, { kind: 'json', compression: null, content: JSON_TEXT }],
     ['{"order":', 0, { kind: 'text' }],
@@ -26,32 +26,37 @@ test('bodies are recognised, also within two compressions', (t) => {
     [Buffer.from([0xff, 0, 1]), 0, { kind: 'binary', content: '/wAB' }],
     [Buffer.from([8, 1, 18, 0]), 0, { kind: 'binary' }],
     [deflateSync(JSON_TEXT), ZLIB, { kind: 'json', compression: 'zlib', content: JSON_TEXT }],
+    [
+      zstdCompressSync(JSON_TEXT),
+      SysFlag.COMPRESSED | SysFlag.COMPRESSION_ZSTD,
+      { kind: 'json', compression: 'zstd', content: JSON_TEXT },
+    ],
     [gzipSync('a\tb\n'), 0, { kind: 'text', compression: 'gzip', content: 'a\tb\n' }],
     [deflateSync(gzipSync(JSON_TEXT)), ZLIB, { kind: 'json', content: JSON_TEXT }],
     ['damaged', ZLIB, { kind: 'compressed', content: 'ZGFtYWdlZA==' }],
   ] as const)
-    t.like(bodyOf({ body: Buffer.from(body), sysFlag }, WHOLE, PLAIN, 't'), {
+    t.like(await bodyOf({ body: Buffer.from(body), sysFlag }, WHOLE, PLAIN, 't'), {
       ...expected,
       truncated: false,
     });
 });
 
-test('a preview does not end within a character', (t) => {
+test('a preview does not end within a character', async (t) => {
   const body = Buffer.from(`a${'€'.repeat(100)}`);
-  t.like(bodyOf({ body, sysFlag: 0 }, PREVIEW, PLAIN, 't'), {
+  t.like(await bodyOf({ body, sysFlag: 0 }, PREVIEW, PLAIN, 't'), {
     content: `a${'€'.repeat(66)}`,
     truncated: true,
     bytes: 301,
   });
 });
 
-test('a body that would be too large stays compressed', (t) => {
+test('a body that would be too large stays compressed', async (t) => {
   const large = Buffer.alloc(WHOLE.inflatedBytes + 1, 'a');
   for (const [body, sysFlag] of [
     [deflateSync(large), ZLIB],
     [gzipSync(large), 0],
   ] as const)
-    t.like(bodyOf({ body, sysFlag }, WHOLE, PLAIN, 't'), { kind: 'compressed', bytes: body.length });
+    t.like(await bodyOf({ body, sysFlag }, WHOLE, PLAIN, 't'), { kind: 'compressed', bytes: body.length });
 });
 
 test('a masked value is hidden in damaged, escaped and nested JSON, and comes back unchanged', (t) => {
@@ -138,15 +143,18 @@ test('protobuf is decoded and masked; what cannot be read is hidden while there 
   const order = Buffer.from(
     root.lookupType('Order').encode({ id: '9007199254740993', card_number: '4111' }).finish(),
   );
-  t.like(shown(order), {
+  t.like(await shown(order), {
     ...{ kind: 'json', content: '{"id":"9007199254740993","cardNumber":"4111"}' },
     protobuf: { type: 'shop.Order', problem: null },
   });
-  t.is(shown(order, ['card_number']).content, '{"id":"9007199254740993","cardNumber":"***masked-1***"}');
+  t.is(
+    (await shown(order, ['card_number'])).content,
+    '{"id":"9007199254740993","cardNumber":"***masked-1***"}',
+  );
 
   const newer = Buffer.from(protobuf.Writer.create().uint32(8).int32(7).uint32(34).string('4111').finish());
   const message = { topic: 't', properties: new Map(), body: newer, record: { body: newer, sysFlag: 0 } };
-  const { body, masked } = contentOf(
+  const { body, masked } = await contentOf(
     message as unknown as StoredMessage,
     displayOf({ bodyTypes, mask: ['pin'] }),
   );
@@ -157,11 +165,11 @@ test('protobuf is decoded and masked; what cannot be read is hidden while there 
     deep = Buffer.from(protobuf.Writer.create().uint32(26).bytes(deep).finish());
   const large = Buffer.concat(Array.from({ length: WHOLE.decodedBytes / 8 }, () => order));
   for (const bad of [order.subarray(0, -1), deep, large]) {
-    t.is(typeof shown(bad).protobuf?.problem, 'string');
-    t.is(shown(bad).content, bad.toString('base64'));
-    t.like(shown(bad, ['card_number']), { content: '', masked: true, truncated: true });
+    t.is(typeof (await shown(bad)).protobuf?.problem, 'string');
+    t.is((await shown(bad)).content, bad.toString('base64'));
+    t.like(await shown(bad, ['card_number']), { content: '', masked: true, truncated: true });
   }
-  t.like(shown(gzipSync(order).subarray(0, -1), ['card_number']), { kind: 'compressed', content: '' });
+  t.like(await shown(gzipSync(order).subarray(0, -1), ['card_number']), { kind: 'compressed', content: '' });
   await t.throwsAsync(protobufTypes(set, new Map([['t', 'Other']])), { message: /has no message Other/ });
   await t.throwsAsync(protobufTypes(Buffer.from(proto), new Map()), { message: /no FileDescriptorSet/ });
 });

@@ -6,14 +6,11 @@ import { BODY_BYTES_MAX, decompressWithin, tooLarge } from './body-compression.t
 import { freeBuffer } from './free-buffer.ts';
 import { lz4Steps, TOO_LARGE } from './lz4-frame.ts';
 import { SysFlag } from './message.ts';
-import { zstdFrames } from './zstd-frames.ts';
 
 /** Decompressing this much takes about a millisecond. */
 const AT_ONCE_BYTES_MAX = 256 * 1024;
 /** A compressed body does not tell its size, so it is tried with each of these limits. */
 const LIMITS = [AT_ONCE_BYTES_MAX, 4 * 1024 * 1024, BODY_BYTES_MAX];
-
-type Decompressor = (options: { readonly chunkSize: number }) => Transform;
 
 /**
  * The body of a record for a server: memory is reserved before it is decompressed, and a large one does not block the event loop.
@@ -32,7 +29,7 @@ export async function reservedBody(
     if (!(await reserve(limit))) return null;
     let plain: Buffer | null = null;
     try {
-      plain = await decompress(body, sysFlag, limit, clock);
+      plain = await decompressOnServer(body, sysFlag, limit, clock);
       return plain;
     } catch (error) {
       if ((error as { readonly code?: string }).code !== TOO_LARGE) throw error;
@@ -43,7 +40,12 @@ export async function reservedBody(
   throw new RangeError(`it has more than ${BODY_BYTES_MAX} bytes`);
 }
 
-async function decompress(
+/**
+ * Decompresses a body without blocking the event loop for long.
+ *
+ * @throws Error if the body is damaged, or as soon as the result exceeds `bytesMax`
+ */
+export async function decompressOnServer(
   stored: Buffer,
   sysFlag: number,
   bytesMax: number,
@@ -51,15 +53,17 @@ async function decompress(
 ): Promise<Buffer> {
   const compression = sysFlag & SysFlag.COMPRESSION_MASK;
   if (compression === SysFlag.COMPRESSION_LZ4) return runInTurns(clock, lz4Steps(stored, bytesMax));
-  const inThreadPool = decompressorOf(compression);
-  if (inThreadPool === undefined || Math.max(bytesMax, stored.length) <= AT_ONCE_BYTES_MAX)
-    return decompressWithin(stored, sysFlag, bytesMax);
-  const inputs = compression === SysFlag.COMPRESSION_ZSTD ? zstdFrames(stored) : [stored];
-  const last = inputs.pop();
+  const isZstd = compression === SysFlag.COMPRESSION_ZSTD;
+  const isZlib = compression === 0 || compression === SysFlag.COMPRESSION_ZLIB;
+  // Zstandard always goes to the thread pool: its time depends on the number of frames, which only decompressing tells.
+  const inThreadPool = isZstd || (isZlib && Math.max(bytesMax, stored.length) > AT_ONCE_BYTES_MAX);
+  if (!inThreadPool) return decompressWithin(stored, sysFlag, bytesMax);
   // In one chunk, because joining several would need the memory twice.
-  const decompressor = inThreadPool({ chunkSize: bytesMax + 1 });
-  for (const input of inputs) decompressor.write(input);
-  const plain = await firstChunkOf(decompressor.end(last), bytesMax);
+  const chunkSize = bytesMax + 1;
+  const decompressor = isZstd
+    ? zlib.createZstdDecompress({ chunkSize, rejectGarbageAfterEnd: true })
+    : zlib.createInflate({ chunkSize });
+  const plain = await firstChunkOf(decompressor.end(stored), bytesMax);
   if (plain.length > bytesMax) {
     freeBuffer(plain);
     throw tooLarge(bytesMax);
@@ -87,10 +91,4 @@ function firstChunkOf(decompressor: Transform, bytesMax: number): Promise<Buffer
       if (filled.length > bytesMax) decompressor.destroy();
     });
   });
-}
-
-function decompressorOf(compression: number): Decompressor | undefined {
-  if (compression === 0 || compression === SysFlag.COMPRESSION_ZLIB) return zlib.createInflate;
-  const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: Decompressor };
-  return compression === SysFlag.COMPRESSION_ZSTD ? createZstdDecompress : undefined;
 }

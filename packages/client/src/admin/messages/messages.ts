@@ -35,7 +35,7 @@ export interface KeyQuery {
 export interface KeySearch<Item> extends Pick<KeyQuery, 'key' | 'uniqueKey'> {
   readonly topics: readonly string[];
   /** What is kept of a message, which may have megabytes. */
-  readonly itemOf: (message: StoredMessage) => Item;
+  readonly itemOf: (message: StoredMessage) => Item | Promise<Item>;
   /** Called for a topic that the user may not read. Unless it throws, the topic is left out. */
   readonly onDenied: (error: AccessDeniedException) => void;
 }
@@ -77,7 +77,7 @@ export class Messages {
     const found = await gaps.fromBrokers((name) =>
       mapConcurrently(topics, TOPICS_AT_ONCE, async (topic) => {
         try {
-          return (await this.findByKey({ topic, key, uniqueKey }, [name])).map(itemOf);
+          return await Array.fromAsync(await this.findByKey({ topic, key, uniqueKey }, [name]), itemOf);
         } catch (error) {
           if (!(error instanceof AccessDeniedException) || error.permission === null) throw error;
           onDenied(error);

@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
 import { SysFlag, type MessageRecord } from '@ledgermq/protocol';
-import { decompressWithin, parsedJson } from '@ledgermq/protocol/internal';
+import { decompressOnServer, parsedJson } from '@ledgermq/protocol/internal';
+import { nodeNet } from '@ledgermq/protocol/net';
 import type { Display } from '../../display/display.ts';
 import type { BodyType } from '../../display/protobuf.ts';
 import type { Body } from '../schemas/messages.ts';
@@ -40,13 +41,13 @@ interface Inflated extends Pick<Body, 'compression'> {
 }
 
 /** Undoes the compression of the client library and, within that, gzip by the application. */
-export function inflated({ body, sysFlag }: Stored, limits: BodyLimits): Inflated {
+export async function inflated({ body, sysFlag }: Stored, limits: BodyLimits): Promise<Inflated> {
   let compression: Body['compression'] = null;
   let bytes = body;
   try {
     if ((sysFlag & SysFlag.COMPRESSED) !== 0) {
       compression = COMPRESSIONS.get(sysFlag & SysFlag.COMPRESSION_MASK) ?? null;
-      bytes = decompressWithin(bytes, sysFlag, limits.inflatedBytes);
+      bytes = await decompressOnServer(bytes, sysFlag, limits.inflatedBytes, nodeNet.clock);
     }
     if (bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8) {
       compression = 'gzip';
@@ -59,13 +60,13 @@ export function inflated({ body, sysFlag }: Stored, limits: BodyLimits): Inflate
 }
 
 /** Recognises a body of a topic, decodes it and masks it. */
-export function bodyOf(
+export async function bodyOf(
   stored: Stored,
   limits: BodyLimits,
   { mask, bodyTypes }: Display,
   topic: string,
-): Body {
-  const { bytes: plain, compression, isPlain } = inflated(stored, limits);
+): Promise<Body> {
+  const { bytes: plain, compression, isPlain } = await inflated(stored, limits);
   const found = isPlain ? kindOf(plain) : 'compressed';
   const type = found === 'json' || found === 'compressed' ? undefined : bodyTypes.get(topic);
   const { json = null, protobuf = null } = type === undefined ? {} : decoded(plain, type, limits);

@@ -34,11 +34,11 @@ export interface Content {
 }
 
 /** A body keeps its bytes unless it may have masked values. It is then decompressed and decoded, as it is shown. */
-export function contentOf(message: StoredMessage, display: Display): Content {
+export async function contentOf(message: StoredMessage, display: Display): Promise<Content> {
   const { mask } = display;
   const own = ownProperties(message);
   const properties = Object.fromEntries(own.map(([name, value]) => [name, mask.property(name, value)]));
-  const shown = mask.isEmpty ? null : bodyOf(message.record, UNCUT, display, sentTopicOf(message));
+  const shown = mask.isEmpty ? null : await bodyOf(message.record, UNCUT, display, sentTopicOf(message));
   // Protobuf may have fields that its descriptor lacks, and that the mask has therefore not seen.
   if (shown === null || (!shown.masked && shown.protobuf === null))
     return { body: message.body, properties, masked: own.some(([name]) => mask.covers(name)) };
@@ -56,14 +56,18 @@ export async function* exportedLetters(
   for await (const { record, brokerName } of letters) {
     const body = await memory.bodyOf(record, EXPORT_WAIT_MS);
     if (body === 'no-room') throw noMemory();
-    yield exportedLetter(storedMessage(record, brokerName, body), group, display);
+    yield await exportedLetter(storedMessage(record, brokerName, body), group, display);
     memory.add(-(body?.length ?? 0));
   }
 }
 
 /** A masked letter has its body under another name, so that `ledgermq send` refuses the line. */
-export function exportedLetter(letter: StoredMessage, group: string, display: Display): object {
-  const { body, properties, masked } = contentOf(letter, display);
+export async function exportedLetter(
+  letter: StoredMessage,
+  group: string,
+  display: Display,
+): Promise<object> {
+  const { body, properties, masked } = await contentOf(letter, display);
   if (!masked) return letterJson(letter, group);
   const name = body === null || isUtf8(body) ? 'maskedBody' : 'maskedBodyBase64';
   return {
@@ -81,8 +85,12 @@ export function shownJobFields({ properties }: StoredMessage, { mask }: Display)
 }
 
 /** The body to store for an edit of a message. @throws Problem if it would have a mask. */
-export function restoredBody({ mask }: Display, edited: Buffer, original: Original | null): Buffer {
-  return mask.restoredBody(edited, original && inflated(original.record, UNCUT).bytes);
+export async function restoredBody(
+  { mask }: Display,
+  edited: Buffer,
+  original: Original | null,
+): Promise<Buffer> {
+  return mask.restoredBody(edited, original && (await inflated(original.record, UNCUT)).bytes);
 }
 
 /** The content to store for a new message. @throws Problem if it would have a mask. */
@@ -97,17 +105,17 @@ export async function restoredContent(
 }
 
 /** As `restoredContent`, with the original at hand. */
-export function restoredFrom(
+export async function restoredFrom(
   display: Display,
   { body, encoding = 'utf8', properties = {} }: Pick<NewMessage, 'body' | 'encoding' | 'properties'>,
   original: Original | null,
-): Restored {
+): Promise<Restored> {
   const given = Buffer.from(body, encoding);
   // Encoding again is much faster than the pattern, which also allows missing padding.
   if (encoding === 'base64' && given.toString(encoding) !== body && !BASE64.test(body))
     throw new Problem('invalid-request', 'body is not base64');
   if (original === null && display.mask.isEmpty) return { body: given, properties, isRestored: false };
-  const restored = restoredBody(display, given, original);
+  const restored = await restoredBody(display, given, original);
   const entries = Object.entries(properties).map(
     ([name, value]) =>
       [name, display.mask.restoredProperty(name, value, original?.properties.get(name))] as const,

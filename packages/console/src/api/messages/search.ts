@@ -18,7 +18,7 @@ export async function searchMessages(
 ): Promise<{ items: MessageSummary[]; unsearchedTopics: number; next: string | null }> {
   const { caller, gaps } = call;
   const copy = await caller.admin.messages.findByOffsetId(text, gaps);
-  if (copy !== null) return { items: [summaryOf(copy, call.display)], unsearchedTopics: 0, next: null };
+  if (copy !== null) return { items: [await summaryOf(copy, call.display)], unsearchedTopics: 0, next: null };
   const topics =
     topic === undefined ? (await caller.admin.topics.names()).filter((name) => name > after).sort() : [topic];
   let found = await withKey(call, text, topics.slice(0, TOPICS_PER_SEARCH), topic !== undefined);
@@ -43,7 +43,7 @@ async function withKey(
     if (isNamed) throw error;
     gaps.add({ source: 'topics that you may not read', reason: error.message });
   };
-  const itemOf = (message: StoredMessage): MessageSummary => summaryOf(message, display);
+  const itemOf = (message: StoredMessage): Promise<MessageSummary> => summaryOf(message, display);
   const found = await caller.admin.messages.search({ key, uniqueKey: false, topics, itemOf, onDenied }, gaps);
   return found.sort((a, b) => b.storedAt - a.storedAt);
 }

@@ -18,13 +18,13 @@ export function copyOf(message: StoredMessage): Omit<MessageSummary, 'body'> {
 }
 
 /** It keeps no reference to the record, so a page of large messages takes little memory. */
-export function summaryOf(
+export async function summaryOf(
   message: StoredMessage,
   display: Display,
   limits: BodyLimits = PREVIEW,
-): MessageSummary {
+): Promise<MessageSummary> {
   const copy = copyOf(message);
-  const body = bodyOf(message.record, limits, display, copy.topic);
+  const body = await bodyOf(message.record, limits, display, copy.topic);
   display.reserve?.(2 * body.content.length + message.record.properties.length * PROPERTY_GROWTH);
   return { ...copy, body };
 }

@@ -79,7 +79,7 @@ export const deadLetterRoutes: readonly Route[] = [
       const ranges = await rangesOf(call, dlqTopicOf(group), query.since, until);
       const where = (letter: StoredMessage): boolean => meets(letter, query);
       const page = await newestPage(call, ranges, { cursor, limit, where }, async (letter) => ({
-        ...summaryOf(letter, call.display),
+        ...(await summaryOf(letter, call.display)),
         failure: failureLine(failureOf(letter)),
         failedAt: failedAt(letter),
         resentAt: (await caller.admin.deadLetters.findResent(letter, group))?.storeTimestamp ?? null,

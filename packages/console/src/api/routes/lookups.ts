@@ -44,8 +44,8 @@ export const lookupRoutes: readonly Route[] = [
       if (first === undefined) throw gaps.notFound(`topic ${topic}`);
       const filter = condition === undefined ? undefined : await checkedFilter(call, condition, first);
       const { items: hits, ...progress } = await scan(call, ranges, { filter, cursor, limit });
-      const items = await messagesAt(call, hits, (message) => ({
-        ...summaryOf(message, display, bodies ? SCANNED : PREVIEW),
+      const items = await messagesAt(call, hits, async (message) => ({
+        ...(await summaryOf(message, display, bodies ? SCANNED : PREVIEW)),
         properties: Object.fromEntries(
           ownProperties(message).map(([name, value]) => [name, display.mask.property(name, value)]),
         ),
@@ -75,7 +75,7 @@ export const lookupRoutes: readonly Route[] = [
       const plain = await call.memory.bodyOf(record, MEMORY_WAIT_MS);
       if (plain === 'no-room') throw noMemory();
       // Short values can be guessed from a digest.
-      const { body, masked } = contentOf(storedMessage(record, brokerName, plain), display);
+      const { body, masked } = await contentOf(storedMessage(record, brokerName, plain), display);
       const bodySha256 = masked || body === null ? null : createHash('sha256').update(body).digest('hex');
       return {
         ...{ issuedAt, ...copyOf(message), bornAt, bornHost, bodyBytes: record.body.length, bodySha256 },
@@ -163,13 +163,13 @@ async function checkedFilter(
 async function messagesAt<Item>(
   { caller, gaps, signal }: Call,
   places: readonly { readonly brokerName: string; readonly address: number }[],
-  itemOf: (message: StoredMessage) => Item,
+  itemOf: (message: StoredMessage) => Promise<Item>,
 ): Promise<Item[]> {
   const items = await mapConcurrently(places, READS_AT_ONCE, async ({ brokerName, address }) => {
     signal.throwIfAborted();
     try {
       const message = await caller.admin.messages.at(brokerName, address);
-      return message === null ? [] : [itemOf(message)];
+      return message === null ? [] : [await itemOf(message)];
     } catch (error) {
       if (!(error instanceof AccessDeniedException)) throw error;
       gaps.add({ source: 'topics that you may not read', reason: error.message });

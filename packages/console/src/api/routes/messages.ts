@@ -78,7 +78,7 @@ export const messageRoutes: readonly Route[] = [
       if (message === null) throw gaps.notFound(`message ${id} in ${located.topic}`);
       const { bornTimestamp: bornAt, bornHost, shardingKey, reconsumeTimes } = message;
       return {
-        ...summaryOf(message, display, WHOLE),
+        ...(await summaryOf(message, display, WHOLE)),
         ...shownJobFields(message, display),
         ...{ bornAt, bornHost, shardingKey, failures: Math.max(0, reconsumeTimes), journey: steps },
         properties: Array.from(message.properties, ([name, value]) => {
@@ -157,7 +157,10 @@ async function listed(call: Call, query: Static<typeof MessagesQuery>): Promise<
     end: until === undefined ? undefined : until - 1,
   };
   const found = await gaps.fromBrokers((name) => caller.admin.messages.findByKey(lookup, [name]));
-  const items = found.flatMap((own) => own.toReversed().map((message) => summaryOf(message, call.display)));
+  const items = await Array.fromAsync(
+    found.flatMap((own) => own.toReversed()),
+    (message) => summaryOf(message, call.display),
+  );
   // Beyond this number a broker may have left out newer messages than another has returned.
   const size = Math.max(1, Math.min(limit, FOUND_MAX - 1 - cursor.shown));
   return pageAfter(

@@ -332,7 +332,7 @@ async function itemOf(
   if (plain === 'no-room') return null;
   const message = storedMessage(record, brokerName, plain);
   const { msgId, storeTimestamp, tags, keys } = message;
-  const { body, properties, masked } = contentOf(message, display);
+  const { body, properties, masked } = await contentOf(message, display);
   const bytes = body?.length ?? 0;
   // Masking changes the size.
   if (!memory.add(bytes - (plain?.length ?? 0))) return null;

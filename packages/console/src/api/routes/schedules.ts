@@ -69,7 +69,7 @@ export const scheduleRoutes: readonly Route[] = [
       return {
         ...scheduleSummary(stored),
         message: {
-          body: bodyOf({ body, sysFlag: 0 }, WHOLE, display, params.topic),
+          body: await bodyOf({ body, sysFlag: 0 }, WHOLE, display, params.topic),
           tag,
           ...details,
           properties: Object.fromEntries(
@@ -93,7 +93,7 @@ export const scheduleRoutes: readonly Route[] = [
       const { params, body, caller, display } = call;
       const { message, everyMs: every, catchUpMs: catchUp, ...timing } = body;
       const original = display.mask.isEmpty ? null : await originalOf(call, params);
-      const { isRestored, ...content } = restoredFrom(display, message, original);
+      const { isRestored, ...content } = await restoredFrom(display, message, original);
       const { tag: tags, keys, shardingKey, priority } = message;
       const options = {
         ...timing,

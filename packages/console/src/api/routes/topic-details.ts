@@ -56,10 +56,10 @@ export const topicDetailRoutes: readonly Route[] = [
       const [{ topic }, { limit = LATEST }] = [call.params, call.query];
       const paths = call.query.paths.split(',').map((path) => path.trim());
       const page = { cursor: timeCursorOf(undefined), limit };
-      const { items } = await newestPage(call, await queuesOf(call, topic), page, (message) => {
-        const { kind, content } = summaryOf(message, call.display, SCANNED).body;
+      const { items } = await newestPage(call, await queuesOf(call, topic), page, async (message) => {
+        const { kind, content } = (await summaryOf(message, call.display, SCANNED)).body;
         return {
-          ...summaryOf(message, call.display),
+          ...(await summaryOf(message, call.display)),
           fields: jsonFields(kind === 'json' ? content : '', paths),
         };
       });

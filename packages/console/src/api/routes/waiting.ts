@@ -26,8 +26,8 @@ export const waitingRoutes: readonly Route[] = [
       const to = Math.min(from + (query.limit ?? LIMIT), TIMERS_LISTED_MAX);
       const { total, counts, timers } = await caller.admin.timers.earliest(to, gaps);
       return {
-        items: await described(call, timers.slice(from), (message, { dueAt }) => {
-          return { ...summaryOf(message, call.display), dueAt, retryOf: retriedGroupOf(message) };
+        items: await described(call, timers.slice(from), async (message, { dueAt }) => {
+          return { ...(await summaryOf(message, call.display)), dueAt, retryOf: retriedGroupOf(message) };
         }),
         next: to < Math.min(total, TIMERS_LISTED_MAX) ? String(to) : null,
         total,
@@ -70,10 +70,10 @@ export const waitingRoutes: readonly Route[] = [
       const listed = pages.flatMap((page) => page.listed);
       const after = listed[limit];
       return {
-        items: await described(call, listed.slice(0, limit), (message, { checks }) => {
+        items: await described(call, listed.slice(0, limit), async (message, { checks }) => {
           const producerGroup = message.properties.get(MessageProperty.PRODUCER_GROUP) ?? '';
           return {
-            ...summaryOf(message, call.display),
+            ...(await summaryOf(message, call.display)),
             state,
             producerGroup,
             bornAt: message.bornTimestamp,
@@ -120,13 +120,13 @@ function endingRoute(ending: WaitEnding, operation: string, summary: string): Ro
 async function described<Place extends { readonly brokerName: string; readonly address: number }, Item>(
   { caller, gaps }: Call,
   places: readonly Place[],
-  itemOf: (message: StoredMessage, place: Place) => Item,
+  itemOf: (message: StoredMessage, place: Place) => Promise<Item>,
 ): Promise<Item[]> {
   const items = await mapConcurrently(places, MESSAGES_AT_ONCE, async (place): Promise<Item[]> => {
     const message = await gaps.optional('some messages', () =>
       caller.admin.messages.at(place.brokerName, place.address),
     );
-    return message === null ? [] : [itemOf(message, place)];
+    return message === null ? [] : [await itemOf(message, place)];
   });
   return items.flatMap((found) => found);
 }
