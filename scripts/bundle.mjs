@@ -18,13 +18,14 @@ import { buildCommonJs, COMMONJS_PACKAGES } from './commonjs.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /**
- * What is not bundled: LevelDB loads a native library, the checker reads files beside it, and Fastify's compilers of schemas are not
- * used. `@node-rs/crc32` is loaded at run time, so the broker's package lists it too.
+ * What is not bundled: LevelDB and the checksum load native libraries, the checker reads files beside it, and Fastify's compilers of
+ * schemas are not used. The package of a program must list the native libraries.
  */
-const NOT_IN_BROKER = ['level', '@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler'];
+const NATIVE = ['level', '@node-rs/crc32'];
+const NOT_IN_BROKER = [...NATIVE, '@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler'];
 const PROGRAMS = [
   { folder: 'packages/broker', external: NOT_IN_BROKER },
-  { folder: 'packages/namesrv', external: ['level'] },
+  { folder: 'packages/namesrv', external: NATIVE },
   { folder: 'packages/gateway', external: [] },
   { folder: 'packages/cli', external: ['@ledgermq/broker', '@ledgermq/checker'] },
   { folder: 'jepsen-tests', main: 'chaos/nodes/faulty-node.js', external: NOT_IN_BROKER },

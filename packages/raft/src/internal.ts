@@ -1,2 +1,1 @@
 // What only other LedgerMQ packages need. Any release may change it.
-export { crc32 } from './wire/crc32.ts';

@@ -1,5 +1,5 @@
+import { crc32 } from '@node-rs/crc32';
 import { RaftError } from '../errors.ts';
-import { crc32 } from './crc32.ts';
 
 /**
  * Kinds of entries. The numbers are used on disk and on the wire, and must never be reused. `NoOp` starts a leader's term

@@ -1,18 +1,17 @@
-import { createRequire } from 'node:module';
 import { crc32 as zlibCrc32 } from 'node:zlib';
+import { crc32 } from '@node-rs/crc32';
 import test from 'ava';
 import fc from 'fast-check';
-import { crc32, fastestCrc32, NATIVE_BYTES_MIN } from '../../src/wire/crc32.ts';
 
 const PATTERN = Uint8Array.from({ length: 70_000 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24);
 
 test("the checksum of the log is zlib's at every length, alignment and start value", (t) => {
-  for (const length of [0, 1, NATIVE_BYTES_MIN - 1, NATIVE_BYTES_MIN, NATIVE_BYTES_MIN + 1])
+  for (const length of [0, 1, 15, 16, 127, 128, 4_095, 4_096, 4_097])
     t.is(crc32(PATTERN.subarray(0, length)), zlibCrc32(PATTERN.subarray(0, length)));
   const before = fc.oneof(fc.constant(0xffffffff), fc.integer({ min: 0, max: 0xffffffff }));
   fc.assert(
-    fc.property(fc.nat(64), fc.nat(60_000), before, (from, more, value) => {
-      const bytes = Buffer.from(PATTERN.buffer, from, NATIVE_BYTES_MIN + more);
+    fc.property(fc.nat(64), fc.oneof(fc.nat(300), fc.nat(65_000)), before, (from, length, value) => {
+      const bytes = Buffer.from(PATTERN.buffer, from, length);
       return crc32(bytes, value) === zlibCrc32(bytes, value);
     }),
   );
@@ -22,12 +21,4 @@ test('the checksum of the log covers memory that threads share', (t) => {
   const shared = Buffer.from(new SharedArrayBuffer(PATTERN.length));
   shared.set(PATTERN);
   t.is(crc32(shared.subarray(3)), zlibCrc32(PATTERN.subarray(3)));
-});
-
-test('the checksum of the log comes from the native library, and from zlib where that cannot be loaded', (t) => {
-  t.not(fastestCrc32(createRequire(import.meta.url)), zlibCrc32);
-  const withoutBinary = () => {
-    throw new Error('Cannot find native binding');
-  };
-  t.is(fastestCrc32(withoutBinary), zlibCrc32);
 });

@@ -1,5 +1,5 @@
 import type { Entry } from '@ledgermq/raft';
-import { crc32 } from '@ledgermq/raft/internal';
+import { crc32 } from '@node-rs/crc32';
 import type { SegmentLogConfig } from '../config.ts';
 import type { KnownPlace } from '../entry-table.ts';
 import { SEGMENT_HEADER_BYTES } from '../segment-header.ts';
