@@ -14,7 +14,7 @@ import {
 import { basename, dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode } from '@jridgewell/sourcemap-codec';
-import { buildCommonJs, COMMONJS_PACKAGES } from './commonjs.mjs';
+import { buildCommonJs, BUNDLED_FORMS, COMMONJS_PACKAGES } from './commonjs.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /**
@@ -112,6 +112,7 @@ async function bundle({ folder: source, main = 'main.js', external }) {
     splitting: true,
     chunkNames: '[name]-[hash]',
     external,
+    alias: BUNDLED_FORMS,
     platform: 'node',
     format: 'esm',
     target: 'node26',

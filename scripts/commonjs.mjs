@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 
 export const COMMONJS_PACKAGES = ['packages/client', 'packages/testing'];
+/** The main file of this package hides its `require` calls from bundlers. */
+export const BUNDLED_FORMS = { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' };
 
 const readManifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 const pathFrom = (folder, file) => relative(folder, file).replaceAll(sep, '/');
@@ -48,6 +50,7 @@ export async function buildCommonJs(root, source, output) {
     },
     outfile: join(output, 'bundle.cjs'),
     bundle: true,
+    alias: BUNDLED_FORMS,
     platform: 'node',
     format: 'cjs',
     target: 'node26',

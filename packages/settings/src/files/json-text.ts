@@ -1,3 +1,5 @@
+import { printParseErrorCode, visit } from 'jsonc-parser';
+
 /** A name that occurs twice in one object. JSON.parse keeps the last value without a word. */
 export interface RepeatedName {
   /** Such as "peerTls.ca"; lists add nothing to it. */
@@ -11,63 +13,80 @@ export type JsonReading =
   | { readonly type: 'invalid'; readonly line: number; readonly problem: string };
 
 const REPEATED_MAX = 50;
-/** Characters that V8 quotes before an unexpected token. */
-const QUOTED_BEFORE = 10;
-
-/** Parses JSON. A problem never quotes the text, which may hold a secret. */
-export function readJson(text: string): JsonReading {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    const { problem, position } = syntaxFault(error instanceof Error ? error.message : String(error), text);
-    return { type: 'invalid', line: text.slice(0, position).split('\n').length, problem };
-  }
-  if (isDeeperThan(DEPTH_MAX, value))
-    return { type: 'invalid', line: 1, problem: `More than ${DEPTH_MAX} levels of nesting in JSON` };
-  return { type: 'json', value, repeated: repeatedNames(text) };
-}
-
-/** Checking or quoting a much deeper value would overflow the stack. */
+/** Parsing, checking or quoting a much deeper value would overflow the stack. */
 const DEPTH_MAX = 100;
 
-function isDeeperThan(levels: number, value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return levels === 0 || Object.values(value).some((member) => isDeeperThan(levels - 1, member));
-}
+/** By the error codes of `jsonc-parser`. For the others, the character is named. */
+const PROBLEMS: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
+  PropertyNameExpected: 'Expected a name in double quotes',
+  ValueExpected: 'Expected a value',
+  ColonExpected: "Expected ':'",
+  CommaExpected: "Expected ','",
+  InvalidCommentToken: 'Unexpected comment',
+  UnexpectedEndOfString: 'Unterminated string',
+  UnexpectedEndOfNumber: 'Incomplete number',
+  InvalidUnicode: 'Invalid escape',
+  InvalidEscapeCharacter: 'Invalid escape',
+  InvalidCharacter: 'Control character in a string',
+};
 
-/** V8 either names the position of an error or quotes the text around it. */
-function syntaxFault(message: string, text: string): { readonly problem: string; readonly position: number } {
-  const [, problem, position] = /^(.*) at position (\d+)/.exec(message) ?? [];
-  if (problem !== undefined) return { problem, position: Number(position) };
-  const [, token, cut, quoted = ''] = /^Unexpected token '(.)', (\.{3})?"(.*)"/s.exec(message) ?? [];
-  if (token === undefined) return { problem: 'Unexpected end of JSON', position: text.trimEnd().length };
-  return {
-    problem: `Unexpected '${token}' in JSON`,
-    position: cut === undefined ? text.indexOf(token) : text.indexOf(quoted) + QUOTED_BEFORE,
-  };
-}
+/** Ends the reading at the first fault. */
+class JsonFault extends Error {
+  readonly line: number;
 
-/** @param text valid JSON. */
-function repeatedNames(text: string): RepeatedName[] {
-  const repeated: RepeatedName[] = [];
-  const objects: { readonly names: Set<string>; last: string }[] = [];
-  let [line, stringStart, stringEnd] = [1, 0, 0];
-  for (let at = 0; at < text.length && repeated.length < REPEATED_MAX; at += 1) {
-    const char = text[at];
-    const object = objects.at(-1);
-    if (char === '"') {
-      stringStart = at;
-      for (at += 1; text[at] !== '"';) at += text[at] === '\\' ? 2 : 1;
-      stringEnd = at + 1;
-    } else if (char === ':' && object !== undefined) {
-      object.last = JSON.parse(text.slice(stringStart, stringEnd)) as string;
-      if (object.names.has(object.last))
-        repeated.push({ path: objects.map(({ last }) => last).join('.'), line });
-      object.names.add(object.last);
-    } else if (char === '{') objects.push({ names: new Set(), last: '' });
-    else if (char === '}') objects.pop();
-    else if (char === '\n') line += 1;
+  constructor(line: number, problem: string) {
+    super(problem);
+    this.line = line;
   }
+}
+
+/** Parses JSON. A problem quotes at most one character of the text, which may hold a secret. */
+export function readJson(text: string): JsonReading {
+  try {
+    const repeated = checkedNames(text);
+    return { type: 'json', repeated, value: JSON.parse(text) };
+  } catch (error) {
+    if (!(error instanceof JsonFault)) throw error;
+    return { type: 'invalid', line: error.line, problem: error.message };
+  }
+}
+
+/** Returns the repeated names. @throws JsonFault */
+function checkedNames(text: string): RepeatedName[] {
+  const repeated: RepeatedName[] = [];
+  /** For each open object or list. */
+  const names: Set<string>[] = [];
+  const begin = (_offset: number, _length: number, line: number): void => {
+    if (names.push(new Set()) > DEPTH_MAX)
+      throw new JsonFault(line + 1, `More than ${DEPTH_MAX} levels of nesting in JSON`);
+  };
+  const end = (): void => void names.pop();
+  visit(
+    text,
+    {
+      onObjectBegin: begin,
+      onArrayBegin: begin,
+      onObjectEnd: end,
+      onArrayEnd: end,
+      onObjectProperty(name, _offset, _length, line, _column, pathOf) {
+        const known = names.at(-1)!;
+        if (known.has(name) && repeated.length < REPEATED_MAX) {
+          const path = [...pathOf(), name].filter((step) => typeof step === 'string').join('.');
+          repeated.push({ path, line: line + 1 });
+        }
+        known.add(name);
+      },
+      onError(code, offset, _length, line) {
+        const [character] = text.slice(offset, offset + 2);
+        if (character === undefined)
+          throw new JsonFault(text.trimEnd().split('\n').length, 'Unexpected end of JSON');
+        throw new JsonFault(
+          line + 1,
+          `${PROBLEMS[printParseErrorCode(code)] ?? `Unexpected '${character}'`} in JSON`,
+        );
+      },
+    },
+    { disallowComments: true },
+  );
   return repeated;
 }
