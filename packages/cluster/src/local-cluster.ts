@@ -495,7 +495,7 @@ async function requireFreePorts(layout: ClusterLayout): Promise<void> {
   for (const { address, role } of addressesOf(layout)) {
     const { host, port } = splitHostPort(address);
     if ((await isPortFree(host, port)) || (await reclaimPort(host, port))) continue;
-    const owner = findPortOwner(port);
+    const owner = await findPortOwner(port);
     taken.push(
       `${address} (${role}) is used by ${owner === null ? 'another program' : `pid ${owner.pid}: ${owner.command}`}`,
     );

@@ -123,7 +123,7 @@ test('a port in use is detected and the error names its purpose', async (t) => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port }, resolve));
   t.false(await isPortFree('127.0.0.1', port));
-  const owner = findPortOwner(port);
+  const owner = await findPortOwner(port);
   if (process.platform === 'linux') t.is(owner?.pid, process.pid);
   await new Promise((resolve) => server.close(resolve));
 });

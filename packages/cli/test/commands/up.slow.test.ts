@@ -39,8 +39,8 @@ test('up restarts a name server that was killed, and leaves no server behind whe
     await up.stop('SIGKILL');
     for (const pid of [...servers].filter(isRunning)) process.kill(pid, 'SIGKILL');
   });
-  const ownerOf = (port: number): number => {
-    const owner = findPortOwner(port);
+  const ownerOf = async (port: number): Promise<number> => {
+    const owner = await findPortOwner(port);
     if (owner === null) throw new Error(`no process listens on port ${port}`);
     return owner.pid;
   };
@@ -64,10 +64,10 @@ test('up restarts a name server that was killed, and leaves no server behind whe
   t.like(await post('/nodes/n2/undrain?dryRun=true'), { effect: 'let n2 be master again' });
   t.like(await post('/brokers/broker-a/transfer', { to: 'n2' }), { status: 409 });
 
-  process.kill(ownerOf(base), 'SIGKILL');
+  process.kill(await ownerOf(base), 'SIGKILL');
   const [, restarted] = await up.printed(/^restarted namesrv\S* \(pid (\d+)\)/);
-  t.is(ownerOf(base), Number(restarted));
-  for (const port of ports) servers.add(ownerOf(port));
+  t.is(await ownerOf(base), Number(restarted));
+  for (const port of ports) servers.add(await ownerOf(port));
   t.is(servers.size, 4, 'a name server, two nodes and a gateway');
   {
     await using producer = new DefaultMQProducer('up', { namesrvAddr });
