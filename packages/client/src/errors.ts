@@ -42,7 +42,7 @@ export type MQErrorCode =
   /**
    * Reading `body` or `value` of a received message failed, because it cannot be decompressed or decoded. `cause` has the reason.
    *
-   * Let it end the handler: the message becomes a dead letter without retries. Zstandard bodies need Node 22.15 or later, and may have 1,024 frames.
+   * Let it end the handler: the message becomes a dead letter without retries.
    */
   | 'ERR_MQ_BAD_BODY'
   /**
