@@ -496,7 +496,7 @@ test.serial('a client may cancel all calls of its connection at once', async (t)
   const { session } = client;
   const [{ maxConcurrentStreams = 0 }] = (await once(session, 'remoteSettings')) as [Settings];
   t.is(maxConcurrentStreams, 8_192);
-  session.on('goaway', () => t.fail('the gateway has ended the connection'));
+  const ended = new Promise((resolve) => session.once('goaway', () => resolve('the connection has ended')));
   const calls: ClientHttp2Stream[] = [];
   while (calls.length < maxConcurrentStreams) {
     for (let i = 0; i < 256; i += 1) calls.push(client.open('ReceiveMessage'));
@@ -504,6 +504,6 @@ test.serial('a client may cancel all calls of its connection at once', async (t)
   }
   const closed = calls.map((call) => new Promise((resolve) => call.once('close', resolve)));
   for (const call of calls) call.close(constants.NGHTTP2_CANCEL);
-  await Promise.all(closed);
-  t.is(await client.call('SyncLiteSubscription', Buffer.alloc(0)), Code.UNSUPPORTED);
+  const answer = Promise.all(closed).then(() => client.call('SyncLiteSubscription', Buffer.alloc(0)));
+  t.is(await Promise.race([ended, answer]), Code.UNSUPPORTED);
 });
