@@ -10,9 +10,11 @@ export const rollingUpgrade: FaultPlanner = async (cluster, { pick }) => {
   const nodes = permutation(cluster.nodes, pick);
   const [first = '', last = ''] = [nodes[0], nodes.at(-1)];
   let finalized = false;
+  let wasUnfinalized: boolean | null = null;
   return {
     targets: nodes,
     async begin() {
+      wasUnfinalized = await cluster.isUnfinalized();
       for (const id of nodes) {
         await restart(cluster, id, 'this');
         if (id === first) await lead(cluster, id);
@@ -23,6 +25,8 @@ export const rollingUpgrade: FaultPlanner = async (cluster, { pick }) => {
       finalized = await cluster.finalizeUpgrade();
     },
     async end() {
+      if (wasUnfinalized === false)
+        return { effective: false, text: 'the upgrade before was already finalized' };
       const text = `${nodes.length} nodes upgraded, the cluster version was ${finalized ? '' : 'not '}raised`;
       return { effective: finalized, text };
     },

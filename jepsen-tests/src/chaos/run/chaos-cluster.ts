@@ -192,6 +192,14 @@ export class ChaosCluster {
     this.#upgraded.delete(node);
   }
 
+  /** Whether a founding build has run, and no group has been raised to the version of the running builds since. Null without one. */
+  async isUnfinalized(): Promise<boolean | null> {
+    if (!this.#isFounded) return null;
+    return [...(await fetchClusterStatus(this.layout)).values()].every((status) =>
+      status?.groups.every(({ clusterVersion }) => clusterVersion < status.supportedClusterVersion),
+    );
+  }
+
   /** Raises the cluster version of all groups. Returns whether every replica has the version that this build supports. */
   finalizeUpgrade(): Promise<boolean> {
     return holdsWithin(CAUGHT_UP_MS_MAX, async () => {
@@ -358,6 +366,8 @@ export class ChaosCluster {
   }
 
   async #leaveFoundingBuild(): Promise<void> {
+    // The next release would found a group that has no entries yet, with its own version.
+    await this.finalizeUpgrade();
     await this.caughtUp();
     await Promise.all(this.nodes.map((id) => this.shutDown(id)));
     this.#isFounded = true;

@@ -20,6 +20,15 @@ export const unobservableMutants: readonly UnobservableMutant[] = [
     test: 'packages/raft/test/core/node.test.ts: the lease is valid while a quorum answers, and ends before a follower can time out',
   },
   {
+    name: 'serves-before-the-raise',
+    breaks: 'a leader becomes master while its group still has the rules of an earlier release',
+    module: 'packages/broker/dist/src/replica/replica.js',
+    find: 'if (!this.upgrade.mayServe(this.#driver.term))',
+    replace: 'if (!this.upgrade.mayServe(this.#driver.term) && false)',
+    because: 'no run begins with the data of an earlier release',
+    test: 'packages/broker/test/recorded/interrupted-raise.slow.test.ts: a group of 08230166 stays whole if the power of the leader fails after any message of the raise',
+  },
+  {
     name: 'search-ignores-hints',
     breaks: 'an old entry is found by reading all headers of its segment on the event loop',
     module: 'packages/store/dist/src/log/hints/hint-store.js',
