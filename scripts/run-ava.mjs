@@ -7,7 +7,7 @@ import { sourceStack } from '@ledgermq/platform/internal/program';
 import { failureLine } from './failure-line.mjs';
 import { SupervisedRun } from './supervised-run.mjs';
 
-const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.mjs'), '--tap', '--serial', '--concurrency=1'];
+const AVA = [join('node_modules', 'ava', 'entrypoints', 'cli.js'), '--tap', '--serial', '--concurrency=1'];
 const LOGS = join('node_modules', '.test-logs');
 const RECENT_LINES_MAX = 30;
 /** Longer than any `t.timeout`. If ava's own timeout passes during a longer `t.timeout`, only the next test starts it again. */

@@ -1,6 +1,6 @@
 import { BlockList, isIPv6 } from 'node:net';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AccessError,
   Action,
@@ -64,7 +64,7 @@ function model(entries: readonly Entry[], actions: string[], resource: string, h
   return candidates.filter((one) => rank(one) === Math.max(...candidates.map(rank)));
 }
 
-test('the decision and its entry are those of a naive model', (t) => {
+test('the decision and its entry are those of a naive model', async (t) => {
   const request = fc.tuple(
     fc.subarray(ACTIONS, { minLength: 1, maxLength: 2 }),
     fc.constantFrom(...RESOURCES),
@@ -81,7 +81,7 @@ test('the decision and its entry are those of a naive model', (t) => {
       decision.allowed === allowed && (deciding === undefined ? best.length === 0 : best.includes(deciding))
     );
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 1_500 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 1_500 }));
 });
 
 test('a Super user may do everything, a disabled one nothing, and an unknown address only meets denials', (t) => {
@@ -102,8 +102,8 @@ test('a Super user may do everything, a disabled one nothing, and an unknown add
   );
 });
 
-test('a user is the same after its way through the bodies', (t) => {
-  fc.assert(
+test('a user is the same after its way through the bodies', async (t) => {
+  await fc.assert(
     fc.property(fc.array(entry), (entries) => {
       const policies = entries.map(policyEntry).sort((a, b) => a.policyType.localeCompare(b.policyType));
       const user = createUser({ name: 'größe', secrets: ['s"\\3'], policies, quota: { connections: 3 } });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SystemRandom } from '@ledgermq/platform';
 import {
   AccessError,
@@ -80,8 +80,8 @@ const steps = fc.array(
   { maxLength: 25, size: 'max' },
 );
 
-test('groups that change a user at once, with any clocks, agree whatever the order of the records', (t) => {
-  const property = fc.property(steps, fc.infiniteStream(fc.nat()), (history, picks) => {
+test('groups that change a user at once, with any clocks, agree whatever the order of the records', async (t) => {
+  const property = fc.property(steps, fc.iterator(fc.nat(), { minLength: Infinity }), (history, picks) => {
     const groups = [store(), store(), store()] as const;
     const records: UserRecord[] = [];
     for (const [i, { at, from, what, clock }] of history.entries()) {
@@ -106,10 +106,10 @@ test('groups that change a user at once, with any clocks, agree whatever the ord
         isDeepStrictEqual([...one.records.all()], [...table.all()]),
     );
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 150 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 150 }));
 });
 
-test('what was taken away comes back only by a later request for it, however far a group lags', (t) => {
+test('what was taken away comes back only by a later request for it, however far a group lags', async (t) => {
   const property = fc.property(steps, (history) => {
     const groups = [store(), store(), store()] as const;
     for (const one of groups)
@@ -138,7 +138,7 @@ test('what was taken away comes back only by a later request for it, however far
       user === undefined ? [] : ['user', ...user.secrets, ...user.policies.map((one) => one.resource)];
     return !held.some((item) => gone.has(item));
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 300 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 300 }));
 });
 
 test('at one group, changes take effect in their order even if its clock runs backwards', (t) => {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BackupError } from '../src/backup/backup-error.ts';
 import { decodeManifest, EMPTY_MANIFEST, encodeManifest, type Manifest } from '../src/backup/manifest.ts';
 import { parseSqlExpression, SqlExpressionError } from '../src/service/filter/sql/sql-expression.ts';
@@ -17,7 +17,7 @@ function damaged(valid: string, others: readonly string[]): fc.Arbitrary<string>
   });
 }
 
-test('a damaged manifest is refused with its path, or is read unchanged', (t) => {
+test('a damaged manifest is refused with its path, or is read unchanged', async (t) => {
   const start = { index: 0, term: 0, address: 0, hash: 0 };
   const files = [{ first: 1, end: { ...start, index: 9 }, bytes: 70, sha256: 'ab' }];
   const runs = [{ time: 5, base: 0, index: 9, node: 'n1', retiring: false }];
@@ -29,7 +29,7 @@ test('a damaged manifest is refused with its path, or is read unchanged', (t) =>
   const examples = [/(?<="version": )1/, /(?<="number": )1/].map((value): [string] => [
     valid.replace(value, deep),
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       try {
         t.deepEqual(decodeManifest(Buffer.from(text), 'PATH'), manifest);
@@ -42,11 +42,11 @@ test('a damaged manifest is refused with its path, or is read unchanged', (t) =>
   );
 });
 
-test('a damaged condition is refused with a position, or decides about every message', (t) => {
+test('a damaged condition is refused with a position, or decides about every message', async (t) => {
   const valid = "(a BETWEEN 1 AND 9 OR NOT b IN ('x', 'y')) AND c IS NOT NULL AND d CONTAINS 'z' OR e = TRUE";
   const long = ['(', 'NOT ', '- ', '9', 'a=1 OR '].map((text) => text.repeat(2_000));
   const texts = damaged(valid, ['1e999', '0x', '077', '/*', '--', "'", '__proto__', ...long]);
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.option(fc.string()), (text, value) => {
       try {
         t.is(typeof parseSqlExpression(text).matches({ get: () => value }), 'boolean');

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SendOutcome } from '../src/replica/outcome.ts';
 import { ReplicaCluster, type Member } from './replica-cluster.ts';
 import { bodiesOf } from './numbered-messages.ts';
@@ -123,7 +123,7 @@ async function check({ cluster, sent }: Story): Promise<void> {
 test('after any failures, acknowledged messages are at their reported position, exactly once', async (t) => {
   let confirmed = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 30 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 30 }), async (steps) => {
       const story = new Story(await ReplicaCluster.start());
       await story.cluster.createTopic('T');
       for (const next of steps) await story.play(next);

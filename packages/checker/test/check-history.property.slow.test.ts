@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkHistory, findingsOf, type AnomalyType } from '../src/index.ts';
 import { plants } from './planted-anomalies.ts';
 import { RunSimulation, STARTED_AT, historyOf, type SimulatedRun } from './run-simulation.ts';
@@ -20,9 +20,9 @@ function anomaliesIn(run: SimulatedRun): ReadonlyMap<AnomalyType, string> {
   return found;
 }
 
-test('the history of a correct cluster with all workloads has no anomaly', (t) => {
+test('the history of a correct cluster with all workloads has no anomaly', async (t) => {
   t.log(`seed ${SEED}`);
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (numbers) => {
       const found = anomaliesIn(RunSimulation.run(numbers));
       if (found.size > 0) throw new Error([...found].map((one) => one.join(': ')).join('\n'));
@@ -33,10 +33,10 @@ test('the history of a correct cluster with all workloads has no anomaly', (t) =
 });
 
 for (const type of Object.keys(plants) as (keyof typeof plants)[]) {
-  test(`planted into the history of a correct cluster, ${type} is found and named`, (t) => {
+  test(`planted into the history of a correct cluster, ${type} is found and named`, async (t) => {
     t.log(`seed ${SEED}`);
     let planted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(1000), (numbers, pick) => {
         const run = plants[type](RunSimulation.run(numbers), pick);
         if (run === null) return;

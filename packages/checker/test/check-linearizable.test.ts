@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   checkLinearizable,
   consumerOffsetModel,
@@ -115,11 +115,11 @@ const numbers = (maxLength: number): fc.Arbitrary<number[]> =>
   fc.noBias(fc.array(fc.nat(99_999), { minLength: 10, maxLength, size: 'max' }));
 
 for (const model of [register, forgetfulRegister]) {
-  test(`the search matches trying all orders: ${model.name}`, (t) => {
+  test(`the search matches trying all orders: ${model.name}`, async (t) => {
     t.log(`seed ${SEED}`);
     let right = 0;
     let wrong = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(numbers(16), (choices) => {
         const operations = pairOperations(randomHistory(choices, 6));
         const result = checkLinearizable(model, operations);
@@ -159,11 +159,11 @@ const objects = {
 };
 
 for (const [name, { make, check, answer, asks }] of Object.entries(objects)) {
-  test(`results of a sequential object are accepted, most other results are not: ${name}`, (t) => {
+  test(`results of a sequential object are accepted, most other results are not: ${name}`, async (t) => {
     t.log(`seed ${SEED}`);
     let rejected = 0;
     let tried = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(numbers(150), fc.nat(1000), (choices, pick) => {
         const operations = pairOperations(simulateObject(make(), choices));
         const result = check(operations);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   appendLogModel,
   checkLinearizable,
@@ -25,10 +25,10 @@ function verdicts(queue: SimulatedQueue): {
   return { log: log.valid, model: model.type === 'linearizable', text };
 }
 
-test('both checkers accept the history of a correct queue', (t) => {
+test('both checkers accept the history of a correct queue', async (t) => {
   t.log(`seed ${SEED}`);
   let overlapping = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(choices, (numbers) => {
       const queue = simulateQueue(numbers);
       const { log, model, text } = verdicts(queue);
@@ -41,10 +41,10 @@ test('both checkers accept the history of a correct queue', (t) => {
 });
 
 for (const [name, corrupt] of Object.entries(corruptions)) {
-  test(`both checkers reject: ${name}`, (t) => {
+  test(`both checkers reject: ${name}`, async (t) => {
     t.log(`seed ${SEED}`);
     let corrupted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(choices, fc.nat(1000), (numbers, pick) => {
         const queue = corrupt(simulateQueue(numbers), pick);
         if (queue === null) return;
@@ -60,11 +60,11 @@ for (const [name, corrupt] of Object.entries(corruptions)) {
 
 const disturbances = fc.noBias(fc.array(fc.nat(9_999), { minLength: 1, maxLength: 60, size: 'max' }));
 
-test('both checkers agree on histories that may be correct or not', (t) => {
+test('both checkers agree on histories that may be correct or not', async (t) => {
   t.log(`seed ${SEED}`);
   let right = 0;
   let wrong = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(choices, disturbances, (numbers, picks) => {
       const queue = disturb(simulateQueue(numbers), picks);
       const { log, model, text } = verdicts(queue);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CheckerError, HistoryReader, encodeRecord, type HistoryRecord } from '../src/index.ts';
 
 const SEED = 20_261_121;
@@ -80,8 +80,8 @@ test('decreasing indexes and times are rejected', (t) => {
   }
 });
 
-test('random bytes cause a typed error or are read as records', (t) => {
-  fc.assert(
+test('random bytes cause a typed error or are read as records', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
       const reader = new HistoryReader();
       try {

@@ -1,7 +1,7 @@
 import { createRequest, RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { claimOf, encodeAccessRefusal, SigningKey } from '@ledgermq/protocol/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { inspect } from 'node:util';
 import { AccessDeniedException, Admin, Consumer, Producer } from '../src/index.ts';
 import { refusalIn } from '../src/network/access-denied.ts';
@@ -24,7 +24,7 @@ test('the templates of sends are signed by the general rule, like all other requ
   const message = fc.record({ body: text, flag: fc.integer(), properties: fc.record({ note: text }) });
   const codes = new Set<number>();
   await fc.assert(
-    fc.asyncProperty(keys, fc.array(message, { minLength: 1, maxLength: 3 }), async (given, messages) => {
+    fc.property(keys, fc.array(message, { minLength: 1, maxLength: 3 }), async (given, messages) => {
       const wrong: number[] = [];
       group.intervene = (command) => {
         const claim = claimOf(command);

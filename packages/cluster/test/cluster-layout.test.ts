@@ -1,6 +1,6 @@
 import { freePorts, isPortFree } from '@ledgermq/protocol/net';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createServer } from 'node:net';
 import {
   addressesOf,
@@ -99,8 +99,8 @@ test('the default layout uses well-known ports and distributes the preferred mas
   );
 });
 
-test('no address in a layout is used twice', (t) => {
-  fc.assert(
+test('no address in a layout is used twice', async (t) => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 26 }), (nodes, groups) => {
       const layout = layoutCluster({ nodes, groups, dataDir: 'd', gateway: true });
       const addresses = addressesOf(layout).map(({ address }) => address);

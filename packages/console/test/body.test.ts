@@ -1,7 +1,7 @@
 import type { StoredMessage } from '@ledgermq/client/internal';
 import { SysFlag } from '@ledgermq/protocol';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';

@@ -1,6 +1,6 @@
 import { BodyText, jsonPieces } from '@ledgermq/admin/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { jsonFields } from '../src/api/messages/json-fields.ts';
 import { Mask } from '../src/display/mask.ts';
 import { Problem } from '../src/errors.ts';
@@ -33,8 +33,8 @@ const noise = fc.oneof(
   fc.string({ unit: fc.constantFrom('"', '\\', ':', ',', '}', ']', '\n') }),
 );
 
-test('a masked value never shows, also in JSON within strings and in a body that is cut', (t) => {
-  fc.assert(
+test('a masked value never shows, also in JSON within strings and in a body that is cut', async (t) => {
+  await fc.assert(
     fc.property(noise, noise, fc.nat(2), fc.nat(30), (before, within, levels, cut) => {
       let json = JSON.stringify({ before, pin: [within, 'SECRET'], after: 'SHOWN' });
       for (let level = 0; level < levels; level += 1) json = JSON.stringify({ json });
@@ -47,8 +47,8 @@ test('a masked value never shows, also in JSON within strings and in a body that
   );
 });
 
-test('any edit of any body is refused, or is restored without growing beyond both', (t) => {
-  fc.assert(
+test('any edit of any body is refused, or is restored without growing beyond both', async (t) => {
+  await fc.assert(
     fc.property(soup, soup, (edited, original) => {
       try {
         const restored = mask.restoredBody(Buffer.from(edited), Buffer.from(original));
@@ -70,8 +70,8 @@ test('after too many masked values the rest of a body is hidden', (t) => {
   );
 });
 
-test('fields are found as they are written, whatever follows them', (t) => {
-  fc.assert(
+test('fields are found as they are written, whatever follows them', async (t) => {
+  await fc.assert(
     fc.property(noise, fc.integer(), soup, (before, value, after) => {
       const json = JSON.stringify({ before, list: [before, { value }] }) + after;
       t.deepEqual(jsonFields(json, ['list.1.value']), [String(value)]);
@@ -80,8 +80,8 @@ test('fields are found as they are written, whatever follows them', (t) => {
   );
 });
 
-test('the values of a request are counted, and not what its strings contain', (t) => {
-  fc.assert(
+test('the values of a request are counted, and not what its strings contain', async (t) => {
+  await fc.assert(
     fc.property(soup, (text) => {
       const request = (keys: number): Buffer => Buffer.from(`[${JSON.stringify(text)}${',0'.repeat(keys)}]`);
       requireFewValues(request(4_095));
@@ -91,9 +91,9 @@ test('the values of a request are counted, and not what its strings contain', (t
   );
 });
 
-test('JSON in pieces is the same text, and no piece is large', (t) => {
+test('JSON in pieces is the same text, and no piece is large', async (t) => {
   const encodings = fc.constantFrom('utf8', 'base64');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.jsonValue(),
       fc.string({ unit: 'binary', minLength: 1 }),

@@ -3,7 +3,7 @@ import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { createServer, type AddressInfo } from 'node:net';
 import { deflateSync, gzipSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { silentLogger } from '@ledgermq/platform';
 import {
   createRequest,
@@ -148,7 +148,7 @@ test('bad requests get a status, and the connection goes on', async (t) => {
     'EndTransaction',
   ];
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...names), fc.uint8Array({ maxLength: 24 }), async (name, bytes) => {
+    fc.property(fc.constantFrom(...names), fc.uint8Array({ maxLength: 24 }), async (name, bytes) => {
       t.not(await codeOf(session, name, bytes), Code.INTERNAL_ERROR);
     }),
     { numRuns: 50 },
@@ -185,7 +185,7 @@ test('a connection is closed if its incomplete calls exhaust the memory, or one 
   t.true(gateway.figures.memory.used < MIB);
 });
 
-test('the meter holds the bytes of incomplete messages only, however they are cut and padded', (t) => {
+test('the meter holds the bytes of incomplete messages only, however they are cut and padded', async (t) => {
   const frame = (type: number, stream: number, data: Buffer, padding: number | null = null): Buffer => {
     const payload =
       padding === null ? data : Buffer.concat([Buffer.from([padding]), data, Buffer.alloc(padding, 1)]);
@@ -196,7 +196,7 @@ test('the meter holds the bytes of incomplete messages only, however they are cu
   };
   const message = Buffer.concat([prefixOf(100), Buffer.alloc(100, 1)]);
   const cuts = fc.integer({ min: 1, max: 104 });
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, cuts, fc.option(fc.nat(20)), (cut, chunkBytes, padding) => {
       const meter = new RequestMeter();
       const read = (...frames: Buffer[]): void => {
@@ -273,13 +273,13 @@ test('a message has the queue of its message group, even if another one had its 
   );
 });
 
-test('a message group has the queue of the same sharding key, even while that has no master', (t) => {
+test('a message group has the queue of the same sharding key, even while that has no master', async (t) => {
   const queues = ['a', 'a', 'a', 'b', 'b'].map((brokerName, i) => ({
     topic: 'T',
     brokerName,
     queueId: i % 3,
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (key) => {
       const { brokerName, queueId } = placementWith({ a: 60_000 }).place(routeOf({ a: 3, b: 2 }), 'ID', key);
       t.deepEqual({ topic: 'T', brokerName, queueId }, queueOfShardingKey(queues, key));
@@ -396,10 +396,10 @@ test('a deduplication key decides the place, unless there is a message group, ev
   t.is(placeOf('a', { messageGroup: 'c' }), 'b1');
 });
 
-test('the frame of a send is that of the general encoder', (t) => {
+test('the frame of a send is that of the general encoder', async (t) => {
   const text = fc.string({ unit: 'binary' }).map((one) => one.replaceAll(/\p{Cc}/gu, '\n'));
   const topics = fc.stringMatching(/^[%|\w-]{1,127}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(topics, text, fc.option(text), fc.nat(), (topic, value, user, opaque) => {
       const more = { topic: { name: topic }, userProperties: [{ name: '"\\', value }] };
       const sent = sentMessageOf(messageWith({}, more), 1_000, 7);

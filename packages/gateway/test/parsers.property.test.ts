@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeRecallHandle, encodeRecallHandle, ProtocolError } from '@ledgermq/protocol';
 import { decodeAckHeader, Reservations } from '@ledgermq/protocol/internal';
 import { MemoryBudget } from '@ledgermq/protocol/net';
@@ -37,8 +37,8 @@ function unlessRefused<Value>(refusal: new (...args: never[]) => Error, read: ()
   }
 }
 
-test('a receipt handle is refused, or is read as it would be written', (t) => {
-  fc.assert(
+test('a receipt handle is refused, or is read as it would be written', async (t) => {
+  await fc.assert(
     fc.property(damaged('PL1.3.70.5.broker-a', '.'), (text) => {
       const receipt = receiptOf(text);
       if (receipt === null) return;
@@ -49,8 +49,8 @@ test('a receipt handle is refused, or is read as it would be written', (t) => {
   );
 });
 
-test('a recall handle is refused, or is read as it would be written', (t) => {
-  fc.assert(
+test('a recall handle is refused, or is read as it would be written', async (t) => {
+  await fc.assert(
     fc.property(damaged('v1 T broker-a 1700 ID 4096', ' '), (text) => {
       const handle = unlessRefused(ProtocolError, () =>
         decodeRecallHandle(Buffer.from(text).toString('base64url')),
@@ -61,8 +61,8 @@ test('a recall handle is refused, or is read as it would be written', (t) => {
   );
 });
 
-test('a POP handle is refused, or has only exact numbers', (t) => {
-  fc.assert(
+test('a POP handle is refused, or has only exact numbers', async (t) => {
+  await fc.assert(
     fc.property(damaged('7 1700000000000 30000 5 0 broker-a 3 7', ' '), (extraInfo) => {
       const fields = { consumerGroup: 'g', topic: 'T', queueId: '3', offset: '7', extraInfo };
       JSON.stringify(
@@ -77,14 +77,14 @@ test('a POP handle is refused, or has only exact numbers', (t) => {
   );
 });
 
-test('a damaged send is refused, or has reserved memory for its objects', (t) => {
+test('a damaged send is refused, or has reserved memory for its objects', async (t) => {
   const reservations = new Reservations(new MemoryBudget(2 ** 27), new TestClock());
   // Read as fields, this body is 4,000 empty messages.
   const valid = m.SendMessageRequest.encode({
     messages: [{ body: Buffer.alloc(8_000, '0a00', 'hex') }],
   }).finish();
   const byte = fc.constantFrom(0, 1, 2, 0x0a, 0x22, 0x80, 0xff);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 6 }), (start) => {
       const bytes = Buffer.from(valid);
       bytes.set(start);
@@ -108,14 +108,14 @@ function feed(meter: RequestMeter, bytes: Buffer, chunkBytes: number): void {
   for (let at = 0; at < bytes.length; at += chunkBytes) meter.read(bytes.subarray(at, at + chunkBytes), 0);
 }
 
-test('the meter counts the incomplete messages of all streams, however they are framed and cut', (t) => {
+test('the meter counts the incomplete messages of all streams, however they are framed and cut', async (t) => {
   const message = Buffer.from([0, 0, 0, 0, 200, ...Buffer.alloc(200, 1)]);
   const step = fc.record({
     stream: fc.nat(2),
     bytes: fc.oneof(fc.nat(500), fc.constant(message.length)),
     padding: fc.option(fc.nat(255)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), fc.integer({ min: 1, max: 600 }), (steps, chunkBytes) => {
       const meter = new RequestMeter();
       const partial = [0, 0, 0];
@@ -139,9 +139,9 @@ test('the meter counts the incomplete messages of all streams, however they are 
   );
 });
 
-test('whatever frames have arrived, the meter is empty when their streams are reset', (t) => {
+test('whatever frames have arrived, the meter is empty when their streams are reset', async (t) => {
   const frames = fc.array(fc.tuple(fc.nat(4), fc.nat(255), fc.nat(2), fc.uint8Array({ maxLength: 40 })));
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.integer({ min: 1, max: 60 }), (parts, chunkBytes) => {
       const meter = new RequestMeter();
       const resets = [0, 1, 2].map((stream) => frame(RST_STREAM, 0, stream, Buffer.alloc(4)));

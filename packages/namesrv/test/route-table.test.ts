@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { plainTopic } from '@ledgermq/protocol';
 import { RouteTable } from '../src/routes/route-table.ts';
 import type { BrokerRegistration, RegisterResult } from '../src/routes/broker-registration.ts';
@@ -325,7 +325,7 @@ test('retry topics that fill the table leave a tenth for other topics, and no mo
   }
 });
 
-test('after any events an address has one id and every route leads to a connected broker', (t) => {
+test('after any events an address has one id and every route leads to a connected broker', async (t) => {
   const step = fc.record({
     brokerName: fc.constantFrom('broker-a', 'broker-b'),
     address: fc.constantFrom('1:1', '2:1', '3:1'),
@@ -335,7 +335,7 @@ test('after any events an address has one id and every route leads to a connecte
     act: fc.constantFrom('register', 'register', 'close', 'expire', 'unregister', 'tidy'),
     counter: fc.integer({ min: 0, max: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const table = new RouteTable();
       let now = 0;

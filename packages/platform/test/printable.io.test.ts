@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import { printable, printableLines, shellWord } from '../src/text/printable.ts';
 
@@ -13,7 +13,7 @@ test('controls are shown as escapes, and other text stays as it is', (t) => {
   t.is(printableLines('a\n\tb\r\u0007'), 'a\n\tb\\r\\u0007');
 });
 
-test('JSON keeps its value', (t) => {
+test('JSON keeps its value', async (t) => {
   const unit = fc.constantFrom(
     '\\',
     '"',
@@ -26,7 +26,7 @@ test('JSON keeps its value', (t) => {
     '\u2028',
     '\ud800',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       const line = printable(JSON.stringify({ [text]: text }));
       t.regex(line, /^[ -~]*$/);

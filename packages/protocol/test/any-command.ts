@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RemotingCommand } from '../src/frame/command.ts';
 import { LANGUAGES } from '../src/frame/language.ts';
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SendHeader } from '../src/headers/send/send-message.ts';
 
 /** Names and values as clients send them; a few need escapes or are not ASCII. */

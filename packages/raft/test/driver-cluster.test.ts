@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Cluster, IDS } from './driver-cluster.ts';
 
 test('three members elect the preferred leader, commit, and have equal logs', async (t) => {
@@ -47,7 +47,7 @@ test('after random kills and restarts no applied entry is lost, and all members 
     { weight: 2, arbitrary: fc.constant('run' as const) },
     { weight: 1, arbitrary: fc.constantFrom(...IDS) },
   );
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(1_000),
     fc.array(action, { minLength: 10, maxLength: 40 }),
     async (seed, actions) => {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Cluster, IDS } from './driver-cluster.ts';
 
 /** Three members that n1 has led without a proposal for some seconds. */
@@ -46,7 +46,7 @@ test('an idle leader whose event loop was blocked sends a heartbeat before it re
 });
 
 test('an idle leader that is cut off loses its lease before a follower campaigns, and is replaced in time', async (t) => {
-  const property = fc.asyncProperty(fc.nat(10_000), fc.constantFrom(0, 30, 240), async (seed, delayMsMax) => {
+  const property = fc.property(fc.nat(10_000), fc.constantFrom(0, 30, 240), async (seed, delayMsMax) => {
     const cluster = await idleGroup(seed, delayMsMax);
     t.true(cluster.driver('n1').leaseValid);
     cluster.isolate('n1');

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AppliedPrefixes } from './applied-prefixes.ts';
 import { Cluster, IDS, textFrame } from './driver-cluster.ts';
 
@@ -303,7 +303,7 @@ test('disks that become full and free again, with restarts, lose no applied entr
     { weight: 1, arbitrary: fc.constantFrom(...IDS).map((id) => ({ process: id })) },
   );
   let fullCount = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(10_000),
     fc.array(action, { minLength: 15, maxLength: 60 }),
     async (seed, actions) => {

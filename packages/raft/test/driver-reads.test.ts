@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ReadResult } from '../src/driver/read-waiters.ts';
 import { Cluster, IDS } from './driver-cluster.ts';
 import { DriverFixture } from './driver-fixture.ts';
@@ -89,7 +89,7 @@ test('a current read includes everything that any member had applied before it w
   );
   let current = 0;
   let lost = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(10_000),
     fc.array(action, { minLength: 20, maxLength: 80 }),
     async (seed, actions) => {

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Message, SnapshotAnswer, SnapshotChunk } from '../src/wire/message.ts';
 import { AppliedPrefixes } from './applied-prefixes.ts';
 import { Cluster, IDS } from './driver-cluster.ts';
@@ -311,7 +311,7 @@ test('transfers complete over a network with lost, repeated, delayed and modifie
     delayMsMax: fc.nat(30),
   });
   let installed = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(10_000),
     weather,
     fc.array(step, { minLength: 10, maxLength: 40 }),

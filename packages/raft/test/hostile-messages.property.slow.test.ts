@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Random } from '@ledgermq/platform';
 import {
   EntryKind,
@@ -118,8 +118,8 @@ function messageOf(
   }
 }
 
-test('no message with arbitrary numbers stops a member or makes its log inconsistent', (t) => {
-  fc.assert(
+test('no message with arbitrary numbers stops a member or makes its log inconsistent', async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.boolean(), (steps, leads) => {
       const random = (id: string): Random => ({ nextInt: (bound) => (3 * ids.indexOf(id)) % bound });
       const cluster = new Cluster({ ids, random });

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rough, run, type Outcome, type Step } from './random-run.ts';
 import type { DiskFault } from './simulated-disk.ts';
 
@@ -34,12 +34,17 @@ for (const [voters, seed, fresh] of [
       await setImmediate();
       const total: Outcome = { applied: 0, elections: 0, changes: 0, reads: 0, snapshots: 0, losses: 0 };
       const steps = fc.array(step(rough), { minLength: 60, maxLength: 400, size: 'max' });
-      fc.assert(
+      await fc.assert(
         fc.property(steps, fc.nat(), (list, draws) => {
           const outcome = run(list, { voters, seed: draws, fresh });
           for (const key of Object.keys(total) as (keyof Outcome)[]) total[key] += outcome[key];
         }),
-        { seed, numRuns, includeErrorInReport: true },
+        {
+          seed,
+          numRuns,
+          noDefaultPlugins: true,
+          plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+        },
       );
       t.log(JSON.stringify(total));
       // A run in which nothing is elected, applied or changed would prove nothing.
@@ -52,26 +57,28 @@ for (const [voters, seed, fresh] of [
 /** Weights that expose a planted bug quickly. */
 const violent = { ...rough, crash: 3, restart: 9, elect: 5, flow: 20, change: 0, lose: 0, compact: 0 };
 
-function findsBug(fault: DiskFault, seed: number): string {
+function findsBug(fault: DiskFault, seed: number): Promise<string> {
   const steps = fc.array(step(violent), { minLength: 100, maxLength: 500, size: 'max' });
   const property = fc.property(steps, fc.nat(), (list, draws) => {
     run(list, { voters: 3, seed: draws, fault });
   });
-  const found = fc.check(property, { seed, numRuns: 400, endOnFailure: true });
-  return found.failed ? String(found.errorInstance) : 'nothing found';
+  return fc.assert(property, { seed, numRuns: 400, endOnFailure: true }).then(
+    () => 'nothing found',
+    (error: unknown) => String((error as Error).cause),
+  );
 }
 
-test('a disk that loses votes is detected', (t) => {
-  t.regex(findsBug('forgets-votes', 201), /vote once per term|Election Safety|Leader Append-Only/);
+test('a disk that loses votes is detected', async (t) => {
+  t.regex(await findsBug('forgets-votes', 201), /vote once per term|Election Safety|Leader Append-Only/);
 });
 
-test('a driver that reports entries as durable too early is detected', (t) => {
+test('a driver that reports entries as durable too early is detected', async (t) => {
   t.regex(
-    findsBug('acknowledges-early', 202),
+    await findsBug('acknowledges-early', 202),
     /durable on a majority|Leader Completeness|State Machine Safety/,
   );
 });
 
-test('the same runs without a planted bug succeed', (t) => {
-  t.is(findsBug('none', 201), 'nothing found');
+test('the same runs without a planted bug succeed', async (t) => {
+  t.is(await findsBug('none', 201), 'nothing found');
 });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readJson } from '../src/files/json-text.ts';
 
 test('a fault in JSON has its line and its cause', (t) => {

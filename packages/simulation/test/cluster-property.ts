@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import process from 'node:process';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FaultStep } from '../src/faults/fault.ts';
 import type { RunResult } from '../src/run/run-result.ts';
 import { runSeed } from '../src/scenarios/elected.ts';
@@ -44,7 +44,7 @@ export async function holdsUnderFaults(t: ExecutionContext, property: ClusterPro
   const { scripts, parameters, also } = property;
   const runs = runsWanted();
   let left = Infinity;
-  const holds = fc.asyncProperty(fc.nat({ max: 1_000_000 }), scripts, async (seed, schedule) => {
+  const holds = fc.property(fc.nat({ max: 1_000_000 }), scripts, async (seed, schedule) => {
     if (left === 0) return;
     left -= 1;
     const result = await runSeed(seed, {
@@ -61,7 +61,12 @@ export async function holdsUnderFaults(t: ExecutionContext, property: ClusterPro
   });
   // Without a seed, fast-check would use the fixed one of all tests.
   for (const seed of runs === null ? SEEDS : [randomInt(2 ** 31)]) {
-    await fc.assert(holds, { seed, numRuns: runs ?? 1, includeErrorInReport: true });
+    await fc.assert(holds, {
+      seed,
+      numRuns: runs ?? 1,
+      noDefaultPlugins: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+    });
   }
   t.pass();
 }

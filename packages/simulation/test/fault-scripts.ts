@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Fault, FaultKind, FaultStep, Target } from '../src/faults/fault.ts';
 
 /** Faults occur in the first seconds, which leaves time for their effects to show. */

@@ -198,12 +198,17 @@ class ColdModelRun {
 test('after any appends, truncations, deletions and resets, memory matches the log', async (t) => {
   let seen = 0;
   await fc.assert(
-    fc.asyncProperty(events, limits, async (all, settings) => {
+    fc.property(events, limits, async (all, settings) => {
       const run = new ColdModelRun(settings);
       await run.run(all);
       seen += run.seen;
     }),
-    { seed: SEED, numRuns: 200, includeErrorInReport: true },
+    {
+      seed: SEED,
+      numRuns: 200,
+      noDefaultPlugins: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+    },
   );
   t.true(seen > 5_000, `${seen} bodies were compared`);
 });

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { DerivedState } from '../src/state/derived-state.ts';
 import type { CrashMode } from '../testing/unsynced-changes.ts';
 import { DerivedWorld, appendUnit, randomFrom, readUnits, tinyLimits, unitAt } from './derived-fixture.ts';
@@ -291,7 +291,7 @@ function keyText(number: number): string {
 
 test('after any crash the state is exactly that of a requested checkpoint', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(operation, { minLength: 5, maxLength: 100 }), async (operations) => {
+    fc.property(fc.array(operation, { minLength: 5, maxLength: 100 }), async (operations) => {
       const run = new Run(t);
       run.state = await run.world.open();
       for (const operation of operations) await run.perform(operation);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { DiskFile, OpenMode } from '../src/disk/disk.ts';
 import type { DiskOperation } from '../testing/disk-faults.ts';
 import type { CrashMode } from '../testing/unsynced-changes.ts';
@@ -221,7 +221,7 @@ class Runner {
 test('real files and the in-memory disk match after any operations and crashes', async (t) => {
   const counts: Record<string, number> = {};
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
       const fixtures = [faultyMemoryFixture(), faultyNodeFixture()] as const;
       try {
         const [model, real] = [new Runner(fixtures[0]), new Runner(fixtures[1])];

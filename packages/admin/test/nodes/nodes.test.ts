@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planDrain, planResume } from '../../src/nodes/drain-plan.ts';
 import { planAdd, planRemove, planReplace } from '../../src/nodes/membership-plan.ts';
 import type { NodeAction, NodePlan } from '../../src/nodes/node-plan.ts';
@@ -163,7 +163,7 @@ function after(overview: Overview, action: NodeAction, complete: boolean): Overv
   };
 }
 
-test('a task that is interrupted anywhere and planned again ends with the same members', (t) => {
+test('a task that is interrupted anywhere and planned again ends with the same members', async (t) => {
   const replace = (overview: Overview): NodePlan => planReplace(overview, 'n3', 'n4');
   const tasks = fc.constantFrom<(overview: Overview) => NodePlan>(
     (overview) => planAdd(overview, ['n4', 'n5']),
@@ -195,5 +195,5 @@ test('a task that is interrupted anywhere and planned again ends with the same m
     t.deepEqual(shape(end), shape(finish(start, plan)));
     t.deepEqual(task(end).actions, []);
   });
-  fc.assert(property, { seed: 29, numRuns: 200 });
+  await fc.assert(property, { seed: 29, numRuns: 200 });
 });

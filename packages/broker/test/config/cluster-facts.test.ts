@@ -4,7 +4,7 @@ import { configurationOf } from '@ledgermq/raft';
 import { fittedToDisk } from '@ledgermq/settings/internal';
 import { MemoryDisk } from '@ledgermq/store/testing';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ClusterFiles, STATE_FILE } from '../../src/cluster/cluster-files.ts';
 import { ClusterState } from '../../src/cluster/cluster-state.ts';
 import { FactTable } from '../../src/cluster/fact-table.ts';
@@ -36,7 +36,7 @@ function tableOf(facts: readonly Fact[]): FactTable {
   return table;
 }
 
-test('facts merge to the same table in any order, and none is news twice', (t) => {
+test('facts merge to the same table in any order, and none is news twice', async (t) => {
   const contents = (table: FactTable): string[] =>
     table
       .all()
@@ -45,7 +45,7 @@ test('facts merge to the same table in any order, and none is news twice', (t) =
   const lists = fc
     .array(anyFact)
     .chain((facts) => fc.tuple(fc.constant(facts), fc.shuffledSubarray(facts, { minLength: facts.length })));
-  fc.assert(
+  await fc.assert(
     fc.property(lists, ([facts, shuffled]) => {
       const table = tableOf(facts);
       t.deepEqual(contents(tableOf(shuffled)), contents(table));

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CommandFlag, decodeProperties, readRecords, type MessageRecord } from '@ledgermq/protocol';
 import {
   DELETED_AT_ONCE_MAX,
@@ -140,7 +140,7 @@ test('a request deletes only the letters that it names, and nothing else', (t) =
   t.is(pulled(fixture).length, 1, 'a topic that is created again has no deleted letters');
 });
 
-test('the table equals a set of offsets, also after a restore, and stays within its limit', (t) => {
+test('the table equals a set of offsets, also after a restore, and stays within its limit', async (t) => {
   const ROWS_MAX = 5;
   const offset = fc
     .tuple(fc.nat(4), fc.integer({ min: -2, max: 2 }))
@@ -186,5 +186,5 @@ test('the table equals a set of offsets, also after a restore, and stays within 
       t.is(stored.countFrom(stored.start), [...model.deleted].filter((at) => at >= stored.start).length);
     }
   });
-  fc.assert(property, { seed: 42, numRuns: 60 });
+  await fc.assert(property, { seed: 42, numRuns: 60 });
 });

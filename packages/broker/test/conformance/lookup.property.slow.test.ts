@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ServedGroup, type Sent } from './served-group.ts';
 
 const SEED = 29_031;
@@ -197,7 +197,7 @@ for (const bySize of [true, false]) {
     let went = 0;
     let looks = 0;
     await fc.assert(
-      fc.asyncProperty(steps, async (story) => {
+      fc.property(steps, async (story) => {
         const group = await ServedGroup.start(bySize ? RETAINED : 1e9, {
           deleteWhen: EVERY_HOUR,
           fileReservedTime: bySize ? 1_000 : 1,
@@ -209,7 +209,12 @@ for (const bySize of [true, false]) {
         went += told.wentCount;
         looks += told.looks;
       }),
-      { seed: SEED, numRuns: 10, includeErrorInReport: true },
+      {
+        seed: SEED,
+        numRuns: 10,
+        noDefaultPlugins: true,
+        plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+      },
     );
     t.true(went > 3, 'old log went');
     t.true(looks > 50);

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import assert from 'node:assert/strict';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decodeProperties,
   MessageProperty,
@@ -266,9 +266,9 @@ test('the room that a send leaves is enough for all that is added later', (t) =>
   t.true(SENT_PROPERTIES_BYTES_MAX + reserved <= PROPERTIES_BYTES_MAX);
 });
 
-test('a rewrite of any stored bytes fits into a record and makes its changes', (t) => {
+test('a rewrite of any stored bytes fits into a record and makes its changes', async (t) => {
   const run = fc.tuple(name, piece, fc.constantFrom(0, 1, 7, 10_000, 32_767));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 8 }), (runs) => {
       const parts = runs.flatMap(([key, fill, bytes]) => [
         bytesOf(`\u0002${key}\u0001`),
@@ -293,7 +293,7 @@ test('whatever a send contains is refused, or survives every way through the bro
   const steps = fc.array(fc.constantFrom(...STEPS), { minLength: 1, maxLength: 5 });
   for (const [i, way] of WAYS.entries()) {
     await fc.assert(
-      fc.asyncProperty(content, steps, async (message, chosen) => {
+      fc.property(content, steps, async (message, chosen) => {
         const served = await ServedCluster.start(SETTINGS, RETAINED);
         const route = await MessageRoute.start(served, message.group, message.host);
         const first = await sendFirst(route, message, way);
@@ -310,7 +310,13 @@ test('whatever a send contains is refused, or survives every way through the bro
           [],
         );
       }),
-      { seed: SEED + i, numRuns: RUNS, endOnFailure: true, includeErrorInReport: true },
+      {
+        seed: SEED + i,
+        numRuns: RUNS,
+        endOnFailure: true,
+        noDefaultPlugins: true,
+        plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+      },
     );
   }
   t.deepEqual([...delivered].sort(), [...WAYS, ...STEPS].sort());

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Pace, type RateShare } from '../../src/service/leases/limits/pace.ts';
 
 const period = fc.constantFrom(1_000, 1_500, 2_000, 10_000, 29_999, 30_000, 60_000);
@@ -8,7 +8,7 @@ function exceeds(times: readonly number[], rate: RateShare): boolean {
   return times.some((time, at) => time - (times[at - rate.count] ?? -Infinity) < rate.period);
 }
 
-test('no period has more deliveries than the count, whatever the takes and failovers', (t) => {
+test('no period has more deliveries than the count, whatever the takes and failovers', async (t) => {
   const take = fc.record({
     afterMs: fc.oneof(fc.nat(30), fc.nat(1_200), fc.nat(6_000)),
     max: fc.constantFrom(1, 7, 1_000),
@@ -29,10 +29,10 @@ test('no period has more deliveries than the count, whatever the takes and failo
     }
     return !exceeds(times, rate);
   });
-  t.notThrows(() => fc.assert(property, { seed: 85, numRuns: 300 }));
+  await t.notThrowsAsync(fc.assert(property, { seed: 85, numRuns: 300 }));
 });
 
-test('a loop that works up to a second on each batch reaches 90 % of the rate, also after a trickle', (t) => {
+test('a loop that works up to a second on each batch reaches 90 % of the rate, also after a trickle', async (t) => {
   const loops = fc.record({
     perSecond: fc.constantFrom(1, 5, 33, 100, 1_000),
     period: fc.constantFrom(1_000, 1_500, 2_000, 5_000, 10_000, 30_000, 60_000),
@@ -58,5 +58,5 @@ test('a loop that works up to a second on each batch reaches 90 % of the rate, a
     const share = total / ((rate.count * 180_000) / rate.period);
     if (share < 0.9) throw new Error(`${share}`);
   });
-  t.notThrows(() => fc.assert(property, { seed: 85, numRuns: 300 }));
+  await t.notThrowsAsync(fc.assert(property, { seed: 85, numRuns: 300 }));
 });

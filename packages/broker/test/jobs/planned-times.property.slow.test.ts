@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { plannedAfter, timingFault } from '../../src/service/schedules/planned-times.ts';
 
 const MINUTE = 60_000;
@@ -66,7 +66,7 @@ function bruteForce(readings: ReadonlyMap<number, number>, pattern: Pattern): nu
 }
 
 for (const [timeZone, text] of CHANGES) {
-  test(`planned times around ${text} in ${timeZone} are those of a search by brute force, from any moment`, (t) => {
+  test(`planned times around ${text} in ${timeZone} are those of a search by brute force, from any moment`, async (t) => {
     const change = Date.parse(text);
     const readings = readingsOf(timeZone, change - 7 * DAY, change + 10 * DAY);
     t.not((readings.get(change) ?? 0) - (readings.get(change - QUARTER) ?? 0), QUARTER, 'the clocks change');
@@ -81,7 +81,7 @@ for (const [timeZone, text] of CHANGES) {
       const expected = planned.get(cron)?.find((time) => time > change + ms);
       return plannedAfter({ cron, everyMs: 0, timeZone }, change + ms) === expected;
     });
-    t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 400, unbiased: true }));
+    await t.notThrowsAsync(fc.assert(property, { seed: 84, numRuns: 400, plugins: [fc.unbiased()] }));
   });
 }
 
@@ -121,7 +121,7 @@ test('bad patterns and zones get a sentence', (t) => {
     t.regex(faultOf('* * * * *', zone), /^".{0,64}" is not a time zone/);
 });
 
-test('whatever pattern is accepted has later and later planned times', (t) => {
+test('whatever pattern is accepted has later and later planned times', async (t) => {
   const now = Date.parse('2027-10-30T12:00Z');
   const odd = [
     '0',
@@ -154,5 +154,5 @@ test('whatever pattern is accepted has later and later planned times', (t) => {
     const first = plannedAfter(timing, now);
     return first > now && plannedAfter(timing, first - 1) === first && plannedAfter(timing, first) > first;
   });
-  t.notThrows(() => fc.assert(property, { seed: 84, numRuns: 400 }));
+  await t.notThrowsAsync(fc.assert(property, { seed: 84, numRuns: 400 }));
 });

@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ENTRY_HEADER_BYTES } from '@ledgermq/raft';
 import type { DerivedState } from '@ledgermq/store';
 import { atomicRefusal } from '../../src/machine/atomic-entry.ts';
@@ -132,7 +132,7 @@ async function holds(steps: readonly Step[]): Promise<{ stored: number; refused:
 test('a topic and its first messages are stored atomically, across crashes and snapshots', async (t) => {
   const total = { stored: 0, refused: 0 };
   await fc.assert(
-    fc.asyncProperty(story, async (steps) => {
+    fc.property(story, async (steps) => {
       const { stored, refused } = await holds(steps);
       total.stored += stored;
       total.refused += refused;

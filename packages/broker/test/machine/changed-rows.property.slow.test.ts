@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultSubscriptionGroup, plainTopic } from '@ledgermq/protocol';
 import type { StateChanges } from '../../src/machine/table.ts';
 import { SubscriptionGroupTable } from '../../src/machine/tables/subscription-groups.ts';
@@ -54,10 +54,10 @@ function holdsItsMoment<T extends Table>(
   change: fc.Arbitrary<(table: T) => void>,
   make: () => T,
   contentOf: (table: T) => unknown,
-): (t: { deepEqual(actual: unknown, expected: unknown): void }) => void {
+): (t: { deepEqual(actual: unknown, expected: unknown): void }) => Promise<void> {
   const changes = fc.array(change, { maxLength: 8 });
   const rounds = fc.array(fc.tuple(changes, changes), { minLength: 1, maxLength: 5 });
-  return (t) => {
+  return async (t) => {
     const property = fc.property(rounds, (all) => {
       const table = make();
       const rows = new Map<string, Buffer>();
@@ -75,14 +75,14 @@ function holdsItsMoment<T extends Table>(
         t.deepEqual(contentOf(restored), content);
       }
     });
-    fc.assert(property, { numRuns: 1_000 });
+    await fc.assert(property, { numRuns: 1_000 });
   };
 }
 
-test('a checkpoint contains the topics as of its start, whatever changes while it is written', (t) => {
-  holdsItsMoment(topicChange, () => new TopicTable(), topicsOf)(t);
+test('a checkpoint contains the topics as of its start, whatever changes while it is written', async (t) => {
+  await holdsItsMoment(topicChange, () => new TopicTable(), topicsOf)(t);
 });
 
-test('a checkpoint contains the groups as of its start, whatever changes while it is written', (t) => {
-  holdsItsMoment(groupChange, () => new SubscriptionGroupTable(), groupsOf)(t);
+test('a checkpoint contains the groups as of its start, whatever changes while it is written', async (t) => {
+  await holdsItsMoment(groupChange, () => new SubscriptionGroupTable(), groupsOf)(t);
 });

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ledgermq } from '#generated/command.js';
 import { ClusterVersion, formatVersionOf } from '../../src/machine/cluster-version.ts';
 import { BrokerError } from '../../src/errors.ts';
@@ -124,8 +124,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   }),
 );
 
-test('commands are decoded unchanged, also if encoded separately and concatenated', (t) => {
-  fc.assert(
+test('commands are decoded unchanged, also if encoded separately and concatenated', async (t) => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 6 }), (commands) => {
       const single = Buffer.concat(commands.map((one) => encodeCommandBatch([one])));
       for (const bytes of [encodeCommandBatch(commands), ...(commands.length > 0 ? [single] : [])]) {
@@ -149,8 +149,8 @@ test('lists of offsets are decoded exactly, and one that is too large or truncat
     t.throws(() => decodeCommandBatch(bytes), { code: 'ENTRY_INVALID' });
 });
 
-test('invalid bytes cause a typed error', (t) => {
-  fc.assert(
+test('invalid bytes cause a typed error', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 40 }), (bytes) => {
       try {
         decodeCommandBatch(bytes);

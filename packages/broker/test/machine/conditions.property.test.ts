@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeConditions, type Command, type Condition } from '../../src/machine/command.ts';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { RecordFate } from '../../src/machine/record-outcomes.ts';
@@ -39,7 +39,7 @@ const part = fc.record({
 
 test('a command and its records take effect together or not at all, whatever their neighbours do, and again in a replay', async (t) => {
   const entries = fc.array(fc.array(part, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 6 });
-  const property = fc.asyncProperty(entries, async (all) => {
+  const property = fc.property(entries, async (all) => {
     const subject = await Subject.start({ type: 'raiseClusterVersion', version: 4 });
     const { machine, log } = subject;
     subject.run(putTopic('T'));

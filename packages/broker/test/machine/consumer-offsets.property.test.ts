@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ConsumerOffsetTable, type ConsumerOffset } from '../../src/machine/tables/consumer-offsets.ts';
 import type { StateChanges } from '../../src/machine/table.ts';
 
@@ -60,12 +60,12 @@ class Rows {
   }
 }
 
-test('a checkpoint contains the offsets as of its start, whatever changes while it is written', (t) => {
+test('a checkpoint contains the offsets as of its start, whatever changes while it is written', async (t) => {
   const rounds = fc.array(fc.tuple(fc.array(change, { maxLength: 12 }), fc.array(change, { maxLength: 6 })), {
     minLength: 1,
     maxLength: 5,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(rounds, (all) => {
       const table = new ConsumerOffsetTable(() => 100);
       const rows = new Rows();

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RecordKey } from '../../src/machine/entry-keys.ts';
 import { BLOCK_KEYS } from '../../src/machine/tables/deduplication/key-block.ts';
 import { DeduplicationKeyTable } from '../../src/machine/tables/deduplication/key-table.ts';
@@ -137,7 +137,7 @@ const change = fc.oneof(
   fc.constant((group: Group) => group.restarted.restart()),
 );
 
-test('the table answers like a map, up to its limit, and replicas have equal rows wherever they were restored', (t) => {
+test('the table answers like a map, up to its limit, and replicas have equal rows wherever they were restored', async (t) => {
   const changes = fc.array(change, { minLength: 6, maxLength: 16 });
   const property = fc.property(fc.constantFrom(300, 10_000), changes, send, (countMax, all, last) => {
     const group = new Group(countMax);
@@ -152,7 +152,7 @@ test('the table answers like a map, up to its limit, and replicas have equal row
     group.pass(10_000, true);
     t.deepEqual([group.steady.checkpoint(), group.restarted.checkpoint()], [[], []]);
   });
-  fc.assert(property, { seed: 82, numRuns: 30 });
+  await fc.assert(property, { seed: 82, numRuns: 30 });
 });
 
 test('a full table takes the oldest keys of the busiest topic, and useless ones first', (t) => {

@@ -1,6 +1,6 @@
 import { deepStrictEqual, strictEqual } from 'node:assert';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LeaseEnding, type LeaseTable } from '../../src/machine/tables/leases/lease-table.ts';
 import type { LeaseView } from '../../src/machine/tables/leases/leased-queue.ts';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
@@ -132,7 +132,7 @@ function play(one: Step, time: number, subject: Subject, model: Model): void {
   for (const offset of model.copies.keys()) if (!model.rows.has(offset)) model.copies.delete(offset);
 }
 
-test('the table follows its model, and a checkpoint holds the moment at which it began', (t) => {
+test('the table follows its model, and a checkpoint holds the moment at which it began', async (t) => {
   const follows = (steps: readonly Step[]): void => {
     const subject = new Subject();
     const model = new Model();
@@ -152,7 +152,7 @@ test('the table follows its model, and a checkpoint holds the moment at which it
       begun = model.content;
     }
   };
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(fc.property(fc.array(step, { maxLength: 30, size: 'max' }), follows), {
       seed: 1,
       numRuns: 150,

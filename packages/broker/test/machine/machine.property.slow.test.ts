@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultSubscriptionGroup, SysFlag } from '@ledgermq/protocol';
 import { DedupWindow } from '@ledgermq/store';
 import { MemoryDisk } from '@ledgermq/store/testing';
@@ -216,7 +216,7 @@ function equal(actual: unknown, expected: unknown, what: string): void {
 
 test('replicas match each other and the model after any data loss and replay', async (t) => {
   await fc.assert(
-    fc.asyncProperty(story, (steps) => tellsTheSame(steps)),
+    fc.property(story, (steps) => tellsTheSame(steps)),
     { seed: SEED, numRuns: 200 },
   );
   t.pass();
@@ -224,7 +224,7 @@ test('replicas match each other and the model after any data loss and replay', a
 
 test('replicas agree on which sends are retries, over many masters', async (t) => {
   await fc.assert(
-    fc.asyncProperty(repetitions, (steps) => tellsTheSame(steps)),
+    fc.property(repetitions, (steps) => tellsTheSame(steps)),
     { seed: SEED, numRuns: 200 },
   );
   t.pass();
@@ -239,11 +239,13 @@ test('the checker detects a state machine that loses its deduplication window at
       dedupWindow: DedupWindow.open(freshDisk(), '/keys', config, null),
     });
   };
-  const found = await fc.check(
-    fc.asyncProperty(story, (steps) => tellsTheSame(steps, forgetful)),
-    { seed: SEED, numRuns: 200 },
+  await t.throwsAsync(
+    fc.assert(
+      fc.property(story, (steps) => tellsTheSame(steps, forgetful)),
+      { seed: SEED, numRuns: 200 },
+    ),
+    { message: /^Property failed/ },
   );
-  t.true(found.failed);
 });
 
 test('the checker detects a checkpoint that claims too many applied entries', async (t) => {

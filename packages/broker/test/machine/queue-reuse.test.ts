@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { QueueUnits } from '@ledgermq/store';
 import type { Command } from '../../src/machine/command.ts';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
@@ -49,7 +49,7 @@ test('a queue has only its own messages, and the same number on a replica that r
     fc.record({ recreates: topic }),
     fc.constantFrom('restart', 'upgrade'),
   );
-  const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 25 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), async (steps) => {
     const start = (): Promise<Subject> =>
       Subject.start(version(6), ...['A', 'B', 'C'].map((name) => putTopic(name, 40)));
     const [steady, restarting] = [await start(), await start()];

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeProperties, tagsCode } from '@ledgermq/protocol';
 import { RecordProperties } from '../../src/machine/record-properties.ts';
 
@@ -54,9 +54,9 @@ function agrees(bytes: Buffer, found: RecordProperties): boolean {
   );
 }
 
-test('the scan finds the same values as the complete decoder', (t) => {
+test('the scan finds the same values as the complete decoder', async (t) => {
   const reused = new RecordProperties();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(token, { maxLength: 12 }), (tokens) => {
       const bytes = Buffer.from(tokens.join(''));
       return agrees(bytes, scanned(bytes, reused));
@@ -66,12 +66,12 @@ test('the scan finds the same values as the complete decoder', (t) => {
   t.pass();
 });
 
-test('bytes that are not UTF-8 are read like by the complete decoder', (t) => {
+test('bytes that are not UTF-8 are read like by the complete decoder', async (t) => {
   const piece = fc.oneof(
     fc.constantFrom('TAGS\u0001', 'UNIQ_KEY\u0001', '\u0002').map((text) => Buffer.from(text)),
     fc.uint8Array({ maxLength: 4 }).map((bytes) => Buffer.from(bytes)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 10 }), (pieces) => {
       const bytes = Buffer.concat(pieces);
       return agrees(bytes, scanned(bytes));

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { locateRecord, SysFlag } from '@ledgermq/protocol';
 import { machineLimits } from '../../src/machine/machine-limits.ts';
 import { RecordFate } from '../../src/machine/record-outcomes.ts';
@@ -214,7 +214,7 @@ class Story {
 test('transactions follow their state diagram, over crashes too', async (t) => {
   const total = { stored: 0, ended: 0 };
   await fc.assert(
-    fc.asyncProperty(story, async (steps) => {
+    fc.property(story, async (steps) => {
       const world = new MachineWorld();
       const told = new Story(await new MachineWorld().open(), world, await world.open());
       for (const step of steps) await told.take(step);

@@ -1,6 +1,6 @@
 import type { UserRecord } from '@ledgermq/access/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCommandBatch, encodeCommandBatch, type CommandOf } from '../../src/machine/command.ts';
 import { UserTable } from '../../src/machine/tables/user-table.ts';
 
@@ -26,8 +26,8 @@ function contents(table: UserTable): UserRecord[] {
   return [...table.records.all()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-test('a table restored from a checkpoint is as it was then, and catches up by a replay', (t) => {
-  fc.assert(
+test('a table restored from a checkpoint is as it was then, and catches up by a replay', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.array(record, { maxLength: 3 }), { maxLength: 6 }), (entries) => {
       const table = new UserTable();
       const rows = new Map<string, Buffer>();

@@ -1,6 +1,6 @@
 // Tells random stories for some time, and prints the shortest story found for each kind of failure.
 import { parseArgs } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Violation } from './reference-model.ts';
 import { stories, storiesOfJobs, storiesWithPromotions, type Story } from './steps.ts';
 import { tell } from './story.ts';
@@ -75,11 +75,11 @@ const kind =
 const failed = new Map<string | undefined, number[]>();
 let passed = 0;
 for (let seed = first; seed === first || (values.seed === undefined && Date.now() < until); seed += 1) {
-  const [story] = fc.sample(kind, {
+  const [story] = (await fc.sample(kind, {
     seed,
     numRuns: 1,
-    unbiased: true,
-  }) as [Story];
+    plugins: [fc.unbiased()],
+  })) as [Story];
   const error = await failureOf(story);
   if (error === null) {
     passed += 1;

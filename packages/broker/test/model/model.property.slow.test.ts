@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stories, storiesOfJobs } from './steps.ts';
 import { tell, WALL_MS_MAX } from './story.ts';
 
@@ -7,11 +7,10 @@ import { tell, WALL_MS_MAX } from './story.ts';
 for (const seed of [1, 2, 3]) {
   test(`random stories of all features keep to the reference model (seed ${seed})`, async (t) => {
     await t.notThrowsAsync(
-      fc.assert(fc.asyncProperty(stories, tell), {
+      fc.assert(fc.property(stories, tell), {
         seed,
         numRuns: 15,
-        interruptAfterTimeLimit: WALL_MS_MAX,
-        markInterruptAsFailure: true,
+        plugins: [fc.interruptAfterTimeLimit(WALL_MS_MAX, { failOnInterrupt: true })],
       }),
     );
   });
@@ -19,11 +18,10 @@ for (const seed of [1, 2, 3]) {
 
 test('random stories of a topic with priorities, keys and limits keep to the reference model', async (t) => {
   await t.notThrowsAsync(
-    fc.assert(fc.asyncProperty(storiesOfJobs, tell), {
+    fc.assert(fc.property(storiesOfJobs, tell), {
       seed: 1,
       numRuns: 15,
-      interruptAfterTimeLimit: WALL_MS_MAX,
-      markInterruptAsFailure: true,
+      plugins: [fc.interruptAfterTimeLimit(WALL_MS_MAX, { failOnInterrupt: true })],
     }),
   );
 });

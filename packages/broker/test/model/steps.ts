@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export const TOPICS: readonly string[] = ['T', `U${'u'.repeat(126)}`];
 export const GROUPS: readonly string[] = ['java', 'go'];

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRequest, encodeSendHeaderV2 } from '@ledgermq/protocol';
 import type { Frame } from '@ledgermq/protocol';
 import { changeInvisibleTime, receive } from '../conformance/lease-samples.ts';
@@ -170,9 +170,9 @@ function feed(fixture: ServerFixture, frames: readonly Frame[]): RecordingConnec
   return connection;
 }
 
-test('arbitrary headers and bodies get a response or close the connection, and never throw', (t) => {
+test('arbitrary headers and bodies get a response or close the connection, and never throw', async (t) => {
   const fixture = withTopic();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom<0 | 1>(0, 1),
       fc.uint8Array({ maxLength: 200 }),
@@ -186,7 +186,7 @@ test('arbitrary headers and bodies get a response or close the connection, and n
   t.is(fixture.send().code, 0);
 });
 
-test('arbitrary fields and bodies of known requests are answered exactly once', (t) => {
+test('arbitrary fields and bodies of known requests are answered exactly once', async (t) => {
   const fixture = withTopic();
   const names = [
     'a',
@@ -217,7 +217,7 @@ test('arbitrary fields and bodies of known requests are answered exactly once', 
     ),
     fc.string({ maxLength: 20 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...KNOWN_CODES),
       fc.dictionary(fc.constantFrom(...names), values),

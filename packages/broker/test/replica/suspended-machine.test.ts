@@ -2,7 +2,7 @@ import { SuspendedTime } from '@ledgermq/platform/internal/program';
 import { RequestCode } from '@ledgermq/protocol';
 import { decodeJourney, decodeNodeReport } from '@ledgermq/protocol/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TimeKeeper } from '../../src/replica/time-keeper.ts';
 import { withTopic } from '../server-fixture.ts';
 
@@ -49,10 +49,10 @@ test('a message whose time has come during a sleep is due on waking', (t) => {
   t.is(later - laptop.time.now(), HOUR_MS + 100);
 });
 
-test('whatever sleeps and settings of the clock happen, the group clock gains no time', (t) => {
+test('whatever sleeps and settings of the clock happen, the group clock gains no time', async (t) => {
   const ms = fc.oneof(fc.nat(300), fc.nat(8 * HOUR_MS));
   const event = fc.tuple(fc.constantFrom('run', 'sleep', 'forward', 'back'), ms);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(event, { maxLength: 3 })), (intervals) => {
       const laptop = new Laptop();
       const start = laptop.time.now() - laptop.uptime;

@@ -1,6 +1,6 @@
 import type { MessageCopy, OffsetJump, QueueReading } from '@ledgermq/protocol/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decide } from '../../src/admin/explain/decide.ts';
 import type { BrokerJourney, MessageFacts } from '../../src/admin/explain/facts.ts';
 
@@ -40,9 +40,9 @@ function stateOf(journeys: readonly BrokerJourney[], more: Partial<MessageFacts>
   return state + (doubts.length > 0 ? '?' : '');
 }
 
-test('after any consumption and resets, a message counts as handled only if the group went through it', (t) => {
+test('after any consumption and resets, a message counts as handled only if the group went through it', async (t) => {
   const moves = fc.array(fc.record({ isReset: fc.boolean(), to: fc.nat(10) }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(10), moves, (start, all) => {
       const jumps: OffsetJump[] = [{ kind: 'start', from: 0, to: start, leasedTo: 0, at: 2, by: '' }];
       let [committed, isHandled, leap] = [start, false, 'before-start'];

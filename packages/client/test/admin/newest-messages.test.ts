@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRequest, ResponseCode, type RemotingCommand } from '@ledgermq/protocol';
 import { Cluster } from '../../src/admin/cluster.ts';
 import { Messages } from '../../src/admin/messages/messages.ts';
@@ -54,7 +54,7 @@ const anyCount = fc.integer({ min: 1, max: 8 });
 
 test('the newest messages are the end of all that meet the condition, by time, queue and offset', async (t) => {
   await fc.assert(
-    fc.asyncProperty(anyQueues, anyCount, async (queues, count) => {
+    fc.property(anyQueues, anyCount, async (queues, count) => {
       using cluster = new Queues([]);
       cluster.queues = queues.map((queue) => [...queue].sort((a, b) => a.time - b.time));
       const all = cluster.queues
@@ -72,7 +72,7 @@ test('the newest messages are the end of all that meet the condition, by time, q
 
 test('as many messages as asked for are returned also if a clock was set back', async (t) => {
   await fc.assert(
-    fc.asyncProperty(anyQueues, anyCount, async (queues, count) => {
+    fc.property(anyQueues, anyCount, async (queues, count) => {
       using cluster = new Queues([]);
       cluster.queues = queues;
       const shown = queues.flat().filter(({ isHidden }) => !isHidden).length;

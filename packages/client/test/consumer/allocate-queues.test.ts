@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   allocateQueuesAveragely,
   allocateQueuesByCircle,
@@ -27,12 +27,12 @@ test('the first members get the remaining queues', (t) => {
   t.deepEqual(share(4, three, 'stranger'), []);
 });
 
-test('all queues are assigned exactly once, in ranges that differ by at most one', (t) => {
+test('all queues are assigned exactly once, in ranges that differ by at most one', async (t) => {
   const memberships = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 4 }), {
     minLength: 1,
     maxLength: 12,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(memberships, fc.nat({ max: 40 }), (members, count) => {
       const queues = queuesOf(count);
       const shares = [...members].sort().map((member) => allocateQueuesAveragely(queues, members, member));

@@ -8,7 +8,7 @@ import {
   type RecordSpec,
 } from '@ledgermq/protocol';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deflateSync } from 'node:zlib';
 import { MessageExt } from '../../src/message/message-ext.ts';
 
@@ -35,7 +35,7 @@ function recordOf(spec: Partial<RecordSpec> = {}, padding: number = 0): Buffer {
   return buffer;
 }
 
-test('every field is decoded, wherever the record is and whatever family its hosts belong to', (t) => {
+test('every field is decoded, wherever the record is and whatever family its hosts belong to', async (t) => {
   const host = fc.constantFrom('10.0.0.7', '2001:db8::7').map((name) => encodeHostAddress(name, 777));
   const int64 = fc.nat(Number.MAX_SAFE_INTEGER);
   const specs = fc.record({
@@ -50,7 +50,7 @@ test('every field is decoded, wherever the record is and whatever family its hos
     storeHost: host,
     body: fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(specs, fc.nat(50), (spec, padding) => {
       const message = new MessageExt(recordOf(spec, padding), padding, 'broker-a', 'Orders');
       t.is(message.queueId, spec.queueId);

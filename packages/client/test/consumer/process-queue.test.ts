@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProcessQueue } from '../../src/consumer/process-queue.ts';
 
 interface ModelMessage {
@@ -61,8 +61,8 @@ function apply(step: Step, queue: ProcessQueue, model: Model): void {
   }
 }
 
-test('counts, bytes and the offset to commit match a simple list, in any order of completion', (t) => {
-  fc.assert(
+test('counts, bytes and the offset to commit match a simple list, in any order of completion', async (t) => {
+  await fc.assert(
     fc.property(fc.nat(1_000_000), fc.array(steps, { maxLength: 600, size: 'max' }), (start, script) => {
       const queue = new ProcessQueue(start);
       const model = new Model(start);

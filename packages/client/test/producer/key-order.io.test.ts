@@ -2,7 +2,7 @@ import { ManualClock } from '@ledgermq/harness';
 import { RequestCode, ResponseCode } from '@ledgermq/protocol';
 import { nodeNet, TurnFlush } from '@ledgermq/protocol/net';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { DefaultMQProducer, ProducerOptions } from '../../src/index.ts';
 import { nodeClientPorts } from '../../src/options/node-ports.ts';
 import { createProducer } from '../../src/ports.ts';
@@ -50,7 +50,7 @@ test('concurrent sends of a key are stored in the order of their calls, whatever
     batch: fc.constantFrom(false, true, { maxMessages: 3 }),
     maxInFlight: fc.constantFrom(5, 4_096),
   });
-  const property = fc.asyncProperty(scenario, async ({ calls, faults, ...options }) => {
+  const property = fc.property(scenario, async ({ calls, faults, ...options }) => {
     const cluster = await startFakeCluster(t, { replicas: 3, topics: { Orders: 1 } });
     const group = onlyGroup(cluster);
     const left = [...faults];

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { decodeProperties, PROPERTIES_BYTES_MAX, SysFlag } from '@ledgermq/protocol';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { inflateSync } from 'node:zlib';
 import { MQClientException } from '../../src/errors.ts';
 import {
@@ -53,10 +53,10 @@ test('a delay becomes the property that brokers know', (t) => {
   t.false(encode({}).delayed);
 });
 
-test('any properties without separators are decoded unchanged', (t) => {
+test('any properties without separators are decoded unchanged', async (t) => {
   const text = fc.string({ minLength: 1, maxLength: 20 }).filter((value) => !/[\u0001\u0002]/.test(value));
   const name = text.map((value) => `user-${value}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(name, text), (properties) => {
       const decoded = decodeProperties(encode({ properties }).properties);
       for (const [key, value] of Object.entries(properties)) t.is(decoded.get(key), value);

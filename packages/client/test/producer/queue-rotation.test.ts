@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { QueueRotation } from '../../src/producer/queue-rotation.ts';
 
 /** The queues of `turns` turns, as `a0`, `a1`, `b0` and so on. */
@@ -39,9 +39,9 @@ test('a producer that has long been busy stays with a broker group for 1,024 mes
   t.deepEqual(stays(256, 1_000), [2, 2]);
 });
 
-test('a burst of any size is spread over the broker groups', (t) => {
+test('a burst of any size is spread over the broker groups', async (t) => {
   const sizes = [fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 2, max: 64 }), fc.nat(11)] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(...sizes, (turns, messagesPerTurn, first) => {
       const queues = rotate([4, 4, 4], turns, messagesPerTurn, 1, first);
       const counts = ['a', 'b', 'c'].map((group) => queues.filter((queue) => queue.startsWith(group)).length);
@@ -50,9 +50,9 @@ test('a burst of any size is spread over the broker groups', (t) => {
   );
 });
 
-test('all queues get about the same number of messages, also in broker groups of different sizes', (t) => {
+test('all queues get about the same number of messages, also in broker groups of different sizes', async (t) => {
   const counts = fc.array(fc.integer({ min: 1, max: 8 }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(counts, fc.integer({ min: 1, max: 32 }), fc.nat(3), (sizes, messagesPerTurn, turnMs) => {
       const turns = new Map<string, number>();
       for (const queue of rotate(sizes, 20_000, messagesPerTurn, turnMs))

@@ -1,7 +1,7 @@
 import type { MessageQueue } from '@ledgermq/protocol';
 import { nodeNet } from '@ledgermq/protocol/net';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PendingSend } from '../../src/producer/pending-send.ts';
 import { Deadline } from '../../src/producer/send-deadline.ts';
 import { TurnBatcher } from '../../src/producer/turn-batcher.ts';
@@ -45,7 +45,7 @@ interface Shipped {
   readonly sends: readonly PendingSend[];
 }
 
-test('batches keep the order of each queue, lose nothing and stay within their limits', (t) => {
+test('batches keep the order of each queue, lose nothing and stay within their limits', async (t) => {
   const sent = fc.record({
     queue: fc.nat(2),
     bytes: fc.nat(60),
@@ -53,7 +53,7 @@ test('batches keep the order of each queue, lose nothing and stay within their l
     delayed: fc.boolean(),
     queueFixed: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sent, { maxLength: 80 }), fc.integer({ min: 1, max: 8 }), (list, maxMessages) => {
       const shipped: Shipped[] = [];
       const limits = { maxMessages, maxBytes: 100 };

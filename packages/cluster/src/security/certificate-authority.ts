@@ -1,8 +1,7 @@
 import { createPublicKey, generateKeyPairSync, randomBytes, webcrypto } from 'node:crypto';
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import type X509 from '@peculiar/x509';
-import type { Extension } from '@peculiar/x509';
+import type * as X509 from '@peculiar/x509';
 
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 /** The longest time that macOS accepts for a server. */
@@ -27,7 +26,7 @@ export class CertificateAuthority {
   static async open(key: KeyObject, certificate?: string): Promise<CertificateAuthority> {
     // Few clusters need it, and it takes long to load. It expects the metadata functions of `Reflect`.
     await import('reflect-metadata');
-    const { default: x509 } = await import('@peculiar/x509');
+    const x509 = await import('@peculiar/x509');
     const name =
       certificate === undefined
         ? `CN=LedgerMQ local CA ${randomBytes(4).toString('hex')}`
@@ -61,7 +60,7 @@ export class CertificateAuthority {
     return this.#signLeaf('CN=LedgerMQ client', key, [usage]);
   }
 
-  async #signLeaf(subject: string, key: KeyObject, extensions: readonly Extension[]): Promise<string> {
+  async #signLeaf(subject: string, key: KeyObject, extensions: readonly X509.Extension[]): Promise<string> {
     const { BasicConstraintsExtension, KeyUsagesExtension, KeyUsageFlags } = this.#x509;
     return this.#sign(subject, await publicKeyOf(key), VALID_DAYS, [
       new BasicConstraintsExtension(false, undefined, true),
@@ -74,7 +73,7 @@ export class CertificateAuthority {
     subject: string,
     publicKey: webcrypto.CryptoKey,
     days: number,
-    extensions: readonly Extension[],
+    extensions: readonly X509.Extension[],
   ): Promise<string> {
     const x509 = this.#x509;
     // A day earlier, for machines whose clocks are behind.

@@ -1,7 +1,7 @@
 import { probesWith } from '@ledgermq/admin/internal';
 import { AccessDeniedException, asError } from '@ledgermq/client/internal';
 import type { Credentials } from '@ledgermq/protocol/internal';
-import { parse, serialize } from 'cookie';
+import { parseCookie, stringifySetCookie } from 'cookie';
 import type { Session } from '../api/schemas/session.ts';
 import type { Caller } from '../callers/caller.ts';
 import { Callers } from '../callers/callers.ts';
@@ -132,12 +132,14 @@ export class Entrance {
   }
 
   #tokenOf({ headers }: Arrival): string | undefined {
-    return parse(headers.cookie ?? '')[this.cookieName];
+    return parseCookie(headers.cookie ?? '')[this.cookieName];
   }
 
   #cookie(token: string, ms: number): string {
     const secure = usesHttps(this.#options);
-    return serialize(this.cookieName, token, {
+    return stringifySetCookie({
+      name: this.cookieName,
+      value: token,
       path: '/',
       httpOnly: true,
       sameSite: 'strict',

@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeAccessRefusal, encodeAccessRefusal } from '../../src/access/access-refusal.ts';
 import { grpcClaimOf, grpcSignatureFields } from '../../src/access/grpc-signature.ts';
 import { claimOf, scannedClaimOf, signCommand, Signer, type Claim } from '../../src/access/signature.ts';
@@ -74,10 +74,10 @@ test('a request without an access key claims nothing, and one without a signatur
   t.false(verifies(createRequest(105, { AccessKey: 'alice-key' })));
 });
 
-test('a key signs as the HMAC of node:crypto does, for all sizes of secret, text and body', (t) => {
+test('a key signs as the HMAC of node:crypto does, for all sizes of secret, text and body', async (t) => {
   const text = fc.tuple(fc.string({ unit: anyCharacter, maxLength: 90 }), fc.constantFrom(1, 1, 70, 400));
   const size = fc.oneof(fc.nat(200), fc.integer({ min: 16_000, max: 16_500 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: anyCharacter, maxLength: 80, size: 'max' }),
       text,
@@ -166,9 +166,9 @@ const anyFrame: fc.Arbitrary<Frame> = fc
       .map(([shuffled, language]) => frameOf(code, shuffled, request.body, language));
   });
 
-test('the fast path verifies what the general parser does, in any order and with names that occur twice', (t) => {
+test('the fast path verifies what the general parser does, in any order and with names that occur twice', async (t) => {
   const seen = { general: 0, valid: 0, invalid: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(anyFrame, (frame) => {
       // After some repetitions a send is read by its layout.
       for (let i = 0; i < 6; i += 1) seen[compare(frame)] += 1;
@@ -181,10 +181,10 @@ test('the fast path verifies what the general parser does, in any order and with
   );
 });
 
-test('the fast path verifies what the general parser does after bytes of a known header have changed', (t) => {
+test('the fast path verifies what the general parser does after bytes of a known header have changed', async (t) => {
   const change = fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(...Buffer.from('019ab",:\\{}'))));
   const seen = { general: 0, valid: 0, invalid: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(anyFrame, fc.array(change, { minLength: 10, maxLength: 10 }), (frame, changes) => {
       for (const [at, byte] of changes) {
         for (let i = 0; i < 4; i += 1) scanSendHeaderV2(frame);

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   asOneway,
   createRequest,
@@ -120,8 +120,8 @@ test('the example send is decoded and encoded again to the same bytes', (t) => {
   t.deepEqual(encodeCommand(command), SEND_BINARY);
 });
 
-test('arbitrary commands are decoded unchanged in both serializations', (t) => {
-  fc.assert(
+test('arbitrary commands are decoded unchanged in both serializations', async (t) => {
+  await fc.assert(
     fc.property(anyCommand(), (command) => {
       t.deepEqual(decode(encodeCommand(command)), command);
     }),

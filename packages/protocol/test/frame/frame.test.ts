@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRequest, decodeCommand, encodeCommand } from '../../src/frame/command.ts';
 import type { RemotingCommand } from '../../src/frame/command.ts';
 import { ProtocolError } from '../../src/errors.ts';
@@ -66,7 +66,7 @@ test('a stream received byte by byte gives the same frames', (t) => {
   t.deepEqual(seen, decoder().push(stream).map(kept));
 });
 
-test('any stream of commands gives the same commands, however it is split', (t) => {
+test('any stream of commands gives the same commands, however it is split', async (t) => {
   const property = fc.property(
     fc.array(anyCommand(), { maxLength: 6 }),
     fc.array(fc.nat(), { maxLength: 12 }),
@@ -90,10 +90,10 @@ test('any stream of commands gives the same commands, however it is split', (t) 
       t.is(frames.bufferedBytes, 0);
     },
   );
-  fc.assert(property, { seed: 11_001, numRuns: 200 });
+  await fc.assert(property, { seed: 11_001, numRuns: 200 });
 });
 
-test('random bytes cause a typed error or wait for more, with limited memory', (t) => {
+test('random bytes cause a typed error or wait for more, with limited memory', async (t) => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 600 }),
     // Plausible lengths reach the deeper checks.
@@ -116,7 +116,7 @@ test('random bytes cause a typed error or wait for more, with limited memory', (
       t.true(frames.bufferedBytes <= FRAME_BYTES_MAX);
     }
   });
-  fc.assert(property, { seed: 11_002, numRuns: 1_000 });
+  await fc.assert(property, { seed: 11_002, numRuns: 1_000 });
 });
 
 function tryDecode(t: { true(value: boolean): void }, frame: Frame): void {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { ProtocolError } from '../../src/errors.ts';
 import { decodeConsumerList, encodeConsumerList } from '../../src/headers/consume/consumer-group.ts';
@@ -74,8 +74,8 @@ const heartbeat = record({
   withoutSub: fc.boolean(),
 });
 
-test('heartbeats are decoded unchanged', (t) => {
-  fc.assert(
+test('heartbeats are decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(heartbeat, (value) => t.deepEqual(decodeHeartbeat(encodeHeartbeat(value)), value)),
     { seed: 340, numRuns: 100 },
   );
@@ -131,14 +131,14 @@ for (const body of [
   });
 }
 
-test('lock requests are decoded unchanged', (t) => {
+test('lock requests are decoded unchanged', async (t) => {
   const lock = record({
     consumerGroup: name,
     clientId: name,
     onlyThisBroker: fc.boolean(),
     mqSet: fc.array(queue, { maxLength: 5 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lock, (value) => {
       t.deepEqual(decodeLockQueues(encodeLockQueues(value)), value);
       t.deepEqual(decodeLockedQueues(encodeLockedQueues(value.mqSet)), value.mqSet);
@@ -148,8 +148,8 @@ test('lock requests are decoded unchanged', (t) => {
   t.is(encodeLockedQueues([]).toString(), '{"lockOKMQSet":[]}');
 });
 
-test('lists and tables are decoded unchanged', (t) => {
-  fc.assert(
+test('lists and tables are decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(fc.array(name), fc.option(name), fc.array(fc.tuple(name, name)), (names, addr, pairs) => {
       t.deepEqual(decodeConsumerList(encodeConsumerList(names)), names);
       const list = { topicList: names, brokerAddr: addr };
@@ -166,10 +166,10 @@ test('lists and tables are decoded unchanged', (t) => {
   t.is(encodeKvTable(new Map([['k', 'v']])).toString(), '{"table":{"k":"v"}}');
 });
 
-test('offset tables are written with raw object keys and decoded unchanged', (t) => {
+test('offset tables are written with raw object keys and decoded unchanged', async (t) => {
   const place = fc.maxSafeInteger().filter((value) => Math.abs(value) !== Number.MAX_SAFE_INTEGER);
   const numbers = fc.array(fc.tuple(queue, place), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, (value) => {
       const body = parseFastjson(writeJavaJson({ offsetTable: queueNumbersToJson(value) }));
       t.deepEqual(queueNumbersFromJson(asJsonObject(body, 'body'), 'offsetTable'), value);
@@ -204,14 +204,14 @@ test('reset offsets are written in two formats', (t) => {
 
 const offset = fc.maxSafeInteger();
 
-test('queue statistics are decoded unchanged', (t) => {
+test('queue statistics are decoded unchanged', async (t) => {
   const topicStats = record({
     topicPutTps: fc.nat(),
     queues: fc.array(record({ queue, minOffset: offset, maxOffset: offset, lastUpdateTimestamp: offset }), {
       maxLength: 3,
     }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(topicStats, (value) => t.deepEqual(decodeTopicStats(encodeTopicStats(value)), value)),
   );
   const consumeStats = record({
@@ -227,7 +227,7 @@ test('queue statistics are decoded unchanged', (t) => {
       { maxLength: 3 },
     ),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(consumeStats, (value) => t.deepEqual(decodeConsumeStats(encodeConsumeStats(value)), value)),
   );
 });
@@ -259,7 +259,7 @@ test('a request may contain one topic, several or none', (t) => {
   t.deepEqual(topicsOf({ topic: 'one', topicList: 'two;three;two;' }), ['two', 'three']);
 });
 
-test('what tools ask about consumers reads back as it was written', (t) => {
+test('what tools ask about consumers reads back as it was written', async (t) => {
   const client = record({ clientId: name, clientAddr: name, language: name, version: fc.nat() });
   const connections = record({
     consumeType: name,
@@ -275,7 +275,7 @@ test('what tools ask about consumers reads back as it was written', (t) => {
     consumeTimeStamp: fc.nat(),
     delayTime: fc.nat(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(connections, fc.array(span, { maxLength: 3 }), fc.array(name), (group, spans, groups) => {
       const read = decodeConsumerConnections(encodeConsumerConnections(group));
       t.deepEqual(

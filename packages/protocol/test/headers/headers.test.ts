@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import * as registration from '../../src/topic/broker-registration.ts';
 import { ProtocolError } from '../../src/errors.ts';
@@ -28,7 +28,7 @@ interface HeaderCase {
   readonly required: readonly string[];
   readonly roundTrip: (
     check: (value: unknown, ext: ExtFields, read: (ext: ExtFields) => unknown) => void,
-  ) => void;
+  ) => Promise<void>;
 }
 
 function headerCase<T>(
@@ -41,8 +41,8 @@ function headerCase<T>(
   return {
     name,
     required,
-    roundTrip: (check) => {
-      fc.assert(
+    roundTrip: async (check) => {
+      await fc.assert(
         fc.property(values, (value) => check(value, encode(value), decode)),
         { seed: 1_234, numRuns: 100 },
       );
@@ -277,8 +277,8 @@ const CASES: readonly HeaderCase[] = [
 ];
 
 for (const { name, required, roundTrip } of CASES) {
-  test(`the ${name} header is decoded unchanged, requires its fields and ignores others`, (t) => {
-    roundTrip((value, ext, read) => {
+  test(`the ${name} header is decoded unchanged, requires its fields and ignores others`, async (t) => {
+    await roundTrip((value, ext, read) => {
       t.deepEqual(read(ext), value);
       t.is(Object.getPrototypeOf(ext), null);
       for (const field of Object.values(ext)) t.is(typeof field, 'string');

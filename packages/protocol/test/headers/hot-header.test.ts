@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRequest, createResponse, decodeCommand, encodeCommand } from '../../src/frame/command.ts';
 import type { RemotingCommand } from '../../src/frame/command.ts';
 import { ProtocolError } from '../../src/errors.ts';
@@ -93,7 +93,7 @@ function isOrdinary(command: RemotingCommand): boolean {
   return command.remark === null && /^[\u0001\u0002 !#-[\]-~]*$/.test(texts);
 }
 
-test('a scanned send equals the parsed one, and ordinary sends are scanned', (t) => {
+test('a scanned send equals the parsed one, and ordinary sends are scanned', async (t) => {
   let scanned = 0;
   const property = fc.property(
     anySendHeader(),
@@ -110,7 +110,7 @@ test('a scanned send equals the parsed one, and ordinary sends are scanned', (t)
       if (isOrdinary(command) && clean && Math.abs(header.bornTimestamp) < 1e15) t.true(send);
     },
   );
-  fc.assert(property, { seed: 14_001, numRuns: 500 });
+  await fc.assert(property, { seed: 14_001, numRuns: 500 });
   t.true(scanned > 50);
 });
 
@@ -132,19 +132,19 @@ function anyPullHeader(): fc.Arbitrary<PullHeader> {
   });
 }
 
-test('a scanned pull equals the parsed one', (t) => {
+test('a scanned pull equals the parsed one', async (t) => {
   let scanned = 0;
   const property = fc.property(anyPullHeader(), fc.constantFrom(11, 361), (header, code) => {
     if (agree(t, frameOf(createRequest(code, encodePullHeader(header)))).pull) scanned += 1;
   });
-  fc.assert(property, { seed: 14_002, numRuns: 500 });
+  await fc.assert(property, { seed: 14_002, numRuns: 500 });
   t.true(scanned > 50);
 });
 
 /** Bytes that are significant in JSON, so that mutations reach the reader's branches. */
 const TELLING = [...'"\\{}[]:,0-+1.eE \t\n\u0001ua\u007f\u0080\u00ff'].map((char) => char.charCodeAt(0));
 
-test('for modified headers the scan never contradicts the parser', (t) => {
+test('for modified headers the scan never contradicts the parser', async (t) => {
   let scanned = 0;
   const mutation = fc.tuple(fc.nat(), fc.constantFrom(0, 1, 2, 3), fc.constantFrom(...TELLING), fc.nat());
   const property = fc.property(
@@ -170,11 +170,11 @@ test('for modified headers the scan never contradicts the parser', (t) => {
       if (send || pull) scanned += 1;
     },
   );
-  fc.assert(property, { seed: 14_003, numRuns: 5_000 });
+  await fc.assert(property, { seed: 14_003, numRuns: 5_000 });
   t.true(scanned > 100);
 });
 
-test('a header that resembles those before it is read like any other', (t) => {
+test('a header that resembles those before it is read like any other', async (t) => {
   // All of equal length, so that only the changed bytes distinguish a header from the previous ones.
   const resembling = ['"opaque":123456', '"opaque":-12345', '"opaque":700001'];
   let scanned = 0;
@@ -195,7 +195,7 @@ test('a header that resembles those before it is read like any other', (t) => {
       if (agree(t, { serializeType: 0, header, body: Buffer.alloc(0) }).send) scanned += 1;
     },
   );
-  fc.assert(property, { seed: 14_004, numRuns: 5_000 });
+  await fc.assert(property, { seed: 14_004, numRuns: 5_000 });
   t.true(scanned > 100);
 });
 
@@ -268,8 +268,8 @@ test('scanned strings stay valid when the buffer changes', (t) => {
   t.deepEqual(scanned, before);
 });
 
-test('peeking matches the parser for every command', (t) => {
-  fc.assert(
+test('peeking matches the parser for every command', async (t) => {
+  await fc.assert(
     fc.property(anyCommand(), (command) => {
       const peeked = peekRequest(frameOf(command));
       if (peeked === null) {
@@ -303,7 +303,7 @@ test('peeking works for the example frames and other orders of members', (t) => 
   t.is(peekRequest({ serializeType: 1, header: Buffer.alloc(12), body: Buffer.alloc(0) }), null);
 });
 
-test('peeking at modified headers returns the parsed numbers, or fails only for invalid headers', (t) => {
+test('peeking at modified headers returns the parsed numbers, or fails only for invalid headers', async (t) => {
   const property = fc.property(fc.nat(), fc.constantFrom(...TELLING), (where, byte) => {
     const header = Buffer.from(JAVA_SEND);
     header[where % header.length] = byte;
@@ -320,11 +320,11 @@ test('peeking at modified headers returns the parsed numbers, or fails only for 
       t.deepEqual(peeked, { code: command.code, opaque: command.opaque, flag: command.flag });
     }
   });
-  fc.assert(property, { seed: 14_005, numRuns: 3_000 });
+  await fc.assert(property, { seed: 14_005, numRuns: 3_000 });
 });
 
-test('peeking at the code alone returns that of the command', (t) => {
-  fc.assert(
+test('peeking at the code alone returns that of the command', async (t) => {
+  await fc.assert(
     fc.property(anyCommand(), (command) => {
       const code = peekCode(frameOf(command));
       if (!Number.isNaN(code)) t.is(code, command.code);

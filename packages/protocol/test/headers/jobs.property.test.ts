@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import {
   decodeStepHeader,
@@ -54,20 +54,20 @@ function decoded<Value>(decode: () => Value): Value | null {
   }
 }
 
-test('steps, their results and the details of a send are read as they were written', (t) => {
+test('steps, their results and the details of a send are read as they were written', async (t) => {
   t.deepEqual(decodeStepHeader(encodeStepHeader(HEADER)), HEADER);
   const results = ['done', 'stale', { code: 13, remark: 'größe' }] as const;
   t.deepEqual(decodeStepResults(encodeStepResults(results), 3), [...results]);
   const details = { queueIds: [3, 0], duplicates: [false, true] };
   t.deepEqual(decodeSendDetails(encodeSendDetails(details)), details);
   t.deepEqual(decodeSendDetails({}), { queueIds: null, duplicates: null });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => void t.deepEqual(decodeSteps(encodeSteps(all, HEADER), HEADER), all)),
     RUNS,
   );
 });
 
-test('damaged steps are refused, or are read as steps within their ranges', (t) => {
+test('damaged steps are refused, or are read as steps within their ranges', async (t) => {
   const damage = fc.array(fc.tuple(fc.nat(), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)), { maxLength: 3 });
   const property = fc.property(steps, damage, fc.constantFrom(0, 0, 1, 23), (all, edits, cut) => {
     const bytes = encodeSteps(all, HEADER);
@@ -80,7 +80,7 @@ test('damaged steps are refused, or are read as steps within their ranges', (t) 
         outputs.every(({ topic }) => HEADER.outputTopics.includes(topic)),
     );
   });
-  t.notThrows(() => fc.assert(property, RUNS));
+  await t.notThrowsAsync(fc.assert(property, RUNS));
 });
 
 test('a request has a limited number of outputs and topics', (t) => {
@@ -126,7 +126,7 @@ test('a schedule with a field of the wrong kind is refused', (t) => {
   }
 });
 
-test('any bytes are read as JSON of the right form, or refused', (t) => {
+test('any bytes are read as JSON of the right form, or refused', async (t) => {
   const deep = Buffer.from('['.repeat(100_000) + ']'.repeat(100_000));
   const body = fc.oneof(
     fc.jsonValue({ maxDepth: 2 }).map(json),
@@ -148,10 +148,10 @@ test('any bytes are read as JSON of the right form, or refused', (t) => {
       null,
     );
   });
-  fc.assert(property, { ...RUNS, examples: [[deep], [Buffer.alloc(0)]] });
+  await fc.assert(property, { ...RUNS, examples: [[deep], [Buffer.alloc(0)]] });
 });
 
-test('limits are read as they were written, and their shares add up', (t) => {
+test('limits are read as they were written, and their shares add up', async (t) => {
   const count = fc.integer({ min: 1, max: LIMIT_COUNT_MAX });
   const property = fc.property(count, count, fc.integer({ min: 1, max: 9 }), (concurrency, total, parts) => {
     const all = Array.from({ length: parts }, (_, i) => ({ part: i + 1, parts }));
@@ -166,17 +166,17 @@ test('limits are read as they were written, and their shares add up', (t) => {
       total,
     );
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test('a deduplication window is written as a value that is at most a second longer', (t) => {
+test('a deduplication window is written as a value that is at most a second longer', async (t) => {
   const property = fc.property(fc.integer({ min: 1, max: DEDUPLICATION_WINDOW_MS_MAX }), (ms) => {
     t.is(
       deduplicationWindowMs({ [DEDUPLICATION_WINDOW]: deduplicationWindowValue(ms) }),
       Math.ceil(ms / 1_000) * 1_000,
     );
   });
-  fc.assert(property, { ...RUNS, examples: [[60_000], [DEDUPLICATION_WINDOW_MS_MAX]] });
+  await fc.assert(property, { ...RUNS, examples: [[60_000], [DEDUPLICATION_WINDOW_MS_MAX]] });
 });
 
 function json(value: unknown): Buffer {

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import { decodeBatchAck } from '../../src/headers/consume/pop.ts';
 import {
@@ -25,8 +25,8 @@ const lease = {
   lease: fc.integer({ min: 0, max: 2 ** 32 }),
 };
 
-test('a handle names its broker group and its lease, and other texts are no handles', (t) => {
-  fc.assert(
+test('a handle names its broker group and its lease, and other texts are no handles', async (t) => {
+  await fc.assert(
     fc.property(fc.record({ ...lease, brokerName: name }), (handle) => {
       t.deepEqual(decodeLeaseHandle(encodeLeaseHandle(handle.brokerName, handle)), { ...handle });
     }),
@@ -36,7 +36,7 @@ test('a handle names its broker group and its lease, and other texts are no hand
     t.is(decodeLeaseHandle(text), null);
 });
 
-test('the header of a receive is read as written; the client id that a replica adds makes no owner', (t) => {
+test('the header of a receive is read as written; the client id that a replica adds makes no owner', async (t) => {
   const header = fc.record({
     ...{
       consumerGroup: name,
@@ -58,7 +58,7 @@ test('the header of a receive is read as written; the client id that a replica a
     order: fc.constantFrom('none', 'key', 'queue'),
     start: fc.oneof(fc.constantFrom('first', 'last', 'auto'), fc.maxSafeNat()),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(header, (one) => {
       t.deepEqual(decodeReceiveHeader({ clientID: 'added', ...encodeReceiveHeader(one) }), {
         ...one,
@@ -82,14 +82,14 @@ test('a receive has a standby only if it says so', (t) => {
     t.is(decodeReceiveHeader(encodeReceiveHeader({ ...header, standby })).standby, standby);
 });
 
-test('settlements are read as written', (t) => {
+test('settlements are read as written', async (t) => {
   const settlement = fc.record({
     ...lease,
     action: fc.constantFrom('acknowledge', 'extend', 'retry', 'release', 'dead-letter'),
     ms: fc.option(fc.nat(), { nil: undefined }),
     error: fc.option(fc.string({ minLength: 1, unit: 'grapheme' }), { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(settlement), (all) => {
       t.deepEqual(
         decodeSettlements(encodeSettlements(all)),

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import {
   decodeSendHeader,
@@ -69,8 +69,8 @@ test('the fields of V2 are single letters in the order of V1', (t) => {
   ]);
 });
 
-test('any header is decoded unchanged in V1 and V2', (t) => {
-  fc.assert(
+test('any header is decoded unchanged in V1 and V2', async (t) => {
+  await fc.assert(
     fc.property(anySendHeader(), (header) => {
       t.deepEqual(decodeSendHeaderV1(encodeSendHeaderV1(header)), header);
       t.deepEqual(decodeSendHeaderV2(encodeSendHeaderV2(header)), header);

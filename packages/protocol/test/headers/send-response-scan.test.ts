@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createResponse, decodeCommand, encodeCommand } from '../../src/frame/command.ts';
 import type { Frame } from '../../src/frame/frame.ts';
 import { decodeSendResponseHeader, encodeSendResponseHeader } from '../../src/headers/send/send-message.ts';
@@ -24,8 +24,8 @@ function parsed(frame: Frame): ReturnType<typeof scanSendResponse> {
 const REQUEST = { opaque: 7, serializeType: 0 } as const;
 const HEX_ID = fc.stringMatching(/^[0-9A-F]{32}$/);
 
-test('the response of a broker is scanned', (t) => {
-  fc.assert(
+test('the response of a broker is scanned', async (t) => {
+  await fc.assert(
     fc.property(
       HEX_ID,
       anyInt32(),
@@ -41,7 +41,7 @@ test('the response of a broker is scanned', (t) => {
   );
 });
 
-test('a scan returns null or matches the parser', (t) => {
+test('a scan returns null or matches the parser', async (t) => {
   const anyHeader = fc.record({
     msgId: fc.oneof(HEX_ID, fc.string({ minLength: 1 })),
     queueId: anyInt32(),
@@ -54,7 +54,7 @@ test('a scan returns null or matches the parser', (t) => {
     queueOffsets: fc.option(fc.array(fc.nat(), { minLength: 1, maxLength: 3 }), { freq: 2 }),
   });
   const anyCode = fc.constantFrom(0, 0, 0, 1, 10);
-  fc.assert(
+  await fc.assert(
     fc.property(
       anyHeader,
       anyCode,
@@ -70,8 +70,8 @@ test('a scan returns null or matches the parser', (t) => {
   );
 });
 
-test('other commands are left to the parser or read identically', (t) => {
-  fc.assert(
+test('other commands are left to the parser or read identically', async (t) => {
+  await fc.assert(
     fc.property(anyCommand(), (command) => {
       const frame = cut(encodeCommand(command));
       const scanned = scanSendResponse(frame);

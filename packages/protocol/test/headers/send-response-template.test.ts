@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createResponse, decodeCommand, encodeCommand } from '../../src/frame/command.ts';
 import { FrameDecoder } from '../../src/frame/frame.ts';
 import { encodeSendResponseHeader } from '../../src/headers/send/send-message.ts';
@@ -24,7 +24,7 @@ function generally(opaque: number, serializeType: 0 | 1, reply: SendReply): Buff
   return encodeCommand(createResponse({ opaque, serializeType }, 0, { extFields }));
 }
 
-test("the template has the same content as the general encoder's result, for any id", (t) => {
+test("the template has the same content as the general encoder's result, for any id", async (t) => {
   const text = fc.oneof(fc.stringMatching(/^[0-9A-F]{32}$/), fc.string({ unit: 'binary', maxLength: 20 }));
   const reply = fc.record({
     msgId: text,
@@ -50,7 +50,7 @@ test("the template has the same content as the general encoder's result, for any
       t.is(frames.bufferedBytes, 0);
     },
   );
-  fc.assert(property, { seed: 15_001, numRuns: 500 });
+  await fc.assert(property, { seed: 15_001, numRuns: 500 });
 });
 
 test('an ordinary response has exactly the bytes of the general encoder', (t) => {
@@ -63,7 +63,7 @@ test('an ordinary response has exactly the bytes of the general encoder', (t) =>
   t.deepEqual(sendResponseTemplate({ opaque: 7, serializeType: 0 }, reply), generally(7, 0, reply));
 });
 
-test('the responses to many sends have the bytes of the general encoder', (t) => {
+test('the responses to many sends have the bytes of the general encoder', async (t) => {
   // Few digits, so that many responses have the same field lengths as the previous one.
   const number = fc.oneof(fc.nat(20), fc.nat(9_999), fc.constantFrom(0, 9, 10, 99, 100), fc.maxSafeNat());
   const sent = fc.record({
@@ -91,7 +91,7 @@ test('the responses to many sends have the bytes of the general encoder', (t) =>
       t.deepEqual(sendResponseTemplate({ opaque, serializeType: 0 }, reply), generally(opaque, 0, reply));
     }
   });
-  fc.assert(property, { seed: 15_002, numRuns: 1_000 });
+  await fc.assert(property, { seed: 15_002, numRuns: 1_000 });
 });
 
 test('an id with an invalid offset is refused, whatever was sent before', (t) => {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { ProtocolError } from '../../src/errors.ts';
 import { JSON_LIMITS, JsonEntries, isJsonObject, parseFastjson } from '../../src/json/java-json.ts';
@@ -139,9 +139,9 @@ test('depth, length and number of values are limited', (t) => {
   t.throws(() => parseFastjson(`[${'0,'.repeat(JSON_LIMITS.valuesMax)}]`), { code: 'JSON_TOO_LARGE' });
 });
 
-test('standard JSON is parsed like JSON.parse does', (t) => {
-  fc.assert(
-    fc.property(fc.jsonValue({ noUnicodeString: false }), fc.nat(3), (value, indent) => {
+test('standard JSON is parsed like JSON.parse does', async (t) => {
+  await fc.assert(
+    fc.property(fc.jsonValue({ stringUnit: 'binary' }), fc.nat(3), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
       const expected: unknown = JSON.parse(text, (_, item: unknown) =>
         typeof item === 'number' && Number.isInteger(item)
@@ -175,8 +175,8 @@ const writable = fc.letrec<{ value: JsonValue }>((tie) => ({
   ),
 })).value;
 
-test('written values are parsed unchanged in both styles', (t) => {
-  fc.assert(
+test('written values are parsed unchanged in both styles', async (t) => {
+  await fc.assert(
     fc.property(writable, fc.constantFrom('standard' as const, 'fastjson' as const), (value, style) => {
       t.deepEqual(plain(parseFastjson(writeJavaJson(value, style))), plain(value));
     }),
@@ -207,7 +207,7 @@ test('object keys are read raw and as text', (t) => {
   );
 });
 
-test('meaningless bytes cause a typed error', (t) => {
+test('meaningless bytes cause a typed error', async (t) => {
   const noise = fc.oneof(
     fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes)),
     fc
@@ -219,7 +219,7 @@ test('meaningless bytes cause a typed error', (t) => {
       )
       .map((parts) => Buffer.from(parts.join(''))),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(noise, (bytes) => {
       try {
         writeJavaJson(parseFastjson(bytes));

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import { decodeHostAddress, encodeHostAddress } from '../../src/message/host-address.ts';
 
@@ -32,8 +32,8 @@ test('different spellings have the same bytes', (t) => {
   );
 });
 
-test('any address is decoded unchanged', (t) => {
-  fc.assert(
+test('any address is decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), fc.integer({ min: 0, max: 65_535 }), (host, port) => {
       const { bytes } = encodeHostAddress(host, port);
       const decoded = decodeHostAddress(bytes, 0, bytes.length === 8 ? 8 : 20);

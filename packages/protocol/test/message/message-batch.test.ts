@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import { decodeBatch, encodeBatch } from '../../src/message/message-batch.ts';
 import { BATCH_TWO } from '../wire-vectors.ts';
@@ -18,10 +18,10 @@ test("a batch has the same bytes as RocketMQ's", (t) => {
   );
 });
 
-test('any batch is decoded unchanged', (t) => {
+test('any batch is decoded unchanged', async (t) => {
   const bytes = fc.uint8Array({ maxLength: 60 }).map((value) => Buffer.from(value));
   const item = fc.record({ flag: fc.integer(), body: bytes, properties: bytes });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(item, { minLength: 1, maxLength: 10 }), (items) => {
       t.deepEqual(decodeBatch(encodeBatch(items)), items);
     }),
@@ -29,7 +29,7 @@ test('any batch is decoded unchanged', (t) => {
   );
 });
 
-test('damaged batches are rejected or read, without other errors', (t) => {
+test('damaged batches are rejected or read, without other errors', async (t) => {
   const property = fc.property(fc.nat(), fc.nat(255), fc.nat(30), (where, byte, lost) => {
     const body = Buffer.from(BATCH_TWO.subarray(0, BATCH_TWO.length - lost));
     body[where % body.length] = byte;
@@ -39,7 +39,7 @@ test('damaged batches are rejected or read, without other errors', (t) => {
       t.true(error instanceof ProtocolError && error.code === 'BATCH_INVALID');
     }
   });
-  fc.assert(property, { seed: 18_002, numRuns: 1_000 });
+  await fc.assert(property, { seed: 18_002, numRuns: 1_000 });
 });
 
 test('inconsistent lengths, an empty batch and too many messages are rejected', (t) => {

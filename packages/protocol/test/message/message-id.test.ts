@@ -1,6 +1,6 @@
 import test from 'ava';
 import { randomFillSync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import { createOffsetMsgId, parseOffsetMsgId, UniqKeyGenerator } from '../../src/message/message-id.ts';
 
@@ -18,8 +18,8 @@ test('ids equal those of RocketMQ', (t) => {
   }
 });
 
-test('any offset is decoded unchanged', (t) => {
-  fc.assert(
+test('any offset is decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(fc.ipV4(), fc.integer({ min: 0, max: 65_535 }), fc.maxSafeNat(), (host, port, offset) => {
       t.deepEqual(parseOffsetMsgId(createOffsetMsgId(host, port, offset)), { host, port, offset });
     }),

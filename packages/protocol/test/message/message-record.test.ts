@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import { encodeHostAddress } from '../../src/message/host-address.ts';
 import { decodeProperties } from '../../src/message/message.ts';
@@ -167,7 +167,7 @@ function anyRecord(): fc.Arbitrary<RecordSpec> {
   });
 }
 
-test('any record is decoded unchanged, V1 and V2, IPv4 and IPv6', (t) => {
+test('any record is decoded unchanged, V1 and V2, IPv4 and IPv6', async (t) => {
   const versions = new Set<string>();
   const property = fc.property(anyRecord(), fc.nat(9), (spec, at) => {
     const size = recordSize(spec);
@@ -191,7 +191,7 @@ test('any record is decoded unchanged, V1 and V2, IPv4 and IPv6', (t) => {
     t.deepEqual(record.storeHost.bytes, spec.storeHost.bytes);
     t.deepEqual(written({ ...record, topic }), target.subarray(at, at + size));
   });
-  fc.assert(property, { seed: 17_001, numRuns: 500 });
+  await fc.assert(property, { seed: 17_001, numRuns: 500 });
   t.is(versions.size, 8);
 });
 
@@ -205,7 +205,7 @@ test('the body of a pull response consists of consecutive records', (t) => {
   t.is(error.code, 'RECORD_INVALID');
 });
 
-test('after any change of one byte a record is rejected or read, without other errors', (t) => {
+test('after any change of one byte a record is rejected or read, without other errors', async (t) => {
   const property = fc.property(
     fc.constantFrom(RECORD_PLAIN, RECORD_A, RECORD_B),
     fc.nat(),
@@ -222,10 +222,10 @@ test('after any change of one byte a record is rejected or read, without other e
       }
     },
   );
-  fc.assert(property, { seed: 17_002, numRuns: 2_000 });
+  await fc.assert(property, { seed: 17_002, numRuns: 2_000 });
 });
 
-test('random bytes are rejected', (t) => {
+test('random bytes are rejected', async (t) => {
   const property = fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (random, start) => {
     const bytes = Buffer.from(random);
     if (start && bytes.length >= 8) {
@@ -240,7 +240,7 @@ test('random bytes are rejected', (t) => {
     }
     t.true(start);
   });
-  fc.assert(property, { seed: 17_003, numRuns: 1_000 });
+  await fc.assert(property, { seed: 17_003, numRuns: 1_000 });
 });
 
 test('errors have the code RECORD_INVALID', (t) => {
@@ -290,7 +290,7 @@ test('values that cannot be stored are rejected before anything is written', (t)
   t.deepEqual(small, Buffer.alloc(100));
 });
 
-test('a property found in the bytes equals the decoded one', (t) => {
+test('a property found in the bytes equals the decoded one', async (t) => {
   const text = fc.oneof(
     anyPropertiesText(),
     fc
@@ -307,7 +307,7 @@ test('a property found in the bytes equals the decoded one', (t) => {
       t.is(value, decoded.get(name));
     }
   });
-  fc.assert(property, { seed: 17_004, numRuns: 1_000 });
+  await fc.assert(property, { seed: 17_004, numRuns: 1_000 });
 });
 
 test('properties are found in a stored record', (t) => {

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtocolError } from '../../src/errors.ts';
 import {
   decodeProperties,
@@ -35,8 +35,8 @@ test('hash codes equal those of Java', (t) => {
   t.is(tagsCode(undefined), 0);
 });
 
-test('the hash code of bytes equals that of their text', (t) => {
-  fc.assert(
+test('the hash code of bytes equals that of their text', async (t) => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const bytes = Buffer.from(text);
       t.is(tagsCodeOfBytes(bytes, 0, bytes.length), javaStringHash(text));
@@ -62,11 +62,11 @@ test('malformed pairs are skipped', (t) => {
   t.deepEqual(decodeProperties('a\u00011\u0002a\u00012\u0002'), new Map([['a', '2']]));
 });
 
-test('any properties without separators are decoded unchanged', (t) => {
+test('any properties without separators are decoded unchanged', async (t) => {
   const text = fc
     .string({ unit: 'binary', minLength: 1, maxLength: 20 })
     .filter((s) => !/[\u0001\u0002]/.test(s));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(text, text)), (pairs) => {
       const properties = new Map(pairs);
       const encoded = encodeProperties(properties);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 
 import { testIf } from '@ledgermq/harness';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { encodeCommand } from '../../src/frame/command.ts';
 import type { RemotingCommand } from '../../src/frame/command.ts';
@@ -284,7 +284,7 @@ test('frames are received completely and in order, however they are split', asyn
   const socket = await dialRaw(server.port);
   const body = fc.uint8Array({ maxLength: 300 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(body, { minLength: 1, maxLength: 8 }),
       fc.array(fc.nat(2_000), { maxLength: 12 }),
       async (bodies, cuts) => {

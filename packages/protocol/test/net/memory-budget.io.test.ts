@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { MemoryBudget } from '../../src/net/index.ts';
 import type { MemoryHolder } from '../../src/net/index.ts';
@@ -60,7 +60,7 @@ test('optional memory is rejected when the budget is exhausted, and evicts nobod
   t.is(holder.evicted, 0);
 });
 
-test('the total equals the sum of the parts and exceeds the limit only briefly', (t) => {
+test('the total equals the sum of the parts and exceeds the limit only briefly', async (t) => {
   const steps = fc.array(fc.tuple(fc.nat(4), fc.nat(600), fc.boolean()), { maxLength: 60 });
   const property = fc.property(steps, (changes) => {
     const budget = new MemoryBudget(1_000);
@@ -81,5 +81,5 @@ test('the total equals the sum of the parts and exceeds the limit only briefly',
       t.true(budget.used <= budget.bytesMax);
     }
   });
-  fc.assert(property, { seed: 11_041, numRuns: 300 });
+  await fc.assert(property, { seed: 11_041, numRuns: 300 });
 });

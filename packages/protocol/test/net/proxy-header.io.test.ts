@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readProxyHeader, writeProxyHeader, writeSignedProxyHeader } from '../../src/net/proxy-header.ts';
 import { encodeCommand } from '../../src/frame/command.ts';
 import { Recorder, dialRaw, echo, request, serve, settled, socketClosed } from './loopback.ts';
@@ -54,13 +54,13 @@ test('invalid headers are recognised after few bytes', (t) => {
   }
 });
 
-test('every header can be read again, and no prefix of one is taken for anything else', (t) => {
+test('every header can be read again, and no prefix of one is taken for anything else', async (t) => {
   const end = fc.record({ host: fc.ipV4(), port: fc.integer({ min: 0, max: 65_535 }) });
   const six = fc.record({
     host: fc.constantFrom('::1', '2001:db8::7'),
     port: fc.integer({ min: 0, max: 9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.tuple(end, end), fc.tuple(six, six)), ([remote, local]) => {
       const connection = {
         remoteAddress: remote.host,

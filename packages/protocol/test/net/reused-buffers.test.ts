@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PartialFrame } from '../../src/frame/partial-frame.ts';
 import { createRequest, createResponse, encodeCommand } from '../../src/frame/command.ts';
 import { FRAME_BYTES_MAX, frameBytes, FrameDecoder } from '../../src/frame/frame.ts';

@@ -1,16 +1,16 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { WriteQueue } from '../../src/net/write-queue.ts';
 
-test('taken frames are the pushed ones in order, without those withdrawn', (t) => {
+test('taken frames are the pushed ones in order, without those withdrawn', async (t) => {
   const frame = fc.oneof(
     fc.integer({ min: 1, max: 200 }),
     fc.integer({ min: 16_300, max: 16_500 }),
     fc.integer({ min: 50_000, max: 300_000 }),
   );
   const step = fc.record({ length: frame, withdraw: fc.boolean(), take: fc.integer({ min: 0, max: 9 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const queue = new WriteQueue();
       let expected: Buffer[] = [];

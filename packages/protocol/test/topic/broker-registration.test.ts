@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deflateSync, inflateSync } from 'node:zlib';
 
 import {
@@ -43,8 +43,8 @@ const body = record<RegisterBrokerBody>({
   filterServerList: fc.array(fc.string(), { maxLength: 2 }),
 });
 
-test('plain bodies are decoded unchanged', (t) => {
-  fc.assert(
+test('plain bodies are decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(body, (value) => {
       const bytes = encodeRegisterBrokerBody(value, { compressed: false, version: 479 });
       t.deepEqual(decodeRegisterBrokerBody(bytes), value);
@@ -53,8 +53,8 @@ test('plain bodies are decoded unchanged', (t) => {
   );
 });
 
-test('compressed bodies are decoded unchanged, except for fields that the format lacks', (t) => {
-  fc.assert(
+test('compressed bodies are decoded unchanged, except for fields that the format lacks', async (t) => {
+  await fc.assert(
     fc.property(body, fc.constantFrom(409, 413, 479), (value, version) => {
       const bytes = encodeRegisterBrokerBody(value, { compressed: true, version });
       const table = [...value.topicConfigTable].map(
@@ -190,9 +190,9 @@ test('a registration may contain white space, unquoted names, single quotes and 
   t.throws(() => decodeRegisterBrokerBody(Buffer.from(long)), { code: 'JSON_TOO_LARGE' });
 });
 
-test('random bodies cause a typed error', (t) => {
+test('random bodies cause a typed error', async (t) => {
   const noise = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));
-  fc.assert(
+  await fc.assert(
     fc.property(noise, fc.boolean(), (bytes, deflate) => {
       try {
         decodeRegisterBrokerBody(deflate ? deflateSync(bytes) : bytes);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { ProtocolError } from '../../src/errors.ts';
 import {
@@ -21,9 +21,9 @@ test('tags are split, trimmed and hashed like in Java', (t) => {
   }
 });
 
-test('every subscribed tag matches its own hash code', (t) => {
+test('every subscribed tag matches its own hash code', async (t) => {
   const tag = fc.stringMatching(/^[A-Za-z0-9_-]{1,12}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(tag, { minLength: 1, maxLength: 5 }), (tags) => {
       const subscription = tagSubscription('t', tags.join(' || '), 1);
       t.deepEqual(subscription.tagsSet, [...new Set(tags)]);

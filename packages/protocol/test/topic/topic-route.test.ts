@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { decodeClusterInfo, encodeClusterInfo } from '../../src/topic/cluster-info.ts';
 import { ProtocolError } from '../../src/errors.ts';
@@ -70,8 +70,8 @@ const routes = record({
 });
 const style = fc.constantFrom('standard' as const, 'fastjson' as const);
 
-test('routes are decoded unchanged in both formats, and the standard format is JSON', (t) => {
-  fc.assert(
+test('routes are decoded unchanged in both formats, and the standard format is JSON', async (t) => {
+  await fc.assert(
     fc.property(routes, style, (route, form) => {
       const body = encodeTopicRoute(route, form);
       t.deepEqual(decodeTopicRoute(body), route);
@@ -107,7 +107,7 @@ for (const body of [
   });
 }
 
-test('cluster info is decoded unchanged in both formats', (t) => {
+test('cluster info is decoded unchanged in both formats', async (t) => {
   const info = record({
     brokerAddrTable: fc
       .uniqueArray(fc.tuple(key, brokerData), { selector: ([name]) => name, maxLength: 3 })
@@ -116,7 +116,7 @@ test('cluster info is decoded unchanged in both formats', (t) => {
       .array(fc.tuple(key, fc.array(text, { maxLength: 3 })), { maxLength: 3 })
       .map((pairs) => new Map(pairs)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(info, style, (value, form) => {
       t.deepEqual(decodeClusterInfo(encodeClusterInfo(value, form)), value);
     }),

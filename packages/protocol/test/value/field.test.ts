@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { ProtocolError } from '../../src/errors.ts';
 import {
@@ -57,15 +57,15 @@ test('the error for an invalid integer names its field', (t) => {
   }
 });
 
-test('every int64 is read as itself or the nearest safe integer', (t) => {
-  fc.assert(
+test('every int64 is read as itself or the nearest safe integer', async (t) => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
       const safe = value > 2n ** 53n - 1n ? 2n ** 53n - 1n : value < 1n - 2n ** 53n ? 1n - 2n ** 53n : value;
       t.is(parseLong(String(value), 'f'), Number(safe));
     }),
     { seed: 31, numRuns: 500 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => t.is(parseLong(String(value), 'f'), value)),
     { seed: 32, numRuns: 500 },
   );

@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readInt64, writeInt64 } from '../../src/value/int64.ts';
 
-test('safe integers are written as big-endian int64', (t) => {
+test('safe integers are written as big-endian int64', async (t) => {
   const edges = fc.constantFrom(0, -1, 2 ** 31, -(2 ** 31), 2 ** 32, -(2 ** 32), 2 ** 53 - 1, -(2 ** 53) + 1);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(edges, fc.maxSafeInteger()), (value) => {
       const bytes = Buffer.alloc(10, 0xee);
       writeInt64(bytes, 1, value);

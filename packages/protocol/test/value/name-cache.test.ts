@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NameCache } from '../../src/value/name-cache.ts';
 
-test('names are correct even if several share a slot', (t) => {
+test('names are correct even if several share a slot', async (t) => {
   const names = new NameCache(2);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.stringMatching(/^[ -~]{0,140}$/), fc.nat(5), (name, at) => {
       const source = Buffer.from(`${'#'.repeat(at)}${name}!`);
       t.is(names.get(source, at, at + name.length), name);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Inflights } from '../../src/core/inflights.ts';
 
 type Act =
@@ -11,7 +11,7 @@ const act: fc.Arbitrary<Act> = fc.oneof(
   fc.record({ type: fc.constant('free' as const), back: fc.nat(6) }),
 );
 
-test('the ring behaves like a list', (t) => {
+test('the ring behaves like a list', async (t) => {
   const limits = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 100 }));
   const property = fc.property(limits, fc.array(act, { maxLength: 80 }), ([messagesMax, bytesMax], acts) => {
     const ring = new Inflights(messagesMax, bytesMax);
@@ -33,7 +33,7 @@ test('the ring behaves like a list', (t) => {
     }
     return true;
   });
-  fc.assert(property, { seed: 311, numRuns: 500 });
+  await fc.assert(property, { seed: 311, numRuns: 500 });
   t.pass();
 });
 

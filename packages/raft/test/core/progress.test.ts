@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Progress } from '../../src/core/progress.ts';
 
 const LAST = 20;
@@ -111,7 +111,7 @@ test('a connection that is lost before the first response does not make the lead
   t.true(progress.appendDue(LAST));
 });
 
-test('for arbitrary responses the invariants hold and entries are sent without gaps', (t) => {
+test('for arbitrary responses the invariants hold and entries are sent without gaps', async (t) => {
   const answer = fc.oneof(
     fc.record({ type: fc.constant('accepted' as const), a: fc.integer({ min: 0, max: LAST }), b: fc.nat(0) }),
     fc.record({ type: fc.constant('rejected' as const), a: fc.nat(LAST), b: fc.nat(LAST) }),
@@ -130,6 +130,6 @@ test('for arbitrary responses the invariants hold and entries are sent without g
       progress.checkInvariants(LAST);
     }
   });
-  fc.assert(property, { seed: 321, numRuns: 1_000 });
+  await fc.assert(property, { seed: 321, numRuns: 1_000 });
   t.pass();
 });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ENTRY_HEADER_BYTES, EntryKind, allocateFrame, sealEntry, type Entry } from '../../src/index.ts';
 import { MemoryLogStorage } from '../../testing/memory-storage.ts';
 import { RaftLog } from '../../src/core/raft-log.ts';
@@ -291,7 +291,7 @@ test('the limits of a read are respected, but one entry is always returned', (t)
   }
 });
 
-test('agreeIndex is the highest index at which two logs can match', (t) => {
+test('agreeIndex is the highest index at which two logs can match', async (t) => {
   const terms = fc.array(fc.integer({ min: 1, max: 5 }), { maxLength: 12 }).map((list) => list.sort());
   const property = fc.property(terms, fc.nat(14), fc.nat(6), (list, index, term) => {
     const { log } = createLog(chain(list));
@@ -299,7 +299,7 @@ test('agreeIndex is the highest index at which two logs can match', (t) => {
     while (expected > 0 && (list[expected - 1] as number) > term) expected--;
     return log.agreeIndex(index, term) === expected;
   });
-  fc.assert(property, { seed: 331, numRuns: 500 });
+  await fc.assert(property, { seed: 331, numRuns: 500 });
   t.pass();
 });
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ReadIndex } from '../../src/core/read-index.ts';
 import { ledByN1, type Cluster } from '../cluster.ts';
 
-test('every read completes once, and never because of a round that started before it', (t) => {
+test('every read completes once, and never because of a round that started before it', async (t) => {
   const act = fc.constantFrom('ask', 'round', 'answer', 'stale-answer', 'abandon', 'take');
   const property = fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
     const reads = new ReadIndex(5);
@@ -34,7 +34,7 @@ test('every read completes once, and never because of a round that started befor
     reads.abandon();
     return take() && askedIn.size === 0 && reads.pendingCount === 0;
   });
-  fc.assert(property, { seed: 331, numRuns: 1_000 });
+  await fc.assert(property, { seed: 331, numRuns: 1_000 });
   t.pass();
 });
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Configuration } from '../../src/membership/configuration.ts';
 import {
   CONFIGURATION_MEMBERS_MAX,
@@ -25,7 +25,7 @@ type IndexRule = (one: ConfigurationState, valueOf: (id: string) => number) => n
 const rule: IndexRule = (one, valueOf) => new Configuration(one).agreedIndex(valueOf);
 
 /** The definition, by brute force: the highest value that all members of some quorum have reached. */
-function agreesOnIndex(agreed: IndexRule): fc.IProperty<[ConfigurationState, number[]]> {
+function agreesOnIndex(agreed: IndexRule): fc.Property<[ConfigurationState, number[]]> {
   const values = fc.array(fc.nat(4), { minLength: ids.length, maxLength: ids.length });
   return fc.property(state, values, (one, given) => {
     const valueOf = (id: string): number => given[ids.indexOf(id)] ?? 0;
@@ -37,19 +37,21 @@ function agreesOnIndex(agreed: IndexRule): fc.IProperty<[ConfigurationState, num
   });
 }
 
-test('the committed index equals the result of trying all sets of members', (t) => {
-  fc.assert(agreesOnIndex(rule), { seed: 311, numRuns: 1_500 });
+test('the committed index equals the result of trying all sets of members', async (t) => {
+  await fc.assert(agreesOnIndex(rule), { seed: 311, numRuns: 1_500 });
   t.pass();
 });
 
-test('a rule that ignores one half is detected', (t) => {
+test('a rule that ignores one half is detected', async (t) => {
   const incoming: IndexRule = (one, valueOf) => majorityIndex(one.voters, valueOf);
   const outgoing: IndexRule = (one, valueOf) =>
     majorityIndex(one.votersOutgoing.length > 0 ? one.votersOutgoing : one.voters, valueOf);
   const together: IndexRule = (one, valueOf) =>
     majorityIndex([...new Set([...one.voters, ...one.votersOutgoing])], valueOf);
   for (const wrong of [incoming, outgoing, together]) {
-    t.true(fc.check(agreesOnIndex(wrong), { seed: 311, numRuns: 1_500 }).failed);
+    await t.throwsAsync(fc.assert(agreesOnIndex(wrong), { seed: 311, numRuns: 1_500 }), {
+      message: /^Property failed/,
+    });
   }
 });
 
@@ -57,7 +59,7 @@ type Vote = boolean | undefined;
 type VoteRule = (one: ConfigurationState, voteOf: (id: string) => Vote) => string;
 
 /** The definition: won if a quorum granted, pending if the missing votes could still complete a quorum, lost otherwise. */
-function agreesOnVote(result: VoteRule): fc.IProperty<[ConfigurationState, Vote[]]> {
+function agreesOnVote(result: VoteRule): fc.Property<[ConfigurationState, Vote[]]> {
   const votes = fc.array(fc.constantFrom<Vote>(true, false, undefined), { minLength: 6, maxLength: 6 });
   return fc.property(state, votes, (one, given) => {
     const granted = new Set(ids.filter((_id, at) => given[at] === true));
@@ -67,13 +69,13 @@ function agreesOnVote(result: VoteRule): fc.IProperty<[ConfigurationState, Vote[
   });
 }
 
-test('a vote is decided exactly when the missing responses cannot change it, in both halves', (t) => {
-  fc.assert(
+test('a vote is decided exactly when the missing responses cannot change it, in both halves', async (t) => {
+  await fc.assert(
     agreesOnVote((one, voteOf) => new Configuration(one).voteResult(voteOf)),
     { seed: 312, numRuns: 2_000 },
   );
   const oneHalf = agreesOnVote((one, voteOf) => majorityVote(one.voters, voteOf));
-  t.true(fc.check(oneHalf, { seed: 312, numRuns: 2_000 }).failed);
+  await t.throwsAsync(fc.assert(oneHalf, { seed: 312, numRuns: 2_000 }), { message: /^Property failed/ });
 });
 
 test('the members are the voters of both halves and the learners', (t) => {
@@ -117,11 +119,11 @@ test('invalid configurations are rejected', (t) => {
   }
 });
 
-test('a configuration is decoded unchanged; other bytes cause a typed error', (t) => {
+test('a configuration is decoded unchanged; other bytes cause a typed error', async (t) => {
   const property = fc.property(state, (one) => {
     return sameConfiguration(one, decodeConfiguration(encodeConfiguration(one)));
   });
-  fc.assert(property, { seed: 313, numRuns: 200 });
+  await fc.assert(property, { seed: 313, numRuns: 200 });
   t.throws(() => decodeConfiguration(Buffer.from([0x0a, 0x7f])), { code: 'CONFIG_INVALID' });
   t.throws(() => decodeConfiguration(Buffer.alloc(0)), { code: 'CONFIG_INVALID' });
 });

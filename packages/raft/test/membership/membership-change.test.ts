@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   configurationFault,
   configurationOf,
@@ -21,7 +21,7 @@ const members = fc
   }))
   .filter(({ voters }) => voters.length > 0);
 
-test('consecutive configurations have overlapping quorums, and the last one is the requested one', (t) => {
+test('consecutive configurations have overlapping quorums, and the last one is the requested one', async (t) => {
   let joint = 0;
   let direct = 0;
   const property = fc.property(members, members, (from, to) => {
@@ -39,15 +39,15 @@ test('consecutive configurations have overlapping quorums, and the last one is t
       sameConfiguration(end, target)
     );
   });
-  fc.assert(property, { seed: 321, numRuns: 500 });
+  await fc.assert(property, { seed: 321, numRuns: 500 });
   t.true(joint > 100 && direct > 20, `${joint} joint, ${direct} direct`);
 });
 
-test('a direct change to the target is detected', (t) => {
+test('a direct change to the target is detected', async (t) => {
   const property = fc.property(members, members, (from, to) => {
     return overlap(configurationOf(from.voters), configurationOf(to.voters));
   });
-  t.true(fc.check(property, { seed: 321, numRuns: 500 }).failed);
+  await t.throwsAsync(fc.assert(property, { seed: 321, numRuns: 500 }), { message: /^Property failed/ });
 });
 
 const three: ConfigurationState = { ...configurationOf(['n1', 'n2', 'n3']), learners: ['n4'] };

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { majority, majorityIndex, majorityVote } from '../../src/membership/quorum.ts';
 
 const group = fc.array(fc.nat(6), { minLength: 1, maxLength: 7 });
@@ -19,25 +19,27 @@ function naiveIndex(values: readonly number[]): number {
   return best;
 }
 
-function agrees(rule: IndexRule): fc.IProperty<[number[]]> {
+function agrees(rule: IndexRule): fc.Property<[number[]]> {
   return fc.property(group, (values) => {
     const ids = idsOf(values);
     return rule(ids, (id) => values[ids.indexOf(id)] ?? 0) === naiveIndex(values);
   });
 }
 
-test('the committed index equals the result of trying all sets', (t) => {
-  fc.assert(agrees(majorityIndex), { seed: 301, numRuns: 2_000 });
+test('the committed index equals the result of trying all sets', async (t) => {
+  await fc.assert(agrees(majorityIndex), { seed: 301, numRuns: 2_000 });
   t.pass();
 });
 
-test('a rule that accepts half of the voters is detected', (t) => {
+test('a rule that accepts half of the voters is detected', async (t) => {
   const half: IndexRule = (voters, valueOf) =>
     voters.map(valueOf).sort((a, b) => b - a)[Math.max(0, Math.ceil(voters.length / 2) - 1)] ?? 0;
-  t.true(fc.check(agrees(half), { seed: 301, numRuns: 2_000 }).failed);
+  await t.throwsAsync(fc.assert(agrees(half), { seed: 301, numRuns: 2_000 }), {
+    message: /^Property failed/,
+  });
 });
 
-test('a vote is decided exactly when the missing responses cannot change it', (t) => {
+test('a vote is decided exactly when the missing responses cannot change it', async (t) => {
   const votes = fc.array(fc.constantFrom(true, false, undefined), { minLength: 1, maxLength: 7 });
   const property = fc.property(votes, (given) => {
     const ids = idsOf(given);
@@ -47,7 +49,7 @@ test('a vote is decided exactly when the missing responses cannot change it', (t
     const expected = wins(yes) ? 'won' : wins(yes + missing) ? 'pending' : 'lost';
     return majorityVote(ids, (id) => given[ids.indexOf(id)]) === expected;
   });
-  fc.assert(property, { seed: 302, numRuns: 2_000 });
+  await fc.assert(property, { seed: 302, numRuns: 2_000 });
   t.pass();
 });
 

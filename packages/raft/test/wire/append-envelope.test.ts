@@ -1,6 +1,6 @@
 import { ledgermq } from '#generated/raft.js';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeAppendEnvelope, EnvelopeDecoder, type Envelope } from '../../src/wire/append-envelope.ts';
 import { peerCodecLimits } from '../../src/wire/codec.ts';
 import { messageFromProto, messageToProto } from '../../src/wire/message-proto.ts';
@@ -45,18 +45,18 @@ function meaningOf(decode: () => Envelope) {
   }
 }
 
-test('the envelope of an append has the bytes of the generated encoder', (t) => {
+test('the envelope of an append has the bytes of the generated encoder', async (t) => {
   let fast = 0;
   const property = fc.property(cases, ({ address, message, entryBytes, generated }) => {
     const bytes = encodeAppendEnvelope(address, message, entryBytes, 8);
     fast += Number(bytes !== null);
     return bytes?.subarray(8).equals(generated) ?? true;
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
   t.true(fast > 500);
 });
 
-test('an envelope with known names means what the generated decoder reads, also if it is damaged or cut', (t) => {
+test('an envelope with known names means what the generated decoder reads, also if it is damaged or cut', async (t) => {
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   const property = fc.property(
     cases,
@@ -74,5 +74,5 @@ test('an envelope with known names means what the generated decoder reads, also 
       );
     },
   );
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PeerFrameDecoder, encodePeerFrame, peerCodecLimits, type PeerFrame } from '../../src/wire/codec.ts';
 import { entriesAfter } from '../../testing/log-storage-suite.ts';
 import { NOTE_BYTES_MAX, type Message } from '../../src/wire/message.ts';
@@ -175,8 +175,8 @@ function messagesOf(frames: readonly PeerFrame[]): Message[] {
   return frames.flatMap((frame) => frame.messages);
 }
 
-test('messages are decoded unchanged, however the stream is split', (t) => {
-  fc.assert(
+test('messages are decoded unchanged, however the stream is split', async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(message, { minLength: 1, maxLength: 12 }),
       fc.array(fc.nat(3_000), { maxLength: 6 }),
@@ -197,8 +197,8 @@ test('messages are decoded unchanged, however the stream is split', (t) => {
   );
 });
 
-test('a stream may be split at every byte', (t) => {
-  const messages = fc.sample(message, { seed: SEED, numRuns: 9 });
+test('a stream may be split at every byte', async (t) => {
+  const messages = await fc.sample(message, { seed: SEED, numRuns: 9 });
   const stream = Buffer.concat(encodePeerFrame('g', 'n1', 'n2', messages));
   for (let cut = 0; cut <= stream.length; cut++) {
     const decoder = new PeerFrameDecoder();
@@ -314,8 +314,8 @@ test('a frame is passed on as it is, and its entries are verified by whoever rea
   );
 });
 
-test('random bytes cause a typed error or no result', (t) => {
-  fc.assert(
+test('random bytes cause a typed error or no result', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (bytes, framed) => {
       const chunk = Buffer.from(bytes);
       if (framed && chunk.length >= 8) {

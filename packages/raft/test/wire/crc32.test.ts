@@ -1,7 +1,7 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { crc32 } from '@node-rs/crc32';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const PATTERN = Uint8Array.from({ length: 70_000 }, (_, at) => Math.imul(at, 0x9e3779b1) >>> 24);
 

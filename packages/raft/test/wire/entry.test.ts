@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ENTRY_HEADER_BYTES,
   EntryKind,
@@ -48,8 +48,8 @@ test('the header has the documented layout', (t) => {
   t.is(frame.toString('latin1', 48), 'hello');
 });
 
-test('a sealed entry is decoded unchanged', (t) => {
-  fc.assert(
+test('a sealed entry is decoded unchanged', async (t) => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 300 }),
       safe,
@@ -134,8 +134,8 @@ test('a batch above a limit is rejected', (t) => {
   t.is(decodeEntries(buffer, { entriesMax: 2, entryBytesMax: 108 }).length, 2);
 });
 
-test('random bytes cause a typed error', (t) => {
-  fc.assert(
+test('random bytes cause a typed error', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (bytes) => {
       t.regex(
         codeOf(() => decodeEntries(Buffer.from(bytes), LIMITS)),

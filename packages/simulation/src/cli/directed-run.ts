@@ -6,7 +6,7 @@ import type { DirectedTest } from '../mutants/directed-tests.ts';
 import { moduleUrl } from '../mutants/plant.ts';
 
 const ROOT = fileURLToPath(moduleUrl({ module: '.' }));
-const AVA = 'node_modules/ava/entrypoints/cli.mjs';
+const AVA = 'node_modules/ava/entrypoints/cli.js';
 const PRELOAD = new URL('../mutants/preload.js', import.meta.url);
 
 interface TestRun {

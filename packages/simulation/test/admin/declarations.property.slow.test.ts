@@ -2,7 +2,7 @@ import type { EnsureTopicOptions } from '@ledgermq/client';
 import { brokersOf } from '@ledgermq/client/internal';
 import { createAdmin } from '@ledgermq/client/ports';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { outOfOrder } from '../consumers/keyed-traffic.ts';
 import { HOUR_MS, Shop } from './grown-topic.ts';
 
@@ -119,7 +119,7 @@ async function deploy(
 }
 
 test('any sequence of declarations by two versions of an application keeps the promise of each feature, under traffic', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.tuple(declaration, declaration),
     fc.array(start, { minLength: 3, maxLength: 5 }),
     async (versions, starts) => {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shrinkSchedule } from '../../src/cli/shrink.ts';
 import type { FaultStep } from '../../src/faults/fault.ts';
 
@@ -11,7 +11,7 @@ const steps = (count: number): FaultStep[] =>
 
 test('only the faults needed for a failure remain', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(40), fc.uniqueArray(fc.nat(39), { maxLength: 5 }), async (count, wanted) => {
+    fc.property(fc.nat(40), fc.uniqueArray(fc.nat(39), { maxLength: 5 }), async (count, wanted) => {
       const needed = wanted.filter((at) => at < count);
       const kept = await shrinkSchedule(steps(count), 10_000, async (rest) =>
         needed.every((at) => rest.some(({ atMs }) => atMs === at)),

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FaultAtlas } from '../../src/faults/fault-atlas.ts';
 
 test('a second node of three is not damaged before the first has been repaired', (t) => {
@@ -49,9 +49,9 @@ test('a voter that joined long ago is not damaged together with another one', (t
   t.false(atlas.mayDamage('d'));
 });
 
-test('whatever is damaged and repaired, a majority is always intact', (t) => {
+test('whatever is damaged and repaired, a majority is always intact', async (t) => {
   const steps = fc.array(fc.record({ node: fc.nat({ max: 6 }), repairs: fc.boolean() }), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 7 }), steps, (count, script) => {
       const nodes = Array.from({ length: count }, (_, at) => `n${at}`);
       const broken = new Set<string>();

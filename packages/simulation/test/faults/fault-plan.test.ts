@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FaultDrawing } from '../../src/faults/fault-drawing.ts';
 import { drawFaultPlan, faultWeights } from '../../src/faults/fault-plan.ts';
 import type { Fault, FaultKind } from '../../src/faults/fault.ts';
@@ -19,8 +19,8 @@ test('a seed always gives the same plan', (t) => {
   t.notDeepEqual(plan(7), plan(8));
 });
 
-test('plans are ordered, and all faults end within the run', (t) => {
-  fc.assert(
+test('plans are ordered, and all faults end within the run', async (t) => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       let before = 0;
       for (const { atMs, fault } of plan(seed)) {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openDerivedState } from '../../src/state/derived-state.ts';
 import type { DerivedState } from '../../src/state/derived-state.ts';
 import { MemoryDisk } from '../../testing/memory-disk.ts';
@@ -80,7 +80,7 @@ test('a read stops at the ends of the queue, of the target and of the count', as
 
 test('findByTime is exact if timestamps do not decrease, including equal ones', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.nat(2), { maxLength: 700 }),
       fc.nat(100),
       fc.array(fc.nat(1500), { minLength: 1, maxLength: 20 }),
@@ -108,22 +108,18 @@ test('findByTime is exact if timestamps do not decrease, including equal ones', 
 
 test('findByTime returns a boundary if timestamps decrease', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.nat(30), { minLength: 1, maxLength: 60 }),
-      fc.nat(32),
-      async (stamps, wanted) => {
-        const { state } = await open();
-        stamps.forEach((stamp, offset) => {
-          appendUnit(state.consumeQueues, 0, unitAt(0, offset, stamp));
-        });
-        const lower = state.consumeQueues.findByTime(0, wanted, 'LOWER');
-        t.true(lower === stamps.length || (stamps[lower] as number) >= wanted);
-        t.true(lower === 0 || (stamps[lower - 1] as number) < wanted);
-        const upper = state.consumeQueues.findByTime(0, wanted, 'UPPER');
-        t.true(upper === 0 || (stamps[upper] as number) <= wanted);
-        t.true(upper === stamps.length - 1 || (stamps[upper + 1] as number) > wanted || upper === 0);
-      },
-    ),
+    fc.property(fc.array(fc.nat(30), { minLength: 1, maxLength: 60 }), fc.nat(32), async (stamps, wanted) => {
+      const { state } = await open();
+      stamps.forEach((stamp, offset) => {
+        appendUnit(state.consumeQueues, 0, unitAt(0, offset, stamp));
+      });
+      const lower = state.consumeQueues.findByTime(0, wanted, 'LOWER');
+      t.true(lower === stamps.length || (stamps[lower] as number) >= wanted);
+      t.true(lower === 0 || (stamps[lower - 1] as number) < wanted);
+      const upper = state.consumeQueues.findByTime(0, wanted, 'UPPER');
+      t.true(upper === 0 || (stamps[upper] as number) <= wanted);
+      t.true(upper === stamps.length - 1 || (stamps[upper + 1] as number) > wanted || upper === 0);
+    }),
     { seed: 4_063, numRuns: 60 },
   );
 });

@@ -1,14 +1,14 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PageCache } from '../../src/consume-queue/page-cache.ts';
 import { PAGE_BYTES } from '../../src/consume-queue/queue-units.ts';
 
-test('the cache matches a map of pages and always contains the modified ones', (t) => {
+test('the cache matches a map of pages and always contains the modified ones', async (t) => {
   const action = fc.record({
     kind: fc.constantFrom('use', 'use', 'dirty', 'clean', 'drop'),
     page: fc.nat(60),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 300 }), (actions) => {
       const cache = new PageCache(24 * PAGE_BYTES);
       const dirty = new Set<number>();

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ENTRY_BYTES } from '../../src/dedup/dedup-entry.ts';
 import { DedupRing } from '../../src/dedup/dedup-ring.ts';
 
@@ -17,12 +17,12 @@ function markOf(ring: DedupRing, sequence: number): number | undefined {
   return ring.wordsOf(slot)[ring.wordOf(slot)];
 }
 
-test('entries do not change while others are added and removed, for any sizes', (t) => {
+test('entries do not change while others are added and removed, for any sizes', async (t) => {
   const step = fc.record({
     come: fc.integer({ min: 0, max: 30_000 }),
     go: fc.integer({ min: 0, max: 30_000 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 70_000 }),
       fc.integer({ min: 0, max: 1_000_000 }),

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createHash } from 'node:crypto';
 import { openDerivedState } from '../../src/state/derived-state.ts';
 import type { DerivedState } from '../../src/state/derived-state.ts';
@@ -44,8 +44,8 @@ test('entries can be read one by one, oldest first, including those replaced by 
   t.is(table.size, 3);
 });
 
-test('insertSought has the same effect as insert', (t) => {
-  fc.assert(
+test('insertSought has the same effect as insert', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(30), { maxLength: 100 }), (keys) => {
       const [given, sought] = [openTable(16, 1_000, 1), openTable(16, 1_000, 1)];
       for (const [offset, key] of keys.entries()) {
@@ -60,9 +60,9 @@ test('insertSought has the same effect as insert', (t) => {
   );
 });
 
-test('the window matches its specification for any hash seed', (t) => {
+test('the window matches its specification for any hash seed', async (t) => {
   const step = fc.record({ topic: fc.nat(1), key: fc.nat(40), time: fc.nat(400) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), fc.integer({ min: 16, max: 32 }), (steps, countMax) => {
       const tables = [openTable(countMax, 150, 1), openTable(countMax, 150, 0xffff_ffff)];
       let window: { topic: number; key: number; time: number; offset: number }[] = [];

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { OverlayDisk } from '../../src/disk/overlay-disk.ts';
 
@@ -27,8 +27,8 @@ const change = fc.oneof(
   fc.record({ type: fc.constant('truncate' as const), size: fc.nat(25_000) }),
 );
 
-test('an overlay behaves like a modified disk, and the disk below does not change', (t) => {
-  fc.assert(
+test('an overlay behaves like a modified disk, and the disk below does not change', async (t) => {
+  await fc.assert(
     fc.property(fc.nat(15_000), fc.array(change, { maxLength: 20 }), (bytes, changes) => {
       const [below, model] = [new MemoryDisk(), new MemoryDisk()];
       const first = Buffer.alloc(bytes, 7);

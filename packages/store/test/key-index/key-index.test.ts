@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { DiskFile, OpenMode } from '../../src/disk/disk.ts';
 import { StoreError } from '../../src/disk/errors.ts';
 import { hashKeyOfTopic, hashTopic } from '../../src/key-index/key-hash.ts';
@@ -166,7 +166,7 @@ class Model {
 
 test('results match a simple list after any operations', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 120 }), fc.nat(), async (steps, seed) => {
+    fc.property(fc.array(step, { maxLength: 120 }), fc.nat(), async (steps, seed) => {
       const model = new Model();
       for (const [i, one] of steps.entries()) await model.run(one, seed + i);
       for (const key of [0, 1, 2, 3, 4, 5, 6, 7]) {

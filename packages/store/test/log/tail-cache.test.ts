@@ -15,8 +15,8 @@ const events = fc.array(
   ),
 );
 
-test('the cache matches an unlimited log for every range that it contains', (t) => {
-  fc.assert(
+test('the cache matches an unlimited log for every range that it contains', async (t) => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 64 }), fc.nat(1000), events, (capacity, base, list) => {
       const cache = new TailCache(capacity, base);
       const log = new Map<number, number>();

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path/posix';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { derivedStateDefaults } from '../../src/state/derived-config.ts';
 import { listOf, openParts, sectionsOf } from '../../src/state/derived-parts.ts';
 import { OwnerRows } from '../../src/state/owner-rows.ts';
@@ -432,7 +432,7 @@ test('content is read correctly however it is split', async (t) => {
   };
   const whole = read([]);
   t.is(whole.length, 1 + (1 + 64) + (2 + 1) + (5 + 1) + (66 + 1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(content.length), { maxLength: 30 }), (cuts) => {
       t.deepEqual(read(cuts), whole);
     }),

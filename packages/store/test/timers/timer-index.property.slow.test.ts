@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FrozenTimers } from '../../src/timers/frozen-timers.ts';
 import { TimerIndex } from '../../src/timers/timer-index.ts';
 
@@ -121,7 +121,7 @@ function follows(all: readonly Step[]): void {
   if (model.some(([due, at]) => !index.has(due, at)) || index.has(5, 1)) throw new Error('has() is wrong');
 }
 
-test('the index does what a sorted list does, and checkpoints contain what waits', (t) => {
-  fc.assert(fc.property(steps, follows), { seed: SEED, numRuns: 100 });
+test('the index does what a sorted list does, and checkpoints contain what waits', async (t) => {
+  await fc.assert(fc.property(steps, follows), { seed: SEED, numRuns: 100 });
   t.pass();
 });

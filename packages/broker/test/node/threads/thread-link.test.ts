@@ -3,7 +3,7 @@ import { CredentialKeys, UserStore } from '@ledgermq/access/internal';
 import { SystemRandom } from '@ledgermq/platform';
 import { encodePeerFrame, type Message } from '@ledgermq/raft';
 import test, { type ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BrokerError } from '../../../src/errors.ts';
 import { FramePipe, PIPE_BYTES_MAX, pipeMemory } from '../../../src/node/threads/frame-pipe.ts';
 import { ThreadLink } from '../../../src/node/threads/thread-link.ts';
@@ -39,7 +39,7 @@ function linkTo<Remote extends object>(
 
 test('calls and Raft messages arrive in the order in which they were made', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.constantFrom('call', 'message', 'message after a pause')), async (steps) => {
+    fc.property(fc.array(fc.constantFrom('call', 'message', 'message after a pause')), async (steps) => {
       const arrived: number[] = [];
       const link = linkTo(t, { note: (at: number) => arrived.push(at) }, (message) =>
         arrived.push('round' in message ? message.round : NaN),

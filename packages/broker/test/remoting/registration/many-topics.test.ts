@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ManualClock } from '@ledgermq/harness';
 import { handleRequest, KvConfig, RouteTable, type ProcessorPorts } from '@ledgermq/namesrv';
 import type { RequestContext } from '@ledgermq/namesrv';
@@ -244,7 +244,7 @@ test('routes follow the tables through lost registrations, restarts and election
     ),
   );
   const steps = fc.array(fc.tuple(act, fc.nat(4)), { minLength: 8, maxLength: 20 });
-  const property = fc.asyncProperty(steps, async (acts) => {
+  const property = fc.property(steps, async (acts) => {
     const world = new World();
     world.addGroups('a', 2_100);
     world.addGroups('kept', 1);

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { connect, type Socket } from 'node:net';
 import test from 'ava';
 import type { ExecutionContext } from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SystemRandom } from '@ledgermq/platform';
 import { ClusterSecret, createRequest, RequestCode } from '@ledgermq/protocol';
 import { encodePeerFrame, type Message } from '@ledgermq/raft';
@@ -174,7 +174,7 @@ test(`random and modified frames of an unauthenticated client do not affect a cl
   const client = await cluster.connectTo('n1');
   t.is((await sendStored(client, 'first')).code, 0);
   const { term } = cluster.nodes.get('n1')?.status().groups[0] ?? {};
-  for (const drawn of fc.sample(bytes, { seed: SEED, numRuns: 300 })) {
+  for (const drawn of await fc.sample(bytes, { seed: SEED, numRuns: 300 })) {
     const socket = connect(cluster.peerPort('n1'), '127.0.0.1');
     socket.on('error', () => undefined);
     socket.resume();
@@ -190,7 +190,7 @@ test(`random and modified frames of an authenticated client stop no node (seed $
   const cluster = await SocketCluster.start(t, { clusterSecret: SECRET });
   t.is((await sendStored(await cluster.connectTo('n1'), 'first')).code, 0);
   await cluster.stopNode('n2');
-  for (const drawn of fc.sample(bytes, { seed: SEED, numRuns: 1000 })) {
+  for (const drawn of await fc.sample(bytes, { seed: SEED, numRuns: 1000 })) {
     const socket = await introduce(cluster.peerPort('n1'), 'n2', 'n1', SECRET);
     if (socket === null) throw new Error('a member was shown out');
     await say(socket, frameOf(drawn));

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BrokerError } from '../../../src/errors.ts';
 import { HelloReader, encodeHello } from '../../../src/replica/peers/peer-hello.ts';
 
@@ -22,8 +22,8 @@ function helloOf(text: string): Buffer {
   return Buffer.concat([good, length, Buffer.from(text)]);
 }
 
-test('a hello can arrive in pieces, and the bytes after it are returned', (t) => {
-  fc.assert(
+test('a hello can arrive in pieces, and the bytes after it are returned', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(80), { maxLength: 5 }), fc.uint8Array({ maxLength: 20 }), (cuts, rest) => {
       const stream = Buffer.concat([encodeHello('c', 'n2', 'n1'), rest]);
       const reader = new HelloReader('c', 'n1');
@@ -63,9 +63,9 @@ test('a hello for another cluster or node, or without a sender, is rejected', (t
   t.is(codeOf(version), 'PEER_FRAME_INVALID');
 });
 
-test('other bytes are rejected as early as possible', (t) => {
+test('other bytes are rejected as early as possible', async (t) => {
   t.is(codeOf(Buffer.from('GET / HTTP/1.1')), 'PEER_FRAME_INVALID');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.boolean(), (bytes, framed) => {
       const prefix = framed ? encodeHello('c', 'n2', 'n1').subarray(0, 5) : Buffer.alloc(0);
       const code = codeOf(Buffer.concat([prefix, bytes]));

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ManualClock } from '@ledgermq/harness';
 import type { Entry, ProposeResult } from '@ledgermq/raft';
 import { ENTRY_HEADER_BYTES } from '@ledgermq/raft';
@@ -312,8 +312,8 @@ test('an entry replaced by one of another term is rejected, so that it can be se
   t.deepEqual(lost, [refused('not-leader', 'n2')]);
 });
 
-test('records are unchanged, regardless of their sizes and the size of the frame', (t) => {
-  fc.assert(
+test('records are unchanged, regardless of their sizes and the size of the frame', async (t) => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(fc.nat(9_000), { maxLength: 12 }), { maxLength: 6 }),
       fc.integer({ min: 1, max: 30_000 }),

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { patchOffsets, readRecords, tagsCode } from '@ledgermq/protocol';
 import type { SegmentLog } from '@ledgermq/store';
 import type { MessageFilter, QueueRead } from '../../../src/replica/group-port.ts';
@@ -139,7 +139,7 @@ function textFilter(text: string): MessageFilter {
 
 test('a filter that reads properties returns the same messages as a list', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(message, { minLength: 1, maxLength: 40 }),
       fc.constantFrom('a', 'b', 'c'),
       fc.nat(10),
@@ -191,7 +191,7 @@ test('the bytes that a filter reads at once are limited', async (t) => {
 
 test('a read returns the same messages as a list', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.array(message, { minLength: 1, maxLength: 40 }), { minLength: 1, maxLength: 12 }),
       fc.array(
         fc.record({

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeProperties } from '@ledgermq/protocol';
 import { KEYS_PER_MESSAGE_MAX, RecordKeys } from '../../../src/replica/read/record-keys.ts';
 
@@ -41,7 +41,7 @@ test('the number of keys is limited', (t) => {
   t.is(keysOf(`KEYS\u0001${'k '.repeat(5_000)}\u0002`).length, KEYS_PER_MESSAGE_MAX);
 });
 
-test('the keys match those of the decoded properties', (t) => {
+test('the keys match those of the decoded properties', async (t) => {
   const piece = fc.constantFrom(
     'KEYS\u0001',
     'UNIQ_KEY\u0001',
@@ -53,7 +53,7 @@ test('the keys match those of the decoded properties', (t) => {
     'ü',
     'KEYS',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 25 }), (pieces) => {
       const properties = pieces.join('');
       const decoded = decodeProperties(properties);

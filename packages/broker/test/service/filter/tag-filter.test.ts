@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseTagExpression, tagsCode } from '@ledgermq/protocol';
 import { TagFilter } from '../../../src/service/filter/tag-filter.ts';
 import { recordOf } from '../../machine/entry-chain.ts';
@@ -18,9 +18,9 @@ function recordWith(tags: string | null, keys: string): Buffer {
   return recordOf({ topic: 'T', body: 'TAGS\u0001c\u0002', properties });
 }
 
-test('both steps together accept exactly the tags of the expression', (t) => {
+test('both steps together accept exactly the tags of the expression', async (t) => {
   const messages = fc.array(fc.record({ tags: fc.option(tag), keys: fc.constantFrom('TAGS', 'k', 'key') }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(tag, { minLength: 1, maxLength: 4 }), messages, (wanted, sent) => {
       const filter = TagFilter.of(parseTagExpression(wanted.join(' || ')));
       if (filter === null) throw new Error('an expression of tags selects every message');

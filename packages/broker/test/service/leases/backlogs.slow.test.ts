@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { machineLimits } from '../../../src/machine/machine-limits.ts';
 import type { LeasedMessage, LeaseOrder } from '../../../src/service/leases/lease-requests.ts';
 import { WAITING_ROWS_MAX } from '../../../src/service/leases/receive/queue-view.ts';
@@ -319,7 +319,7 @@ function accepts(who: number, tag: string): boolean {
 }
 
 test('members with overlapping filters come and go, and each message is delivered once and in order', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom('none', 'key', 'key', 'key', 'queue'),
     fc.constantFrom('TAG', 'SQL92'),
     fc.array(step, { minLength: 20, maxLength: 40 }),
@@ -397,7 +397,8 @@ test('members with overlapping filters come and go, and each message is delivere
     fc.assert(property, {
       numRuns: Number(process.env['FILTER_RUNS'] ?? 3),
       endOnFailure: true,
-      includeErrorInReport: true,
+      noDefaultPlugins: true,
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
     }),
   );
 });

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { runAtOnce } from '@ledgermq/platform/internal';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { changeGroupAttributes } from '../../../src/service/groups/group-attributes.ts';
 import { GONE } from '../../../src/service/keys/other-groups.ts';
 import { topicConfig } from '../../machine/machine-world.ts';
@@ -199,7 +199,7 @@ const phase = fc.record({
 test('whichever members come and go, each gets all its messages once and in order', async (t) => {
   const orders = fc.constantFrom('none', 'key', 'key', 'queue');
   const phases = fc.array(phase, { minLength: 2, maxLength: 4 });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     orders,
     fc.constantFrom('TAG', 'SQL92'),
     phases,

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeProperties } from '@ledgermq/protocol';
 import {
   initialOf,
@@ -51,9 +51,9 @@ test('property names are not found inside of values', (t) => {
   t.is(valueOf('TAGS\u0001', 'TAGS'), null);
 });
 
-test('a property has the value that consumers read', (t) => {
+test('a property has the value that consumers read', async (t) => {
   const parts = fc.constantFrom('TAGS', 'TAGS\u0001', 'x', 'y', '\u0001', '\u0002');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts, { maxLength: 16, size: 'max' }), (chosen) => {
       const text = chosen.join('');
       return valueOf(text, 'TAGS') === (decodeProperties(text).get('TAGS') ?? null);
@@ -63,10 +63,10 @@ test('a property has the value that consumers read', (t) => {
   t.is(valueOf('TAGS\u0001a\u0002TAGS\u0001b\u0002TAGS\u0001', 'TAGS'), 'b');
 });
 
-test('text and bytes are completed alike, and arbitrary bytes are preserved', (t) => {
+test('text and bytes are completed alike, and arbitrary bytes are preserved', async (t) => {
   const name = fc.stringMatching(/^[A-Za-z_]{1,8}$/);
   const value = fc.string({ minLength: 1, maxLength: 12 }).filter((text) => !/[\u0001\u0002]/.test(text));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(name, value, { maxKeys: 6 }), fc.boolean(), (entries, terminated) => {
       const pairs = Object.entries(entries).map(([key, text]) => `${key}\u0001${text}`);
       const text = pairs.join('\u0002') + (terminated && pairs.length > 0 ? '\u0002' : '');
@@ -86,11 +86,11 @@ test('text and bytes are completed alike, and arbitrary bytes are preserved', (t
   t.true(Buffer.isBuffer(properties) && properties.subarray(0, 5).equals(foreign));
 });
 
-test('the initials include that of every existing name', (t) => {
+test('the initials include that of every existing name', async (t) => {
   const anyText = fc
     .array(fc.constantFrom('TAGS', 'CLUSTER', 'x', '\u0001', '\u0002', 'POP_CK', '\u00e9', '__A'))
     .map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, (text) => {
       const initials = initialsOf(text);
       for (const name of ['TAGS', 'CLUSTER', 'POP_CK']) {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { tagSubscription } from '@ledgermq/protocol';
 import { allocateQueuesAveragely, allocateQueuesByCircle, MOVING_TO } from '@ledgermq/protocol/internal';
 import { ClientRegistry } from '../../../src/service/clients/client-registry.ts';
@@ -48,13 +48,13 @@ const connection = new RecordingConnection();
 const replica = new MemoryGroup();
 const letters = 'abcdefghijklmnopqrst'.split('');
 
-test('a member is notified if its share differs from that in any list that it may have seen', (t) => {
+test('a member is notified if its share differs from that in any list that it may have seen', async (t) => {
   const roles = fc.array(fc.record({ now: fc.boolean(), seen: fc.boolean(), changed: fc.nat(4) }), {
     minLength: letters.length,
     maxLength: letters.length,
   });
   const strategies = fc.constantFrom(allocateQueuesAveragely, allocateQueuesByCircle);
-  fc.assert(
+  await fc.assert(
     fc.property(
       roles,
       fc.integer({ min: 1, max: 14 }),

@@ -1,7 +1,7 @@
 import type { Entry } from '@ledgermq/raft';
 import { entriesAfter } from '@ledgermq/raft/testing';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SEGMENT_HEADER_BYTES, segmentBase } from '../../../src/log/segment-header.ts';
 import { bodyOf, ColdFixture, hintDirectory } from '../../cold-fixture.ts';
 import { appendMore, logDirectory } from '../../log-fixture.ts';
@@ -66,7 +66,7 @@ test('a reader of every record changes to blocks', async (t) => {
 test('a small read never returns a damaged byte', async (t) => {
   const damage = fc.record({ number: fc.nat(299), at: fc.nat(99), bit: fc.nat(7), hasHints: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(damage, async ({ number, at, bit, hasHints }) => {
+    fc.property(damage, async ({ number, at, bit, hasHints }) => {
       const fixture = withHints();
       const entries = await fill(fixture, 330);
       await fixture.reopen();

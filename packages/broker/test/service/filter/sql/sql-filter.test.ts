@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SqlExpressionError } from '../../../../src/service/filter/sql/sql-expression.ts';
 import { SqlFilter } from '../../../../src/service/filter/sql/sql-filter.ts';
 import { recordOf } from '../../../machine/entry-chain.ts';
@@ -14,8 +14,8 @@ function matches(sql: string, given: Properties): boolean {
   return new SqlFilter(sql).matches(source, 6);
 }
 
-test('random conditions select what their rules say', (t) => {
-  fc.assert(
+test('random conditions select what their rules say', async (t) => {
+  await fc.assert(
     fc.property(
       condition,
       fc.array(properties, { minLength: 1, maxLength: 5 }),

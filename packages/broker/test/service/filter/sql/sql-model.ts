@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /*
  * Random conditions, each with a simple rule for its value: truth tables, and tables of the numeric values of strings. This

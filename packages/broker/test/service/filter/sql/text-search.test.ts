@@ -1,14 +1,14 @@
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TextSearch } from '../../../../src/service/filter/sql/text-search.ts';
 
 const SEED = 9_202;
 
-test('long texts that repeat themselves are searched like short ones', (t) => {
+test('long texts that repeat themselves are searched like short ones', async (t) => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 12 });
   const wanted = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength: 12 });
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(text, wanted, text, wanted, fc.nat(3), (before, part, after, last, repeats) => {
       const long = before + 'ab'.repeat(10_000) + part.repeat(repeats) + after;
       const sought = 'ab'.repeat(130) + part + last;

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeHostAddress } from '@ledgermq/protocol';
 import { originOf, type ClientOrigin } from '../../../../src/service/send/retries/client-origins.ts';
 import {
@@ -300,7 +300,7 @@ test('a client waits for each send until it is answered, forgotten, or a new ter
   t.deepEqual([client.unanswered, other.unanswered], [0, 2 ** 18]);
 });
 
-test('retries are found among keys in any order', (t) => {
+test('retries are found among keys in any order', async (t) => {
   // As in RocketMQ's clients, the last characters are a time and a counter, but here they do not always increase.
   const key = fc
     .tuple(fc.constantFrom('P1', 'P2', ''), fc.nat(15), fc.nat(15), fc.constantFrom('', 'x', 'ä'))
@@ -328,7 +328,7 @@ test('retries are found among keys in any order', (t) => {
       }
     },
   );
-  fc.assert(property, { seed: 16_001, numRuns: 2_000 });
+  await fc.assert(property, { seed: 16_001, numRuns: 2_000 });
 });
 
 test('retries are found among many ascending keys', (t) => {
