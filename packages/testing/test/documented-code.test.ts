@@ -30,6 +30,10 @@ const CONFIG = {
   compilerOptions: {
     strict: true,
     noEmit: true,
+    // Node runs the examples by removing their types.
+    erasableSyntaxOnly: true,
+    verbatimModuleSyntax: true,
+    allowImportingTsExtensions: true,
     allowJs: true,
     checkJs: true,
     module: 'nodenext',

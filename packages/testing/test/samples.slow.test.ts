@@ -6,7 +6,6 @@ import { compileFunction, runInNewContext } from 'node:vm';
 import { Producer, UnrecoverableError, Worker, type MessageExt } from '@ledgermq/client';
 import { Program, until } from '@ledgermq/harness';
 import test, { type ExecutionContext } from 'ava';
-import { transformSync } from 'esbuild';
 import { startTestCluster } from '../src/index.ts';
 
 /** A code block whose first line names its file. */
@@ -59,16 +58,16 @@ async function run(sample: string, names: Readonly<Record<string, unknown>>): Pr
 }
 
 function start(t: ExecutionContext, { file, code }: Sample): Program {
-  const path = fileURLToPath(new URL(`${file}.mjs`, PROGRAMS));
+  const path = fileURLToPath(new URL(`${file}.ts`, PROGRAMS));
   mkdirSync(PROGRAMS, { recursive: true });
-  writeFileSync(path, transformSync(code, { loader: 'ts', target: 'node26' }).code);
+  writeFileSync(path, code);
   const env = {
     NAMESRV_ADDR: mq.namesrvAddr,
     LEDGERMQ_TLS_CA: undefined,
     LEDGERMQ_CREDENTIALS_FILE: undefined,
     FORCE_COLOR: undefined,
   };
-  return new Program(process.execPath, [path], { env }, t);
+  return new Program(process.execPath, file.endsWith('.test') ? ['--test', path] : [path], { env }, t);
 }
 
 async function check(t: ExecutionContext, sample: Sample): Promise<void> {
