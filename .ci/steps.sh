@@ -80,7 +80,8 @@ prepare() {
   local part=prepare minutes=20
   touch "$scratch/named"
   step .ci/install-tools "$scratch/tools" &
-  with_registry step npm run setup
+  # Without --check, the set-up would not check types.
+  with_registry step npm run setup -- --check
   wait
   grep -q '^FAILED npm run setup' "$scratch/named" && sum_up
 }

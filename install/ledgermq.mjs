@@ -3,12 +3,12 @@
 // from git (scripts/prepare.mjs).
 import { existsSync } from 'node:fs';
 
-const PROGRAMS = ['./node_modules/ledgermq', '../packages/cli'].map(
-  (folder) => new URL(`${folder}/dist/program/main.js`, import.meta.url),
-);
-
-const program = PROGRAMS.find((file) => existsSync(file));
-if (program === undefined) {
+const folder = ['./node_modules/ledgermq/', '../packages/cli/']
+  .map((path) => new URL(path, import.meta.url))
+  .find((url) => existsSync(url));
+if (folder !== undefined) await import(new URL('bin/check-node.mjs', folder).href);
+const program = folder && new URL('dist/program/main.js', folder);
+if (program === undefined || !existsSync(program)) {
   console.error(
     'LedgerMQ is not built. In a clone, run `npm run setup`; elsewhere, install it with npm and without --ignore-scripts.',
   );

@@ -69,6 +69,7 @@ async function build() {
 // npm also runs `prepare` for `npm ci` and `npx` in a clone, and a second time before it packs. It sets this variable only while it
 // installs the dependencies of a git dependency.
 if (process.env._PACOTE_NO_PREPARE_) {
+  await import('../packages/cli/bin/check-node.mjs');
   if (process.env.npm_config_global === 'true') {
     // The option reaches the npm that should install the dependencies, which links the temporary clone instead.
     console.error(

@@ -1,24 +1,19 @@
 // Prepares a clone for running the programs: installs the dependencies in the lock file and compiles the sources. Does
 // nothing (in a few milliseconds) if neither has changed since the last run. Set-ups that start together wait for each other.
+// It skips the type check, which takes half of the compiler's time, unless it is given --check.
+import '../packages/cli/bin/check-node.mjs';
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { lockUntilExit } from './folder-lock.mjs';
-import { runNpm } from './run-npm.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const { lockUntilExit } = await import('./folder-lock.mjs');
+const { runNpm } = await import('./run-npm.mjs');
+
+const root = dirname(import.meta.dirname);
 const stampFile = join(root, 'node_modules', '.ledgermq-setup.json');
-const [major, minor] = process.versions.node.split('.').map(Number);
-// As `engines` in package.json. Node 21, 22.0 and 22.1 lack `zlib.crc32`.
-if (!(major > 22 || (major === 22 && minor >= 2) || (major === 20 && minor >= 19))) {
-  console.error(
-    `LedgerMQ needs Node 20 from 20.19, or Node 22.2 or later; this is ${process.versions.node}.`,
-  );
-  process.exit(1);
-}
+const checks = process.argv.includes('--check');
 
 async function run(command, args) {
   // The output of the tools goes to stderr, so that a program's own stdout stays clean.
@@ -107,8 +102,13 @@ const lines = [
 for (const directory of ['packages', 'examples', 'jepsen-tests', 'bench'])
   sourceState(join(root, directory), lines);
 const sources = digest(lines.sort().join('\n'));
-if (stamp.sources !== sources || !existsSync(join(root, 'packages', 'cli', 'dist', 'src', 'main.js'))) {
-  console.error('setup: compiling');
+const isCurrent =
+  stamp.lock === lock &&
+  stamp.sources === sources &&
+  (stamp.checked === true || !checks) &&
+  existsSync(join(root, 'packages', 'cli', 'dist', 'src', 'main.js'));
+if (!isCurrent) {
+  console.error(checks ? 'setup: compiling and checking types' : 'setup: compiling');
   const workspaces = [
     'examples/typescript',
     'jepsen-tests',
@@ -116,11 +116,12 @@ if (stamp.sources !== sources || !existsSync(join(root, 'packages', 'cli', 'dist
     ...readdirSync(join(root, 'packages')).map((name) => join('packages', name)),
   ];
   for (const workspace of workspaces) removeStale(join(root, workspace, 'dist'), join(root, workspace));
-  await run(process.execPath, [join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc'), '-b']);
+  const compiler = join(root, 'node_modules', 'typescript-compiler', 'bin', 'tsc');
+  await run(process.execPath, [compiler, '-b', ...(checks ? [] : ['--noCheck'])]);
 }
 await import('./build-console.mjs');
 await import('./bundle.mjs');
-if (stamp.lock !== lock || stamp.sources !== sources) {
+if (!isCurrent) {
   mkdirSync(dirname(stampFile), { recursive: true });
-  writeFileSync(stampFile, JSON.stringify({ lock, sources }));
+  writeFileSync(stampFile, JSON.stringify({ lock, sources, checked: checks }));
 }

@@ -28,7 +28,7 @@ jobs:
     outputs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -47,17 +47,17 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 80
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The tests of upgrades build the previous release.
           fetch-depth: 0
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .node-version
           cache: npm
       # .ci/run installs other missing tools with apt-get; the runner has no micromamba.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -66,7 +66,7 @@ jobs:
         run: |
           curl -fsS https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xz -C "$RUNNER_TEMP"
           echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
       - uses: actions/setup-go@v6
@@ -74,11 +74,6 @@ jobs:
           go-version: '1.27'
           cache-dependency-path: jepsen-tests/interop-go/go.sum
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-      # Other builds of Node come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        if: startsWith(matrix.part, 'systems-wine') || startsWith(matrix.part, 'platforms') || matrix.part == 'imitations'
-        with:
-          init-shell: none
       # Tests with namespaces need root, because Ubuntu 24.04 restricts user namespaces.
       - name: Run the part
         timeout-minutes: 70
@@ -86,10 +81,10 @@ jobs:
           PART: ${{ matrix.part }}
         run: |
           case "$PART" in
-          suite | platforms-24-*) .ci/run "$PART" ;;
+          suite | platforms-unprivileged-*) .ci/run "$PART" ;;
           *) sudo -E env "PATH=$PATH" "MAVEN_OPTS=-Duser.home=$HOME" .ci/run "$PART" ;;
           esac
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs-${{ matrix.part }}-${{ github.run_attempt }}
@@ -111,11 +106,11 @@ jobs:
       run:
         working-directory: My Clone
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           path: My Clone
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version-file: My Clone/.node-version
       - run: npm run setup
@@ -124,7 +119,7 @@ jobs:
         if: ${{ !cancelled() }}
       - run: npm run chaos
         if: ${{ !cancelled() && github.event_name == 'schedule' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs-${{ matrix.runner }}-${{ github.run_attempt }}

@@ -29,10 +29,10 @@ import { askServer } from '../src/cluster/node-request.ts';
 import { nodesOfImage, replayImage, type Image } from './image-steps.ts';
 import { installProject, runTests } from './node-project.ts';
 
-const NODE_VERSIONS = ['22.23.3', '24.21.0'];
 const NODE_OF_IMAGE = '26.15.1';
-/** The first versions that `engines` admits. */
-const OLDEST_NODES = ['20.19.0', '22.2.0'];
+/** The first version that `engines` admits. */
+const OLDEST_NODE = '26.0.0';
+const REFUSED_NODE = '22.23.3';
 const NEWEST_COMPILER = 'typescript-compiler/bin/tsc';
 const COMPILERS = ['typescript/bin/tsc', NEWEST_COMPILER];
 const STEP_MS_MAX = 600_000;
@@ -156,7 +156,7 @@ async function install(folder: string, packages: readonly string[]): Promise<voi
 /** Packs all packages and installs them, with the steps of the container image. */
 async function installPackages(scratch: string): Promise<Projects> {
   const system = process.platform === 'win32' ? 'win' : process.platform;
-  const versions = [...OLDEST_NODES, ...NODE_VERSIONS, NODE_OF_IMAGE];
+  const versions = [REFUSED_NODE, OLDEST_NODE, NODE_OF_IMAGE];
   const [nodes, client] = [join(scratch, 'nodes'), join(scratch, 'client')];
   await install(
     nodes,
@@ -209,7 +209,7 @@ async function bundle(project: string, format: 'esm' | 'cjs'): Promise<string> {
   const options = [
     '--bundle',
     '--platform=node',
-    '--target=node20',
+    '--target=node26',
     `--format=${format}`,
     `--outfile=${file}`,
   ];
@@ -260,7 +260,7 @@ async function sendJavaZstd(namesrvAddr: string, topic: string): Promise<void> {
   await askServer(master, createRequest(RequestCode.SEND_MESSAGE_V2, header, JAVA_ZSTD));
 }
 
-/** The client reads its own zlib with every Node, and Java's Zstandard from Node 22. */
+/** The client reads its own zlib, and Java's Zstandard. */
 async function tryCompression(
   t: ExecutionContext,
   node: string,
@@ -268,14 +268,12 @@ async function tryCompression(
   namesrvAddr: string,
   topic: string,
 ): Promise<void> {
-  const hasZstd = (await run(node, ['--print', "'zstdDecompressSync' in zlib"])) === 'true\n';
-  t.true(hasZstd || node === process.execPath, node);
   await sendJavaZstd(namesrvAddr, topic);
   t.deepEqual(
     JSON.parse(await run(node, ['compression.mjs', namesrvAddr, topic], project)),
     {
       [SysFlag.COMPRESSED]: TEXT,
-      [SysFlag.COMPRESSED | SysFlag.COMPRESSION_ZSTD]: hasZstd ? TEXT : 'Zstandard needs Node 22.15 or later',
+      [SysFlag.COMPRESSED | SysFlag.COMPRESSION_ZSTD]: TEXT,
     },
     node,
   );
@@ -299,9 +297,9 @@ async function tryPackages(t: ExecutionContext, { nodes, client, image }: Projec
   writeFileSync(join(client, 'compression.mjs'), COMPRESSION);
   await Promise.all([compileProgram(client), compile(server, NEWEST_COMPILER, 'nodenext', ['cluster.mts'])]);
   const programs = ['program.mjs', 'program.cjs', await bundle(client, 'esm'), await bundle(client, 'cjs')];
-  const installed = NODE_VERSIONS.map((version) => nodeIn(nodes, version));
+  const oldest = nodeIn(nodes, OLDEST_NODE);
   await withCluster(image, async (namesrvAddr) => {
-    for (const [version, node] of [process.execPath, ...installed].entries()) {
+    for (const [version, node] of [process.execPath, oldest].entries()) {
       const outputs = await Promise.all(
         programs.map((program, i) => run(node, [program, namesrvAddr, `orders-${version}-${i}`], client)),
       );
@@ -315,8 +313,11 @@ async function tryPackages(t: ExecutionContext, { nodes, client, image }: Projec
     const send = ['send', 'hello', 'it works', '--namesrv', namesrvAddr];
     t.regex(await run('ledgermq', send, server, env), /^stored broker-a /);
     await tryConsole(t, image, namesrvAddr);
-    for (const version of OLDEST_NODES)
-      t.regex(await run(nodeIn(nodes, version), [...entry, ...send], server), /^stored broker-a /);
+    t.regex(await run(oldest, [...entry, ...send], server), /^stored broker-a /);
+    t.like(await t.throwsAsync(run(nodeIn(nodes, REFUSED_NODE), [...entry, ...send], server)), {
+      code: 1,
+      stderr: `LedgerMQ needs Node 26 or later, but this is Node ${REFUSED_NODE}.\n`,
+    });
   });
   t.is(await run(program, ['--version'], server, env), `v${NODE_OF_IMAGE}\n`);
   t.deepEqual(new Set(nodesOfImage(root)), new Set([NODE_OF_IMAGE.replace(/\..*/, '')]));

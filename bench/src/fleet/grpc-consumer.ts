@@ -73,7 +73,7 @@ export class GrpcConsumer implements FleetMember {
     this.#stopped = true;
     for (const timer of this.#timers) clearInterval(timer);
     await this.#call('NotifyClientTermination', messaging.ClientRequest.encode({ group: this.#group }));
-    // The call may end within a callback of the session, and Node 20 can crash if the session is destroyed there.
+    // The call may end within a callback of the session, where the session must not be destroyed.
     await nextTurn();
     this.#session.destroy();
   }

@@ -12,11 +12,11 @@ test('the client works under mock timers', { timeout: TEST_MS }, async (t) => {
   await roundTrip(imported);
 });
 
-test('where Node can require ES modules, a program has one copy of the client', () => {
-  equal(require('@ledgermq/client').Producer === imported.Producer, process.features.require_module === true);
+test('a program that requires and imports it has one copy of the client', () => {
+  equal(require('@ledgermq/client').Producer, imported.Producer);
 });
 
-test('elsewhere, each form recognises the errors of the other', () => {
+test('where ES modules cannot be required, each form recognises the errors of the other', () => {
   const program = `
     const required = require('@ledgermq/client');
     import('@ledgermq/client').then((imported) => console.log(
@@ -24,7 +24,7 @@ test('elsewhere, each form recognises the errors of the other', () => {
       new required.UnrecoverableError() instanceof imported.UnrecoverableError,
       new imported.TlsException('', { outcome: 'rejected' }) instanceof required.MQClientException,
     ));`;
-  const flags = process.features.require_module ? ['--no-experimental-require-module'] : [];
+  const flags = ['--no-experimental-require-module'];
   const printed = execFileSync(process.execPath, [...flags, '--eval', program], { encoding: 'utf8' });
   ok(/^true true true$/m.test(printed), printed);
 });

@@ -1,2 +1,4 @@
 #!/usr/bin/env node
-import '../dist/program/main.js';
+import './check-node.mjs';
+
+await import('../dist/program/main.js');

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import test from 'ava';
 
 // Node makes a pipe non-blocking when it opens its stream. An application's `readFileSync(0)` or `writeSync(1)` then fails with EAGAIN.
-// Node 24 opens stderr itself.
+// Node opens stderr itself.
 test('importing the client opens neither stdin nor stdout', async (t) => {
   const program = `
     const opened = [];

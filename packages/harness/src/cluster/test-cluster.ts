@@ -61,7 +61,6 @@ export async function createCluster(options: ClusterOptions, owner?: Owner): Pro
     ...options,
     layout,
     dataDir,
-    nodeArguments: options.nodeArguments ?? [],
     tls: options.tls ?? secured,
     accessControl: options.accessControl ?? secured,
     broker: {

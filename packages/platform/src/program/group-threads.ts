@@ -9,7 +9,7 @@ export function defaultGroupThreads(cores: number, groups: number): number {
   return Math.max(1, Math.min(groups, Math.floor(cores) - 1, DEFAULT_THREADS_MAX));
 }
 
-/** The cores that this process may use. Node 20 does not know the quota of a container or a service. */
+/** The cores that this process may use. A quota counts also if it is a fraction, or that of a control group above the process's own. */
 export function usableCores(): number {
   return Math.min(availableParallelism(), quotaCores(textOf));
 }

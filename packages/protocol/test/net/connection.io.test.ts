@@ -1,4 +1,3 @@
-import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
 
 import { testIf } from '@ledgermq/harness';
@@ -352,39 +351,18 @@ onLinux(
   },
 );
 
-/** Whether Node reports a reset that arrives with data as a normal end. Node 20 does, and Node 26 does not. */
-async function nodeHidesReset(): Promise<boolean> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const accepted = once(server, 'connection');
-  const client = await dialRaw((server.address() as AddressInfo).port);
-  const [socket] = (await accepted) as [Socket];
-  server.close();
-  client.write('first');
-  await once(socket, 'data');
-  client.write('second');
-  client.resetAndDestroy();
-  return once(socket.resume(), 'end').then(
-    () => true,
-    () => false,
-  );
-}
-
-onLinux(
-  'a reset that arrives with data is no normal close, unless Node hides it on a wrapped socket',
-  async (t) => {
-    const isNormal = async (isWrapped: boolean): Promise<boolean> => {
-      const { port, recorder } = await serve(t, new Recorder(), { isProxy: () => isWrapped });
-      const socket = await dialRaw(port);
-      const frame = encodeCommand(request('any'));
-      socket.write(frame);
-      await recorder.until(() => recorder.requests.length === 1);
-      socket.write(frame);
-      socket.resetAndDestroy();
-      await recorder.until(() => recorder.closed.length === 1);
-      return recorder.closed[0]?.error === null;
-    };
-    t.false(await isNormal(false));
-    t.is(await isNormal(true), await nodeHidesReset());
-  },
-);
+onLinux('a reset that arrives with data is no normal close, also on a wrapped socket', async (t) => {
+  const isNormal = async (isWrapped: boolean): Promise<boolean> => {
+    const { port, recorder } = await serve(t, new Recorder(), { isProxy: () => isWrapped });
+    const socket = await dialRaw(port);
+    const frame = encodeCommand(request('any'));
+    socket.write(frame);
+    await recorder.until(() => recorder.requests.length === 1);
+    socket.write(frame);
+    socket.resetAndDestroy();
+    await recorder.until(() => recorder.closed.length === 1);
+    return recorder.closed[0]?.error === null;
+  };
+  t.false(await isNormal(false));
+  t.false(await isNormal(true));
+});

@@ -152,7 +152,7 @@ export function messageFromProto(
   return Object.assign(message, { note });
 }
 
-/** Frequent messages are built without object spread, which in Node 20 costs more than decoding them. */
+/** Frequent messages are built without object spread, which can cost more than decoding them. */
 function messageWithoutNote(
   proto: Proto,
   { from, to }: Address,
