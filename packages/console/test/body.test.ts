@@ -78,7 +78,7 @@ test('a masked value is hidden in damaged, escaped and nested JSON, and comes ba
   }
 });
 
-test('masking any JSON hides exactly the values with the name', (t) => {
+test('masking any JSON hides exactly the values with the name', async (t) => {
   const text = fc.string({ unit: fc.constantFrom('"', '\\', ':', ',', '{', '}', '[', ']', ' ', '\n', 'é') });
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -88,7 +88,7 @@ test('masking any JSON hides exactly the values with the name', (t) => {
       fc.dictionary(fc.oneof(fc.constant('卡'), text), tie('value'), { maxKeys: 3 }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(value, fc.nat(2), (json, indent) => {
       const body = Buffer.from(JSON.stringify(json, null, indent));
       let masks = 0;

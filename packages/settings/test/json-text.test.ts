@@ -14,7 +14,7 @@ test('a fault in JSON has its line and its cause', (t) => {
     t.deepEqual(readJson(text), { type: 'invalid', line: 2, problem });
 });
 
-test('exactly the texts that JSON.parse accepts are read', (t) => {
+test('exactly the texts that JSON.parse accepts are read', async (t) => {
   const piece = fc.constantFrom(
     ...'{}[]",:\\/*-+.0 1eEu\n\r\t\v\0\u00a0\u2028\ufeff'.split(''),
     'true',
@@ -38,5 +38,5 @@ test('exactly the texts that JSON.parse accepts are read', (t) => {
       return readJson(text).type === expected;
     },
   );
-  t.notThrows(() => fc.assert(property, { numRuns: 5_000 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 5_000 }));
 });

@@ -24,7 +24,7 @@ function slowPeer(world: TurnWorld) {
   return { connection: world.connections.at(-1)!, sent: [] as Buffer[], received, complete };
 }
 
-test('the memory of a frame is reused, and never before its write has completed', (t) => {
+test('the memory of a frame is reused, and never before its write has completed', async (t) => {
   const memories = new Set<ArrayBufferLike>();
   let frames = 0;
   const action = fc.constantFrom(
@@ -58,7 +58,7 @@ test('the memory of a frame is reused, and never before its write has completed'
     for (const { complete } of [...peers, ...peers]) complete();
     return peers.every(({ sent, received }) => Buffer.concat(sent).equals(Buffer.concat(received)));
   });
-  fc.assert(property);
+  await fc.assert(property);
   t.true(memories.size < 0.8 * frames, `${memories.size} buffers for ${frames} frames`);
 });
 
@@ -81,7 +81,7 @@ test('an incomplete frame keeps nothing in the shared read buffer', (t) => {
   t.true(frameBytes(frames[0]!).equals(frame));
 });
 
-test('the template of a pull response overwrites used memory with the bytes of the general encoder', (t) => {
+test('the template of a pull response overwrites used memory with the bytes of the general encoder', async (t) => {
   const offset = fc.maxSafeNat();
   const fields = {
     suggestWhichBrokerId: fc.nat(9),
@@ -97,7 +97,7 @@ test('the template of a pull response overwrites used memory with the bytes of t
       encodeCommand(createResponse({ opaque, serializeType: 0 }, 0, parts)),
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('small frames that wait for a stalled peer keep no other memory', (t) => {
