@@ -45,7 +45,7 @@ const BUGS: readonly Omit<Mutant, 'masters'>[] = [
     name: 'commands-have-no-time',
     breaks: 'a restore to a time keeps later deletions and acknowledgements',
     module: 'packages/broker/dist/src/replica/propose/proposer.js',
-    find: 'batch.addCommand(encodeTime(time));',
+    find: 'batch.addCommand(encodeTime(this.#ports.time()));',
     replace: ';',
     also: [
       {
