@@ -80,12 +80,27 @@ test('a reading that may be meant stays, with a warning and the next planned tim
   );
   t.regex(warningOf('0 0 15 ? * 6#3'), /SAT#3.*FRI#3/);
   t.regex(warningOf('0 9 1-7 * MON'), /Spring needs both/);
-  t.regex(warningOf('*/90 * * * *'), /a step is longer/);
+  t.regex(warningOf('*/90 * * * *'), /is longer than its field/);
   t.regex(warningOf('0 0 12 ? *'), /no field is missing/);
   t.regex(warningOf('0 9 * * *', 'BST'), /Asia\/Dhaka.*Europe\/London.*Fri, 01 Jan 2027 09:00:00 \+06:00/);
   t.regex(warningOf('0 9 * * *', 'cst'), /America\/Chicago.*Asia\/Shanghai.*09:00:00 -06:00/);
   t.regex(warningOf('0 9 * * *', 'EST'), /America\/New_York/);
   t.regex(warningOf('0 9 * * *', 'Etc/GMT+8'), /8 h behind UTC/);
+});
+
+test('a step that is longer than its field is refused, and one of its length is not', (t) => {
+  for (const cron of [
+    '*/90 * * * *',
+    '*/61 * * * * *',
+    '0 */25 * * *',
+    '0 0 */32 * *',
+    '0 0 1 */13 *',
+    '0 0 * * */8',
+    '*/90,5 * * * *',
+  ])
+    t.regex(faultOf(cron), /is longer than its field.*give an interval/, cron);
+  for (const cron of ['*/60 * * * * *', '0 */24 * * *', '0 0 */31 * *', '0 0 1 */12 *', '0 0 * * */7'])
+    t.is(faultOf(cron), '', cron);
 });
 
 test('what all dialects read alike gets no warning', (t) => {

@@ -54,6 +54,25 @@ export function hasNewerSyntax(plain: string): boolean {
 
 /** Why the parser would certainly run the pattern at other times than are meant, and what to write instead. Otherwise null. */
 export function misreading(cron: string): string | null {
+  return eventBridgeForm(cron) ?? longStep(cron);
+}
+
+/** A step counts within its field, so one of 90 minutes matches only the minute 0. */
+function longStep(cron: string): string | null {
+  const given = cron.split(' ');
+  if (given.length !== 5 && given.length !== 6) return null;
+  const sizes = [...RANGES.map(([min, max]) => max - min + 1), MONTHS.length, DAYS.length].slice(
+    -given.length,
+  );
+  const isLong = (field: string, at: number): boolean =>
+    field.split(',').some((part) => Number(/\/(\d+)$/.exec(part)?.[1] ?? 0) > (sizes[at] as number));
+  const long = given.find(isLong);
+  return long === undefined
+    ? null
+    : `the step in "${long}" is longer than its field, so only the first value would match; give an interval instead of a pattern`;
+}
+
+function eventBridgeForm(cron: string): string | null {
   const fields = (/^cron\((.*)\)$/i.exec(cron)?.[1] ?? cron).split(' ');
   const [minute, hour, day, month, weekday = '', year = ''] = fields;
   // Dialects with seconds first have a ? only in the fourth or the sixth field.
@@ -115,17 +134,12 @@ export function patternDoubts(cron: string): string[] {
   const numbers = weekday.match(DAY_NUMBER)?.map(Number) ?? [];
   // Quartz and EventBridge need the ?, and have no day 0.
   const mayCountFromOne = day === '?' && numbers.length > 0 && !numbers.includes(0) && weekday !== '1-7';
-  const hasLongStep = RANGES.some(
-    ([min, max], at) => Number(/\/(\d+)$/.exec(fields[at] ?? '')?.[1] ?? 0) > max - min + 1,
-  );
   return [
     mayCountFromOne &&
       `weekday 1 is Monday, as in Unix cron and Spring, but Sunday in Quartz and EventBridge; write "${withDays(0)}" to keep the days, or "${withDays(1)}" for those of Quartz`,
     !isAny(day) &&
       !isAny(weekday) &&
       'it runs if the day of the month or the weekday matches, as in Unix cron, while Spring needs both; the first Monday of a month is MON#1',
-    hasLongStep &&
-      'a step is longer than its field, so only the first value matches; an interval can be of any length',
     [0, 1, 2, 4].some((at) => fields[at] === '?') &&
       'a ? outside the fields for days is read as *; check that no field is missing',
   ].filter((doubt) => doubt !== false);
