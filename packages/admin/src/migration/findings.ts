@@ -45,7 +45,6 @@ const COMPARED: readonly string[] = [
   'fileReservedTime',
   'traceTopicEnable',
   'transactionTimeOut',
-  'transactionCheckMax',
 ];
 
 /** A line about these names, if there are any. */
@@ -344,6 +343,8 @@ function differences(state: MigrationState, survey: Survey): string[] {
   });
   return [
     ...COMPARED.flatMap((name) => differing(survey, name)).map(({ text }) => text),
+    // With 0, LedgerMQ keeps asking, which loses nothing that RocketMQ would have delivered.
+    ...differing(survey, 'transactionCheckMax').flatMap(({ ours, text }) => (ours === '0' ? [] : text)),
     ...differing(survey, 'enablePropertyFilter').flatMap(({ theirs, text }) =>
       theirs === 'true' ? `${text}; SQL92 filters will fail` : [],
     ),

@@ -27,7 +27,7 @@ export type StoredLocksPort = Pick<Tables['queueLocks'], 'count' | 'holderOf' | 
 
 export type TransactionsPort = Pick<
   Tables['transactions'],
-  'firstAddress' | 'get' | 'receiptOf' | 'open' | 'parked' | 'openCount' | 'parkedCount' | 'full'
+  'firstAddress' | 'get' | 'receiptOf' | 'open' | 'parked' | 'openCount' | 'parkedCount' | 'full' | 'fullness'
 >;
 
 export type TimersPort = Pick<ReplicaTimers, keyof ReplicaTimers>;

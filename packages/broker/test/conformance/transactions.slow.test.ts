@@ -259,6 +259,47 @@ testRoles('after the last check an operator decides', async (t, start) => {
   t.deepEqual(await served.stored(), ['lost']);
 });
 
+testRoles('a transaction is delivered when its database returns after half an hour', async (t, start) => {
+  const { served, producer } = await withProducer(start, { transactionCheckInterval: 1_000 });
+  const half = await producer.send('m');
+  await served.cluster.pass(30_000);
+  t.is(producer.checks().length, 15);
+  const { timers } = (await served.cluster.leader()).live;
+  for (const [skippedMs, checks] of [
+    [500_000, 0],
+    [100_000, 1],
+    [600_000, 1],
+    [600_000, 1],
+  ] as const) {
+    timers.skip(skippedMs);
+    await served.cluster.pass(3_000);
+    t.is(producer.checks().length, checks);
+  }
+  t.deepEqual(await served.records(PARKING_TOPIC), []);
+  t.is((await producer.end(half, 'commit', { fromTransactionCheck: true })).code, 0);
+  t.deepEqual(await served.stored(), ['m']);
+});
+
+testRoles(
+  'undecided transactions make room when the table is nearly full, after 15 checks',
+  async (t, start) => {
+    const { served, producer } = await withProducer(start, { transactionCheckInterval: 1_000 });
+    const { transactions } = (await served.cluster.leader()).live;
+    let fullness = 0.89;
+    Object.defineProperty(transactions, 'fullness', { get: () => fullness });
+    await producer.send('old');
+    await served.cluster.pass(30_000);
+    await producer.send('new');
+    t.is(transactions.parkedCount, 0);
+    fullness = 0.9;
+    await served.cluster.pass(10_000);
+    t.deepEqual(
+      (await served.records(PARKING_TOPIC)).map(({ body }) => body.toString()),
+      ['old'],
+    );
+  },
+);
+
 testRoles('the checks of a given up message can be resumed', async (t, start) => {
   const { served, producer } = await withProducer(start, {
     transactionCheckMax: 2,

@@ -389,11 +389,11 @@ const transactions = {
     description: 'Interval between checks of open transactions.',
   }),
   transactionCheckMax: integer({
-    default: 15,
-    minimum: 1,
+    default: 0,
+    minimum: 0,
     maximum: 1_000_000,
     description:
-      'Maximum number of checks before the message moves to `TRANS_CHECK_MAX_TIME_TOPIC`. Checks without a connected producer do not count.',
+      'Maximum number of checks before the message moves to `TRANS_CHECK_MAX_TIME_TOPIC`. Checks without a connected producer do not count. 0 to keep asking, every ten minutes after 15 checks.',
   }),
 };
 

@@ -109,10 +109,14 @@ export class TransactionTable extends RowTable<Row> {
     return this.#parked.size;
   }
 
-  /** Whether a half message that begins a transaction is refused. */
-  get full(): boolean {
+  /** The share of the limits on open transactions that is used. At 1, a half message that begins a transaction is refused. */
+  get fullness(): number {
     const { openTransactionsMax, openTransactionBytesMax } = machineLimits;
-    return this.#open.size >= openTransactionsMax || this.#openBytes.total >= openTransactionBytesMax;
+    return Math.max(this.#open.size / openTransactionsMax, this.#openBytes.total / openTransactionBytesMax);
+  }
+
+  get full(): boolean {
+    return this.fullness >= 1;
   }
 
   get(address: number): Transaction | undefined {

@@ -1,9 +1,22 @@
 import type { Transaction } from '../../machine/tables/transactions.ts';
 import type { TimersPort } from '../../replica/group-port.ts';
 
+/** Without a `transactionCheckMax`, this many checks come in every round, and the later ones at `SLOW_CHECK_MS`. */
+export const QUICK_CHECKS = 15;
+const SLOW_CHECK_MS = 600_000;
+
 /** How long the producer of a transaction is not asked, ms. As in RocketMQ, a message can only extend this time. */
 export function immunityMs({ checkImmunitySeconds }: Transaction, transactionTimeOut: number): number {
   return Math.max(transactionTimeOut, (checkImmunitySeconds ?? 0) * 1_000);
+}
+
+/** The age at which the producer of a transaction is asked next, ms. */
+export function nextCheckAgeMs(
+  transaction: Transaction,
+  { transactionTimeOut, transactionCheckMax }: Record<'transactionTimeOut' | 'transactionCheckMax', number>,
+): number {
+  const slowChecks = transactionCheckMax === 0 ? Math.max(0, transaction.checks + 1 - QUICK_CHECKS) : 0;
+  return immunityMs(transaction, transactionTimeOut) + slowChecks * SLOW_CHECK_MS;
 }
 
 /** The ages of open transactions by the group clock, for rounds that visit all of them. */

@@ -8,7 +8,7 @@ import type { WaitingMessages } from '../delay/waiting-messages.ts';
 import { checkRequest } from './check-request.ts';
 import { placeOfCommit } from './half-record.ts';
 import { parking } from './parking.ts';
-import { immunityMs, TransactionAges } from './transaction-ages.ts';
+import { nextCheckAgeMs, QUICK_CHECKS, TransactionAges } from './transaction-ages.ts';
 import type { ServiceContext } from '../common/service-context.ts';
 import { dropsMessage } from '../delay/destinations.ts';
 
@@ -18,6 +18,8 @@ const CHECKED_BYTES_MAX = 1024 * 1024;
 /** Pause for producers that have not read their checks yet. */
 const BUSY_MS = 50;
 const HOUR_MS = 3_600_000;
+/** The share of the limits on open transactions from which undecided ones must make room for those of other producers. */
+const CROWDED = 0.9;
 
 /** A transaction that is due for a check. */
 interface Due {
@@ -32,9 +34,12 @@ interface Check extends Due {
 }
 
 /**
- * Asks producers for the state of open transactions. If no member of the producer group knows the state, the transaction is
- * abandoned after some checks: its message moves to TRANS_CHECK_MAX_TIME_TOPIC for an operator. Only checks that are sent
- * to a producer with a checker count, so an outage of the producers loses no transaction.
+ * Asks producers for the state of open transactions. A producer whose database is away cannot know it, so the master keeps asking,
+ * less often after `QUICK_CHECKS`.
+ *
+ * A transaction is abandoned at a `transactionCheckMax` that is set, at the age of the retention, or after `QUICK_CHECKS` while the
+ * table of open transactions is nearly full. Its message then moves to TRANS_CHECK_MAX_TIME_TOPIC for an operator. Only checks that
+ * are sent to a producer with a checker count.
  */
 export class TransactionChecks implements Duty {
   readonly name = 'transaction-checks';
@@ -89,14 +94,15 @@ export class TransactionChecks implements Duty {
     let soonest = Infinity;
     for (const transaction of replica.transactions.open()) {
       if (!this.#producers.canAsk(transaction.producerGroup)) continue;
-      soonest = Math.min(soonest, immunityMs(transaction, config.transactionTimeOut) - ages.of(transaction));
+      soonest = Math.min(soonest, nextCheckAgeMs(transaction, config) - ages.of(transaction));
     }
     return Math.max(roundInMs, soonest);
   }
 
   *#round(run: DutyRun, ages: TransactionAges, nextRoundAt: number): Steps {
     const { replica, config, clock } = this.#context;
-    const { transactionTimeOut, transactionCheckMax } = config;
+    const checksMax =
+      config.transactionCheckMax || (replica.transactions.fullness >= CROWDED ? QUICK_CHECKS : Infinity);
     /** Age at which a half message is abandoned even if its producer could never be asked. */
     const reservedMs = Math.max(1, config.store.retention.fileReservedTime) * HOUR_MS;
     const ageMsMax = restoredSince(replica.tables.configuration.settings, clock.now() - reservedMs)
@@ -106,8 +112,9 @@ export class TransactionChecks implements Duty {
     const due: Transaction[] = [];
     for (const transaction of Array.from(replica.transactions.open())) {
       const ageMs = ages.of(transaction);
-      if (ageMs >= immunityMs(transaction, transactionTimeOut))
-        (transaction.checks >= transactionCheckMax || ageMs > ageMsMax ? givenUp : due).push(transaction);
+      const isDue = ageMs >= nextCheckAgeMs(transaction, config);
+      if (transaction.checks >= checksMax || (isDue && ageMs > ageMsMax)) givenUp.push(transaction);
+      else if (isDue) due.push(transaction);
       if (run.spend()) yield 0;
     }
     yield* rewrite(run, this.#messages, parking(this.#context), givenUp);
