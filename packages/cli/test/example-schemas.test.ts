@@ -176,14 +176,13 @@ testWith('haproxy', '-v')('HAProxy accepts its file', async (t) => {
   t.deepEqual([status, stderr], [0, '']);
 });
 
-test('all packages name the same versions of Node, without those that lack zlib.crc32', (t) => {
+test('all packages require Node 26', (t) => {
   for (const folder of [ROOT, ...filesIn('packages', '')]) {
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
       private?: true;
       engines?: object;
     };
-    if (manifest.private !== true || folder === ROOT)
-      t.deepEqual(manifest.engines, { node: '^20.19 || >=22.2' }, folder);
+    if (manifest.private !== true || folder === ROOT) t.deepEqual(manifest.engines, { node: '>=26' }, folder);
   }
 });
 
