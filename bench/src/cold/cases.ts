@@ -172,7 +172,11 @@ async function refill(stage: Stage, alone: LatencySummary): Promise<Judgement> {
 
 /** Groups that keep up with the sends stop for a few seconds, as in a deploy. */
 async function pause(stage: Stage): Promise<Judgement> {
-  const options = { namesrvAddr: stage.cluster.namesrvAddr, logger: false } as const;
+  const options = {
+    namesrvAddr: stage.cluster.namesrvAddr,
+    logger: false,
+    consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET',
+  } as const;
   const names = Array.from({ length: PAUSE.groups }, (_, at) => `paused_${at}`);
   const start = (): Promise<Consumer[]> =>
     Promise.all(

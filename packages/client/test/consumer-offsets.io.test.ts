@@ -35,28 +35,6 @@ test('changed offsets are committed at intervals', async (t) => {
   t.is(new Set(offsets).size, offsets.length, 'no offset is committed twice');
 });
 
-test('a new group that skips stored messages says so once, unless the application has chosen where it starts', async (t) => {
-  const cluster = await startFakeCluster(t, { topics: { Orders: 2, Empty: 1 } });
-  const group = onlyGroup(cluster);
-  for (const queueId of [0, 1]) append(group, 'Orders', queueId, 'skipped');
-  const warnings: object[] = [];
-  const ignore = (): void => undefined;
-  const warn = (details: object, text: string): void => void warnings.push({ ...details, text });
-  const logger = { debug: ignore, info: ignore, warn, error: ignore };
-  const start = async (name: string, options: PushConsumerOptions): Promise<void> => {
-    const consumer = newConsumer(t, cluster, { logger, ...options }, name);
-    await consumer.subscribe('Orders', ignore).subscribe('Empty', ignore).start();
-    await consumer.shutdown();
-  };
-  await start('chosen', { consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET' });
-  t.deepEqual(warnings, []);
-  await start('new', { consumeFromWhere: undefined });
-  t.is(warnings.length, 1);
-  t.like(warnings[0], { consumerGroup: 'new', topic: 'Orders' });
-  await start('new', { consumeFromWhere: undefined });
-  t.is(warnings.length, 1, 'it is not new any more');
-});
-
 test('shutdown waits for handlers, commits their offsets, and leaves the group', async (t) => {
   const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
   const group = onlyGroup(cluster);
@@ -132,6 +110,10 @@ test('a new group starts at the configured position', async (t) => {
     [{ consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET' }, ['end']],
     [{ consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' }, ['m0', 'm1', 'm2', 'm3', 'end']],
     [{ consumeFromWhere: 'CONSUME_FROM_TIMESTAMP', consumeTimestamp: '20260102120000' }, ['m2', 'm3', 'end']],
+    [{ consumeFromWhere: undefined }, ['m0', 'm1', 'm2', 'm3', 'end']],
+    [{ consumeFromWhere: undefined, messageModel: 'BROADCASTING' }, ['end']],
+    [{ consumeFromWhere: undefined, consumeTimestamp: '20260102120000' }, ['m2', 'm3', 'end']],
+    [{ consumeFromWhere: undefined, consumeTimestamp: new Date(noon + 1) }, ['m3', 'end']],
   ];
   const inboxes = await Promise.all(
     starts.map(async ([options], i) => {
@@ -149,6 +131,15 @@ test('a new group starts at the configured position', async (t) => {
   for (const { extFields } of group.of(RequestCode.QUERY_CONSUMER_OFFSET)) {
     t.is(extFields['setZeroIfNotFound'], 'false');
   }
+});
+
+test('a start time that is invalid, or beside another start, is refused', async (t) => {
+  const cluster = await startFakeCluster(t, { topics: { Orders: 1 } });
+  for (const [options, message] of [
+    [{ consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET', consumeTimestamp: new Date() }, /contradicts/],
+    [{ consumeFromWhere: undefined, consumeTimestamp: new Date('no time') }, /a valid Date/],
+  ] as const)
+    t.throws(() => newConsumer(t, cluster, options), { message });
 });
 
 test('a topic created later is consumed from its first message', async (t) => {

@@ -29,12 +29,11 @@ function documentedDefaults(type: string): [string, unknown][] {
 
 test('passing the documented default of an option is the same as leaving it out', (t) => {
   // The defaults of these differ from one call to the next.
-  const fixed = { instanceName: 'one', consumeTimestamp: '20260101000000', logger: false } as const;
+  const fixed = { instanceName: 'one', logger: false } as const;
   for (const [parse, types] of CLIENTS) {
     const configOf = (options: object): object => ({
       ...parse('group', { ...fixed, ...options }, nodeClientPorts),
-      // It records whether `consumeFromWhere` was given.
-      warnsOfSkipped: null,
+      consumeTimestamp: null,
     });
     for (const type of types) {
       const defaults = documentedDefaults(type);

@@ -1,7 +1,9 @@
 import test, { type ExecutionContext } from 'ava';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { messaging as m } from '@ledgermq/gateway/internal/messaging';
-import { scratchFolder, until } from '@ledgermq/harness';
+import { LEDGERMQ, scratchFolder, until } from '@ledgermq/harness';
 import { fetchClusterStatus, findLeader, layoutOnFreePorts, LocalCluster } from '../src/index.ts';
 import { GrpcClient, type Keys, type Received } from './grpc-client.ts';
 
@@ -59,6 +61,27 @@ test.serial('a route names every broker group, at the address that the client ha
   );
   t.is((await connect(t).route('%RETRY%nobody')).status?.code, 40_402);
 });
+
+function ledgermq(...args: string[]): Promise<unknown> {
+  const { accessKey, secretKey } = cluster.credentials ?? {};
+  const env = { ...process.env, LEDGERMQ_ACCESS_KEY: accessKey, LEDGERMQ_SECRET_KEY: secretKey };
+  return promisify(execFile)(process.execPath, [LEDGERMQ, ...args, '-n', cluster.namesrvAddr], { env });
+}
+
+test.serial(
+  'a new group gets the messages that were sent after a purge, unless it was reset to the end',
+  async (t) => {
+    const client = connect(t);
+    for (const name of ['purged', 'skipping']) await client.send(name, 'old');
+    await ledgermq('topics', 'purge', 'purged', '--yes');
+    await ledgermq('groups', 'create', 'skipping');
+    await ledgermq('groups', 'reset', 'skipping', '-t', 'skipping', '--to-end', '--yes');
+    for (const name of ['purged', 'skipping']) {
+      await client.send(name, 'new');
+      t.deepEqual(await drain(client, name, 0), ['new'], name);
+    }
+  },
+);
 
 test.serial(
   'a retry is stored once, also over another connection, and another message with its id is stored',

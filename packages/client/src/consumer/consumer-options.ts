@@ -27,9 +27,10 @@ export interface ConsumerOptions extends ClientOptions {
    */
   readonly messageModel?: MessageModel | undefined;
   /**
-   * Where a group starts in a topic that it has not consumed before. With CONSUME_FROM_LAST_OFFSET it skips the messages that were
-   * sent before its first start, with CONSUME_FROM_FIRST_OFFSET it gets them, and CONSUME_FROM_TIMESTAMP starts at
-   * `consumeTimestamp`. Queues that are added later are consumed from their beginning. Default CONSUME_FROM_LAST_OFFSET.
+   * Where a group starts in a topic that it has not consumed before. With CONSUME_FROM_FIRST_OFFSET it gets all stored messages, with
+   * CONSUME_FROM_LAST_OFFSET only later ones, and CONSUME_FROM_TIMESTAMP starts at `consumeTimestamp`. Queues that are added later are
+   * consumed from their beginning. Without this option, a `consumeTimestamp` applies, and a broadcasting consumer gets only later
+   * messages, because it would otherwise get all messages again at each start. Default CONSUME_FROM_FIRST_OFFSET.
    */
   readonly consumeFromWhere?: ConsumeFromWhere | undefined;
   /**
@@ -40,10 +41,10 @@ export interface ConsumerOptions extends ClientOptions {
    */
   readonly allocateMessageQueueStrategy?: AllocateMessageQueueStrategy | undefined;
   /**
-   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time, or as `2026-12-24 18:00+01:00`.
-   * Default: half an hour ago.
+   * The time at which a new group starts: a `Date`, `yyyyMMddHHmmss` in local time, or text such as `2026-12-24 18:00+01:00`. It needs no
+   * `consumeFromWhere`. Default: half an hour ago, with CONSUME_FROM_TIMESTAMP.
    */
-  readonly consumeTimestamp?: string | undefined;
+  readonly consumeTimestamp?: Date | string | undefined;
   /** Pulling from a queue pauses while more of its messages than this are unfinished. Default 1000. */
   readonly pullThresholdForQueue?: number | undefined;
   /** Pulling from a queue pauses while its unfinished messages have more MiB than this. Default 100. */
@@ -112,8 +113,6 @@ export interface ConsumerConfig extends ClientConfig {
   readonly consumerGroup: string;
   readonly messageModel: MessageModel;
   readonly consumeFromWhere: ConsumeFromWhere;
-  /** The application has chosen no `consumeFromWhere`, so it may not know that a new group skips stored messages. */
-  readonly warnsOfSkipped: boolean;
   readonly allocateMessageQueueStrategy: AllocateMessageQueueStrategy;
   /** Ms since 1970. */
   readonly consumeTimestamp: number;
@@ -225,8 +224,7 @@ export function parseSharedOptions(
     ...parseClientOptions(options, faults, ports),
     consumerGroup,
     messageModel: options.messageModel ?? 'CLUSTERING',
-    consumeFromWhere: options.consumeFromWhere ?? 'CONSUME_FROM_LAST_OFFSET',
-    warnsOfSkipped: options.consumeFromWhere === undefined && options.messageModel !== 'BROADCASTING',
+    consumeFromWhere: options.consumeFromWhere ?? defaultStartOf(options),
     allocateMessageQueueStrategy: options.allocateMessageQueueStrategy ?? allocateQueuesAveragely,
     consumeTimestamp: parseConsumeTimestamp(options.consumeTimestamp, ports.clock.now(), faults),
     pullThresholdForQueue: options.pullThresholdForQueue ?? 1000,
@@ -240,12 +238,20 @@ export function parseSharedOptions(
   if (!FROM_WHERE.includes(config.consumeFromWhere)) {
     faults.push(`consumeFromWhere must be one of ${FROM_WHERE.join(', ')}`);
   }
+  if (options.consumeTimestamp !== undefined && config.consumeFromWhere !== 'CONSUME_FROM_TIMESTAMP') {
+    faults.push(`consumeTimestamp contradicts ${config.consumeFromWhere}; leave out one of the two options`);
+  }
   requireWithin(faults, 'handoverTimeout', config.handoverTimeout, 0, 3_600_000);
   requireWithin(faults, 'pullThresholdForQueue', config.pullThresholdForQueue, 1, 65_535);
   if (!(config.pullThresholdBytesForQueue > 0 && config.pullThresholdBytesForQueue <= 1024 * MIB)) {
     faults.push('pullThresholdSizeForQueue must be above 0 and at most 1024 MiB');
   }
   return config;
+}
+
+function defaultStartOf({ consumeTimestamp, messageModel }: ConsumerOptions): ConsumeFromWhere {
+  if (consumeTimestamp !== undefined) return 'CONSUME_FROM_TIMESTAMP';
+  return messageModel === 'BROADCASTING' ? 'CONSUME_FROM_LAST_OFFSET' : 'CONSUME_FROM_FIRST_OFFSET';
 }
 
 export function requireInterval(faults: string[], name: string, ms: number | null): void {
@@ -260,12 +266,13 @@ export function requireWithin(faults: string[], name: string, value: number, min
 /** Adds to `faults` if the text is not a valid time. */
 function parseConsumeTimestamp(text: unknown, now: number, faults: string[]): number {
   if (text === undefined) return now - DEFAULT_REWIND_MS;
+  if (text instanceof Date && text.getTime() >= 0) return text.getTime();
   // Programs in JavaScript may pass the digits as a number.
   const reading = typeof text === 'string' || typeof text === 'number' ? readCompactTime(String(text)) : null;
   if (reading?.type === 'time') return reading.ms;
   faults.push(
     reading === null
-      ? 'consumeTimestamp must be yyyyMMddHHmmss, such as "20261224180000", or a time such as "2026-12-24 18:00Z"'
+      ? 'consumeTimestamp must be a valid Date, yyyyMMddHHmmss, such as "20261224180000", or a time such as "2026-12-24 18:00Z"'
       : `consumeTimestamp: ${reading.problem}`,
   );
   return Number.NaN;

@@ -3,7 +3,6 @@ import {
   decodeCommand,
   decodeConsumerGroupHeader,
   decodeResetOffsetBody,
-  isRetryTopic,
   RequestCode,
   type Frame,
   type MessageQueue,
@@ -166,14 +165,8 @@ export class GroupMember {
       offsets: this.offsets,
       subscriptions: () => this.subscriptions.all(),
       assignedQueues: role.assignedQueues,
-      startOffset: async (queue, since) => {
-        const offset = await findStartOffset(this.requests, queue, config, since, () =>
-          this.#startOfGroup(queue.topic),
-        );
-        if (offset > 0 && config.warnsOfSkipped && !isRetryTopic(queue.topic))
-          void this.#warnOfSkipped(queue, offset);
-        return offset;
-      },
+      startOffset: (queue, since) =>
+        findStartOffset(this.requests, queue, config, since, () => this.#startOfGroup(queue.topic)),
       clock,
       createLoop: (queue, offset) => new PullLoop(pullPorts, queue, offset, role.isPaused(queue)),
       offsetToCommit: role.offsetToCommit,
@@ -309,19 +302,6 @@ export class GroupMember {
       }
       return start;
     });
-  }
-
-  /** Once per topic, and only if the queue still has messages. Never rejects. */
-  async #warnOfSkipped(queue: MessageQueue, offset: number): Promise<void> {
-    const { topic } = queue;
-    const first = await findMinOffset(this.requests, queue).catch(() => offset);
-    if (first >= offset || this.#skippedIn.has(topic)) return;
-    this.#skippedIn.add(topic);
-    const { consumerGroup, logger } = this.#config;
-    logger.warn(
-      { consumerGroup, topic },
-      "this new consumer group skips the messages that are stored already; with consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' a new group gets them, and `ledgermq groups reset` gives them to an existing one",
-    );
   }
 
   #onServerRequest(frame: Frame, connection: Connection): void {

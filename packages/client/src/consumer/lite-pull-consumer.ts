@@ -43,7 +43,7 @@ export type SeekPosition = number | 'begin' | 'end' | Date;
  * ```ts
  * import { DefaultLitePullConsumer } from '@ledgermq/client';
  *
- * const consumer = new DefaultLitePullConsumer('audit', { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' });
+ * const consumer = new DefaultLitePullConsumer('audit');
  * consumer.subscribe('orders');
  * await consumer.start();
  * for (const message of await consumer.poll()) console.log(message.body.toString());

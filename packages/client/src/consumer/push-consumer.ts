@@ -46,13 +46,13 @@ const ABORT_GRACE_MS = 1000;
  * commits the offset of the first unfinished message of each queue, and after a crash the messages from there
  * on come again. Failed messages are retried, except with broadcasting.
  *
- * Unlike with a `Worker`, a new group skips the stored messages unless you set `consumeFromWhere`.
+ * A new group starts with the oldest stored message, unless you set `consumeFromWhere`.
  *
  * @example
  * ```ts
  * import { Consumer } from '@ledgermq/client';
  *
- * const consumer = new Consumer('analytics', { consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET' });
+ * const consumer = new Consumer('analytics');
  * consumer.subscribe('orders', ({ body }) => console.log('counted', body.toString()));
  * await consumer.start();
  * process.once('SIGTERM', () => void consumer.shutdown());

@@ -18,8 +18,8 @@ import { OFFSET_LIMITS } from './offset-store.ts';
 export type StartTime = number | { readonly agoMs: number } | null;
 
 /**
- * The start offset of a group in a queue without a committed offset, by RocketMQ's rules. Retry queues start at their
- * beginning, unless a timestamp is configured. 0 may be below the first available offset; the broker corrects this with the
+ * The start offset of a group in a queue without a committed offset, by RocketMQ's rules. Retry queues always start at
+ * their beginning, because another member may already have sent a message back. 0 may be below the first available offset; the broker corrects this with the
  * first pull.
  *
  * `since` is the time at which this consumer first tried to consume the queue, if that failed; later messages are not
@@ -32,9 +32,8 @@ export async function findStartOffset(
   since: StartTime,
   groupStart: () => Promise<number>,
 ): Promise<number> {
-  if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET') return 0;
+  if (consumeFromWhere === 'CONSUME_FROM_FIRST_OFFSET' || isRetryTopic(queue.topic)) return 0;
   const fromLast = consumeFromWhere === 'CONSUME_FROM_LAST_OFFSET';
-  if (isRetryTopic(queue.topic)) return fromLast ? 0 : findMaxOffset(requests, queue);
   if (since !== null && typeof since === 'object') {
     const recent = await findOffsetAgo(requests, queue, since.agoMs);
     return fromLast ? recent : Math.min(recent, await findOffsetAt(requests, queue, consumeTimestamp));

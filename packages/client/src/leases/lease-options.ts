@@ -19,10 +19,10 @@ export interface LeaseOptions extends ClientOptions {
    */
   readonly consumeFromWhere?: ConsumeFromWhere | undefined;
   /**
-   * The time at which a new group starts with CONSUME_FROM_TIMESTAMP, as `yyyyMMddHHmmss` in local time, or as `2026-12-24 18:00+01:00`.
-   * Default: half an hour ago.
+   * The time at which a new group starts: a `Date`, `yyyyMMddHHmmss` in local time, or text such as `2026-12-24 18:00+01:00`. It needs no
+   * `consumeFromWhere`. Default: half an hour ago, with CONSUME_FROM_TIMESTAMP.
    */
-  readonly consumeTimestamp?: string | undefined;
+  readonly consumeTimestamp?: Date | string | undefined;
   /**
    * Time for which a received message is hidden from the other members of the group, ms, from 1 s to 7 days.
    * A `Worker` extends the lease while the handler runs. For a worker, this time therefore determines how
@@ -107,12 +107,8 @@ function leaseConfigOf(
   faults: string[],
   ports: Ports,
 ): LeaseConfig {
-  const {
-    consumeFromWhere = 'CONSUME_FROM_FIRST_OFFSET',
-    leaseTime = 30_000,
-    maxReconsumeTimes = -1,
-  } = options;
-  const shared = parseSharedOptions(consumerGroup, { ...options, consumeFromWhere }, faults, ports);
+  const { leaseTime = 30_000, maxReconsumeTimes = -1 } = options;
+  const shared = parseSharedOptions(consumerGroup, options, faults, ports);
   requireWithin(faults, 'leaseTime', leaseTime, LEASE_MS_MIN, INVISIBLE_MS_MAX);
   requireWithin(faults, 'maxReconsumeTimes', maxReconsumeTimes, -1, 0x7fffffff);
   // Other options of a `Consumer` are ignored, but these two would silently lose a guarantee.

@@ -86,7 +86,7 @@ export class Memberships {
           groupName,
           consumeType: 'CONSUME_POP',
           messageModel: 'CLUSTERING',
-          consumeFromWhere: 'CONSUME_FROM_LAST_OFFSET',
+          consumeFromWhere: 'CONSUME_FROM_FIRST_OFFSET',
           subscriptionDataSet: [...subscriptions.values()],
           unitMode: false,
         }) as const,

@@ -259,7 +259,7 @@ export class Reception {
       waitMs,
       order: ordered ? 'key' : 'none',
       attemptId,
-      start: 'auto',
+      start: 'first',
       maxReconsumeTimes: null,
     };
   }
