@@ -45,7 +45,7 @@ import { replicaRetention, type ReplicaRetention } from './retention/replica-ret
 import type { ReplicaStore } from './storage/replica-store.ts';
 import { UsageWatch } from './storage/usage-watch.ts';
 import { TimeKeeper } from './time-keeper.ts';
-import { VersionUpgrade, versionUpgradeDefaults } from './membership/version-upgrade.ts';
+import { isVersionRaise, VersionUpgrade, versionUpgradeDefaults } from './membership/version-upgrade.ts';
 
 export type { ReplicaConfig, ReplicaOptions } from './replica-options.ts';
 
@@ -534,7 +534,7 @@ export class GroupReplica implements HostedReplica {
     const refused = refusesEntries(room);
     this.#proposer.setDiskFull(low, refused);
     this.#driver.setDiskLow(low);
-    this.#store.log.refuseAppends(refused);
+    this.#store.log.refuseAppends(refused, isVersionRaise);
     if (!refused) this.#driver.retryHeld();
     if (room !== 'exhausted') this.#applier.checkpointIfDue();
   }

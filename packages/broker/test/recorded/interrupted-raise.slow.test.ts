@@ -8,10 +8,17 @@ import { readRelease, type RecordedRelease } from './release-directory.ts';
 const IDS = ['n1', 'n2', 'n3'];
 
 /** The recorded group on disks in memory, which can lose power. The derived files are rebuilt, because they hold a real database. */
-async function opened({ files, others = [], recordedAt }: RecordedRelease): Promise<ReplicaCluster> {
+async function opened(
+  { files, others = [], recordedAt }: RecordedRelease,
+  capacity?: number,
+): Promise<ReplicaCluster> {
   const cluster = new ReplicaCluster(
     IDS.map((id) => new Member(id)),
-    clusterConfig({ electionTimeoutTicks: 4 }),
+    clusterConfig(
+      { electionTimeoutTicks: 4 },
+      0,
+      capacity === undefined ? {} : { diskSpace: { diskReserveBytes: 2 ** 30, diskCheckMs: 1_000 } },
+    ),
   );
   for (const [at, member] of cluster.members.entries()) {
     const { disk, directory } = member;
@@ -25,6 +32,7 @@ async function opened({ files, others = [], recordedAt }: RecordedRelease): Prom
       file.close();
       for (let made = path; made !== '/'; made = dirname(made)) disk.syncDirectoryNow(dirname(made));
     }
+    if (capacity !== undefined) disk.setCapacity(capacity);
     member.wallAheadMs = recordedAt - cluster.clock.now();
   }
   for (const id of IDS) await cluster.open(id);
@@ -83,3 +91,11 @@ for (const [commit, version] of Object.entries(VERSIONS)) {
     });
   }
 }
+
+test('a group whose disks have only a part of their reserve left is raised, and serves reads', async (t) => {
+  const release = readRelease('08230166-three');
+  const cluster = await opened(release, 2 ** 28);
+  const master = await cluster.leader();
+  await cluster.finish(checkContent(t, master.live, '08230166', release));
+  t.like(cluster.post(master, { topic: 'broker-a', queueId: 0 }), [{ reason: 'disk-full' }]);
+});

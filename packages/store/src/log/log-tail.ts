@@ -34,7 +34,7 @@ export class LogTail {
   #last: LogPosition;
 
   /** See `SegmentLog.refuseAppends`. */
-  refused = false;
+  refuses: ((entry: Entry) => boolean) | null = null;
 
   constructor(parts: LogTailParts, last: LogPosition) {
     this.#parts = parts;
@@ -56,12 +56,15 @@ export class LogTail {
     let refusal: StoreError | null;
     try {
       if (before.index < this.#last.index) this.#cutBehind(before);
-      refusal = this.refused && entries.some(isData) ? this.#refusal() : this.#appendRuns(entries, before);
+      refusal = entries.some(this.#isRefused) ? this.#refusal() : this.#appendRuns(entries, before);
     } catch (error) {
       throw this.#parts.durability.fail('append', error);
     }
     if (refusal !== null) throw refusal;
   }
+
+  readonly #isRefused = (entry: Entry): boolean =>
+    this.refuses !== null && isData(entry) && this.refuses(entry);
 
   /** The number of leading entries that fit into the last segment; 0 if they replace entries, which ends that segment too. */
   appendableCount(entries: readonly Entry[]): number {

@@ -243,9 +243,13 @@ export class SegmentLog implements LogStorage {
     return this.#parts.tail.appendableCount(entries);
   }
 
-  /** While set, appends of data fail with DISK_FULL: the remaining space is reserved for elections and other files. */
-  refuseAppends(refused: boolean): void {
-    this.#parts.tail.refused = refused;
+  /**
+   * While set, appends of data fail with DISK_FULL: the remaining space is reserved for elections and other files.
+   *
+   * @param isExempt whether an election needs this entry of data too
+   */
+  refuseAppends(refused: boolean, isExempt: (entry: Entry) => boolean = () => false): void {
+    this.#parts.tail.refuses = refused ? (entry) => !isExempt(entry) : null;
   }
 
   sync(): Promise<void> {

@@ -1,7 +1,9 @@
 import type { Clock, Logger } from '@ledgermq/platform';
+import { ENTRY_HEADER_BYTES, type Entry } from '@ledgermq/raft';
 import { ClusterVersion } from '../../machine/cluster-version.ts';
-import type { Command } from '../../machine/command.ts';
+import { decodeCommandBatch, type Command } from '../../machine/command.ts';
 import { isEarlierVersion } from '../../machine/earlier-rules.ts';
+import { locateBody } from '../../machine/entry-body.ts';
 import type { BrokerMachine } from '../../machine/machine.ts';
 import type { Proposer } from '../propose/proposer.ts';
 
@@ -14,6 +16,8 @@ export const versionUpgradeDefaults: VersionUpgradeConfig = Object.freeze({ sett
 
 /** An older report does not count: the member may have been restarted with an earlier release since. */
 const REPORT_VALID_MS = 5_000;
+/** Less than an entry with any message. */
+const RAISE_BYTES_MAX = 128;
 
 export interface VersionUpgradePorts {
   readonly machine: Pick<BrokerMachine, 'clusterVersion' | 'bootstrapped'>;
@@ -156,5 +160,17 @@ export class VersionUpgrade {
       if (type === 'applied') logger.info('cluster version raised', { version });
     });
     proposer.flush();
+  }
+}
+
+/** Whether an entry of data only raises the cluster version. A full disk takes it, or the group would have no master even for reads. */
+export function isVersionRaise({ frame }: Entry): boolean {
+  if (frame.length > RAISE_BYTES_MAX) return false;
+  try {
+    const { commandsAt } = locateBody(frame, ENTRY_HEADER_BYTES);
+    return decodeCommandBatch(frame.subarray(commandsAt)).commands[0]?.type === 'raiseClusterVersion';
+  } catch {
+    // The state machine reports an entry that this release cannot read, when there is room for it.
+    return false;
   }
 }
