@@ -41,8 +41,8 @@ export class Joining {
   }
 
   refused({ reason, message }: PeerRefusal): void {
-    // That one ends without a change of this node's settings.
-    if (reason !== 'not-a-member')
+    // These end without a change of this node's settings.
+    if (reason !== 'not-a-member' && reason !== 'needs-upgrade')
       this.end(new BrokerError('JOIN_REFUSED', `cannot join the cluster: ${message}`));
   }
 

@@ -1,6 +1,7 @@
 import {
   createRequest,
   decodeClusterInfo,
+  decodeKvTable,
   RequestCode,
   ResponseCode,
   type RemotingCommand,
@@ -81,12 +82,18 @@ async function stateAt(node: NodeParts, address: string): Promise<RegisteredRepl
   // This request needs no user.
   const request = createRequest(RequestCode.LEDGERMQ_WATCH_MASTER, { [ASKS_FOR_LOG]: 'true' });
   const answer = await ask(() => connectReplica(node, address), request);
-  // A RocketMQ broker does not know it, and cannot be a member.
-  if (answer?.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
-    return { nodeId: '', lastIndex: 0, isMaster: false };
   const { nodeId, raftLastIndex, raftRole } = answer?.extFields ?? {};
-  if (nodeId === undefined) return null;
-  return { nodeId, lastIndex: Number(raftLastIndex), isMaster: raftRole === 'leader' };
+  if (nodeId !== undefined)
+    return { nodeId, lastIndex: Number(raftLastIndex), isMaster: raftRole === 'leader' };
+  // A RocketMQ broker cannot be a member. One of 4.x may not respond to an unknown request at all.
+  const info = await ask(
+    () => connectReplica(node, address),
+    createRequest(RequestCode.GET_BROKER_RUNTIME_INFO, {}),
+  );
+  const isRocketMQ =
+    answer?.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED ||
+    (info?.code === ResponseCode.SUCCESS && !decodeKvTable(info.body).has('nodeId'));
+  return isRocketMQ ? { nodeId: '', lastIndex: 0, isMaster: false } : null;
 }
 
 function connectReplica({ connectionOptions, net }: NodeParts, address: string): Promise<Connection> {

@@ -23,7 +23,7 @@ export interface BackupOffer {
   readonly complete: boolean;
   /** Whether the group may be handing its delayed messages and dead letters to others. */
   readonly retiring: boolean;
-  /** See `MachineSettings`. Nodes of release 383c0dd2 omit this field and the next. */
+  /** See `MachineSettings`. */
   readonly restoredAt?: number | undefined;
   /** If it was changed at run time. */
   readonly extraNamesrvAddr?: string | undefined;

@@ -28,7 +28,7 @@ export async function* linesOf(chunks: AsyncIterable<Buffer>, bytesMax: number):
   const take = (): Line => {
     const whole = Buffer.concat(parts);
     // Lines keep their bytes in any other encoding. One line of Chinese in UTF-16 may have no NUL, but has a mark.
-    if (whole.includes(0) || (number === 1 && UTF16_MARKS.includes(whole.toString('hex', 0, 2))))
+    if (number === 1 && (whole.includes(0) || UTF16_MARKS.includes(whole.toString('hex', 0, 2))))
       throw new CommandError(`line ${number} ${HAS_NUL}`);
     const line = {
       number,

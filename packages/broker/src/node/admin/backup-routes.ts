@@ -27,7 +27,7 @@ export interface NodeOffer extends BackupOffer {
   /** This node, and those whose addresses it knows. */
   readonly nodes: readonly { readonly id: string; readonly peerAddress: string }[];
   readonly nameServers: readonly string[];
-  /** See `addressesOf`. Nodes of release 383c0dd2 omit it. */
+  /** See `addressesOf`. */
   readonly addresses?: readonly string[];
   readonly placement: Placement;
   /** The groups that were removed from the cluster. */

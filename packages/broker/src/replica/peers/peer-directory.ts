@@ -32,6 +32,8 @@ export interface PeerRefusal {
     | 'access-control'
     | 'secret'
     | 'too-old'
+    // Release 0.5.0 answers so while one of its replicas replays the first entries of its log.
+    | 'needs-upgrade'
     | 'full';
   readonly message: string;
 }

@@ -1,4 +1,4 @@
-// The rules for clients that cannot say how an attempt begins or ends: those of POP, and those of release 0.2.0.
+// The rules for clients that cannot say how an attempt begins or ends: those of POP.
 import type { LeaseRows } from '../../machine/tables/leases/lease-rows.ts';
 import { earlierFailures } from './verdict.ts';
 

@@ -252,7 +252,7 @@ export class DeadLetters {
       options,
     );
     if (answer.code === ResponseCode.REQUEST_CODE_NOT_SUPPORTED)
-      throw notPossible(`${brokerName} can only delete all dead letters of a group; it runs RocketMQ `);
+      throw notPossible(`${brokerName} can only delete all dead letters of a group; it runs RocketMQ`);
     if (answer.code !== ResponseCode.SUCCESS) throw refusalBy(brokerName, answer);
     return batch.letters.length;
   }

@@ -301,7 +301,7 @@ export class Reception {
     return this.#call.request(brokerName, RequestCode.LEDGERMQ_RECEIVE_MESSAGES, encodeReceiveHeader(header));
   }
 
-  /** Below cluster version 4, a take must ask for the order of its group. Null if the broker group does not tell. */
+  /** A master of 0.5.0 that was never finalized may keep the order of a group only if a take asks for it. Null if the broker group does not tell. */
   async #isOrdered(brokerName: string): Promise<boolean | null> {
     const { client, context } = this.#call;
     const now = context.clock.monotonic();

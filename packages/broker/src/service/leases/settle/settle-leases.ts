@@ -245,10 +245,7 @@ function letterOf(
   return verdict === 'dead-letter' ? { reason: 'exhausted', error: action.error } : null;
 }
 
-/**
- * The `LeaseEnding` for an action. `START` and `POSTPONE` need cluster version 4, and cannot result below it,
- * because no attempt is uncounted there.
- */
+/** The `LeaseEnding` for an action. */
 function endingOf(action: LeaseAction, rows: LeaseRows, slot: number, now: number): number {
   if (action.type === 'extend') {
     const wasExtended = action.unlessExtended === true && rows.visibleAt(slot) - now > 2 * action.invisibleMs;
@@ -262,10 +259,7 @@ function endingOf(action: LeaseAction, rows: LeaseRows, slot: number, now: numbe
   return action.counted ? LeaseEnding.RELEASE : LeaseEnding.RELEASE_UNCOUNTED;
 }
 
-/**
- * The new invisible time of an extension, ms. A start never shortens a lease: below cluster version 5, the
- * lease table would let it cut an extension that came through another gateway.
- */
+/** The new invisible time of an extension, ms. A start never shortens a lease. */
 function extensionOf(action: LeaseAction, leftMs: number): number {
   if (action.type !== 'extend') return 0;
   return Math.max(action.invisibleMs, action.starts === true ? Math.ceil(leftMs) : 0);
