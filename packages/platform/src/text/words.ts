@@ -1,5 +1,3 @@
-import prettyBytes from 'pretty-bytes';
-
 export const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const SECONDS = { minute: 60, hour: 3_600, day: 86_400 } as const;
 const ROUGH_UNITS = [
@@ -25,13 +23,8 @@ export function countOf(count: number, noun: string): string {
 
 /** `512 B`, `3.4 KiB`, `12.0 GiB`. */
 export function bytesText(bytes: number): string {
-  const minimumFractionDigits = bytes < 1_024 ? 0 : 1;
-  return prettyBytes(bytes, {
-    binary: true,
-    locale: 'en-US',
-    minimumFractionDigits,
-    maximumFractionDigits: 1,
-  });
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return power === 0 ? `${bytes} B` : `${(bytes / 1024 ** power).toFixed(1)} ${'KMGT'[power - 1]}iB`;
 }
 
 /** Two units at most: `350 ms`, `12 s`, `3 min 20 s`, `2 h 5 min`, `4 d 3 h`. */

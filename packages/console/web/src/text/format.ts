@@ -1,5 +1,3 @@
-import prettyBytes from 'pretty-bytes';
-
 /** Stands for a figure that is not known. */
 export const UNKNOWN = '–';
 
@@ -39,7 +37,9 @@ export function sum(
 }
 
 export function bytes(size: number): string {
-  return prettyBytes(size, { binary: true, locale: 'en', maximumFractionDigits: 1 });
+  if (size < 1024) return `${size} B`;
+  const power = Math.min(4, Math.floor(Math.log2(size) / 10));
+  return `${(size / 1024 ** power).toFixed(1)} ${'KMGT'.charAt(power - 1)}iB`;
 }
 
 export function duration(ms: number | null | undefined): string {
