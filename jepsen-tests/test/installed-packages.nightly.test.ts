@@ -31,7 +31,7 @@ import { installProject, runTests } from './node-project.ts';
 
 const NODE_OF_IMAGE = '26.15.1';
 /** The first version that `engines` admits. */
-const OLDEST_NODE = '26.0.0';
+const OLDEST_NODE = '26.10.0';
 const REFUSED_NODE = '22.23.3';
 const NEWEST_COMPILER = 'typescript-compiler/bin/tsc';
 const COMPILERS = ['typescript/bin/tsc', NEWEST_COMPILER];
@@ -316,7 +316,7 @@ async function tryPackages(t: ExecutionContext, { nodes, client, image }: Projec
     t.regex(await run(oldest, [...entry, ...send], server), /^stored broker-a /);
     t.like(await t.throwsAsync(run(nodeIn(nodes, REFUSED_NODE), [...entry, ...send], server)), {
       code: 1,
-      stderr: `LedgerMQ needs Node 26 or later, but this is Node ${REFUSED_NODE}.\n`,
+      stderr: `LedgerMQ needs Node 26.10 or later, but this is Node ${REFUSED_NODE}.\n`,
     });
   });
   t.is(await run(program, ['--version'], server, env), `v${NODE_OF_IMAGE}\n`);

@@ -19,7 +19,7 @@ for (const program of [
       {
         status: 1,
         stdout: '',
-        stderr: 'LedgerMQ needs Node 26 or later, but this is Node 24.21.0.\n',
+        stderr: 'LedgerMQ needs Node 26.10 or later, but this is Node 24.21.0.\n',
       },
     );
   });

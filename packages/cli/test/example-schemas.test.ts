@@ -182,7 +182,8 @@ test('all packages require Node 26', (t) => {
       private?: true;
       engines?: object;
     };
-    if (manifest.private !== true || folder === ROOT) t.deepEqual(manifest.engines, { node: '>=26' }, folder);
+    if (manifest.private !== true || folder === ROOT)
+      t.deepEqual(manifest.engines, { node: '>=26.10' }, folder);
   }
 });
 
