@@ -1,6 +1,6 @@
 import type { TimerHandle } from '@ledgermq/platform';
 import { isRetryTopic, type MessageQueue } from '@ledgermq/protocol';
-import { countRetry, type MessageExt } from '../message/message-ext.ts';
+import { countRetry, forgetChanges, type MessageExt } from '../message/message-ext.ts';
 import { queueKey } from '../network/message-queue.ts';
 import type { Work, WorkPorts } from './consume-work.ts';
 import type { Delivery, MessageSource } from './delivery.ts';
@@ -289,6 +289,7 @@ class Lane implements Work {
   /** Retries after a delay with the messages of the batch that did not become dead letters. */
   #pause(batch: readonly Item[], { retryAfterMs }: Failure): void {
     for (const item of batch) if (this.#items.includes(item)) countRetry(item.message);
+    for (const { message } of batch) forgetChanges(message);
     this.#state = 'idle';
     if (this.#stopped || this.#work.closed !== null) {
       this.stop();

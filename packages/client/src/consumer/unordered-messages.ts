@@ -1,4 +1,5 @@
 import type { TimerHandle } from '@ledgermq/platform';
+import { forgetChanges } from '../message/message-ext.ts';
 import type { Call } from './listener-calls.ts';
 import type { Work, WorkPorts } from './consume-work.ts';
 import type { Delivery, MessageSource } from './delivery.ts';
@@ -124,6 +125,7 @@ export class UnorderedMessages {
     } catch (error) {
       const { topic, msgId } = message;
       logger.warn({ topic, msgId, error: String(error) }, 'cannot send a message back to the broker');
+      forgetChanges(message);
       this.#addLater({ source, processQueue, messages: [message], firstSlot: firstSlot + index });
     }
   }

@@ -1,4 +1,3 @@
-import { ownCopy } from '@ledgermq/platform/internal';
 import { OUTPUT_TOPICS_MAX, STEP_OUTPUTS_MAX } from '@ledgermq/protocol/internal';
 import { CallContext } from '../consumer/call-context.ts';
 import type { ConsumeContext } from '../consumer/message-listener.ts';
@@ -83,8 +82,7 @@ export class StepContext extends CallContext implements WorkerContext {
     if (this.#hasEnded) throw badMessage('emit was called after its handler had ended');
     if ((message.messageQueue ?? null) !== null) throw badMessage('an output cannot have a messageQueue');
     const encoded = this.#encode(message, ignored);
-    // The handler may use its buffer again.
-    const outputs = [...(this.#lease.outputs ?? []), { ...encoded, body: ownCopy(encoded.body) }];
+    const outputs = [...(this.#lease.outputs ?? []), encoded];
     if (
       outputs.length > STEP_OUTPUTS_MAX ||
       bytesOf(outputs) > STEP_BYTES_MAX ||

@@ -41,19 +41,25 @@ export type CodecFinder = (message: MessageExt<unknown>) => Codec<unknown> | nul
 /** Counts deliveries that the stored record does not show: to an ordered listener, or under earlier leases. */
 export let countRetry: (message: MessageExt<unknown>, count?: number) => void;
 
+/** Drops what a handler has read and may have changed, before the same object is delivered again. */
+export let forgetChanges: (message: MessageExt<unknown>) => void;
+
 /** The size of a compressed body after decompression; 0 for any other, and for a damaged one. */
 export let decompressedBytes: (message: MessageExt<unknown>) => number;
 
 /**
  * A received message. `T` is the type of its `value`.
  *
- * It is a view on the broker's response, and its fields are decoded on access. Keeping the message or its
- * `body` keeps that whole response in memory, which can hold many other messages.
+ * It is a view on the broker's response, and its fields are decoded on access. Keeping the message
+ * keeps that whole response in memory, which can hold many other messages.
  */
 export class MessageExt<T = Buffer> {
   static {
     countRetry = (message, count = 1) => {
       message.#retries += count;
+    };
+    forgetChanges = (message) => {
+      message.#content = message.#properties = null;
     };
     decompressedBytes = (message) => {
       if ((message.sysFlag & SysFlag.COMPRESSED) === 0) return 0;
@@ -116,6 +122,7 @@ export class MessageExt<T = Buffer> {
 
   /**
    * The body, decompressed if necessary. A large one may be decompressed again at a later access.
+   * It is a copy, so changing it does not change a retry.
    *
    * @throws MQClientException ERR_MQ_BAD_BODY if it cannot be decompressed.
    */
@@ -124,7 +131,7 @@ export class MessageExt<T = Buffer> {
     if (content.body !== null) return content.body;
     const { bodyAt, bodyBytes } = this.#parts;
     const stored = this.#source.subarray(bodyAt, bodyAt + bodyBytes);
-    if ((this.sysFlag & SysFlag.COMPRESSED) === 0) return (content.body = stored);
+    if ((this.sysFlag & SysFlag.COMPRESSED) === 0) return (content.body = Buffer.from(stored));
     const body = (content.body = decompress(stored, this.sysFlag));
     this.#decompressedBytes = body.length;
     keepDecompressed(content, body.length);

@@ -5,7 +5,7 @@ import { MessageProperty } from '@ledgermq/protocol';
 import { DeadLetterFailure, JobProperty } from '@ledgermq/protocol/internal';
 import { asError, type MQError } from '../errors.ts';
 import { withTraceContext, type OpenTelemetry } from '../options/telemetry.ts';
-import { badMessage, MESSAGE_NAMES, type MessageInit } from './outgoing-message.ts';
+import { badMessage, copyBody, MESSAGE_NAMES, type MessageInit } from './outgoing-message.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -40,6 +40,40 @@ export function copyOf<Message extends object>(message: Message): Message {
   if (isPlain(message)) return copy as Message;
   for (const name of FIELDS) if (name in message) copy[name] = (message as Fields)[name];
   return copy as Message;
+}
+
+/**
+ * The message as it is now, for a call that encodes it later or shows it to a callback. No change to the original reaches the result.
+ *
+ * @throws MQClientException ERR_MQ_BAD_MESSAGE
+ */
+export function snapshotOf(given: MessageInit): MessageInit {
+  const snapshot = fieldsOf(given);
+  return types.isUint8Array(snapshot.body) ? { ...snapshot, body: copyBody(snapshot.body) } : snapshot;
+}
+
+/** The fields of a message as they are now. The bytes of its body are not copied, so read only their length. */
+export function fieldsOf(given: MessageInit): MessageInit {
+  const message = copyOf(given) as unknown as Fields;
+  const { keys, properties, messageQueue } = message;
+  if (Array.isArray(keys) || types.isSet(keys)) message['keys'] = [...keys];
+  if (isQueue(messageQueue)) {
+    const { topic, brokerName, queueId } = messageQueue as Fields;
+    message['messageQueue'] = { topic, brokerName, queueId };
+  }
+  if (properties) message['properties'] = copyProperties(properties);
+  return message as unknown as MessageInit;
+}
+
+/** What a callback gets in place of the message. A copy of an instance of a class would lack its methods. */
+export function shownAs(given: MessageInit, snapshot: MessageInit): MessageInit {
+  return isPlain(given) ? snapshot : given;
+}
+
+function copyProperties(given: object): object {
+  if (types.isMap(given)) return new Map(given);
+  const isFlat = isPlain(given) && Object.values(given).every((value) => typeof value !== 'object');
+  return isFlat ? { ...given } : readProperties(given);
 }
 
 /** @throws MQClientException ERR_MQ_BAD_MESSAGE */

@@ -68,7 +68,7 @@ export interface MessageInit extends MessageDetails {
    * message with a `priority` or a `deduplicationKey` never creates its topic.
    */
   readonly topic: string;
-  /** The content, from one byte up to `maxMessageSize`. A string is encoded as UTF-8. */
+  /** The content, from one byte up to `maxMessageSize`. A string is encoded as UTF-8. Bytes are copied at the call. */
   readonly body: Buffer | Uint8Array | string;
 }
 
@@ -176,6 +176,9 @@ export function encodeMessage(
       sysFlag |= SysFlag.COMPRESSED;
     }
   }
+  // The application may use its buffer again while the message waits. A string and a compressed body are in new memory already.
+  if (typeof message.body !== 'string' && (sysFlag & SysFlag.COMPRESSED) === 0 && !copies.delete(body))
+    body = Buffer.from(body);
   const delay = encodeDelay(message);
   let properties = encodeMessageProperties(message, uniqKey) + features + delay;
   if (marks !== null) {
@@ -213,6 +216,16 @@ export function messageFault(message: MessageInit): string | null {
   } catch (error) {
     return asError(error).message;
   }
+}
+
+/** The results of `copyBody` that no message has been encoded with yet. */
+const copies: WeakSet<Buffer> = new WeakSet();
+
+/** Copies the body of a message that is encoded later. `encodeMessage` takes the copy over, and makes no second one. */
+export function copyBody(body: Uint8Array): Buffer {
+  const copy = Buffer.from(body);
+  copies.add(copy);
+  return copy;
 }
 
 function toBuffer(body: Buffer | Uint8Array | string): Buffer {

@@ -2,6 +2,7 @@ import type { MessageQueue } from '@ledgermq/protocol';
 import type { MessageExt } from '../message/message-ext.ts';
 import type { Topic } from '../message/topic.ts';
 import type { ShutdownOptions, StartOptions } from '../options/config.ts';
+import { snapshotOf } from './message-input.ts';
 import type { MessageInit, ValueInit } from './outgoing-message.ts';
 import type { ProducerOptions, SendOptions } from './producer-options.ts';
 import { recallMessage } from './recall.ts';
@@ -126,7 +127,7 @@ export class DefaultMQProducer implements AsyncDisposable {
     third?: SendOptions,
   ): Promise<MessageExt> {
     const { message, options } = messageOf(first, second, third);
-    return this.#requestReply.request(message, options);
+    return this.#requestReply.request(snapshotOf(message), options);
   }
 
   /**

@@ -130,12 +130,13 @@ export class RequestReply {
     if (cluster === undefined || correlationId === undefined || clientId === undefined)
       throw badMessage('the message does not ask for a reply');
     const bytes = bytesOfReply(body);
+    const own = readProperties(properties);
     // Learns the address of the broker.
     await this.#sender.routeOf(request.topic);
     const ttl = asked.get(MessageProperty.MESSAGE_TTL) ?? '';
     const to = { brokerName, cluster, clientId, ttl };
     // The requester ignores a second reply.
-    const send = this.#replySender(to, correlationId, bytes, readProperties(properties));
+    const send = this.#replySender(to, correlationId, bytes, own);
     const response = await send();
     if (response.code === ResponseCode.SUCCESS) return;
     const error = unexpectedAnswer(response);

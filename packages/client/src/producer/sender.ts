@@ -34,7 +34,8 @@ import { MESSAGE_HINTS, SEND_OPTION_HINTS } from './foreign-fields.ts';
 import { FlightLimit } from './flight-limit.ts';
 import { KeyOrder, type OpenFrame, type KeyPosition } from './key-order.ts';
 import { LoopStalls } from '../network/loop-stalls.ts';
-import { readMessage } from './message-input.ts';
+import { fieldsOf, readMessage, shownAs, snapshotOf } from './message-input.ts';
+import { argumentFault } from './typed-message.ts';
 import { newerFeatureOf } from './newer-feature.ts';
 import { OpenSend } from './open-send.ts';
 import {
@@ -229,6 +230,23 @@ export class Sender {
 
   /** Never throws. */
   send(given: MessageInit, asked: SendOptions, marks: ProtocolMarks | null = null): Promise<SendResult> {
+    const { messageQueueSelector: select } = asked;
+    if (select === undefined || argumentFault(given) !== null) return this.#readAndSend(given, asked, marks);
+    // A selector gets the application's own object during this call. If it is asked later, that object may have changed.
+    let snapshot: MessageInit;
+    try {
+      snapshot = snapshotOf(given);
+    } catch (error) {
+      return Promise.reject(asError(error));
+    }
+    let shown = given;
+    const options: SendOptions = { ...asked, messageQueueSelector: (queues) => select(queues, shown) };
+    const sending = this.#readAndSend(snapshot, options, marks);
+    shown = shownAs(given, snapshot);
+    return sending;
+  }
+
+  #readAndSend(given: MessageInit, asked: SendOptions, marks: ProtocolMarks | null): Promise<SendResult> {
     const { openTelemetry, producerGroup, enableMsgTrace } = this.config;
     let message: MessageInit;
     try {
@@ -236,13 +254,15 @@ export class Sender {
     } catch (error) {
       return Promise.reject(asError(error));
     }
-    const options = message === given ? asked : selectingBy(given, this.#withKeptQueue(given, asked));
+    const options = message === given ? asked : this.#withKeptQueue(given, asked);
     if (!enableMsgTrace && !isObserved('send')) return this.#send(message, options, marks);
     const send = (): Promise<SendResult> => this.#send(message, options, marks);
     const startedAt = enableMsgTrace ? this.clock.monotonic() : 0;
     const sending = isObserved('send') ? observe('send', { message, producerGroup }, send) : send();
-    if (this.#trace !== null)
-      void sending.then((result) => this.#record(message, marks, result, startedAt), noop);
+    if (this.#trace !== null) {
+      const fields = fieldsOf(message);
+      void sending.then((result) => this.#record(fields, marks, result, startedAt), noop);
+    }
     return sending;
   }
 
@@ -286,7 +306,7 @@ export class Sender {
       const deadline = this.#newDeadline(options.timeout, now);
       const route = this.#routes.known(message.topic, isKeyed(message, options.messageQueueSelector));
       if (signal !== undefined || route === null || !this.#flight.tryEnter(encoded.body.length)) {
-        return this.#sendWaiting(encoded, message, options, deadline);
+        return this.#sendWaiting(encoded, fieldsOf(message), { ...options }, deadline);
       }
       return this.#sendAtOnce(encoded, route, message, options, deadline, now);
     } catch (error) {
@@ -313,7 +333,7 @@ export class Sender {
     const { openTelemetry, producerGroup } = this.config;
     const message = readMessage(given, openTelemetry);
     const { messageQueueSelector } = this.#withKeptQueue(given, {});
-    const send = (): Promise<void> => this.#sendOneway(message, messageQueueSelector);
+    const send = (): Promise<void> => this.#sendOneway(fieldsOf(message), messageQueueSelector);
     return isObserved('send') ? observe('send', { message, producerGroup }, send) : send();
   }
 
@@ -535,14 +555,6 @@ export class Sender {
     const request = decodeCommand(frame);
     this.#handlers.get(request.code)?.(request, connection);
   }
-}
-
-/** A selector gets the message as the application has passed it. */
-function selectingBy(given: MessageInit, options: SendOptions): SendOptions {
-  const { messageQueueSelector: select } = options;
-  return select === undefined
-    ? options
-    : { ...options, messageQueueSelector: (queues) => select(queues, given) };
 }
 
 function mayCreateTopic({ sysFlag }: OutgoingMessage): boolean {

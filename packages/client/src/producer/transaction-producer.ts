@@ -17,6 +17,7 @@ import type { Topic } from '../message/topic.ts';
 import { MQError } from '../errors.ts';
 import { requireSuccess } from '../network/broker-requests.ts';
 import { isTransient } from '../network/retry-policy.ts';
+import { shownAs, snapshotOf } from './message-input.ts';
 import type { MessageInit, ValueInit } from './outgoing-message.ts';
 import type { ProducerOptions, SendOptions } from './producer-options.ts';
 import { DefaultMQProducer, senderOf } from './producer.ts';
@@ -171,7 +172,8 @@ export class TransactionMQProducer extends DefaultMQProducer {
     third?: SendOptions,
   ): Promise<TransactionSendResult> {
     const { message, options } = messageOf(first, second, third);
-    const result = await this.#sender.send(message, options, {
+    const snapshot = snapshotOf(message);
+    const result = await this.#sender.send(snapshot, options, {
       sysFlag: SysFlag.TRANSACTION_PREPARED,
       properties: {
         [MessageProperty.TRANSACTION_PREPARED]: 'true',
@@ -181,7 +183,9 @@ export class TransactionMQProducer extends DefaultMQProducer {
     void this.#sender.core.heartbeatNew();
     const localTransactionState =
       result.sendStatus === 'SEND_OK'
-        ? await this.#stateOf(() => this.#listener.executeLocalTransaction(message, result.msgId))
+        ? await this.#stateOf(() =>
+            this.#listener.executeLocalTransaction(shownAs(message, snapshot), result.msgId),
+          )
         : 'ROLLBACK_MESSAGE';
     await this.#tell(result, localTransactionState);
     return { ...result, localTransactionState };

@@ -100,7 +100,7 @@ test('a redelivered message has its original topic', (t) => {
   t.is(new MessageExt(recordOf({ topic: '%RETRY%billing' }), 0, 'broker-a', null).topic, '%RETRY%billing');
 });
 
-test('a compressed body is decompressed, a plain one is a view', (t) => {
+test('a compressed body is decompressed, a plain one is a copy', (t) => {
   const text = 'again and again '.repeat(1000);
   const compressed = recordOf({ body: deflateSync(text), sysFlag: SysFlag.COMPRESSED });
   const message = new MessageExt(compressed, 0, 'broker-a', 'Orders');
@@ -113,7 +113,8 @@ test('a compressed body is decompressed, a plain one is a view', (t) => {
     'again again',
   );
   const plain = recordOf();
-  t.is(new MessageExt(plain, 0, 'broker-a', 'Orders').body.buffer, plain.buffer);
+  new MessageExt(plain, 0, 'broker-a', 'Orders').body.fill(0);
+  t.deepEqual(plain, recordOf());
 });
 
 test('a body that cannot be decompressed causes its own error', (t) => {

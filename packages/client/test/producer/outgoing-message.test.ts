@@ -120,12 +120,12 @@ test('bodies above the limit are compressed, others are unchanged', (t) => {
   t.is(never.sysFlag, SysFlag.UNIQ_KEY_PER_SEND);
 });
 
-test('bytes are used without copying', (t) => {
+test('bytes are copied, so a later change does not reach the message', (t) => {
   const bytes = new Uint8Array([1, 2, 3]);
   const { body } = encode({ body: bytes.subarray(1) });
   t.deepEqual([...body], [2, 3]);
   bytes[1] = 9;
-  t.is(body[0], 9);
+  t.is(body[0], 2);
 });
 
 test('other properties of the object are ignored, so a row of a database can be sent', (t) => {
